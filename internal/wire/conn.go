@@ -139,12 +139,13 @@ func (c *Conn) serve() {
 		f = &failure{ReasonClientClosed, syscall.EPIPE}
 	}
 	closed := f.reason == ReasonFault || f.reason == ReasonCrash || f.reason == ReasonUpstream || f.reason == ReasonAcks0Error
-	if f.reason == ReasonFault || f.reason == ReasonUpstream || errors.Is(f.err, syscall.ECONNRESET) || errors.Is(f.err, syscall.EPIPE) {
+	reset := errors.Is(f.err, syscall.ECONNRESET) || errors.Is(f.err, syscall.EPIPE)
+	if f.reason == ReasonFault || f.reason == ReasonUpstream || reset {
 		c.server.mu.Lock()
 		c.server.recordResetLocked(c.ID, c.droppedBy)
 		c.server.mu.Unlock()
 	}
-	if closed || f.reason == ReasonClientClosed && errors.Is(f.err, syscall.EPIPE) {
+	if closed || f.reason == ReasonClientClosed && reset || f.reason == ReasonWriteFailed {
 		c.recordUnread()
 	}
 	if reason := CloseReason(c.memory.closedFor.Load()); reason != ReasonNone {
@@ -158,6 +159,7 @@ func (c *Conn) serve() {
 	c.memory.closeConn()
 	c.releaseRequest()
 	c.freeBuffers()
+	c.in.queue.free()
 	log := c.server.log.Info
 	if f.reason.isRoutine() {
 		log = c.server.log.Debug

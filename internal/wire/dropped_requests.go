@@ -2,6 +2,7 @@ package wire
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,7 +32,8 @@ func (r *frameReader) firstPart() []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(r.unfinished)), r.frame...)
 }
 
-// maxUnread is the number of bytes that recordUnread looks at.
+// maxUnread is the number of bytes that recordUnread looks at, and after which a queue stops growing. Stock clients have five
+// requests of 1 MiB in flight.
 const maxUnread = 8 << 20
 
 // recordUnread shows the journal the requests that had arrived when the connection was closed. No
@@ -39,7 +41,7 @@ const maxUnread = 8 << 20
 func (c *Conn) recordUnread() {
 	c.conn.SetReadDeadline(time.Time{}) //nolint:errcheck // the deadline of a delay has expired
 	buffered, _ := c.in.br.Peek(c.in.br.Buffered())
-	data := append(c.in.firstPart(), buffered...)
+	data := slices.Concat(c.in.firstPart(), buffered, c.in.queue.bytes)
 	offset := c.in.received - int64(len(data))
 	data = c.in.appendAvailable(data, maxUnread)
 	for len(data) >= lengthBytes {

@@ -52,8 +52,9 @@ type frameReader struct {
 
 	// See read_ahead.go.
 	received         int64                     // bytes read from conn
+	queue            queue                     // follows the bytes in br
 	marks            []mark                    // when the bytes arrived that were received while a request waited
-	backlog          bool                      // more bytes were waiting than the read buffer holds
+	backlog          bool                      // more bytes were waiting than the queue holds
 	arrived          time.Time                 // see Request.Arrived
 	closedDuringWait atomic.Pointer[time.Time] // see Conn.ClosedDuringWait
 	waiting          context.Context           // of Conn.Wait, while it reads ahead
@@ -86,6 +87,7 @@ func (r *frameReader) init(s *Server, conn net.Conn, out *responseWriter, u *mem
 	r.br, r.readLimit = bufio.NewReaderSize(bufferSource{r}, readAhead), readAhead
 	r.deadline.set = r.setDeadline
 	r.frameBuffer = newFrameBuffer(s, u)
+	r.queue.memory = reservation{budget: s.requests, user: u}
 }
 
 // awaitByte waits for the first byte of the next frame until a deadline, zero for none.
@@ -159,7 +161,7 @@ func (r *frameReader) readSize() (int, *failure) {
 	if key := int16(binary.BigEndian.Uint16(head[lengthBytes:])); size > MaxSmallFrame && (key != int16(kmsg.Produce) || r.onlySmall) {
 		return 0, closeWith(ReasonFrameTooLarge, "invalid frame size %d: at most %d bytes are allowed for API key %d", size, MaxSmallFrame, key)
 	}
-	r.arrived = r.arrival(r.received - int64(r.br.Buffered()))
+	r.arrived = r.arrival(r.received - int64(r.br.Buffered()+len(r.queue.bytes)))
 	r.br.Discard(lengthBytes) //nolint:errcheck // they have been peeked
 	if r.readLimit = readAhead; size >= largeFrame {
 		r.readLimit = readAheadLarge
@@ -290,13 +292,20 @@ func (r *frameReader) extendDeadline(n int) {
 	}
 }
 
-// A connSource reads from the connection, past the read buffer.
+// A connSource reads past the read buffer: from the queue, and then from the connection.
 type connSource struct{ r *frameReader }
 
-// Read reads from the connection. It repeats a read that ended at an earlier deadline than the current
-// one, see deadline.
 func (s connSource) Read(p []byte) (int, error) {
-	for r := s.r; ; {
+	if n := s.r.queue.read(p); n > 0 {
+		return n, nil
+	}
+	return s.r.receive(p)
+}
+
+// receive reads from the connection. It repeats a read that ended at an earlier deadline than the current
+// one, see deadline.
+func (r *frameReader) receive(p []byte) (int, error) {
+	for {
 		if r.beforeRead != nil {
 			r.beforeRead()
 		}

@@ -23,8 +23,7 @@ type mark struct {
 	first, at time.Time
 }
 
-// readUntil reads ahead until end, until the read buffer is full, or until the client
-// closes the connection.
+// readUntil reads ahead until end, until the queue is full, or until the client closes the connection.
 func (r *frameReader) readUntil(ctx context.Context, end time.Time) {
 	r.deadline.want, r.deadline.current = end, end
 	r.conn.SetReadDeadline(end) //nolint:errcheck // then Peek fails
@@ -32,17 +31,70 @@ func (r *frameReader) readUntil(ctx context.Context, end time.Time) {
 	defer stop()
 	r.waiting = ctx
 	defer func() { r.waiting = nil }()
-	r.mark()
-	for r.readLimit = readAhead; r.br.Buffered() < r.br.Size(); r.mark() {
-		if _, err := r.br.Peek(r.br.Buffered() + 1); err != nil {
-			if !errors.Is(err, os.ErrDeadlineExceeded) {
-				now := time.Now()
-				r.closedDuringWait.CompareAndSwap(nil, &now)
-			}
-			return
-		}
+	var err error
+	for err == nil {
+		r.mark()
+		err = r.readMore()
 	}
-	r.backlog = true
+	r.backlog = r.backlog || err == errQueueFull
+	if isEnd(err) {
+		now := time.Now()
+		r.closedDuringWait.CompareAndSwap(nil, &now)
+	}
+}
+
+var errQueueFull = errors.New("no memory for further requests that wait")
+
+// isEnd reports whether an error of readMore means that the client has closed the connection.
+func isEnd(err error) bool { return err != errQueueFull && !errors.Is(err, os.ErrDeadlineExceeded) }
+
+// readMore waits for further bytes. They go to the read buffer, or to the queue if the read buffer is full.
+func (r *frameReader) readMore() error {
+	if r.br.Buffered() < r.br.Size() {
+		r.readLimit = readAhead
+		_, err := r.br.Peek(r.br.Buffered() + 1)
+		return err
+	}
+	q := &r.queue
+	if len(q.bytes) == cap(q.bytes) && !q.grow() {
+		return errQueueFull
+	}
+	n, err := r.receive(q.bytes[len(q.bytes):cap(q.bytes)])
+	q.bytes = q.bytes[:len(q.bytes)+n]
+	return err
+}
+
+// A queue has the bytes that were read ahead while the read buffer was full. If they stayed in the socket, the end of the
+// connection would not arrive either.
+type queue struct {
+	bytes  []byte
+	memory reservation
+}
+
+// grow adds capacity, and reports whether it could. It leaves half of the budget to the requests that are being handled.
+func (q *queue) grow() bool {
+	capacity, m := max(2*len(q.bytes), readAhead), &q.memory
+	if len(q.bytes) >= maxUnread || m.budget.isShort() || !m.budget.tryTake(m.user, int64(capacity)) {
+		return false
+	}
+	m.bytes += int64(capacity)
+	q.bytes = append(make([]byte, 0, capacity), q.bytes...)
+	m.shrinkTo(int64(capacity))
+	return true
+}
+
+// read moves the first bytes to p, and returns their number.
+func (q *queue) read(p []byte) int {
+	n := copy(p, q.bytes)
+	if q.bytes = q.bytes[n:]; len(q.bytes) == 0 {
+		q.free()
+	}
+	return n
+}
+
+func (q *queue) free() {
+	q.bytes = nil
+	q.memory.shrinkTo(0)
 }
 
 // waitEnded reports whether readUntil has to stop because its context has ended.
@@ -76,7 +128,7 @@ func (r *frameReader) arrival(offset int64) time.Time {
 	}
 	last := r.marks[len(r.marks)-1].at
 	if r.backlog {
-		return last // the frame was waiting, but the read buffer was full
+		return last // the frame was waiting, but the queue was full
 	}
 	r.marks = nil
 	return time.Time{}
@@ -86,17 +138,16 @@ func (r *frameReader) arrival(offset int64) time.Time {
 const closeProbe = time.Millisecond
 
 // probeClosed reports whether the client has closed the connection. It misses that if the
-// client has sent more requests than the read buffer holds.
+// client has sent more requests than the queue holds.
 func (r *frameReader) probeClosed() bool {
 	// The deadline is set directly: after Shutdown setDeadline would set it to now, and
 	// the read would return before it sees anything.
 	end := time.Now().Add(closeProbe)
 	r.deadline.want, r.deadline.current = end, end
 	r.conn.SetReadDeadline(end) //nolint:errcheck // then Peek fails
-	for r.readLimit = readAhead; r.br.Buffered() < r.br.Size(); {
-		if _, err := r.br.Peek(r.br.Buffered() + 1); err != nil {
-			return !errors.Is(err, os.ErrDeadlineExceeded)
+	for {
+		if err := r.readMore(); err != nil {
+			return isEnd(err)
 		}
 	}
-	return false
 }
