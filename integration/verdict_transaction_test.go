@@ -150,6 +150,45 @@ func TestVerdictTransaction(t *testing.T) {
 	})
 }
 
+// TestVerdictRemovedTransaction removes the records of a transaction whose commit failed, before the verdict is asked for.
+func TestVerdictRemovedTransaction(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name, next  string // next is the order of the next transaction
+		deleteTopic bool
+		want        string
+	}{
+		{"written again, records deleted", "o-0", false, "orders is exactly once"},
+		{"written again, topic deleted", "o-0", true, "orders (deleted) is exactly once"},
+		{"lost, records deleted", "o-1", false, "orders is pending: not everything could be judged"},
+		{"lost, topic deleted", "o-1", true, `never committed  key "o-0"`},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("error UNKNOWN_SERVER_ERROR before end_txn"))
+			client := b.transactionalClient(t, "tx")
+			if writeOrAbort(t, client, "o-0") || !writeOrAbort(t, client, tt.next) {
+				t.Fatal("want that only the first commit fails")
+			}
+			admin, all := kadm.NewClient(client), kadm.Offsets{}
+			all.AddOffset("orders", 0, -1, -1)
+			var err error
+			if tt.deleteTopic {
+				_, err = admin.DeleteTopic(timeout(t), "orders")
+			} else {
+				_, err = admin.DeleteRecords(timeout(t), all)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			client.Close()
+			if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), tt.want) {
+				t.Errorf("want %q: %s", tt.want, v)
+			}
+		})
+	}
+}
+
 // TestVerdictAbortAndRetry runs the usual loop: a transaction that fails is aborted, and the same producer writes its
 // record again. The records are equal on purpose.
 func TestVerdictAbortAndRetry(t *testing.T) {

@@ -65,9 +65,12 @@ func (f *inFlight) add(req *wire.Request, a arrival, s *state) *request {
 // remove ends a request, and wakes those who wait for it.
 func (f *inFlight) remove(r *request) {
 	*r = request{}
-	i, last := slices.Index(f.requests, r), len(f.requests)-1
-	copy(f.requests[i:], f.requests[i+1:])
-	f.requests[last] = r
+	last := len(f.requests) - 1
+	if f.requests[last] != r {
+		i := slices.Index(f.requests, r)
+		copy(f.requests[i:], f.requests[i+1:])
+		f.requests[last] = r
+	}
 	f.requests = f.requests[:last]
 	if f.changed != nil {
 		close(f.changed)

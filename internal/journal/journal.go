@@ -66,6 +66,7 @@ type Journal struct {
 // state is what Reset replaces, besides the tracker.
 type state struct {
 	identity      verdict.Identity // does not change
+	began         time.Time        // of the last Reset; zero for none
 	events        eventLog
 	partitions    map[wire.TopicPartition]*partition
 	lastPartition *partition // that was looked up last
@@ -99,7 +100,7 @@ func newState(o Options, id verdict.Identity) *state {
 }
 
 // Reset forgets everything but the expected numbers of records, as between two tests.
-// Requests that are being handled are ignored. Subscribers stay, and see events numbered
+// Requests that have already arrived are ignored. Subscribers stay, and see events numbered
 // from 1 again.
 func (j *Journal) Reset() { j.withLock(func() { j.resetLocked(j.state.identity) }) }
 
@@ -108,6 +109,7 @@ func (j *Journal) resetLocked(id verdict.Identity) {
 		j.countFrom[tp] = max(j.countFrom[tp], p.end)
 	}
 	j.state = newState(j.options, id)
+	j.state.began = time.Now()
 	j.tracker.Reset()
 }
 
@@ -172,6 +174,8 @@ func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply
 		j.withLock(func() { j.tracker.CommitsOffsets(writer, offsetsIn(body), r.at) })
 	case *kmsg.FetchRequest:
 		j.fetched(req.Client, req.Conn.ID, body)
+	case *kmsg.DeleteTopicsRequest:
+		j.checkBeforeDeletion(ctx, body)
 	}
 	return j.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
 		if req.Pipelined {

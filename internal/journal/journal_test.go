@@ -67,6 +67,29 @@ orders is not exactly once (seed 0)
     to do: check the result of each send, and send again what failed`)
 }
 
+func TestAcrossReset(t *testing.T) {
+	t.Run("a sequence number is used again", func(t *testing.T) {
+		s := newSetup(t, Options{})
+		p := s.peer("c")
+		p.send(by(1000, 0, "o-0=v"))
+		s.journal.Reset()
+		p.send(by(1000, 0, "o-1=v"))
+		if v := s.verdict(); v.Totals[verdict.FalselyAcknowledged] != 1 {
+			t.Error(v)
+		}
+	})
+	t.Run("a request has waited on its connection", func(t *testing.T) {
+		s := newSetup(t, Options{}, "disconnect before produce")
+		req := s.peer("c").request(produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: plain("o-0").raw()}))
+		req.Arrived = time.Now().Add(-time.Second)
+		s.journal.Reset()
+		s.journal.Handle(t.Context(), req)
+		if v := s.verdict(); len(v.Findings) > 0 {
+			t.Error(v)
+		}
+	})
+}
+
 // beginTransaction gets a producer for a transactional id. It returns that request, and one for a record in a transaction.
 func (p *peer) beginTransaction(id string) (*kmsg.InitProducerIDRequest, *kmsg.ProduceRequest) {
 	initialize := kmsg.NewPtrInitProducerIDRequest()

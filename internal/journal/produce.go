@@ -79,6 +79,10 @@ func (j *Journal) arrive(req *wire.Request, a arrival, transactional *string) *r
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	r := j.inFlight.add(req, a, j.state)
+	if a.at.Before(j.state.began) { // it has waited on its connection since before the reset
+		r.state = new(state)
+		return r
+	}
 	for i := range req.Batches {
 		b := &req.Batches[i]
 		b.Attempt = 1
@@ -214,7 +218,9 @@ func (d *deliveries) judgeRecords(q *uncertainBatch, records verdict.Records, di
 // the batches that may be copies of others.
 func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 	j, req := d.journal, d.req
-	results, responses := responsesIn(reply.Result), responsesIn(reply.Response)
+	var results, responses partitionResponses
+	results.init(reply.Result)
+	responses.init(reply.Response)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if d.state != j.state {
@@ -237,7 +243,11 @@ func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 		e.setBatch(b)
 		result := results.find(b.Topic, b.Partition)
 		e.Result.set(result, b)
-		e.Response.set(d.status, responses.find(b.Topic, b.Partition))
+		response := result
+		if reply.Response != reply.Result {
+			response = responses.find(b.Topic, b.Partition)
+		}
+		e.Response.set(d.status, response)
 		if len(reply.Fired) > 0 {
 			e.Rules = rulesOn(reply.Fired, &wire.TopicPartition{Topic: b.Topic, Partition: b.Partition})
 		}
@@ -275,7 +285,7 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, judgeAll, hasTime boo
 	var k earlierDelivery
 	shown := Outcome("")                                               // by the event, if another one counts
 	if e.Result.Outcome == Accepted && e.Result.BaseOffset < p.start { // a retry of a batch from before the reset
-		e.Result.Outcome = Duplicate
+		e.Result.Outcome, k.compareLog = Duplicate, true
 	} else if sent := s.sentBatch(p, b, e.Client); sent != nil {
 		k, shown = sent.record(e, d.request, hasTime)
 	} else {
@@ -421,7 +431,15 @@ func (b *sentBatch) record(e *Event, h *request, hasTime bool) (k earlierDeliver
 // judgeUnread judges batches that were sent and never read.
 func (j *Journal) judgeUnread(req *wire.Request, produce *kmsg.ProduceRequest) {
 	a, now := j.arrivalOf(req), time.Now()
+	beforeReset := false
+	if j.withLock(func() { beforeReset = a.at.Before(j.state.began) }); beforeReset {
+		return
+	}
 	a.noticeClose(req.Conn)
+	rule := firedRules(req.Conn.DroppedBy())
+	if slow, ok := req.Conn.Memo.(*slowResponse); ok && rule == "" { // the client did not wait any longer
+		rule = slow.rule
+	}
 	status := Closed
 	if produce.Acks == 0 {
 		status = NotRequested
@@ -453,7 +471,7 @@ func (j *Journal) judgeUnread(req *wire.Request, produce *kmsg.ProduceRequest) {
 				return
 			}
 			d := deliveryOf(&e, a.at, a.giveUp(), now)
-			d.Rule = firedRules(req.Conn.DroppedBy())
+			d.Rule = rule
 			j.tracker.Add(d, x, records, time.Time{})
 		})
 	}

@@ -16,11 +16,10 @@ type partitionResponses struct {
 	topic, partition int // where to look next
 }
 
-func responsesIn(resp kmsg.Response) (r partitionResponses) {
+func (r *partitionResponses) init(resp kmsg.Response) {
 	if produce, ok := resp.(*kmsg.ProduceResponse); ok {
 		r.topics = produce.Topics
 	}
-	return r
 }
 
 // find returns nil if the response does not name the partition.
@@ -104,10 +103,11 @@ func (r *ClientResponse) set(status ResponseStatus, resp *kmsg.ProduceResponseTo
 		r.Status = Dropped
 		return
 	}
-	r.Code, r.Error = resp.ErrorCode, wire.ErrorText(resp.ErrorCode)
 	if resp.ErrorCode == 0 {
-		r.BaseOffset = resp.BaseOffset
+		r.Error, r.BaseOffset = "NONE", resp.BaseOffset
+		return
 	}
+	r.Code, r.Error = resp.ErrorCode, wire.ErrorText(resp.ErrorCode)
 }
 
 // rulesOn lists the rules that fired on a partition, or on any if at is nil.

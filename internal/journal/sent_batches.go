@@ -61,7 +61,7 @@ func (b *sentBatch) arrivedIn(x *verdict.Transaction) {
 // numbers of events and fault rules. The broker has its own memory of the last five.
 type sentBatches struct {
 	ring   [maxSent]sentBatch
-	newest int // position in ring
+	newest uint // position in ring
 
 	// next is the sequence number after the newest batch, which has this epoch. inRow counts the newest
 	// batches without a gap between them. If they fill the ring, a batch that begins at next is new, and
@@ -73,8 +73,8 @@ type sentBatches struct {
 
 // find returns the batch if it was sent before and is still remembered, otherwise nil.
 func (d *sentBatches) find(h *kmsg.RecordBatch) *sentBatch {
-	for i := range d.ring {
-		b := &d.ring[(d.newest+len(d.ring)-i)%len(d.ring)]
+	for i := range uint(maxSent) {
+		b := &d.ring[(d.newest+maxSent-i)%maxSent]
 		if b.first == h.FirstSequence && b.records == h.NumRecords && b.epoch == h.ProducerEpoch && b.attempts > 0 {
 			return b
 		}
@@ -95,7 +95,7 @@ func (d *sentBatches) findOrAdd(h *kmsg.RecordBatch) *sentBatch {
 	}
 	d.inRow++
 	for range len(d.ring) + 1 { // skips batches that are still being handled, because their responses need the entry
-		d.newest = (d.newest + 1) % len(d.ring)
+		d.newest = (d.newest + 1) % maxSent
 		if oldest := &d.ring[d.newest]; oldest.responses >= oldest.attempts {
 			break
 		}

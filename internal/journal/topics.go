@@ -84,10 +84,11 @@ func (p *partition) truncate(end int64) {
 // partitionLocked returns a partition, and adds it if it is new. It returns nil if there are
 // maxPartitions already.
 func (j *Journal) partitionLocked(name string, number int32) *partition {
-	s, tp := j.state, wire.TopicPartition{Topic: name, Partition: number}
-	if s.lastPartition != nil && s.lastPartition.TopicPartition == tp {
-		return s.lastPartition
+	s := j.state
+	if p := s.lastPartition; p != nil && p.Partition == number && p.Topic == name {
+		return p
 	}
+	tp := wire.TopicPartition{Topic: name, Partition: number}
 	p := s.partitions[tp]
 	if p == nil && name != "" && len(s.partitions) < maxPartitions {
 		p = &partition{TopicPartition: tp, tracked: j.tracker.AddTopic(name), random: rand.Uint64(), start: j.countFrom[tp]}

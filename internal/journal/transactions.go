@@ -102,7 +102,11 @@ func (j *Journal) endTxn(ctx context.Context, req *wire.Request, r *kmsg.EndTxnR
 	d := deliveries{journal: j, request: j.arrive(req, j.arrivalOf(req), nil)}
 	defer d.leave()
 	var x *verdict.Transaction
-	j.withLock(func() { x = j.tracker.Ending(writerOf(r), r.Commit, d.at) })
+	j.withLock(func() {
+		if d.state == j.state {
+			x = j.tracker.Ending(writerOf(r), r.Commit, d.at)
+		}
+	})
 	finish := func(d *deliveries, ctx context.Context, reply *wire.Reply) {
 		j.finishEndTxn(ctx, d.request, r, x, reply)
 	}
@@ -130,18 +134,21 @@ func (j *Journal) finishEndTxn(ctx context.Context, h *request, r *kmsg.EndTxnRe
 
 	ctx = context.WithoutCancel(ctx) // the log is read also after a crash
 	unknown, early := false, false
-	var inDoubt []*verdict.Transaction
+	var inDoubt, failed []*verdict.Transaction
 	j.withLock(func() {
 		j.changed, e.LastFault = true, j.state.fired[req.Client]
 		if e.Done || e.Commit && e.Rejected {
 			inDoubt = j.tracker.SettleEarly(r.TransactionalID, x, &e)
 		}
-		early = h.state == j.state && e.Done && r.Version < 5 && (x == nil || x.Ended)
+		early = e.Done && r.Version < 5 && (x == nil || x.Ended || h.state != j.state)
 		if h.state == j.state && x != nil {
 			if j.tracker.EndTransaction(x, e) {
 				inDoubt = append(inDoubt, x)
 			}
 			unknown = j.tracker.Unknown(x)
+			if e.Done && e.Commit && !j.options.Shared { // a real cluster may be slow to read, and removes records late
+				failed = j.tracker.FailedBefore(x)
+			}
 		}
 		if h.late {
 			j.inFlight.reorderUntil(now.Add(slowTime))
@@ -155,6 +162,9 @@ func (j *Journal) finishEndTxn(ctx context.Context, h *request, r *kmsg.EndTxnRe
 	}
 	for _, x := range inDoubt {
 		j.addInDoubt(ctx, x)
+	}
+	for _, before := range failed {
+		j.checkRepeatedBy(ctx, before, j.snapshot(x))
 	}
 }
 
@@ -196,8 +206,8 @@ func (j *Journal) findMarker(ctx context.Context, x *verdict.Transaction) (ended
 	x = j.snapshot(x)
 	for _, in := range x.Ranges {
 		log := j.ReadBack(in.Topic, false)
-		_, end, err := log.Bounds(ctx, in.Partition)
-		if err != nil {
+		start, end, err := log.Bounds(ctx, in.Partition)
+		if err != nil || start > in.Last+1 { // then the first marker may be that of a later transaction
 			continue
 		}
 		err = log.EachBatch(ctx, in.Partition, in.Last+1, end, func(b *kmsg.RecordBatch, raw []byte) error {
@@ -216,16 +226,23 @@ func (j *Journal) findMarker(ctx context.Context, x *verdict.Transaction) (ended
 
 // addInDoubt judges the records of a transaction that is not certainly committed, although its client may believe it.
 func (j *Journal) addInDoubt(ctx context.Context, x *verdict.Transaction) {
-	j.readTransaction(ctx, x, j.identity(), func(d verdict.Delivery, records verdict.Records) { //nolint:errcheck // what was deleted meanwhile needs no verdict
+	err := j.readTransaction(context.WithoutCancel(ctx), x, j.identity(), func(d verdict.Delivery, records verdict.Records) {
 		j.withLock(func() { j.tracker.AddInDoubt(x, d, records) })
 	})
+	if err != nil {
+		j.withLock(func() { j.tracker.SetUnreadable(x) })
+	}
 }
 
-func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, id verdict.Identity, yield func(verdict.Delivery, verdict.Records)) error {
+var errRemoved = errors.New("retention or DeleteRecords has removed records")
+
+// readTransaction calls yield for each batch of a transaction that the log has. It returns errRemoved if these are not all.
+func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, id verdict.Identity, yield func(verdict.Delivery, verdict.Records)) (removed error) {
 	x = j.snapshot(x)
 	for _, in := range x.Ranges {
-		log := j.ReadBack(in.Topic, false)
+		log, hasFirst := j.ReadBack(in.Topic, false), false
 		err := log.EachBatch(ctx, in.Partition, in.First, in.Last+1, func(b *kmsg.RecordBatch, raw []byte) error {
+			hasFirst = hasFirst || b.FirstOffset <= in.First
 			if b.ProducerID != x.ProducerID() || recordbatch.IsControl(b.Attributes) {
 				return nil
 			}
@@ -238,8 +255,11 @@ func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, i
 		if err != nil {
 			return err
 		}
+		if !hasFirst {
+			removed = errRemoved
+		}
 	}
-	return nil
+	return removed
 }
 
 // ReadLog looks in the log of a real cluster for the records of transactions that were not committed, for equal records, and for
@@ -304,62 +324,4 @@ func (j *Journal) checkLeaders(ctx context.Context, p *partition, log *readback.
 		}
 	}
 	return confirmed
-}
-
-// checkUncommitted forgets transactions that were never committed if all of their records were written again, as after
-// a crash. It reports whether there were any. An open transaction may still be committed, so it is checked only if the
-// verdict is final.
-func (j *Journal) checkUncommitted(ctx context.Context, final bool) (forgot bool) {
-	var open []*verdict.Transaction
-	j.withLock(func() { open = j.tracker.Undecided(final) })
-	id := j.identity()
-	for _, x := range open {
-		ended, committed := j.findMarker(ctx, x)
-		if committed { // by a delayed EndTxn request
-			j.endFromLog(ctx, x)
-			continue
-		}
-		var again *verdict.Rewrites // nil if the log need not be searched
-		identity, reprocessed := id, false
-		j.withLock(func() {
-			x.TimedOut = ended
-			if ended && x.Abandoned {
-				j.tracker.Forget(x)
-				return
-			}
-			if reprocessed = j.tracker.Reprocessed(x); reprocessed && (id == verdict.IdentityNone || id == verdict.IdentityValue) {
-				identity = verdict.IdentityKey // the values may differ
-			}
-			again = j.tracker.NewRewrites(x, identity)
-		})
-		if again == nil {
-			forgot = true
-			continue
-		}
-		topics := make(map[string]bool)
-		err := j.readTransaction(ctx, x, identity, func(d verdict.Delivery, records verdict.Records) {
-			topics[d.Topic] = true
-			again.Add(records)
-		})
-		for topic := range topics {
-			if err == nil {
-				err = j.readCounted(topic, false).EachBatchOfAll(ctx, func(partition int32, b *kmsg.RecordBatch, raw []byte) error {
-					again.Read(topic, partition, b, raw)
-					return nil
-				})
-			}
-		}
-		switch {
-		case err != nil:
-		case again.Complete() || reprocessed && !again.LacksFew():
-			j.withLock(func() { j.tracker.Forget(x) })
-			forgot = true
-		case final:
-			err = j.readTransaction(ctx, x, identity, func(d verdict.Delivery, records verdict.Records) { again.AddLost(d.Topic, records) })
-			if err == nil {
-				j.withLock(func() { x.SetLost(again) })
-			}
-		}
-	}
-	return forgot
 }

@@ -60,7 +60,15 @@ func (t *Tracker) report(topic *Tracked, q Query, at moment, inFlight int) Topic
 		Name: topic.Name, Deleted: topic.deleted, Seed: t.seed, State: ExactlyOnce, Counts: topic.Counts, severalPartitions: topic.severalPartitions,
 		Totals: make(map[Kind]int), Findings: []Finding{}, doubts: make(map[string]*doubt),
 	}
-	all := append(topic.judge(&r, at), t.uncommitted(topic, &r, at)...)
+	all := topic.judge(&r, at)
+	for _, f := range t.uncommitted(topic, &r) {
+		if !at.final {
+			r.Pending += f.records
+			continue
+		}
+		r.Totals[NeverCommitted] += f.records
+		all = append(all, f)
+	}
 	if q.Ordered {
 		for i := range topic.reordered {
 			c := &topic.reordered[i]
@@ -93,6 +101,10 @@ func (t *Tracker) report(topic *Tracked, q Query, at moment, inFlight int) Topic
 	if topic.skipped > 0 {
 		r.undecided = true
 		r.Limits = append(r.Limits, fmt.Sprintf("%s in doubt beyond the first %d could not be judged", Plural(topic.skipped, "record", "records"), MaxRecords))
+	}
+	if i := slices.IndexFunc(topic.unreadable, (*Transaction).needsRecords); i >= 0 {
+		r.undecided = true
+		r.Limits = append(r.Limits, fmt.Sprintf("transaction %q could not be judged, because its records cannot be read any more: keep the records until the verdict", topic.unreadable[i].ID))
 	}
 	if !topic.deleted {
 		r.Pending += inFlight
@@ -138,6 +150,9 @@ func (t *Tracked) judge(r *Topic, at moment) (all []*problem) {
 			if state.kind == Missing && x.last().txn.wentBack() {
 				continue // the program writes it again, maybe with another value
 			}
+			if c := x.last(); state.kind == CommitUnconfirmed && t.deleted && (c.txn.commit.Response == Success || c.txn.confirmedByOffsets) {
+				continue // the client got the response to its retry after the topic was deleted
+			}
 			if state.kind == Missing && t.storedLater(&g, x.last()) {
 				r.replaced++
 				continue
@@ -173,7 +188,13 @@ func (t *Tracked) storedLater(g *group, c *recordCopy) bool {
 }
 
 // uncommitted finds the records of transactions that were not committed.
-func (t *Tracker) uncommitted(topic *Tracked, r *Topic, at moment) (all []*problem) {
+func (t *Tracker) uncommitted(topic *Tracked, r *Topic) (all []*problem) {
+	if topic.deleted {
+		return slices.DeleteFunc(slices.Clone(topic.uncommitted), func(f *problem) bool {
+			x := f.transaction
+			return (x.Ended || x.WantsAbort()) && !x.abortedByMistake() // its client has ended it since
+		})
+	}
 	for _, x := range t.Uncommitted() {
 		n := 0
 		var ranges []Range
@@ -197,13 +218,10 @@ func (t *Tracker) uncommitted(topic *Tracked, r *Topic, at moment) (all []*probl
 			lost.number += in.Records
 		}
 		switch {
-		case lost.number == 0 || topic.deleted:
-		case x.givenUp && len(x.skippedInput()) == 0, x.TimedOut && !x.wantsCommit && len(x.offsets) == 0 && topic.hasInput: // the input will be read again
+		case lost.number == 0 || x.unreadable:
+		case x.givenUp && len(x.skippedInput()) == 0, x.TimedOut && !x.wantsCommit && len(x.offsets) == 0 && x.takenOver && topic.hasInput: // the input will be read again
 			r.givenUp += lost.number
-		case !at.final:
-			r.Pending += lost.number
 		default:
-			r.Totals[NeverCommitted] += lost.number
 			all = append(all, &problem{kind: NeverCommitted, records: lost.number, transaction: x, lost: lost, ranges: ranges, input: input})
 		}
 	}

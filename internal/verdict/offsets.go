@@ -272,6 +272,11 @@ func (t *Tracker) OffsetsRead(client string, offsets Offsets, byConsumer bool) {
 		}
 	}
 	open := t.Uncommitted()
+	if byConsumer && len(open) > 0 && t.readBeyond(offsets) {
+		for _, x := range open {
+			x.takenOver = true
+		}
+	}
 	for p, offset := range offsets {
 		t.setGroupOffset(p, offset)
 		if !byConsumer {
@@ -287,6 +292,21 @@ func (t *Tracker) OffsetsRead(client string, offsets Offsets, byConsumer bool) {
 			x.confirmedByOffsets = true
 		}
 	}
+}
+
+// readBeyond reports whether a consumer has read beyond one of the committed offsets.
+func (t *Tracker) readBeyond(offsets Offsets) bool {
+	farthest := make(map[consumerPartition]int64) // of all connections
+	for c, at := range t.positions {
+		c.connection = 0
+		farthest[c] = max(farthest[c], at.end)
+	}
+	for p, offset := range offsets {
+		if farthest[consumerPartition{0, p.Topic, p.Partition}] > max(offset, 0) {
+			return true
+		}
+	}
+	return false
 }
 
 func (x *Transaction) commitsOffset(p GroupPartition, offset int64) bool {

@@ -39,7 +39,7 @@ func (f *problem) transactionFinding() Finding {
 	switch {
 	case x.givenUp:
 		state, r.Advice = "which was aborted after an error, and the consumer group went past its input", "after an abort, go back to the committed offsets"
-	case x.Aborted, x.TimedOut && x.wantsCommit:
+	case x.Aborted, (x.TimedOut || x.abortRejected) && x.wantsCommit:
 		state, r.Advice = "whose commit failed", "write the records again in a new transaction; if the program did that with other headers or values, --identity key finds them"
 	case x.TimedOut:
 		state = "which timed out"

@@ -83,6 +83,13 @@ func (s *Rewrites) Add(records Records) {
 	}
 }
 
+// Remove removes records that a later transaction has committed.
+func (s *Rewrites) Remove(records Records) {
+	for _, r := range records.list {
+		s.remove([]copied{{r.hash, r.timestamp}})
+	}
+}
+
 // AddLost remembers which records were not written again. The caller passes the same records as to Add, after it has
 // read the log.
 func (s *Rewrites) AddLost(topic string, records Records) {
@@ -146,6 +153,15 @@ func (x *Transaction) Clone() *Transaction {
 	c := *x
 	c.Ranges = slices.Clone(x.Ranges)
 	return &c
+}
+
+// frozen returns a copy of an aborted transaction, so that Forget does not change the verdict on a deleted topic. It returns any other
+// transaction itself, because its client may still end it.
+func (x *Transaction) frozen() *Transaction {
+	if x.Aborted {
+		return x.Clone()
+	}
+	return x
 }
 
 func (x *Transaction) records() (n int) {

@@ -87,18 +87,20 @@ type Tracked struct {
 	deleted           bool
 	severalPartitions bool // there are batches for more than one partition
 
-	counted   uint64        // Counts.Records at the last call of SetEqual
-	complete  uint64        // Counts.Records at the last call of SetComplete
-	reordered []recordCopy  // records that are after records that were sent later, the first MaxFindings
-	replaced  int           // records that failed, and that an equal one replaced later
-	sameInput int           // records of transactions that did not advance a consumer group
-	hasInput  bool          // transactions with its records have committed offsets of a consumer group
-	truncated []Range       // that a new leader did not have
-	late      int           // successful responses after which the client may have given up
-	slowest   time.Duration // the longest response time among late
+	counted     uint64        // Counts.Records at the last call of SetEqual
+	complete    uint64        // Counts.Records at the last call of SetComplete
+	reordered   []recordCopy  // records that are after records that were sent later, the first MaxFindings
+	replaced    int           // records that failed, and that an equal one replaced later
+	sameInput   int           // records of transactions that did not advance a consumer group
+	hasInput    bool          // transactions with its records have committed offsets of a consumer group
+	truncated   []Range       // that a new leader did not have
+	uncommitted []*problem    // when the topic was deleted
+	late        int           // successful responses after which the client may have given up
+	slowest     time.Duration // the longest response time among late
 
 	// What was left out, for Topic.Limits.
-	skipped int // records that were not remembered because of MaxRecords
+	skipped    int            // records that were not remembered because of MaxRecords
+	unreadable []*Transaction // see SetUnreadable
 }
 
 // New returns a Tracker. Reports name the seed. A retryTimeout of 0 means DefaultRetryTimeout.
@@ -445,8 +447,15 @@ func (t *Tracker) Delete(name string) {
 	if topic == nil {
 		return
 	}
+	topic.uncommitted = t.uncommitted(topic, &Topic{})
+	for _, f := range topic.uncommitted {
+		f.transaction = f.transaction.frozen()
+	}
+	for i, x := range topic.unreadable {
+		topic.unreadable[i] = x.frozen()
+	}
 	t.replaced = slices.DeleteFunc(t.replaced, func(x *Transaction) bool { return x.output == name && len(x.lostInput()) > 0 })
-	for _, x := range t.Uncommitted() {
+	for _, x := range append(t.Uncommitted(), t.ended...) {
 		delete(x.lost, name)
 		x.Ranges = slices.DeleteFunc(x.Ranges, func(r Range) bool {
 			if r.Topic == name && !x.Ended {

@@ -16,6 +16,7 @@ type Transaction struct {
 
 	offsets   map[GroupPartition]*inputOffset // that are committed with it
 	hasOutput bool                            // another transaction has the output for its input, as far as that was assumed
+	takenOver bool                            // while it was open, a consumer took over input that had been read and not committed
 	began     time.Time                       // when its producer began, or the transaction before ended; zero if that is unknown
 
 	// Abandoned means that the client aborted it, but the broker rejected that: nothing had been written,
@@ -30,17 +31,20 @@ type Transaction struct {
 	ending             int  // EndTxn requests that are being handled
 	requests           int  // EndTxn requests so far
 	wantsCommit        bool // the client has sent a request to commit it
+	abortRejected      bool // the broker has rejected a request to abort it, as after a timeout
 	endedAt            time.Time
 	endedEarly         bool // see End.Early
 	early              *End // see NextOpen
 	newProducer        bool // InitProducerId came before the next transaction, so its producer does not know how this one ended
 	confirmedByOffsets bool // the client learned from committed offsets that it succeeded
 
-	failed   map[failedBatch]struct{} // batches that failed, and were not acknowledged later; one without a topic is another request
-	failedBy string                   // the last fault rule that caused one of these failures
-	givenUp  bool                     // the client aborted it after an error: a note instead of a finding
-	output   string                   // the topic that its group wrote to when it went past the input, or ""
-	lost     map[string]lostRecords   // by topic; nil before SetLost
+	failed     map[failedBatch]struct{} // batches that failed, and were not acknowledged later; one without a topic is another request
+	failedBy   string                   // the last fault rule that caused one of these failures
+	givenUp    bool                     // the client aborted it after an error: a note instead of a finding
+	output     string                   // the topic that its group wrote to when it went past the input, or ""
+	lost       map[string]lostRecords   // by topic; nil before SetLost
+	unreadable bool                     // see SetUnreadable
+	searched   bool                     // see FailedBefore
 
 	notStored int // records that the broker took for retries of aborted ones
 
@@ -155,6 +159,13 @@ func (x *Transaction) writtenAfter(arrived time.Time) bool {
 // confirmed reports whether the client got a success for the commit in time.
 func (x *Transaction) confirmed() bool { return x.commit.Response == Success && !x.commit.Late() }
 
+// WantsAbort reports whether the client tried to abort the transaction, and not to commit it. Unlike with Abandoned, the client may not
+// have got a response.
+func (x *Transaction) WantsAbort() bool { return x.Abandoned || x.abortRejected && !x.wantsCommit }
+
+// IsEnding reports whether an EndTxn request for the transaction is being handled.
+func (x *Transaction) IsEnding() bool { return x.ending > 0 }
+
 // confirmedFor reports whether the client knew about the commit when it wrote next. A response at the moment when the client
 // may have given up counts as read, unless next has the same transactional id.
 func (x *Transaction) confirmedFor(next *Transaction) bool {
@@ -165,6 +176,7 @@ func (x *Transaction) confirmedFor(next *Transaction) bool {
 func (x *Transaction) Appended(d *Delivery, records int) {
 	c := &x.commit
 	c.ProducerID, c.Epoch, c.Client, c.Connection, c.GiveUp = d.ProducerID, d.Epoch, d.Client, d.Connection, d.Responded
+	x.lost, x.unreadable = nil, false
 	last := d.Offset + int64(records) - 1
 	r := x.rangeIn(d.Topic, d.Partition)
 	if r == nil {
@@ -275,6 +287,7 @@ func (t *Tracker) EndTransaction(x *Transaction, e End) (inDoubt bool) {
 		return false // the client goes by the last request that it sent
 	case !e.Done:
 		x.commit.Rule = cmp.Or(e.Rule, x.commit.Rule)
+		x.abortRejected = x.abortRejected || e.Rejected && !e.Commit
 		x.Abandoned = x.Abandoned || e.Rejected && e.Response == Failure && !e.Commit && !x.wantsCommit
 		if x.Abandoned && len(x.Ranges) == 0 {
 			x.givenUp = !x.wantsCommit && len(x.failed) > 0
@@ -462,14 +475,50 @@ func (t *Tracker) Undecided(final bool) []*Transaction {
 	return slices.DeleteFunc(t.Uncommitted(), func(x *Transaction) bool { return !final && (!x.Aborted || x.givenUp) })
 }
 
+// FailedBefore lists the transactions whose commit failed, and whose records x may have written again. It lists each only once.
+func (t *Tracker) FailedBefore(x *Transaction) (all []*Transaction) {
+	for _, o := range t.replaced {
+		if o.ID == x.ID && o.Aborted && !o.givenUp && !o.searched && len(o.Ranges) > 0 && len(x.Ranges) > 0 {
+			o.searched, all = true, append(all, o)
+		}
+	}
+	return all
+}
+
+// SetUnreadable records that the log does not have all records of a transaction any more. Its topics cannot be judged, unless
+// the client learns that it is committed, or gives it up.
+func (t *Tracker) SetUnreadable(x *Transaction) {
+	x.unreadable = true
+	for _, r := range x.Ranges {
+		if topic := t.topics[r.Topic]; topic != nil && !slices.Contains(topic.unreadable, x) {
+			topic.unreadable = slices.DeleteFunc(topic.unreadable, func(o *Transaction) bool { return !o.needsRecords() })
+			topic.unreadable = append(topic.unreadable[:min(len(topic.unreadable), maxEnded)], x)
+		}
+	}
+}
+
+// abortedByMistake reports whether a transaction was aborted, although its client wanted to commit it or went past its input.
+func (x *Transaction) abortedByMistake() bool {
+	return x.Aborted && (x.wantsCommit || len(x.skippedInput()) > 0)
+}
+
+// needsRecords reports whether the verdict on a transaction depends on records that cannot be read.
+func (x *Transaction) needsRecords() bool {
+	if x.Aborted {
+		return x.unreadable && x.abortedByMistake()
+	}
+	return !x.confirmedFor(nil) && !x.confirmedByOffsets
+}
+
 // Forget ends an open transaction after another transaction has committed all of its records.
 func (t *Tracker) Forget(x *Transaction) {
 	if len(x.lostInput()) > 0 {
 		return
 	}
 	x.givenUp = x.givenUp || len(x.failed) > 0 // what failed is not among the records that were written again
+	x.unreadable = false
 	t.end(x, true)
 }
 
 // SetLost records which records of a transaction were not written again.
-func (x *Transaction) SetLost(s *Rewrites) { x.lost = s.lost }
+func (x *Transaction) SetLost(s *Rewrites) { x.lost, x.unreadable = s.lost, false }

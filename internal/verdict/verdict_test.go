@@ -766,13 +766,34 @@ func TestReordered(t *testing.T) {
 	}
 }
 
+// TestTimedOutBesideProcessor lets a transaction without offsets time out in a topic that another program writes its output to.
+func TestTimedOutBesideProcessor(t *testing.T) {
+	for name, tt := range map[string]struct {
+		fetched int64 // by a consumer, before the next one begins at offset 5
+		want    State
+	}{
+		"its input is taken over": {6, ExactlyOnce},
+		"no input is read again":  {5, NotExactlyOnce},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tracker := track(t, []sent{at(0, "a").by(7, 0, 0).in("tx").stored(0).with(Success)})
+			tracker.Fetched(Consumer{Client: "first", Connection: 2}, "input", 0, tt.fetched, nil)
+			tracker.OffsetsRead("second", Offsets{{"group", "input", 0}: 5}, true)
+			tracker.Current("tx").TimedOut, tracker.Topic("orders").hasInput = true, true
+			if r := tracker.Report(Query{Final: true}, start.Add(time.Minute), nil, nil); r.State != tt.want {
+				t.Errorf("want %s: %s", tt.want, r)
+			}
+		})
+	}
+}
+
 // TestDeletedTopic deletes a topic with an open transaction, and creates it again.
 func TestDeletedTopic(t *testing.T) {
 	tracker := track(t, []sent{at(0, "a").by(7, 0, 0).in("tx").stored(0).with(Success)})
 	tracker.Delete("orders")
 	tracker.AddTopic("orders").Counts.Records++
 	r := tracker.Report(Query{Final: true}, start.Add(time.Second), nil, nil)
-	if len(r.Topics) != 2 || r.State != ExactlyOnce || r.Topics[0].Counts.Aborted != 1 || r.Topics[1].Counts.Aborted != 0 {
+	if len(r.Topics) != 2 || r.Topics[0].Totals[NeverCommitted] != 1 || r.Topics[1].State != ExactlyOnce || r.Topics[0].Counts.Aborted != 1 || r.Topics[1].Counts.Aborted != 0 {
 		t.Errorf("%s", r)
 	}
 }

@@ -1,0 +1,104 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// checkUncommitted forgets transactions that were never committed if all of their records were written again, as after
+// a crash. It reports whether there were any to check. An open transaction may still be committed, so it is checked only if the
+// verdict is final.
+func (j *Journal) checkUncommitted(ctx context.Context, final bool) (checked bool) {
+	var open []*verdict.Transaction
+	j.withLock(func() { open = j.tracker.Undecided(final) })
+	for _, x := range open {
+		j.checkTransaction(ctx, x)
+	}
+	return len(open) > 0
+}
+
+// checkBeforeDeletion checks the uncommitted transactions of topics while their records can still be read.
+func (j *Journal) checkBeforeDeletion(ctx context.Context, r *kmsg.DeleteTopicsRequest) {
+	deleted := func(in verdict.Range) bool {
+		return slices.Contains(r.TopicNames, in.Topic) ||
+			slices.ContainsFunc(r.Topics, func(t kmsg.DeleteTopicsRequestTopic) bool { return t.Topic == nil || *t.Topic == in.Topic }) // nil: by id
+	}
+	var open []*verdict.Transaction
+	j.withLock(func() { open = j.tracker.Uncommitted() })
+	for _, x := range open {
+		if now := j.snapshot(x); slices.ContainsFunc(now.Ranges, deleted) && (now.Aborted || !now.IsEnding()) {
+			j.checkTransaction(ctx, x)
+		}
+	}
+}
+
+// checkTransaction searches the log for the records of a transaction that was not committed.
+func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction) {
+	ended, committed := j.findMarker(ctx, x)
+	if committed { // by a delayed EndTxn request
+		j.endFromLog(ctx, x)
+		return
+	}
+	var again *verdict.Rewrites // nil if the log need not be searched
+	id, reprocessed := j.identity(), false
+	j.withLock(func() {
+		x.TimedOut = ended
+		if ended && x.WantsAbort() {
+			j.tracker.Forget(x)
+			return
+		}
+		if reprocessed = j.tracker.Reprocessed(x); reprocessed && (id == verdict.IdentityNone || id == verdict.IdentityValue) {
+			id = verdict.IdentityKey // the values may differ
+		}
+		again = j.tracker.NewRewrites(x, id)
+	})
+	if again == nil {
+		return
+	}
+	topics := make(map[string]bool)
+	err := j.readTransaction(ctx, x, id, func(d verdict.Delivery, records verdict.Records) {
+		topics[d.Topic] = true
+		again.Add(records)
+	})
+	for topic := range topics {
+		if err == nil {
+			err = j.readCounted(topic, false).EachBatchOfAll(ctx, func(partition int32, b *kmsg.RecordBatch, raw []byte) error {
+				again.Read(topic, partition, b, raw)
+				return nil
+			})
+		}
+	}
+	rewritten := again.Complete() || reprocessed && !again.LacksFew()
+	if err == nil && !rewritten {
+		err = j.readTransaction(ctx, x, id, func(d verdict.Delivery, records verdict.Records) { again.AddLost(d.Topic, records) })
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	switch removed := errors.Is(err, errRemoved); {
+	case err == nil && rewritten, removed && reprocessed:
+		j.tracker.Forget(x)
+	case removed:
+		j.tracker.SetUnreadable(x)
+	case err == nil:
+		x.SetLost(again)
+	}
+}
+
+// checkRepeatedBy forgets a transaction whose commit failed if the next one has committed the same records. That is the usual case, and
+// retention may remove both before a verdict is asked for.
+func (j *Journal) checkRepeatedBy(ctx context.Context, failed, next *verdict.Transaction) {
+	var again *verdict.Rewrites
+	id := j.identity()
+	j.withLock(func() { again = j.tracker.NewRewrites(failed, id) })
+	if j.readTransaction(ctx, failed, id, func(_ verdict.Delivery, records verdict.Records) { again.Add(records) }) != nil {
+		return
+	}
+	j.readTransaction(ctx, next, id, func(_ verdict.Delivery, records verdict.Records) { again.Remove(records) }) //nolint:errcheck // then it is not complete
+	if again.Complete() {
+		j.withLock(func() { j.tracker.Forget(failed) })
+	}
+}
