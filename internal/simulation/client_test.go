@@ -206,7 +206,7 @@ func (c *client) produce(l *link, batches []*batch) {
 		b.delivery = &delivery{batch: *b, client: c.plan.name, by: c.by, acks: c.plan.acks}
 		deliveries = append(deliveries, b.delivery)
 	}
-	f.req = c.truth.request(c.plan.version, deliveries)
+	f.req = c.truth.request(&c.plan, deliveries)
 	f.correlation = l.send(f.req)
 	if c.plan.acks != 0 {
 		c.flights = append(c.flights, f)

@@ -134,6 +134,6 @@ func (t *truth) hasPlainTwins() bool {
 
 // plainTwin reports whether two records without a producer id have equal timestamps.
 func (i *intent) plainTwin(other *intent) bool {
-	return other != nil && other != i && len(i.stored) > 0 && i.deliveries[0].by.id < 0 && other.deliveries[0].by.id < 0 &&
+	return other != nil && other != i && len(i.stored) > 0 && other.arrived() && i.deliveries[0].by.id < 0 && other.deliveries[0].by.id < 0 &&
 		slices.ContainsFunc(other.deliveries, func(d *delivery) bool { return d.times[slices.Index(d.intents, other)] == i.stored[0].time })
 }

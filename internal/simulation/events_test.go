@@ -38,6 +38,11 @@ const (
 func drawEventPlan(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 3))
 	p := oneOf(r, drawPlan, drawEqualPlan)(seed)
+	p.drawEvents(r)
+	return p
+}
+
+func (p *plan) drawEvents(r *rand.Rand) {
 	for n := range p.clients {
 		p.clients[n].reusesSequences = false // after a reset nobody knows who had the sequence number first
 	}
@@ -47,19 +52,22 @@ func drawEventPlan(seed uint64) plan {
 	}
 	p.retention = len(p.events) == 0 || chance(r, 20)
 	sortEvents(p.events)
-	return p
+}
+
+func (p *plan) removesRecords() bool {
+	return p.retention || slices.ContainsFunc(p.events, func(e event) bool { return e.what == deleteRecords })
 }
 
 func sortEvents(all []event) { slices.SortFunc(all, func(a, b event) int { return int(a.at - b.at) }) }
 
-// createTopic creates the topic. With retention it keeps records for a short time.
-func (w *world) createTopic() error {
+// createTopic creates a topic. With retention it keeps records for a short time.
+func (w *world) createTopic(name string) error {
 	configs := map[string]string{"min.insync.replicas": strconv.Itoa(max(w.plan.minInSync, 1))}
 	if w.plan.retention {
 		configs["retention.ms"] = "100"
 	}
 	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = topicName, w.plan.partitions, cmp.Or(w.plan.replicas, -1)
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, w.plan.partitions, cmp.Or(w.plan.replicas, -1)
 	for name, value := range configs {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
 	}
@@ -84,7 +92,7 @@ func (w *world) runEvents() {
 		case electLeaders:
 			w.electLeaders()
 		case resetJournal:
-			w.truth.locked(func() { w.truth.beginEra(); w.truth.deleted = nil })
+			w.truth.locked(func() { w.truth.beginEra(); w.truth.deleted, w.truth.lastReset = nil, time.Now() })
 			w.journal.Reset()
 		case deleteRecords:
 			req, topic := kmsg.NewPtrDeleteRecordsRequest(), kmsg.NewDeleteRecordsRequestTopic()
@@ -96,7 +104,7 @@ func (w *world) runEvents() {
 			w.administer(req)
 		case deleteTopic:
 			w.administer(&kmsg.DeleteTopicsRequest{Version: 3, TopicNames: []string{topicName}})
-			if err := w.createTopic(); err != nil {
+			if err := w.createTopic(topicName); err != nil {
 				panic(err)
 			}
 		}
@@ -136,6 +144,8 @@ func (t *truth) beginEra() *era {
 				before = append(before, d)
 			}
 		}
+		inFlight := slices.ContainsFunc(i.history(), func(d *delivery) bool { return d.responded.IsZero() })
+		i.spansEras = i.spansEras || i.inTxn && i.arrived() && (i.open || inFlight)
 		stored := slices.DeleteFunc(i.stored, func(p position) bool { // all that stored it were in flight
 			return !slices.ContainsFunc(before, func(d *delivery) bool {
 				return d.base >= 0 && d.slotOf(i) == p.slot
@@ -145,6 +155,15 @@ func (t *truth) beginEra() *era {
 		i.deliveries, i.stored = after, nil
 	}
 	return old
+}
+
+// ignore forgets a delivery that was waiting on its connection when the journal was reset.
+func (d *delivery) ignore() {
+	d.ignored = true
+	for _, i := range d.intents {
+		i.deliveries = slices.DeleteFunc(i.deliveries, func(other *delivery) bool { return other == d })
+		i.spansEras = i.inTxn
+	}
 }
 
 // checkTopics compares the last verdict on each topic with the truth.

@@ -117,7 +117,7 @@ func (t *truth) checkState(req *wire.Request, resp kmsg.Response) string {
 			return fmt.Sprintf("the committed offset is %d, want %d", got, want)
 		}
 	case *kmsg.EndTxnRequest:
-		if x := t.open[r.TransactionalID]; x != nil && x.attempt == t.in(req)[0].txnAttempt && code != 0 && code != kerr.NotCoordinator.Code {
+		if x := t.open[r.TransactionalID]; x != nil && x.attempt == t.in(req)[0].txnAttempt && !x.attempt.mayTimeOut && code != 0 && code != kerr.NotCoordinator.Code {
 			return fmt.Sprintf("%s, but the transaction is open", codeName(code))
 		}
 	}

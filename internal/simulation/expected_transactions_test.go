@@ -11,14 +11,8 @@ import (
 
 // expectTransactions returns the expected verdict for an intent that was written in transactions.
 func (i *intent) expectTransactions() expectation {
-	committed := 0
-	for _, p := range i.stored {
-		if p.state() == "committed" {
-			committed++
-		}
-	}
 	j := expectation{}
-	switch {
+	switch committed := committedCopies(i.stored); {
 	case committed > 1:
 		j.kinds = []verdict.Kind{verdict.CommittedTwice}
 		if i.committedLate() {
@@ -54,9 +48,31 @@ func (i *intent) expectTransactions() expectation {
 		last := i.deliveries[len(i.deliveries)-1].txnAttempt
 		j.kinds, j.unknowable = []verdict.Kind{verdict.Missing}, last.aborted || last.givenUp
 	case slices.ContainsFunc(i.deliveries, i.repeatsAborted): // later the client gave it up
-		j.kinds, j.unknowable = []verdict.Kind{verdict.Missing}, true
+		j.kinds, j.unknowable = []verdict.Kind{verdict.Missing, verdict.FalselyAcknowledged}, true
 	}
 	return j
+}
+
+// positions returns where an intent is stored. If it spans eras, that includes copies from before a reset.
+func (t *truth) positions(i *intent) []position {
+	if !i.spansEras {
+		return i.stored
+	}
+	return slices.DeleteFunc(slices.Clone(i.everStored), func(p position) bool { return t.log[p.slot] != i })
+}
+
+// lostEvidence reports whether a verdict names a limit because records of a transaction were removed, and the plan does remove records.
+func (w *world) lostEvidence(r *verdict.Topic) bool {
+	return w.plan.removesRecords() && r.State != verdict.ExactlyOnce && slices.ContainsFunc(r.Limits, func(l string) bool { return strings.Contains(l, "cannot be read any more") })
+}
+
+func committedCopies(stored []position) (n int) {
+	for _, p := range stored {
+		if p.state() == "committed" {
+			n++
+		}
+	}
+	return n
 }
 
 // repeatsAborted reports whether the broker took a delivery for a retry from an earlier transaction that was aborted, and
@@ -138,7 +154,7 @@ func (t *truth) uncommittedRecords(f *verdict.Finding) []*intent {
 	}
 	in := map[*transaction][]*intent{}
 	for _, i := range t.intents {
-		for _, p := range i.stored {
+		for _, p := range t.positions(i) {
 			if p.txn != nil && strings.Contains(f.Text, strconv.Quote(p.txn.id)) {
 				in[p.txn] = append(in[p.txn], i)
 			}
@@ -157,7 +173,7 @@ func (t *truth) uncommittedRecords(f *verdict.Finding) []*intent {
 		}
 		skipped := strings.Contains(f.Text, "went past its input") && t.committed[x.attempt.input.group] > x.attempt.input.offset
 		// An open transaction may have timed out.
-		lost := x.state != "committed" && (x.attempt.commits || skipped) && slices.ContainsFunc(all, func(i *intent) bool { return !i.isReadable() || i.inOpenTransaction() })
+		lost := x.state != "committed" && (x.attempt.commits || skipped) && slices.ContainsFunc(all, func(i *intent) bool { return !i.isReadable() || i.inOpenTransaction() || i.spansEras })
 		named := f.First == "" || slices.ContainsFunc(all, func(i *intent) bool { return i.label() == f.First })
 		if named && len(all) > 0 && len(all) <= f.Records && (open && x.state == "open" || !open && lost) {
 			return all

@@ -119,7 +119,7 @@ func (w *world) checkFinal(topic verdict.Topic) {
 	defer w.truth.mu.Unlock()
 	w.result.counts["verdicts"]++
 	found := w.findings(&topic)
-	if topic.State == verdict.Pending && !w.truth.isUndecided(&topic) {
+	if topic.State == verdict.Pending && !w.truth.isUndecided(&topic) && !w.lostEvidence(&topic) {
 		w.problem("wrong state", nil, &topic, "nobody sends anything any more")
 	}
 	for _, i := range w.truth.intents {
@@ -152,15 +152,28 @@ func (w *world) checkRecord(i *intent, want expectation, got []*verdict.Finding,
 	if !slices.Contains(want.kinds, verdict.NeverCommitted) { // true, besides the copies that count
 		got = slices.DeleteFunc(got, func(f *verdict.Finding) bool { return f.Kind == verdict.NeverCommitted })
 	}
+	for len(got) > 1 && strings.Contains(got[0].Text, " of the input ") { // it names no records, so it may be about others
+		got = got[1:]
+	}
 	switch {
 	case len(want.kinds) == 0 && len(got) == 0:
 		w.result.counts["records right"]++
+	case i.spansEras && (len(got) == 0 || !i.confirmed || committedCopies(w.truth.positions(i)) != 1 || topic.Deleted && len(i.everStored) > len(i.stored)):
+		w.result.counts["exception: reset or topic deleted during a transaction"]++
+	case i.spansEras:
+		w.problem("groundless finding", i, topic, "%s, but the record is committed once and the client knows", got[0].Kind)
 	case i.isEqual():
 		w.checkEqualRecord(i, want, got, topic)
 	case len(want.kinds) == 0 && got[0].Kind == verdict.FalselyAcknowledged && w.truth.deceived(i): // the application wrote it again late
 		w.result.counts["exception: stored, and written again later under a used sequence number"]++
 	case len(want.kinds) == 0:
 		w.problem("groundless finding", i, topic, "%s, but the record is stored once and the client knows", got[0].Kind)
+	case i.inTxn && w.lostEvidence(topic) && (len(got) == 0 || got[0].Kind == verdict.CommitUnconfirmed && want.kinds[0] == verdict.CommittedTwice):
+		w.result.counts["exception: removed before the verdict, which names that limit"]++
+	case len(got) == 0 && w.truth.reusedAfterReset(i):
+		w.result.counts["exception: a sequence number from before a reset is used again"]++
+	case len(got) == 0 && i.committedLate() && w.plan.removesRecords():
+		w.result.counts["exception: committed by a delayed EndTxn request, and removed with its marker"]++
 	case len(got) == 0 && want.unknowable:
 		w.result.counts["exception: the broker cannot know: "+string(want.kinds[0])]++
 	case len(got) == 0 && i.inTxn && slices.ContainsFunc(w.truth.intents, i.isInTransactionWithEqual):
@@ -195,6 +208,14 @@ func (t *truth) deceived(i *intent) bool {
 	return slices.ContainsFunc(i.deliveries, func(d *delivery) bool { return d.success && t.log[d.slotOf(i)] != i })
 }
 
+// reusedAfterReset reports whether a client got the offset of another record, whose transaction began before a reset.
+func (t *truth) reusedAfterReset(i *intent) bool {
+	return slices.ContainsFunc(i.deliveries, func(d *delivery) bool {
+		other := t.log[d.slotOf(i)]
+		return d.success && other != nil && other != i && (other.spansEras || !other.arrived())
+	})
+}
+
 // causedBy reports whether the rules that a finding names can have caused it. A finding
 // may name none only if no rule affected the record itself.
 func (t *truth) causedBy(i *intent, f *verdict.Finding) bool {
@@ -226,8 +247,11 @@ func (t *truth) causedBy(i *intent, f *verdict.Finding) bool {
 		// A deletion may have caused it, a request of an earlier transaction, or the client's end.
 		died := slices.ContainsFunc(history, func(d *delivery) bool { return d.outcome == "the client died" })
 		// Without a rule, brokers reject requests after the leader or coordinator has moved, while too few replicas are in sync, or
-		// because a delayed InitProducerId request has begun a new epoch.
+		// because a delayed InitProducerId request or a timeout has begun a new epoch.
 		byBroker := []string{kerr.NotLeaderForPartition.Message, kerr.NotCoordinator.Message, kerr.NotEnoughReplicas.Message, kerr.ProducerFenced.Message}
+		if a := i.deliveries[0].txnAttempt; a != nil && a.mayTimeOut {
+			byBroker = append(byBroker, kerr.InvalidTxnState.Message, kerr.InvalidProducerEpoch.Message)
+		}
 		rejected := slices.ContainsFunc(slices.Concat(history, t.ledTo(i)), func(d *delivery) bool { return slices.Contains(byBroker, d.result) })
 		// A delayed batch may begin a transaction after its client has given up.
 		afterwards := f.Kind == verdict.NeverCommitted && !slices.ContainsFunc(history, func(end *delivery) bool { return i.storedBefore(end.responded) })
@@ -355,7 +379,7 @@ func (i *intent) sentAs(c *verdict.Copy) bool {
 // isDoubtful reports whether an intent had arrived at a time and may still be sent again,
 // or is in an open transaction.
 func (i *intent) isDoubtful(at time.Time) bool {
-	if !i.open || len(i.deliveries) == 0 {
+	if !i.open || i.spansEras || len(i.deliveries) == 0 {
 		return false
 	}
 	history := i.history()
@@ -365,7 +389,7 @@ func (i *intent) isDoubtful(at time.Time) bool {
 		return false
 	case i.inOpenTransaction():
 		return true
-	case last.txnAttempt != nil && last.txnAttempt.aborted:
+	case last.txnAttempt != nil && (last.txnAttempt.aborted || last.txnAttempt.givenUp && last.rejected):
 		return false
 	}
 	return !last.responded.IsZero() && !last.success && last.acks != 0 && at.Sub(last.responded) > lateAfter

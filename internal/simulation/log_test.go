@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"context"
-	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -27,10 +26,7 @@ func (w *world) checkLog() {
 			if at.partition != partition {
 				continue
 			}
-			want := ""
-			if n := slices.IndexFunc(i.stored, func(p position) bool { return p.slot == at }); n >= 0 {
-				want = i.stored[n].state()
-			}
+			want := i.storedAt(at).state()
 			if state, ok := states[at.offset]; at.offset >= start && (!ok || state != want && want != "open") { // a timeout ends it
 				w.problem("the truth is wrong", i, &verdict.Topic{}, "offset %d is %q in the log", at.offset, state)
 			}

@@ -35,10 +35,12 @@ func carry(from, to net.Conn, latency time.Duration) {
 		}
 		to.Close()
 	}()
-	for {
-		b := make([]byte, 4096)
+	for b := make([]byte, 4096); ; {
 		n, err := from.Read(b)
-		sent <- chunk{b[:n], time.Now().Add(latency)}
+		sent <- chunk{slices.Clone(b[:n]), time.Now().Add(latency)}
+		if n == len(b) {
+			b = make([]byte, 16*n) // a large request needs only a few chunks
+		}
 		if err != nil {
 			close(sent)
 			return

@@ -52,6 +52,8 @@ type clientPlan struct {
 	dies            time.Duration // after this time the client dies and starts again, 0 for never
 	nextName        string        // its client id then
 	busy            time.Duration // it reads each response so much later, and goes on sending
+	padding         int           // bytes in a header of each record
+	compresses      bool          // with another codec for each request
 
 	transactional bool
 	newProtocol   bool // KIP-890: Produce adds partitions, and each end starts a new epoch
@@ -61,6 +63,8 @@ type clientPlan struct {
 	keepsProducer bool // after a failure, the producer aborts the transaction and goes on
 	offsets       bool // transactions commit the input offset
 	readsOffset   bool // after a failure the client reads its committed offset
+
+	txnTimeout time.Duration // 0 for maxTxnTimeout
 }
 
 func drawPlan(seed uint64) plan {
@@ -129,6 +133,20 @@ func drawEqualTransactionPlan(seed uint64) plan {
 	for n := range p.clients {
 		c := &p.clients[n]
 		c.equal, c.reusesSequences, c.keepsProducer = oneOf(r, 30, 100), false, false // see drawEqualPlan
+	}
+	return p
+}
+
+// drawMixedPlan draws a plan with all kinds of producers, large and compressed batches, transactions that time out, and events.
+func drawMixedPlan(seed uint64) plan {
+	r := rand.New(rand.NewPCG(seed, 5))
+	p := oneOf(r, drawPlan, drawTransactionPlan, drawTransactionPlan)(seed)
+	for n := range p.clients {
+		c := &p.clients[n]
+		c.padding, c.compresses, c.txnTimeout = oneOf(r, 0, 0, 0, 20_000), chance(r, 20), oneOf(r, 0, 0, 500*time.Millisecond, 5*time.Second)
+	}
+	if chance(r, 50) {
+		p.drawEvents(r)
 	}
 	return p
 }

@@ -132,7 +132,7 @@ func loseProducers(w *world, req *wire.Request) {
 		if d.by != noProducerID {
 			other.by.id += int64(1000 * len(w.truth.crashes))
 		}
-		topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: d.partition, Records: other.encode()})
+		topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: d.partition, Records: other.encode(&clientPlan{})})
 	}
 	body.Topics = []kmsg.ProduceRequestTopic{topic}
 	req.Body, req.Batches = &body, wire.AppendBatches(nil, &body)

@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -68,7 +69,7 @@ func (c *transactor) attempt(batches []*batch) (committed, ok bool) {
 	if !c.initialize() {
 		return false, false
 	}
-	a := &attempt{id: c.id(), input: groupOffset{c.group(), c.inputOffset}}
+	a := &attempt{id: c.id(), input: groupOffset{c.group(), c.inputOffset}, mayTimeOut: c.plan.txnTimeout > 0}
 	c.truth.locked(func() { c.truth.attempts = append(c.truth.attempts, a) })
 	ok = true
 	for _, b := range batches {
@@ -103,7 +104,7 @@ func (c *transactor) initialize() bool {
 		return true
 	}
 	id, req := c.id(), kmsg.NewPtrInitProducerIDRequest()
-	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 4, &id, int32(transactionTimeout.Milliseconds())
+	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 4, &id, int32(cmp.Or(c.plan.txnTimeout, maxTxnTimeout).Milliseconds())
 	resp, ok := c.call(c.coordinator(), req, nil)
 	if ok {
 		c.by = producerID{resp.(*kmsg.InitProducerIDResponse).ProducerID, resp.(*kmsg.InitProducerIDResponse).ProducerEpoch}
@@ -111,8 +112,8 @@ func (c *transactor) initialize() bool {
 	return ok
 }
 
-// transactionTimeout is the longest that a broker allows. Hardly any history takes that long.
-const transactionTimeout = 15 * time.Minute
+// maxTxnTimeout is the longest that a broker allows. Hardly any history takes that long.
+const maxTxnTimeout = 15 * time.Minute
 
 // produceIn writes a batch in a transaction.
 func (c *transactor) produceIn(a *attempt, b *batch) bool {
@@ -128,7 +129,7 @@ func (c *transactor) produceIn(a *attempt, b *batch) bool {
 	_, ok := c.call(leaderOf(b.partition), &req, func(*link) *delivery {
 		b.sequence = c.next[b.partition]
 		d := &delivery{batch: *b, client: c.plan.name, by: c.by, acks: -1, txnAttempt: a}
-		req = *c.truth.request(c.plan.version, []*delivery{d})
+		req = *c.truth.request(&c.plan, []*delivery{d})
 		return d
 	})
 	if ok || !c.plan.keepsProducer { // else the next batch gets the same sequence number, as in franz-go
@@ -166,7 +167,7 @@ func (c *transactor) commitOffset() bool {
 	p.Offset = c.inputOffset
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
 	req.Version, req.TransactionalID, req.Group, req.ProducerID, req.ProducerEpoch = 5, c.id(), c.group(), c.by.id, c.by.epoch
-	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: topicName, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
+	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: inputTopic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
 	_, ok := c.call(role{coordinatesGroup, c.group()}, req, nil)
 	return ok
 }
@@ -179,7 +180,7 @@ func (c *transactor) committedOffset() (offset int64, ok bool) {
 	}
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Version, req.Group, req.RequireStable = 7, c.group(), true
-	req.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: topicName, Partitions: []int32{0}}}
+	req.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: inputTopic, Partitions: []int32{0}}}
 	resp, ok := c.call(role{coordinatesGroup, c.group()}, req, nil)
 	if !ok {
 		return -1, false

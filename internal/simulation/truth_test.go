@@ -25,6 +25,9 @@ type intent struct {
 	stored     []position  // where it was appended
 	confirmed  bool        // the client knows that it is committed
 	open       bool        // the client may still send it again
+
+	everStored []position // in all eras
+	spansEras  bool       // an era ended while its client was writing it in a transaction
 }
 
 // A position is where a record is stored.
@@ -69,6 +72,8 @@ type attempt struct {
 	givenUp bool        // the client wanted to abort it, even if the broker rejected that
 	ends    []*delivery // its EndTxn requests
 	input   groupOffset // that it wanted to commit
+
+	mayTimeOut bool
 }
 
 // A delivery is one batch in one Produce request, or an EndTxn request. The client writes
@@ -120,6 +125,7 @@ type truth struct {
 	minInSync   int
 	uncommitted map[string]groupOffset // by transactional id
 	committed   map[string]int64       // offsets, by group
+	lastReset   time.Time
 	eraBegan    time.Time
 	deleted     *era // of the topic that was deleted, nil for none
 }
@@ -200,12 +206,23 @@ func (t *truth) appendLocked(d *delivery) {
 		at := d.slotOf(i)
 		if d.appended {
 			t.log[at] = i
+			i.everStored = append(i.everStored, position{at, d.times[n], txn})
 		}
 		known := slices.ContainsFunc(i.stored, func(p position) bool { return p.slot == at })
 		if t.log[at] == i && !known && !d.ignored {
-			i.stored = append(i.stored, position{at, d.times[n], txn})
+			i.stored = append(i.stored, position{at, d.times[n], i.storedAt(at).txn})
 		}
 	}
+}
+
+// storedAt returns the copy at a slot of the present topic.
+func (i *intent) storedAt(at slot) (last position) {
+	for _, p := range i.everStored {
+		if p.slot == at {
+			last = p
+		}
+	}
+	return last
 }
 
 // slotOf returns where a delivery stored an intent, according to its response.
@@ -230,6 +247,9 @@ func (t *truth) endLocked(req *wire.Request, reply *wire.Reply) {
 	code, ok := codeFor(reply.Result, 0)
 	if !ok || id == "" {
 		return
+	}
+	if x := t.open[id]; code == kerr.ProducerFenced.Code && !commit && x != nil && x.attempt == t.in(req)[0].txnAttempt {
+		code = 0 // the transaction has timed out, so it is aborted as its client wants
 	}
 	if code != 0 {
 		return
@@ -258,6 +278,9 @@ func (t *truth) watchResponses(next wire.Handler) wire.Handler {
 			d.connection, d.link, d.arrived, d.reported = req.Conn.ID, t.links[req.Conn.Port], time.Now(), req.Arrived
 			if d.reported.IsZero() {
 				d.reported = d.arrived
+			}
+			if d.reported.Before(t.lastReset) {
+				d.ignore()
 			}
 			d.waitsSince = d.reported
 			if before := d.link.last; before != nil && d.reported.Before(before.responded) {

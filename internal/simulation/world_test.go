@@ -3,6 +3,7 @@ package simulation
 import (
 	"bufio"
 	"context"
+	"errors"
 	"math/rand/v2"
 	"runtime/debug"
 	"sync"
@@ -21,8 +22,9 @@ import (
 )
 
 const (
-	topicName = "orders"
-	drainTime = time.Hour // longer than all delays of a history
+	topicName  = "orders"
+	inputTopic = "input"   // transactions commit offsets for it
+	drainTime  = time.Hour // longer than all delays of a history
 )
 
 // A world has the brokers and their clients.
@@ -99,7 +101,7 @@ func newWorld(t *testing.T, p plan, b *bug) *world {
 	next := b.below(wire.DropAfterCrash(fetchsession.New(w.watchRules(w.faults), w.broker.TopicName)))
 	w.journal = journal.New(next, journal.Options{Seed: p.seed})
 	w.server = wire.NewServer(w.truth.watchResponses(b.above(w.journal, next)), w.broker.TopicName, zap.NewNop())
-	if err := w.createTopic(); err != nil {
+	if err := errors.Join(w.createTopic(topicName), w.createTopic(inputTopic)); err != nil {
 		t.Fatal(err)
 	}
 	w.truth.leaders, w.truth.alive, w.truth.minInSync = w.leaders(), cluster.FirstBrokers(w.Brokers()), p.minInSync
