@@ -30,6 +30,10 @@ type request struct {
 	txn      *verdict.Transaction // that it is part of, nil for none
 	txnEnded bool                 // txn had ended before the request was handled
 
+	// What arrive found for the last batch, see deliveries.findLocked.
+	partition *partition
+	sent      *sentBatch
+
 	status      ResponseStatus
 	responded   time.Time
 	failure     int16  // the first error in the response to several batches, 0 for none
@@ -85,13 +89,14 @@ func (f *inFlight) reorderUntil(t time.Time) {
 	}
 }
 
-// mayReorder reports whether copies may arrive in any order. That is so also while a client may have given up on a
-// request in flight. There has to be one.
-func (f *inFlight) mayReorder(now time.Time) bool {
-	if f.searching > 0 || now.Before(f.reordered) {
+// mayReorder reports whether copies may arrive in any order when a request in flight has its response. That is so also while a
+// client may have given up on it, or on another one.
+func (f *inFlight) mayReorder(own *request) bool {
+	now := own.responded
+	if own.slow || f.searching > 0 || !f.reordered.IsZero() && now.Before(f.reordered) {
 		return true
 	}
-	if now.Sub(f.requests[0].at) < time.Millisecond {
+	if len(f.requests) == 1 || now.Sub(f.requests[0].at) < time.Millisecond {
 		return false
 	}
 	return slices.ContainsFunc(f.requests, func(r *request) bool { return now.Sub(r.at) >= r.patience || !r.req.Conn.ClosedDuringWait().IsZero() })

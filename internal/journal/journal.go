@@ -80,6 +80,9 @@ type state struct {
 	unknownTopic     uint64 // batches whose topic id is unknown
 }
 
+// beganAfter reports whether there was a Reset after a time.
+func (s *state) beganAfter(t time.Time) bool { return !s.began.IsZero() && t.Before(s.began) }
+
 // New returns a journal in front of next.
 func New(next wire.Handler, o Options) *Journal {
 	if o.RecentEvents < 1 {

@@ -79,7 +79,7 @@ func (j *Journal) arrive(req *wire.Request, a arrival, transactional *string) *r
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	r := j.inFlight.add(req, a, j.state)
-	if a.at.Before(j.state.began) { // it has waited on its connection since before the reset
+	if j.state.beganAfter(a.at) { // it has waited on its connection since before the reset
 		r.state = new(state)
 		return r
 	}
@@ -87,7 +87,8 @@ func (j *Journal) arrive(req *wire.Request, a arrival, transactional *string) *r
 		b := &req.Batches[i]
 		b.Attempt = 1
 		if p := j.partitionLocked(b.Topic, b.Partition); p != nil && b.Err == nil {
-			b.Attempt = j.state.attempt(p, b, req.Client)
+			r.partition, r.sent = p, j.state.attempt(p, b, req.Client)
+			b.Attempt = int(r.sent.attempts)
 			r.inDoubt = r.inDoubt || p.tracked.InDoubt()
 		}
 	}
@@ -207,7 +208,7 @@ func (d *deliveries) judgeRecords(q *uncertainBatch, records verdict.Records, di
 			j.tracker.AddEarlier(first, d.txn, records)
 		}
 		oldest := time.Time{}
-		if j.inFlight.mayReorder(d.responded) {
+		if j.inFlight.mayReorder(d.request) {
 			oldest = j.inFlight.requests[0].at
 		}
 		j.tracker.Add(q.delivery, d.txn, records, oldest)
@@ -219,8 +220,7 @@ func (d *deliveries) judgeRecords(q *uncertainBatch, records verdict.Records, di
 func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 	j, req := d.journal, d.req
 	var results, responses partitionResponses
-	results.init(reply.Result)
-	responses.init(reply.Response)
+	same := results.init(reply.Result) == responses.init(reply.Response)
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if d.state != j.state {
@@ -235,7 +235,7 @@ func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 			d.failedBy = firedRules(reply.Fired)
 		}
 	}
-	judgeAll := d.inDoubt || d.slow || j.inFlight.mayReorder(d.responded)
+	judgeAll := d.inDoubt || j.inFlight.mayReorder(d.request)
 	for i := range req.Batches {
 		b := &req.Batches[i]
 		e := j.state.events.next()
@@ -244,7 +244,7 @@ func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 		result := results.find(b.Topic, b.Partition)
 		e.Result.set(result, b)
 		response := result
-		if reply.Response != reply.Result {
+		if !same {
 			response = responses.find(b.Topic, b.Partition)
 		}
 		e.Response.set(d.status, response)
@@ -274,7 +274,7 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, judgeAll, hasTime boo
 	if slices.Contains(d.deleted, b.Topic) {
 		return nil
 	}
-	p := d.journal.partitionLocked(b.Topic, b.Partition)
+	p, sent := d.findLocked(b)
 	if p == nil {
 		s.untrackedBatches++
 		return nil
@@ -286,7 +286,7 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, judgeAll, hasTime boo
 	shown := Outcome("")                                               // by the event, if another one counts
 	if e.Result.Outcome == Accepted && e.Result.BaseOffset < p.start { // a retry of a batch from before the reset
 		e.Result.Outcome, k.compareLog = Duplicate, true
-	} else if sent := s.sentBatch(p, b, e.Client); sent != nil {
+	} else if sent != nil {
 		k, shown = sent.record(e, d.request, hasTime)
 	} else {
 		k.confirmedSince = s.wentOn(p, &b.Header)
@@ -319,6 +319,18 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, judgeAll, hasTime boo
 		e.Result.Outcome = shown
 	}
 	return q
+}
+
+// findLocked returns the partition of a batch and what is remembered of the batch. Both may be nil. If no other batch has arrived
+// since this one, they are what arrive found.
+func (d *deliveries) findLocked(b *wire.Batch) (p *partition, sent *sentBatch) {
+	if d.sent != nil && len(d.req.Batches) == 1 && d.number == d.journal.inFlight.last {
+		return d.partition, d.sent
+	}
+	if p = d.journal.partitionLocked(b.Topic, b.Partition); p != nil {
+		sent = d.state.sentBatch(p, b, d.req.Client)
+	}
+	return p, sent
 }
 
 // appendedLocked counts an appended batch for its transaction. If aborted is set, the log has the batch of an aborted transaction instead.
@@ -432,7 +444,7 @@ func (b *sentBatch) record(e *Event, h *request, hasTime bool) (k earlierDeliver
 func (j *Journal) judgeUnread(req *wire.Request, produce *kmsg.ProduceRequest) {
 	a, now := j.arrivalOf(req), time.Now()
 	beforeReset := false
-	if j.withLock(func() { beforeReset = a.at.Before(j.state.began) }); beforeReset {
+	if j.withLock(func() { beforeReset = j.state.beganAfter(a.at) }); beforeReset {
 		return
 	}
 	a.noticeClose(req.Conn)
@@ -486,7 +498,7 @@ func (d *deliveries) doubtResponses(ctx context.Context, rule string) {
 	j := d.journal
 	var last []verdict.Delivery
 	j.withLock(func() {
-		if j.inFlight.mayReorder(d.responded) {
+		if j.inFlight.mayReorder(d.request) {
 			return // other copies may follow, which say more
 		}
 		for _, e := range d.state.events.ring {

@@ -16,10 +16,13 @@ type partitionResponses struct {
 	topic, partition int // where to look next
 }
 
-func (r *partitionResponses) init(resp kmsg.Response) {
-	if produce, ok := resp.(*kmsg.ProduceResponse); ok {
+// init returns resp if it is a Produce response, else nil.
+func (r *partitionResponses) init(resp kmsg.Response) *kmsg.ProduceResponse {
+	produce, ok := resp.(*kmsg.ProduceResponse)
+	if ok {
 		r.topics = produce.Topics
 	}
+	return produce
 }
 
 // find returns nil if the response does not name the partition.

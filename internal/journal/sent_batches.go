@@ -106,9 +106,8 @@ func (d *sentBatches) findOrAdd(h *kmsg.RecordBatch) *sentBatch {
 	return b
 }
 
-// attempt counts the delivery of a batch to p, and returns its number among those of the same batch.
-func (s *state) attempt(p *partition, b *wire.Batch, client string) int {
-	var sent *sentBatch
+// attempt counts the delivery of a batch to p, and returns what is remembered of the batch.
+func (s *state) attempt(p *partition, b *wire.Batch, client string) (sent *sentBatch) {
 	if b.Header.ProducerID < 0 {
 		sent, _ = s.nonidempotent.findOrAdd(p.nonidempotentKey(&b.Header, client), maxNonidempotent)
 	} else {
@@ -119,7 +118,7 @@ func (s *state) attempt(p *partition, b *wire.Batch, client string) int {
 		sent = batches.findOrAdd(&b.Header)
 	}
 	sent.attempts++
-	return int(sent.attempts)
+	return sent
 }
 
 // sentBatch returns what is remembered of a batch, nil for nothing.
