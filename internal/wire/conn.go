@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"runtime/debug"
@@ -139,13 +140,12 @@ func (c *Conn) serve() {
 		f = &failure{ReasonClientClosed, syscall.EPIPE}
 	}
 	closed := f.reason == ReasonFault || f.reason == ReasonCrash || f.reason == ReasonUpstream || f.reason == ReasonAcks0Error
-	reset := errors.Is(f.err, syscall.ECONNRESET) || errors.Is(f.err, syscall.EPIPE)
-	if f.reason == ReasonFault || f.reason == ReasonUpstream || reset {
+	if f.reason == ReasonFault || f.reason == ReasonUpstream || errors.Is(f.err, syscall.ECONNRESET) || errors.Is(f.err, syscall.EPIPE) {
 		c.server.mu.Lock()
 		c.server.recordResetLocked(c.ID, c.droppedBy)
 		c.server.mu.Unlock()
 	}
-	if closed || f.reason == ReasonClientClosed && reset || f.reason == ReasonWriteFailed {
+	if closed || f.reason == ReasonClientClosed && !errors.Is(f.err, io.EOF) || f.reason == ReasonWriteFailed {
 		c.recordUnread()
 	}
 	if reason := CloseReason(c.memory.closedFor.Load()); reason != ReasonNone {
@@ -268,7 +268,7 @@ func (c *Conn) handle(frame []byte) (f *failure) {
 	defer c.recoverPanic(h, &f)
 	start := time.Now()
 	c.request = Request{
-		Conn: c, Client: h.client, Software: c.software, Body: body, Batches: c.batchesOf(body), Arrived: c.arrived(start), produceResponse: &c.produce,
+		Conn: c, Client: h.client, Software: c.software, Body: body, Batches: c.batchesOf(body), Arrived: c.arrived(start), Estimated: c.in.estimated, produceResponse: &c.produce,
 	}
 	reply := c.server.handler.Handle(c.ctx, &c.request)
 	c.memory.clearStall()

@@ -20,7 +20,7 @@ func (c *Conn) recordDropped(frame []byte, unread bool) {
 	FillTopicNames(produce, c.server.topicName)
 	defer c.recoverPanic(h, &f)
 	c.server.handler.Handle(c.ctx, &Request{
-		Conn: c, Client: h.client, Body: produce, Batches: c.batchesOf(produce), Dropped: true, Unread: unread, Arrived: c.in.arrived,
+		Conn: c, Client: h.client, Body: produce, Batches: c.batchesOf(produce), Dropped: true, Unread: unread, Arrived: c.in.arrived, Estimated: c.in.estimated,
 	})
 }
 
@@ -32,8 +32,8 @@ func (r *frameReader) firstPart() []byte {
 	return append(binary.BigEndian.AppendUint32(nil, uint32(r.unfinished)), r.frame...)
 }
 
-// maxUnread is the number of bytes that recordUnread looks at, and after which a queue stops growing. Stock clients have five
-// requests of 1 MiB in flight.
+// maxUnread is the number of unhandled bytes at which a queue stops growing, and recordUnread stops reading the socket. Stock
+// clients have five requests of 1 MiB in flight.
 const maxUnread = 8 << 20
 
 // recordUnread shows the journal the requests that had arrived when the connection was closed. No
@@ -49,7 +49,7 @@ func (c *Conn) recordUnread() {
 		if data = data[lengthBytes:]; size < minFrame || size > len(data) {
 			return
 		}
-		c.in.arrived = c.in.arrival(offset)
+		c.in.arrived, c.in.estimated = c.in.arrival(offset)
 		c.recordDropped(data[:size], true)
 		c.releaseRequest()
 		data, offset = data[size:], offset+int64(lengthBytes+size)

@@ -56,6 +56,7 @@ type frameReader struct {
 	marks            []mark                    // when the bytes arrived that were received while a request waited
 	backlog          bool                      // more bytes were waiting than the queue holds
 	arrived          time.Time                 // see Request.Arrived
+	estimated        bool                      // see Request.Estimated
 	closedDuringWait atomic.Pointer[time.Time] // see Conn.ClosedDuringWait
 	waiting          context.Context           // of Conn.Wait, while it reads ahead
 }
@@ -87,7 +88,7 @@ func (r *frameReader) init(s *Server, conn net.Conn, out *responseWriter, u *mem
 	r.br, r.readLimit = bufio.NewReaderSize(bufferSource{r}, readAhead), readAhead
 	r.deadline.set = r.setDeadline
 	r.frameBuffer = newFrameBuffer(s, u)
-	r.queue.memory = reservation{budget: s.requests, user: u}
+	r.queue.memory = reservation{budget: s.queues, user: u}
 }
 
 // awaitByte waits for the first byte of the next frame until a deadline, zero for none.
@@ -161,7 +162,7 @@ func (r *frameReader) readSize() (int, *failure) {
 	if key := int16(binary.BigEndian.Uint16(head[lengthBytes:])); size > MaxSmallFrame && (key != int16(kmsg.Produce) || r.onlySmall) {
 		return 0, closeWith(ReasonFrameTooLarge, "invalid frame size %d: at most %d bytes are allowed for API key %d", size, MaxSmallFrame, key)
 	}
-	r.arrived = r.arrival(r.received - int64(r.br.Buffered()+len(r.queue.bytes)))
+	r.arrived, r.estimated = r.arrival(r.received - int64(r.br.Buffered()+len(r.queue.bytes)))
 	r.br.Discard(lengthBytes) //nolint:errcheck // they have been peeked
 	if r.readLimit = readAhead; size >= largeFrame {
 		r.readLimit = readAheadLarge

@@ -54,6 +54,9 @@ type Request struct {
 	// request that a handler delayed with Conn.Wait.
 	Arrived time.Time
 
+	// Estimated means that the request may have arrived after Arrived, because too many others were waiting.
+	Estimated bool
+
 	// Internal marks a request that this process makes itself, for example to read the log
 	// for the verdict. No fault applies to it, and the journal does not record it.
 	Internal bool

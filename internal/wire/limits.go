@@ -97,5 +97,5 @@ const (
 // ConnectionOverhead for each connection. Responses count twice, because they may keep as
 // much memory of a log that was trimmed since.
 func MaxMemory() int64 {
-	return MaxRequestMemory + 2*MaxResponseMemory + recordbatch.MaxDecompressMemory()
+	return MaxRequestMemory + queueMemory + 2*MaxResponseMemory + recordbatch.MaxDecompressMemory()
 }

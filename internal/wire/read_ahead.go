@@ -21,6 +21,7 @@ const (
 type mark struct {
 	before    int64
 	first, at time.Time
+	estimated bool // some bytes arrived later, when there were maxMarks
 }
 
 // readUntil reads ahead until end, until the queue is full, or until the client closes the connection.
@@ -64,17 +65,20 @@ func (r *frameReader) readMore() error {
 	return err
 }
 
-// A queue has the bytes that were read ahead while the read buffer was full. If they stayed in the socket, the end of the
-// connection would not arrive either.
+// queueMemory is the number of bytes that the queues of all connections may have together.
+const queueMemory = 64 << 20
+
+// A queue has the bytes that were read ahead while the read buffer was full. The server reads them because it sees
+// the end of a connection only after all earlier bytes.
 type queue struct {
 	bytes  []byte
 	memory reservation
 }
 
-// grow adds capacity, and reports whether it could. It leaves half of the budget to the requests that are being handled.
+// grow adds capacity, and reports whether it could.
 func (q *queue) grow() bool {
 	capacity, m := max(2*len(q.bytes), readAhead), &q.memory
-	if len(q.bytes) >= maxUnread || m.budget.isShort() || !m.budget.tryTake(m.user, int64(capacity)) {
+	if len(q.bytes) >= maxUnread || !m.budget.tryTake(m.user, int64(capacity)) {
 		return false
 	}
 	m.bytes += int64(capacity)
@@ -108,30 +112,30 @@ func (r *frameReader) mark() {
 	case n > 0 && now.Sub(r.marks[n-1].first) < markInterval:
 		r.marks[n-1].before, r.marks[n-1].at = r.received, now
 	case n == maxMarks:
-		r.marks[n-1].before = r.received
+		r.marks[n-1].before, r.marks[n-1].estimated = r.received, true
 	default:
-		r.marks = append(r.marks, mark{r.received, now, now})
+		r.marks = append(r.marks, mark{r.received, now, now, false})
 	}
 }
 
 // arrival returns when the frame at an offset of the connection arrived, or zero if no
-// other request was waiting then.
-func (r *frameReader) arrival(offset int64) time.Time {
+// other request was waiting then. estimated means that it may have arrived later.
+func (r *frameReader) arrival(offset int64) (at time.Time, estimated bool) {
 	if len(r.marks) == 0 {
-		return time.Time{}
+		return time.Time{}, false
 	}
 	for i, m := range r.marks {
 		if offset < m.before {
 			r.marks = r.marks[i:]
-			return m.at
+			return m.at, m.estimated
 		}
 	}
 	last := r.marks[len(r.marks)-1].at
 	if r.backlog {
-		return last // the frame was waiting, but the queue was full
+		return last, true // the frame was waiting, but the queue was full
 	}
 	r.marks = nil
-	return time.Time{}
+	return time.Time{}, false
 }
 
 // closeProbe is how long probeClosed looks for the end of a connection.

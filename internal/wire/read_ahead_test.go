@@ -28,7 +28,7 @@ func TestReadAhead(t *testing.T) {
 							t.Errorf("the end of the connection has arrived: %v, want %v", closed, tt.fit)
 						}
 					}
-					if after := req.Arrived.Sub(began); tt.fit && after != time.Duration(handled)*time.Second {
+					if after := req.Arrived.Sub(began); (tt.fit || !req.Estimated && after < time.Minute) && after != time.Duration(handled)*time.Second {
 						t.Errorf("request %d arrived after %v", handled, after)
 					}
 					if !bytes.Equal(req.Batches[0].Raw, batch(handled)) {
@@ -44,7 +44,7 @@ func TestReadAhead(t *testing.T) {
 				}
 				c.Close()
 				s.wantClose(ReasonClientClosed)
-				if used := s.requests.used.Load(); handled != tt.requests || used != 0 {
+				if used := s.queues.used.Load(); handled != tt.requests || used != 0 {
 					t.Errorf("%d of %d requests were handled, and %d bytes are still reserved", handled, tt.requests, used)
 				}
 			})

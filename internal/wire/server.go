@@ -52,6 +52,7 @@ type Server struct {
 	nextID    atomic.Int64
 	requests  *budget       // memory for large requests
 	responses *budget       // memory for large responses
+	queues    *budget       // memory for requests that wait for a delayed one
 	slots     chan struct{} // holds an entry for each expensive request that is being handled
 	work      sync.WaitGroup
 
@@ -75,6 +76,7 @@ func NewServer(handler Handler, topicName func(id [16]byte) string, log *zap.Log
 	return &Server{
 		Limits: DefaultLimits(), handler: handler, topicName: topicName, log: log, ctx: ctx, cancel: cancel,
 		requests: newBudget(MaxRequestMemory, ReasonRequestMemory), responses: newBudget(MaxResponseMemory, ReasonResponseMemory),
+		queues:    newBudget(queueMemory, ReasonRequestMemory),
 		slots:     make(chan struct{}, MaxExpensiveRequests),
 		listeners: map[net.Listener]AdvertisedAddr{}, down: map[int32]bool{}, conns: map[*Conn]struct{}{}, ended: make(chan struct{}),
 	}
