@@ -189,6 +189,55 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 	}
 }
 
+// TestVerdictTopicOfOpenTransactionDeleted deletes one of two topics of an open transaction, after another program has written equal
+// records to some of them.
+func TestVerdictTopicOfOpenTransactionDeleted(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name        string
+		equalIn     []string
+		commits     bool
+		topic, want string
+	}{
+		{"and its commit is reported as failed", []string{"orders", "audit"}, true, "orders", "commit unconfirmed"},
+		{"and it stays open", []string{"orders"}, false, "audit", "never committed"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Topic("audit", 1))
+			if tt.commits {
+				if err := b.Fault("error UNKNOWN_SERVER_ERROR after end_txn"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			write := func(client *kgo.Client, topics ...string) {
+				for _, topic := range topics {
+					if err := client.ProduceSync(timeout(t), &kgo.Record{Topic: topic, Key: []byte("o-0")}).FirstErr(); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			client, other := b.transactionalClient(t, "tx"), b.client(t, kgo.ClientID("other"))
+			if err := client.BeginTransaction(); err != nil {
+				t.Fatal(err)
+			}
+			write(client, "orders", "audit")
+			write(other, tt.equalIn...)
+			if _, err := kadm.NewClient(other).DeleteTopic(timeout(t), "audit"); err != nil {
+				t.Fatal(err)
+			}
+			if tt.commits && client.EndTransaction(timeout(t), kgo.TryCommit) == nil {
+				t.Fatal("the commit succeeded")
+			}
+			client.Close()
+			other.Close()
+			if v := b.finalVerdict(t, tt.topic); !strings.Contains(v.String(), tt.want) {
+				t.Errorf("want %q: %s", tt.want, v)
+			}
+		})
+	}
+}
+
 // TestVerdictAbortAndRetry runs the usual loop: a transaction that fails is aborted, and the same producer writes its
 // record again. The records are equal on purpose.
 func TestVerdictAbortAndRetry(t *testing.T) {

@@ -80,8 +80,15 @@ type state struct {
 	unknownTopic     uint64 // batches whose topic id is unknown
 }
 
-// beganAfter reports whether there was a Reset after a time.
-func (s *state) beganAfter(t time.Time) bool { return !s.began.IsZero() && t.Before(s.began) }
+// beganAfter reports whether there was certainly a Reset after a request arrived.
+func (s *state) beganAfter(req *wire.Request) bool {
+	return !s.began.IsZero() && !req.Arrived.IsZero() && !req.Estimated && req.Arrived.Before(s.began)
+}
+
+func (j *Journal) wasResetAfter(req *wire.Request) (was bool) {
+	j.withLock(func() { was = j.state.beganAfter(req) })
+	return was
+}
 
 // New returns a journal in front of next.
 func New(next wire.Handler, o Options) *Journal {
@@ -172,6 +179,9 @@ func (j *Journal) Handle(ctx context.Context, req *wire.Request) (reply wire.Rep
 //   - DeleteTopics deletes records.
 func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply {
 	r, writer := request{arrival: j.arrivalOf(req), req: req}, writerOf(req.Body)
+	if writer.Transactional != "" && j.wasResetAfter(req) {
+		return j.next.Handle(ctx, req) // it belongs to a transaction that is forgotten
+	}
 	switch body := req.Body.(type) {
 	case *kmsg.TxnOffsetCommitRequest: // now, because the transaction may end while the request is delayed
 		j.withLock(func() { j.tracker.CommitsOffsets(writer, offsetsIn(body), r.at) })
@@ -217,7 +227,7 @@ func (j *Journal) finishOther(ctx context.Context, r *request, writer verdict.Wr
 			fetch := req.Body.(*kmsg.OffsetFetchRequest)
 			offsets := committedOffsets(fetch.Group, done)
 			byConsumer := fetch.RequireStable || fetch.Version < 7 // since version 7, requests without it only look at the lag
-			j.withLock(func() { j.tracker.OffsetsRead(req.Client, offsets, byConsumer) })
+			j.withLock(func() { j.tracker.OffsetsRead(req.Client, offsets, byConsumer, r.responded) })
 		}
 	case *kmsg.DeleteTopicsResponse:
 		j.withLock(func() {

@@ -87,6 +87,11 @@ func TestAcrossReset(t *testing.T) {
 		if v := s.verdict(); len(v.Findings) > 0 {
 			t.Error(v)
 		}
+		req.Estimated = true // so it may belong to the next test
+		s.journal.Handle(t.Context(), req)
+		if v := s.verdict(); v.Counts.Records != 1 {
+			t.Error(v)
+		}
 	})
 }
 

@@ -79,7 +79,7 @@ func (j *Journal) arrive(req *wire.Request, a arrival, transactional *string) *r
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	r := j.inFlight.add(req, a, j.state)
-	if j.state.beganAfter(a.at) { // it has waited on its connection since before the reset
+	if j.state.beganAfter(req) { // it has waited on its connection since before the reset
 		r.state = new(state)
 		return r
 	}
@@ -443,8 +443,7 @@ func (b *sentBatch) record(e *Event, h *request, hasTime bool) (k earlierDeliver
 // judgeUnread judges batches that were sent and never read.
 func (j *Journal) judgeUnread(req *wire.Request, produce *kmsg.ProduceRequest) {
 	a, now := j.arrivalOf(req), time.Now()
-	beforeReset := false
-	if j.withLock(func() { beforeReset = j.state.beganAfter(a.at) }); beforeReset {
+	if j.wasResetAfter(req) {
 		return
 	}
 	a.noticeClose(req.Conn)

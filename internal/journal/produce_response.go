@@ -16,7 +16,7 @@ type partitionResponses struct {
 	topic, partition int // where to look next
 }
 
-// init returns resp if it is a Produce response, else nil.
+// init prepares r to search resp. It returns resp if it is a Produce response, else nil.
 func (r *partitionResponses) init(resp kmsg.Response) *kmsg.ProduceResponse {
 	produce, ok := resp.(*kmsg.ProduceResponse)
 	if ok {

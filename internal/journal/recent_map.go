@@ -1,6 +1,6 @@
 package journal
 
-// bucketBits is the logarithm of the number of buckets of a recentMap, which is about as large as the limits.
+// A recentMap has 1<<bucketBits buckets: about one for each entry at maxProducers or maxNonidempotent.
 const bucketBits = 15
 
 // A recentMap is a map with the keys that were added last, up to a limit. Its entries are in a ring, and each has the number of

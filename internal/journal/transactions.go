@@ -226,18 +226,15 @@ func (j *Journal) findMarker(ctx context.Context, x *verdict.Transaction) (ended
 
 // addInDoubt judges the records of a transaction that is not certainly committed, although its client may believe it.
 func (j *Journal) addInDoubt(ctx context.Context, x *verdict.Transaction) {
-	err := j.readTransaction(context.WithoutCancel(ctx), x, j.identity(), func(d verdict.Delivery, records verdict.Records) {
+	unreadable, _ := j.readTransaction(context.WithoutCancel(ctx), x, j.identity(), func(d verdict.Delivery, records verdict.Records) {
 		j.withLock(func() { j.tracker.AddInDoubt(x, d, records) })
 	})
-	if err != nil {
-		j.withLock(func() { j.tracker.SetUnreadable(x) })
-	}
+	j.withLock(func() { j.tracker.SetUnreadable(x, unreadable) })
 }
 
-var errRemoved = errors.New("retention or DeleteRecords has removed records")
-
-// readTransaction calls yield for each batch of a transaction that the log has. It returns errRemoved if these are not all.
-func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, id verdict.Identity, yield func(verdict.Delivery, verdict.Records)) (removed error) {
+// readTransaction calls yield for each batch of a transaction. It returns the ranges that it could not read completely: those from
+// which retention or DeleteRecords has removed records, or all after an error.
+func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, id verdict.Identity, yield func(verdict.Delivery, verdict.Records)) (unreadable []verdict.Range, err error) {
 	x = j.snapshot(x)
 	for _, in := range x.Ranges {
 		log, hasFirst := j.ReadBack(in.Topic, false), false
@@ -253,13 +250,13 @@ func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, i
 			return err
 		})
 		if err != nil {
-			return err
+			return x.Ranges, err
 		}
 		if !hasFirst {
-			removed = errRemoved
+			unreadable = append(unreadable, in)
 		}
 	}
-	return removed
+	return unreadable, nil
 }
 
 // ReadLog looks in the log of a real cluster for the records of transactions that were not committed, for equal records, and for

@@ -2,8 +2,8 @@ package journal
 
 import (
 	"context"
-	"errors"
 	"slices"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,10 +16,14 @@ func (j *Journal) checkUncommitted(ctx context.Context, final bool) (checked boo
 	var open []*verdict.Transaction
 	j.withLock(func() { open = j.tracker.Undecided(final) })
 	for _, x := range open {
-		j.checkTransaction(ctx, x)
+		j.checkTransaction(ctx, x, true)
 	}
 	return len(open) > 0
 }
+
+// deletionTime limits the delay of a DeleteTopics request: no search begins after it. Transactions that were not searched count as
+// unreadable.
+const deletionTime = time.Second
 
 // checkBeforeDeletion checks the uncommitted transactions of topics while their records can still be read.
 func (j *Journal) checkBeforeDeletion(ctx context.Context, r *kmsg.DeleteTopicsRequest) {
@@ -28,16 +32,18 @@ func (j *Journal) checkBeforeDeletion(ctx context.Context, r *kmsg.DeleteTopicsR
 			slices.ContainsFunc(r.Topics, func(t kmsg.DeleteTopicsRequestTopic) bool { return t.Topic == nil || *t.Topic == in.Topic }) // nil: by id
 	}
 	var open []*verdict.Transaction
-	j.withLock(func() { open = j.tracker.Uncommitted() })
+	j.withLock(func() { open = j.tracker.BeforeDeletion(deleted) })
+	began := time.Now()
 	for _, x := range open {
-		if now := j.snapshot(x); slices.ContainsFunc(now.Ranges, deleted) && (now.Aborted || !now.IsEnding()) {
-			j.checkTransaction(ctx, x)
+		if time.Since(began) < deletionTime {
+			j.checkTransaction(ctx, x, false)
 		}
 	}
 }
 
-// checkTransaction searches the log for the records of a transaction that was not committed.
-func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction) {
+// checkTransaction searches the log for the records of a transaction that was not committed. It forgets an open transaction only
+// if mayForgetOpen is set, because the client may still commit it.
+func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, mayForgetOpen bool) {
 	ended, committed := j.findMarker(ctx, x)
 	if committed { // by a delayed EndTxn request
 		j.endFromLog(ctx, x)
@@ -60,9 +66,9 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction) 
 		return
 	}
 	topics := make(map[string]bool)
-	err := j.readTransaction(ctx, x, id, func(d verdict.Delivery, records verdict.Records) {
+	removed, err := j.readTransaction(ctx, x, id, func(d verdict.Delivery, records verdict.Records) {
 		topics[d.Topic] = true
-		again.Add(records)
+		again.Add(d.Topic, records)
 	})
 	for topic := range topics {
 		if err == nil {
@@ -74,18 +80,22 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction) 
 	}
 	rewritten := again.Complete() || reprocessed && !again.LacksFew()
 	if err == nil && !rewritten {
-		err = j.readTransaction(ctx, x, id, func(d verdict.Delivery, records verdict.Records) { again.AddLost(d.Topic, records) })
+		removed, err = j.readTransaction(ctx, x, id, func(d verdict.Delivery, records verdict.Records) { again.AddLost(d.Topic, records) })
+	}
+	if err != nil {
+		return
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	switch removed := errors.Is(err, errRemoved); {
-	case err == nil && rewritten, removed && reprocessed:
-		j.tracker.Forget(x)
-	case removed:
-		j.tracker.SetUnreadable(x)
-	case err == nil:
-		x.SetLost(again)
+	if removed != nil { // the search has seen only some of the records
+		rewritten = reprocessed || !x.NeedsRecords()
 	}
+	if rewritten && (mayForgetOpen || ended || x.Aborted) {
+		j.tracker.Forget(x)
+		return
+	}
+	x.SetLost(again)
+	j.tracker.SetUnreadable(x, removed)
 }
 
 // checkRepeatedBy forgets a transaction whose commit failed if the next one has committed the same records. That is the usual case, and
@@ -94,10 +104,10 @@ func (j *Journal) checkRepeatedBy(ctx context.Context, failed, next *verdict.Tra
 	var again *verdict.Rewrites
 	id := j.identity()
 	j.withLock(func() { again = j.tracker.NewRewrites(failed, id) })
-	if j.readTransaction(ctx, failed, id, func(_ verdict.Delivery, records verdict.Records) { again.Add(records) }) != nil {
+	if unreadable, _ := j.readTransaction(ctx, failed, id, func(d verdict.Delivery, records verdict.Records) { again.Add(d.Topic, records) }); unreadable != nil {
 		return
 	}
-	j.readTransaction(ctx, next, id, func(_ verdict.Delivery, records verdict.Records) { again.Remove(records) }) //nolint:errcheck // then it is not complete
+	j.readTransaction(ctx, next, id, func(d verdict.Delivery, records verdict.Records) { again.Remove(d.Topic, records) }) //nolint:errcheck // then it is not complete
 	if again.Complete() {
 		j.withLock(func() { j.tracker.Forget(failed) })
 	}

@@ -102,7 +102,7 @@ func (t *Tracker) report(topic *Tracked, q Query, at moment, inFlight int) Topic
 		r.undecided = true
 		r.Limits = append(r.Limits, fmt.Sprintf("%s in doubt beyond the first %d could not be judged", Plural(topic.skipped, "record", "records"), MaxRecords))
 	}
-	if i := slices.IndexFunc(topic.unreadable, (*Transaction).needsRecords); i >= 0 {
+	if i := slices.IndexFunc(topic.unreadable, (*Transaction).NeedsRecords); i >= 0 {
 		r.undecided = true
 		r.Limits = append(r.Limits, fmt.Sprintf("transaction %q could not be judged, because its records cannot be read any more: keep the records until the verdict", topic.unreadable[i].ID))
 	}
@@ -218,8 +218,8 @@ func (t *Tracker) uncommitted(topic *Tracked, r *Topic) (all []*problem) {
 			lost.number += in.Records
 		}
 		switch {
-		case lost.number == 0 || x.unreadable:
-		case x.givenUp && len(x.skippedInput()) == 0, x.TimedOut && !x.wantsCommit && len(x.offsets) == 0 && x.takenOver && topic.hasInput: // the input will be read again
+		case lost.number == 0:
+		case !x.mayBeLost(), x.TimedOut && !x.wantsCommit && len(x.offsets) == 0 && t.takenOver.After(x.began) && topic.hasInput: // the input will be read again
 			r.givenUp += lost.number
 		default:
 			all = append(all, &problem{kind: NeverCommitted, records: lost.number, transaction: x, lost: lost, ranges: ranges, input: input})

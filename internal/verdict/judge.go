@@ -275,12 +275,25 @@ func (c *recordCopy) repeatsAborted() bool {
 	return r == nil || c.Offset < r.First
 }
 
-// intents assigns the copies to the records that the application wanted to write, without those in aborted
-// transactions. The surest matches come first; what is left over is joined to the oldest record that was open.
+// counts reports whether a copy is judged. Those in aborted transactions are not. Neither are those in an open transaction that cannot
+// be read, because it may have timed out.
+func (c *recordCopy) counts() bool {
+	switch x := c.txn; {
+	case x == nil || c.repeatsAborted():
+		return true
+	case c.Offset < 0:
+		return !x.Aborted && !x.Abandoned
+	default:
+		return !x.Aborted && (x.Ended || !x.unreadable)
+	}
+}
+
+// intents assigns the copies that count to the records that the application wanted to write.
+// The surest matches come first; what is left over is joined to the oldest record that was open.
 func (g *group) intents() []intent {
 	list, copies := make([]intent, 0, len(g.copies)), make([]*recordCopy, len(g.copies))
 	for i := range g.copies {
-		if c := &g.copies[i]; c.txn == nil || c.repeatsAborted() || !c.txn.Aborted && (!c.txn.Abandoned || c.Offset >= 0) {
+		if c := &g.copies[i]; c.counts() {
 			copies[i] = c
 			list = append(list, intent{copies: copies[i : i+1 : i+1], settled: !c.mayRepeat()})
 		}

@@ -258,7 +258,7 @@ func (t *Tracker) setGroupOffset(p GroupPartition, offset int64) {
 
 // OffsetsRead records that a client has read the committed offsets of a consumer group. If it is a consumer, and a transaction
 // committed exactly these offsets, the client now knows that the transaction succeeded.
-func (t *Tracker) OffsetsRead(client string, offsets Offsets, byConsumer bool) {
+func (t *Tracker) OffsetsRead(client string, offsets Offsets, byConsumer bool, now time.Time) {
 	for p := range offsets {
 		if last := t.committed[p]; byConsumer && last != nil && t.txns[last.ID] != nil {
 			t.assumeInput(t.txns[last.ID])
@@ -272,10 +272,8 @@ func (t *Tracker) OffsetsRead(client string, offsets Offsets, byConsumer bool) {
 		}
 	}
 	open := t.Uncommitted()
-	if byConsumer && len(open) > 0 && t.readBeyond(offsets) {
-		for _, x := range open {
-			x.takenOver = true
-		}
+	if byConsumer && len(t.began)+len(open) > 0 && t.readBeyond(offsets) {
+		t.takenOver = now
 	}
 	for p, offset := range offsets {
 		t.setGroupOffset(p, offset)

@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"hash/maphash"
 	"math"
 	"slices"
 
@@ -41,6 +42,9 @@ type openTransaction struct {
 	producer  int64
 }
 
+// hashIn adds the topic to the hash of a record, because an equal record in another topic does not replace it.
+func hashIn(topic string, hash uint64) uint64 { return mix(hash, maphash.String(seed, topic)) }
+
 // NewRewrites returns a search for the records of a transaction, which have to be added.
 func (t *Tracker) NewRewrites(x *Transaction, id Identity) *Rewrites {
 	s := &Rewrites{
@@ -73,20 +77,21 @@ func (s *Rewrites) LacksFew() bool {
 }
 
 // Add adds records of the transaction.
-func (s *Rewrites) Add(records Records) {
+func (s *Rewrites) Add(topic string, records Records) {
 	for i := range records.list {
 		r := &records.list[i]
+		hash := hashIn(topic, r.hash)
 		s.withoutKey = s.withoutKey || s.identity == IdentityKey && records.labels[r.label+1] != labelKey
-		times := s.missing[r.hash]
+		times := s.missing[hash]
 		at, _ := slices.BinarySearch(times, r.timestamp+1)
-		s.missing[r.hash] = slices.Insert(times, at, r.timestamp)
+		s.missing[hash] = slices.Insert(times, at, r.timestamp)
 	}
 }
 
 // Remove removes records that a later transaction has committed.
-func (s *Rewrites) Remove(records Records) {
+func (s *Rewrites) Remove(topic string, records Records) {
 	for _, r := range records.list {
-		s.remove([]copied{{r.hash, r.timestamp}})
+		s.remove([]copied{{hashIn(topic, r.hash), r.timestamp}})
 	}
 }
 
@@ -95,10 +100,11 @@ func (s *Rewrites) Remove(records Records) {
 func (s *Rewrites) AddLost(topic string, records Records) {
 	for i := range records.list {
 		r := &records.list[i]
-		if _, missing := slices.BinarySearch(s.missing[r.hash], r.timestamp); !missing {
+		hash := hashIn(topic, r.hash)
+		if _, missing := slices.BinarySearch(s.missing[hash], r.timestamp); !missing {
 			continue
 		}
-		s.remove([]copied{{r.hash, r.timestamp}})
+		s.remove([]copied{{hash, r.timestamp}})
 		l, name := s.lost[topic], labelAt(records.labels, r.label)
 		if l.number == 0 {
 			l.first = name
@@ -126,7 +132,7 @@ func (s *Rewrites) Read(topic string, partition int32, b *kmsg.RecordBatch, raw 
 	repeated := order < 0 && s.repeats(topic, partition, b) // the transaction is the repetition, so its timestamps are newer
 
 	recordbatch.Each(raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the broker has checked it
-		hash, at := s.identity.hash(&r), r.CreateTime
+		hash, at := hashIn(topic, s.identity.hash(&r)), r.CreateTime
 		if repeated {
 			at = math.MaxInt64 - 1
 		}
@@ -153,15 +159,6 @@ func (x *Transaction) Clone() *Transaction {
 	c := *x
 	c.Ranges = slices.Clone(x.Ranges)
 	return &c
-}
-
-// frozen returns a copy of an aborted transaction, so that Forget does not change the verdict on a deleted topic. It returns any other
-// transaction itself, because its client may still end it.
-func (x *Transaction) frozen() *Transaction {
-	if x.Aborted {
-		return x.Clone()
-	}
-	return x
 }
 
 func (x *Transaction) records() (n int) {

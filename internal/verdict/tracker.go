@@ -62,6 +62,7 @@ type Tracker struct {
 	fenced       map[string]*Transaction  // by transactional id: the last transaction that a new producer aborted
 	ended        []*Transaction           // the newest maxEnded transactions that have ended, see endedAfter
 	lastEnd      time.Time                // the latest endedAt in ended
+	takenOver    time.Time                // when a consumer last began at input that had been read and not committed
 	crash        Delivery                 // see BrokerCrashed
 	oldest       time.Time                // see Add
 	records      int                      // copies in all groups
@@ -94,7 +95,7 @@ type Tracked struct {
 	sameInput   int           // records of transactions that did not advance a consumer group
 	hasInput    bool          // transactions with its records have committed offsets of a consumer group
 	truncated   []Range       // that a new leader did not have
-	uncommitted []*problem    // when the topic was deleted
+	uncommitted []*problem    // the NeverCommitted findings, saved by Delete
 	late        int           // successful responses after which the client may have given up
 	slowest     time.Duration // the longest response time among late
 
@@ -447,15 +448,22 @@ func (t *Tracker) Delete(name string) {
 	if topic == nil {
 		return
 	}
-	topic.uncommitted = t.uncommitted(topic, &Topic{})
-	for _, f := range topic.uncommitted {
-		f.transaction = f.transaction.frozen()
+	for _, f := range t.uncommitted(topic, &Topic{}) {
+		if x := f.transaction; x.lost == nil && len(f.ranges) > 0 { // the log was not searched for its records
+			t.SetUnreadable(x, f.ranges)
+		} else {
+			topic.uncommitted, x.inDeleted = append(topic.uncommitted, f), true
+		}
 	}
-	for i, x := range topic.unreadable {
-		topic.unreadable[i] = x.frozen()
+	for _, x := range topic.unreadable {
+		x.inDeleted = true
 	}
 	t.replaced = slices.DeleteFunc(t.replaced, func(x *Transaction) bool { return x.output == name && len(x.lostInput()) > 0 })
 	for _, x := range append(t.Uncommitted(), t.ended...) {
+		onlyHere := len(x.Ranges) > 0 && !slices.ContainsFunc(x.Ranges, func(r Range) bool { return r.Topic != name })
+		if onlyHere && !x.Ended && x.lost != nil && !x.inDeleted { // its records were written again
+			t.Forget(x)
+		}
 		delete(x.lost, name)
 		x.Ranges = slices.DeleteFunc(x.Ranges, func(r Range) bool {
 			if r.Topic == name && !x.Ended {

@@ -16,7 +16,6 @@ type Transaction struct {
 
 	offsets   map[GroupPartition]*inputOffset // that are committed with it
 	hasOutput bool                            // another transaction has the output for its input, as far as that was assumed
-	takenOver bool                            // while it was open, a consumer took over input that had been read and not committed
 	began     time.Time                       // when its producer began, or the transaction before ended; zero if that is unknown
 
 	// Abandoned means that the client aborted it, but the broker rejected that: nothing had been written,
@@ -45,6 +44,7 @@ type Transaction struct {
 	lost       map[string]lostRecords   // by topic; nil before SetLost
 	unreadable bool                     // see SetUnreadable
 	searched   bool                     // see FailedBefore
+	inDeleted  bool                     // the verdict on a deleted topic depends on how it ends
 
 	notStored int // records that the broker took for retries of aborted ones
 
@@ -159,12 +159,12 @@ func (x *Transaction) writtenAfter(arrived time.Time) bool {
 // confirmed reports whether the client got a success for the commit in time.
 func (x *Transaction) confirmed() bool { return x.commit.Response == Success && !x.commit.Late() }
 
-// WantsAbort reports whether the client tried to abort the transaction, and not to commit it. Unlike with Abandoned, the client may not
-// have got a response.
+// WantsAbort reports whether the transaction is Abandoned, or the broker rejected an abort and the client never sent a commit. The
+// client may not have received the rejection.
 func (x *Transaction) WantsAbort() bool { return x.Abandoned || x.abortRejected && !x.wantsCommit }
 
-// IsEnding reports whether an EndTxn request for the transaction is being handled.
-func (x *Transaction) IsEnding() bool { return x.ending > 0 }
+// mayBeLost reports whether the records of a transaction that is not committed are a finding unless they were written again.
+func (x *Transaction) mayBeLost() bool { return !x.givenUp || len(x.skippedInput()) > 0 }
 
 // confirmedFor reports whether the client knew about the commit when it wrote next. A response at the moment when the client
 // may have given up counts as read, unless next has the same transactional id.
@@ -458,67 +458,3 @@ func (t *Tracker) setBegan(transactional string, at time.Time) {
 		t.began[transactional] = at
 	}
 }
-
-// Uncommitted lists the open transactions that wrote records.
-func (t *Tracker) Uncommitted() (all []*Transaction) {
-	for _, x := range t.txns {
-		if !x.Ended && len(x.Ranges) > 0 {
-			all = append(all, x)
-		}
-	}
-	return append(all, t.replaced...)
-}
-
-// Undecided lists the transactions whose records may have been written again. Unless the verdict is final, an open one may still be
-// committed.
-func (t *Tracker) Undecided(final bool) []*Transaction {
-	return slices.DeleteFunc(t.Uncommitted(), func(x *Transaction) bool { return !final && (!x.Aborted || x.givenUp) })
-}
-
-// FailedBefore lists the transactions whose commit failed, and whose records x may have written again. It lists each only once.
-func (t *Tracker) FailedBefore(x *Transaction) (all []*Transaction) {
-	for _, o := range t.replaced {
-		if o.ID == x.ID && o.Aborted && !o.givenUp && !o.searched && len(o.Ranges) > 0 && len(x.Ranges) > 0 {
-			o.searched, all = true, append(all, o)
-		}
-	}
-	return all
-}
-
-// SetUnreadable records that the log does not have all records of a transaction any more. Its topics cannot be judged, unless
-// the client learns that it is committed, or gives it up.
-func (t *Tracker) SetUnreadable(x *Transaction) {
-	x.unreadable = true
-	for _, r := range x.Ranges {
-		if topic := t.topics[r.Topic]; topic != nil && !slices.Contains(topic.unreadable, x) {
-			topic.unreadable = slices.DeleteFunc(topic.unreadable, func(o *Transaction) bool { return !o.needsRecords() })
-			topic.unreadable = append(topic.unreadable[:min(len(topic.unreadable), maxEnded)], x)
-		}
-	}
-}
-
-// abortedByMistake reports whether a transaction was aborted, although its client wanted to commit it or went past its input.
-func (x *Transaction) abortedByMistake() bool {
-	return x.Aborted && (x.wantsCommit || len(x.skippedInput()) > 0)
-}
-
-// needsRecords reports whether the verdict on a transaction depends on records that cannot be read.
-func (x *Transaction) needsRecords() bool {
-	if x.Aborted {
-		return x.unreadable && x.abortedByMistake()
-	}
-	return !x.confirmedFor(nil) && !x.confirmedByOffsets
-}
-
-// Forget ends an open transaction after another transaction has committed all of its records.
-func (t *Tracker) Forget(x *Transaction) {
-	if len(x.lostInput()) > 0 {
-		return
-	}
-	x.givenUp = x.givenUp || len(x.failed) > 0 // what failed is not among the records that were written again
-	x.unreadable = false
-	t.end(x, true)
-}
-
-// SetLost records which records of a transaction were not written again.
-func (x *Transaction) SetLost(s *Rewrites) { x.lost, x.unreadable = s.lost, false }

@@ -458,7 +458,7 @@ func TestOffsetsRead(t *testing.T) {
 		tracker := track(t, []sent{at(0, "a").by(7, 0, 0).in("tx").stored(0).with(Success)})
 		tracker.CommitsOffsets(Writer{"tx", 7, 0}, Offsets{{Group: "g", Topic: "source"}: 5}, start)
 		endTxn(t, "tx", End{Commit: true, Done: true, Response: Closed}).end(tracker, start)
-		tracker.OffsetsRead("app", Offsets{{Group: "g", Topic: "source"}: read}, true)
+		tracker.OffsetsRead("app", Offsets{{Group: "g", Topic: "source"}: read}, true, start)
 		tracker.CommitsOffsets(Writer{"tx", 7, 0}, Offsets{{Group: "g", Topic: "source"}: 5}, start) // a delayed copy
 		if r := tracker.Report(Query{Final: true}, start.Add(time.Second), nil, nil); r.State != want {
 			t.Errorf("offset %d: %s", read, r)
@@ -585,13 +585,13 @@ func TestReprocessed(t *testing.T) {
 		{"it processes the same input without reading it again", "app", 1, 5, []int64{5}, true},
 	} {
 		tracker := track(t, []sent{at(0, "a").by(7, 0, 0).in("tx").stored(0).with(Success)})
-		tracker.OffsetsRead("app", group(2), true)
+		tracker.OffsetsRead("app", group(2), true, start)
 		tracker.Fetched(Consumer{Client: "app", Connection: 1}, "source", 0, 5, nil)
 		tracker.CommitsOffsets(Writer{"tx", 7, 0}, group(5), start)
 		x := tracker.Current("tx")
 		endTxn(t, "tx", End{Commit: true, Rejected: true, Response: Failure}).end(tracker, start)
 		endTxn(t, "tx", End{Done: true}).end(tracker, start)
-		tracker.OffsetsRead(tt.from, group(2), tt.from == "app-2")
+		tracker.OffsetsRead(tt.from, group(2), tt.from == "app-2", start)
 		tracker.Fetched(Consumer{Client: tt.from, Connection: tt.conn}, "source", 0, tt.fetch, tracker.WithInput())
 		for i, offset := range tt.next {
 			later := start.Add(time.Duration(10+i) * time.Millisecond)
@@ -647,7 +647,7 @@ func TestSkippedInput(t *testing.T) {
 		first := at(0).by(7, 0, 0).stored(0).with(Success).Delivery
 		tracker.Current("tx").Appended(&first, 11)
 		endTxn(t, "tx", End{Commit: true, Done: true}).end(tracker, start)
-		tracker.OffsetsRead("app", group(2, 9), true)
+		tracker.OffsetsRead("app", group(2, 9), true, start)
 		tracker.Fetched(Consumer{Client: "app", Connection: 1}, "source", 0, 5, nil)
 		if tt.rejected {
 			tracker.CommitsOffsets(Writer{"tx", 7, 0}, group(5, 9), start.Add(6*time.Millisecond))
@@ -778,7 +778,7 @@ func TestTimedOutBesideProcessor(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			tracker := track(t, []sent{at(0, "a").by(7, 0, 0).in("tx").stored(0).with(Success)})
 			tracker.Fetched(Consumer{Client: "first", Connection: 2}, "input", 0, tt.fetched, nil)
-			tracker.OffsetsRead("second", Offsets{{"group", "input", 0}: 5}, true)
+			tracker.OffsetsRead("second", Offsets{{"group", "input", 0}: 5}, true, start)
 			tracker.Current("tx").TimedOut, tracker.Topic("orders").hasInput = true, true
 			if r := tracker.Report(Query{Final: true}, start.Add(time.Minute), nil, nil); r.State != tt.want {
 				t.Errorf("want %s: %s", tt.want, r)
@@ -793,7 +793,7 @@ func TestDeletedTopic(t *testing.T) {
 	tracker.Delete("orders")
 	tracker.AddTopic("orders").Counts.Records++
 	r := tracker.Report(Query{Final: true}, start.Add(time.Second), nil, nil)
-	if len(r.Topics) != 2 || r.Topics[0].Totals[NeverCommitted] != 1 || r.Topics[1].State != ExactlyOnce || r.Topics[0].Counts.Aborted != 1 || r.Topics[1].Counts.Aborted != 0 {
+	if len(r.Topics) != 2 || r.Topics[0].State != Pending || r.Topics[1].State != ExactlyOnce || r.Topics[0].Counts.Aborted != 1 || r.Topics[1].Counts.Aborted != 0 {
 		t.Errorf("%s", r)
 	}
 }
