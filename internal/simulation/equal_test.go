@@ -54,6 +54,8 @@ func (w *world) checkEqualRecord(i *intent, want expectation, got []*verdict.Fin
 		w.result.counts["findings right: "+string(got[0].Kind)]++
 	case topic.State == verdict.NotExactlyOnce:
 		w.result.counts["other findings on equal records"]++
+	case w.lostEvidence(topic):
+		w.result.counts[removedException]++
 	case topic.State == verdict.Pending:
 		w.result.counts["exception: "+undecided]++
 	case want.unknowable || i.inTxn && w.truth.writtenAgain(i) || slices.ContainsFunc(topic.Notes, mayBeMissing):

@@ -61,9 +61,12 @@ func (t *truth) positions(i *intent) []position {
 	return slices.DeleteFunc(slices.Clone(i.everStored), func(p position) bool { return t.log[p.slot] != i })
 }
 
+const removedException = "exception: removed before the verdict, which names that limit"
+
 // lostEvidence reports whether a verdict names a limit because records of a transaction were removed, and the plan does remove records.
 func (w *world) lostEvidence(r *verdict.Topic) bool {
-	return w.plan.removesRecords() && r.State != verdict.ExactlyOnce && slices.ContainsFunc(r.Limits, func(l string) bool { return strings.Contains(l, "cannot be read any more") })
+	return (w.plan.removesRecords() || r.Deleted && slices.ContainsFunc(w.truth.intents, func(i *intent) bool { return i.spansEras })) &&
+		r.State != verdict.ExactlyOnce && slices.ContainsFunc(r.Limits, func(l string) bool { return strings.Contains(l, "cannot be read any more") })
 }
 
 func committedCopies(stored []position) (n int) {

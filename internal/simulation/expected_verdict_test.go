@@ -160,7 +160,7 @@ func (w *world) checkRecord(i *intent, want expectation, got []*verdict.Finding,
 		w.result.counts["records right"]++
 	case i.spansEras && (len(got) == 0 || !i.confirmed || committedCopies(w.truth.positions(i)) != 1 || topic.Deleted && len(i.everStored) > len(i.stored)):
 		w.result.counts["exception: reset or topic deleted during a transaction"]++
-	case i.spansEras:
+	case i.spansEras && !i.isEqual():
 		w.problem("groundless finding", i, topic, "%s, but the record is committed once and the client knows", got[0].Kind)
 	case i.isEqual():
 		w.checkEqualRecord(i, want, got, topic)
@@ -169,7 +169,7 @@ func (w *world) checkRecord(i *intent, want expectation, got []*verdict.Finding,
 	case len(want.kinds) == 0:
 		w.problem("groundless finding", i, topic, "%s, but the record is stored once and the client knows", got[0].Kind)
 	case i.inTxn && w.lostEvidence(topic) && (len(got) == 0 || got[0].Kind == verdict.CommitUnconfirmed && want.kinds[0] == verdict.CommittedTwice):
-		w.result.counts["exception: removed before the verdict, which names that limit"]++
+		w.result.counts[removedException]++
 	case len(got) == 0 && w.truth.reusedAfterReset(i):
 		w.result.counts["exception: a sequence number from before a reset is used again"]++
 	case len(got) == 0 && i.committedLate() && w.plan.removesRecords():

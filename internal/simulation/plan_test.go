@@ -137,10 +137,18 @@ func drawEqualTransactionPlan(seed uint64) plan {
 	return p
 }
 
-// drawMixedPlan draws a plan with all kinds of producers, large and compressed batches, transactions that time out, and events.
 func drawMixedPlan(seed uint64) plan {
+	return drawMixed(seed, drawPlan, drawTransactionPlan, drawTransactionPlan)
+}
+
+func drawEqualMixedPlan(seed uint64) plan {
+	return drawMixed(seed, drawEqualPlan, drawEqualTransactionPlan)
+}
+
+// drawMixed draws a plan of one of several kinds. It adds large and compressed batches, transactions that time out, and events.
+func drawMixed(seed uint64, kinds ...func(seed uint64) plan) plan {
 	r := rand.New(rand.NewPCG(seed, 5))
-	p := oneOf(r, drawPlan, drawTransactionPlan, drawTransactionPlan)(seed)
+	p := oneOf(r, kinds...)(seed)
 	for n := range p.clients {
 		c := &p.clients[n]
 		c.padding, c.compresses, c.txnTimeout = oneOf(r, 0, 0, 0, 20_000), chance(r, 20), oneOf(r, 0, 0, 500*time.Millisecond, 5*time.Second)

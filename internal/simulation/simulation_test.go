@@ -50,6 +50,8 @@ func TestTransactions(t *testing.T) { playAll(t, defaultHistories, drawTransacti
 // TestMixed plays histories that combine transactions, events, timeouts and large batches.
 func TestMixed(t *testing.T) { playAll(t, defaultHistories, drawMixedPlan) }
 
+func TestEqualMixed(t *testing.T) { playAll(t, defaultHistories/2, drawEqualMixedPlan) }
+
 // TestRareHistories plays histories in which delayed requests, timeouts and reused sequence numbers once led to a
 // wrong verdict. Less than one in 5,000 is like that.
 func TestRareHistories(t *testing.T) {
@@ -66,7 +68,8 @@ func TestRareHistories(t *testing.T) {
 		2300013610, 2400004153, 2400018289, 2600017272, 2600018661, 1798063999, 2348, 503914, 7720009452, 1798134245, 1798211909,
 		31004767, 32004081, 31019375, 7715392, 51010905, 71008914, 81005804, 1798163169)
 	add(drawPlan, 51015922)
-	add(drawMixedPlan, 3482, 7978, 11511, 17665, 28263, 32888, 33627, 51118, 65151, 74023)
+	add(drawMixedPlan, 3482, 7978, 11511, 17665, 28263, 32888, 33627, 51118, 65151, 74023, 708601, 718887, 729184)
+	add(drawEqualMixedPlan, 715943, 718418)
 	for i := range plans {
 		report(t, &plans[i], play(t, plans[i], nil), map[string]int{})
 	}

@@ -279,7 +279,7 @@ func (t *truth) watchResponses(next wire.Handler) wire.Handler {
 			if d.reported.IsZero() {
 				d.reported = d.arrived
 			}
-			if d.reported.Before(t.lastReset) {
+			if d.reported.Before(t.lastReset) && !req.Estimated {
 				d.ignore()
 			}
 			d.waitsSince = d.reported
