@@ -27,9 +27,9 @@ const deletionTime = time.Second
 
 // checkBeforeDeletion checks the uncommitted transactions of topics while their records can still be read.
 func (j *Journal) checkBeforeDeletion(ctx context.Context, r *kmsg.DeleteTopicsRequest) {
-	deleted := func(in verdict.Range) bool {
-		return slices.Contains(r.TopicNames, in.Topic) ||
-			slices.ContainsFunc(r.Topics, func(t kmsg.DeleteTopicsRequestTopic) bool { return t.Topic == nil || *t.Topic == in.Topic }) // nil: by id
+	deleted := func(topic string) bool {
+		return slices.Contains(r.TopicNames, topic) ||
+			slices.ContainsFunc(r.Topics, func(t kmsg.DeleteTopicsRequestTopic) bool { return t.Topic == nil || *t.Topic == topic }) // nil: by id
 	}
 	var open []*verdict.Transaction
 	j.withLock(func() { open = j.tracker.BeforeDeletion(deleted) })
@@ -45,8 +45,10 @@ func (j *Journal) checkBeforeDeletion(ctx context.Context, r *kmsg.DeleteTopicsR
 // if mayForgetOpen is set, because the client may still commit it.
 func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, mayForgetOpen bool) {
 	ended, committed := j.findMarker(ctx, x)
-	if committed { // by a delayed EndTxn request
-		j.endFromLog(ctx, x)
+	if committed { // by a delayed EndTxn request, or just now by a client that still runs
+		if mayForgetOpen || j.snapshot(x).Abandoned {
+			j.endFromLog(ctx, x)
+		}
 		return
 	}
 	var again *verdict.Rewrites // nil if the log need not be searched

@@ -18,11 +18,15 @@ func (t *Tracker) Undecided(final bool) []*Transaction {
 	return slices.DeleteFunc(t.Uncommitted(), func(x *Transaction) bool { return !final && (!x.Aborted || x.givenUp) })
 }
 
-// BeforeDeletion lists the transactions whose records have to be searched before some ranges are deleted. It leaves out those that an
+// BeforeDeletion lists the transactions whose records have to be searched before some topics are deleted. It leaves out those that an
 // EndTxn request is about to end. It clears the earlier results of both kinds: Delete treats a transaction without a result as unreadable.
-func (t *Tracker) BeforeDeletion(deleted func(Range) bool) (all []*Transaction) {
+func (t *Tracker) BeforeDeletion(deleted func(topic string) bool) (all []*Transaction) {
 	for _, x := range t.Uncommitted() {
-		if slices.ContainsFunc(x.Ranges, deleted) && x.mayBeLost() {
+		affected := slices.ContainsFunc(x.Ranges, func(r Range) bool { return deleted(r.Topic) })
+		for input := range x.offsets {
+			affected = affected || deleted(input.Topic) // Reprocessed needs its committed offsets
+		}
+		if affected && x.mayBeLost() {
 			if x.lost = nil; x.Aborted || x.ending == 0 {
 				all = append(all, x)
 			}

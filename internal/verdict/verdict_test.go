@@ -787,6 +787,16 @@ func TestTimedOutBesideProcessor(t *testing.T) {
 	}
 }
 
+func TestBeforeDeletion(t *testing.T) {
+	tracker := track(t, []sent{at(0, "a").by(7, 0, 0).in("tx").stored(0).with(Success)})
+	tracker.CommitsOffsets(Writer{"tx", 7, 0}, Offsets{{"group", "input", 0}: 1}, start)
+	for deleted, want := range map[string]int{"orders": 1, "input": 1, "other": 0} {
+		if got := tracker.BeforeDeletion(func(topic string) bool { return topic == deleted }); len(got) != want {
+			t.Errorf("%d transactions are searched before %s is deleted, want %d", len(got), deleted, want)
+		}
+	}
+}
+
 // TestDeletedTopic deletes a topic with an open transaction, and creates it again.
 func TestDeletedTopic(t *testing.T) {
 	tracker := track(t, []sent{at(0, "a").by(7, 0, 0).in("tx").stored(0).with(Success)})
