@@ -275,25 +275,12 @@ func (c *recordCopy) repeatsAborted() bool {
 	return r == nil || c.Offset < r.First
 }
 
-// counts reports whether a copy is judged. Those in aborted transactions are not. Neither are those in an open transaction that cannot
-// be read, because it may have timed out.
-func (c *recordCopy) counts() bool {
-	switch x := c.txn; {
-	case x == nil || c.repeatsAborted():
-		return true
-	case c.Offset < 0:
-		return !x.Aborted && !x.Abandoned
-	default:
-		return !x.Aborted && (x.Ended || !x.unreadable)
-	}
-}
-
-// intents assigns the copies that count to the records that the application wanted to write.
-// The surest matches come first; what is left over is joined to the oldest record that was open.
+// intents assigns the copies to the records that the application wanted to write, without those in aborted
+// transactions. The surest matches come first; what is left over is joined to the oldest record that was open.
 func (g *group) intents() []intent {
 	list, copies := make([]intent, 0, len(g.copies)), make([]*recordCopy, len(g.copies))
 	for i := range g.copies {
-		if c := &g.copies[i]; c.counts() {
+		if c := &g.copies[i]; c.txn == nil || c.repeatsAborted() || !c.txn.Aborted && (!c.txn.Abandoned || c.Offset >= 0) {
 			copies[i] = c
 			list = append(list, intent{copies: copies[i : i+1 : i+1], settled: !c.mayRepeat()})
 		}
@@ -414,10 +401,11 @@ func (x *intent) countStored() (copies int, committed *Transaction, uncommitted 
 }
 
 func (x *intent) judge(at moment) recordState {
-	olderCopy, open := false, false
+	olderCopy, open, unreadable := false, false, false
 	for _, c := range x.copies {
 		olderCopy = olderCopy || c.mayHaveOlderCopy
 		open = open || c.txn != nil && !c.txn.Ended
+		unreadable = unreadable || c.txn != nil && !c.txn.Ended && c.txn.unreadable // so it may have timed out
 	}
 	copies, committed, uncommitted := x.countStored()
 	last := x.last()
@@ -431,7 +419,7 @@ func (x *intent) judge(at moment) recordState {
 		state.retention, state.pending = judgeLater, true
 	case copies > 1:
 		state.kind, state.extra = x.duplicated(), copies-1
-	case uncommitted && (copies == 0 || !at.final || x.probable): // reported for the transaction
+	case uncommitted && (copies == 0 || !at.final || x.probable || unreadable): // reported for the transaction
 		state.pending = !at.final
 	case !knows && !at.final && (age < at.retryTimeout || last.txn != nil && !last.txn.Ended):
 		state.pending = true
