@@ -27,8 +27,8 @@ import (
 
 const (
 	// MaxRecords is the number of copies of records that are remembered because their
-	// outcome is in doubt. Each takes about 150 bytes in large batches and 450 in batches of
-	// one record, so all take 450 MB at most.
+	// outcome is in doubt. Each takes about 150 bytes in large batches and 470 in batches of
+	// one record, so all take less than 500 MB.
 	MaxRecords = 1_000_000
 
 	// maxDeleted is the number of deleted topics whose verdict is kept.
