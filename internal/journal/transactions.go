@@ -174,7 +174,7 @@ func (j *Journal) endEarly(ctx context.Context, id string, e *verdict.End) {
 	if j.withLock(func() { x, e = j.tracker.NextOpen(id, e) }); x == nil {
 		return
 	}
-	if ended, committed := j.findMarker(ctx, x); ended && committed == e.Commit { // else it is the marker of InitProducerId
+	if m := j.findMarker(ctx, x); m.sameEpoch && m.commit == e.Commit {
 		j.endTransaction(ctx, x, *e)
 	}
 }
@@ -183,7 +183,7 @@ func (j *Journal) endEarly(ctx context.Context, id string, e *verdict.End) {
 // transaction was committed.
 func (j *Journal) endFromLog(ctx context.Context, x *verdict.Transaction) {
 	ctx = context.WithoutCancel(ctx) // the log is read also after a crash
-	_, committed := j.findMarker(ctx, x)
+	committed := j.findMarker(ctx, x).commit
 	now := time.Now()
 	j.endTransaction(ctx, x, verdict.End{Commit: committed, Done: true, Response: verdict.Dropped, Arrived: now, GiveUp: now, Responded: now})
 }
@@ -200,9 +200,14 @@ func (j *Journal) endTransaction(ctx context.Context, x *verdict.Transaction, e 
 // errFound ends the reading of a log.
 var errFound = errors.New("found")
 
-// findMarker reports whether the log has a marker after the records of a transaction (KIP-98), and whether
-// that is a commit marker.
-func (j *Journal) findMarker(ctx context.Context, x *verdict.Transaction) (ended, committed bool) {
+// A marker is the control record that ends a transaction in the log (KIP-98).
+type marker struct {
+	found, commit bool
+	sameEpoch     bool // false after a timeout, InitProducerId, or EndTxn from version 5, because they bump the epoch
+}
+
+// findMarker returns the marker after the records of a transaction, or the zero value.
+func (j *Journal) findMarker(ctx context.Context, x *verdict.Transaction) (m marker) {
 	x = j.snapshot(x)
 	for _, in := range x.Ranges {
 		log := j.ReadBack(in.Topic, false)
@@ -214,14 +219,14 @@ func (j *Journal) findMarker(ctx context.Context, x *verdict.Transaction) (ended
 			if b.ProducerID != x.ProducerID() || !recordbatch.IsControl(b.Attributes) {
 				return nil
 			}
-			committed = recordbatch.IsCommit(raw)
+			m = marker{found: true, commit: recordbatch.IsCommit(raw), sameEpoch: b.ProducerEpoch == x.Epoch()}
 			return errFound
 		})
 		if errors.Is(err, errFound) {
-			return true, committed
+			break
 		}
 	}
-	return false, false
+	return m
 }
 
 // addInDoubt judges the records of a transaction that is not certainly committed, although its client may believe it.

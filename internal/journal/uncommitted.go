@@ -44,8 +44,8 @@ func (j *Journal) checkBeforeDeletion(ctx context.Context, r *kmsg.DeleteTopicsR
 // checkTransaction searches the log for the records of a transaction that was not committed. It forgets an open transaction only
 // if mayForgetOpen is set, because the client may still commit it.
 func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, mayForgetOpen bool) {
-	ended, committed := j.findMarker(ctx, x)
-	if committed { // by a delayed EndTxn request, or just now by a client that still runs
+	m := j.findMarker(ctx, x)
+	if m.commit { // by a delayed EndTxn request, or just now by a client that still runs
 		if mayForgetOpen || j.snapshot(x).Abandoned {
 			j.endFromLog(ctx, x)
 		}
@@ -54,12 +54,13 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, 
 	var again *verdict.Rewrites // nil if the log need not be searched
 	id, reprocessed := j.identity(), false
 	j.withLock(func() {
-		x.TimedOut = ended
-		if ended && x.WantsAbort() {
+		x.TimedOut = m.found
+		if m.found && x.WantsAbort() {
 			j.tracker.Forget(x)
 			return
 		}
-		if reprocessed = j.tracker.Reprocessed(x); reprocessed && (id == verdict.IdentityNone || id == verdict.IdentityValue) {
+		reprocessed = j.tracker.Reprocessed(x)
+		if (reprocessed || x.MaybeReprocessed) && (id == verdict.IdentityNone || id == verdict.IdentityValue) {
 			id = verdict.IdentityKey // the values may differ
 		}
 		again = j.tracker.NewRewrites(x, id)
@@ -92,7 +93,7 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, 
 	if removed != nil { // the search has seen only some of the records
 		rewritten = reprocessed || !x.NeedsRecords()
 	}
-	if rewritten && (mayForgetOpen || ended || x.Aborted) {
+	if rewritten && (mayForgetOpen || m.found || x.Aborted) {
 		j.tracker.Forget(x)
 		return
 	}

@@ -147,8 +147,8 @@ func (t *Tracked) judge(r *Topic, at moment) (all []*problem) {
 			if x.probable && state.retention < judgeLater {
 				r.replaced++
 			}
-			if state.kind == Missing && x.last().txn.wentBack() {
-				continue // the program writes it again, maybe with another value
+			if txn := x.last().txn; state.kind == Missing && txn != nil && (txn.wentBack() || txn.WantsAbort()) {
+				continue // the program writes it again, maybe with another value, or has given it up
 			}
 			if c := x.last(); state.kind == CommitUnconfirmed && t.deleted && (c.txn.commit.Response == Success || c.txn.confirmedByOffsets) {
 				continue // the client got the response to its retry after the topic was deleted

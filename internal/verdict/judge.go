@@ -190,6 +190,9 @@ func follows(a, b *recordCopy) match {
 	if a.txn != nil && a.txn != b.txn && a.Response == Success && !a.txn.endedEarly && a.txn.confirmedFor(b.txn) {
 		return noMatch // the client knew that it was committed
 	}
+	if a.txn != nil && a.txn != b.txn && a.txn.confirmedByOffsets && b.Offset < 0 && !a.hasKey() {
+		return noMatch // the client has read the offsets that were committed with it
+	}
 	if a.txn != nil && b.txn != nil && a.txn != b.txn && b.txn.hasOnlyNewInput(a.txn) {
 		return noMatch // it is the output for another record
 	}
@@ -261,7 +264,7 @@ type intent struct {
 
 // isGivenUp reports whether the record failed in a transaction that was aborted, and nothing shows that it will be written again.
 func (c *recordCopy) isGivenUp() bool {
-	return c.txn != nil && c.txn.givenUp && c.Response != Success && c.Offset < 0 &&
+	return c.txn != nil && (c.txn.givenUp || c.txn.WantsAbort()) && c.Response != Success && c.Offset < 0 &&
 		!c.txn.wentBack() && len(c.txn.lostInput()) == 0 // lost input has a finding
 }
 
@@ -280,7 +283,7 @@ func (c *recordCopy) repeatsAborted() bool {
 func (g *group) intents() []intent {
 	list, copies := make([]intent, 0, len(g.copies)), make([]*recordCopy, len(g.copies))
 	for i := range g.copies {
-		if c := &g.copies[i]; c.txn == nil || c.repeatsAborted() || !c.txn.Aborted && (!c.txn.Abandoned || c.Offset >= 0) {
+		if c := &g.copies[i]; c.txn == nil || c.repeatsAborted() || !c.txn.Aborted && (!c.txn.Abandoned || c.offset() >= 0) {
 			copies[i] = c
 			list = append(list, intent{copies: copies[i : i+1 : i+1], settled: !c.mayRepeat()})
 		}

@@ -143,10 +143,13 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 			if !same && (o == nil || in.offset > o.offset || in.skipped || !again(failed, in)) {
 				continue
 			}
-			if in.assumed { // nothing is missing here, but maybe in another partition
+			switch {
+			case in.assumed: // nothing is missing here, but maybe in another partition
 				failed.hasOutput = true
 				delete(failed.offsets, p)
-			} else {
+			case !same && x.hasOnlyNewInput(failed):
+				failed.MaybeReprocessed = true
+			default:
 				in.readAgain = true
 			}
 		}
@@ -421,7 +424,7 @@ func (t *Tracker) Reprocessed(x *Transaction) (again bool) {
 
 // wentBack reports whether the program read the input of a failed transaction again. So it writes the records again, maybe with other
 // values.
-func (x *Transaction) wentBack() bool { return x != nil && (x.hasOutput || x.readAgain()) }
+func (x *Transaction) wentBack() bool { return x.hasOutput || x.readAgain() }
 
 // readAgain reports whether a consumer has fetched any of the input again.
 func (x *Transaction) readAgain() bool {

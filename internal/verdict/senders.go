@@ -174,7 +174,7 @@ func (t *Tracked) checkSequence(b *batch, this *sentBatch) {
 		}
 		for _, c := range t.groups[o.hash].copies {
 			if c.sender == s {
-				c.earlierRule = cmp.Or(c.earlierRule, b.Rule)
+				c.earlierRule = cmp.Or(b.Rule, c.earlierRule)
 			}
 		}
 	}

@@ -270,6 +270,9 @@ func (t *Tracker) add(b *batch, records Records) {
 			continue
 		}
 		c := recordCopy{batch: b, timestamp: r.timestamp, index: int32(i), label: r.label, replaced: r.replaced}
+		if b.ConfirmedSince && !slices.ContainsFunc(g.copies, c.isConfirmedBy) {
+			continue // the retry was forgotten, so this copy would look unconfirmed
+		}
 		if g.repeats(&c) {
 			g.copies[len(g.copies)-1] = c
 			continue
@@ -310,6 +313,11 @@ func byArrival(a, b recordCopy) int { return a.Arrived.Compare(b.Arrived) }
 // replaces reports whether o has the same delivery as c, and c knows more about it.
 func (c *recordCopy) replaces(o recordCopy) bool {
 	return (c.assumed || o.assumed || o.maybeUnread || c.maybeUnread) && o.Connection == c.Connection && o.Partition == c.Partition && o.offset() == c.offset()
+}
+
+// isConfirmedBy reports whether o has the same sequence number as c, and got a success.
+func (c *recordCopy) isConfirmedBy(o recordCopy) bool {
+	return o.Response == Success && follows(c, &o) == sameSequence
 }
 
 // repeats reports whether c can replace the last copy, because neither is stored and they differ only in

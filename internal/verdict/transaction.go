@@ -18,6 +18,10 @@ type Transaction struct {
 	hasOutput bool                            // another transaction has the output for its input, as far as that was assumed
 	began     time.Time                       // when its producer began, or the transaction before ended; zero if that is unknown
 
+	// MaybeReprocessed means that a later transaction has enough records for both inputs only if the program filters its input. The
+	// keys of the records then decide whether they were written again.
+	MaybeReprocessed bool
+
 	// Abandoned means that the client aborted it, but the broker rejected that: nothing had been written,
 	// or an earlier EndTxn request had ended it. Records that are not stored are then not missing.
 	Abandoned bool
