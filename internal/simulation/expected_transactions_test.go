@@ -139,7 +139,7 @@ func (t *truth) skippedRecords(f *verdict.Finding) (lost []*intent) {
 		skipped := func(a *attempt) bool {
 			return strings.HasPrefix(a.id, i.client+"-txn-") && strings.Contains(f.Text, strconv.Quote(a.id)) && t.committed[a.input.group] > a.input.offset
 		}
-		if !i.isReadable() && slices.ContainsFunc(t.attempts, skipped) {
+		if committedCopies(i.stored) == 0 && slices.ContainsFunc(t.attempts, skipped) {
 			lost = append(lost, i)
 		}
 	}

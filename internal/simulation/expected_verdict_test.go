@@ -226,8 +226,8 @@ func (t *truth) causedBy(i *intent, f *verdict.Finding) bool {
 	var fired []string
 	for _, d := range history {
 		fired = append(fired, d.rules...)
-		// A batch before it on the connection failed. A client that dies before it reads a success looks the same.
-		if strings.HasPrefix(d.outcome, "success") || d.success && d.outcome == "the client died" {
+		// A batch before it on the connection failed. A client that dies or times out before it reads a success looks the same.
+		if strings.HasPrefix(d.outcome, "success") || d.success && (d.outcome == "the client died" || d.outcome == "timed out") {
 			for _, f := range d.link.fired {
 				fired = append(fired, f.rule)
 			}
@@ -275,7 +275,7 @@ func (i *intent) storedBefore(at time.Time) bool {
 }
 
 // ledTo returns the deliveries whose failure can have led to what happened to an intent:
-// what its client sent earlier to the same partition, and its EndTxn requests. If a delivery never arrived, a
+// what its client sent earlier to the same partition, and its EndTxn requests. If such a delivery never arrived, a
 // request for another partition may have closed its connection.
 func (t *truth) ledTo(i *intent) (all []*delivery) {
 	last := i.deliveries[len(i.deliveries)-1]
@@ -286,6 +286,9 @@ func (t *truth) ledTo(i *intent) (all []*delivery) {
 	for _, request := range t.deliveries {
 		all = append(all, request...)
 	}
+	gotLost = gotLost || slices.ContainsFunc(all, func(d *delivery) bool {
+		return d.intents != nil && d.client == last.client && d.partition == last.partition && !d.sent.After(last.sent) && !d.hasArrived()
+	})
 	return slices.DeleteFunc(all, func(d *delivery) bool {
 		sender := func(own *delivery) bool { return own.client == d.client } // it may have started again with another client id
 		return !slices.ContainsFunc(i.deliveries, sender) || d.sent.After(last.sent) || d.intents != nil && d.partition != last.partition && !gotLost

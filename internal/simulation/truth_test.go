@@ -266,6 +266,9 @@ func (t *truth) endLocked(req *wire.Request, reply *wire.Reply) {
 	}
 	for _, a := range t.attempts {
 		a.aborted = a.aborted || a.id == id && !commit
+		if r, ok := req.Body.(*kmsg.EndTxnRequest); ok && r.Version >= 5 && a == t.in(req)[0].txnAttempt {
+			break // later transactions have another epoch
+		}
 	}
 }
 
