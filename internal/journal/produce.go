@@ -191,8 +191,8 @@ func (d *deliveries) judgeRecords(q *uncertainBatch, records verdict.Records, di
 	j := d.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	q.delivery.ConfirmedSince = q.confirmedSince && !differ
-	if q.delivery.ConfirmedSince && !j.tracker.RemembersRetry(&q.delivery, records) {
+	q.delivery.RetryConfirmed = q.confirmedSince && !differ
+	if q.delivery.RetryConfirmed && !j.tracker.RemembersRetry(&q.delivery, records) {
 		return // else it shows why there was a retry
 	}
 	if d.state == j.state && !slices.Contains(d.deleted, q.delivery.Topic) {

@@ -174,7 +174,7 @@ func (j *Journal) endEarly(ctx context.Context, id string, e *verdict.End) {
 	if j.withLock(func() { x, e = j.tracker.NextOpen(id, e) }); x == nil {
 		return
 	}
-	if m := j.findMarker(ctx, x); m.sameEpoch && m.commit == e.Commit {
+	if m := j.findMarker(ctx, x); m.sameEpoch && m.commit == e.Commit { // else a timeout or InitProducerId wrote the marker
 		j.endTransaction(ctx, x, *e)
 	}
 }
@@ -203,7 +203,7 @@ var errFound = errors.New("found")
 // A marker is the control record that ends a transaction in the log (KIP-98).
 type marker struct {
 	found, commit bool
-	sameEpoch     bool // false after a timeout, InitProducerId, or EndTxn from version 5, because they bump the epoch
+	sameEpoch     bool // as the records; a timeout, InitProducerId, and EndTxn from version 5 bump the epoch
 }
 
 // findMarker returns the marker after the records of a transaction, or the zero value.

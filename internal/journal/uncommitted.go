@@ -60,7 +60,7 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, 
 			return
 		}
 		reprocessed = j.tracker.Reprocessed(x)
-		if (reprocessed || x.MaybeReprocessed) && (id == verdict.IdentityNone || id == verdict.IdentityValue) {
+		if (reprocessed || x.MaybeReprocessed) && id == verdict.IdentityNone || reprocessed && id == verdict.IdentityValue {
 			id = verdict.IdentityKey // the values may differ
 		}
 		again = j.tracker.NewRewrites(x, id)

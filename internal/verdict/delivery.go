@@ -53,8 +53,8 @@ type Delivery struct {
 	// RetryOfAborted means that the broker took the batch for a retry of a batch in an aborted transaction.
 	RetryOfAborted bool
 
-	// ConfirmedSince means that the client has got a success for a later retry of the batch.
-	ConfirmedSince bool
+	// RetryConfirmed means that the client has got a success for a later retry of the batch.
+	RetryConfirmed bool
 
 	// OthersFailed means that another batch in the same request or an earlier one failed. Some clients then report the error
 	// for all batches in flight, and the application sends them again.

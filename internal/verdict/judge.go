@@ -191,7 +191,7 @@ func follows(a, b *recordCopy) match {
 		return noMatch // the client knew that it was committed
 	}
 	if a.txn != nil && a.txn != b.txn && a.txn.confirmedByOffsets && b.Offset < 0 && !a.hasKey() {
-		return noMatch // the client has read the offsets that were committed with it
+		return noMatch // the client knew about the commit of a, so the failed record is probably equal on purpose
 	}
 	if a.txn != nil && b.txn != nil && a.txn != b.txn && b.txn.hasOnlyNewInput(a.txn) {
 		return noMatch // it is the output for another record
@@ -262,7 +262,7 @@ type intent struct {
 	settled  bool // the client has no reason to send it again
 }
 
-// isGivenUp reports whether the record failed in a transaction that was aborted, and nothing shows that it will be written again.
+// isGivenUp reports whether the record failed in a transaction that its client gave up, and nothing shows that it will be written again.
 func (c *recordCopy) isGivenUp() bool {
 	return c.txn != nil && (c.txn.givenUp || c.txn.WantsAbort()) && c.Response != Success && c.Offset < 0 &&
 		!c.txn.wentBack() && len(c.txn.lostInput()) == 0 // lost input has a finding
@@ -408,7 +408,7 @@ func (x *intent) judge(at moment) recordState {
 	for _, c := range x.copies {
 		olderCopy = olderCopy || c.mayHaveOlderCopy
 		open = open || c.txn != nil && !c.txn.Ended
-		unreadable = unreadable || c.txn != nil && !c.txn.Ended && c.txn.unreadable // so it may have timed out
+		unreadable = unreadable || c.txn != nil && !c.txn.Ended && c.txn.unreadable && c.txn.NeedsRecords() // so it may have timed out
 	}
 	copies, committed, uncommitted := x.countStored()
 	last := x.last()

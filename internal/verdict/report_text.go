@@ -36,8 +36,9 @@ func (f *problem) transactionFinding() Finding {
 	}
 	state := "which is still open"
 	r.Advice = "commit or abort each transaction before the program ends, and before it times out"
+	givenUp := x.givenUp || x.abortRejected && !x.wantsCommit && !x.WantsAbort()
 	switch {
-	case x.givenUp:
+	case givenUp:
 		state, r.Advice = "which was aborted after an error, and the consumer group went past its input", "after an abort, go back to the committed offsets"
 	case x.Aborted, (x.TimedOut || x.abortRejected) && x.wantsCommit:
 		state, r.Advice = "whose commit failed", "write the records again in a new transaction; if the program did that with other headers or values, --identity key finds them"
@@ -50,7 +51,7 @@ func (f *problem) transactionFinding() Finding {
 		r.Text = fmt.Sprintf("%s of the input %s skipped, such as %s %s of topic %q: transaction %q was aborted after an error, and the consumer group went on",
 			what, choose(f.records, "was", "were"), choose(first.Records, "offset", "offsets"), span(first.First, first.Records), first.Topic, x.ID)
 	}
-	if r.Rule = x.commit.Rule; x.givenUp {
+	if r.Rule = x.commit.Rule; givenUp {
 		r.Rule = cmp.Or(x.failedBy, r.Rule)
 	}
 	for _, in := range f.ranges[:min(len(f.ranges), MaxCopies)] {

@@ -60,8 +60,10 @@ func (t *Tracker) NewRewrites(x *Transaction, id Identity) *Rewrites {
 }
 
 // Complete reports whether all records were written again and committed. After an aborted transaction, a later attempt is
-// enough: if that fails, it has a finding of its own.
-func (s *Rewrites) Complete() bool { return len(s.missing) == 0 }
+// enough: if that fails, it has a finding of its own. Records without a key count as written again if the transaction is MaybeReprocessed.
+func (s *Rewrites) Complete() bool {
+	return len(s.missing) == 0 || s.txn.MaybeReprocessed && s.withoutKey
+}
 
 // LacksFew reports whether at most a quarter of the records were not written again. All of them must have keys: a program that processes its
 // input again writes the same keys, maybe with other values. If a few are missing, it did not go back far enough.

@@ -270,8 +270,8 @@ func (t *Tracker) add(b *batch, records Records) {
 			continue
 		}
 		c := recordCopy{batch: b, timestamp: r.timestamp, index: int32(i), label: r.label, replaced: r.replaced}
-		if b.ConfirmedSince && !slices.ContainsFunc(g.copies, c.isConfirmedBy) {
-			continue // the retry was forgotten, so this copy would look unconfirmed
+		if b.RetryConfirmed && !slices.ContainsFunc(g.copies, c.isConfirmedBy) {
+			continue // the tracker no longer has the successful retry, so this copy would look unconfirmed
 		}
 		if g.repeats(&c) {
 			g.copies[len(g.copies)-1] = c

@@ -18,8 +18,8 @@ type Transaction struct {
 	hasOutput bool                            // another transaction has the output for its input, as far as that was assumed
 	began     time.Time                       // when its producer began, or the transaction before ended; zero if that is unknown
 
-	// MaybeReprocessed means that a later transaction has enough records for both inputs only if the program filters its input. The
-	// keys of the records then decide whether they were written again.
+	// MaybeReprocessed means that a later transaction committed offsets past the input, and its number of records does not show
+	// whether it includes the output of this one. The keys then decide.
 	MaybeReprocessed bool
 
 	// Abandoned means that the client aborted it, but the broker rejected that: nothing had been written,
@@ -126,7 +126,8 @@ func (x *Transaction) Epoch() int16 { return x.commit.Epoch }
 func (t *Tracker) Write(by Writer, arrived time.Time, retry bool) *Transaction {
 	x := t.openFor(by, arrived)
 	if !retry { // a producer begins a transaction only after it got the response to the last commit
-		if last := x.previous; last != nil && last.ProducerID() == by.ProducerID && !last.endedEarly && !last.Abandoned && !last.newProducer {
+		last := x.previous
+		if last != nil && last.ProducerID() == by.ProducerID && last.commit.Response != Failure && !last.endedEarly && !last.Abandoned && !last.newProducer {
 			last.commit.Response, last.commit.GiveUp = Success, never
 		}
 		x.previous = nil
@@ -164,8 +165,10 @@ func (x *Transaction) writtenAfter(arrived time.Time) bool {
 func (x *Transaction) confirmed() bool { return x.commit.Response == Success && !x.commit.Late() }
 
 // WantsAbort reports whether the transaction is Abandoned, or the broker rejected an abort and the client never sent a commit. The
-// client may not have received the rejection.
-func (x *Transaction) WantsAbort() bool { return x.Abandoned || x.abortRejected && !x.wantsCommit }
+// client may not have received the rejection. The result is false if the program skipped its input after an error, because that loses records.
+func (x *Transaction) WantsAbort() bool {
+	return (x.Abandoned || x.abortRejected && !x.wantsCommit) && (len(x.failed) == 0 || len(x.skippedInput()) == 0)
+}
 
 // mayBeLost reports whether the records of a transaction that is not committed are a finding unless they were written again.
 func (x *Transaction) mayBeLost() bool { return !x.givenUp || len(x.skippedInput()) > 0 }
@@ -276,7 +279,7 @@ func (t *Tracker) Ending(by Writer, commit bool, arrived time.Time) *Transaction
 // committed and that the client may not know it. Then the records have to be added with AddInDoubt.
 func (t *Tracker) EndTransaction(x *Transaction, e End) (inDoubt bool) {
 	x.ending = max(0, x.ending-1)
-	if t.Fenced(x) && e.Commit && e.Rejected {
+	if t.Fenced(x) && e.Commit && !e.Done {
 		delete(t.fenced, x.ID)
 		x.givenUp = false // its client wanted to commit it
 	}
@@ -297,6 +300,9 @@ func (t *Tracker) EndTransaction(x *Transaction, e End) (inDoubt bool) {
 			x.givenUp = !x.wantsCommit && len(x.failed) > 0
 			x.commit.Responded = e.Responded
 			t.end(x, true)
+			if x.givenUp && len(x.offsets) > 0 && len(t.replaced) < maxEnded { // its input may be skipped
+				t.replaced = append(t.replaced, x)
+			}
 		}
 		return false
 	}

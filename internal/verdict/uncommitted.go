@@ -38,7 +38,7 @@ func (t *Tracker) BeforeDeletion(deleted func(topic string) bool) (all []*Transa
 // FailedBefore lists the transactions whose commit failed, and whose records x may have written again. It lists each only once.
 func (t *Tracker) FailedBefore(x *Transaction) (all []*Transaction) {
 	for _, o := range t.replaced {
-		if o.ID == x.ID && o.Aborted && !o.givenUp && !o.searched && len(o.Ranges) > 0 && len(x.Ranges) > 0 {
+		if o.ID == x.ID && o.Aborted && !x.Aborted && !o.givenUp && !o.searched && len(o.Ranges) > 0 && len(x.Ranges) > 0 {
 			o.searched, all = true, append(all, o)
 		}
 	}
@@ -69,7 +69,7 @@ func (x *Transaction) NeedsRecords() bool {
 	case x.Aborted:
 		return x.abortedByMistake()
 	case !x.Ended:
-		return x.wantsCommit || !x.abortRejected
+		return x.wantsCommit || !x.abortRejected || !x.WantsAbort()
 	case x.commit.Response == Success:
 		return x.newProducer && !x.confirmedFor(nil) // the response was late, and the program started again
 	}

@@ -1,0 +1,84 @@
+package journal
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A program filters its input, and does not read it again after a failed commit. Only the keys of the next transaction show whether it
+// kept that input in memory or skipped it.
+func TestVerdictFilteredInput(t *testing.T) {
+	for _, tt := range []struct{ name, failed, next, want string }{
+		{"same keys with other values", "o-10 o-11", "o-10 o-11 o-20", "orders is exactly once"},
+		{"no keys", "- -", "- - -", "orders is exactly once"},
+		{"other keys", "o-10 o-11", "o-15 o-18 o-20", `never committed  2 records, key "o-10" to key "o-11"`},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := newSetup(t, Options{}, "error UNKNOWN_SERVER_ERROR before end_txn nth=2")
+			p := s.peer("c")
+			p.handle(p.writeOutput("tx", "o-0", "first", 10))
+			p.handle(p.writeOutput("tx", tt.failed, "second", 12))
+			p.handle(p.writeOutput("tx", tt.next, "third", 22))
+			if v := s.verdict(); !strings.Contains(v.String(), tt.want) || v.Counts.Aborted != 2 {
+				t.Errorf("want %q and 2 aborted records: %s", tt.want, v)
+			}
+		})
+	}
+}
+
+// A batch fails, and the transaction times out, so the broker rejects the abort. The program then skips the input.
+func TestVerdictSkippedInputAfterRejectedAbort(t *testing.T) {
+	const reject, disconnect = "error INVALID_RECORD before produce nth=", "disconnect after end_txn nth=2"
+	for _, tt := range []struct {
+		name, keys, want string
+		rules            []string
+	}{
+		{"a record is stored", "o-1 o-2", `key "o-1" of transaction "tx", which was aborted after an error`, []string{reject + "3"}},
+		{"no record is stored", "o-1", "2 records of the input were skipped", []string{reject + "2"}},
+		{"the rejection is dropped", "o-1", `missing  key "o-1"`, []string{reject + "2", disconnect}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSetup(t, Options{}, tt.rules...)
+				p := s.peer("c")
+				p.handle(p.writeOutput("tx", "o-0", "", 1))
+				abort := p.writeOutput("tx", tt.keys, "", 3)
+				abort.Version, abort.Commit = 4, false
+				<-time.After(2 * time.Minute)
+				s.peer("c").handle(abort)
+				p.handle(p.writeOutput("tx-2", "o-3", "", 4))
+				if v := s.verdict(); !strings.Contains(v.String(), tt.want) {
+					t.Errorf("want %q: %s", tt.want, v)
+				}
+			})
+		})
+	}
+}
+
+// writeOutput starts a new producer, writes a batch for each key, and sends an offset of the input topic a. It returns the request that
+// commits them. The key - stands for none.
+func (p *peer) writeOutput(id, keys, value string, offset int64) *kmsg.EndTxnRequest {
+	producer := p.handle(&kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}).Result.(*kmsg.InitProducerIDResponse)
+	pid, epoch := producer.ProducerID, producer.ProducerEpoch
+	for i, key := range strings.Fields(keys) {
+		r := kmsg.Record{Value: []byte(value)}
+		if key != "-" {
+			r.Key = []byte(key)
+		}
+		batch := kafkatest.NewBatch([]kmsg.Record{r}, kafkatest.WithProducer(pid, epoch, int32(i)), kafkatest.WithAttributes(0x10))
+		produce := produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: batch})
+		produce.Version, produce.TransactionID = 12, &id
+		p.handle(produce)
+	}
+	p.handle(&kmsg.TxnOffsetCommitRequest{
+		Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Group: "g", Generation: -1,
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "a", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
+	})
+	return &kmsg.EndTxnRequest{Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Commit: true}
+}
