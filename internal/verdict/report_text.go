@@ -36,7 +36,7 @@ func (f *problem) transactionFinding() Finding {
 	}
 	state := "which is still open"
 	r.Advice = "commit or abort each transaction before the program ends, and before it times out"
-	givenUp := x.givenUp || x.abortRejected && !x.wantsCommit && !x.WantsAbort()
+	givenUp := x.givenUp || x.abortFailed() && x.skippedAfterError()
 	switch {
 	case givenUp:
 		state, r.Advice = "which was aborted after an error, and the consumer group went past its input", "after an abort, go back to the committed offsets"

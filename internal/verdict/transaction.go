@@ -164,11 +164,17 @@ func (x *Transaction) writtenAfter(arrived time.Time) bool {
 // confirmed reports whether the client got a success for the commit in time.
 func (x *Transaction) confirmed() bool { return x.commit.Response == Success && !x.commit.Late() }
 
-// WantsAbort reports whether the transaction is Abandoned, or the broker rejected an abort and the client never sent a commit. The
-// client may not have received the rejection. The result is false if the program skipped its input after an error, because that loses records.
+// WantsAbort reports whether the client tried to abort the transaction, and did not skip its input after an error.
 func (x *Transaction) WantsAbort() bool {
-	return (x.Abandoned || x.abortRejected && !x.wantsCommit) && (len(x.failed) == 0 || len(x.skippedInput()) == 0)
+	return (x.Abandoned || x.abortFailed()) && !x.skippedAfterError()
 }
+
+// abortFailed reports whether the broker rejected an abort and the client never sent a commit. The client may not have received the
+// rejection.
+func (x *Transaction) abortFailed() bool { return x.abortRejected && !x.wantsCommit }
+
+// skippedAfterError reports whether a request of the transaction failed, and the consumer group went past its input.
+func (x *Transaction) skippedAfterError() bool { return len(x.failed) > 0 && len(x.skippedInput()) > 0 }
 
 // mayBeLost reports whether the records of a transaction that is not committed are a finding unless they were written again.
 func (x *Transaction) mayBeLost() bool { return !x.givenUp || len(x.skippedInput()) > 0 }

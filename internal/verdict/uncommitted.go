@@ -69,7 +69,7 @@ func (x *Transaction) NeedsRecords() bool {
 	case x.Aborted:
 		return x.abortedByMistake()
 	case !x.Ended:
-		return x.wantsCommit || !x.abortRejected || !x.WantsAbort()
+		return !x.abortFailed() || x.skippedAfterError()
 	case x.commit.Response == Success:
 		return x.newProducer && !x.confirmedFor(nil) // the response was late, and the program started again
 	}
