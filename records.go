@@ -52,6 +52,7 @@ func (b *Broker) write(ctx context.Context, topic string, records []Record) ([]R
 	err := b.withClient(ctx, func(ctx context.Context, client *kgo.Client) error {
 		return client.ProduceSync(ctx, written...).FirstErr()
 	},
+		kgo.ProducerBatchCompression(kgo.NoCompression()), // kafkajs cannot read Snappy, the default
 		kgo.DisableIdempotentWrite(), kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(1),
 		kgo.MetadataMinAge(10*time.Millisecond), kgo.RecordPartitioner(kgo.BasicConsistentPartitioner(partitionerFor)))
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // call sends an HTTP request to a broker and returns the body of the response.
@@ -65,5 +66,19 @@ func TestRecordsOverHTTP(t *testing.T) {
 		if err := b.RemoveFault("later"); err != nil { // it must not fire
 			t.Fatal(err)
 		}
+	}
+}
+
+// Some clients need a plugin for each codec, so records that are written over HTTP are not compressed.
+func TestRecordsOverHTTPAreNotCompressed(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1))
+	call(t, b, "POST", "/records/orders", fmt.Sprintf(`[{"value": %q}]`, strings.Repeat("order ", 100)))
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.ConsumeTopics("orders"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if got := client.PollFetches(t.Context()).Records(); len(got) != 1 || got[0].Attrs.CompressionType() != 0 {
+		t.Errorf("got %d records, want one without compression", len(got))
 	}
 }
