@@ -230,7 +230,7 @@ func (f *firedRule) appliesTo() func(wire.TopicPartition) bool {
 }
 
 func (f *firedRule) firing() wire.Firing {
-	return wire.Firing{Rule: f.text, Name: f.rule.Name, Partitions: f.partitions}
+	return wire.Firing{Rule: f.text, Name: f.rule.Name, After: f.rule.Phase == After, Partitions: f.partitions}
 }
 
 // isAcks0 reports whether the client expects no response.

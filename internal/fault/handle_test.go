@@ -343,7 +343,7 @@ func TestInternalRequest(t *testing.T) {
 func TestFiringHasName(t *testing.T) {
 	s := newInjector(t, newBroker(), "drop after produce name=lost-ack")
 	reply := s.Handle(t.Context(), produce(batchOf("orders", 0)))
-	want := []wire.Firing{{Rule: "drop after produce name=lost-ack", Name: "lost-ack"}}
+	want := []wire.Firing{{Rule: "drop after produce name=lost-ack", Name: "lost-ack", After: true}}
 	if diff := cmp.Diff(want, reply.Fired); diff != "" {
 		t.Error(diff)
 	}

@@ -29,6 +29,7 @@ type request struct {
 	deleted  []string             // topics that were deleted since
 	txn      *verdict.Transaction // that it is part of, nil for none
 	txnEnded bool                 // txn had ended before the request was handled
+	passedOn bool                 // a fault rule fired only after the broker had handled it
 
 	// What arrive found for the last batch, see deliveries.findLocked.
 	partition *partition
@@ -100,6 +101,11 @@ func (f *inFlight) mayReorder(own *request) bool {
 		return false
 	}
 	return slices.ContainsFunc(f.requests, func(r *request) bool { return now.Sub(r.at) >= r.patience || !r.req.Conn.ClosedDuringWait().IsZero() })
+}
+
+// awaitsResponse reports whether a transaction has a batch in flight, and no retry of that batch was acknowledged.
+func (f *inFlight) awaitsResponse(x *verdict.Transaction) bool {
+	return slices.ContainsFunc(f.requests, func(r *request) bool { return r.txn == x && r.sent != nil && r.sent.acknowledged == 0 })
 }
 
 // topics counts the records for each topic in the requests up to a number.

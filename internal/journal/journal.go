@@ -12,6 +12,7 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -182,6 +183,9 @@ func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply
 	if writer.Transactional != "" && j.wasResetAfter(req) {
 		return j.next.Handle(ctx, req) // it belongs to a transaction that is forgotten
 	}
+	if writer.Transactional != "" {
+		j.withLock(func() { r.txn = j.tracker.Requested(writer, r.at) })
+	}
 	switch body := req.Body.(type) {
 	case *kmsg.TxnOffsetCommitRequest: // now, because the transaction may end while the request is delayed
 		j.withLock(func() { j.tracker.CommitsOffsets(writer, offsetsIn(body), r.at) })
@@ -194,22 +198,22 @@ func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply
 		if req.Pipelined {
 			r.waitsForEarlier(req.Conn)
 		}
-		j.finishOther(ctx, &r, writer, &reply)
+		j.finishOther(ctx, &r, &reply)
 		return reply
 	})
 }
 
 // finishOther records the reply to a request, and what it means for the verdict.
-func (j *Journal) finishOther(ctx context.Context, r *request, writer verdict.Writer, reply *wire.Reply) {
+func (j *Journal) finishOther(ctx context.Context, r *request, reply *wire.Reply) {
 	req := r.req
 	j.recordRequest(req, reply)
 	if _, offsets := reply.Result.(*kmsg.OffsetFetchResponse); offsets || len(reply.Fired) > 0 {
 		r.setResponse(ctx, 1, reply)
 	}
-	if writer.Transactional != "" && reply.Response != nil {
-		if code := firstError(reply.Response); code != 0 && !verdict.IsRetriable(code) {
-			j.withLock(func() { j.tracker.RequestFailed(writer, r.at, firedRules(reply.Fired)) })
-		}
+	if r.txn != nil {
+		response := ClientResponse{Status: cmp.Or(r.status, statusOf(req, 1, reply)), Code: firstError(reply.Response)}
+		d := verdict.Delivery{Arrived: r.at, Response: responseOf(&response), Code: response.Code, Rule: firedRules(reply.Fired)}
+		j.withLock(func() { j.tracker.RequestEnded(r.txn, d) })
 	}
 	switch done := reply.Result.(type) {
 	case *kmsg.FetchResponse:

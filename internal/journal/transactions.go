@@ -106,6 +106,9 @@ func (j *Journal) endTxn(ctx context.Context, req *wire.Request, r *kmsg.EndTxnR
 		if d.state == j.state {
 			x = j.tracker.Ending(writerOf(r), r.Commit, d.at)
 		}
+		if x != nil && !r.Commit {
+			j.tracker.Aborting(x, j.inFlight.awaitsResponse(x))
+		}
 	})
 	finish := func(d *deliveries, ctx context.Context, reply *wire.Reply) {
 		j.finishEndTxn(ctx, d.request, r, x, reply)
@@ -134,7 +137,7 @@ func (j *Journal) finishEndTxn(ctx context.Context, h *request, r *kmsg.EndTxnRe
 
 	ctx = context.WithoutCancel(ctx) // the log is read also after a crash
 	unknown, early := false, false
-	var inDoubt, failed []*verdict.Transaction
+	var inDoubt, failed, skipped []*verdict.Transaction
 	j.withLock(func() {
 		j.changed, e.LastFault = true, j.state.fired[req.Client]
 		if e.Done || e.Commit && e.Rejected {
@@ -145,7 +148,7 @@ func (j *Journal) finishEndTxn(ctx context.Context, h *request, r *kmsg.EndTxnRe
 			if j.tracker.EndTransaction(x, e) {
 				inDoubt = append(inDoubt, x)
 			}
-			unknown = j.tracker.Unknown(x)
+			unknown, skipped = j.tracker.Unknown(x), j.tracker.SkippedBy(x)
 			if e.Done && e.Commit && !j.options.Shared { // a real cluster may be slow to read, and removes records late
 				failed = j.tracker.FailedBefore(x)
 			}
@@ -162,6 +165,9 @@ func (j *Journal) finishEndTxn(ctx context.Context, h *request, r *kmsg.EndTxnRe
 	}
 	for _, x := range inDoubt {
 		j.addInDoubt(ctx, x)
+	}
+	for _, before := range skipped {
+		j.checkKeptInput(ctx, before)
 	}
 	for _, before := range failed {
 		j.checkRepeatedBy(ctx, before, j.snapshot(x))

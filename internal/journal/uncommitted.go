@@ -51,12 +51,12 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, 
 		}
 		return
 	}
+	j.checkKeptInput(ctx, x)
 	var again *verdict.Rewrites // nil if the log need not be searched
 	id, reprocessed := j.identity(), false
 	j.withLock(func() {
 		x.TimedOut = m.found
-		if m.found && x.WantsAbort() {
-			j.tracker.Forget(x)
+		if m.found && x.WantsAbort() && !j.tracker.ConfirmAbort(x) {
 			return
 		}
 		reprocessed = j.tracker.Reprocessed(x)
@@ -114,4 +114,25 @@ func (j *Journal) checkRepeatedBy(ctx context.Context, failed, next *verdict.Tra
 	if again.Complete() {
 		j.withLock(func() { j.tracker.Forget(failed) })
 	}
+}
+
+// checkKeptInput compares a failed transaction with the one that went past its input, if that is needed, see verdict.Overlap.
+func (j *Journal) checkKeptInput(ctx context.Context, failed *verdict.Transaction) {
+	var o *verdict.Overlap
+	id := j.identity()
+	if j.withLock(func() { o = failed.NewOverlap(id) }); o == nil {
+		return
+	}
+	read := func(x *verdict.Transaction, add func(verdict.Records)) (unreadable []verdict.Range) {
+		unreadable, _ = j.readTransaction(ctx, x, id, func(_ verdict.Delivery, records verdict.Records) { add(records) })
+		return unreadable
+	}
+	if read(failed, o.AddFailed); o.Empty() {
+		return
+	}
+	if o.Earlier != nil {
+		read(o.Earlier, o.AddEarlier)
+	}
+	unreadable := read(o.Next, o.AddNext)
+	j.withLock(func() { j.tracker.SetOverlap(failed, o, unreadable) })
 }

@@ -61,8 +61,62 @@ func TestVerdictSkippedInputAfterRejectedAbort(t *testing.T) {
 	}
 }
 
+// The first transaction of a program fails before it sends offsets, so its consumer group is not known yet.
+func TestVerdictFirstTransactionFails(t *testing.T) {
+	const before, after = "error INVALID_RECORD before produce", "error INVALID_RECORD after produce"
+	for _, tt := range []struct {
+		name, rule, next, want string
+		fetch                  int64 // offset, after the abort
+	}{
+		{"skipped, nothing is stored", before, "o-1 o-2", "1 record of the input was skipped", 3},
+		{"skipped, a record is stored", after, "o-1 o-2", `never committed  key "o-0"`, 3},
+		{"kept and filtered, nothing is stored", before, "o-0 o-2", "orders is exactly once", 3},
+		{"kept and filtered, a record is stored", after, "o-0 o-2", "orders is exactly once", 3},
+		{"skipped, two records for each input", after, "o-1 p-1 o-2 p-2", `never committed  key "o-0"`, 3},
+		{"read again and filtered, with new keys", before, "a b", "orders is exactly once", 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := newSetup(t, Options{}, tt.rule)
+			p := s.peer("c")
+			p.fetchInput(0)
+			p.fetchInput(1)
+			abort := p.writeOutput("tx", "o-0", "", 0)
+			abort.Commit = false
+			p.handle(abort)
+			p.fetchInput(tt.fetch)
+			p.handle(p.writeOutput("tx", tt.next, "another time", 3))
+			if v := s.verdict(); !strings.Contains(v.String(), tt.want) {
+				t.Errorf("want %q: %s", tt.want, v)
+			}
+		})
+	}
+}
+
+// The second transaction fails before it sends offsets. The third one has the same key, and fewer records than the first one suggests.
+func TestVerdictKeptInput(t *testing.T) {
+	for first, want := range map[string]string{"o-0": "orders is exactly once", "o-1": "of the input were skipped"} {
+		t.Run("after key "+first, func(t *testing.T) {
+			s := newSetup(t, Options{}, "error INVALID_RECORD before produce nth=2")
+			p := s.peer("c")
+			p.handle(p.writeOutput("tx", first, "first", 1))
+			abort := p.writeOutput("tx", "o-1", "second", 0)
+			abort.Commit = false
+			p.handle(abort)
+			p.handle(p.writeOutput("tx", "o-1", "third", 5))
+			if v := s.verdict(); !strings.Contains(v.String(), want) {
+				t.Errorf("want %q: %s", want, v)
+			}
+		})
+	}
+}
+
+// fetchInput reads the input topic a from an offset.
+func (p *peer) fetchInput(offset int64) {
+	p.handle(&kmsg.FetchRequest{Version: 4, Topics: []kmsg.FetchRequestTopic{{Topic: "a", Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: offset}}}}})
+}
+
 // writeOutput starts a new producer, writes a batch for each key, and sends an offset of the input topic a. It returns the request that
-// commits them. The key - stands for none.
+// commits them. The key - and the offset 0 mean none.
 func (p *peer) writeOutput(id, keys, value string, offset int64) *kmsg.EndTxnRequest {
 	producer := p.handle(&kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}).Result.(*kmsg.InitProducerIDResponse)
 	pid, epoch := producer.ProducerID, producer.ProducerEpoch
@@ -76,9 +130,11 @@ func (p *peer) writeOutput(id, keys, value string, offset int64) *kmsg.EndTxnReq
 		produce.Version, produce.TransactionID = 12, &id
 		p.handle(produce)
 	}
-	p.handle(&kmsg.TxnOffsetCommitRequest{
-		Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Group: "g", Generation: -1,
-		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "a", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
-	})
+	if offset > 0 {
+		p.handle(&kmsg.TxnOffsetCommitRequest{
+			Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Group: "g", Generation: -1,
+			Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "a", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
+		})
+	}
 	return &kmsg.EndTxnRequest{Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Commit: true}
 }

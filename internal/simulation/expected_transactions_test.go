@@ -25,7 +25,7 @@ func (i *intent) expectTransactions() expectation {
 		if !i.deliveries[len(i.deliveries)-1].read {
 			j.kinds = append(j.kinds, verdict.Unconfirmed)
 		}
-		if i.inOpenTransaction() { // the client tried again and died
+		if i.inOpenTransaction() || i.committedAfterDeletion() { // the client tried again and died, or no reader saw the commit
 			j.kinds = append(j.kinds, verdict.NeverCommitted)
 		}
 	case i.confirmed:
@@ -61,7 +61,10 @@ func (t *truth) positions(i *intent) []position {
 	return slices.DeleteFunc(slices.Clone(i.everStored), func(p position) bool { return t.log[p.slot] != i })
 }
 
-const removedException = "exception: removed before the verdict, which names that limit"
+const (
+	removedException = "exception: removed before the verdict, which names that limit"
+	equalException   = "exception: the others in the transaction look as if they were written again"
+)
 
 // lostEvidence reports whether a verdict names a limit because records of a transaction were removed, and the plan does remove records.
 func (w *world) lostEvidence(r *verdict.Topic) bool {
@@ -117,6 +120,11 @@ func (i *intent) committedLate() bool {
 	return slices.ContainsFunc(i.stored, func(p position) bool { return p.txn != nil && p.txn.late })
 }
 
+// committedAfterDeletion reports whether a delayed EndTxn request committed a copy when its topic no longer existed.
+func (i *intent) committedAfterDeletion() bool {
+	return slices.ContainsFunc(i.stored, func(p position) bool { return p.txn != nil && p.txn.late && p.txn.openAtDeletion })
+}
+
 // inOpenTransaction reports whether a copy of an intent is in an open transaction.
 func (i *intent) inOpenTransaction() bool {
 	return slices.ContainsFunc(i.stored, func(p position) bool { return p.state() == "open" })
@@ -149,6 +157,11 @@ func (t *truth) skippedRecords(f *verdict.Finding) (lost []*intent) {
 	return lost
 }
 
+// causedSkip reports whether a finding is about skipped input, and names the cause for one of the records. It names none of them.
+func (t *truth) causedSkip(f *verdict.Finding) bool {
+	return strings.Contains(f.Text, " of the input ") && slices.ContainsFunc(t.skippedRecords(f), func(i *intent) bool { return i != nil && i.arrived() && t.causedBy(i, f) })
+}
+
 // uncommittedRecords returns the intents in the transaction that a finding names. The transaction is
 // open, or it was aborted although the client sent a commit, and at least one of its records is lost.
 func (t *truth) uncommittedRecords(f *verdict.Finding) []*intent {
@@ -170,6 +183,9 @@ func (t *truth) uncommittedRecords(f *verdict.Finding) []*intent {
 			n := slices.IndexFunc(all, written)
 			all = slices.Delete(all, n, n+1)
 		}
+		if known := slices.DeleteFunc(slices.Clone(all), func(i *intent) bool { return i.spansEras }); len(known) == f.Records && known[0].label() == f.First {
+			all = known // the others were stored before a reset
+		}
 		if len(all) > f.Records { // the others were written again
 			all = slices.DeleteFunc(all, func(i *intent) bool { return i.label() != f.First && i.label() != f.Last })
 			all = all[:min(len(all), f.Records)]
@@ -177,10 +193,44 @@ func (t *truth) uncommittedRecords(f *verdict.Finding) []*intent {
 		skipped := strings.Contains(f.Text, "went past its input") && t.committed[x.attempt.input.group] > x.attempt.input.offset
 		// An open transaction may have timed out.
 		lost := x.state != "committed" && (x.attempt.commits || skipped) && slices.ContainsFunc(all, func(i *intent) bool { return !i.isReadable() || i.inOpenTransaction() || i.spansEras })
-		named := f.First == "" || slices.ContainsFunc(all, func(i *intent) bool { return i.label() == f.First })
-		if named && len(all) > 0 && len(all) <= f.Records && (open && x.state == "open" || !open && lost) {
+		named := t.hasFirstCopy(x, f) && (f.First == "" || slices.ContainsFunc(all, func(i *intent) bool { return i.label() == f.First }))
+		wasOpen := x.state == "open" || x.late && x.openAtDeletion
+		if named && len(all) > 0 && len(all) <= f.Records && (open && wasOpen || !open && lost) {
 			return all
 		}
 	}
 	return []*intent{nil}
+}
+
+// hasFirstCopy reports whether a transaction has a record at the first offset of a finding.
+func (t *truth) hasFirstCopy(x *transaction, f *verdict.Finding) bool {
+	at := slot{f.Copies[0].Partition, f.Copies[0].Offset}
+	return t.log[at] != nil && slices.ContainsFunc(t.log[at].everStored, func(p position) bool { return p.slot == at && p.txn == x })
+}
+
+// checkSkippedInput checks that a topic is not exactly once if a program has skipped the input of a transaction that failed.
+// It leaves out equal records, and histories with a reset or a deleted topic.
+func (w *world) checkSkippedInput(topic *verdict.Topic) {
+	t := w.truth
+	for _, i := range t.intents {
+		if !i.inTxn || !i.arrived() || i.isEqual() || !t.eraBegan.IsZero() || committedCopies(i.stored) > 0 {
+			continue
+		}
+		a := i.deliveries[len(i.deliveries)-1].txnAttempt
+		if !a.failed || t.committed[a.input.group] <= a.input.offset {
+			continue
+		}
+		switch {
+		case topic.State == verdict.Pending: // checkFinal checks the reason
+		case topic.State == verdict.NotExactlyOnce:
+			w.result.counts["topics right: skipped input"]++
+		case !slices.ContainsFunc(t.attempts, func(o *attempt) bool { return o.id == a.id && o.commitsInput }):
+			w.result.counts["exception: skipped input of a transactional id that never committed offsets"]++
+		case slices.ContainsFunc(t.intents, i.isInTransactionWithEqual):
+			w.result.counts[equalException]++
+		default:
+			w.problem("missed skipped input", i, topic, "the group has committed offset %d", t.committed[a.input.group])
+		}
+		return
+	}
 }

@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -126,6 +127,7 @@ func (w *world) checkFinal(topic verdict.Topic) {
 		w.result.counts["records"]++
 		w.checkRecord(i, w.truth.expect(i), found[i], &topic)
 	}
+	w.checkSkippedInput(&topic)
 }
 
 // findings returns the findings of each intent. A nil intent has those that match none.
@@ -158,7 +160,7 @@ func (w *world) checkRecord(i *intent, want expectation, got []*verdict.Finding,
 	switch {
 	case len(want.kinds) == 0 && len(got) == 0:
 		w.result.counts["records right"]++
-	case i.spansEras && (len(got) == 0 || !i.confirmed || committedCopies(w.truth.positions(i)) != 1 || topic.Deleted && len(i.everStored) > len(i.stored)):
+	case i.spansEras && (len(got) == 0 || !i.confirmed || committedCopies(w.truth.positions(i)) != 1 || topic.Deleted && len(i.everStored) > len(i.stored) || len(i.everStored) > len(w.truth.positions(i))):
 		w.result.counts["exception: reset or topic deleted during a transaction"]++
 	case i.spansEras && !i.isEqual():
 		w.problem("groundless finding", i, topic, "%s, but the record is committed once and the client knows", got[0].Kind)
@@ -177,7 +179,7 @@ func (w *world) checkRecord(i *intent, want expectation, got []*verdict.Finding,
 	case len(got) == 0 && want.unknowable:
 		w.result.counts["exception: the broker cannot know: "+string(want.kinds[0])]++
 	case len(got) == 0 && i.inTxn && slices.ContainsFunc(w.truth.intents, i.isInTransactionWithEqual):
-		w.result.counts["exception: the others in the transaction look as if they were written again"]++
+		w.result.counts[equalException]++
 	case len(got) == 0 && w.truth.wants(want.kinds[0]) <= topic.Totals[want.kinds[0]]: // an unnamed record of a finding
 		w.result.counts["findings right: "+string(want.kinds[0])]++
 	case len(got) == 0:
@@ -186,7 +188,7 @@ func (w *world) checkRecord(i *intent, want expectation, got []*verdict.Finding,
 		w.result.counts["exception: too many copies of a record"]++
 	case slices.ContainsFunc(got, func(f *verdict.Finding) bool { return !slices.Contains(want.kinds, f.Kind) }):
 		w.problem("wrong kind for "+string(want.kinds[0]), i, topic, "%s, %d findings", got[0].Kind, len(got))
-	case !w.truth.causedBy(i, got[0]):
+	case !w.truth.causedBy(i, got[0]) && !w.truth.causedSkip(got[0]):
 		w.problem("wrong cause", i, topic, "%s caused by %q", got[0].Kind, got[0].Rule)
 	default:
 		w.result.counts["findings right: "+string(got[0].Kind)]++
@@ -260,6 +262,11 @@ func (t *truth) causedBy(i *intent, f *verdict.Finding) bool {
 	for _, earlier := range t.ledTo(i) {
 		fired = append(fired, earlier.rules...)
 	}
+	for id, rules := range t.addRules {
+		if strings.Contains(f.Text, strconv.Quote(id)) && strings.Contains(f.Text, "aborted after an error") {
+			fired = append(fired, rules...)
+		}
+	}
 	last := i.deliveries[len(i.deliveries)-1]
 	for _, c := range t.crashes { // the leader has moved, and requests may have got lost on their way
 		if !last.hasArrived() || c.at.Before(last.responded) {
@@ -276,7 +283,7 @@ func (i *intent) storedBefore(at time.Time) bool {
 
 // ledTo returns the deliveries whose failure can have led to what happened to an intent:
 // what its client sent earlier to the same partition, and its EndTxn requests. If such a delivery never arrived, a
-// request for another partition may have closed its connection.
+// request for another partition may have closed its connection. Any batch of a transaction may have made it time out.
 func (t *truth) ledTo(i *intent) (all []*delivery) {
 	last := i.deliveries[len(i.deliveries)-1]
 	gotLost := slices.ContainsFunc(i.deliveries, func(d *delivery) bool { return !d.hasArrived() })
@@ -291,7 +298,12 @@ func (t *truth) ledTo(i *intent) (all []*delivery) {
 	})
 	return slices.DeleteFunc(all, func(d *delivery) bool {
 		sender := func(own *delivery) bool { return own.client == d.client } // it may have started again with another client id
-		return !slices.ContainsFunc(i.deliveries, sender) || d.sent.After(last.sent) || d.intents != nil && d.partition != last.partition && !gotLost
+		sharesTimeout := func(own *delivery) bool {
+			return own.txnAttempt == d.txnAttempt && own.result == kerr.InvalidProducerEpoch.Message
+		}
+		related := d.intents == nil || d.partition == last.partition || gotLost ||
+			d.txnAttempt != nil && d.txnAttempt.mayTimeOut && slices.ContainsFunc(i.deliveries, sharesTimeout)
+		return !slices.ContainsFunc(i.deliveries, sender) || d.sent.After(last.sent) || !related
 	})
 }
 

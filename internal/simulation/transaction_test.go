@@ -83,6 +83,7 @@ func (c *transactor) attempt(batches []*batch) (committed, ok bool) {
 		c.disconnect("the client died")
 		return false, false
 	case !ok:
+		c.truth.locked(func() { a.failed = true })
 		c.keepsProducer = c.end(a, false) && c.plan.keepsProducer
 		return false, false
 	case !chance(c.random, c.plan.aborts):

@@ -62,6 +62,8 @@ type transaction struct {
 	state   string // open, committed or aborted; a timeout leaves it open
 	attempt *attempt
 	late    bool // a delayed EndTxn request of an earlier attempt committed it
+
+	openAtDeletion bool // of the topic
 }
 
 // An attempt is what a client did to write records in a transaction.
@@ -69,11 +71,13 @@ type attempt struct {
 	id      string
 	aborted bool        // whatever was written by then
 	commits bool        // the client sent a commit
+	failed  bool        // the client aborted it because a request had failed
 	givenUp bool        // the client wanted to abort it, even if the broker rejected that
 	ends    []*delivery // its EndTxn requests
 	input   groupOffset // that it wanted to commit
 
-	mayTimeOut bool
+	mayTimeOut   bool
+	commitsInput bool // its EndTxn request has committed an offset
 }
 
 // A delivery is one batch in one Produce request, or an EndTxn request. The client writes
@@ -125,6 +129,7 @@ type truth struct {
 	minInSync   int
 	uncommitted map[string]groupOffset // by transactional id
 	committed   map[string]int64       // offsets, by group
+	addRules    map[string][]string    // by transactional id: the rules that fired on requests that add partitions or offsets
 	lastReset   time.Time
 	eraBegan    time.Time
 	deleted     *era // of the topic that was deleted, nil for none
@@ -137,7 +142,10 @@ type firing struct {
 }
 
 func newTruth() *truth {
-	return &truth{deliveries: map[int32][]*delivery{}, log: map[slot]*intent{}, open: map[string]*transaction{}, uncommitted: map[string]groupOffset{}, committed: map[string]int64{}}
+	return &truth{
+		addRules: map[string][]string{}, deliveries: map[int32][]*delivery{}, log: map[slot]*intent{},
+		open: map[string]*transaction{}, uncommitted: map[string]groupOffset{}, committed: map[string]int64{},
+	}
 }
 
 func (t *truth) locked(do func()) {
@@ -183,6 +191,9 @@ func (t *truth) watchBroker(next wire.Handler) wire.Handler {
 			}
 		}
 		if _, ok := reply.Result.(*kmsg.DeleteTopicsResponse); ok {
+			for _, x := range t.open {
+				x.openAtDeletion = true
+			}
 			t.deleted = t.beginEra()
 			t.log = map[slot]*intent{}
 		}
@@ -256,6 +267,7 @@ func (t *truth) endLocked(req *wire.Request, reply *wire.Reply) {
 	}
 	if o, ok := t.uncommitted[id]; ok && commit {
 		t.committed[o.group] = o.offset
+		t.in(req)[0].txnAttempt.commitsInput = true
 	}
 	delete(t.uncommitted, id)
 	if x := t.open[id]; x != nil {
@@ -300,6 +312,12 @@ func (t *truth) watchResponses(next wire.Handler) wire.Handler {
 		l := t.links[req.Conn.Port]
 		for _, f := range reply.Fired {
 			l.fired = append(l.fired, firing{f.Rule, time.Now()})
+			switch r := req.Body.(type) {
+			case *kmsg.AddPartitionsToTxnRequest:
+				t.addRules[r.TransactionalID] = append(t.addRules[r.TransactionalID], f.Rule)
+			case *kmsg.TxnOffsetCommitRequest:
+				t.addRules[r.TransactionalID] = append(t.addRules[r.TransactionalID], f.Rule)
+			}
 		}
 		if mute, last := reply.Mute, len(l.fired)-1; mute != nil {
 			reply.Mute = func() {

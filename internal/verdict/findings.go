@@ -217,6 +217,9 @@ func (t *Tracker) uncommitted(topic *Tracked, r *Topic) (all []*problem) {
 		for _, in := range input {
 			lost.number += in.Records
 		}
+		if len(input) > 0 && x.hasAssumedInput() {
+			lost.number = min(lost.number, max(1, x.estimate))
+		}
 		switch {
 		case lost.number == 0:
 		case !x.mayBeLost(), x.TimedOut && !x.wantsCommit && len(x.offsets) == 0 && t.takenOver.After(x.began) && topic.hasInput: // the input will be read again
@@ -225,7 +228,7 @@ func (t *Tracker) uncommitted(topic *Tracked, r *Topic) (all []*problem) {
 			all = append(all, &problem{kind: NeverCommitted, records: lost.number, transaction: x, lost: lost, ranges: ranges, input: input})
 		}
 	}
-	return all
+	return reduceEstimates(all)
 }
 
 // checkCount compares the number of committed records with the expected one. r.extra of them are copies of other records, and lost are

@@ -422,7 +422,7 @@ func (x *intent) judge(at moment) recordState {
 		state.retention, state.pending = judgeLater, true
 	case copies > 1:
 		state.kind, state.extra = x.duplicated(), copies-1
-	case uncommitted && (copies == 0 || !at.final || x.probable || unreadable): // reported for the transaction
+	case uncommitted && (copies == 0 || !at.final || x.probable || unreadable || !last.hasKey() && x.copies[0].assumesStored()): // reported for the transaction
 		state.pending = !at.final
 	case !knows && !at.final && (age < at.retryTimeout || last.txn != nil && !last.txn.Ended):
 		state.pending = true

@@ -60,6 +60,13 @@ type fetchPosition struct {
 	end       int64 // the next offset
 	offset    int64 // of the last request
 	delivered bool  // the client got records for it
+	start     fetchStart
+}
+
+// A fetchStart is where a consumer began to read, or last went back to.
+type fetchStart struct {
+	offset      int64
+	transaction uint64 // Tracker.lastNumber at that time
 }
 
 // WithInput returns the transactions that have input, and are open or failed.
@@ -76,27 +83,6 @@ func (t *Tracker) WithInput() (all []*Transaction) {
 		add(x)
 	}
 	return all
-}
-
-// assumeInput is called for a transaction without offsets when a batch or request of it fails, or when a consumer of its group begins
-// while it is open. Many programs send the offsets last, so a transaction that fails has none. The input is assumed to begin at the
-// offsets that the last transaction committed.
-func (t *Tracker) assumeInput(x *Transaction) {
-	if len(x.offsets) > 0 || x.Ended {
-		return
-	}
-	for p, last := range t.committed {
-		if last.ID != x.ID {
-			continue
-		}
-		first := t.groupOffsets[p]
-		x.offsets[p] = &inputOffset{first: first, offset: first + 1, assumed: true, advances: true}
-	}
-}
-
-// forgetAssumed removes the offsets that were assumed, because the transaction went on.
-func (x *Transaction) forgetAssumed() {
-	maps.DeleteFunc(x.offsets, func(_ GroupPartition, o *inputOffset) bool { return o.assumed })
 }
 
 // CommitsOffsets records that a transaction commits offsets of a consumer group.
@@ -122,6 +108,7 @@ func (t *Tracker) CommitsOffsets(by Writer, offsets Offsets, arrived time.Time) 
 // commitOffsets records that a transaction was committed with its offsets. If it did not advance the group, its records may
 // be a repetition.
 func (t *Tracker) commitOffsets(x *Transaction) {
+	t.assumeInputBefore(x)
 	if len(x.offsets) == 0 {
 		return
 	}
@@ -132,7 +119,7 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 	}
 	again := func(failed *Transaction, in *inputOffset) bool { // whether x has the output for the same input
 		if in.assumed {
-			return failed.Ended && (missing == 0 || len(x.Ranges) == 0 || !t.oldest.IsZero()) // a slow request may have further records of x
+			return failed.Ended && (missing == 0 && !failed.assumedLater || len(x.Ranges) == 0 || failed.retriedBy == x.number)
 		}
 		return missing == 0 && kept && x.records() > failed.records()
 	}
@@ -167,11 +154,12 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 			t.committed[p] = x
 			t.setGroupOffset(p, o.offset)
 		}
-		counted := false // one finding is enough for all that failed in a row before they sent offsets
-		for _, failed := range slices.Backward(open) {
+		for _, failed := range open {
 			if in := failed.offsets[p]; in != nil && in.offset <= o.offset && !in.readAgain && !in.skipped && !(in.assumed && failed.readAgain()) {
-				in.skipped, in.readAgain = true, in.assumed && counted
-				counted = counted || in.assumed || in.advances && failed.records() > failed.input() // it repeated those before
+				in.skipped, failed.estimate = true, max(failed.estimate, missing)
+				if failed.skippedBy == nil {
+					failed.skippedBy, failed.lastCommit, failed.needsOverlap = x, before, in.assumed
+				}
 				if in.assumed {
 					in.offset = min(in.first+int64(max(1, missing)), o.offset)
 				}
@@ -197,12 +185,18 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 func (t *Tracker) missingInput(x *Transaction) (missing int, kept bool) {
 	input, records, per := 0, 1, 0
 	for p, o := range x.offsets {
-		input += int(o.offset - t.groupOffsets[p])
+		input += int(o.offset - t.offsetBefore(p, o))
 	}
 	failed := false // the one before, whose input may have been skipped
+	early := 0      // records for the same input that a delayed EndTxn request has committed
 	for _, o := range t.ended {
 		if o == x || o.ID != x.ID {
 			continue
+		}
+		if !o.Aborted && len(o.offsets) > 0 {
+			early = 0
+		} else if !o.Aborted && o.Abandoned {
+			early += o.records()
 		}
 		if in := o.input(); !failed && !o.Aborted && in > 0 && (per == 0 || o.records()*per < records*in) {
 			records, per = o.records(), in
@@ -212,7 +206,24 @@ func (t *Tracker) missingInput(x *Transaction) (missing int, kept bool) {
 	if records == 0 {
 		return 0, input > x.input()
 	}
-	return max(0, input-(x.records()+x.notStored)*max(1, per)/records), input > x.input()
+	return max(0, input-(x.records()+x.notStored+early)*max(1, per)/records), input > x.input()
+}
+
+// offsetBefore returns the committed offset that o replaces. If the group has none, it returns where its consumer began.
+func (t *Tracker) offsetBefore(p GroupPartition, o *inputOffset) int64 {
+	before := t.groupOffsets[p]
+	if before >= o.offset { // the response to the commit is delayed, and a consumer has read the new offset
+		before = o.first
+	}
+	if before > 0 {
+		return before
+	}
+	for c, at := range t.positions {
+		if c.partition == p.Partition && c.topic == p.Topic && at.start.offset <= o.offset && t.readsFor(p.Group, at.Client) {
+			before = max(before, at.start.offset)
+		}
+	}
+	return before
 }
 
 // hasOnlyNewInput reports whether the input of a transaction begins after that of an earlier one, and it has not written more for
@@ -349,7 +360,11 @@ func (t *Tracker) Fetched(by Consumer, topic string, partition int32, offset int
 	if len(t.positions) >= maxPositions {
 		clear(t.positions) // most of these connections have ended
 	}
-	t.positions[c] = fetchPosition{Consumer: by, end: offset, offset: offset}
+	start := before.start
+	if !known || offset < before.offset || offset == before.offset && before.delivered {
+		start = fetchStart{offset, t.lastNumber}
+	}
+	t.positions[c] = fetchPosition{Consumer: by, end: offset, offset: offset, start: start}
 
 	for _, x := range open {
 		for p, o := range x.offsets {
@@ -438,6 +453,9 @@ func (x *Transaction) readAgain() bool {
 
 // skippedInput returns the offsets of the input that the group went past without reading it again.
 func (x *Transaction) skippedInput() (all []Range) {
+	if x.awaitsOverlap() {
+		return nil // the numbers alone also fit a program that filters
+	}
 	for p, o := range x.offsets {
 		if o.advances && o.skipped && !o.readAgain {
 			all = append(all, Range{Topic: p.Topic, Partition: p.Partition, First: o.first, Last: o.offset - 1, Records: int(o.offset - o.first)})

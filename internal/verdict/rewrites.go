@@ -127,16 +127,19 @@ func (s *Rewrites) Read(topic string, partition int32, b *kmsg.RecordBatch, raw 
 		return
 	}
 	order := s.txn.compare(topic, partition, b)
-	if order == 0 || order < 0 && b.ProducerID == s.txn.ProducerID() && !s.repeats(topic, partition, b) {
+	repeated := s.repeated(topic, partition, b)
+	own := order < 0 && b.ProducerID == s.txn.ProducerID() // an earlier transaction of the same program
+	if order == 0 || own && repeated == nil {
 		return
 	}
 	var found []copied
-	repeated := order < 0 && s.repeats(topic, partition, b) // the transaction is the repetition, so its timestamps are newer
-
 	recordbatch.Each(raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the broker has checked it
 		hash, at := hashIn(topic, s.identity.hash(&r)), r.CreateTime
-		if repeated {
-			at = math.MaxInt64 - 1
+		if order < 0 && repeated != nil {
+			if len(r.Key) == 0 && s.identity == IdentityNone && repeated.commit.Response == Success {
+				return nil // a late success is too little evidence, because records without a key are often equal
+			}
+			at = math.MaxInt64 - 1 // the transaction is the repetition, so its timestamps are newer
 		}
 		if times := s.missing[hash]; len(times) > 0 && at >= times[0] {
 			found = append(found, copied{hash, at})
@@ -150,10 +153,15 @@ func (s *Rewrites) Read(topic string, partition int32, b *kmsg.RecordBatch, raw 
 	}
 }
 
-// repeats reports whether a batch is part of an earlier transaction that the client may have written again because it did
-// not know that it was committed.
-func (s *Rewrites) repeats(topic string, partition int32, b *kmsg.RecordBatch) bool {
-	return slices.ContainsFunc(s.inDoubt, func(o *Transaction) bool { return o.compare(topic, partition, b) == 0 })
+// repeated returns the earlier transaction of a batch if the client may have written it again, because it did not know that it was
+// committed. Otherwise it returns nil.
+func (s *Rewrites) repeated(topic string, partition int32, b *kmsg.RecordBatch) *Transaction {
+	for _, o := range s.inDoubt {
+		if o.compare(topic, partition, b) == 0 {
+			return o
+		}
+	}
+	return nil
 }
 
 // Clone returns a copy for reading the log while the transaction may change.

@@ -57,6 +57,7 @@ type Tracker struct {
 	groupOffsets Offsets                         // the committed offsets, as far as they are known
 	farthest     Offsets                         // the highest offsets that transactions have committed
 	positions    map[consumerPartition]fetchPosition
+	lastNumber   uint64                   // of the newest transaction
 	groupClients map[groupClient]struct{} // see readsFor
 	began        map[string]time.Time     // by transactional id, see Transaction.began
 	fenced       map[string]*Transaction  // by transactional id: the last transaction that a new producer aborted
@@ -112,7 +113,8 @@ func New(seed uint64, retryTimeout time.Duration) *Tracker {
 	return &Tracker{
 		seed: seed, retryTimeout: retryTimeout, topics: make(map[string]*Tracked),
 		txns: make(map[string]*Transaction), fenced: make(map[string]*Transaction), committed: make(map[GroupPartition]*Transaction), expected: make(map[string]uint64),
-		groupOffsets: make(Offsets), farthest: make(Offsets), positions: make(map[consumerPartition]fetchPosition), groupClients: make(map[groupClient]struct{}), began: make(map[string]time.Time),
+		groupOffsets: make(Offsets), farthest: make(Offsets), positions: make(map[consumerPartition]fetchPosition),
+		groupClients: make(map[groupClient]struct{}), began: make(map[string]time.Time),
 	}
 }
 
@@ -237,18 +239,7 @@ func (t *Tracker) add(b *batch, records Records) {
 
 	topic.checkSender(b, records, t.crash)
 	if b.txn != nil {
-		if b.txn.delivered(&b.Delivery); len(b.txn.failed) > 0 {
-			t.assumeInput(b.txn)
-		}
-		if b.RetryOfAborted && b.Response == Success {
-			b.txn.notStored += len(records.list)
-			for _, aborted := range t.WithInput() {
-				if r := aborted.rangeIn(b.Topic, b.Partition); r != nil && r.First <= b.Offset && b.Offset <= r.Last {
-					aborted.hasOutput = true // the finding for the retry is enough
-					aborted.forgetAssumed()
-				}
-			}
-		}
+		t.addToTransaction(b, records)
 	}
 	t.expire(b.Arrived)
 	doubt := b.Offset < 0 || b.mayRepeat() || b.mayHaveOlderCopy

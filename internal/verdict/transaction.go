@@ -16,6 +16,7 @@ type Transaction struct {
 
 	offsets   map[GroupPartition]*inputOffset // that are committed with it
 	hasOutput bool                            // another transaction has the output for its input, as far as that was assumed
+	number    uint64                          // counts from 1, in the order in which transactions begin
 	began     time.Time                       // when its producer began, or the transaction before ended; zero if that is unknown
 
 	// MaybeReprocessed means that a later transaction committed offsets past the input, and its number of records does not show
@@ -41,43 +42,20 @@ type Transaction struct {
 	newProducer        bool // InitProducerId came before the next transaction, so its producer does not know how this one ended
 	confirmedByOffsets bool // the client learned from committed offsets that it succeeded
 
-	failed     map[failedBatch]struct{} // batches that failed, and were not acknowledged later; one without a topic is another request
-	failedBy   string                   // the last fault rule that caused one of these failures
-	givenUp    bool                     // the client aborted it after an error: a note instead of a finding
-	output     string                   // the topic that its group wrote to when it went past the input, or ""
-	lost       map[string]lostRecords   // by topic; nil before SetLost
-	unreadable bool                     // see SetUnreadable
-	searched   bool                     // see FailedBefore
-	inDeleted  bool                     // the verdict on a deleted topic depends on how it ends
+	failures
+	assumption
+	givenUp    bool                   // the client aborted it after an error: a note instead of a finding
+	output     string                 // the topic that its group wrote to when it went past the input, or ""
+	lost       map[string]lostRecords // by topic; nil before SetLost
+	unreadable bool                   // see SetUnreadable
+	searched   bool                   // see FailedBefore
+	inDeleted  bool                   // the verdict on a deleted topic depends on how it ends
 
-	notStored int // records that the broker took for retries of aborted ones
+	notStored int    // records that the broker took for retries of aborted ones
+	retriedBy uint64 // number of the last transaction with such a retry of this one; its finding is enough for both
 
 	// previous is the transaction before this one, until its first batch arrives.
 	previous *Transaction
-}
-
-// A failedBatch names a batch of a transaction.
-type failedBatch struct {
-	topic               string
-	partition, sequence int32
-}
-
-// delivered adds a batch to failed, or removes it if a retry succeeded.
-func (x *Transaction) delivered(d *Delivery) {
-	b := failedBatch{d.Topic, d.Partition, d.Sequence}
-	if d.Response == Success {
-		delete(x.failed, b)
-		return
-	}
-	x.failed[b], x.failedBy = struct{}{}, cmp.Or(d.Rule, x.failedBy)
-}
-
-// RequestFailed records that the client got an error that is not retriable when it added partitions or offsets to its transaction.
-// rule is the fault rule that caused it, or "".
-func (t *Tracker) RequestFailed(by Writer, arrived time.Time, rule string) {
-	x := t.openFor(by, arrived)
-	x.delivered(&Delivery{Response: Failure, Rule: rule})
-	t.assumeInput(x)
 }
 
 // A Writer is a producer with a transactional id.
@@ -238,14 +216,16 @@ func (t *Tracker) Current(transactional string) *Transaction {
 		previous = x.previous
 	}
 	x = newTransaction(transactional)
-	x.previous, x.began = previous, t.began[transactional]
+	t.lastNumber++
+	x.previous, x.began, x.number = previous, t.began[transactional], t.lastNumber
 	t.txns[transactional] = x
 	return x
 }
 
 func newTransaction(id string) *Transaction {
 	return &Transaction{
-		ID: id, commit: Delivery{Response: Dropped}, offsets: make(map[GroupPartition]*inputOffset), failed: make(map[failedBatch]struct{}),
+		ID: id, commit: Delivery{Response: Dropped}, offsets: make(map[GroupPartition]*inputOffset),
+		failures: failures{failed: make(map[failedBatch]struct{})},
 	}
 }
 
@@ -306,7 +286,7 @@ func (t *Tracker) EndTransaction(x *Transaction, e End) (inDoubt bool) {
 			x.givenUp = !x.wantsCommit && len(x.failed) > 0
 			x.commit.Responded = e.Responded
 			t.end(x, true)
-			if x.givenUp && len(x.offsets) > 0 && len(t.replaced) < maxEnded { // its input may be skipped
+			if x.givenUp && len(t.replaced) < maxEnded { // its input may be skipped
 				t.replaced = append(t.replaced, x)
 			}
 		}

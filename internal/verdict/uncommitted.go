@@ -67,13 +67,23 @@ func (x *Transaction) abortedByMistake() bool {
 func (x *Transaction) NeedsRecords() bool {
 	switch {
 	case x.Aborted:
-		return x.abortedByMistake()
+		return x.abortedByMistake() || x.awaitsOverlap()
 	case !x.Ended:
 		return !x.abortFailed() || x.skippedAfterError()
 	case x.commit.Response == Success:
 		return x.newProducer && !x.confirmedFor(nil) // the response was late, and the program started again
 	}
 	return !x.confirmedByOffsets
+}
+
+// ConfirmAbort ends a transaction that has an abort marker in the log, as its client wanted. It reports whether an error led to the abort.
+// Then the caller has to search for the records.
+func (t *Tracker) ConfirmAbort(x *Transaction) (afterError bool) {
+	t.Forget(x)
+	if afterError = x.Aborted && x.givenUp && x.abortRejected && !x.inDeleted; afterError {
+		x.lost, t.replaced = nil, append(t.replaced, x)
+	}
+	return afterError
 }
 
 // Forget records that an uncommitted transaction lost no records. It also ends the transaction as aborted, unless input was lost or

@@ -652,13 +652,13 @@ func TestSkippedInput(t *testing.T) {
 		if tt.rejected {
 			tracker.CommitsOffsets(Writer{"tx", 7, 0}, group(5, 9), start.Add(6*time.Millisecond))
 		}
-		tracker.RequestFailed(Writer{"tx", 7, 0}, start.Add(6*time.Millisecond), "the rule")
+		failRequest(tracker, Writer{"tx", 7, 0}, start.Add(6*time.Millisecond), "the rule")
 		endTxn(t, "tx", End{Done: true}).end(tracker, start)
 		tracker.Fetched(Consumer{Client: "app", Connection: 1}, "source", 0, tt.fetch, tracker.WithInput())
 		later := start.Add(10 * time.Millisecond)
 		next := at(10).by(7, 0, 11).stored(12).with(Success).Delivery
 		tracker.AddTopic("orders").Counts.Records += uint64(tt.records)
-		tracker.RequestFailed(Writer{"tx", 7, 0}, later, "") // and the transaction goes on
+		failRequest(tracker, Writer{"tx", 7, 0}, later, "") // and the transaction goes on
 		tracker.Current("tx").Appended(&next, tt.records)
 		tracker.CommitsOffsets(Writer{"tx", 7, 0}, group(8, tt.other), later)
 		endTxn(t, "tx", End{Commit: true, Done: true, Arrived: later}).end(tracker, later)
@@ -681,7 +681,7 @@ func TestSkippedInputOfTwoAttempts(t *testing.T) {
 		endTxn(t, id, e).end(tracker, start)
 	}
 	write("tx-0", 0, 1, End{Done: true})
-	tracker.RequestFailed(Writer{"tx-0", 7, 0}, start.Add(time.Millisecond), "the rule")
+	failRequest(tracker, Writer{"tx-0", 7, 0}, start.Add(time.Millisecond), "the rule")
 	endTxn(t, "tx-0", End{Done: true, Arrived: start.Add(time.Millisecond)}).end(tracker, start)
 	write("tx-1", 2, 2, End{Rejected: true, Response: Failure})
 	write("tx-2", 4, 3, End{Done: true})
@@ -731,7 +731,7 @@ func TestSkippedInputOfOnePartition(t *testing.T) {
 	commit(5, 0, 5)
 	commit(9, 1, 9)
 	now = now.Add(10 * time.Millisecond)
-	tracker.RequestFailed(Writer{"tx", 7, 0}, now, "the rule")
+	failRequest(tracker, Writer{"tx", 7, 0}, now, "the rule")
 	endTxn(t, "tx", End{Done: true, Arrived: now}).end(tracker, now)
 	commit(3, 0, 8)
 	commit(2, 1, 14)
@@ -892,4 +892,9 @@ func TestReplacedByOlderEpoch(t *testing.T) {
 	if tracker.Write(producer, start, false) != x {
 		t.Error("a late batch of epoch 5 began another transaction")
 	}
+}
+
+// failRequest reports that a request to add partitions or offsets got an error that is not retriable.
+func failRequest(tracker *Tracker, by Writer, arrived time.Time, rule string) {
+	tracker.RequestEnded(tracker.Requested(by, arrived), Delivery{Arrived: arrived, Response: Failure, Code: -1, Rule: rule})
 }

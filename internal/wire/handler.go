@@ -176,6 +176,7 @@ const UnknownResult = math.MinInt16
 type Firing struct {
 	Rule       string           // the rule in its canonical form
 	Name       string           // the rule's name, "" if it has none
+	After      bool             // it fired after the request was handled
 	Partitions []TopicPartition // the partitions it applied to, nil for the whole request
 }
 
