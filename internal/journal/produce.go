@@ -341,7 +341,7 @@ func (d *deliveries) appendedLocked(e *Event, aborted bool) {
 	if !aborted && (t.Fenced(x) || x.Aborted && !x.Abandoned && d.passedOn && !d.txnEnded) { // the batch was stored before the abort
 		t.Topic(e.Topic).Counts.Aborted += uint64(e.Records)
 	} else if aborted || x.Abandoned || x.Aborted || d.txnEnded {
-		x = t.Leftover(x.ID)
+		x = t.Leftover(x)
 	}
 	if !aborted {
 		d.txn = x

@@ -39,9 +39,12 @@ func (i *intent) expectTransactions() expectation {
 		j.kinds = []verdict.Kind{verdict.NeverCommitted}
 		if !i.deliveries[len(i.deliveries)-1].appended { // the broker took it for a retry of an aborted one
 			j.kinds = append(j.kinds, verdict.Missing, verdict.FalselyAcknowledged)
+		} else if slices.ContainsFunc(i.deliveries, func(d *delivery) bool { return d.base < 0 && !d.txnAttempt.aborted }) {
+			j.kinds = append(j.kinds, verdict.Missing) // it also failed in a transaction that was never ended
 		}
 	case slices.ContainsFunc(i.deliveries, func(d *delivery) bool {
-		afterAbort := d.result == kerr.InvalidProducerEpoch.Message || d.result == kerr.TransactionAbortable.Message
+		afterAbort := d.result == kerr.InvalidProducerEpoch.Message || d.result == kerr.TransactionAbortable.Message ||
+			d.result == kerr.InvalidTxnState.Message && !d.txnAttempt.givenUp
 		return !d.txnAttempt.aborted || afterAbort
 	}):
 		// The client may have aborted a later transaction with another id, or the broker rejected the abort.
@@ -84,8 +87,8 @@ func committedCopies(stored []position) (n int) {
 // repeatsAborted reports whether the broker took a delivery for a retry from an earlier transaction that was aborted, and
 // the client sent a commit.
 func (i *intent) repeatsAborted(d *delivery) bool {
-	return d.success && d.txnAttempt.commits && slices.ContainsFunc(i.stored, func(p position) bool {
-		return p.slot == d.slotOf(i) && p.txn.attempt != d.txnAttempt
+	return d.success && d.txnAttempt.commits && !slices.ContainsFunc(i.stored, func(p position) bool {
+		return p.slot == d.slotOf(i) && p.txn.attempt == d.txnAttempt
 	})
 }
 

@@ -162,7 +162,7 @@ func (w *world) checkRecord(i *intent, want expectation, got []*verdict.Finding,
 		w.result.counts["records right"]++
 	case i.spansEras && (len(got) == 0 || !i.confirmed || committedCopies(w.truth.positions(i)) != 1 || topic.Deleted && len(i.everStored) > len(i.stored) || len(i.everStored) > len(w.truth.positions(i))):
 		w.result.counts["exception: reset or topic deleted during a transaction"]++
-	case i.spansEras && !i.isEqual():
+	case i.spansEras && !i.isEqual() && !(got[0].Kind == verdict.FalselyAcknowledged && slices.ContainsFunc(i.deliveries, i.repeatsAborted)):
 		w.problem("groundless finding", i, topic, "%s, but the record is committed once and the client knows", got[0].Kind)
 	case i.isEqual():
 		w.checkEqualRecord(i, want, got, topic)
@@ -375,7 +375,9 @@ func (t *truth) fill(f *verdict.Finding, found map[*intent][]*verdict.Finding) {
 		return rank
 	}
 	for _, i := range slices.SortedStableFunc(slices.Values(t.intents), func(a, b *intent) int { return rank(a) - rank(b) }) {
-		if left > 0 && i.isReadable() == stored && found[i] == nil && slices.ContainsFunc(i.deliveries, sentThere) {
+		free := i.isReadable() == stored && found[i] == nil
+		alsoOpen := f.Kind == verdict.Missing && i.inOpenTransaction() && rank(i) == 0 && !slices.Contains(found[i], f)
+		if left > 0 && (free || alsoOpen) && slices.ContainsFunc(i.deliveries, sentThere) {
 			found[i] = append(found[i], f)
 			left--
 		}

@@ -39,7 +39,7 @@ type Transaction struct {
 	endedAt            time.Time
 	endedEarly         bool // see End.Early
 	early              *End // see NextOpen
-	newProducer        bool // InitProducerId came before the next transaction, so its producer does not know how this one ended
+	unaware            bool // InitProducerId or an abort followed, so the next transaction does not show that the client knows the result
 	confirmedByOffsets bool // the client learned from committed offsets that it succeeded
 
 	failures
@@ -56,6 +56,9 @@ type Transaction struct {
 
 	// previous is the transaction before this one, until its first batch arrives.
 	previous *Transaction
+
+	// origin is the transaction in which the client sent the batches of a Leftover.
+	origin *Transaction
 }
 
 // A Writer is a producer with a transactional id.
@@ -105,7 +108,7 @@ func (t *Tracker) Write(by Writer, arrived time.Time, retry bool) *Transaction {
 	x := t.openFor(by, arrived)
 	if !retry { // a producer begins a transaction only after it got the response to the last commit
 		last := x.previous
-		if last != nil && last.ProducerID() == by.ProducerID && last.commit.Response != Failure && !last.endedEarly && !last.Abandoned && !last.newProducer {
+		if last != nil && last.ProducerID() == by.ProducerID && last.commit.Response != Failure && !last.endedEarly && !last.Abandoned && !last.unaware {
 			last.commit.Response, last.commit.GiveUp = Success, never
 		}
 		x.previous = nil
@@ -231,9 +234,9 @@ func newTransaction(id string) *Transaction {
 
 // Leftover returns a new transaction for batches that were found in the log after their own transaction had
 // ended. The EndTxn request of a later transaction may have committed or aborted them, so the log has to be read.
-func (t *Tracker) Leftover(transactional string) *Transaction {
-	x := newTransaction(transactional)
-	x.Abandoned = true
+func (t *Tracker) Leftover(origin *Transaction) *Transaction {
+	x := newTransaction(origin.ID)
+	x.Abandoned, x.origin = true, origin
 	t.replaced = append(t.replaced, x)
 	return x
 }
@@ -271,6 +274,9 @@ func (t *Tracker) EndTransaction(x *Transaction, e End) (inDoubt bool) {
 	}
 	if x.Ended && !x.Aborted && e.Commit && x.commit.Response == Success && e.Arrived.After(x.commit.Responded) {
 		x.commit.Response = Closed // else the client would not have sent it again
+	}
+	if x.Ended && !e.Commit && x.commit.Response != Success && e.Arrived.After(x.commit.Arrived) {
+		x.unaware = true
 	}
 	if x.Aborted && e.Commit { // a delayed request
 		x.commit.Rule = cmp.Or(x.commit.Rule, e.Rule)
@@ -398,6 +404,9 @@ func (t *Tracker) end(x *Transaction, abort bool) {
 		t.setBegan(x.ID, x.endedAt)
 		if !abort {
 			x.forgetAssumed()
+			if x.origin != nil && len(x.origin.Ranges) == 0 { // its input has output, and that has a finding
+				x.origin.forgetAssumed()
+			}
 			t.commitOffsets(x)
 		}
 	}
@@ -434,13 +443,13 @@ func (t *Tracker) Replaced(transactional string, producerID int64, epoch int16, 
 	switch {
 	case x == nil || x.commit.ProducerID == producerID && x.commit.Epoch >= epoch:
 	case x.Ended:
-		x.newProducer = true
+		x.unaware = true
 	case x.ending > 0:
 		x.endedAt, t.lastEnd = now, now
 		t.replaced = append(t.replaced, x)
 		delete(t.txns, transactional)
 	default:
-		x.newProducer = true
+		x.unaware = true
 		x.ending++
 		t.fenced[transactional] = x
 		return x

@@ -71,7 +71,7 @@ func (x *Transaction) NeedsRecords() bool {
 	case !x.Ended:
 		return !x.abortFailed() || x.skippedAfterError()
 	case x.commit.Response == Success:
-		return x.newProducer && !x.confirmedFor(nil) // the response was late, and the program started again
+		return x.unaware && !x.confirmedFor(nil) // the response was late, and the program started again
 	}
 	return !x.confirmedByOffsets
 }
