@@ -22,14 +22,14 @@ const (
 // under the journal's lock.
 type request struct {
 	arrival
-	number   uint64 // counts from 1, in the order of arrival
-	req      *wire.Request
-	state    *state               // when it arrived
-	inDoubt  bool                 // records of one of its topics were in doubt when it arrived
-	deleted  []string             // topics that were deleted since
-	txn      *verdict.Transaction // that it is part of, nil for none
-	txnEnded bool                 // txn had ended before the request was handled
-	passedOn bool                 // a fault rule fired only after the broker had handled it
+	number     uint64 // counts from 1, in the order of arrival
+	req        *wire.Request
+	state      *state               // when it arrived
+	inDoubt    bool                 // records of one of its topics were in doubt when it arrived
+	deleted    []string             // topics that were deleted since
+	txn        *verdict.Transaction // that it is part of, nil for none
+	txnEnded   bool                 // txn had ended before the request was handled
+	firedAfter bool                 // the first fault rule fired after the broker had handled the request
 
 	// What arrive found for the last batch, see deliveries.findLocked.
 	partition *partition

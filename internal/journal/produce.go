@@ -236,7 +236,7 @@ func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 			d.failedBy = firedRules(reply.Fired)
 		}
 	}
-	d.passedOn = len(reply.Fired) > 0 && reply.Fired[0].After
+	d.firedAfter = len(reply.Fired) > 0 && reply.Fired[0].After
 	judgeAll := d.inDoubt || j.inFlight.mayReorder(d.request)
 	for i := range req.Batches {
 		b := &req.Batches[i]
@@ -338,7 +338,7 @@ func (d *deliveries) findLocked(b *wire.Batch) (p *partition, sent *sentBatch) {
 // appendedLocked counts an appended batch for its transaction. If aborted is set, the log has the batch of an aborted transaction instead.
 func (d *deliveries) appendedLocked(e *Event, aborted bool) {
 	x, t := d.txn, d.journal.tracker
-	if !aborted && (t.Fenced(x) || x.Aborted && !x.Abandoned && d.passedOn && !d.txnEnded) { // the batch was stored before the abort
+	if !aborted && (t.Fenced(x) || x.Aborted && !x.Abandoned && d.firedAfter && !d.txnEnded) { // the batch was stored before the abort
 		t.Topic(e.Topic).Counts.Aborted += uint64(e.Records)
 	} else if aborted || x.Abandoned || x.Aborted || d.txnEnded {
 		x = t.Leftover(x)

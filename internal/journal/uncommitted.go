@@ -116,7 +116,7 @@ func (j *Journal) checkRepeatedBy(ctx context.Context, failed, next *verdict.Tra
 	}
 }
 
-// checkKeptInput compares a failed transaction with the one that went past its input, if that is needed, see verdict.Overlap.
+// checkKeptInput compares keys to decide whether the program kept the input of a failed transaction in memory, see verdict.Overlap.
 func (j *Journal) checkKeptInput(ctx context.Context, failed *verdict.Transaction) {
 	var o *verdict.Overlap
 	id := j.identity()

@@ -92,6 +92,36 @@ func TestVerdictFirstTransactionFails(t *testing.T) {
 	}
 }
 
+// After the first transaction has failed, the program commits input of another partition. Then it commits the first partition.
+func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
+	for _, tt := range []struct {
+		name, last, want string
+		fetch            int64
+	}{
+		{"read again, with a new key", "x", "orders is exactly once", 0},
+		{"kept", "o-0", "orders is exactly once", 2},
+		{"skipped", "o-1", "1 record of the input was skipped", 2},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := newSetup(t, Options{}, "error INVALID_RECORD before produce")
+			p := s.peer("c")
+			p.fetchInput(0)
+			p.fetchInput(1)
+			abort := p.writeOutput("tx", "o-0", "", 0)
+			abort.Commit = false
+			p.handle(abort)
+			other := p.writeOutput("tx", "p-0", "", 0)
+			p.sendOffset(other, "b", 1)
+			p.handle(other)
+			p.fetchInput(tt.fetch)
+			p.handle(p.writeOutput("tx", tt.last, "", 2))
+			if v := s.verdict(); !strings.Contains(v.String(), tt.want) {
+				t.Errorf("want %q: %s", tt.want, v)
+			}
+		})
+	}
+}
+
 // The second transaction fails before it sends offsets. The third one has the same key, and fewer records than the first one suggests.
 func TestVerdictKeptInput(t *testing.T) {
 	for first, want := range map[string]string{"o-0": "orders is exactly once", "o-1": "of the input were skipped"} {
@@ -130,11 +160,17 @@ func (p *peer) writeOutput(id, keys, value string, offset int64) *kmsg.EndTxnReq
 		produce.Version, produce.TransactionID = 12, &id
 		p.handle(produce)
 	}
+	commit := &kmsg.EndTxnRequest{Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Commit: true}
 	if offset > 0 {
-		p.handle(&kmsg.TxnOffsetCommitRequest{
-			Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Group: "g", Generation: -1,
-			Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "a", Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
-		})
+		p.sendOffset(commit, "a", offset)
 	}
-	return &kmsg.EndTxnRequest{Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Commit: true}
+	return commit
+}
+
+// sendOffset adds an input offset to the transaction that a request will end.
+func (p *peer) sendOffset(end *kmsg.EndTxnRequest, topic string, offset int64) {
+	p.handle(&kmsg.TxnOffsetCommitRequest{
+		Version: 5, TransactionalID: end.TransactionalID, ProducerID: end.ProducerID, ProducerEpoch: end.ProducerEpoch, Group: "g", Generation: -1,
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}},
+	})
 }

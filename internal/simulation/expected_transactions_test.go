@@ -160,7 +160,7 @@ func (t *truth) skippedRecords(f *verdict.Finding) (lost []*intent) {
 	return lost
 }
 
-// causedSkip reports whether a finding is about skipped input, and names the cause for one of the records. It names none of them.
+// causedSkip reports whether a finding on skipped input has the right cause for any skipped record, because it lists no records.
 func (t *truth) causedSkip(f *verdict.Finding) bool {
 	return strings.Contains(f.Text, " of the input ") && slices.ContainsFunc(t.skippedRecords(f), func(i *intent) bool { return i != nil && i.arrived() && t.causedBy(i, f) })
 }

@@ -7,10 +7,11 @@ import (
 
 // An assumption is what the tracker infers about the input of a failed transaction.
 type assumption struct {
-	assumedLater bool         // assumeInputBefore has handled the transaction
-	skippedBy    *Transaction // the first one that committed offsets past the input, or nil
-	lastCommit   *Transaction // the one that committed offsets before skippedBy, or nil
+	assumedLater bool         // assumeInputBefore has handled the transaction, or SetOverlap found that its input was kept
+	skippedBy    *Transaction // the transaction that committed offsets past the input, or nil
+	lastCommit   *Transaction // the last transaction that committed offsets before skippedBy, or nil
 	estimate     int          // input records without output, in all partitions
+	estimatedAt  uint64       // number of the last transaction that added to the estimate
 	needsOverlap bool         // assumed input was skipped, and SetOverlap has not decided yet
 }
 
@@ -29,26 +30,47 @@ func (t *Tracker) assumeInput(x *Transaction) {
 }
 
 // assumeInputBefore is like assumeInput for failed transactions whose consumer group was unknown, such as the first one of a program.
-// next is the first commit after them, and names the group. Nothing is assumed if a consumer may have read the input again.
+// The first commit after them names the group. Their input may be from any partition, so the first commit of each further partition is
+// checked, too. The assumption ends if a consumer may have read the input again.
 func (t *Tracker) assumeInputBefore(next *Transaction) {
 	for _, x := range t.replaced {
 		failed := !x.wantsCommit && (len(x.failed) > 0 || x.givenUp && len(x.Ranges) > 0)
-		unknown := len(x.offsets) == 0 && !x.hasOutput && !x.assumedLater
-		if !failed || !unknown || x.ID != next.ID || x.number >= next.number {
+		unknown := len(x.offsets) == 0 && !x.hasOutput && !x.assumedLater && x.ID == next.ID && x.number < next.number
+		if !(failed && unknown || x.assumedLater && x.hasAssumedInput() && x.sharesGroup(next)) {
 			continue
 		}
-		if x.assumedLater = true; len(next.Ranges) == 0 || t.lastStart(next) >= x.number {
-			continue
-		}
+		x.assumedLater = true
+		before := len(x.offsets)
 		for p, o := range next.offsets {
-			if o.advances {
+			if o.advances && x.offsets[p] == nil {
 				x.assume(p, t.offsetBefore(p, o))
+				x.offsets[p].advances = o.offset > x.offsets[p].offset // a single input record belongs to next
 			}
+		}
+		if len(x.offsets) == before {
+			continue
+		}
+		x.skippedBy, x.needsOverlap = nil, false // commitOffsets sets them again
+		if len(next.Ranges) == 0 || t.lastStart(next) >= x.number {
+			x.forgetAssumed()
 		}
 	}
 }
 
-// lastStart returns the highest fetchStart.transaction among the consumers of the input topics of x.
+// sharesGroup reports whether two transactions have offsets of the same consumer group.
+func (x *Transaction) sharesGroup(other *Transaction) bool {
+	for p := range x.offsets {
+		for o := range other.offsets {
+			if p.Group == o.Group {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// lastStart returns the number of the transaction that was newest when a consumer of x's input topics last started or went back. The input
+// of transactions up to that number may have been read again.
 func (t *Tracker) lastStart(x *Transaction) (number uint64) {
 	groups := make(map[string]string) // by topic
 	for p := range x.offsets {
@@ -150,8 +172,9 @@ func (o *Overlap) Empty() bool { return len(o.found) == 0 }
 // awaitsOverlap reports whether only SetOverlap can show that the input was skipped.
 func (a *assumption) awaitsOverlap() bool { return a.assumedLater && a.needsOverlap }
 
-// SetOverlap removes the assumed input if the program has kept it. If the input was assumed later, the estimate is weak, and one common
-// key is enough. unreadable are the ranges of Next that could not be read.
+// SetOverlap removes the assumed input if the program has kept it: Next has every key of x, and Earlier has none. After assumeInputBefore
+// the estimate is weak, so one common key is enough, or a record without a key and an estimate of 0. unreadable are the ranges of Next
+// that could not be read.
 func (t *Tracker) SetOverlap(x *Transaction, o *Overlap, unreadable []Range) {
 	found := slices.Collect(maps.Values(o.found))
 	kept := !o.keysRepeat && !slices.Contains(found, false)
@@ -168,8 +191,8 @@ func (t *Tracker) SetOverlap(x *Transaction, o *Overlap, unreadable []Range) {
 	}
 }
 
-// reduceEstimates subtracts the records that other problems count from each estimate of skipped input. Transactions that fail in a row all
-// have the same estimate, so only one of them remains.
+// reduceEstimates avoids counting skipped input twice. It reduces each estimate by the records of other problems with the same skippedBy,
+// and removes problems that reach zero.
 func reduceEstimates(all []*problem) []*problem {
 	var estimates []*problem
 	counted := make(map[*Transaction]int) // by skippedBy

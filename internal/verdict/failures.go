@@ -9,8 +9,7 @@ import (
 // maxSample is the number of failed records that a transaction remembers.
 const maxSample = 64
 
-// failures are the requests of a transaction that got no success. They distinguish an abort after an error from one that the program
-// wanted.
+// failures are the requests of a transaction that got no success. They distinguish an abort after an error from a deliberate abort.
 type failures struct {
 	failed   map[failedBatch]struct{} // batches that failed, and were not acknowledged later
 	failedBy string                   // the last fault rule that caused a failure
@@ -82,8 +81,9 @@ func (t *Tracker) RequestEnded(x *Transaction, d Delivery) {
 	}
 }
 
-// Aborting records that the client is about to abort a transaction. inFlight means that one of its batches has no response yet. A
-// request without a success counts as failed. The first AddPartitionsToTxn does not, because librdkafka can abort without its result.
+// Aborting records that the client is about to abort a transaction. inFlight means that one of its batches has no response yet.
+// Such a batch counts as failed. So does a request to add partitions or offsets that has not succeeded, unless the transaction is still
+// empty: librdkafka can abort before the response to its first AddPartitionsToTxn.
 func (t *Tracker) Aborting(x *Transaction, inFlight bool) {
 	if failed := inFlight || x.waiting && len(x.Ranges)+len(x.offsets) > 0; x.Ended || !failed {
 		return

@@ -124,7 +124,7 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 		return missing == 0 && kept && x.records() > failed.records()
 	}
 	for _, failed := range open {
-		same := x.hasInputOf(failed)
+		same := !failed.assumedLater && x.hasInputOf(failed)
 		for p, in := range failed.offsets {
 			o := x.offsets[p]
 			if !same && (o == nil || in.offset > o.offset || in.skipped || !again(failed, in)) {
@@ -156,7 +156,10 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 		}
 		for _, failed := range open {
 			if in := failed.offsets[p]; in != nil && in.offset <= o.offset && !in.readAgain && !in.skipped && !(in.assumed && failed.readAgain()) {
-				in.skipped, failed.estimate = true, max(failed.estimate, missing)
+				in.skipped = true
+				if failed.estimatedAt != x.number {
+					failed.estimate, failed.estimatedAt = failed.estimate+missing, x.number
+				}
 				if failed.skippedBy == nil {
 					failed.skippedBy, failed.lastCommit, failed.needsOverlap = x, before, in.assumed
 				}
@@ -187,7 +190,7 @@ func (t *Tracker) missingInput(x *Transaction) (missing int, kept bool) {
 	for p, o := range x.offsets {
 		input += int(o.offset - t.offsetBefore(p, o))
 	}
-	failed := false // the one before, whose input may have been skipped
+	failed := false // the one before, whose input may have been skipped, or which a delayed EndTxn request has split
 	early := 0      // records for the same input that a delayed EndTxn request has committed
 	for _, o := range t.ended {
 		if o == x || o.ID != x.ID {
@@ -201,7 +204,7 @@ func (t *Tracker) missingInput(x *Transaction) (missing int, kept bool) {
 		if in := o.input(); !failed && !o.Aborted && in > 0 && (per == 0 || o.records()*per < records*in) {
 			records, per = o.records(), in
 		}
-		failed = o.Aborted
+		failed = o.Aborted || o.early != nil && len(o.offsets) == 0
 	}
 	if records == 0 {
 		return 0, input > x.input()
@@ -336,6 +339,7 @@ func (t *Tracker) Delivered(connection int64, topic string, partition int32, end
 	}
 	if at.delivered {
 		t.Fetched(at.Consumer, topic, partition, at.offset, open)
+		at.start = t.positions[c].start
 	}
 	at.end, at.delivered = max(at.end, end), true
 	t.positions[c] = at

@@ -127,7 +127,10 @@ func (s *Rewrites) Read(topic string, partition int32, b *kmsg.RecordBatch, raw 
 		return
 	}
 	order := s.txn.compare(topic, partition, b)
-	repeated := s.repeated(topic, partition, b)
+	var repeated *Transaction
+	if order < 0 {
+		repeated = s.repeated(topic, partition, b)
+	}
 	own := order < 0 && b.ProducerID == s.txn.ProducerID() // an earlier transaction of the same program
 	if order == 0 || own && repeated == nil {
 		return
@@ -135,7 +138,7 @@ func (s *Rewrites) Read(topic string, partition int32, b *kmsg.RecordBatch, raw 
 	var found []copied
 	recordbatch.Each(raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the broker has checked it
 		hash, at := hashIn(topic, s.identity.hash(&r)), r.CreateTime
-		if order < 0 && repeated != nil {
+		if repeated != nil {
 			if len(r.Key) == 0 && s.identity == IdentityNone && repeated.commit.Response == Success {
 				return nil // a late success is too little evidence, because records without a key are often equal
 			}

@@ -52,7 +52,7 @@ type Transaction struct {
 	inDeleted  bool                   // the verdict on a deleted topic depends on how it ends
 
 	notStored int    // records that the broker took for retries of aborted ones
-	retriedBy uint64 // number of the last transaction with such a retry of this one; its finding is enough for both
+	retriedBy uint64 // number of the last transaction whose batch the broker took for a retry from this one; one finding covers both
 
 	// previous is the transaction before this one, until its first batch arrives.
 	previous *Transaction

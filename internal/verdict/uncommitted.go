@@ -76,14 +76,14 @@ func (x *Transaction) NeedsRecords() bool {
 	return !x.confirmedByOffsets
 }
 
-// ConfirmAbort ends a transaction that has an abort marker in the log, as its client wanted. It reports whether an error led to the abort.
-// Then the caller has to search for the records.
-func (t *Tracker) ConfirmAbort(x *Transaction) (afterError bool) {
+// ConfirmAbort calls Forget for a transaction that has an abort marker, as its client wanted. It reports whether the caller must still
+// search for the records, because a request failed and the broker rejected the abort.
+func (t *Tracker) ConfirmAbort(x *Transaction) (search bool) {
 	t.Forget(x)
-	if afterError = x.Aborted && x.givenUp && x.abortRejected && !x.inDeleted; afterError {
+	if search = x.Aborted && x.givenUp && x.abortRejected && !x.inDeleted; search {
 		x.lost, t.replaced = nil, append(t.replaced, x)
 	}
-	return afterError
+	return search
 }
 
 // Forget records that an uncommitted transaction lost no records. It also ends the transaction as aborted, unless input was lost or

@@ -894,6 +894,18 @@ func TestReplacedByOlderEpoch(t *testing.T) {
 	}
 }
 
+// In a fetch session, a consumer that goes back gets the same records again without naming the offset again (KIP-227).
+func TestConsumerGoesBackInFetchSession(t *testing.T) {
+	tracker := New(1, 0)
+	tracker.Fetched(Consumer{Connection: 1}, "source", 0, 0, nil)
+	tracker.Delivered(1, "source", 0, 10, nil)
+	tracker.CommitsOffsets(Writer{"tx", 7, 0}, Offsets{{Group: "g", Topic: "source"}: 10}, start)
+	tracker.Delivered(1, "source", 0, 10, nil)
+	if x := tracker.Current("tx"); tracker.lastStart(x) != x.number {
+		t.Error("the second delivery does not count as going back")
+	}
+}
+
 // failRequest reports that a request to add partitions or offsets got an error that is not retriable.
 func failRequest(tracker *Tracker, by Writer, arrived time.Time, rule string) {
 	tracker.RequestEnded(tracker.Requested(by, arrived), Delivery{Arrived: arrived, Response: Failure, Code: -1, Rule: rule})
