@@ -144,3 +144,71 @@ func (p *partition) producerKey(id int64) uint64 { return p.random ^ uint64(id) 
 func (p *partition) nonidempotentKey(h *kmsg.RecordBatch, client string) uint64 {
 	return p.random ^ uint64(h.CRC)<<32 ^ uint64(uint32(h.NumRecords)) ^ maphash.String(clientSeed, client)
 }
+
+// An earlierDelivery is what earlier deliveries of a batch mean for a new one.
+type earlierDelivery struct {
+	// confirmedSince means that the client has got a success for the batch since it sent this copy.
+	confirmedSince bool
+	// compareLog means that the broker may have taken the batch for a retry, and that the log may
+	// have other records under its sequence numbers.
+	compareLog bool
+	// aborted means that the broker took the batch for a retry of a batch in an aborted transaction.
+	// Readers do not see it.
+	aborted bool
+	// unread is an earlier delivery that is stored. The client sent the batch again, so it did not read the
+	// response. It has only an offset, a connection, and the rule that closed the connection. It is nil for none.
+	unread *verdict.Delivery
+}
+
+// recordNonidempotent updates what is remembered of a batch without a producer id. The same bytes over
+// another connection are a retry if the client never read the response to the first one.
+func (b *sentBatch) recordNonidempotent(e *Event, conn *wire.Conn) (k earlierDelivery) {
+	if b.stored && b.connection != e.Connection {
+		if by, reset := conn.WasReset(b.connection); reset {
+			k.unread = &verdict.Delivery{Offset: b.offset, Connection: b.connection, Rule: firedRules(by)}
+		}
+	}
+	if e.Result.Outcome == Accepted {
+		b.stored, b.connection, b.offset = true, e.Connection, e.Result.BaseOffset
+	}
+	return k
+}
+
+// record updates what is remembered of a batch. It turns the outcome
+// of a recognized retry into Duplicate. Usually that is the second delivery with a response. If the
+// response to a retry overtook the first one, only the time in it shows which one was stored. Then record returns
+// the outcome that the event has to show.
+func (b *sentBatch) record(e *Event, h *request, hasTime bool) (k earlierDelivery, shown Outcome) {
+	if e.ProducerID < 0 {
+		return b.recordNonidempotent(e, h.req.Conn), ""
+	}
+	now := e.Time.UnixNano()
+	b.responses++
+	switch {
+	case e.Result.Outcome != Accepted:
+		if b.stored && b.crc == e.CRC && b.responded < h.at.UnixNano() {
+			k.unread = &verdict.Delivery{Offset: b.offset, Connection: b.connection}
+		}
+		k.confirmedSince = b.confirmedAfter(h.at, e.CRC)
+		return k, ""
+	case b.stored && b.offset == e.Result.BaseOffset:
+		if !hasTime {
+			shown = Accepted
+		}
+		e.Result.Outcome, k.compareLog = Duplicate, b.crc != e.CRC
+		k.aborted = b.txn != nil && b.txn.Aborted
+		k.confirmedSince = h.at.UnixNano() < b.acknowledged
+	default:
+		if hasTime && b.responses < b.attempts {
+			shown, k.aborted = Duplicate, b.txn != nil && b.txn.Aborted
+		} else {
+			b.txn = h.txn
+		}
+		b.stored, b.crc = true, e.CRC
+		b.offset, b.connection, b.responded = e.Result.BaseOffset, e.Connection, now
+	}
+	if e.Response.Confirmed() {
+		b.acknowledged = now
+	}
+	return k, shown
+}
