@@ -148,7 +148,7 @@ func (t *truth) lastEnds(f *verdict.Finding) (ends []*delivery) {
 func (t *truth) skippedRecords(f *verdict.Finding) (lost []*intent) {
 	for _, i := range t.intents {
 		skipped := func(a *attempt) bool {
-			return strings.HasPrefix(a.id, i.client+"-txn-") && strings.Contains(f.Text, strconv.Quote(a.id)) && t.committed[a.input.group] > a.input.offset
+			return strings.HasPrefix(a.id, i.client+"-txn-") && strings.Contains(f.Text, strconv.Quote(a.id)) && t.farthest[a.input.group] > a.input.offset
 		}
 		if committedCopies(i.stored) == 0 && slices.ContainsFunc(t.attempts, skipped) {
 			lost = append(lost, i)
@@ -193,7 +193,7 @@ func (t *truth) uncommittedRecords(f *verdict.Finding) []*intent {
 			all = slices.DeleteFunc(all, func(i *intent) bool { return i.label() != f.First && i.label() != f.Last })
 			all = all[:min(len(all), f.Records)]
 		}
-		skipped := strings.Contains(f.Text, "went past its input") && t.committed[x.attempt.input.group] > x.attempt.input.offset
+		skipped := strings.Contains(f.Text, "went past its input") && t.farthest[x.attempt.input.group] > x.attempt.input.offset
 		// An open transaction may have timed out.
 		lost := x.state != "committed" && (x.attempt.commits || skipped) && slices.ContainsFunc(all, func(i *intent) bool { return !i.isReadable() || i.inOpenTransaction() || i.spansEras })
 		named := t.hasFirstCopy(x, f) && (f.First == "" || slices.ContainsFunc(all, func(i *intent) bool { return i.label() == f.First }))
@@ -220,7 +220,7 @@ func (w *world) checkSkippedInput(topic *verdict.Topic) {
 			continue
 		}
 		a := i.deliveries[len(i.deliveries)-1].txnAttempt
-		if !a.failed || t.committed[a.input.group] <= a.input.offset {
+		if !a.failed || t.farthest[a.input.group] <= a.input.offset {
 			continue
 		}
 		switch {
@@ -232,7 +232,7 @@ func (w *world) checkSkippedInput(topic *verdict.Topic) {
 		case slices.ContainsFunc(t.intents, i.isInTransactionWithEqual):
 			w.result.counts[equalException]++
 		default:
-			w.problem("missed skipped input", i, topic, "the group has committed offset %d", t.committed[a.input.group])
+			w.problem("missed skipped input", i, topic, "the group has committed offset %d", t.farthest[a.input.group])
 		}
 		return
 	}

@@ -129,6 +129,7 @@ type truth struct {
 	minInSync   int
 	uncommitted map[string]groupOffset // by transactional id
 	committed   map[string]int64       // offsets, by group
+	farthest    map[string]int64       // the highest of them, because a delayed TxnOffsetCommit request may commit an old one
 	addRules    map[string][]string    // by transactional id: the rules that fired on requests that add partitions or offsets
 	lastReset   time.Time
 	eraBegan    time.Time
@@ -144,7 +145,7 @@ type firing struct {
 func newTruth() *truth {
 	return &truth{
 		addRules: map[string][]string{}, deliveries: map[int32][]*delivery{}, log: map[slot]*intent{},
-		open: map[string]*transaction{}, uncommitted: map[string]groupOffset{}, committed: map[string]int64{},
+		open: map[string]*transaction{}, uncommitted: map[string]groupOffset{}, committed: map[string]int64{}, farthest: map[string]int64{},
 	}
 }
 
@@ -266,7 +267,7 @@ func (t *truth) endLocked(req *wire.Request, reply *wire.Reply) {
 		return
 	}
 	if o, ok := t.uncommitted[id]; ok && commit {
-		t.committed[o.group] = o.offset
+		t.committed[o.group], t.farthest[o.group] = o.offset, max(o.offset, t.farthest[o.group])
 		t.in(req)[0].txnAttempt.commitsInput = true
 	}
 	delete(t.uncommitted, id)

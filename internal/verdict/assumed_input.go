@@ -95,7 +95,7 @@ func (x *Transaction) hasAssumedInput() bool {
 	return false
 }
 
-// forgetAssumed removes the offsets that were assumed, because the transaction went on.
+// forgetAssumed removes the offsets that were assumed.
 func (x *Transaction) forgetAssumed() {
 	maps.DeleteFunc(x.offsets, func(_ GroupPartition, o *inputOffset) bool { return o.assumed })
 }
