@@ -80,9 +80,7 @@ func TestVerdictFirstTransactionFails(t *testing.T) {
 			p := s.peer("c")
 			p.fetchInput(0)
 			p.fetchInput(1)
-			abort := p.writeOutput("tx", "o-0", "", 0)
-			abort.Commit = false
-			p.handle(abort)
+			p.abortOutput("tx", "o-0", "")
 			p.fetchInput(tt.fetch)
 			p.handle(p.writeOutput("tx", tt.next, "another time", 3))
 			if v := s.verdict(); !strings.Contains(v.String(), tt.want) {
@@ -107,9 +105,7 @@ func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
 			p := s.peer("c")
 			p.fetchInput(0)
 			p.fetchInput(1)
-			abort := p.writeOutput("tx", "o-0", "", 0)
-			abort.Commit = false
-			p.handle(abort)
+			p.abortOutput("tx", "o-0", "")
 			other := p.writeOutput("tx", "p-0", "", 0)
 			p.sendOffset(other, "b", 1)
 			p.handle(other)
@@ -129,15 +125,20 @@ func TestVerdictKeptInput(t *testing.T) {
 			s := newSetup(t, Options{}, "error INVALID_RECORD before produce nth=2")
 			p := s.peer("c")
 			p.handle(p.writeOutput("tx", first, "first", 1))
-			abort := p.writeOutput("tx", "o-1", "second", 0)
-			abort.Commit = false
-			p.handle(abort)
+			p.abortOutput("tx", "o-1", "second")
 			p.handle(p.writeOutput("tx", "o-1", "third", 5))
 			if v := s.verdict(); !strings.Contains(v.String(), want) {
 				t.Errorf("want %q: %s", want, v)
 			}
 		})
 	}
+}
+
+// abortOutput writes records like writeOutput, and aborts them without sending an offset.
+func (p *peer) abortOutput(id, keys, value string) {
+	abort := p.writeOutput(id, keys, value, 0)
+	abort.Commit = false
+	p.handle(abort)
 }
 
 // fetchInput reads the input topic a from an offset.
