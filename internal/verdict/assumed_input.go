@@ -128,7 +128,10 @@ func (x *Transaction) NewOverlap(id Identity) *Overlap {
 	if !x.needsOverlap {
 		return nil
 	}
-	o := &Overlap{Next: x.skippedBy, Earlier: x.lastCommit, byLabel: id == IdentityNone, found: make(map[uint64]bool)}
+	o := &Overlap{Next: x.skippedBy, byLabel: id == IdentityNone, found: make(map[uint64]bool)}
+	if !x.assumedLater { // else SetOverlap does not use it
+		o.Earlier = x.lastCommit
+	}
 	o.AddFailed(x.sample)
 	return o
 }
@@ -144,7 +147,7 @@ func (o *Overlap) hash(r Record, labels []byte) uint64 {
 func (o *Overlap) AddFailed(records Records) {
 	for _, r := range records.list {
 		o.found[o.hash(r, records.labels)] = false
-		o.withoutKey = o.withoutKey || o.byLabel && records.labels[r.label+1] != labelKey
+		o.withoutKey = o.withoutKey || o.byLabel && !isKeyAt(records.labels, r.label)
 	}
 }
 

@@ -115,7 +115,7 @@ func Unreadable(b *kmsg.RecordBatch) Records {
 }
 
 func (r *Records) haveKey() bool {
-	return slices.ContainsFunc(r.list, func(c Record) bool { return r.labels[c.label+1] == labelKey })
+	return slices.ContainsFunc(r.list, func(c Record) bool { return isKeyAt(r.labels, c.label) })
 }
 
 // maxAlike is the number of equal records in one batch that are compared with all others, if they were written so fast that
@@ -227,9 +227,12 @@ func labelAt(labels []byte, at uint32) string {
 	return string(text)
 }
 
+// isKeyAt reports whether the label at a position is a key.
+func isKeyAt(labels []byte, at uint32) bool { return labels[at+1] == labelKey }
+
 // hasKey reports whether the record has a key. Those without one are often equal on purpose, so they need more
 // evidence to count as copies.
-func (c *recordCopy) hasKey() bool { return c.labels[c.label+1] == labelKey }
+func (c *recordCopy) hasKey() bool { return isKeyAt(c.labels, c.label) }
 
 // quote quotes the beginning of a key or value.
 func quote(b []byte) string {

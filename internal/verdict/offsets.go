@@ -112,35 +112,8 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 	if len(x.offsets) == 0 {
 		return
 	}
-	advances, missing, kept := false, 0, false
 	open := slices.DeleteFunc(t.WithInput(), func(o *Transaction) bool { return o == x })
-	if len(open) > 0 {
-		missing, kept = t.missingInput(x)
-	}
-	again := func(failed *Transaction, in *inputOffset) bool { // whether x has the output for the same input
-		if in.assumed {
-			return failed.Ended && (missing == 0 && !failed.assumedLater || len(x.Ranges) == 0 || failed.retriedBy == x.number)
-		}
-		return missing == 0 && kept && x.records() > failed.records()
-	}
-	for _, failed := range open {
-		same := !failed.assumedLater && x.hasInputOf(failed)
-		for p, in := range failed.offsets {
-			o := x.offsets[p]
-			if !same && (o == nil || in.offset > o.offset || in.skipped || !again(failed, in)) {
-				continue
-			}
-			switch {
-			case in.assumed: // nothing is missing here, but maybe in another partition
-				failed.hasOutput = true
-				delete(failed.offsets, p)
-			case !same && x.hasOnlyNewInput(failed):
-				failed.MaybeReprocessed = true
-			default:
-				in.readAgain = true
-			}
-		}
-	}
+	advances, missing := false, t.markReprocessed(x, open)
 	for p, o := range x.offsets {
 		advances = advances || o.offset > t.farthest[p]
 		if len(t.farthest) < maxPositions || t.farthest[p] > 0 {
@@ -180,6 +153,39 @@ func (t *Tracker) commitOffsets(x *Transaction) {
 			}
 		}
 	}
+}
+
+// markReprocessed marks the input of open or failed transactions for which x has the output. It returns the estimate of missingInput.
+func (t *Tracker) markReprocessed(x *Transaction, open []*Transaction) int {
+	if len(open) == 0 {
+		return 0
+	}
+	missing, kept := t.missingInput(x)
+	again := func(failed *Transaction, in *inputOffset) bool { // whether x has the output for the same input
+		if in.assumed {
+			return failed.Ended && (missing == 0 && !failed.assumedLater || len(x.Ranges) == 0 || failed.retriedBy == x.number)
+		}
+		return missing == 0 && kept && x.records() > failed.records()
+	}
+	for _, failed := range open {
+		same := !failed.assumedLater && x.hasInputOf(failed)
+		for p, in := range failed.offsets {
+			o := x.offsets[p]
+			if !same && (o == nil || in.offset > o.offset || in.skipped || !again(failed, in)) {
+				continue
+			}
+			switch {
+			case in.assumed: // nothing is missing here, but maybe in another partition
+				failed.hasOutput = true
+				delete(failed.offsets, p)
+			case !same && x.hasOnlyNewInput(failed):
+				failed.MaybeReprocessed = true
+			default:
+				in.readAgain = true
+			}
+		}
+	}
+	return missing
 }
 
 // missingInput estimates how many input records since the committed offsets have no output in x. The committed transaction with the

@@ -83,7 +83,7 @@ func (s *Rewrites) Add(topic string, records Records) {
 	for i := range records.list {
 		r := &records.list[i]
 		hash := hashIn(topic, r.hash)
-		s.withoutKey = s.withoutKey || s.identity == IdentityKey && records.labels[r.label+1] != labelKey
+		s.withoutKey = s.withoutKey || s.identity == IdentityKey && !isKeyAt(records.labels, r.label)
 		times := s.missing[hash]
 		at, _ := slices.BinarySearch(times, r.timestamp+1)
 		s.missing[hash] = slices.Insert(times, at, r.timestamp)
