@@ -58,7 +58,7 @@ func (t *Tracker) Report(q Query, now time.Time, inFlight map[string]int, pause 
 func (t *Tracker) report(topic *Tracked, q Query, at moment, inFlight int) Topic {
 	r := Topic{
 		Name: topic.Name, Deleted: topic.deleted, Seed: t.seed, State: ExactlyOnce, Counts: topic.Counts, severalPartitions: topic.severalPartitions,
-		Totals: make(map[Kind]int), Findings: []Finding{}, doubts: make(map[string]*doubt),
+		Totals: make(map[Kind]int), Findings: []Finding{}, Doubts: []Doubt{}, doubts: make(map[string]*doubt),
 	}
 	all := topic.judge(&r, at)
 	for _, f := range t.uncommitted(topic, &r) {

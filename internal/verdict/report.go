@@ -32,6 +32,8 @@ const (
 	FalselyAcknowledged Kind = "falsely_acknowledged"
 	// Missing records arrived, were not stored, and were not sent again.
 	Missing Kind = "missing"
+	// Skipped records were never sent to a consumer group that committed past them.
+	Skipped Kind = "skipped"
 	// Duplicated records are stored more than once.
 	Duplicated Kind = "duplicated"
 	// ProbablyDuplicated records are stored next to an equal record with another
@@ -55,7 +57,7 @@ const (
 
 // Kinds lists the kinds of findings, the worst first.
 var Kinds = []Kind{
-	FalselyAcknowledged, Missing, Duplicated, ProbablyDuplicated, CommittedTwice,
+	FalselyAcknowledged, Missing, Skipped, Duplicated, ProbablyDuplicated, CommittedTwice,
 	NeverCommitted, Unconfirmed, CommitUnconfirmed, WrongCount, Reordered,
 }
 
@@ -66,6 +68,8 @@ type Report struct {
 	// Topics is sorted by name. A deleted topic comes before one that was created
 	// again under its name.
 	Topics []Topic `json:"topics"`
+	// Groups has an entry for each consumer group and topic that it read, sorted by their names.
+	Groups []Group `json:"groups,omitempty"`
 	// Cluster counts what happened to the brokers.
 	Cluster ClusterCounts `json:"cluster,omitzero"`
 	// Limits lists what could not be judged.
@@ -114,6 +118,7 @@ type Topic struct {
 	Totals map[Kind]int `json:"totals"`
 	// Findings has the first MaxFindings, the worst kind first and then by offset.
 	Findings []Finding `json:"findings"`
+	Doubts   []Doubt   `json:"doubts"`           // what would make "exactly once" untrue
 	Notes    []string  `json:"notes,omitempty"`  // what is worth knowing and fails nothing
 	Limits   []string  `json:"limits,omitempty"` // what could not be judged
 
@@ -160,6 +165,8 @@ type Finding struct {
 	Text   string `json:"text"`           // one sentence
 	Rule   string `json:"rule,omitempty"` // the fault rule that caused it
 	Advice string `json:"advice"`         // one sentence on what to do
+	// Guess means that the run may be right, because the finding rests on an assumption. Text then says "probably".
+	Guess bool `json:"guess,omitempty"`
 }
 
 // A Copy is one delivery of a record.
@@ -204,6 +211,9 @@ type Query struct {
 
 	// Ordered makes a changed order a finding instead of a note.
 	Ordered bool
+
+	// Strict makes a topic with a doubt NotExactlyOnce.
+	Strict bool
 
 	// Records has the expected number of records for topics. It overrides what
 	// Tracker.Expect stated.

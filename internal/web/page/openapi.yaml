@@ -1035,6 +1035,10 @@ components:
         topics:
           type: array
           items: {$ref: "#/components/schemas/TopicVerdict"}
+        groups:
+          type: array
+          description: What each consumer group did with each topic that it read.
+          items: {$ref: "#/components/schemas/GroupVerdict"}
         cluster:
           type: object
           description: What happened to the brokers. Missing if none crashed and no leader moved.
@@ -1065,11 +1069,36 @@ components:
           type: array
           description: The first 1000, the worst kind first.
           items: {$ref: "#/components/schemas/Finding"}
+        doubts:
+          type: array
+          description: What would make exactly_once untrue. A doubt fails only a strict verdict.
+          items: {$ref: "#/components/schemas/Doubt"}
         notes:
           type: array
           description: Observations that are not findings.
           items: {type: string}
         limits: {$ref: "#/components/schemas/Limits"}
+    Doubt:
+      type: object
+      required: [kind, records, text, decided_by]
+      properties:
+        kind:
+          type: string
+          enum: [equal_records, replaced, aborted, waited, unheard, read_again, passed, acks_0]
+        records: {type: integer, minimum: 0}
+        text: {type: string, description: What would make exactly_once untrue.}
+        decided_by: {type: string, description: What would answer the question.}
+    GroupVerdict:
+      type: object
+      required: [group, topic, consumed, read_again, skipped, lag]
+      properties:
+        group: {type: string}
+        topic: {type: string}
+        consumed: {type: integer, minimum: 0, description: "Records that the group was sent, each counted once."}
+        read_again: {type: integer, minimum: 0, description: Records that it was sent more than once.}
+        why: {type: string, description: Why it read them again.}
+        skipped: {type: integer, minimum: 0, description: Records that it went past and was never sent.}
+        lag: {type: integer, minimum: 0, description: Records after its committed offsets.}
     Limits:
       type: array
       description: What the verdict does not cover.
@@ -1097,6 +1126,7 @@ components:
       properties:
         falsely_acknowledged: {type: integer, minimum: 1}
         missing: {type: integer, minimum: 1}
+        skipped: {type: integer, minimum: 1}
         duplicated: {type: integer, minimum: 1}
         probably_duplicated: {type: integer, minimum: 1}
         committed_twice: {type: integer, minimum: 1}
@@ -1111,7 +1141,7 @@ components:
       properties:
         kind:
           type: string
-          enum: [falsely_acknowledged, missing, duplicated, probably_duplicated, committed_twice, never_committed, unconfirmed, commit_unconfirmed, wrong_count, reordered]
+          enum: [falsely_acknowledged, missing, skipped, duplicated, probably_duplicated, committed_twice, never_committed, unconfirmed, commit_unconfirmed, wrong_count, reordered]
         records: {type: integer, minimum: 1, description: The number of records. Adjacent records with the same finding are merged.}
         first: {type: string, description: "The first record by key, or by value where there is no key, such as key \"o-41\"."}
         last: {type: string, description: The last one if there are several.}
@@ -1122,6 +1152,7 @@ components:
         text: {type: string}
         rule: {type: string, description: The fault rule that caused it.}
         advice: {type: string, description: What to do.}
+        guess: {type: boolean, description: "The run may be right, because the finding rests on an assumption. The text then says probably."}
     Copy:
       type: object
       required: [time, client, connection, partition, offset, producer_id, epoch, sequence, response]
