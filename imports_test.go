@@ -15,6 +15,9 @@ const module = "github.com/fencepostmq/fencepost"
 // anyInternal allows the import of all internal packages.
 const anyInternal = "internal/..."
 
+// forAll may be imported by every package, because users' text comes in and goes out everywhere.
+const forAll = "internal/text"
+
 // allowedImports lists for each package of this module which other packages of this
 // module it may import. "" is the root package. Tests may import anything.
 var allowedImports = map[string][]string{
@@ -28,6 +31,8 @@ var allowedImports = map[string][]string{
 	"internal/sasl":        nil,
 	"internal/log":         {"internal/recordbatch"},
 	"internal/config":      {"internal/recordbatch"},
+
+	forAll: nil,
 
 	"internal/wire": {"internal/recordbatch", "internal/sasl"},
 
@@ -47,8 +52,10 @@ var allowedImports = map[string][]string{
 	// The connections of the gateway to a real cluster.
 	"internal/upstream": {"internal/fault", "internal/wire"},
 
+	"internal/recordfile": {"internal/readback"},
+
 	"internal/scenario": {"internal/fault", "internal/cluster", "internal/config"},
-	"internal/web":      {"internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/verdict"},
+	"internal/web":      {"internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	"":              {anyInternal},
 	"cmd/fencepost": {"", anyInternal},
@@ -87,7 +94,7 @@ func packageName(path string) string {
 }
 
 func isAllowed(allowed []string, name string) bool {
-	return slices.Contains(allowed, name) || strings.HasPrefix(name, "internal/") && slices.Contains(allowed, anyInternal)
+	return name == forAll || slices.Contains(allowed, name) || strings.HasPrefix(name, "internal/") && slices.Contains(allowed, anyInternal)
 }
 
 func TestIsAllowed(t *testing.T) {

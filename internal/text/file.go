@@ -1,0 +1,32 @@
+package text
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+)
+
+// ReadFile returns the bytes of a file or a pipe, or an error if there are more than limit.
+func ReadFile(path string, limit int64) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() <= limit {
+		data := bytes.NewBuffer(make([]byte, 0, info.Size()+bytes.MinRead))
+		n, err := data.ReadFrom(io.LimitReader(f, limit+1))
+		if err != nil {
+			return nil, err
+		}
+		if n <= limit {
+			return data.Bytes(), nil
+		}
+	}
+	return nil, fmt.Errorf("%s: the file has more than %d bytes", path, limit)
+}
