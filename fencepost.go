@@ -349,9 +349,16 @@ func (b *Broker) Unfired() []FaultStatus { return b.faults.Unfired() }
 // Events returns the most recent events, and older events that were not routine, such as retries and errors.
 func (b *Broker) Events() []Event { return b.journal.Events() }
 
-// Verdict reports whether every record was written exactly once. It returns an error only
-// if ctx ends. After Close no record is pending.
-func (b *Broker) Verdict(ctx context.Context, q Query) (Verdict, error) {
+// Verdict reports whether every record was written exactly once. It takes at most one query, and
+// otherwise returns an error only if ctx ends. After Close no record is pending.
+func (b *Broker) Verdict(ctx context.Context, query ...Query) (Verdict, error) {
+	if len(query) > 1 {
+		return Verdict{}, fmt.Errorf("%d queries for one verdict: want at most 1", len(query))
+	}
+	var q Query
+	if len(query) == 1 {
+		q = query[0]
+	}
 	return b.journal.Verdict(ctx, q)
 }
 

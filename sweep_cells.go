@@ -13,16 +13,21 @@ type Cell struct {
 	Fault    string `json:"fault"`    // disconnect, drop, retriable, fatal, delay, crash or move
 	Position string `json:"position"` // first, middle, last or each
 	Rule     string `json:"rule"`     // the fault rule
+
+	// Deprecated: Use Phase, Fault and Rule.
+	Place, Trouble, Sentence string `json:"-"`
 }
 
 // Name returns api/phase/fault/position, such as produce/after/disconnect/each.
 func (c Cell) Name() string {
+	c = c.withDeprecated()
 	return c.API + "/" + c.Phase + "/" + c.Fault + "/" + c.Position
 }
 
 // Matches reports whether a pattern matches the name of the cell, such as produce/after/*/*, or
 // one part of the name, such as disconnect. Patterns are those of path.Match.
 func (c Cell) Matches(pattern string) bool {
+	c = c.withDeprecated()
 	for _, name := range []string{c.Name(), c.API, c.Phase, c.Fault, c.Position} {
 		if ok, _ := path.Match(pattern, name); ok {
 			return true
@@ -64,7 +69,7 @@ func (w Workload) faultKinds(delay time.Duration) []faultKind {
 // faults crash and move are added. They also fire on OffsetCommit and EndTxn.
 func SweepCells(w Workload, delay time.Duration) (cells []Cell) {
 	add := func(api, phase string, f faultKind, position, rule string) {
-		cells = append(cells, Cell{API: api, Phase: phase, Fault: f.name, Position: position, Rule: rule})
+		cells = append(cells, Cell{API: api, Phase: phase, Fault: f.name, Position: position, Rule: rule}.withDeprecated())
 	}
 	phases := []string{"before", "after"}
 	for _, phase := range phases {

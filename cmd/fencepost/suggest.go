@@ -24,7 +24,11 @@ func suggestFlag(cmd *cobra.Command, err error) error {
 		return err
 	}
 	var names []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			names = append(names, f.Name)
+		}
+	})
 	if name := suggest(unknown.GetSpecifiedName(), names, otherFlags); name != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, name)
 	}
@@ -35,7 +39,9 @@ func suggestFlag(cmd *cobra.Command, err error) error {
 func suggestCommand(cmd *cobra.Command, word string) string {
 	var names []string
 	for _, c := range cmd.Commands() {
-		names = append(names, c.Name())
+		if !c.Hidden {
+			names = append(names, c.Name())
+		}
 	}
 	return suggest(word, names, otherCommands)
 }

@@ -200,7 +200,7 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		}},
 		field{"expect", func(n ast.Node) { s.Expect = d.oneOf(n, ExpectExactlyOnce, ExpectNothing) }},
 		field{"identity", func(n ast.Node) { s.Identity = d.identity(n) }},
-		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.oneOf(n, RejectUnknown, AcceptUnknown) }},
+		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
 	)
 	return s
 }

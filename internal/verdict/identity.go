@@ -212,4 +212,5 @@ func (r *Report) Summarize() {
 			r.State = state
 		}
 	}
+	r.setDeprecated()
 }

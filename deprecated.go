@@ -1,0 +1,65 @@
+package fencepost
+
+import (
+	"cmp"
+	"context"
+	"time"
+)
+
+// This file keeps the names of earlier versions. CHANGELOG.md lists them with their successors.
+
+// Only is the old name of SweepOnly.
+//
+// Deprecated: Use SweepOnly.
+func Only(patterns ...string) SweepOption { return SweepOnly(patterns...) }
+
+// Skip is the old name of SweepSkip.
+//
+// Deprecated: Use SweepSkip.
+func Skip(patterns ...string) SweepOption { return SweepSkip(patterns...) }
+
+// With is the old name of SweepBroker.
+//
+// Deprecated: Use SweepBroker.
+func With(options ...Option) SweepOption { return SweepBroker(options...) }
+
+// Delay is the old name of SweepDelay.
+//
+// Deprecated: Use SweepDelay.
+func Delay(d time.Duration) SweepOption { return SweepDelay(d) }
+
+// DefaultDelay is the old name of DefaultSweepDelay.
+//
+// Deprecated: Use DefaultSweepDelay.
+const DefaultDelay = DefaultSweepDelay
+
+// Grid returns the cells for the Produce and InitProducerId requests of a workload.
+//
+// Deprecated: Use SweepCells.
+func Grid(w Workload, delay time.Duration) []Cell {
+	return SweepCells(Workload{Produces: w.Produces, HandledProduces: w.Produces, Inits: w.Inits, HandledInits: w.Inits}, delay)
+}
+
+// Drain waits until all clients have closed their connections. It returns an error only if ctx ends.
+//
+// Deprecated: Use Broker.Finish.
+func (b *Broker) Drain(ctx context.Context) error { return b.server.Drain(ctx) }
+
+// CountWorkload starts to count what a producer sends. The function that it returns has the count so far.
+//
+// Deprecated: Use the option CountWorkload and Broker.Workload.
+func (b *Broker) CountWorkload() (func() Workload, error) {
+	for _, rule := range countingRules {
+		if err := b.Fault(rule); err != nil {
+			return nil, err
+		}
+	}
+	return b.Workload, nil
+}
+
+// withDeprecated returns the cell with each deprecated field equal to its successor, whichever of the two was set.
+func (c Cell) withDeprecated() Cell {
+	c.Phase, c.Fault, c.Rule = cmp.Or(c.Phase, c.Place), cmp.Or(c.Fault, c.Trouble), cmp.Or(c.Rule, c.Sentence)
+	c.Place, c.Trouble, c.Sentence = c.Phase, c.Fault, c.Rule
+	return c
+}

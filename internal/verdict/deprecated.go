@@ -1,0 +1,9 @@
+package verdict
+
+// setDeprecated sets the fields ExactlyOnce, which earlier versions had instead of State. It must follow each change of a state.
+func (r *Report) setDeprecated() {
+	r.ExactlyOnce = r.State == ExactlyOnce
+	for i := range r.Topics {
+		r.Topics[i].ExactlyOnce = r.Topics[i].State == ExactlyOnce
+	}
+}
