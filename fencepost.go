@@ -189,7 +189,7 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 		Journal: b.journal, Faults: b.faults, Seed: b.seed, Version: Version(), KafkaAddrs: b.Addrs(),
 		OnReset: b.Reset, OnScenario: b.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: b.passwordCheck(), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
-		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.groups, Write: b.write, Log: log,
+		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.Groups, Write: b.write, Log: log,
 	})
 	b.server.Observe = b.web.Observe
 	go func() {

@@ -3,38 +3,41 @@ package fencepost
 import (
 	"context"
 
-	"github.com/fencepostmq/fencepost/internal/web"
-	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/fencepostmq/fencepost/internal/admin"
+	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// groups returns all consumer groups with their committed offsets.
-func (b *Broker) groups(ctx context.Context) (all []web.Group, err error) {
+// A Group is a consumer group with its members and its committed offsets.
+type Group = admin.Group
+
+// A GroupPartition is how far a group has come in a partition.
+type GroupPartition = admin.GroupPartition
+
+// A Member is a member of a consumer group.
+type Member = admin.Member
+
+// Groups returns all consumer groups, sorted by name.
+func (b *Broker) Groups(ctx context.Context) (all []Group, err error) {
 	err = b.withClient(ctx, func(ctx context.Context, client *kgo.Client) error {
-		admin := kadm.NewClient(client)
-		groups, err := admin.ListGroups(ctx)
-		if err != nil || len(groups) == 0 {
-			return err
-		}
-		committed := admin.FetchManyOffsets(ctx, groups.Groups()...)
-		ends, err := admin.ListEndOffsets(ctx, committed.CommittedPartitions().Topics()...)
-		if err != nil {
-			return err
-		}
-		for _, g := range groups.Sorted() {
-			group := web.Group{Name: g.Group, State: g.State, Partitions: []web.GroupPartition{}}
-			for _, o := range committed[g.Group].Fetched.Sorted() {
-				if end, ok := ends.Lookup(o.Topic, o.Partition); ok && o.At >= 0 {
-					group.Partitions = append(group.Partitions, web.GroupPartition{
-						Topic: o.Topic, Partition: o.Partition, Committed: o.At, Lag: max(0, end.Offset-o.At),
-					})
-				}
-			}
-			all = append(all, group)
-		}
-		return nil
+		all, err = admin.Groups(ctx, client)
+		return err
 	})
 	return all, err
+}
+
+// RemoveMembers removes members from a consumer group, as if their sessions had ended. Their partitions are free at
+// once. Each member is given by its id or its instance id. A member that is still alive joins again.
+//
+// Without members it removes all that are not static. The brokers in memory then also forget the clients that
+// have got a member id and have not joined with it, because a rebalance would wait for them.
+func (b *Broker) RemoveMembers(ctx context.Context, group string, members ...string) error {
+	if memory, ok := b.broker.(*broker.Broker); ok && len(members) == 0 {
+		memory.RemovePendingMembers(group)
+	}
+	return b.withClient(ctx, func(ctx context.Context, client *kgo.Client) error {
+		return admin.RemoveMembers(ctx, client, group, members...)
+	})
 }
 
 // Rebalance makes a consumer group rebalance, as when a member joins or leaves. The members notice it

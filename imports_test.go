@@ -54,8 +54,11 @@ var allowedImports = map[string][]string{
 
 	"internal/recordfile": {"internal/readback"},
 
+	// It has only a Kafka client.
+	"internal/admin": nil,
+
 	"internal/scenario": {"internal/fault", "internal/cluster", "internal/config"},
-	"internal/web":      {"internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
+	"internal/web":      {"internal/admin", "internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	"":              {anyInternal},
 	"cmd/fencepost": {"", anyInternal},

@@ -14,6 +14,9 @@ import (
 // Rebalance makes a consumer group rebalance, see group.Coordinator.ForceRebalance.
 func (b *Broker) Rebalance(group string) error { return b.groups.ForceRebalance(group) }
 
+// RemovePendingMembers forgets the clients that have not finished joining a group, see group.Coordinator.RemovePending.
+func (b *Broker) RemovePendingMembers(group string) { b.groups.RemovePending(group) }
+
 // errorCode returns the Kafka error code of an error of package group, 0 for nil.
 func errorCode(err error) int16 {
 	if err == nil {

@@ -3,23 +3,15 @@ package web
 import (
 	"net/http"
 
+	"github.com/fencepostmq/fencepost/internal/admin"
 	"go.uber.org/zap"
 )
 
 // A Group is a consumer group.
-type Group struct {
-	Name       string           `json:"group"`
-	State      string           `json:"state"` // as Kafka names it, such as Stable
-	Partitions []GroupPartition `json:"partitions"`
-}
+type Group = admin.Group
 
-// A GroupPartition is a partition for which a group has committed an offset.
-type GroupPartition struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Committed int64  `json:"committed"`
-	Lag       int64  `json:"lag"` // records after the committed offset
-}
+// A GroupPartition is how far a group has come in a partition.
+type GroupPartition = admin.GroupPartition
 
 func (s *Server) listGroups(w http.ResponseWriter, r *http.Request) error {
 	all, err := s.o.Groups(r.Context())

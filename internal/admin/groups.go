@@ -1,0 +1,223 @@
+// Package admin looks at the consumer groups and transactions of a cluster, and ends those of programs that died.
+//
+// It sends only Kafka's own requests, so it works for the brokers in memory and for a real cluster.
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// ErrNotFound is wrapped by the errors about a group, a member or a transaction that does not exist.
+var ErrNotFound = errors.New("not found")
+
+// NoOffset is the committed offset of a partition without a commit.
+const NoOffset = -1
+
+// A Group is a consumer group.
+type Group struct {
+	Name  string `json:"group"`
+	State string `json:"state"` // as Kafka names it, such as Stable
+	// Partitions has all partitions of the topics that the group reads or has committed offsets for.
+	Partitions []GroupPartition `json:"partitions"`
+	Members    []Member         `json:"members,omitempty"`
+
+	topics []string // that members subscribe to or are assigned
+}
+
+// A GroupPartition is how far a group has come in a partition.
+type GroupPartition struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Committed int64  `json:"committed"` // -1 without a commit
+	Lag       int64  `json:"lag"`       // offsets after the committed one; without a commit, all that the log has
+}
+
+// A Member is a member of a consumer group.
+type Member struct {
+	ID         string             `json:"id"`
+	ClientID   string             `json:"client_id"`
+	InstanceID string             `json:"instance_id,omitempty"` // of a static member
+	Partitions map[string][]int32 `json:"partitions"`            // that are assigned to it, by topic
+}
+
+// Groups returns the groups with these names that exist, or all groups without names. They are sorted by name.
+func Groups(ctx context.Context, client *kgo.Client, names ...string) ([]Group, error) {
+	admin := kadm.NewClient(client)
+	groups, err := describeGroups(ctx, admin, names...)
+	if err != nil || len(groups) == 0 {
+		return nil, err
+	}
+	return groups, addOffsets(ctx, admin, groups)
+}
+
+// describeGroups is Groups without Group.Partitions. Each protocol has its own request.
+func describeGroups(ctx context.Context, admin *kadm.Client, names ...string) ([]Group, error) {
+	listed, err := admin.ListGroups(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var classic, consumer []string
+	for name, g := range listed {
+		switch {
+		case len(names) > 0 && !slices.Contains(names, name):
+		case g.GroupType == "consumer":
+			consumer = append(consumer, name)
+		default:
+			classic = append(classic, name)
+		}
+	}
+	described := map[string]Group{}
+	if err := errors.Join(describeClassic(ctx, admin, classic, described), describeConsumer(ctx, admin, consumer, described)); err != nil {
+		return nil, err
+	}
+	var all []Group
+	for _, name := range slices.Sorted(slices.Values(append(classic, consumer...))) {
+		g, ok := described[name]
+		if !ok { // it has another type, or has just changed its protocol
+			g = Group{Name: name, State: listed[name].State}
+		}
+		all = append(all, g)
+	}
+	return all, nil
+}
+
+func describeClassic(ctx context.Context, admin *kadm.Client, names []string, into map[string]Group) error {
+	if len(names) == 0 { // kadm would describe all
+		return nil
+	}
+	described, err := admin.DescribeGroups(ctx, names...)
+	for name, d := range described {
+		if errors.Is(d.Err, kerr.GroupIDNotFound) || d.State == "Dead" {
+			continue
+		} else if d.Err != nil {
+			return fmt.Errorf("group %q: %w", name, d.Err)
+		}
+		g := Group{Name: name, State: d.State, topics: d.JoinTopics()}
+		for _, m := range d.Members {
+			assigned := kadm.TopicsSet{}
+			if a, ok := m.Assigned.AsConsumer(); ok {
+				for _, t := range a.Topics {
+					assigned.Add(t.Topic, t.Partitions...)
+				}
+			}
+			g.addMember(m.MemberID, m.ClientID, m.InstanceID, assigned)
+		}
+		into[name] = g
+	}
+	return err
+}
+
+func describeConsumer(ctx context.Context, admin *kadm.Client, names []string, into map[string]Group) error {
+	if len(names) == 0 {
+		return nil
+	}
+	described, err := admin.DescribeConsumerGroups(ctx, names...)
+	for name, d := range described {
+		if errors.Is(d.Err, kerr.GroupIDNotFound) {
+			continue
+		} else if d.Err != nil {
+			return fmt.Errorf("group %q: %w", name, d.Err)
+		}
+		g := Group{Name: name, State: d.State, topics: d.SubscribedTopics()}
+		for _, m := range d.Members {
+			g.addMember(m.MemberID, m.ClientID, m.InstanceID, m.Assignment)
+		}
+		into[name] = g
+	}
+	return err
+}
+
+func (g *Group) addMember(id, clientID string, instanceID *string, assigned kadm.TopicsSet) {
+	m := Member{ID: id, ClientID: clientID, Partitions: map[string][]int32{}}
+	if instanceID != nil {
+		m.InstanceID = *instanceID
+	}
+	for topic, partitions := range assigned {
+		if len(partitions) > 0 {
+			m.Partitions[topic] = slices.Sorted(maps.Keys(partitions))
+			g.topics = append(g.topics, topic)
+		}
+	}
+	g.Members = append(g.Members, m)
+}
+
+// addOffsets sets Group.Partitions.
+func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group) error {
+	var names, topics []string
+	for _, g := range groups {
+		names = append(names, g.Name)
+	}
+	committed := admin.FetchManyOffsets(ctx, names...)
+	for i := range groups {
+		g := &groups[i]
+		if err := committed[g.Name].Err; err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+			return fmt.Errorf("group %q: %w", g.Name, err)
+		}
+		g.topics = sortedUnique(append(g.topics, committed[g.Name].CommittedPartitions().Topics()...))
+		topics = append(topics, g.topics...)
+	}
+	logs, err := listLogs(ctx, admin, sortedUnique(topics))
+	if err != nil {
+		return err
+	}
+	for i := range groups {
+		g := &groups[i]
+		g.Partitions = []GroupPartition{}
+		for _, topic := range g.topics {
+			for _, l := range logs[topic] {
+				p := GroupPartition{Topic: topic, Partition: l.partition, Committed: NoOffset}
+				if o, ok := committed[g.Name].Fetched.Lookup(topic, l.partition); ok && o.At >= 0 {
+					p.Committed = o.At
+				}
+				p.Lag = max(0, l.end-max(l.start, p.Committed))
+				g.Partitions = append(g.Partitions, p)
+			}
+		}
+	}
+	return nil
+}
+
+// A logRange is the log start offset and the high watermark of a partition.
+type logRange struct {
+	partition  int32
+	start, end int64
+}
+
+// listLogs returns the partitions of topics in order. It leaves out topics that do not exist, and partitions without a leader.
+func listLogs(ctx context.Context, admin *kadm.Client, topics []string) (map[string][]logRange, error) {
+	if len(topics) == 0 {
+		return nil, nil
+	}
+	starts, err := admin.ListStartOffsets(ctx, topics...)
+	if err != nil {
+		return nil, err
+	}
+	ends, err := admin.ListEndOffsets(ctx, topics...)
+	if err != nil {
+		return nil, err
+	}
+	logs := map[string][]logRange{}
+	ends.Each(func(end kadm.ListedOffset) {
+		if start, ok := starts.Lookup(end.Topic, end.Partition); ok && start.Err == nil && end.Err == nil {
+			logs[end.Topic] = append(logs[end.Topic], logRange{end.Partition, start.Offset, end.Offset})
+		}
+	})
+	for _, partitions := range logs {
+		slices.SortFunc(partitions, func(a, b logRange) int { return cmp.Compare(a.partition, b.partition) })
+	}
+	return logs, nil
+}
+
+func sortedUnique(names []string) []string {
+	slices.Sort(names)
+	return slices.Compact(names)
+}

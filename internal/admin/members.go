@@ -1,0 +1,62 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// RemoveMembers removes members from a group with one LeaveGroup request. Each is given by its id or its instance id.
+// Without ids it removes all members that are not static.
+func RemoveMembers(ctx context.Context, client *kgo.Client, group string, ids ...string) error {
+	groups, err := describeGroups(ctx, kadm.NewClient(client), group)
+	if err != nil {
+		return err
+	}
+	if len(groups) == 0 {
+		return fmt.Errorf("group %q: %w", group, ErrNotFound)
+	}
+	members := groups[0].Members
+	for _, id := range ids {
+		if !slices.ContainsFunc(members, func(m Member) bool { return m.is(id) }) {
+			return fmt.Errorf("member %q of group %q: %w", id, group, ErrNotFound)
+		}
+	}
+	req := kmsg.NewPtrLeaveGroupRequest()
+	req.Group = group
+	for _, m := range members {
+		if len(ids) == 0 && m.InstanceID == "" || slices.ContainsFunc(ids, m.is) {
+			req.Members = append(req.Members, m.leaving())
+		}
+	}
+	if len(req.Members) == 0 {
+		return nil
+	}
+	resp, err := req.RequestWith(ctx, client)
+	if err != nil {
+		return err
+	}
+	for _, m := range resp.Members {
+		if m.ErrorCode != kerr.UnknownMemberID.Code { // else it has just left
+			err = errors.Join(err, kerr.ErrorForCode(m.ErrorCode))
+		}
+	}
+	return errors.Join(kerr.ErrorForCode(resp.ErrorCode), err)
+}
+
+func (m *Member) is(id string) bool { return id != "" && (id == m.ID || id == m.InstanceID) }
+
+func (m *Member) leaving() kmsg.LeaveGroupRequestMember {
+	l := kmsg.NewLeaveGroupRequestMember()
+	l.MemberID, l.Reason = m.ID, new("removed by fencepost")
+	if m.InstanceID != "" {
+		l.InstanceID = new(m.InstanceID)
+	}
+	return l
+}
