@@ -1,0 +1,147 @@
+// Package recordfile reads records that users give in a file or a request body. It knows no topics.
+//
+// A file has values or whole records. Its first entry decides:
+//
+//   - Whole records are JSON objects as GET /records, fencepost records and kcat -J print them: with a partition, an
+//     offset, a time and a value, and with no field that a record does not have.
+//   - In a JSON list, an object with a value and no other fields than those of a record is a whole record, too,
+//     because that is the format of POST /records.
+//   - Everything else is a value, and is kept byte for byte. So a line {"key": "a", "value": 1} is a value.
+//
+// If the user may have meant the other kind, File.Note says so. A file with both kinds is an error.
+package recordfile
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+const (
+	// MaxFileSize is the size of the largest file, in bytes.
+	MaxFileSize = 1 << 30
+	// MaxRecords is the highest number of records in a file or a body.
+	MaxRecords = 5_000_000
+	// AnyPartition is the partition of a record for which the input names none.
+	AnyPartition = -1
+)
+
+// A File is the content of a file of records.
+type File struct {
+	// Records are in the order of the file. A record without a time has the zero time. Offsets are 0.
+	Records []readback.Record
+	// Whole reports whether the file has whole records, and not only their values.
+	Whole bool
+	// Note is a sentence that the user must see, or "". It says how a file with two possible meanings was read.
+	Note string
+}
+
+// Read reads the file at path. Errors and the note begin with the path. See Parse for keyField.
+func Read(path, keyField string) (*File, error) {
+	data, err := text.ReadFile(path, MaxFileSize)
+	if err != nil {
+		return nil, err
+	}
+	f, err := Parse(data, keyField)
+	if at := (*text.Error)(nil); errors.As(err, &at) {
+		return nil, fmt.Errorf("%s:%d: %s", path, at.Line, at.Problem)
+	} else if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	if f.Note != "" {
+		f.Note = path + ": " + f.Note
+	}
+	return f, nil
+}
+
+// Parse parses the content of a file. Unless keyField is "", each value must be a JSON object, and this field of it
+// is the key of the record. Dots separate the names of nested fields. A file without records is no error.
+func Parse(data []byte, keyField string) (*File, error) {
+	s, err := text.Normalize(data)
+	if err != nil {
+		return nil, err
+	}
+	entries, isList, err := splitFile(s)
+	if err != nil {
+		return nil, err
+	}
+	f := &File{Records: make([]readback.Record, len(entries))}
+	if len(entries) > 0 {
+		f.Whole, f.Note = classify(entries[0].text, isList)
+	}
+	for i, e := range entries {
+		r := &f.Records[i]
+		if f.Whole {
+			*r, err = e.recordOfFile()
+		} else {
+			*r, err = e.value()
+		}
+		if err == nil && keyField != "" {
+			r.Key, err = fieldOf(r.Value, keyField)
+		}
+		if err != nil {
+			return nil, e.wrap(err)
+		}
+	}
+	return f, nil
+}
+
+// ParseBody parses whole records: a JSON list of them, or one after the other. Each field may be missing.
+func ParseBody(data []byte) ([]readback.Record, error) {
+	s, err := text.Normalize(data)
+	if err != nil {
+		return nil, err
+	}
+	entries, _, err := splitJSON(s)
+	if err != nil {
+		return nil, err
+	}
+	records := make([]readback.Record, len(entries))
+	for i, e := range entries {
+		if records[i], err = e.record(); err != nil {
+			return nil, e.wrap(fmt.Errorf("record %d: %w", i+1, err))
+		}
+	}
+	return records, nil
+}
+
+// classify reports whether the first entry of a file is a whole record, and returns the note of the file.
+func classify(first string, isList bool) (whole bool, note string) {
+	switch shape := shapeOf(first); {
+	case shape == printedRecord:
+		return true, ""
+	case isList && shape == shortRecord:
+		return true, `the list has whole records, so only their field "value" is sent as the value; to send each object as a value, write one in each line`
+	case isList:
+		return false, "each element of the list is one value"
+	case shape == shortRecord:
+		return false, `each JSON object is sent as a value, with all its fields; for whole records with keys and headers, put them in a list: [{"key": "o-1", "value": "an order"}]`
+	case shape == recordWithMore:
+		return false, "each JSON object is sent as a value, with all its fields, because it has fields that a whole record does not have"
+	}
+	return false, ""
+}
+
+// recordOfFile is stricter than record, so that a value among whole records does not become an empty record.
+func (e entry) recordOfFile() (readback.Record, error) {
+	f, err := decodeFields(e.text)
+	if err == nil && f.Value == nil && f.Payload == nil {
+		err = errors.New(`no field "value"`)
+	}
+	if err != nil {
+		return readback.Record{}, fmt.Errorf("%w; the file begins with a whole record, so all must be", err)
+	}
+	return f.record(e.text)
+}
+
+func (e entry) value() (readback.Record, error) {
+	if err := text.Check(e.text); err != nil {
+		return readback.Record{}, err
+	}
+	if mayBePrinted(e.text) && shapeOf(e.text) == printedRecord {
+		return readback.Record{}, errors.New("a whole record, but the file begins with a value: want one kind in a file")
+	}
+	return readback.Record{Partition: AnyPartition, Value: oneLine([]byte(e.text))}, nil
+}
