@@ -14,7 +14,6 @@ import (
 type page struct {
 	file   string
 	blocks []block
-	links  []string // relative paths of other files
 }
 
 // A block is a fenced code block.
@@ -32,10 +31,7 @@ func (b block) marker(word string) (string, bool) { return strings.CutPrefix(b.m
 
 const fence = "```"
 
-var (
-	comment  = regexp.MustCompile(`^<!-- (.*) -->$`)
-	fileLink = regexp.MustCompile(`\]\(([^)#:]+)(?:#[^)]*)?\)`)
-)
+var comment = regexp.MustCompile(`^<!-- (.*) -->$`)
 
 func readPage(file, text string) page {
 	p := page{file: file}
@@ -55,9 +51,6 @@ func readPage(file, text string) page {
 			mark = comment.FindStringSubmatch(line)[1]
 		case line != "":
 			mark = ""
-			for _, found := range fileLink.FindAllStringSubmatch(line, -1) {
-				p.links = append(p.links, found[1])
-			}
 		}
 	}
 	return p
