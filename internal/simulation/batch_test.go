@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -55,8 +56,14 @@ func (d *delivery) encode(c *clientPlan) []byte {
 		if i.key != "" {
 			records[n].Key = []byte(i.key)
 		}
+		if c.rewrites {
+			records[n].Value = fmt.Append(nil, i.value, " ", d.version)
+		}
+		if c.identifies {
+			records[n].Headers = []kmsg.Header{{Key: "id", Value: []byte(i.name)}}
+		}
 		if c.padding > 0 {
-			records[n].Headers = []kmsg.Header{{Key: "padding", Value: make([]byte, c.padding)}}
+			records[n].Headers = append(records[n].Headers, kmsg.Header{Key: "padding", Value: make([]byte, c.padding)})
 		}
 	}
 	codec := kafkatest.Uncompressed

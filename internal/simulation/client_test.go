@@ -14,6 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// equalValue is the value of the records that applications write more than once on purpose. They have no key.
+const equalValue = "tick"
+
 // A client sends the records of one application as its plan says.
 type client struct {
 	*world
@@ -41,6 +44,7 @@ type batch struct {
 	deadline  time.Time // after this the client gives up
 	sends     int
 	resends   int       // by the application
+	version   int       // of its values, for an application that rewrites them
 	delivery  *delivery // the last one
 	link      *link     // of the last delivery
 	flying    bool
@@ -68,9 +72,9 @@ func newClient(w *world, p clientPlan) *client {
 		at += c.upTo(p.pause)
 		b := &batch{partition: c.random.Int32N(w.plan.partitions), ready: w.began.Add(at)}
 		for range min(p.records-n, 1+c.random.IntN(p.batch)) {
-			i := &intent{client: p.name, name: fmt.Sprintf("c%d-%d", p.number, n), value: "order", inTxn: p.transactional, open: true}
+			i := &intent{name: fmt.Sprintf("c%d-%d", p.number, n), value: "order", inTxn: p.transactional, open: true}
 			if i.key = i.name; chance(c.random, p.equal) {
-				i.key, i.value = "", "tick"
+				i.key, i.value = "", equalValue
 			}
 			b.intents = append(b.intents, i)
 			b.times = append(b.times, b.ready.UnixMilli())
@@ -92,8 +96,13 @@ func (c *client) enqueue(b *batch) {
 	c.queues[b.partition] = append(c.queues[b.partition], b)
 }
 
-// run sends everything and returns when every record is confirmed or given up.
 func (c *client) run() {
+	c.flush()
+	c.disconnect("the client ended")
+}
+
+// flush sends everything and returns when every record is confirmed or given up.
+func (c *client) flush() {
 	for len(slices.Concat(c.queues...)) > 0 {
 		c.expire()
 		c.restart()
@@ -103,9 +112,10 @@ func (c *client) run() {
 			continue
 		}
 		c.transmit()
-		c.await()
+		if len(slices.Concat(c.queues...)) > 0 {
+			c.await()
+		}
 	}
-	c.disconnect("the client ended")
 }
 
 // lose handles a request that got no response.
@@ -130,6 +140,7 @@ func (c *client) expire() {
 // again that may not be stored.
 func (c *client) restart() {
 	if c.plan.dies > 0 && time.Since(c.began) >= c.plan.dies {
+		c.truth.note("%s dies", c.plan.name)
 		c.disconnect("the client died")
 		c.plan.dies, c.plan.name, c.plan.newProducer, c.stale = 0, c.plan.nextName, true, true
 	}
@@ -203,7 +214,7 @@ func (c *client) produce(l *link, batches []*batch) {
 	for _, b := range batches {
 		c.seal(b)
 		b.link = l
-		b.delivery = &delivery{batch: *b, client: c.plan.name, by: c.by, acks: c.plan.acks}
+		b.delivery = &delivery{batch: *b, by: c.by, acks: c.plan.acks}
 		deliveries = append(deliveries, b.delivery)
 	}
 	f.req = c.truth.request(&c.plan, deliveries)
@@ -352,11 +363,12 @@ func (c *client) fail(b *batch) {
 		}
 	}
 	if b.resends >= c.plan.resends {
+		c.truth.note("%s gives up the batch of %s", c.plan.name, b.intents[0].name)
 		c.settle(b, false)
 		return
 	}
 	c.remove(b)
-	again := &batch{partition: b.partition, intents: b.intents, times: b.times, resends: b.resends + 1, ready: time.Now().Add(c.upTo(c.plan.backoff))}
+	again := &batch{partition: b.partition, intents: b.intents, times: b.times, resends: b.resends + 1, version: b.version + 1, ready: time.Now().Add(c.upTo(c.plan.backoff))}
 	if c.plan.otherPartition {
 		again.partition = c.random.Int32N(c.world.plan.partitions)
 	}

@@ -93,7 +93,7 @@ func (c *client) find(r role) int32 {
 	if l == nil {
 		return 0
 	}
-	defer c.truth.locked(l.hangUp)
+	defer l.Close()
 	node := int32(0)
 	switch resp := l.ask(r.request(), c.plan.timeout).(type) {
 	case *kmsg.MetadataResponse:
@@ -135,7 +135,7 @@ func (c *client) learnLeader(p *kmsg.ProduceResponseTopicPartition) {
 
 // hangUp closes a connection. The outcome of requests in flight is unknown.
 func (c *client) hangUp(l *link, why string) {
-	c.truth.locked(l.hangUp)
+	l.Close()
 	c.links[l.node] = nil
 	c.forget(l.node)
 	flights := c.flights

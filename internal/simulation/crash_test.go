@@ -6,18 +6,13 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
-	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// TestCrashes crashes brokers and moves leaders while clients run. Its histories take longer than others.
-func TestCrashes(t *testing.T) { playAll(t, defaultHistories/2, drawCrashPlan) }
 
 // drawCrashPlan draws a plan with one to three brokers that crash and come back, by rule and by hand.
 func drawCrashPlan(seed uint64) plan {
@@ -142,7 +137,7 @@ func (w *world) electLeaders() {
 		w.handler.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: &kmsg.ElectLeadersRequest{Version: 2}, Internal: true})
 		for _, p := range w.leaders() {
 			if w.truth.alive.Has(p.Replicas[0]) && p.Leader != p.Replicas[0] {
-				w.problem("wrong election", nil, &verdict.Topic{}, "%+v", p)
+				w.problem("wrong election", "%+v", p)
 			}
 		}
 	})
@@ -158,7 +153,7 @@ func (w *world) changeLeaders(change func()) {
 			isr, moved := w.truth.alive.Filter(p.Replicas), p.Leader != before[i].Leader
 			led := slices.Contains(isr, p.Leader) || len(isr) == 0 && p.Leader == cluster.NoLeader
 			if !led || !slices.Equal(p.ISR, isr) || moved != (p.LeaderEpoch > before[i].LeaderEpoch) {
-				w.problem("wrong leader", nil, &verdict.Topic{}, "%+v after %+v, and the brokers %v are alive", p, before[i], w.truth.alive.IDs())
+				w.problem("wrong leader", "%+v after %+v, and the brokers %v are alive", p, before[i], w.truth.alive.IDs())
 			}
 		}
 	})
@@ -172,10 +167,9 @@ func (w *world) leaders() []kmsg.MetadataResponseTopicPartition {
 
 // crashed records that a broker crashed, which ends its connections.
 func (t *truth) crashed(node int32, rule string) {
-	t.down, t.crashes = t.down.With(node), append(t.crashes, firing{rule, time.Now()})
+	t.down, t.crashes = t.down.With(node), append(t.crashes, time.Now())
+	t.fired[rule] = true
 	for _, l := range t.links {
-		if l.node == node && !l.crashed {
-			l.crashed, l.fired = true, append(l.fired, t.crashes[len(t.crashes)-1])
-		}
+		l.crashed = l.crashed || l.node == node
 	}
 }

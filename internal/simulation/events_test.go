@@ -54,9 +54,7 @@ func (p *plan) drawEvents(r *rand.Rand) {
 	sortEvents(p.events)
 }
 
-func (p *plan) removesRecords() bool {
-	return p.retention || slices.ContainsFunc(p.events, func(e event) bool { return e.what == deleteRecords })
-}
+func (e event) beginsEra() bool { return e.what == resetJournal || e.what == deleteTopic }
 
 func sortEvents(all []event) { slices.SortFunc(all, func(a, b event) int { return int(a.at - b.at) }) }
 
@@ -81,6 +79,7 @@ func (w *world) runEvents() {
 	for _, e := range w.plan.events {
 		<-time.After(time.Until(w.began.Add(e.at)))
 		w.truth.locked(func() { w.result.counts[e.what]++ })
+		w.truth.note("%s", e.what)
 		switch e.what {
 		case crashBroker:
 			w.CrashNode(e.node, e.crash, wire.Firing{Rule: crashBroker})
@@ -114,7 +113,7 @@ func (w *world) runEvents() {
 // administer sends a request over a connection of its own.
 func (w *world) administer(req kmsg.Request) {
 	l := w.dial("admin", cluster.FirstNode, time.Microsecond, 0)
-	defer l.hangUp()
+	defer l.Close()
 	if l.ask(req, time.Minute) == nil {
 		panic("no response")
 	}
@@ -145,6 +144,7 @@ func (t *truth) beginEra() *era {
 			}
 		}
 		inFlight := slices.ContainsFunc(i.history(), func(d *delivery) bool { return d.responded.IsZero() })
+		i.arrivedEarlier = i.arrivedEarlier || i.arrived()
 		i.spansEras = i.spansEras || i.inTxn && i.arrived() && (i.open || inFlight)
 		stored := slices.DeleteFunc(i.stored, func(p position) bool { // all that stored it were in flight
 			return !slices.ContainsFunc(before, func(d *delivery) bool {
@@ -162,18 +162,27 @@ func (d *delivery) ignore() {
 	d.ignored = true
 	for _, i := range d.intents {
 		i.deliveries = slices.DeleteFunc(i.deliveries, func(other *delivery) bool { return other == d })
-		i.spansEras = i.inTxn
+		i.spansEras, i.arrivedEarlier = i.inTxn, true
 	}
 }
 
-// checkTopics compares the last verdict on each topic with the truth.
-func (w *world) checkTopics(r verdict.Report) {
-	w.checkFinal(topicOf(r, false))
-	if old := w.truth.deleted; old != nil {
-		for n, i := range w.truth.intents[:len(old.stored)] {
-			i.deliveries, i.stored = old.deliveries[n], old.stored[n]
-		}
-		w.truth.log = old.log
-		w.checkFinal(topicOf(r, true))
+// judgeTopics compares the last verdict on each topic with the truth.
+func (w *world) judgeTopics(r verdict.Report) {
+	w.judgeEarlyFindings()
+	w.judgeFinal(joined(r, false))
+	old := w.truth.deleted
+	if old == nil {
+		return
 	}
+	swap := func() {
+		for n, i := range w.truth.intents[:len(old.stored)] {
+			i.deliveries, old.deliveries[n] = old.deliveries[n], i.deliveries
+			i.stored, old.stored[n] = old.stored[n], i.stored
+			i.arrivedEarlier = true // or later, in the new topic
+		}
+		w.truth.log, old.log = old.log, w.truth.log
+	}
+	swap()
+	defer swap()
+	w.judgeFinal(joined(r, true))
 }

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -43,7 +42,7 @@ func (w *world) watchCluster(next wire.Handler) wire.Handler {
 		}
 		for _, broken := range []string{w.checkCoordinator(req, reply.Result), w.checkBrokers(req, reply.Result), w.truth.checkState(req, reply.Result)} {
 			if broken != "" {
-				w.problem("wrong response", nil, &verdict.Topic{}, "%T of broker %d after %v: %s", req.Body, req.Node(), time.Since(w.began), broken)
+				w.problem("wrong response", "%T of broker %d after %v: %s", req.Body, req.Node(), time.Since(w.began), broken)
 			}
 		}
 		return reply
@@ -110,6 +109,10 @@ func (t *truth) checkState(req *wire.Request, resp kmsg.Response) string {
 	case *kmsg.TxnOffsetCommitRequest:
 		if code == 0 {
 			t.uncommitted[r.TransactionalID] = groupOffset{r.Group, r.Topics[0].Partitions[0].Offset}
+		}
+	case *kmsg.OffsetCommitRequest:
+		if code == 0 {
+			t.committed[r.Group] = r.Topics[0].Partitions[0].Offset
 		}
 	case *kmsg.OffsetFetchRequest:
 		got, want := resp.(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset, t.committed[r.Group]

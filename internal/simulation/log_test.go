@@ -3,7 +3,6 @@ package simulation
 import (
 	"context"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,7 +15,7 @@ func (w *world) checkLog() {
 	for _, i := range w.truth.intents {
 		for _, d := range i.deliveries {
 			if d.broken != "" {
-				w.problem("broken rule", i, &verdict.Topic{}, "request %d, but %s", d.request, d.broken)
+				w.problem("broken rule", "%v, but %s", d, d.broken)
 			}
 		}
 	}
@@ -28,12 +27,12 @@ func (w *world) checkLog() {
 			}
 			want := i.storedAt(at).state()
 			if state, ok := states[at.offset]; at.offset >= start && (!ok || state != want && want != "open") { // a timeout ends it
-				w.problem("the truth is wrong", i, &verdict.Topic{}, "offset %d is %q in the log", at.offset, state)
+				w.problem("the truth is wrong", "%s at offset %d is %q in the log", i.name, at.offset, state)
 			}
 			delete(states, at.offset)
 		}
 		if len(states) > 0 {
-			w.problem("the truth is wrong", nil, &verdict.Topic{}, "it does not know %v of partition %d", states, partition)
+			w.problem("the truth is wrong", "it does not know %v of partition %d", states, partition)
 		}
 	}
 }
@@ -71,13 +70,17 @@ func (w *world) readLog(partition int32) (states map[int64]string, start int64) 
 	}
 }
 
-func (w *world) fetch(partition int32, offset int64) *kmsg.FetchResponseTopicPartition {
+func fetchRequest(topic string, partition int32, offset int64, maxBytes int32) *kmsg.FetchRequest {
 	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, offset, 1<<20
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, offset, maxBytes
 	req := kmsg.NewPtrFetchRequest()
-	req.Version, req.ReplicaID, req.SessionEpoch, req.MaxBytes = 12, -1, -1, 1<<20
-	req.Topics = []kmsg.FetchRequestTopic{{Topic: topicName, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-	reply := w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: req, Internal: true})
+	req.Version, req.ReplicaID, req.SessionEpoch, req.MaxBytes = 12, -1, -1, maxBytes
+	req.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	return req
+}
+
+func (w *world) fetch(partition int32, offset int64) *kmsg.FetchResponseTopicPartition {
+	reply := w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: fetchRequest(topicName, partition, offset, 1<<20), Internal: true})
 	return &reply.Result.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 }
 

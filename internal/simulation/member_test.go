@@ -3,34 +3,50 @@ package simulation
 import (
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// runMember joins a group, and checks that it stays a member until the other clients have ended.
-func (w *world) runMember() {
-	m := &transactor{client: newClient(w, clientPlan{name: "member", timeout: time.Second, retries: 1000, backoff: 10 * time.Millisecond})}
-	defer m.disconnect("the client ended")
-	to, instance := role{coordinatesGroup, "c1-group"}, "member"
+// instanceID makes members static, so that one that starts again does not wait for the session of the last one.
+const instanceID = "member"
+
+// join makes the client the only member of its group.
+func (c *transactor) join() bool {
+	to, instance := role{coordinatesGroup, c.group()}, instanceID
 	join := kmsg.NewPtrJoinGroupRequest()
 	join.Version, join.Group, join.InstanceID, join.ProtocolType = 5, to.key, &instance, "consumer"
 	join.SessionTimeoutMillis = int32((30 * time.Minute).Milliseconds()) // longer than a broker is down
 	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis
-	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range"}}
-	resp, ok := m.call(to, join, nil)
-	if ok {
-		id, generation := resp.(*kmsg.JoinGroupResponse).MemberID, resp.(*kmsg.JoinGroupResponse).Generation
-		resp, ok = m.call(to, &kmsg.SyncGroupRequest{Version: 3, Group: to.key, InstanceID: &instance, MemberID: id, Generation: generation}, nil)
-		for ended := false; ok && !ended; {
-			select {
-			case <-w.ended:
-				ended = true
-			case <-time.After(time.Minute):
-			}
-			resp, ok = m.call(to, &kmsg.HeartbeatRequest{Version: 3, Group: to.key, InstanceID: &instance, MemberID: id, Generation: generation}, nil)
+	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{inputTopic}}
+	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}}
+	resp, ok := c.call(to, join, nil)
+	if !ok {
+		return false
+	}
+	c.member, c.generation = resp.(*kmsg.JoinGroupResponse).MemberID, resp.(*kmsg.JoinGroupResponse).Generation
+	assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: inputTopic, Partitions: []int32{0}}}}
+	_, ok = c.call(to, &kmsg.SyncGroupRequest{
+		Version: 3, Group: to.key, InstanceID: &instance, MemberID: c.member, Generation: c.generation,
+		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: c.member, MemberAssignment: assignment.AppendTo(nil)}},
+	}, nil)
+	return ok
+}
+
+// runMember joins the group of the first client, and checks that it stays a member until the other clients have ended.
+func (w *world) runMember() {
+	m := newTransactor(newClient(w, clientPlan{name: "member", timeout: time.Second, retries: 1000, backoff: 10 * time.Millisecond}))
+	defer m.disconnect("the client ended")
+	m.application = "c1"
+	instance, ok := instanceID, m.join()
+	for ended := false; ok && !ended; {
+		select {
+		case <-w.ended:
+			ended = true
+		case <-time.After(time.Minute):
 		}
+		heartbeat := &kmsg.HeartbeatRequest{Version: 3, Group: m.group(), InstanceID: &instance, MemberID: m.member, Generation: m.generation}
+		_, ok = m.call(role{coordinatesGroup, m.group()}, heartbeat, nil)
 	}
 	if !ok {
-		w.truth.locked(func() { w.problem("lost member", nil, &verdict.Topic{}, "%+v", resp) })
+		w.truth.locked(func() { w.problem("lost member", "after %v", time.Since(w.began)) })
 	}
 }

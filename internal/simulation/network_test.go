@@ -51,24 +51,14 @@ func carry(from, to net.Conn, latency time.Duration) {
 // A link is a client's connection.
 type link struct {
 	net.Conn
-	latency     time.Duration
 	node        int32 // the broker
 	crashed     bool  // the broker, since the client connected
 	client      string
 	number      int32
-	fired       []firing    // on this connection
 	throttled   time.Time   // the broker does not read before
 	ends        []*delivery // the last EndTxn request
-	last        *delivery   // the last one that arrived
-	closedAt    time.Time   // when the server learns that the client closed, zero if it did not
 	correlation int32
 	responses   *bufio.Reader
-}
-
-// hangUp closes the connection.
-func (l *link) hangUp() {
-	l.closedAt = time.Now().Add(l.latency)
-	l.Close()
 }
 
 // send writes a request and returns its correlation id.

@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +22,9 @@ type plan struct {
 	verdicts   int // that are asked for while clients run
 	events     []event
 	retention  bool
+	identity   string // as in --identity, "" for none
+	counted    bool   // the final verdict is given the number of records
+	certain    bool   // every verdict has to be without findings and doubts
 }
 
 // A clientPlan says how a client behaves.
@@ -47,6 +51,8 @@ type clientPlan struct {
 	reusesSequences bool          // reuses the sequence number of a batch that failed
 	resends         int           // how often the application sends a failed record again
 	resendsAnew     bool          // with a new timestamp
+	rewrites        bool          // and with another value
+	identifies      bool          // each record has its name in a header
 	newProducer     bool          // a failure starts a new producer id instead of a new epoch
 	otherPartition  bool          // the application sends again to any partition
 	dies            time.Duration // after this time the client dies and starts again, 0 for never
@@ -58,13 +64,38 @@ type clientPlan struct {
 	transactional bool
 	newProtocol   bool // KIP-890: Produce adds partitions, and each end starts a new epoch
 	aborts        int  // percent of the transactions that the application aborts
-	diesInTxn     int  // percent of the transactions in which the client dies and starts again
+	deaths        int  // percent of the transactions, or of a consumer's steps, in which the program dies and starts again
 	newID         bool // a failure starts another transactional id
 	keepsProducer bool // after a failure, the producer aborts the transaction and goes on
 	offsets       bool // transactions commit the input offset
 	readsOffset   bool // after a failure the client reads its committed offset
 
 	txnTimeout time.Duration // 0 for maxTxnTimeout
+
+	consumes     bool // it writes a record for each record of the input
+	commitsFirst bool // it commits before it writes
+	latest       bool // auto.offset.reset
+	keepsTime    bool // the output has the timestamps of the input
+}
+
+// drawAnyPlan draws a plan of any kind. Some have an identity, and some a count.
+func drawAnyPlan(seed uint64) plan {
+	r := rand.New(rand.NewPCG(seed, 7))
+	p := oneOf(r,
+		drawPlan, drawEqualPlan, drawEventPlan, drawTransactionPlan, drawEqualTransactionPlan,
+		drawMixedPlan, drawEqualMixedPlan, drawCrashPlan, drawConsumerPlan, drawConsumerPlan,
+	)(seed)
+	p.counted = chance(r, 20) && !slices.ContainsFunc(p.events, event.beginsEra)
+	if chance(r, 20) {
+		p.identity = oneOf(r, "key", "header=id")
+		if slices.ContainsFunc(p.clients, func(c clientPlan) bool { return c.equal > 0 }) {
+			p.identity = "header=id"
+		}
+		for n := range p.clients {
+			p.clients[n].identifies, p.clients[n].rewrites = p.identity != "key", chance(r, 50)
+		}
+	}
+	return p
 }
 
 func drawPlan(seed uint64) plan {
@@ -116,7 +147,7 @@ func drawTransactionPlan(seed uint64) plan {
 		}
 		c := &p.clients[n]
 		c.idempotent, c.reusesSequences, c.acks, c.version = true, false, -1, oneOf[int16](r, 3, 8, 11)
-		c.transactional, c.newProtocol, c.aborts, c.diesInTxn, c.newID, c.offsets = true, chance(r, 50), oneOf(r, 0, 20), oneOf(r, 0, 0, 10), chance(r, 30), chance(r, 40)
+		c.transactional, c.newProtocol, c.aborts, c.deaths, c.newID, c.offsets = true, chance(r, 50), oneOf(r, 0, 20), oneOf(r, 0, 0, 10), chance(r, 30), chance(r, 40)
 		c.readsOffset = c.offsets && !c.newID && chance(r, 70)
 		if c.newProtocol {
 			c.version = 12
@@ -218,12 +249,31 @@ func chance(r *rand.Rand, percent int) bool { return r.IntN(100) < percent }
 func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
 
 func (p *plan) String() string {
-	text := fmt.Sprintf("partitions %d, brokers %d, replicas %d, min.insync.replicas %d, slow %v, verdicts %d, events %v, retention %v", p.partitions, max(p.brokers, 1), p.replicas, p.minInSync, p.slow, p.verdicts, p.events, p.retention)
+	text := "plan" + settings(*p)
+	for _, e := range p.events {
+		text += "\nevent" + settings(e)
+	}
 	for _, r := range p.rules {
 		text += "\nrule " + r
 	}
 	for _, c := range p.clients {
-		text += fmt.Sprintf("\nclient %+v", c)
+		text += "\nclient" + settings(c)
+	}
+	return text
+}
+
+// settings lists the fields of a struct that are set, except for lists.
+func settings(of any) (text string) {
+	for field, v := range reflect.ValueOf(of).Fields() {
+		switch {
+		case v.IsZero() || v.Kind() == reflect.Slice:
+		case v.Kind() == reflect.Bool:
+			text += " " + field.Name
+		case v.Type() == reflect.TypeFor[time.Duration]():
+			text += fmt.Sprintf(" %s=%v", field.Name, time.Duration(v.Int()))
+		default:
+			text += fmt.Sprintf(" %s=%v", field.Name, v)
+		}
 	}
 	return text
 }

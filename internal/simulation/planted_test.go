@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -36,8 +37,11 @@ type bug struct {
 // maxHistories is the number of histories within which each bug has to be found.
 const maxHistories = 300
 
-// TestPlantedBugs plants bugs that the checks must find.
+// TestPlantedBugs plants bugs that the checks must find so often that TestVerdicts would fail.
 func TestPlantedBugs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("plays hundreds of histories")
+	}
 	var produced atomic.Int64
 	for _, b := range append(clusterBugs(), []*bug{
 		{name: "a lost response is a success", reply: func(_ *wire.Request, r *wire.Reply) {
@@ -46,9 +50,13 @@ func TestPlantedBugs(t *testing.T) {
 			}
 		}},
 		{name: "a success is an error", response: func(p *partitionResponse) { p.ErrorCode = kerr.RequestTimedOut.Code }},
-		{name: "a rejected batch is stored", done: func(p *partitionResponse) {
-			if p.ErrorCode != 0 {
-				p.ErrorCode, p.BaseOffset = 0, 1000
+		{name: "a rejected batch is stored", reply: func(req *wire.Request, r *wire.Reply) {
+			if req.Body.Key() == int16(kmsg.Produce) {
+				r.Result = changed(cmp.Or(r.Result, r.Response), func(p *partitionResponse) {
+					if p.ErrorCode != 0 {
+						p.ErrorCode, p.BaseOffset = 0, 1000
+					}
+				})
 			}
 		}},
 		{name: "another base offset", done: func(p *partitionResponse) { p.BaseOffset++ }},
@@ -78,15 +86,30 @@ func TestPlantedBugs(t *testing.T) {
 			if draw == nil {
 				draw = drawPlan
 			}
+			t.Parallel()
+			found := map[string]int{}
 			for s := *first; s < *first+maxHistories; s++ {
-				if r := play(t, draw(s), b); len(r.problems) > 0 && len(play(t, draw(s), nil).problems) == 0 {
-					t.Logf("found with seed %d: %.100s", s, r.problems[0])
-					return
+				for name := range b.causes(t, draw(s)) {
+					if found[name]++; found[name] > ceiling(name, usualHistories) {
+						t.Logf("found after %d histories: %s", s-*first+1, name)
+						return
+					}
 				}
 			}
-			t.Errorf("not found in %d histories", maxHistories)
+			t.Errorf("not found in %d histories: %v", maxHistories, found)
 		})
 	}
+}
+
+// causes returns the problems that a history has only with the bug.
+func (b *bug) causes(t *testing.T, p plan) map[string]string {
+	with := play(t, p, b).problems
+	if len(with) > 0 {
+		for name := range play(t, p, nil).problems {
+			delete(with, name)
+		}
+	}
+	return with
 }
 
 func state(from, to verdict.State) func(*verdict.Report) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -81,7 +80,7 @@ func (w *world) watchRules(next wire.Handler) wire.Handler {
 		var l *link
 		w.truth.locked(func() {
 			if l = w.truth.links[req.Conn.Port]; time.Now().Before(l.throttled) && !l.crashed {
-				w.problem("not throttled", nil, &verdict.Topic{}, "%T %v after the start", req.Body, time.Since(w.began))
+				w.problem("not throttled", "%T %v after the start", req.Body, time.Since(w.began))
 			}
 			if w.counted.matches(req) {
 				w.counted.matched = append(w.counted.matched, time.Now())
@@ -90,7 +89,7 @@ func (w *world) watchRules(next wire.Handler) wire.Handler {
 		reply := next.Handle(ctx, req)
 		w.truth.locked(func() {
 			for _, f := range reply.Fired {
-				if f.Name == countedRule {
+				if w.truth.fired[f.Rule] = true; f.Name == countedRule {
 					w.counted.fired++
 				}
 				if d := w.throttles[f.Rule]; d > 0 {
@@ -105,7 +104,7 @@ func (w *world) watchRules(next wire.Handler) wire.Handler {
 // checkRules checks how often the counted rule fired.
 func (w *world) checkRules() {
 	if want := w.counted.want(); w.counted.fired != want {
-		w.problem("wrong firings", nil, &verdict.Topic{}, "%q fired %d times on %d requests, want %d", w.counted.rule, w.counted.fired, len(w.counted.matched), want)
+		w.problem("wrong firings", "%q fired %d times on %d requests, want %d", w.counted.rule, w.counted.fired, len(w.counted.matched), want)
 	}
 }
 
@@ -116,7 +115,7 @@ func (w *world) releaseHeld(ctx context.Context) {
 	}
 	w.truth.locked(func() {
 		if s, _ := w.faults.Lookup(heldRule); s.Held != 1 && len(w.truth.crashes) == 0 {
-			w.problem("nothing is held", nil, &verdict.Topic{}, "%+v", s)
+			w.problem("nothing is held", "%+v", s)
 		}
 	})
 	<-time.After(time.Duration(w.plan.seed%20) * 100 * time.Millisecond)

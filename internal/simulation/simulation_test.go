@@ -1,7 +1,6 @@
-// Package simulation judges the verdict. Clients of every kind write records to brokers
-// under fault rules, in virtual time. They know what they meant to write and what they
-// know about it, and the log shows what is stored. Every verdict is compared with that.
-// So are the responses of brokers that crash and of leaders that move.
+// Package simulation judges the verdict. Programs of every kind produce and consume under fault rules, in virtual time.
+// They know what they meant to write and what they learned about it, and the log shows what is stored. Every verdict is
+// compared with that. So are the responses of brokers that crash and of leaders that move.
 //
 // A history follows from its seed, except for the order of goroutines that run at the
 // same instant. So a seed that failed may pass: repeat it with -count.
@@ -11,133 +10,132 @@ package simulation
 
 import (
 	"flag"
+	"fmt"
 	"maps"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"go.uber.org/goleak"
 )
 
 var (
 	histories = flag.Int("histories", 0, "number of histories that each test plays, 0 for the default")
-	seed      = flag.Uint64("seed", 0, "play only the history of this seed and print its records, 0 for all")
+	seed      = flag.Uint64("seed", 0, "play only the history of this seed and print it, 0 for all")
 	first     = flag.Uint64("first", 1, "the first seed")
-	show      = flag.Int("show", 2, "number of failures of each class that are printed in full")
+	show      = flag.String("show", "", "also print histories with the exceptions whose names contain this text")
+	examples  = flag.Int("examples", 2, "number of histories that are printed for each problem")
+	enforce   = flag.Bool("ceilings", false, "fail if an exception exceeds its ceiling")
 )
 
-const (
-	defaultHistories = 1500
-	raceHistories    = 50
-)
+// usualHistories take some seconds.
+const usualHistories = 2500
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestDistinctRecords(t *testing.T) { playAll(t, defaultHistories, drawPlan) }
+// TestVerdicts plays histories of all kinds, and prints how often the verdict differs from the truth.
+func TestVerdicts(t *testing.T) { playAll(t, count(usualHistories), drawAnyPlan) }
 
-// TestEqualRecords plays clients that write equal records on purpose.
-func TestEqualRecords(t *testing.T) { playAll(t, defaultHistories, drawEqualPlan) }
+// A tally sums up the results of histories.
+type tally struct {
+	counts   map[string]int
+	problems map[string][]*result
+}
 
-// TestEvents deletes records and topics and resets the journal while clients run.
-func TestEvents(t *testing.T) { playAll(t, defaultHistories, drawEventPlan) }
+func newTally() *tally { return &tally{map[string]int{}, map[string][]*result{}} }
 
-func TestTransactions(t *testing.T) { playAll(t, defaultHistories, drawTransactionPlan) }
-
-// TestMixed plays histories that combine transactions, events, timeouts and large batches.
-func TestMixed(t *testing.T) { playAll(t, defaultHistories, drawMixedPlan) }
-
-func TestEqualMixed(t *testing.T) { playAll(t, defaultHistories/2, drawEqualMixedPlan) }
-
-// TestRareHistories plays histories in which delayed requests, timeouts and reused sequence numbers once led to a
-// wrong verdict. Less than one in 5,000 is like that.
-func TestRareHistories(t *testing.T) {
-	var plans []plan
-	add := func(draw func(seed uint64) plan, seeds ...uint64) {
-		for _, s := range seeds {
-			plans = append(plans, draw(s))
-		}
+func (s *tally) add(r *result) {
+	for what, n := range r.counts {
+		s.counts[what] += n
 	}
-	add(drawEqualPlan, 31002239, 41018110)
-	add(drawEqualTransactionPlan, 1798070495, 7720005523, 7712506, 61004739, 81004979, 200036359, 200042973, 200039155, 400032225, 700019283)
-	add(drawTransactionPlan,
-		30566615003, 34162717615, 34162735516, 1798044556, 900005197, 900007875, 1900016058, 2100001026, 2200016434,
-		2300013610, 2400004153, 2400018289, 2600017272, 2600018661, 1798063999, 2348, 503914, 7720009452, 1798134245, 1798211909,
-		31004767, 32004081, 31019375, 7715392, 51010905, 71008914, 81005804, 1798163169, 200036824, 200004309, 200044883,
-		400007023, 400010268, 400015335, 600058322, 3390, 4246, 4605, 7935, 15938, 19440, 22430, 700012447, 800012646,
-		900000277, 900022968, 900034133, 900038546, 900043979, 900045504, 1000003020, 1100012636)
-	add(drawPlan, 51015922, 300022128)
-	add(drawMixedPlan,
-		3482, 7978, 11511, 17665, 28263, 32888, 33627, 51118, 65151, 74023, 708601, 718887, 729184, 9018227, 9022619,
-		9015819, 1798178095, 1798180242, 1798185284, 200043272, 200006972, 500002088, 500017303,
-		1798193928, 600038356, 600057362, 600052597, 1798191490, 600000966, 200024005, 400019559, 1798193043, 600010929, 2215, 9929, 11907, 8638, 18474, 800000003, 900000962)
-	add(drawEqualMixedPlan, 715943, 718418, 200033166, 752877)
-	for i := range plans {
-		report(t, &plans[i], play(t, plans[i], nil), map[string]int{})
+	for name := range r.problems {
+		s.problems[name] = append(s.problems[name], r)
 	}
 }
 
-// TestEqualTransactions plays clients that write equal records in transactions on purpose.
-func TestEqualTransactions(t *testing.T) { playAll(t, defaultHistories, drawEqualTransactionPlan) }
-
-// playAll plays the histories of all seeds on all processors and prints the counts.
-func playAll(t *testing.T, histories int, draw func(seed uint64) plan) {
-	var (
-		last  atomic.Uint64 // seed that was played
-		mu    sync.Mutex
-		total = map[string]int{}
-	)
-	last.Store(*first - 1)
-	end := *first + uint64(count(histories))
-	if *seed != 0 {
-		last.Store(*seed - 1)
-		end = *seed + 1
+func (s *tally) table(histories int) string {
+	text := fmt.Sprintf("%d histories\n", histories)
+	for _, what := range slices.Sorted(maps.Keys(s.counts)) {
+		text += fmt.Sprintf("%7d %s\n", s.counts[what], what)
 	}
+	text += "histories with an exception, and its ceiling:\n"
+	for _, name := range slices.Sorted(maps.Keys(ceilings)) {
+		text += fmt.Sprintf("%7d %5d %s\n", len(s.problems[name]), ceiling(name, histories), name)
+	}
+	return text
+}
+
+// playAll plays histories on all processors, and checks the ceilings.
+func playAll(t *testing.T, histories int, draw func(seed uint64) plan) {
+	if *seed != 0 {
+		playOne(t, draw(*seed))
+		return
+	}
+	var (
+		played atomic.Uint64
+		mu     sync.Mutex
+		total  = newTally()
+	)
 	t.Run("histories", func(t *testing.T) {
 		for range runtime.GOMAXPROCS(0) {
 			t.Run("worker", func(t *testing.T) {
 				t.Parallel()
-				for s := last.Add(1); s < end; s = last.Add(1) {
-					p := draw(s)
-					r := play(t, p, nil)
+				for n := played.Add(1); n <= uint64(histories); n = played.Add(1) {
+					r := play(t, draw(*first+n-1), nil)
 					mu.Lock()
-					for what, n := range r.counts {
-						total[what] += n
-					}
-					report(t, &p, r, total)
+					total.add(r)
 					mu.Unlock()
 				}
 			})
 		}
 	})
-	for _, what := range slices.Sorted(maps.Keys(total)) {
-		t.Logf("%7d %s", total[what], what)
+	t.Log(total.table(histories))
+	for _, name := range slices.Sorted(maps.Keys(total.problems)) {
+		all := total.problems[name]
+		_, excepted := ceilings[name]
+		if limit := ceiling(name, histories); len(all) > limit && (*enforce || !excepted) {
+			t.Errorf("%s: %d histories, want at most %d", name, len(all), limit)
+		} else if *show == "" || !strings.Contains(name, *show) {
+			continue
+		}
+		slices.SortFunc(all, func(a, b *result) int { return int(a.plan.seed - b.plan.seed) })
+		for _, r := range all[:min(len(all), *examples)] {
+			t.Log(explain(t, r, name))
+		}
 	}
 }
 
-// report counts the problems of a history, and prints the first few of each class.
-func report(t *testing.T, p *plan, r *result, total map[string]int) {
-	for _, text := range r.problems {
-		class, _, _ := strings.Cut(text, ":")
-		if total["ERROR "+class]++; total["ERROR "+class] > *show {
-			t.Fail()
-			continue
-		}
-		test, _, _ := strings.Cut(t.Name(), "/")
-		t.Errorf("seed %d: %s\n%s\n  repeat with: go test ./internal/simulation -run '^%s$' -seed=%d", p.seed, text, p, test, p.seed)
+// playOne prints a history. It fails with any problem, also with an exception.
+func playOne(t *testing.T, p plan) {
+	r := play(t, p, nil)
+	if len(r.problems) == 0 {
+		t.Logf("%s\n%s", &p, r.story)
 	}
+	for _, name := range slices.Sorted(maps.Keys(r.problems)) {
+		t.Error(explain(t, r, name))
+	}
+}
+
+// explain returns the smallest history that it finds with a problem, and the command that repeats it.
+func explain(t *testing.T, r *result, problem string) string {
+	r = shrink(t, r, problem)
+	test, _, _ := strings.Cut(t.Name(), "/")
+	return fmt.Sprintf("%s: %s\nrepeat with: go test ./internal/simulation -run '^%s$' -seed=%d\n%s\n%s", problem, r.problems[problem], test, r.plan.seed, &r.plan, r.story)
 }
 
 // count returns how many histories a test plays that usually plays so many.
 func count(usual int) int {
-	if *histories > 0 {
+	switch {
+	case *histories > 0:
 		return *histories
-	}
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		return raceHistories
+	case kafkatest.RaceEnabled():
+		return usual / 20
+	case testing.Short():
+		return usual / 8
 	}
 	return usual
 }

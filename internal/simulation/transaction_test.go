@@ -13,17 +13,40 @@ import (
 // A transactor writes its records in transactions, one request at a time.
 type transactor struct {
 	*client
+	application   string             // names its group and its transactional ids
 	idNumber      int                // suffix of the current transactional id
 	inputOffset   int64              // committed by the current transaction: it writes a record for each record of the input
 	unconfirmed   map[int64][]*batch // batches not known to be committed, by input offset
 	keepsProducer bool               // the next attempt uses the same producer
+	died          bool
+	member        string // of its group, "" if it has not joined
+	generation    int32
 }
 
-func (c *transactor) id() string { return fmt.Sprintf("%s-txn-%d", c.plan.name, c.idNumber) }
+func newTransactor(c *client) *transactor {
+	return &transactor{client: c, application: c.plan.name, unconfirmed: map[int64][]*batch{}, generation: -1}
+}
 
-func (c *transactor) run() {
+func (c *transactor) id() string { return fmt.Sprintf("%s-txn-%d", c.application, c.idNumber) }
+
+// inOrder returns the batches in the order in which the application writes them.
+func (c *transactor) inOrder() []*batch {
 	batches := slices.Concat(c.queues...)
 	slices.SortStableFunc(batches, func(a, b *batch) int { return a.ready.Compare(b.ready) })
+	return batches
+}
+
+// mayDie lets the program die as often as its plan says.
+func (c *transactor) mayDie() bool {
+	if c.died = chance(c.random, c.plan.deaths); c.died {
+		c.truth.note("%s dies", c.plan.name)
+		c.disconnect("the client died")
+	}
+	return c.died
+}
+
+func (c *transactor) run() {
+	batches := c.inOrder()
 	for len(batches) > 0 {
 		n := min(len(batches), 1+c.random.IntN(3))
 		<-time.After(time.Until(batches[n-1].ready))
@@ -52,6 +75,12 @@ func (c *transactor) write(batches []*batch) (committed bool) {
 			c.by = noProducerID
 			clear(c.next)
 		}
+		if c.died && c.plan.consumes {
+			return false // it has to read its input again
+		}
+		for _, b := range batches {
+			b.version++
+		}
 		if c.plan.readsOffset {
 			if offset, ok := c.committedOffset(); !ok || offset == c.inputOffset {
 				return ok
@@ -69,8 +98,7 @@ func (c *transactor) attempt(batches []*batch) (committed, ok bool) {
 	if !c.initialize() {
 		return false, false
 	}
-	a := &attempt{id: c.id(), input: groupOffset{c.group(), c.inputOffset}, mayTimeOut: c.plan.txnTimeout > 0}
-	c.truth.locked(func() { c.truth.attempts = append(c.truth.attempts, a) })
+	a := &attempt{id: c.id(), mayTimeOut: c.plan.txnTimeout > 0}
 	ok = true
 	for _, b := range batches {
 		ok = ok && c.produceIn(a, b)
@@ -79,11 +107,9 @@ func (c *transactor) attempt(batches []*batch) (committed, ok bool) {
 		ok = c.commitOffset()
 	}
 	switch {
-	case chance(c.random, c.plan.diesInTxn):
-		c.disconnect("the client died")
+	case c.mayDie():
 		return false, false
 	case !ok:
-		c.truth.locked(func() { a.failed = true })
 		c.keepsProducer = c.end(a, false) && c.plan.keepsProducer
 		return false, false
 	case !chance(c.random, c.plan.aborts):
@@ -92,11 +118,24 @@ func (c *transactor) attempt(batches []*batch) (committed, ok bool) {
 		}
 		return ok, ok
 	}
+	c.withdraw(batches)
 	if !c.end(a, false) {
 		c.by = noProducerID
 		clear(c.next)
 	}
 	return false, true
+}
+
+// withdraw records that the application does not want the records of batches any more.
+func (c *transactor) withdraw(batches []*batch) {
+	c.truth.note("%s aborts on purpose", c.plan.name)
+	c.truth.locked(func() {
+		for _, b := range batches {
+			for _, i := range b.intents {
+				i.withdrawn = true
+			}
+		}
+	})
 }
 
 // initialize gets a producer id if the client has none. That aborts an open transaction.
@@ -129,7 +168,7 @@ func (c *transactor) produceIn(a *attempt, b *batch) bool {
 	var req kmsg.ProduceRequest
 	_, ok := c.call(leaderOf(b.partition), &req, func(*link) *delivery {
 		b.sequence = c.next[b.partition]
-		d := &delivery{batch: *b, client: c.plan.name, by: c.by, acks: -1, txnAttempt: a}
+		d := &delivery{batch: *b, by: c.by, acks: -1, txnAttempt: a}
 		req = *c.truth.request(&c.plan, []*delivery{d})
 		return d
 	})
@@ -147,10 +186,9 @@ func (c *transactor) end(a *attempt, commit bool) bool {
 		req.Version = 5
 	}
 	resp, ok := c.call(c.coordinator(), req, func(l *link) *delivery {
-		d := &delivery{client: c.plan.name, by: c.by, acks: -1, txnAttempt: a, commit: commit, sent: time.Now()}
+		d := &delivery{by: c.by, acks: -1, txnAttempt: a, sent: time.Now()}
 		c.truth.locked(func() {
 			a.ends = append(a.ends, d)
-			a.commits = a.commits || commit
 			l.ends = []*delivery{d}
 		})
 		return d
@@ -168,6 +206,7 @@ func (c *transactor) commitOffset() bool {
 	p.Offset = c.inputOffset
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
 	req.Version, req.TransactionalID, req.Group, req.ProducerID, req.ProducerEpoch = 5, c.id(), c.group(), c.by.id, c.by.epoch
+	req.MemberID, req.Generation = c.member, c.generation
 	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: inputTopic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
 	_, ok := c.call(role{coordinatesGroup, c.group()}, req, nil)
 	return ok
@@ -176,7 +215,7 @@ func (c *transactor) commitOffset() bool {
 // committedOffset returns the offset that the client's group has committed. It first aborts an open
 // transaction.
 func (c *transactor) committedOffset() (offset int64, ok bool) {
-	if !c.initialize() {
+	if c.plan.transactional && !c.initialize() {
 		return -1, false
 	}
 	req := kmsg.NewPtrOffsetFetchRequest()
@@ -202,7 +241,7 @@ func (c *transactor) confirm(offset int64) {
 	})
 }
 
-func (c *transactor) group() string { return c.plan.name + "-group" }
+func (c *transactor) group() string { return c.application + "-group" }
 
 func (c *transactor) coordinator() role { return role{coordinatesTxn, c.id()} }
 

@@ -17,7 +17,6 @@ import (
 
 // An intent is a record that an application wants to be written once.
 type intent struct {
-	client     string
 	name       string      // that no other intent has
 	key, value string      // no key if it is empty
 	inTxn      bool        // the client uses transactions
@@ -26,15 +25,19 @@ type intent struct {
 	confirmed  bool        // the client knows that it is committed
 	open       bool        // the client may still send it again
 
-	everStored []position // in all eras
-	spansEras  bool       // an era ended while its client was writing it in a transaction
+	withdrawn bool        // the application aborted it on purpose
+	input     groupOffset // of the record that a consumer writes it for
+	consumed  bool        // the consumer got that record
+
+	arrivedEarlier bool       // in an earlier era
+	everStored     []position // in all eras
+	spansEras      bool       // an era ended while its client was writing it in a transaction
 }
 
 // A position is where a record is stored.
 type position struct {
 	slot
-	time int64 // the record's timestamp
-	txn  *transaction
+	txn *transaction
 }
 
 // A slot is a partition and an offset.
@@ -44,7 +47,7 @@ type slot struct {
 }
 
 func (p position) String() string {
-	return strings.TrimSpace(fmt.Sprintf("%d-%d (timestamp %d) %s", p.partition, p.offset, p.time, p.state()))
+	return strings.TrimSpace(fmt.Sprintf("%d-%d %s", p.partition, p.offset, p.state()))
 }
 
 // state returns the state of the transaction, "" without one.
@@ -61,23 +64,15 @@ type transaction struct {
 	id      string
 	state   string // open, committed or aborted; a timeout leaves it open
 	attempt *attempt
-	late    bool // a delayed EndTxn request of an earlier attempt committed it
 
 	openAtDeletion bool // of the topic
 }
 
 // An attempt is what a client did to write records in a transaction.
 type attempt struct {
-	id      string
-	aborted bool        // whatever was written by then
-	commits bool        // the client sent a commit
-	failed  bool        // the client aborted it because a request had failed
-	givenUp bool        // the client wanted to abort it, even if the broker rejected that
-	ends    []*delivery // its EndTxn requests
-	input   groupOffset // that it wanted to commit
-
-	mayTimeOut   bool
-	commitsInput bool // its EndTxn request has committed an offset
+	id         string
+	ends       []*delivery // its EndTxn requests
+	mayTimeOut bool
 }
 
 // A delivery is one batch in one Produce request, or an EndTxn request. The client writes
@@ -85,30 +80,23 @@ type attempt struct {
 type delivery struct {
 	batch            // as it was sent
 	request    int32 // a number that no other request has
-	client     string
 	by         producerID
 	acks       int16
 	txnAttempt *attempt // nil if it is not in a transaction
-	commit     bool     // of an EndTxn request
 	sent       time.Time
 	outcome    string // the result for the client
 	read       bool   // the client read a response that reports success
 
-	connection int64
-	link       *link
-	arrived    time.Time // zero if it did not arrive
-	reported   time.Time // when it arrived as a report has it, up to 5 ms too late
-	waitsSince time.Time // that, or when the first of the requests arrived for which it had to wait
-	responded  time.Time // when the response was written or lost
-	result     string    // the broker's error code, "" if a rule dropped or rejected the request
-	base       int64     // the base offset that the broker returned
-	appended   bool
-	broken     string   // the rule that the broker broke by that
-	ignored    bool     // the journal was reset or the topic deleted while it was in flight
-	response   string   // what was sent to the client
-	success    bool     // the response reported success and was written
-	rejected   bool     // the response reported an error and was written
-	rules      []string // the fault rules that affected it
+	arrived   time.Time // zero if it did not arrive
+	responded time.Time // when the response was written or lost
+	result    string    // the broker's error code, "" if a rule dropped or rejected the request
+	base      int64     // the base offset that the broker returned
+	appended  bool
+	broken    string   // the rule that the broker broke by that
+	ignored   bool     // the journal was reset or the topic deleted while it was in flight
+	response  string   // what was sent to the client
+	success   bool     // the response reported success and was written
+	rules     []string // the fault rules that affected it
 }
 
 // A truth records every intent, its deliveries and where it is stored. The client identifies a request by
@@ -119,33 +107,26 @@ type truth struct {
 	deliveries  map[int32][]*delivery // by request
 	log         map[slot]*intent
 	links       []*link // by number
-	attempts    []*attempt
+	steps       []step
+	fired       map[string]bool         // fault rules, and crashes by hand
 	open        map[string]*transaction // by transactional id
 	last        int32                   // request
 	down        cluster.Set             // the brokers that are down
-	crashes     []firing
+	crashes     []time.Time
 	alive       cluster.Set // the brokers that the others take for alive
 	leaders     []kmsg.MetadataResponseTopicPartition
 	minInSync   int
 	uncommitted map[string]groupOffset // by transactional id
 	committed   map[string]int64       // offsets, by group
-	farthest    map[string]int64       // the highest of them, because a delayed TxnOffsetCommit request may commit an old one
-	addRules    map[string][]string    // by transactional id: the rules that fired on requests that add partitions or offsets
 	lastReset   time.Time
 	eraBegan    time.Time
 	deleted     *era // of the topic that was deleted, nil for none
 }
 
-// A firing is a fault rule that fired on a connection.
-type firing struct {
-	rule string
-	at   time.Time
-}
-
 func newTruth() *truth {
 	return &truth{
-		addRules: map[string][]string{}, deliveries: map[int32][]*delivery{}, log: map[slot]*intent{},
-		open: map[string]*transaction{}, uncommitted: map[string]groupOffset{}, committed: map[string]int64{}, farthest: map[string]int64{},
+		fired: map[string]bool{}, deliveries: map[int32][]*delivery{}, log: map[slot]*intent{},
+		open: map[string]*transaction{}, uncommitted: map[string]groupOffset{}, committed: map[string]int64{},
 	}
 }
 
@@ -214,15 +195,15 @@ func (t *truth) appendLocked(d *delivery) {
 		}
 		txn = t.open[d.txnAttempt.id]
 	}
-	for n, i := range d.intents {
+	for _, i := range d.intents {
 		at := d.slotOf(i)
 		if d.appended {
 			t.log[at] = i
-			i.everStored = append(i.everStored, position{at, d.times[n], txn})
+			i.everStored = append(i.everStored, position{at, txn})
 		}
 		known := slices.ContainsFunc(i.stored, func(p position) bool { return p.slot == at })
 		if t.log[at] == i && !known && !d.ignored {
-			i.stored = append(i.stored, position{at, d.times[n], i.storedAt(at).txn})
+			i.stored = append(i.stored, position{at, i.storedAt(at).txn})
 		}
 	}
 }
@@ -248,9 +229,6 @@ func (t *truth) endLocked(req *wire.Request, reply *wire.Reply) {
 	switch r := req.Body.(type) {
 	case *kmsg.EndTxnRequest:
 		id, commit = r.TransactionalID, r.Commit
-		if !commit {
-			t.in(req)[0].txnAttempt.givenUp = true
-		}
 	case *kmsg.InitProducerIDRequest:
 		if r.TransactionalID != nil {
 			id = *r.TransactionalID
@@ -267,97 +245,64 @@ func (t *truth) endLocked(req *wire.Request, reply *wire.Reply) {
 		return
 	}
 	if o, ok := t.uncommitted[id]; ok && commit {
-		t.committed[o.group], t.farthest[o.group] = o.offset, max(o.offset, t.farthest[o.group])
-		t.in(req)[0].txnAttempt.commitsInput = true
+		t.committed[o.group] = o.offset
 	}
 	delete(t.uncommitted, id)
 	if x := t.open[id]; x != nil {
 		if x.state = "aborted"; commit {
-			x.state, x.late = "committed", t.in(req)[0].txnAttempt != x.attempt
+			x.state = "committed"
 		}
 		delete(t.open, id)
 	}
-	for _, a := range t.attempts {
-		a.aborted = a.aborted || a.id == id && !commit
-		if r, ok := req.Body.(*kmsg.EndTxnRequest); ok && r.Version >= 5 && a == t.in(req)[0].txnAttempt {
-			break // later transactions have another epoch
-		}
-	}
 }
 
-// watchResponses records what is sent to the clients.
+// watchResponses records what arrives, and what is sent to the clients.
 func (t *truth) watchResponses(next wire.Handler) wire.Handler {
 	return wire.HandlerFunc(func(ctx context.Context, req *wire.Request) wire.Reply {
 		t.mu.Lock()
-		all := t.in(req)
-		for _, d := range all {
-			d.connection, d.link, d.arrived, d.reported = req.Conn.ID, t.links[req.Conn.Port], time.Now(), req.Arrived
-			if d.reported.IsZero() {
-				d.reported = d.arrived
-			}
-			if d.reported.Before(t.lastReset) && !req.Estimated {
+		x, arrived := t.traceLocked(req), time.Now()
+		for _, d := range x.deliveries {
+			if d.arrived = arrived; !req.Arrived.IsZero() && req.Arrived.Before(t.lastReset) && !req.Estimated {
 				d.ignore()
 			}
-			d.waitsSince = d.reported
-			if before := d.link.last; before != nil && d.reported.Before(before.responded) {
-				d.waitsSince = before.waitsSince
-			}
-		}
-		if len(all) > 0 {
-			all[0].link.last = all[0]
 		}
 		t.mu.Unlock()
 		reply := next.Handle(ctx, req)
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		l := t.links[req.Conn.Port]
 		for _, f := range reply.Fired {
-			l.fired = append(l.fired, firing{f.Rule, time.Now()})
-			switch r := req.Body.(type) {
-			case *kmsg.AddPartitionsToTxnRequest:
-				t.addRules[r.TransactionalID] = append(t.addRules[r.TransactionalID], f.Rule)
-			case *kmsg.TxnOffsetCommitRequest:
-				t.addRules[r.TransactionalID] = append(t.addRules[r.TransactionalID], f.Rule)
-			}
+			x.rules = append(x.rules, f.Rule)
 		}
-		if mute, last := reply.Mute, len(l.fired)-1; mute != nil {
-			reply.Mute = func() {
-				mute()
-				t.mu.Lock()
-				defer t.mu.Unlock()
-				l.fired[last].at = time.Now() // the rule affects all that was sent until now
-			}
-		}
-		for _, d := range all {
-			d.responded = time.Now()
-			d.respond(&reply, req.Conn.DropsResponses())
-			if d.success && l.crashed && t.crashes[len(t.crashes)-1].at.Before(d.responded) { // at the same instant either may be first
+		x.took, x.result, x.response = time.Since(arrived), outcomeOf(reply.Result, 0), responseOf(&reply, req, 0)
+		for _, d := range x.deliveries {
+			d.responded, d.response, d.rules = time.Now(), responseOf(&reply, req, d.partition), x.rules
+			d.success = d.response == codeName(0)
+			if d.success && x.link.crashed && t.crashes[len(t.crashes)-1].Before(d.responded) { // at the same instant either may be first
 				d.broken = "its broker responded after a crash"
-			}
-			for _, f := range l.fired {
-				if (d.response == "dropped" || !f.at.Before(d.sent)) && !slices.Contains(d.rules, f.rule) {
-					d.rules = append(d.rules, f.rule)
-				}
 			}
 		}
 		return reply
 	})
 }
 
-func (d *delivery) respond(reply *wire.Reply, dropped bool) {
-	code, found := codeFor(reply.Response, d.partition)
+// responseOf describes what is written to the client about a partition.
+func responseOf(reply *wire.Reply, req *wire.Request, partition int32) string {
 	switch {
-	case dropped || reply.Action == wire.DropResponses || reply.Action == wire.DropAll:
-		d.response = "dropped"
+	case req.Conn.DropsResponses() || reply.Action == wire.DropResponses || reply.Action == wire.DropAll:
+		return "dropped"
 	case reply.Action == wire.Disconnect:
-		d.response = "connection closed"
+		return "connection closed"
 	case reply.Action == wire.NoResponse:
-		d.response = "acks=0"
-	case !found:
-		d.response = "nothing"
-	default:
-		d.response, d.success, d.rejected = codeName(code), code == 0, code != 0
+		return "acks=0"
 	}
+	return outcomeOf(reply.Response, partition)
+}
+
+func outcomeOf(resp kmsg.Response, partition int32) string {
+	if code, found := codeFor(resp, partition); found {
+		return codeName(code)
+	}
+	return "-"
 }
 
 func codeName(code int16) string {
@@ -374,6 +319,15 @@ func codeFor(resp kmsg.Response, partition int32) (code int16, ok bool) {
 	case *kmsg.AddPartitionsToTxnResponse:
 		return r.Topics[0].Partitions[0].ErrorCode, true
 	case *kmsg.TxnOffsetCommitResponse:
+		return r.Topics[0].Partitions[0].ErrorCode, true
+	case *kmsg.OffsetCommitResponse:
+		return r.Topics[0].Partitions[0].ErrorCode, true
+	case *kmsg.ListOffsetsResponse:
+		return r.Topics[0].Partitions[0].ErrorCode, true
+	case *kmsg.FetchResponse:
+		if len(r.Topics) == 0 {
+			return r.ErrorCode, true
+		}
 		return r.Topics[0].Partitions[0].ErrorCode, true
 	case *kmsg.OffsetFetchResponse:
 		return max(r.ErrorCode, r.Topics[0].Partitions[0].ErrorCode), true
@@ -399,25 +353,12 @@ func (i *intent) arrived() bool {
 	return slices.ContainsFunc(i.deliveries, (*delivery).hasArrived)
 }
 
-// isReadable reports whether a copy of an intent is stored, and not aborted.
-func (i *intent) isReadable() bool {
-	return slices.ContainsFunc(i.stored, func(p position) bool { return p.state() != "aborted" })
-}
-
-// isConfirmed reports whether the client knows that an intent is stored, and committed.
+// isConfirmed reports whether the client knows that an intent is stored, and committed. With acks=0 it does not want to know.
 func (i *intent) isConfirmed() bool {
-	return i.confirmed || !i.inTxn && slices.ContainsFunc(i.deliveries, func(d *delivery) bool { return d.read })
+	return i.confirmed || !i.inTxn && slices.ContainsFunc(i.deliveries, func(d *delivery) bool { return d.read || d.acks == 0 })
 }
 
 func (d *delivery) hasArrived() bool { return !d.arrived.IsZero() }
-
-// label is how a finding names an intent.
-func (i *intent) label() string {
-	if i.key == "" {
-		return fmt.Sprintf("value %q", i.value)
-	}
-	return fmt.Sprintf("key %q", i.key)
-}
 
 // history returns the deliveries of an intent and the EndTxn requests of its
 // transactions, in the order in which they were sent.
@@ -431,18 +372,3 @@ func (i *intent) history() []*delivery {
 	slices.SortStableFunc(all, func(a, b *delivery) int { return a.sent.Compare(b.sent) })
 	return all
 }
-
-// describe lists what the client sent for an intent.
-func (i *intent) describe() string {
-	text := fmt.Sprintf("%s: stored at %v, confirmed %v, open %v", i.name, i.stored, i.isConfirmed(), i.open)
-	for _, d := range i.history() {
-		text += fmt.Sprintf("\n    request %d on connection %d, sent %s, arrived %s, responded %s: producer %v, partition %d, sequence %d, record %d of %d"+
-			"\n      broker: %q, base offset %d, appended %v; response: %q; client: %q; rules: %q",
-			d.request, d.connection, d.sent.Format(clock), d.arrived.Format(clock), d.responded.Format(clock), d.by, d.partition, d.sequence, slices.Index(d.intents, i)+1, len(d.intents),
-			d.result, d.base, d.appended, d.response, d.outcome, d.rules)
-	}
-	return text
-}
-
-// clock is the format of a time in a history, which begins at 00:00.
-const clock = "04:05.000000"

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
 	"sync"
@@ -39,11 +40,28 @@ type world struct {
 	journal   *journal.Journal
 	server    *wire.Server
 	truth     *truth
-	result    result
+	result    *result
 	began     time.Time
 	clients   sync.WaitGroup
 	outages   sync.WaitGroup
 	ended     chan struct{} // closed when all clients have ended
+}
+
+// A result is what the checks found out about one history.
+type result struct {
+	plan     plan
+	counts   map[string]int
+	problems map[string]string // the first detail of each, by its name
+	early    []earlyVerdict
+	final    verdict.Topic // on all topics that exist
+	story    string        // only if there are problems, or with -seed
+}
+
+// problem records that something differs from the truth. The caller holds the lock of the truth.
+func (w *world) problem(name, format string, args ...any) {
+	if w.result.problems[name] == "" {
+		w.result.problems[name] = fmt.Sprintf(format, args...)
+	}
 }
 
 // play plays the history of a plan and judges the verdict. The bug is nil but for
@@ -51,14 +69,7 @@ type world struct {
 func play(t *testing.T, p plan, b *bug) (r *result) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t, p, b)
-		for _, c := range p.clients {
-			client := newClient(w, c)
-			if c.transactional {
-				w.clients.Go((&transactor{client: client, unconfirmed: map[int64][]*batch{}}).run)
-			} else {
-				w.clients.Go(client.run)
-			}
-		}
+		w.start(t)
 		var observers sync.WaitGroup
 		observers.Go(w.askNow)
 		observers.Go(w.runEvents)
@@ -73,54 +84,68 @@ func play(t *testing.T, p plan, b *bug) (r *result) {
 		ctx, cancel := context.WithTimeout(context.Background(), drainTime)
 		defer cancel()
 		if err := w.server.Drain(ctx); err != nil {
-			w.truth.locked(func() { w.problem("connections are still open", nil, &verdict.Topic{}, "after %v", drainTime) })
+			w.truth.locked(func() { w.problem("connections are still open", "after %v", drainTime) })
 		}
 		stop()
 		w.truth.locked(w.checkLog)
 		w.truth.locked(w.checkRules)
-		if *seed != 0 {
-			for _, i := range w.truth.intents {
-				t.Log(i.describe())
-			}
-		}
-		w.verdict(verdict.Query{Final: true}, w.checkTopics)
+		w.askFinal()
 		w.server.Shutdown(ctx)
 		w.journal.Close()
 		w.outages.Wait()
 		<-time.After(time.Second) // for what is still on its way
-		r = &w.result
+		r = w.result
 	})
 	return r
 }
 
 func newWorld(t *testing.T, p plan, b *bug) *world {
-	w := &world{plan: p, bug: b, broker: broker.New(broker.Options{Seed: p.seed, Brokers: p.brokers}), truth: newTruth(), result: result{counts: map[string]int{}}, began: time.Now(), ended: make(chan struct{})}
+	w := &world{plan: p, bug: b, broker: broker.New(broker.Options{Seed: p.seed, Brokers: p.brokers}), truth: newTruth(), result: &result{plan: p, counts: map[string]int{}, problems: map[string]string{}}, began: time.Now(), ended: make(chan struct{})}
 	w.handler = b.inBroker(w, w.broker)
 	w.faults = fault.New(p.seed, w.slowDown(w.truth.watchBroker(w.watchCluster(w.handler))))
 	w.faults.Cluster = w
 	next := b.below(wire.DropAfterCrash(fetchsession.New(w.watchRules(w.faults), w.broker.TopicName)))
-	w.journal = journal.New(next, journal.Options{Seed: p.seed})
+	w.journal = journal.New(next, journal.Options{Seed: p.seed, RecentEvents: 10, Identity: verdict.Identity(p.identity)})
 	w.server = wire.NewServer(w.truth.watchResponses(b.above(w.journal, next)), w.broker.TopicName, zap.NewNop())
 	if err := errors.Join(w.createTopic(topicName), w.createTopic(inputTopic)); err != nil {
 		t.Fatal(err)
 	}
 	w.truth.leaders, w.truth.alive, w.truth.minInSync = w.leaders(), cluster.FirstBrokers(w.Brokers()), p.minInSync
+	return w
+}
+
+// start writes the input, adds the fault rules, and starts the programs.
+func (w *world) start(t *testing.T) {
+	var programs []func()
+	for _, p := range w.plan.clients {
+		switch c := newClient(w, p); {
+		case p.consumes:
+			programs = append(programs, newConsumer(newTransactor(c)).run)
+		case p.transactional:
+			programs = append(programs, newTransactor(c).run)
+		default:
+			programs = append(programs, c.run)
+		}
+	}
+	w.truth.locked(func() { w.truth.steps = nil })
 	if err := w.addRules(); err != nil {
 		t.Fatal(err)
 	}
-	return w
+	for _, run := range programs {
+		w.clients.Go(run)
+	}
 }
 
 // dial connects a client to a broker. It returns nil if that is down.
 func (w *world) dial(client string, node int32, latency, delay time.Duration) *link {
 	near, far := dialPipe(latency, delay)
-	l := &link{Conn: near, latency: latency, node: node, client: client, responses: bufio.NewReader(near)}
+	l := &link{Conn: near, node: node, client: client, responses: bufio.NewReader(near)}
 	var err error
 	w.truth.locked(func() {
 		l.number = int32(len(w.truth.links))
 		w.truth.links = append(w.truth.links, l)
 		if err = w.server.ServeConn(far, wire.AdvertisedAddr{Node: node, Host: "simulation", Port: l.number}); (err != nil) != w.truth.down.Has(node) {
-			w.problem("wrong connection", nil, &verdict.Topic{}, "to broker %d: %v, and the brokers %v are down", node, err, w.truth.down.IDs())
+			w.problem("wrong connection", "to broker %d: %v, and the brokers %v are down", node, err, w.truth.down.IDs())
 		}
 	})
 	if err != nil {
@@ -137,7 +162,7 @@ func (w *world) verdict(q verdict.Query, judge func(verdict.Report)) {
 	r, err := verdict.Report{}, error(nil)
 	defer func() {
 		if p := recover(); p != nil || err != nil {
-			w.truth.locked(func() { w.problem("no verdict", nil, &verdict.Topic{}, "%v, panic %v\n%s", err, p, debug.Stack()) })
+			w.truth.locked(func() { w.problem("no verdict", "%v, panic %v\n%s", err, p, debug.Stack()) })
 		}
 	}()
 	if r, err = w.journal.Verdict(context.Background(), q); err != nil {
@@ -146,19 +171,38 @@ func (w *world) verdict(q verdict.Query, judge func(verdict.Report)) {
 	if w.bug != nil && w.bug.report != nil {
 		w.bug.report(&r)
 	}
-	judge(r)
+	w.truth.locked(func() { judge(r) })
+}
+
+// askFinal asks for the verdict after all programs have ended.
+func (w *world) askFinal() {
+	q, report := verdict.Query{Final: true}, verdict.Report{}
+	if want, _ := w.truth.wanted(); w.plan.counted {
+		q.Records = map[string]uint64{topicName: uint64(want)}
+	}
+	w.verdict(q, func(r verdict.Report) {
+		report, w.result.final = r, joined(r, false)
+		w.judgeTopics(r)
+	})
+	if len(w.result.problems) > 0 || *seed != 0 {
+		w.truth.locked(func() { w.result.story = w.story(report.String()) })
+	}
 }
 
 // askNow asks for verdicts while the clients run.
 func (w *world) askNow() {
 	random := rand.New(rand.NewPCG(w.plan.seed, 1<<32))
 	for range w.plan.verdicts {
+		within := oneOf(random, 100*time.Millisecond, 2*time.Second, 10*time.Second)
+		if w.plan.certain {
+			within /= 20 // more often, so that it meets each state of a retry
+		}
 		select {
 		case <-w.ended:
 			return
-		case <-time.After(time.Duration(random.Int64N(int64(oneOf(random, 100*time.Millisecond, 2*time.Second, 10*time.Second))))):
+		case <-time.After(time.Duration(random.Int64N(int64(within)))):
 		}
 		asked := time.Now()
-		w.verdict(verdict.Query{}, func(r verdict.Report) { w.checkNow(r, asked) })
+		w.verdict(verdict.Query{}, func(r verdict.Report) { w.judgeEarly(earlyVerdict{joined(r, false), asked}) })
 	}
 }

@@ -1,0 +1,58 @@
+package simulation
+
+import "testing"
+
+// The exceptions are the ways in which a verdict may differ from the truth.
+const (
+	silentPass        = "silent pass"
+	falseFinding      = "false certain finding"
+	falseAlarm        = "correct run fails with probably"
+	guessWithIdentity = "guess with an identity"
+	doubtWithIdentity = "doubt about equal records with an identity"
+
+	falseGuess    = "false guess in a run that is broken anyway"
+	wrongKind     = "finding on a broken record has another kind or number"
+	wrongOffset   = "finding names the offset of another record"
+	noCause       = "finding names no rule, although one hit its record"
+	incomplete    = "failure without doubts leaves out a broken record"
+	staysPending  = "pending at the end"
+	earlyPass     = "silent pass while programs run"
+	earlyFinding  = "false certain finding while programs run"
+	spansEras     = "reset or deleted topic during a transaction"
+	leavesNoTrace = "pass without a count, and a record never reached a broker"
+)
+
+// fullRun is the number of histories that the ceilings are for.
+const fullRun = 20_000
+
+// ceilings has the most histories of a full run with each exception. Every other problem fails the test at once.
+var ceilings = map[string]int{
+	silentPass: 20, falseFinding: 5, falseAlarm: 30, guessWithIdentity: 0, doubtWithIdentity: 0,
+
+	falseGuess: 100, wrongKind: 100, wrongOffset: 5, noCause: 20, incomplete: 100, staysPending: 20,
+	earlyPass: 20, earlyFinding: 5, spansEras: 100, leavesNoTrace: 200,
+}
+
+// ceiling returns how many of so many histories may have a problem. A short run gets twice its share and
+// one more, because its counts vary more.
+func ceiling(problem string, histories int) int {
+	limit := ceilings[problem]
+	if histories >= fullRun {
+		return limit * histories / fullRun
+	}
+	return min(limit, 1+2*limit*histories/fullRun)
+}
+
+func TestCeiling(t *testing.T) {
+	for _, c := range []struct {
+		problem         string
+		histories, want int
+	}{
+		{silentPass, 20_000, 20}, {silentPass, 60_000, 60}, {silentPass, 15_000, 20}, {silentPass, 2000, 5},
+		{falseFinding, 100, 1}, {guessWithIdentity, 100, 0}, {"wrong leader", 60_000, 0},
+	} {
+		if got := ceiling(c.problem, c.histories); got != c.want {
+			t.Errorf("ceiling(%q, %d) = %d, want %d", c.problem, c.histories, got, c.want)
+		}
+	}
+}
