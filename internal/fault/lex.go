@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 type tokenKind uint8
@@ -38,7 +39,7 @@ func lex(text string) ([]token, error) {
 	var tokens []token
 	for at := 0; ; {
 		at += len(text[at:]) - len(strings.TrimLeftFunc(text[at:], unicode.IsSpace))
-		if at == len(text) {
+		if rest := strings.TrimSpace(text[at:]); rest == "" || rest == ";" {
 			return append(tokens, token{kind: endToken, offset: at}), nil
 		}
 		t, size, err := lexOne(text, at)
@@ -60,6 +61,16 @@ func lexOne(text string, at int) (token, int, error) {
 		return token{equalsToken, "=", at}, 1, nil
 	case '"':
 		return lexQuoted(text, at)
+	case ';':
+		if len(rest) == 1 || endsWord(firstRune(rest[1:])) {
+			return token{}, 0, &SyntaxError{
+				Rule: text, Word: ";", Offset: at,
+				Problem: `unexpected ";"`, Want: "one rule, with spaces between its keys",
+			}
+		}
+	}
+	if closing := closingQuotes(rest); closing != "" {
+		return lexOtherQuotes(text, at, closing)
 	}
 	size := strings.IndexFunc(rest, endsWord)
 	if size < 0 {
@@ -71,7 +82,40 @@ func lexOne(text string, at int) (token, int, error) {
 			Problem: "a quote inside a word", Want: "the whole value in quotes",
 		}
 	}
+	size = len(strings.TrimSuffix(rest[:size], ";"))
 	return token{wordToken, rest[:size], at}, size, nil
+}
+
+func firstRune(s string) rune {
+	r, _ := utf8.DecodeRuneInString(s)
+	return r
+}
+
+// otherQuotes maps the quotes that shells, word processors and other languages have to those that may close them.
+var otherQuotes = map[rune]string{
+	'\'': "'", '‘': "’", '’': "’", '‚': "‘’", '“': `”“"`, '”': "”", '„': `“”"`, '«': "»", '»': "«", '「': "」",
+}
+
+// closingQuotes returns the quotes that may end a word, or "" if it does not begin with one of otherQuotes.
+func closingQuotes(word string) string { return otherQuotes[firstRune(word)] }
+
+// lexOtherQuotes returns a value in one of otherQuotes. It has no escapes. A quote within a word is an apostrophe.
+func lexOtherQuotes(text string, at int, closing string) (token, int, error) {
+	rest := text[at:]
+	start := utf8.RuneLen(firstRune(rest))
+	for i, r := range rest {
+		if i < start || !strings.ContainsRune(closing, r) {
+			continue
+		}
+		end := i + utf8.RuneLen(r)
+		if next := firstRune(rest[end:]); end == len(rest) || endsWord(next) || next == ';' {
+			return token{quotedToken, rest[start:i], at}, end, nil
+		}
+	}
+	return token{}, 0, &SyntaxError{
+		Rule: text, Word: rest, Offset: at,
+		Problem: "a quoted value without an end", Want: `a value such as "my app"`,
+	}
 }
 
 // lexQuoted returns a value in double quotes, with the escapes of a Go string.

@@ -144,7 +144,8 @@ func (p *parser) duration(to *time.Duration) error {
 	if err != nil {
 		return err
 	}
-	*to, err = parseDuration(t.text, p.peek().text)
+	t = p.withUnit(p.withCommas(t))
+	*to, err = parseDuration(t.text, "ms")
 	return p.valueError(t, err)
 }
 
@@ -199,9 +200,13 @@ func (p *parser) api() error {
 	if err != nil {
 		return err
 	}
-	api, ok := wire.LookupName(t.text)
+	api, ok := wire.LookupName(fold(t.text))
 	if !ok {
-		return p.fail(t, "API "+strconv.Quote(t.text)+" is not served", want, Suggest(t.text, names))
+		suggestion := Suggest(t.text, names)
+		if suggestion != "" {
+			want = "" // the long list would hide the suggestion
+		}
+		return p.fail(t, "API "+strconv.Quote(t.text)+" is not served", want, suggestion)
 	}
 	if p.rule.API = api.Key; p.rule.Action == Move && !p.rule.canMove() {
 		return p.fail(t, "move has no effect on "+p.rule.api(), "an api with partitions, a group or a transaction", "")
@@ -278,7 +283,12 @@ func (p *parser) values(k *key) ([]token, error) {
 		if !t.isWord() || p.isKey() {
 			return nil, p.fail(t, fmt.Sprintf("no value after %q", separator.text), want, "")
 		}
-		values = append(values, p.next())
+		if t = p.next(); k.hasUnit {
+			t = p.withUnit(p.withCommas(t))
+		} else if !k.list && thousands.MatchString(p.text[t.offset:]) {
+			t = p.withCommas(t)
+		}
+		values = append(values, t)
 		if p.peek().kind != commaToken {
 			return values, nil
 		}
@@ -294,6 +304,9 @@ func (p *parser) isKey() bool {
 func (p *parser) parseValues(k *key, values []token) error {
 	if len(values) > 1 && !k.list {
 		return p.fail(values[1], fmt.Sprintf("%d values for %s", len(values), k.name), "one: "+k.name+"="+k.want, "")
+	}
+	if err := p.commaError(k, values); err != nil {
+		return err
 	}
 	for _, t := range values {
 		if err := p.valueError(t, k.parse(&p.rule, t.text)); err != nil {

@@ -56,7 +56,7 @@ func drawMatchers(t *rapid.T, r *Rule) {
 		r.Topic = sortedSet(t, rapid.StringMatching(`[a-zA-Z0-9._*?-]{1,12}`), "topics")
 	}
 	if draw("client") {
-		r.Client = sortedSet(t, rapid.OneOf(rapid.StringN(0, 8, 40), rapid.StringMatching(`[ =,"\\a\n\x00\xff-]{0,5}`)), "clients")
+		r.Client = sortedSet(t, rapid.OneOf(rapid.StringN(0, 8, 40), rapid.StringMatching(`[ =,"';“\\a\n\x00\xff-]{0,5}`)), "clients")
 	}
 	if draw("group") {
 		r.Group = sortedSet(t, rapid.StringN(1, 8, 40), "groups")
@@ -170,7 +170,7 @@ func checkSyntaxError(t *testing.T, text string, err error) {
 	switch {
 	case !ok:
 		t.Fatalf("%q: %T is not a *SyntaxError", text, err)
-	case e.Problem == "" || e.Want == "":
+	case e.Problem == "" || e.Want == "" && e.Suggestion == "":
 		t.Fatalf("%q: %+v does not say what is wrong and what is wanted", text, e)
 	case len(text) <= MaxRuleLength && (e.Rule != text || e.Offset < 0 || e.Offset > len(text)):
 		t.Fatalf("%q: %+v points at nothing", text, e)

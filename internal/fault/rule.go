@@ -249,7 +249,7 @@ func (rs Ranges) canonical() Ranges {
 
 // quoteIfNeeded quotes a value that Parse would not read as one word.
 func quoteIfNeeded(word string) string {
-	if word == "" || strings.ContainsFunc(word, func(r rune) bool {
+	if word == "" || closingQuotes(word) != "" || strings.HasSuffix(word, ";") || strings.ContainsFunc(word, func(r rune) bool {
 		return endsWord(r) || r == unicode.ReplacementChar || !strconv.IsPrint(r)
 	}) {
 		return strconv.Quote(word)

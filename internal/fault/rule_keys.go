@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +23,8 @@ type key struct {
 	name      string
 	want      string                           // the form of its value, for errors
 	list      bool                             // it takes several values, separated by commas
+	numbers   bool                             // the values of its list are numbers
+	hasUnit   bool                             // its value may be a number and a unit with a space between them
 	parse     func(r *Rule, word string) error // sets one value; the error is a *valueError
 	normalize func(*Rule)                      // sorts the values, unless nil
 	write     func(*Rule) string               // returns the value in canonical form, "" for the default
@@ -49,9 +50,9 @@ var keys = []key{
 	numbersKey("offset", func(r *Rule) *Ranges { return &r.Offset }, Range{0, math.MaxInt64}, needsOffsets),
 	countKey("nth", func(r *Rule) *int { return &r.Nth }),
 	countKey("every", func(r *Rule) *int { return &r.Every }),
-	{name: "for", want: "DURATION, such as 30s", parse: parseFor, write: writeFor, needs: needsNothing},
+	{name: "for", want: "DURATION, such as 30s", hasUnit: true, parse: parseFor, write: writeFor, needs: needsNothing},
 	{name: "times", want: "N or times=all", parse: parseTimes, write: writeTimes, needs: needsNothing},
-	{name: "chance", want: "P, such as 0.3 or 30%", parse: parseChance, write: writeChance, needs: needsNothing},
+	{name: "chance", want: "P, such as 0.3 or 30%", hasUnit: true, parse: parseChance, write: writeChance, needs: needsNothing},
 	{name: "name", want: "WORD", parse: parseName, write: writeName, needs: needsNothing},
 }
 
@@ -123,7 +124,7 @@ func isName(word string) bool {
 // numbersKey returns a key for numbers and ranges within limits.
 func numbersKey(name string, field func(*Rule) *Ranges, limits Range, needs func(*Rule) string) key {
 	return key{
-		name: name, want: "N, A..B or a list of them", list: true, needs: needs,
+		name: name, want: "N, A..B or a list of them", list: true, numbers: true, needs: needs,
 		parse: func(r *Rule, word string) error {
 			numbers, err := parseRange(word, limits)
 			*field(r) = append(*field(r), numbers)
@@ -236,35 +237,11 @@ func writeFor(r *Rule) string {
 	return durationText(r.For)
 }
 
-// parseDuration parses a duration such as 2s. If word has no unit, the error suggests it with this one, or with ms.
-func parseDuration(word, unit string) (time.Duration, error) {
-	const want = "a number with its unit, such as 100ms or 2s"
-	d, err := time.ParseDuration(word)
-	switch {
-	case err != nil:
-		return 0, &valueError{strconv.Quote(word) + " is not a duration", want, withUnit(word, unit)}
-	case d <= 0 || d > MaxDelay:
-		return 0, &valueError{durationText(d) + " is out of range", "more than 0s and no more than " + durationText(MaxDelay), ""}
-	}
-	return d, nil
-}
-
-// withUnit returns a number with its unit as a duration. If the unit is wrong, it tries ms. It returns
-// "" if neither is a duration.
-func withUnit(number, unit string) string {
-	for _, unit := range []string{unit, "ms"} {
-		if _, err := time.ParseDuration(number + unit); err == nil {
-			return number + unit
-		}
-	}
-	return ""
-}
-
 // parseChance parses a probability such as 0.3 or 30%.
 func parseChance(r *Rule, word string) error {
-	number, isPercent := strings.CutSuffix(word, "%")
+	number, isPercent := strings.CutSuffix(strings.Replace(word, " percent", "%", 1), "%")
 	if isPercent {
-		number += "e-2" // parsed as one number, so that 7% is exactly 0.07
+		number = strings.TrimSpace(number) + "e-2" // parsed as one number, so that 7% is exactly 0.07
 	}
 	p, err := strconv.ParseFloat(number, 64)
 	if err != nil || !(p > 0 && p <= 1) {
