@@ -28,13 +28,23 @@ func (c *config) apply(s *scenario.Scenario) error {
 		}
 	}
 	c.rules = append(c.rules, s.Faults...)
-	if s.Identity != "" {
-		if err := Identity(s.Identity)(c); err != nil {
-			return err
-		}
+	var options []Option
+	if s.Expect != "" && s.Expect != scenario.ExpectNothing {
+		options = append(options, Expect(s.Expect))
+	}
+	for _, pattern := range s.Ignore {
+		options = append(options, Ignore(pattern))
+	}
+	for _, part := range s.Identity {
+		options = append(options, Identity(part))
 	}
 	if s.UnknownProducer != "" {
-		return UnknownProducer(s.UnknownProducer)(c)
+		options = append(options, UnknownProducer(s.UnknownProducer))
+	}
+	for _, o := range options {
+		if err := o(c); err != nil {
+			return err
+		}
 	}
 	return nil
 }
@@ -66,7 +76,7 @@ func (b *Broker) startScenario(ctx context.Context, text []byte) error {
 	if err := memory.Reset(c.topics, c.broker.UnknownProducer); err != nil {
 		return err
 	}
-	b.journal.ResetAll(ctx, c.identity)
+	b.journal.ResetAll(ctx, c.criteria)
 	for topic, records := range c.expected {
 		b.Expect(topic, records)
 	}

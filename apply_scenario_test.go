@@ -20,8 +20,8 @@ func TestScenarioConstants(t *testing.T) {
 	if scenario.MaxPartitions != broker.MaxTopicPartitions {
 		t.Errorf("a scenario allows %d partitions, the broker %d", scenario.MaxPartitions, broker.MaxTopicPartitions)
 	}
-	for _, identity := range []string{scenario.IdentityKey, scenario.IdentityValue, scenario.IdentityHeader + "id"} {
-		if _, err := verdict.ParseIdentity(identity); err != nil {
+	for _, promise := range []string{scenario.ExpectExactlyOnce, scenario.ExpectAtLeastOnce} {
+		if _, err := verdict.ParsePromise(promise); err != nil {
 			t.Error(err)
 		}
 	}

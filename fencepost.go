@@ -75,7 +75,8 @@ type Query = verdict.Query
 // States of a Verdict and of each topic in it.
 const (
 	ExactlyOnce    = verdict.ExactlyOnce
-	Pending        = verdict.Pending // a client may still send a record again
+	AtLeastOnce    = verdict.AtLeastOnce // only with Expect("at-least-once"): there are duplicates, and nothing is lost
+	Pending        = verdict.Pending     // a client may still send a record again
 	NotExactlyOnce = verdict.NotExactlyOnce
 )
 
@@ -101,7 +102,7 @@ func Run(options ...Option) (*Broker, error) {
 		handler = wire.RequireSASL(handler)
 	}
 	handler = wire.DropAfterCrash(handler)
-	b.journal = journal.New(handler, journal.Options{Seed: c.seed, Identity: c.identity, Ordered: c.ordered, Shared: b.gateway != nil, RetryTimeout: c.settle, Finish: b.Finish})
+	b.journal = journal.New(handler, journal.Options{Seed: c.seed, Criteria: c.criteria, Ordered: c.ordered, Shared: b.gateway != nil, RetryTimeout: c.settle, Finish: b.Finish})
 	for topic, records := range c.expected {
 		b.journal.Expect(topic, records)
 	}
@@ -350,7 +351,7 @@ func (b *Broker) Unfired() []FaultStatus { return b.faults.Unfired() }
 func (b *Broker) Events() []Event { return b.journal.Events() }
 
 // Verdict reports whether every record was written exactly once. It takes at most one query, and
-// otherwise returns an error only if ctx ends. After Close no record is pending.
+// otherwise returns an error only if the query is invalid or ctx ends. After Close no record is pending.
 func (b *Broker) Verdict(ctx context.Context, query ...Query) (Verdict, error) {
 	if len(query) > 1 {
 		return Verdict{}, fmt.Errorf("%d queries for one verdict: want at most 1", len(query))

@@ -30,6 +30,7 @@ var allowedImports = map[string][]string{
 	"internal/certificate": nil,
 	"internal/sasl":        nil,
 	"internal/log":         {"internal/recordbatch"},
+	"internal/identity":    {"internal/recordbatch"},
 	"internal/config":      {"internal/recordbatch"},
 
 	forAll: nil,
@@ -47,7 +48,7 @@ var allowedImports = map[string][]string{
 	"internal/gateway":      {"internal/cluster", "internal/wire", "internal/producer", "internal/recordbatch", "internal/readback", "internal/upstream"},
 	"internal/readback":     {"internal/wire", "internal/recordbatch"},
 	"internal/journal":      {"internal/wire", "internal/recordbatch", "internal/producer", "internal/readback", "internal/verdict"},
-	"internal/verdict":      {"internal/wire", "internal/recordbatch", "internal/producer"},
+	"internal/verdict":      {"internal/identity", "internal/wire", "internal/recordbatch", "internal/producer"},
 
 	// The connections of the gateway to a real cluster.
 	"internal/upstream": {"internal/fault", "internal/wire"},
@@ -57,7 +58,7 @@ var allowedImports = map[string][]string{
 	// It has only a Kafka client.
 	"internal/admin": nil,
 
-	"internal/scenario": {"internal/fault", "internal/cluster", "internal/config"},
+	"internal/scenario": {"internal/identity", "internal/fault", "internal/cluster", "internal/config"},
 	"internal/web":      {"internal/admin", "internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	"":              {anyInternal},

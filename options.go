@@ -36,7 +36,7 @@ type config struct {
 	topics      []broker.Topic
 	rules       []fault.Rule
 	seed        uint64
-	identity    verdict.Identity
+	criteria    verdict.Criteria
 	ordered     bool
 	expected    map[string]uint64 // number of records by topic
 	verdictWait time.Duration
@@ -263,12 +263,33 @@ func UnknownProducer(policy string) Option {
 	}
 }
 
-// Identity names the part of a record that identifies it: "key", "value" or "header=NAME". The verdict then
-// reports two records with the same one as duplicates.
+// Identity names the part of a record that identifies it: "key", "value", "header=NAME", or a field of a JSON value
+// such as "field=order.id". The verdict then reports two records with the same one as duplicates.
+//
+// After "TOPIC:" it applies only to that topic, as in "orders:key", and takes precedence over one for all topics. The
+// topic may be a pattern as for Ignore. Identity may be given more than once.
 func Identity(part string) Option {
 	return func(c *config) (err error) {
-		c.identity, err = verdict.ParseIdentity(part)
+		c.criteria.Identity, err = c.criteria.Identity.With(part)
 		return err
+	}
+}
+
+// Expect sets the delivery guarantee that the verdict and Broker.Check demand: "exactly-once", the default, or
+// "at-least-once". At least once, duplicates are reported and do not fail.
+func Expect(guarantee string) Option {
+	return func(c *config) (err error) {
+		c.criteria.Expect, err = verdict.ParsePromise(guarantee)
+		return err
+	}
+}
+
+// Ignore leaves the topics that match a pattern of path.Match out of the verdict, such as "*-changelog". A verdict that
+// asks for a topic by name still judges it. Ignore may be given more than once.
+func Ignore(pattern string) Option {
+	return func(c *config) error {
+		c.criteria.Ignore = append(slices.Clip(c.criteria.Ignore), pattern)
+		return verdict.CheckIgnore(pattern)
 	}
 }
 
@@ -345,8 +366,8 @@ func IdleTimeout(d time.Duration) Option {
 	}
 }
 
-// Scenario reads options from a YAML file: the seed, the number of brokers, topics, fault rules, the identity and
-// the policy for unknown producers. The key expect has no effect here.
+// Scenario reads options from a YAML file: the seed, the number of brokers, topics, fault rules, what is expected, the
+// ignored topics, identities and the policy for unknown producers. "expect: nothing" has no effect here.
 func Scenario(path string) Option {
 	return func(c *config) error {
 		s, err := scenario.Read(path)

@@ -76,7 +76,7 @@ func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker
 	}
 	t.Cleanup(func() { b.Close() })
 	test(t, b)
-	b.CheckExactlyOnce(t)
+	b.Check(t)
 	return b.Workload()
 }
 
@@ -84,7 +84,7 @@ func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, cell Cell, test func(
 	b := RunT(t, append([]Option{Fault(cell.Rule)}, c.options...)...) // first, so that no other rule hides a request
 	test(t, b)
 	b.ExpectWorkload(w)
-	b.CheckExactlyOnce(t)
+	b.Check(t)
 }
 
 func (c *sweepConfig) includes(cell Cell) bool {

@@ -48,20 +48,36 @@ func RunT(t TB, options ...Option) *Broker {
 // records that a client may still send again, see VerdictWait.
 func (b *Broker) CheckExactlyOnce(t TB, topics ...string) {
 	t.Helper()
-	v, err := b.Verdict(context.Background(), Query{Topics: topics, Wait: b.verdictWait, Final: true})
+	b.check(t, verdict.PromiseExactlyOnce, topics)
+}
+
+// Check is like CheckExactlyOnce, but demands the guarantee of the option Expect. It logs the duplicates that
+// "at-least-once" allows.
+func (b *Broker) Check(t TB, topics ...string) {
+	t.Helper()
+	b.check(t, "", topics)
+}
+
+func (b *Broker) check(t TB, expect verdict.Promise, topics []string) {
+	t.Helper()
+	v, err := b.Verdict(context.Background(), Query{Topics: topics, Wait: b.verdictWait, Final: true, Expect: expect})
 	if err != nil {
 		t.Fatalf("fencepost: %v", err)
 	}
-	if len(v.Topics) == 0 && len(topics) == 0 {
+	if len(v.Topics) == 0 && len(v.Ignored) > 0 {
+		t.Errorf("%s (seed %d)", verdict.AllIgnored, b.seed)
+	} else if len(v.Topics) == 0 && len(topics) == 0 {
 		t.Errorf("nothing was produced (seed %d)", b.seed)
 	}
-	if len(v.Topics) > 0 && v.State == ExactlyOnce && !v.Stored() {
+	if len(v.Topics) > 0 && v.State.Passed() && !v.Stored() {
 		t.Errorf("%s (seed %d)", verdict.NothingStored, b.seed)
 	}
 	produced := map[string]bool{}
 	for _, topic := range v.Topics {
 		produced[topic.Name] = true
-		if topic.State != ExactlyOnce {
+		if topic.State == AtLeastOnce {
+			t.Logf("%s", strings.TrimSuffix(topic.String(), "\n"))
+		} else if topic.State != ExactlyOnce {
 			t.Errorf("%s", strings.TrimSuffix(topic.String(), "\n"))
 		}
 	}

@@ -27,6 +27,7 @@ import (
 // Values of --expect, --output and --tls.
 const (
 	expectExactlyOnce = "exactly-once"
+	expectAtLeastOnce = "at-least-once"
 	expectNothing     = "nothing"
 	outputText        = "text"
 	outputJSON        = "json"
@@ -56,7 +57,9 @@ type commonFlags struct {
 	topics          []string
 	seed            uint64
 	unknownProducer string
-	identity        string
+	expect          string // each command registers it, because only the root command knows nothing
+	ignore          []string
+	identity        []string
 	records         recordsFlag
 	ordered         bool
 	tls             string
@@ -72,7 +75,8 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	flags.StringVar(&f.upstreamConfig, "upstream-config", "", "connect to the real cluster with the properties in `FILE`, as those of Kafka clients")
 	flags.StringVar(&f.scenario, "scenario", "", "read options from a YAML `FILE`; flags override it")
 	flags.Var(&f.records, "records", "expect `TOPIC=N` records at the end; repeatable; 0 if the program writes nothing")
-	flags.StringVar(&f.identity, "identity", "", "report records with the same `key|value|header=NAME` as duplicates")
+	flags.StringArrayVar(&f.ignore, "ignore", nil, "do not judge the topics that match `PATTERN`, such as '*-changelog'; repeatable")
+	flags.StringArrayVar(&f.identity, "identity", nil, "report records with the same `[TOPIC:]PART` as duplicates: key, value, header=NAME or field=order.id; repeatable")
 	flags.BoolVar(&f.ordered, "ordered", false, "report records that are not in the order in which the client sent them")
 	flags.StringVar(&f.unknownProducer, "unknown-producer", "reject", "`reject|accept` the first batch of a producer if it does not begin at sequence 0; Apache Kafka accepts it")
 	flags.Uint64Var(&f.seed, "seed", defaultSeed, seedUsage)
@@ -102,8 +106,14 @@ func (f *commonFlags) options(changed func(flag string) bool) (o []fencepost.Opt
 	if changed("unknown-producer") {
 		o = append(o, fencepost.UnknownProducer(f.unknownProducer))
 	}
-	if changed("identity") {
-		o = append(o, fencepost.Identity(f.identity))
+	if changed("expect") && f.expect != expectNothing {
+		o = append(o, fencepost.Expect(f.expect))
+	}
+	for _, pattern := range f.ignore {
+		o = append(o, fencepost.Ignore(pattern))
+	}
+	for _, part := range f.identity {
+		o = append(o, fencepost.Identity(part))
 	}
 	if f.ordered {
 		o = append(o, fencepost.Ordered())
@@ -188,7 +198,6 @@ type rootFlags struct {
 	maxConnections int
 	idleTimeout    time.Duration
 	settle         time.Duration
-	expect         string
 	output         string
 	reportFile     string
 	ready          string
@@ -208,7 +217,7 @@ func (f *rootFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.http, "http", defaultHTTP, "serve the page, the HTTP API and metrics at `ADDR`, or off")
 	flags.BoolVar(&f.autoCreate, "auto-create", true, "create topics when a client first asks for them")
 	flags.IntVar(&f.partitions, "partitions", 1, "default number of partitions of a topic")
-	flags.StringVar(&f.expect, "expect", expectExactlyOnce, "expect `exactly-once|nothing`; with nothing, the report does not affect the exit code")
+	flags.StringVar(&f.expect, "expect", expectExactlyOnce, "expect `exactly-once|at-least-once|nothing`; at least once, duplicates do not fail; with nothing, the report does not affect the exit code")
 	flags.StringVar(&f.output, "output", outputText, "print the report as `text|json`")
 	flags.StringVar(&f.reportFile, "report", "", "write the report to `FILE`")
 	flags.StringVar(&f.ready, "ready", "", "print one line of `json` with the addresses once the broker serves, and nothing else to standard output; the default is free ports")
@@ -233,7 +242,7 @@ func defaultMaxConnections() int {
 // options returns the options of the broker.
 func (f *rootFlags) options(cmd *cobra.Command) ([]fencepost.Option, error) {
 	changed := cmd.Flags().Changed
-	if err := checkChoice("--expect", f.expect, expectExactlyOnce, expectNothing); err != nil {
+	if err := checkChoice("--expect", f.expect, expectExactlyOnce, expectAtLeastOnce, expectNothing); err != nil {
 		return nil, err
 	}
 	if err := checkChoice("--output", f.output, outputText, outputJSON); err != nil {

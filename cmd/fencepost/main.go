@@ -81,7 +81,7 @@ func (c exitCode) asError() error {
 
 func verdictExitCode(v fencepost.Verdict) exitCode {
 	switch v.State {
-	case fencepost.ExactlyOnce:
+	case fencepost.ExactlyOnce, fencepost.AtLeastOnce:
 		return exitOK
 	case fencepost.Pending:
 		return exitPending

@@ -39,7 +39,7 @@ A test in any language can start it with --ready json --exit-on-eof, and then us
 the HTTP API: see docs/embedding.md.
 
 Exit codes:
-  0  every record was written exactly once, and every fault rule fired
+  0  every record was written exactly once, or as --expect says, and every fault rule fired
   1  otherwise, or if the program succeeded and no record is stored
   2  invalid flags, or an address or a file that cannot be used
 If the report is good but the program fails, the exit code is the program's.`,
@@ -251,6 +251,8 @@ func nothingStoredHint(v fencepost.Verdict, code exitCode, connected bool, fault
 		return ""
 	case len(v.Topics) > 0 && code == exitOK: // --records expects none
 		return ""
+	case len(v.Ignored) > 0:
+		return verdict.AllIgnored
 	case fired >= 0:
 		return fmt.Sprintf("the program produced nothing after %q: its client may have given up, or needs --topic NAME because it does not create topics", faults[fired].Rule)
 	case connected:

@@ -79,6 +79,7 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 	flags.DurationVar(&f.timeout, "timeout", time.Minute, "kill the program after this time")
 	flags.DurationVar(&f.delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must be longer than the request timeout of the program")
 	flags.StringVar(&f.output, "output", outputText, "print `text|json|junit`")
+	flags.StringVar(&f.expect, "expect", expectExactlyOnce, "expect `exactly-once|at-least-once`; at least once, duplicates do not break a cell")
 	f.commonFlags.register(flags, defaultSweepSeed, "seed of all random choices")
 }
 
@@ -94,6 +95,9 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if err := checkChoice("--output", f.output, outputText, outputJSON, outputJUnit); err != nil {
+		return err
+	}
+	if err := checkChoice("--expect", f.expect, expectExactlyOnce, expectAtLeastOnce); err != nil {
 		return err
 	}
 	if f.delay <= 0 || f.parallel < 1 {
@@ -171,7 +175,7 @@ func (s *sweeper) runWithoutFaults() error {
 		return fmt.Errorf("even without faults the program did not end within %s:\n%s", s.flags.timeout, r.output)
 	case r.code != exitOK:
 		return fmt.Errorf("even without faults the program ended with exit code %d:\n%s", r.code, r.output)
-	case v.State != fencepost.ExactlyOnce:
+	case !v.State.Passed():
 		return fmt.Errorf("even without faults not every record is written exactly once:\n%s", strings.TrimSuffix(v.String(), "\n"))
 	}
 	s.seed, s.workload = b.Seed(), b.Workload()
@@ -232,7 +236,15 @@ func (s *sweeper) repeatFlags() string {
 	add("upstream", f.upstream)
 	add("upstream-config", f.upstreamConfig)
 	add("scenario", f.scenario)
-	add("identity", f.identity)
+	if s.changed("expect") {
+		add("expect", f.expect)
+	}
+	for _, pattern := range f.ignore {
+		add("ignore", pattern)
+	}
+	for _, part := range f.identity {
+		add("identity", part)
+	}
 	for _, topic := range slices.Sorted(maps.Keys(s.workload.Records)) {
 		if !strings.Contains(topic, s.run) { // else the topic has another name in each run
 			add("records", fmt.Sprintf("%s=%d", topic, s.workload.Records[topic]))
@@ -265,7 +277,7 @@ func (s *sweeper) runCell(c fencepost.Cell) (r cellResult) {
 			break
 		}
 	}
-	r.Breaks = breaks(r, s.allowed)
+	r.Breaks = !r.kept && breaks(r, s.allowed)
 	return r
 }
 
@@ -295,6 +307,7 @@ func (s *sweeper) tryCell(c fencepost.Cell) cellResult {
 	}
 	fired, _ := b.Fired(c.Rule)
 	r.Outcome = outcomeOfRun(result, v, fired)
+	r.kept = v.State == fencepost.AtLeastOnce && r.Outcome != hung && result.code == exitOK
 	r.Report = strings.TrimSuffix(v.String(), "\n")
 	switch r.Outcome {
 	case hung:

@@ -78,6 +78,8 @@ type cellResult struct {
 	Seconds  float64 `json:"seconds"`
 	Report   string  `json:"report"`
 	Output   string  `json:"output"` // the end of what the program printed
+
+	kept bool // --expect allows the findings
 }
 
 // An allowance is a value of --allow: cells that may break.

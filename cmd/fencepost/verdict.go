@@ -13,7 +13,8 @@ func newVerdict() *cobra.Command {
 	var c client
 	var wait time.Duration
 	var final, ordered bool
-	var records []string
+	var expect string
+	var records, ignore []string
 	cmd := &cobra.Command{
 		Use:   "verdict [TOPIC...]",
 		Short: "Ask a running broker whether every record was written exactly once",
@@ -24,7 +25,10 @@ Exit codes:
   1  no; with --final also if nothing was produced, or if a fault rule never fired
   3  not decided, because a client may still send a record again`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			query := url.Values{"topic": args, "records": records}
+			query := url.Values{"topic": args, "records": records, "ignore": ignore}
+			if expect != "" {
+				query.Set("expect", expect)
+			}
 			if wait > 0 {
 				query.Set("wait", wait.String())
 			}
@@ -50,6 +54,8 @@ Exit codes:
 	flags.DurationVar(&wait, "wait", 0, "wait up to `DURATION` for records that a client may still send again")
 	flags.BoolVar(&final, "final", false, "all clients have ended: do not wait for records that are sent again")
 	flags.StringArrayVar(&records, "records", nil, "expect `TOPIC=N` records; repeatable")
+	flags.StringVar(&expect, "expect", "", "expect `exactly-once|at-least-once` (default: as the broker does)")
+	flags.StringArrayVar(&ignore, "ignore", nil, "do not judge the topics that match `PATTERN`; repeatable")
 	flags.BoolVar(&ordered, "ordered", false, "report records that are not in the order in which the client sent them")
 	return cmd
 }

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -112,7 +113,11 @@ func fill(s *setup, records int) {
 func BenchmarkVerdict(b *testing.B) {
 	for _, id := range []verdict.Identity{verdict.IdentityNone, verdict.IdentityValue} {
 		b.Run("identity="+string(id), func(b *testing.B) {
-			s := newSetup(b, Options{Identity: id}, "disconnect after produce sequence=5000")
+			set, err := identity.Set{}.With(string(id))
+			if err != nil {
+				b.Fatal(err)
+			}
+			s := newSetup(b, Options{Criteria: verdict.Criteria{Identity: set}}, "disconnect after produce sequence=5000")
 			fill(s, 5_000_000)
 			b.ReportAllocs()
 			for b.Loop() {

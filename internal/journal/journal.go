@@ -35,7 +35,7 @@ const (
 // Options configure a Journal. The zero value is ready to use.
 type Options struct {
 	Seed         uint64           // of the fault rules; reports name it
-	Identity     verdict.Identity // the part of a record that occurs only once
+	Criteria     verdict.Criteria // until ResetAll
 	Ordered      bool             // see verdict.Query; for all verdicts
 	Shared       bool             // other programs may write to the topics without this journal
 	RecentEvents int              // recent events that are kept; below 1: DefaultRecentEvents
@@ -66,7 +66,7 @@ type Journal struct {
 
 // state is what Reset replaces, besides the tracker.
 type state struct {
-	identity      verdict.Identity // does not change
+	criteria      verdict.Criteria // does not change
 	began         time.Time        // of the last Reset; zero for none
 	events        eventLog
 	partitions    map[wire.TopicPartition]*partition
@@ -100,33 +100,33 @@ func New(next wire.Handler, o Options) *Journal {
 		next:      next,
 		options:   o,
 		scans:     make(chan struct{}, maxScans),
-		state:     newState(o, o.Identity),
+		state:     newState(o, o.Criteria),
 		tracker:   verdict.New(o.Seed, o.RetryTimeout),
 		countFrom: make(map[wire.TopicPartition]int64),
 	}
 }
 
-func newState(o Options, id verdict.Identity) *state {
-	return &state{identity: id, events: eventLog{ring: make([]Event, o.RecentEvents), maxNotable: maxNotable}, partitions: make(map[wire.TopicPartition]*partition), fired: make(map[string]time.Time)}
+func newState(o Options, c verdict.Criteria) *state {
+	return &state{criteria: c, events: eventLog{ring: make([]Event, o.RecentEvents), maxNotable: maxNotable}, partitions: make(map[wire.TopicPartition]*partition), fired: make(map[string]time.Time)}
 }
 
 // Reset forgets everything but the expected numbers of records, as between two tests.
 // Requests that have already arrived are ignored. Subscribers stay, and see events numbered
 // from 1 again.
-func (j *Journal) Reset() { j.withLock(func() { j.resetLocked(j.state.identity) }) }
+func (j *Journal) Reset() { j.withLock(func() { j.resetLocked(j.state.criteria) }) }
 
-func (j *Journal) resetLocked(id verdict.Identity) {
+func (j *Journal) resetLocked(c verdict.Criteria) {
 	for tp, p := range j.state.partitions {
 		j.countFrom[tp] = max(j.countFrom[tp], p.end)
 	}
-	j.state = newState(j.options, id)
+	j.state = newState(j.options, c)
 	j.state.began = time.Now()
 	j.tracker.Reset()
 }
 
 // ResetAll is like Reset after all records were deleted, and maybe their topics. It also forgets the
-// expected numbers of records, and sets the part of a record that occurs only once.
-func (j *Journal) ResetAll(ctx context.Context, id verdict.Identity) {
+// expected numbers of records, and sets the criteria.
+func (j *Journal) ResetAll(ctx context.Context, c verdict.Criteria) {
 	j.Reset()
 	var since map[wire.TopicPartition]int64
 	j.withLock(func() { since = maps.Clone(j.countFrom) })
@@ -138,7 +138,7 @@ func (j *Journal) ResetAll(ctx context.Context, id verdict.Identity) {
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.resetLocked(id) // without what was produced since the first reset
+	j.resetLocked(c) // without what was produced since the first reset
 	j.countFrom = since
 	j.tracker.ResetAll()
 }
@@ -281,10 +281,10 @@ func (j *Journal) withLock(do func()) {
 	do()
 }
 
-// identity is the part of a record that occurs only once.
-func (j *Journal) identity() (id verdict.Identity) {
-	j.withLock(func() { id = j.state.identity })
-	return id
+// Criteria returns what the user has said about the records.
+func (j *Journal) Criteria() (c verdict.Criteria) {
+	j.withLock(func() { c = j.state.criteria })
+	return c
 }
 
 // pauseLocked lets others have the lock for a moment.

@@ -169,7 +169,7 @@ func (d *deliveries) judge(ctx context.Context, reply *wire.Reply) {
 	}
 	uncertain := d.record(reply)
 	for _, q := range uncertain {
-		records, err := d.state.identity.HashRecords(q.batch.Raw, q.batch.Header.NumRecords)
+		records, err := d.state.criteria.IdentityOf(q.batch.Topic).HashRecords(q.batch.Raw, q.batch.Header.NumRecords)
 		if err != nil {
 			records = verdict.Unreadable(&q.batch.Header)
 		}
@@ -393,13 +393,13 @@ func (j *Journal) judgeUnread(req *wire.Request, produce *kmsg.ProduceRequest) {
 	if id := produce.TransactionID; id != nil {
 		j.withLock(func() { x = j.transactionLocked(*id, req, a.at) })
 	}
-	identity := j.identity()
+	criteria := j.Criteria()
 	for i := range req.Batches {
 		b := &req.Batches[i]
 		if b.Err != nil || b.Topic == "" {
 			continue
 		}
-		records, err := identity.HashRecords(b.Raw, b.Header.NumRecords)
+		records, err := criteria.IdentityOf(b.Topic).HashRecords(b.Raw, b.Header.NumRecords)
 		if err != nil {
 			continue
 		}
@@ -457,7 +457,7 @@ func (d *deliveries) readBack(ctx context.Context, at *verdict.Delivery) (record
 	ctx = context.WithoutCancel(ctx) // the log is read also after a crash
 	log := d.journal.ReadBack(at.Topic, false)
 	log.EachBatch(ctx, at.Partition, at.Offset, at.Offset+1, func(b *kmsg.RecordBatch, raw []byte) (err error) { //nolint:errcheck // then ok is false
-		records, err = d.state.identity.HashRecords(raw, b.NumRecords)
+		records, err = d.state.criteria.IdentityOf(at.Topic).HashRecords(raw, b.NumRecords)
 		ok = err == nil
 		return err
 	})

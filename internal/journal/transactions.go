@@ -237,7 +237,7 @@ func (j *Journal) findMarker(ctx context.Context, x *verdict.Transaction) (m mar
 
 // addInDoubt judges the records of a transaction that is not certainly committed, although its client may believe it.
 func (j *Journal) addInDoubt(ctx context.Context, x *verdict.Transaction) {
-	unreadable, _ := j.readTransaction(context.WithoutCancel(ctx), x, j.identity(), func(d verdict.Delivery, records verdict.Records) {
+	unreadable, _ := j.readTransaction(context.WithoutCancel(ctx), x, j.Criteria().IdentityOf, func(d verdict.Delivery, records verdict.Records) {
 		j.withLock(func() { j.tracker.AddInDoubt(x, d, records) })
 	})
 	j.withLock(func() { j.tracker.SetUnreadable(x, unreadable) })
@@ -245,7 +245,7 @@ func (j *Journal) addInDoubt(ctx context.Context, x *verdict.Transaction) {
 
 // readTransaction calls yield for each batch of a transaction. It returns the ranges that it could not read completely: those from
 // which retention or DeleteRecords has removed records, or all after an error.
-func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, id verdict.Identity, yield func(verdict.Delivery, verdict.Records)) (unreadable []verdict.Range, err error) {
+func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, id func(topic string) verdict.Identity, yield func(verdict.Delivery, verdict.Records)) (unreadable []verdict.Range, err error) {
 	x = j.snapshot(x)
 	for _, in := range x.Ranges {
 		log, hasFirst := j.ReadBack(in.Topic, false), false
@@ -254,7 +254,7 @@ func (j *Journal) readTransaction(ctx context.Context, x *verdict.Transaction, i
 			if b.ProducerID != x.ProducerID() || recordbatch.IsControl(b.Attributes) {
 				return nil
 			}
-			records, err := id.HashRecords(raw, b.NumRecords)
+			records, err := id(in.Topic).HashRecords(raw, b.NumRecords)
 			if err == nil {
 				yield(verdict.Delivery{Topic: in.Topic, Partition: in.Partition, Sequence: b.FirstSequence, Offset: b.FirstOffset}, records)
 			}

@@ -53,15 +53,20 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, 
 	}
 	j.checkKeptInput(ctx, x)
 	var again *verdict.Rewrites // nil if the log need not be searched
-	id, reprocessed := j.identity(), false
+	id, reprocessed := j.Criteria().IdentityOf, false
 	j.withLock(func() {
 		x.TimedOut = m.found
 		if m.found && x.WantsAbort() && !j.tracker.ConfirmAbort(x) {
 			return
 		}
 		reprocessed = j.tracker.Reprocessed(x)
-		if (reprocessed || x.MaybeReprocessed) && id == verdict.IdentityNone || reprocessed && id == verdict.IdentityValue {
-			id = verdict.IdentityKey // the values may differ
+		given, maybeReprocessed := id, x.MaybeReprocessed
+		id = func(topic string) verdict.Identity {
+			id := given(topic)
+			if (reprocessed || maybeReprocessed) && id == verdict.IdentityNone || reprocessed && id == verdict.IdentityValue {
+				return verdict.IdentityKey // the values may differ
+			}
+			return id
 		}
 		again = j.tracker.NewRewrites(x, id)
 	})
@@ -105,7 +110,7 @@ func (j *Journal) checkTransaction(ctx context.Context, x *verdict.Transaction, 
 // retention may remove both before a verdict is asked for.
 func (j *Journal) checkRepeatedBy(ctx context.Context, failed, next *verdict.Transaction) {
 	var again *verdict.Rewrites
-	id := j.identity()
+	id := j.Criteria().IdentityOf
 	j.withLock(func() { again = j.tracker.NewRewrites(failed, id) })
 	if unreadable, _ := j.readTransaction(ctx, failed, id, func(d verdict.Delivery, records verdict.Records) { again.Add(d.Topic, records) }); unreadable != nil {
 		return
@@ -119,7 +124,7 @@ func (j *Journal) checkRepeatedBy(ctx context.Context, failed, next *verdict.Tra
 // checkKeptInput compares keys to decide whether the program kept the input of a failed transaction in memory, see verdict.Overlap.
 func (j *Journal) checkKeptInput(ctx context.Context, failed *verdict.Transaction) {
 	var o *verdict.Overlap
-	id := j.identity()
+	id := j.Criteria().IdentityOf
 	if j.withLock(func() { o = failed.NewOverlap(id) }); o == nil {
 		return
 	}

@@ -1,9 +1,11 @@
 package journal
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
@@ -26,8 +28,11 @@ const maxScans = 2
 const maxCompared = 1_000_000
 
 // Verdict draws the verdict on the topics that q names. Before, it waits up to a second
-// for the Produce requests that are being handled. The error is that of ctx.
+// for the Produce requests that are being handled. The error is that of ctx, or says what is invalid in q.
 func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report, error) {
+	if err := q.Check(); err != nil {
+		return verdict.Report{}, err
+	}
 	began := time.Now()
 	if q.Wait > 0 && len(j.Topics()) > 0 {
 		q.Asked = began // else it waits for the first records
@@ -76,7 +81,7 @@ func wait(ctx context.Context, d time.Duration) {
 // countEqual counts the stored records that equal those that were probably written again. It reports whether there are any
 // that it had not counted before. Then the report has to be drawn again.
 func (j *Journal) countEqual(ctx context.Context, r *verdict.Report, final bool) (counted bool) {
-	if r.State != verdict.NotExactlyOnce && !final || j.identity() != verdict.IdentityNone || j.beginScan(ctx) != nil {
+	if r.State != verdict.NotExactlyOnce && r.State != verdict.AtLeastOnce && !final || j.beginScan(ctx) != nil {
 		return false
 	}
 	defer j.endScan()
@@ -85,7 +90,7 @@ func (j *Journal) countEqual(ctx context.Context, r *verdict.Report, final bool)
 		var tracked *verdict.Tracked
 		var equal *verdict.EqualRecords
 		j.withLock(func() {
-			if tracked = j.tracker.Topic(t.Name); tracked != nil {
+			if tracked = j.tracker.Topic(t.Name); tracked != nil && j.state.criteria.IdentityOf(t.Name) == verdict.IdentityNone {
 				equal = tracked.Uncounted(final)
 			}
 		})
@@ -130,6 +135,7 @@ func (j *Journal) report(q verdict.Query, upTo uint64, final bool) verdict.Repor
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	q.Final, q.Ordered = final || j.closed, q.Ordered || j.options.Ordered
+	q.Expect, q.Ignore = cmp.Or(q.Expect, j.state.criteria.Expect), slices.Concat(q.Ignore, j.state.criteria.Ignore)
 	r := j.tracker.Report(q, time.Now(), j.inFlight.topics(upTo), j.pauseLocked)
 	j.state.cluster.addTo(&r)
 	for i := range r.Topics {
@@ -147,9 +153,9 @@ func (j *Journal) report(q verdict.Query, upTo uint64, final bool) verdict.Repor
 // judgeIdentity looks for records that have the same identity. If none is set and a fault has fired, the final verdict
 // has a note on records that may be repeated.
 func (j *Journal) judgeIdentity(ctx context.Context, q verdict.Query, r *verdict.Report) error {
-	id, fired := j.identity(), false
+	criteria, fired := j.Criteria(), false
 	j.withLock(func() { fired = len(j.state.fired) > 0 || j.state.cluster.ClusterCounts != verdict.ClusterCounts{} })
-	if id == verdict.IdentityNone && !(fired && q.Final) {
+	if criteria.Identity.Empty() && !(fired && q.Final) {
 		return nil
 	}
 	if err := j.beginScan(ctx); err != nil {
@@ -158,8 +164,9 @@ func (j *Journal) judgeIdentity(ctx context.Context, q verdict.Query, r *verdict
 	defer j.endScan()
 	for i := range r.Topics {
 		t := &r.Topics[i]
+		id := criteria.IdentityOf(t.Name)
 		if id == verdict.IdentityNone {
-			if t.Deleted || t.Counts.Records > maxCompared {
+			if !fired || !q.Final || t.Deleted || t.Counts.Records > maxCompared {
 				continue
 			}
 			repeats := t.NewRepeats()

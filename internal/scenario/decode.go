@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/config"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
@@ -167,6 +169,15 @@ func (d *decoder) list(n ast.Node, decode func(ast.Node)) {
 	}
 }
 
+// oneOrList is like list, and also takes a single value.
+func (d *decoder) oneOrList(n ast.Node, decode func(ast.Node)) {
+	if _, ok := n.(*ast.SequenceNode); ok {
+		d.list(n, decode)
+	} else {
+		decode(n)
+	}
+}
+
 func (d *decoder) integer(n ast.Node, low, high uint64) uint64 {
 	text, _ := scalar(n)
 	i, err := strconv.ParseUint(text, 10, 64)
@@ -198,8 +209,13 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		field{"faults", func(n ast.Node) {
 			d.list(n, func(n ast.Node) { s.Faults = append(s.Faults, d.rule(n, s.Faults)) })
 		}},
-		field{"expect", func(n ast.Node) { s.Expect = d.oneOf(n, ExpectExactlyOnce, ExpectNothing) }},
-		field{"identity", func(n ast.Node) { s.Identity = d.identity(n) }},
+		field{"expect", func(n ast.Node) { s.Expect = d.oneOf(n, ExpectExactlyOnce, ExpectAtLeastOnce, ExpectNothing) }},
+		field{"ignore", func(n ast.Node) {
+			d.oneOrList(n, func(n ast.Node) { s.Ignore = append(s.Ignore, d.pattern(n)) })
+		}},
+		field{"identity", func(n ast.Node) {
+			d.oneOrList(n, func(n ast.Node) { s.Identity = append(s.Identity, d.identity(n)) })
+		}},
 		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
 	)
 	return s
@@ -286,12 +302,20 @@ func (d *decoder) rule(n ast.Node, others []fault.Rule) fault.Rule {
 	return rule
 }
 
-// identity decodes the field identity: key, value or header=NAME.
+// identity decodes [TOPIC:]IDENTITY. Only a topic can have none, as an exception to the identity of all topics.
 func (d *decoder) identity(n ast.Node) string {
 	text, _ := scalar(n)
-	header, isHeader := strings.CutPrefix(text, IdentityHeader)
-	if text != IdentityKey && text != IdentityValue && (!isHeader || header == "") {
-		d.unexpected(n, "key, value or header=NAME", fault.Suggest(text, []string{IdentityKey, IdentityValue}))
+	if _, err := (identity.Set{}).With(text); err != nil || text == "" || text == "none" {
+		d.unexpected(n, identity.Want, fault.Suggest(text, []string{string(identity.Key), string(identity.Value)}))
+	}
+	return text
+}
+
+// pattern decodes a pattern of topics.
+func (d *decoder) pattern(n ast.Node) string {
+	text, _ := scalar(n)
+	if _, err := path.Match(text, ""); err != nil || text == "" {
+		d.unexpected(n, `a topic, or a pattern in quotes such as "*-changelog"`, "")
 	}
 	return text
 }

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/identity"
 )
 
 // Describe says in plain English what the scenario does, in several lines.
@@ -36,12 +38,13 @@ func (s *Scenario) Describe() string {
 	switch s.Expect {
 	case ExpectExactlyOnce:
 		section("expect", "every record is stored exactly once and was acknowledged")
+	case ExpectAtLeastOnce:
+		section("expect", "no record is lost; duplicates are reported and do not fail")
 	case ExpectNothing:
 		section("expect", "nothing: the run never fails because of the verdict")
 	}
-	if s.Identity != "" {
-		section("identity", "records with the same "+strings.Replace(s.Identity, "=", " ", 1)+" are equal")
-	}
+	section("ignore", s.Ignore...)
+	section("identity", s.Identity.describe()...)
 	switch s.UnknownProducer {
 	case RejectUnknown:
 		section("producers", "the first batch of a producer in a partition must begin at sequence 0")
@@ -49,6 +52,21 @@ func (s *Scenario) Describe() string {
 		section("producers", "the first batch of a producer in a partition may begin at any sequence")
 	}
 	return b.String()
+}
+
+func (all Identities) describe() (lines []string) {
+	for _, text := range all {
+		topic, id := identity.Split(text)
+		if topic != "" {
+			topic = " of " + topic
+		}
+		if id == "none" {
+			lines = append(lines, "records"+topic+" have none")
+		} else {
+			lines = append(lines, "records"+topic+" with the same "+identity.Identity(id).Name()+" are equal")
+		}
+	}
+	return lines
 }
 
 func orNone(lines []string) []string {

@@ -13,13 +13,15 @@
 //	faults:
 //	  - disconnect after produce attempt=1 times=all
 //	expect: exactly-once
-//	identity: key
+//	ignore: ["*-changelog"]
+//	identity: [key, "audit:field=order.id"]
 //	unknown-producer: reject
 //
 // The package does not check the names of topics, because the broker does.
 package scenario
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -36,15 +38,9 @@ const (
 
 // Values of Scenario.Expect.
 const (
-	ExpectExactlyOnce = "exactly-once" // every record is stored once and was acknowledged
-	ExpectNothing     = "nothing"      // the run never fails because of the verdict
-)
-
-// Values of Scenario.Identity. The name of a header follows IdentityHeader.
-const (
-	IdentityKey    = "key"
-	IdentityValue  = "value"
-	IdentityHeader = "header="
+	ExpectExactlyOnce = "exactly-once"  // every record is stored once and was acknowledged
+	ExpectAtLeastOnce = "at-least-once" // no record is lost
+	ExpectNothing     = "nothing"       // the run never fails because of the verdict
 )
 
 // Values of Scenario.UnknownProducer.
@@ -60,8 +56,20 @@ type Scenario struct {
 	Topics          []Topic      `json:"topics,omitempty"`
 	Faults          []fault.Rule `json:"faults,omitempty"`
 	Expect          string       `json:"expect,omitempty"`
-	Identity        string       `json:"identity,omitempty"`         // what makes two records equal
+	Ignore          []string     `json:"ignore,omitempty"`           // patterns of topics that are not judged
+	Identity        Identities   `json:"identity,omitempty"`         // what makes two records equal
 	UnknownProducer string       `json:"unknown-producer,omitempty"` // whether a partition accepts a first batch with a sequence above 0
+}
+
+// Identities has values of the form [TOPIC:]IDENTITY.
+type Identities []string
+
+// MarshalJSON writes a single identity without a list.
+func (all Identities) MarshalJSON() ([]byte, error) {
+	if len(all) == 1 {
+		return json.Marshal(all[0])
+	}
+	return json.Marshal([]string(all))
 }
 
 // A Topic is created when the broker starts.

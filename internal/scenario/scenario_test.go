@@ -50,7 +50,7 @@ func TestParse(t *testing.T) {
 			{Name: "audit", Partitions: 3, Configs: map[string]string{"max.message.bytes": "2000000"}, Records: new(uint64(10))},
 		},
 		Faults: []fault.Rule{parsedRule(t, "disconnect after produce attempt=1 times=all")},
-		Expect: ExpectExactlyOnce, Identity: IdentityKey, UnknownProducer: RejectUnknown,
+		Expect: ExpectExactlyOnce, Identity: Identities{"key"}, UnknownProducer: RejectUnknown,
 	}
 	for _, c := range []struct {
 		name, text string
@@ -71,7 +71,10 @@ func TestParse(t *testing.T) {
 			&Scenario{Topics: []Topic{{Name: "a", Configs: map[string]string{"preallocate": "true", "min.cleanable.dirty.ratio": "0.5", "cleanup.policy": "compact", "segment.bytes": "2000000"}}}}},
 		{"a rule over several lines", "faults:\n  - drop after produce\n    topic=a,b\n  - >\n    drop after produce\n    topic=a,b\n",
 			&Scenario{Faults: []fault.Rule{drop, drop}}},
-		{"header", "identity: header=id", &Scenario{Identity: "header=id"}},
+		{"header", "identity: header=id", &Scenario{Identity: Identities{"header=id"}}},
+		{"identities", "identity: [key, 'orders:field=order.id', 'audit:none']", &Scenario{Identity: Identities{"key", "orders:field=order.id", "audit:none"}}},
+		{"at least once", "expect: at-least-once\nignore: audit", &Scenario{Expect: ExpectAtLeastOnce, Ignore: []string{"audit"}}},
+		{"ignored topics", "ignore: [audit, '*-changelog']", &Scenario{Ignore: []string{"audit", "*-changelog"}}},
 		{"alias", "topics:\n  - name: a\n    configs: &c {retention.ms: 1}\n  - name: b\n    configs: *c\n",
 			&Scenario{Topics: []Topic{{Name: "a", Configs: map[string]string{"retention.ms": "1"}}, {Name: "b", Configs: map[string]string{"retention.ms": "1"}}}}},
 	} {
@@ -104,13 +107,13 @@ func TestJSON(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"expects: nothing", `1:1: unknown key "expects": want seed, brokers, topics, faults, expect, identity or unknown-producer; did you mean "expect"?`},
+		{"expects: nothing", `1:1: unknown key "expects": want seed, brokers, topics, faults, expect, ignore, identity or unknown-producer; did you mean "expect"?`},
 		{"seed: -1", `1:7: unexpected "-1": want a whole number from 0 to 18446744073709551615`},
 		{"brokers: 10", `1:10: unexpected "10": want a whole number from 1 to 9`},
 		{"seed: [1]", `1:7: unexpected sequence: want a whole number from 0 to 18446744073709551615`},
-		{"expect: exactlyonce", `1:9: unexpected "exactlyonce": want exactly-once or nothing; did you mean "exactly-once"?`},
-		{"identity: kee", `1:11: unexpected "kee": want key, value or header=NAME; did you mean "key"?`},
-		{"identity: header=", `1:11: unexpected "header=": want key, value or header=NAME`},
+		{"expect: exactlyonce", `1:9: unexpected "exactlyonce": want exactly-once, at-least-once or nothing; did you mean "exactly-once"?`},
+		{"identity: kee", `1:11: unexpected "kee": want key, value, header=NAME or field=PATH, or for one topic TOPIC:key and so on; did you mean "key"?`},
+		{"identity: header=", `1:11: unexpected "header=": want key, value, header=NAME or field=PATH, or for one topic TOPIC:key and so on`},
 		{"unknown-producer: maybe", `1:19: unexpected "maybe": want reject or accept`},
 		{"topics: orders", `1:9: unexpected "orders": want a list, with "- " before each value`},
 		{"topics:\n  - orders:0", `2:5: unexpected "orders:0": want NAME or NAME:PARTITIONS, with 1 to 10000 partitions`},
@@ -125,14 +128,14 @@ func TestParseErrors(t *testing.T) {
 		{"faults:\n  - drop aftr produce", `2:5: fault "drop aftr produce", column 6: unexpected "aftr": want before or after; did you mean "after"?`},
 		{"faults:\n  - drop: x", `2:5: unexpected mapping: want a fault rule, such as disconnect after produce; in quotes if it contains a colon`},
 		{"faults:\n  - drop after produce name=a\n  - drop after fetch name=a", `3:5: a second fault rule with name=a`},
-		{"orders", `1:1: unexpected "orders": want the keys seed, brokers, topics, faults, expect, identity or unknown-producer`},
+		{"orders", `1:1: unexpected "orders": want the keys seed, brokers, topics, faults, expect, ignore, identity or unknown-producer`},
 		{"topics: *orders", `1:10: unknown alias "orders": want an anchor &orders before it`},
 		{"seed: 1\n---\nseed: 2", `3:1: a second document: want one scenario in a file`},
 		{"seed: 1\nseed: 2", `2:1: mapping key "seed" already defined at [1:1]`},
 		{"topics:\n\t- a", "2:1: found character '\t' that cannot start any token"},
 		{"topics: [a", `1:9: sequence end token ']' not found`},
-		{"sed: 1\nexpect: all", "1:1: unknown key \"sed\": want seed, brokers, topics, faults, expect, identity or unknown-producer; did you mean \"seed\"?\n" +
-			`a.yaml:2:9: unexpected "all": want exactly-once or nothing`},
+		{"sed: 1\nexpect: all", "1:1: unknown key \"sed\": want seed, brokers, topics, faults, expect, ignore, identity or unknown-producer; did you mean \"seed\"?\n" +
+			`a.yaml:2:9: unexpected "all": want exactly-once, at-least-once or nothing`},
 	} {
 		_, err := Parse("a.yaml", []byte(c.text))
 		if err == nil || err.Error() != "a.yaml:"+c.want {
@@ -142,7 +145,7 @@ func TestParseErrors(t *testing.T) {
 }
 
 func TestParseErrorWithoutName(t *testing.T) {
-	const want = `unexpected "all": want exactly-once or nothing`
+	const want = `unexpected "all": want exactly-once, at-least-once or nothing`
 	if _, err := Parse("", []byte("seed: 1\nexpect: all")); err == nil || err.Error() != "2:9: "+want {
 		t.Errorf("got %v, want 2:9: %s", err, want)
 	}

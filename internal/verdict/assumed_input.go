@@ -124,11 +124,11 @@ type Overlap struct {
 
 // NewOverlap returns nil if no comparison is needed. Otherwise the caller adds the stored records of x, then those of Next and Earlier, and
 // calls SetOverlap.
-func (x *Transaction) NewOverlap(id Identity) *Overlap {
+func (x *Transaction) NewOverlap(id func(topic string) Identity) *Overlap {
 	if !x.needsOverlap {
 		return nil
 	}
-	o := &Overlap{Next: x.skippedBy, byLabel: id == IdentityNone, found: make(map[uint64]bool)}
+	o := &Overlap{Next: x.skippedBy, byLabel: id(x.output) == IdentityNone, found: make(map[uint64]bool)}
 	if !x.assumedLater { // else SetOverlap does not use it
 		o.Earlier = x.lastCommit
 	}

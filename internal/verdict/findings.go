@@ -43,11 +43,14 @@ func (t *Tracker) Report(q Query, now time.Time, inFlight map[string]int, pause 
 	}
 	r := Report{Seed: t.seed, Topics: []Topic{}, final: q.Final, wasReset: t.wasReset}
 	for _, topic := range topics {
-		if q.Topics == nil || slices.Contains(q.Topics, topic.Name) {
+		if q.Topics == nil && Ignores(q.Ignore, topic.Name) {
+			r.Ignored = append(r.Ignored, topic.Name)
+		} else if q.Topics == nil || slices.Contains(q.Topics, topic.Name) {
 			r.Topics = append(r.Topics, t.report(topic, q, at, inFlight[topic.Name]))
 		}
 	}
 	slices.SortStableFunc(r.Topics, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
+	r.Ignored = slices.Compact(slices.Sorted(slices.Values(r.Ignored)))
 	if t.forgotten > 0 {
 		r.Limits = append(r.Limits, Plural(t.forgotten, "stored record was", "stored records were")+" forgotten early: a copy that arrives very late is not recognized")
 	}
@@ -58,7 +61,7 @@ func (t *Tracker) Report(q Query, now time.Time, inFlight map[string]int, pause 
 func (t *Tracker) report(topic *Tracked, q Query, at moment, inFlight int) Topic {
 	r := Topic{
 		Name: topic.Name, Deleted: topic.deleted, Seed: t.seed, State: ExactlyOnce, Counts: topic.Counts, severalPartitions: topic.severalPartitions,
-		Totals: make(map[Kind]int), Findings: []Finding{}, Doubts: []Doubt{}, doubts: make(map[string]*doubt),
+		Totals: make(map[Kind]int), Findings: []Finding{}, Doubts: []Doubt{}, doubts: make(map[string]*doubt), promise: q.Expect, final: q.Final,
 	}
 	all := topic.judge(&r, at)
 	for _, f := range t.uncommitted(topic, &r) {
@@ -138,6 +141,9 @@ func (t *Tracked) judge(r *Topic, at moment) (all []*problem) {
 			later := !at.asked.IsZero() && x.copies[0].Arrived.After(at.asked)
 			state := x.judge(at)
 			r.extra += state.extra
+			if state.kind != ProbablyDuplicated {
+				r.certainExtra += state.extra
+			}
 			if later && !state.kind.duplicates() {
 				continue // the verdict was asked for before
 			}
@@ -241,6 +247,7 @@ func (t *Tracked) checkCount(expected map[string]uint64, lost int, r *Topic, at 
 	r.Expected = &want
 	have := t.Counts.Records - t.Counts.Aborted
 	have -= min(have, uint64(r.open+lost)) // other programs may have lost records, too
+	r.committed = have
 	switch {
 	case have == want:
 		r.acceptEqual()

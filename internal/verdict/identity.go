@@ -4,57 +4,29 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// An Identity names the part of a record that occurs only once: key, value or header=NAME. Two
-// records that are equal in it are duplicates, and two that differ are none.
-type Identity string
+// An Identity names the part of a record that occurs only once. Two records that are equal in it are duplicates, and
+// two that differ are none.
+type Identity identity.Identity
 
 const (
-	IdentityNone  Identity = ""
-	IdentityValue Identity = "value"
-	IdentityKey   Identity = "key"
-
-	headerPrefix = "header="
+	IdentityNone  = Identity(identity.None)
+	IdentityValue = Identity(identity.Value)
+	IdentityKey   = Identity(identity.Key)
 )
-
-// ParseIdentity reads none, key, value or header=NAME. The empty text is none.
-func ParseIdentity(text string) (Identity, error) {
-	id := Identity(text)
-	switch {
-	case id == "none":
-		return IdentityNone, nil
-	case id == IdentityNone, id == IdentityKey, id == IdentityValue, strings.HasPrefix(text, headerPrefix) && text != headerPrefix:
-		return id, nil
-	}
-	return IdentityNone, fmt.Errorf("identity %q: want none, key, value or header=NAME", text)
-}
 
 // of returns the record's identity, nil if it has none.
 func (id Identity) of(r *recordbatch.Record) []byte {
-	switch id {
-	case IdentityNone:
-		return nil
-	case IdentityKey:
-		return r.Key
-	case IdentityValue:
-		return r.Value
-	}
-	name := strings.TrimPrefix(string(id), headerPrefix)
-	for i := range r.Headers {
-		if r.Headers[i].Key == name {
-			return r.Headers[i].Value
-		}
-	}
-	return nil
+	found, _ := identity.Identity(id).Of(r.Key, r.Value, r.Headers)
+	return found
 }
 
-// name is the identity as people read it: header id.
-func (id Identity) name() string { return strings.Replace(string(id), "=", " ", 1) }
+func (id Identity) name() string { return identity.Identity(id).Name() }
 
 // MaxIdentities is the number of records of a topic that are compared by identity.
 // Each takes about 50 bytes.
@@ -121,12 +93,14 @@ func (s *Identities) Add(partition int32, b *kmsg.RecordBatch, r *recordbatch.Re
 // Apply replaces the findings about duplicates by those of s: two records with the same identity are duplicates, even
 // if they differ otherwise. Findings about records without an identity stay.
 func (t *Topic) Apply(s *Identities) {
-	copies := make(map[position]*repeated)
+	copies, extra := make(map[position]*repeated), 0
 	for _, again := range s.repeats {
+		extra += len(again.copies) - 1 + again.more
 		for _, c := range again.copies {
 			copies[position{c.Partition, c.Offset}] = again
 		}
 	}
+	t.certainExtra = max(t.certainExtra, extra)
 	maps.DeleteFunc(t.Totals, func(k Kind, _ int) bool { return k.duplicates() })
 	for i := range t.Findings {
 		f := &t.Findings[i]
@@ -185,11 +159,14 @@ func (r *repeated) finding(severalPartitions bool) Finding {
 }
 
 func (t *Topic) summarize() {
+	t.checkDistinct()
 	switch {
-	case len(t.Totals) > 0:
+	case t.failed():
 		t.State = NotExactlyOnce
 	case t.Pending > 0 || t.undecided || t.Counts.Unknown > 0:
 		t.State = Pending
+	case len(t.Totals) > 0:
+		t.State = AtLeastOnce
 	default:
 		t.State = ExactlyOnce
 	}
@@ -208,7 +185,7 @@ func (r *Report) Summarize() {
 		r.State = Pending
 	}
 	for i := range r.Topics {
-		if state := r.Topics[i].State; state != ExactlyOnce && r.State != NotExactlyOnce {
+		if state := r.Topics[i].State; slices.Index(states, state) > slices.Index(states, r.State) {
 			r.State = state
 		}
 	}

@@ -18,7 +18,10 @@ const (
 	// Pending means that nothing is wrong yet, and that a client may still send a
 	// record. This is so before the first batch, too.
 	Pending State = "pending"
-	// NotExactlyOnce means that there are findings.
+	// AtLeastOnce means that there are findings, and that PromiseAtLeastOnce allows them all. It
+	// occurs only with that promise.
+	AtLeastOnce State = "at_least_once"
+	// NotExactlyOnce means that there are findings that break the promise.
 	NotExactlyOnce State = "not_exactly_once"
 )
 
@@ -70,6 +73,8 @@ type Report struct {
 	Topics []Topic `json:"topics"`
 	// Groups has an entry for each consumer group and topic that it read, sorted by their names.
 	Groups []Group `json:"groups,omitempty"`
+	// Ignored lists the topics with batches that were not judged, see Query.Ignore.
+	Ignored []string `json:"ignored,omitempty"`
 	// Cluster counts what happened to the brokers.
 	Cluster ClusterCounts `json:"cluster,omitzero"`
 	// Limits lists what could not be judged.
@@ -128,10 +133,14 @@ type Topic struct {
 	// Deprecated: Use State.
 	ExactlyOnce bool `json:"exactly_once"`
 
-	severalPartitions bool              // the topic has several partitions
-	replaced          int               // records that failed, and that an equal one probably replaced
-	open              int               // records in open transactions
-	extra             int               // stored copies beyond the first of each record
+	severalPartitions bool   // the topic has several partitions
+	replaced          int    // records that failed, and that an equal one probably replaced
+	open              int    // records in open transactions
+	extra             int    // stored copies beyond the first of each record
+	certainExtra      int    // of extra, those that are certainly duplicates
+	committed         uint64 // records that are compared with Expected
+	promise           Promise
+	final             bool              // see Query
 	doubts            map[string]*doubt // by the name of the record, see addDoubt
 	onlyCopies        bool              // a record is probably duplicated, and occurs nowhere else
 	givenUp           int               // records that failed in a transaction that was aborted, and were not written again
@@ -214,6 +223,13 @@ type Query struct {
 	// Final says that no client sends anything any more, because the program has
 	// ended. What would be pending is then a finding.
 	Final bool
+
+	// Expect is "exactly-once" or "at-least-once". The default is that of the broker.
+	Expect Promise
+
+	// Ignore has patterns of topics that are not judged, besides those of the broker. It does not apply
+	// if Topics is set.
+	Ignore []string
 
 	// Ordered makes a changed order a finding instead of a note.
 	Ordered bool

@@ -338,7 +338,9 @@ func (r Report) String() string {
 	for i := range r.Topics {
 		b.WriteString(r.Topics[i].String())
 	}
-	if len(r.Topics) == 0 && r.wasReset {
+	if len(r.Ignored) > 0 {
+		fmt.Fprintf(&b, "not judged: %s\n", strings.Join(r.Ignored, ", "))
+	} else if len(r.Topics) == 0 && r.wasReset {
 		b.WriteString("no batch was produced since the last reset\n")
 	} else if len(r.Topics) == 0 {
 		b.WriteString("no batch was produced\n")
@@ -362,6 +364,10 @@ func (t Topic) String() string {
 	}
 	text := "is exactly once: " + t.Counts.summary()
 	switch {
+	case t.State == AtLeastOnce:
+		text = "is at least once: " + t.Counts.summary()
+	case t.State == NotExactlyOnce && t.promise == PromiseAtLeastOnce:
+		text = fmt.Sprintf("is not at least once (seed %d)", t.Seed)
 	case t.State == NotExactlyOnce:
 		text = fmt.Sprintf("is not exactly once (seed %d)", t.Seed)
 	case t.State == Pending && t.Pending == 0:

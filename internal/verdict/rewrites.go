@@ -13,7 +13,7 @@ import (
 // Rewrites finds out whether the records of a transaction that was not committed were written again. It gets
 // the batches of the log one by one.
 type Rewrites struct {
-	identity Identity
+	identity func(topic string) Identity
 	txn      *Transaction
 	inDoubt  []*Transaction               // earlier transactions that were committed without their client knowing it for certain
 	missing  map[uint64][]int64           // by hash: the sorted timestamps of equal records that were not written again yet
@@ -46,7 +46,7 @@ type openTransaction struct {
 func hashIn(topic string, hash uint64) uint64 { return mix(hash, maphash.String(seed, topic)) }
 
 // NewRewrites returns a search for the records of a transaction, which have to be added.
-func (t *Tracker) NewRewrites(x *Transaction, id Identity) *Rewrites {
+func (t *Tracker) NewRewrites(x *Transaction, id func(topic string) Identity) *Rewrites {
 	s := &Rewrites{
 		identity: id, txn: x.Clone(), missing: make(map[uint64][]int64),
 		open: make(map[openTransaction][]copied), lost: make(map[string]lostRecords),
@@ -83,7 +83,7 @@ func (s *Rewrites) Add(topic string, records Records) {
 	for i := range records.list {
 		r := &records.list[i]
 		hash := hashIn(topic, r.hash)
-		s.withoutKey = s.withoutKey || s.identity == IdentityKey && !isKeyAt(records.labels, r.label)
+		s.withoutKey = s.withoutKey || s.identity(topic) == IdentityKey && !isKeyAt(records.labels, r.label)
 		times := s.missing[hash]
 		at, _ := slices.BinarySearch(times, r.timestamp+1)
 		s.missing[hash] = slices.Insert(times, at, r.timestamp)
@@ -137,9 +137,9 @@ func (s *Rewrites) Read(topic string, partition int32, b *kmsg.RecordBatch, raw 
 	}
 	var found []copied
 	recordbatch.Each(raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the broker has checked it
-		hash, at := hashIn(topic, s.identity.hash(&r)), r.CreateTime
+		hash, at := hashIn(topic, s.identity(topic).hash(&r)), r.CreateTime
 		if repeated != nil {
-			if len(r.Key) == 0 && s.identity == IdentityNone && repeated.commit.Response == Success {
+			if len(r.Key) == 0 && s.identity(topic) == IdentityNone && repeated.commit.Response == Success {
 				return nil // a late success is too little evidence, because records without a key are often equal
 			}
 			at = math.MaxInt64 - 1 // the transaction is the repetition, so its timestamps are newer

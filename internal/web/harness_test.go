@@ -97,7 +97,7 @@ func newHarnessWith(t testing.TB, o journal.Options) *harness {
 		},
 		Producers: b.Producers,
 		Groups: func(context.Context) ([]Group, error) {
-			return []Group{{"billing", "Stable", []GroupPartition{{"orders", 0, 4, 2}}}}, nil
+			return []Group{{Name: "billing", State: "Stable", Partitions: []GroupPartition{{Topic: "orders", Committed: 4, Lag: 2}}}}, nil
 		},
 		Write: func(_ context.Context, topic string, records []readback.Record) ([]readback.Record, error) {
 			if topic != "orders" {

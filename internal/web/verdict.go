@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
@@ -25,7 +26,7 @@ type Verdict struct {
 
 // NewVerdict returns the verdict with the rules that never fired.
 func NewVerdict(r verdict.Report, unfired []fault.Status) Verdict {
-	v := Verdict{Report: r, OK: r.State == verdict.ExactlyOnce && len(unfired) == 0, Unfired: []Rule{}, Text: r.String()}
+	v := Verdict{Report: r, OK: r.State.Passed() && len(unfired) == 0, Unfired: []Rule{}, Text: r.String()}
 	for _, st := range unfired {
 		v.Unfired = append(v.Unfired, ruleOf(st))
 		v.Text += st.Report() + "\n"
@@ -37,7 +38,10 @@ func NewVerdict(r verdict.Report, unfired []fault.Status) Verdict {
 // unless the number of records was expected.
 func (s *Server) finalVerdict(r verdict.Report) Verdict {
 	v := NewVerdict(r, s.o.Faults.Unfired())
-	if !r.Produced() && !slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Expected != nil }) {
+	if len(r.Topics) == 0 && len(r.Ignored) > 0 {
+		v.OK = false
+		v.Text += verdict.AllIgnored + "\n"
+	} else if !r.Produced() && !slices.ContainsFunc(r.Topics, func(t verdict.Topic) bool { return t.Expected != nil }) {
 		v.OK = false
 		v.Text += "do the clients use this broker?\n"
 	} else if v.OK && !r.Stored() {
@@ -87,9 +91,13 @@ func extendDeadline(w http.ResponseWriter, wait time.Duration) {
 	}
 }
 
-// parseQuery reads the parameters topic, wait, final, ordered and records.
+// parseQuery reads the parameters topic, wait, final, ordered, expect, ignore and records.
 func parseQuery(values url.Values) (q verdict.Query, err error) {
-	q.Topics = values["topic"]
+	q.Topics, q.Expect, q.Ignore = values["topic"], verdict.Promise(values.Get("expect")), values["ignore"]
+	if err := q.Check(); err != nil {
+		message, want, _ := strings.Cut(err.Error(), ": want ")
+		return q, badRequest(message, want, "")
+	}
 	if q.Wait, err = parseDuration(values, "wait"); err != nil {
 		return q, err
 	}

@@ -8,8 +8,12 @@ export interface Scenario {
   brokers?: number
   /** The seed of all random choices. */
   seed?: number
-  /** What makes two records equal: `key`, `value` or `header=NAME`. */
-  identity?: string
+  /** What makes two records equal: `key`, `value`, `header=NAME` or `field=order.id`; for one topic `orders:key`. */
+  identity?: string | string[]
+  /** With `at-least-once`, duplicates do not fail. */
+  expect?: 'exactly-once' | 'at-least-once'
+  /** Topics that are not judged, such as `*-changelog`. */
+  ignore?: string | string[]
   'unknown-producer'?: 'reject' | 'accept'
 }
 

@@ -63,6 +63,14 @@ paths:
             All clients have ended, so records that are still pending after the wait are findings.
             Without a wait, the broker first handles the last requests of these clients.
           schema: {type: boolean, default: false}
+        - name: expect
+          in: query
+          description: With at-least-once, duplicates are reported and do not fail. The default is that of the broker or its scenario.
+          schema: {type: string, enum: [exactly-once, at-least-once]}
+        - name: ignore
+          in: query
+          description: Do not judge the topics that match this pattern, such as *-changelog. May be repeated.
+          schema: {type: string}
         - name: ordered
           in: query
           description: Report a changed order of records as a finding instead of a note.
@@ -695,7 +703,7 @@ paths:
               schema: {$ref: "#/components/schemas/Error"}
               examples:
                 misspelled:
-                  value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, identity or unknown-producer; did you mean "topics"?'}
+                  value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity or unknown-producer; did you mean "topics"?'}
         "413":
           description: The body is too large.
           content:
@@ -864,7 +872,7 @@ components:
         seed: {type: integer, minimum: 0, description: The seed of all random choices.}
     Scenario:
       type: object
-      description: See docs/scenario.md. The key expect has no effect here.
+      description: See docs/scenario.md. The value nothing of expect has no effect here.
       properties:
         seed: {type: integer, description: "That of the broker, which cannot change."}
         brokers: {type: integer, description: "That of the cluster, which cannot change."}
@@ -882,7 +890,8 @@ components:
                   records: {type: integer, minimum: 0, description: The expected number of records.}
         faults: {type: array, items: {type: string}}
         expect: {type: string}
-        identity: {type: string, description: "key, value or header=NAME."}
+        ignore: {type: [string, array], items: {type: string}, description: Patterns of topics that are not judged.}
+        identity: {type: [string, array], items: {type: string}, description: "key, value, header=NAME or field=PATH. After TOPIC: it applies to one topic."}
         unknown-producer: {type: string, enum: [reject, accept]}
     Topic:
       type: object
@@ -1024,7 +1033,7 @@ components:
         ok:
           type: boolean
           description: |
-            Whether the state is exactly_once. With final=true also whether every fault rule fired, and whether anything
+            Whether the state is exactly_once or at_least_once. With final=true also whether every fault rule fired, and whether anything
             was produced, unless the number of records was expected.
         unfired:
           type: array
@@ -1037,6 +1046,7 @@ components:
         topics:
           type: array
           items: {$ref: "#/components/schemas/TopicVerdict"}
+        ignored: {type: array, items: {type: string}, description: The topics with batches that were not judged.}
         groups:
           type: array
           description: What each consumer group did with each topic that it read.
@@ -1053,8 +1063,9 @@ components:
       type: string
       description: |
         not_exactly_once if there is a finding, pending if a client may still send a record again, otherwise
-        exactly_once. The state of a report is the worst state of its topics.
-      enum: [exactly_once, pending, not_exactly_once]
+        exactly_once. The state of a report is the worst state of its topics. Only if at-least-once is expected,
+        the state is at_least_once if there are findings and no record is lost.
+      enum: [exactly_once, at_least_once, pending, not_exactly_once]
     TopicVerdict:
       type: object
       required: [topic, seed, state, pending, counts, totals, findings]

@@ -25,6 +25,7 @@ const counts = (of, names) => COUNTS.filter(([key]) => of[key] > 0 && (!names ||
 const STATES = {
   not_exactly_once: ["bad", "✗", "not exactly once"],
   pending: ["waiting", "…", "pending"],
+  at_least_once: ["good", "✓", "at least once"],
   exactly_once: ["good", "✓", "exactly once"],
 };
 
@@ -57,6 +58,7 @@ const problems = (topics) => Object.keys(KINDS).map((kind) => [kind, topics.redu
 function meaning(v) {
   switch (v.topics.length > 0 && v.state) {
     case "not_exactly_once": return `${problems(v.topics).join(". ")}.`;
+    case "at_least_once": return `No record is lost. ${problems(v.topics).join(". ")}.`;
     case "pending": return "Nothing is wrong yet. A client may still send records again, because it does not know that they are stored.";
     case "exactly_once": return "Every record is stored once, and its producer knows it.";
   }
@@ -99,7 +101,7 @@ function findings(t, first) {
 
 // fact is what matters most about a topic, in a few words.
 function fact(t) {
-  if (t.state === "not_exactly_once") return problems([t]).join(", ");
+  if (t.state === "not_exactly_once" || t.state === "at_least_once") return problems([t]).join(", ");
   if (t.state === "pending") return `a client may still send ${plural(t.pending, "record")} again`;
   return counts(t.counts, ["records", "duplicates"]);
 }

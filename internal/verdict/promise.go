@@ -1,0 +1,132 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/identity"
+)
+
+// A Promise is the delivery guarantee that a program claims. The empty one is the default.
+type Promise string
+
+const (
+	// PromiseExactlyOnce fails for any finding. It is the default.
+	PromiseExactlyOnce Promise = "exactly-once"
+	// PromiseAtLeastOnce reports duplicates, and fails for lost records.
+	PromiseAtLeastOnce Promise = "at-least-once"
+)
+
+// ParsePromise reads exactly-once or at-least-once.
+func ParsePromise(text string) (Promise, error) {
+	if p := Promise(text); p == PromiseExactlyOnce || p == PromiseAtLeastOnce {
+		return p, nil
+	}
+	return "", fmt.Errorf("invalid expect %q: want %s or %s", text, PromiseExactlyOnce, PromiseAtLeastOnce)
+}
+
+// Allows reports whether a finding keeps the promise. At least once, a record may be stored twice, or without its client
+// knowing. A WrongCount may be either, see Topic.checkDistinct.
+func (p Promise) Allows(k Kind) bool {
+	return p == PromiseAtLeastOnce && (k.duplicates() || k == Unconfirmed || k == CommitUnconfirmed)
+}
+
+// Passed reports whether the records are as they were promised.
+func (s State) Passed() bool { return s == ExactlyOnce || s == AtLeastOnce }
+
+// states lists the states, the worst last.
+var states = []State{ExactlyOnce, AtLeastOnce, Pending, NotExactlyOnce}
+
+// Criteria is what a user has said about the records of a run. The zero value judges all topics as exactly once.
+type Criteria struct {
+	Expect   Promise
+	Ignore   []string // patterns of topics that are not judged, see Ignores
+	Identity identity.Set
+}
+
+// IdentityOf returns the identity of a topic.
+func (c Criteria) IdentityOf(topic string) Identity {
+	id, _ := c.Identity.For(topic)
+	return Identity(id)
+}
+
+// AllIgnored explains a run in which only ignored topics have batches.
+const AllIgnored = "nothing was judged, because every topic with records is ignored"
+
+// CheckIgnore returns an error unless the text is a pattern of path.Match.
+func CheckIgnore(pattern string) error {
+	if _, err := path.Match(pattern, ""); err != nil || pattern == "" {
+		return fmt.Errorf("invalid ignore %q: want a topic, or a pattern such as '*-changelog'", pattern)
+	}
+	return nil
+}
+
+// Check returns an error if the promise or a pattern of the query is invalid.
+func (q *Query) Check() (err error) {
+	if q.Expect != "" {
+		_, err = ParsePromise(string(q.Expect))
+	}
+	for _, pattern := range q.Ignore {
+		err = cmp.Or(err, CheckIgnore(pattern))
+	}
+	return err
+}
+
+// Ignores reports whether a topic matches one of the patterns.
+func Ignores(patterns []string, topic string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		match, _ := path.Match(pattern, topic)
+		return match
+	})
+}
+
+// failed reports whether a finding breaks the promise.
+func (t *Topic) failed() bool {
+	for kind := range t.Totals {
+		if !t.promise.Allows(kind) && (kind != WrongCount || !t.surplusAllowed()) {
+			return true
+		}
+	}
+	return false
+}
+
+// surplusAllowed reports whether the topic may have more records than expected, and has. If none is expected, none is a duplicate.
+func (t *Topic) surplusAllowed() bool {
+	return t.promise == PromiseAtLeastOnce && t.Expected != nil && *t.Expected > 0 && t.committed > *t.Expected && t.hidden() == 0
+}
+
+// hidden returns how many expected records are missing although the number is reached, because duplicates take their place. Equal
+// records may be on purpose, so they count only if there is no surplus.
+func (t *Topic) hidden() int {
+	if t.promise != PromiseAtLeastOnce || t.Expected == nil || t.committed < *t.Expected {
+		return 0
+	}
+	copies := 0
+	switch {
+	case t.Totals[ProbablyDuplicated] > 0 && t.committed == *t.Expected:
+		copies = max(t.extra, t.certainExtra)
+	case t.Totals[Duplicated]+t.Totals[CommittedTwice] > 0:
+		copies = t.certainExtra
+	}
+	return max(0, copies-int(t.committed-*t.Expected))
+}
+
+// checkDistinct reports the records that duplicates hide, as pending or as a finding. It may be called again.
+func (t *Topic) checkDistinct() {
+	n := t.hidden()
+	if n == 0 {
+		return
+	}
+	t.Findings = slices.DeleteFunc(t.Findings, func(f Finding) bool { return f.Kind == WrongCount })
+	if delete(t.Totals, WrongCount); !t.final {
+		t.Pending = max(t.Pending, n)
+		return
+	}
+	t.Totals[WrongCount] = n
+	t.Findings = append(t.Findings, Finding{
+		Kind: WrongCount, Records: n, Copies: []Copy{}, Advice: "look for records that the program gave up after an error, or that it never sent",
+		Text: fmt.Sprintf("%s expected, and %d stored without the duplicates", Plural(*t.Expected, "record was", "records were"), max(0, int(*t.Expected)-n)),
+	})
+}
