@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 )
 
 const module = "github.com/fencepostmq/fencepost"
@@ -126,6 +128,9 @@ type goPackage struct {
 }
 
 func listPackages(t *testing.T) (all []goPackage) {
+	if err := kafkatest.DependOn("."); err != nil { // go list reads the sources
+		t.Fatal(err)
+	}
 	out, err := exec.Command("go", "list", "-json=ImportPath,Imports", "./...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 )
 
 const (
@@ -35,40 +37,16 @@ var workDir string
 
 // build builds fencepost once.
 var build = sync.OnceValues(func() (bin string, err error) {
-	if err := statSources(); err != nil {
+	if err := kafkatest.DependOn("../examples", "../packages"); err != nil {
 		return "", err
 	}
 	if workDir, err = os.MkdirTemp("", "fencepost-docs-"); err != nil {
 		return "", err
 	}
 	bin = filepath.Join(workDir, "bin")
-	if out, err := exec.Command("go", "build", "-o", bin+"/fencepost", "../cmd/fencepost").CombinedOutput(); err != nil {
-		return "", fmt.Errorf("go build ../cmd/fencepost: %w\n%s", err, out)
-	}
-	return bin, nil
+	_, err = kafkatest.BuildCommand("..", bin)
+	return bin, err
 })
-
-// statSources reads the metadata of all source files and examples. The go command caches test results and
-// repeats a test only if files that the test looked at have changed.
-func statSources() error {
-	for _, dir := range []string{"../cmd", "../internal", "../examples", "../packages", ".."} {
-		err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-			switch {
-			case err != nil:
-				return err
-			case e.IsDir() && path != dir && (dir == ".." || e.Name() == "target"):
-				return fs.SkipDir
-			case e.Type().IsRegular():
-				_, err = os.Stat(path)
-			}
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // A client is a program that commands of the pages need.
 type client struct {
@@ -127,6 +105,9 @@ type transcript struct {
 
 func newTranscript(t *testing.T) *transcript {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("the commands of the pages take a minute")
+	}
 	bin, err := build()
 	if err != nil {
 		t.Fatal(err)
@@ -262,8 +243,7 @@ func (s *transcript) command(ctx context.Context, text string) *exec.Cmd {
 	if goCommand.MatchString(text) {
 		cmd.Dir = ".."
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	kafkatest.KillWithChildren(cmd)
 	cmd.WaitDelay = outputTimeout
 	return cmd
 }

@@ -3,25 +3,23 @@ package integration
 import (
 	"bytes"
 	"context"
-	"errors"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 )
 
 // buildCommand builds the command fencepost once for all tests.
 var buildCommand = sync.OnceValues(func() (path string, err error) {
-	path = filepath.Join(workDir, "fencepost")
-	out, err := exec.Command("go", "build", "-o", path, "../cmd/fencepost").CombinedOutput()
-	if err != nil {
-		return "", errors.New(string(out))
+	if err := kafkatest.DependOn("clients", "../examples"); err != nil { // the tests run these programs
+		return "", err
 	}
-	return path, nil
+	return kafkatest.BuildCommand("..", workDir)
 })
 
 // fencepostCommand returns the path of the command.
@@ -29,7 +27,7 @@ func fencepostCommand(t testing.TB) string {
 	t.Helper()
 	path, err := buildCommand()
 	if err != nil {
-		t.Fatalf("go build ./cmd/fencepost: %v", err)
+		t.Fatal(err)
 	}
 	return path
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 )
 
 // A client is a Kafka client with the program that uses it.
@@ -77,6 +79,9 @@ func (c *client) require(t *testing.T) {
 		installed = installed && err == nil
 	}
 	Require(t, c.name, installed, "integration/install")
+	if err := kafkatest.DependOn("."); err != nil { // the programs of the clients
+		t.Fatal(err)
+	}
 }
 
 // command returns the command line of the program.

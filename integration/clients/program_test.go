@@ -9,9 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 )
 
 // clientTimeout is how long a program may run. It is long enough for a busy machine.
@@ -65,8 +66,7 @@ func (c *client) start(t *testing.T, addr string, args ...string) *program {
 		lines: make(chan string, 4096), ended: make(chan struct{})}
 	p.cmd.Env = append(append(os.Environ(), "KAFKA_BOOTSTRAP_SERVERS="+addr), c.environment(t)...)
 	p.cmd.Stderr = &p.errors
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	p.cmd.Cancel = func() error { return syscall.Kill(-p.cmd.Process.Pid, syscall.SIGKILL) }
+	kafkatest.KillWithChildren(p.cmd)
 	output, err := p.cmd.StdoutPipe()
 	if err == nil {
 		p.input, err = p.cmd.StdinPipe()

@@ -1,4 +1,4 @@
-// Package kafkatest builds record batches for tests, and measures memory.
+// Package kafkatest builds record batches and the command for tests, and measures memory.
 //
 // A batch of an idempotent producer with two records, compressed with zstd:
 //
