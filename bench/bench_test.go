@@ -18,6 +18,9 @@ func TestMain(m *testing.M) {
 }
 
 func TestBench(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes seconds")
+	}
 	var out strings.Builder
 	if err := run(t.Context(), []string{"-short"}, &out); err != nil {
 		t.Fatal(err)

@@ -1,6 +1,9 @@
 package clients
 
-import "os"
+import (
+	"os"
+	"testing"
+)
 
 // TB has the methods of testing.TB that Require calls.
 type TB interface {
@@ -10,9 +13,13 @@ type TB interface {
 }
 
 // Require skips a test if a client is not installed. With CI=true the test fails instead.
-// install is the command that installs the client.
+// install is the command that installs the client. With -short the test is always skipped.
 func Require(t TB, name string, installed bool, install string) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("outside clients take seconds")
+		return
+	}
 	if installed {
 		return
 	}

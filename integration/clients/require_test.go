@@ -13,6 +13,9 @@ func (s *fakeT) Skip(args ...any)  { s.skip = fmt.Sprint(args...) }
 func (s *fakeT) Fatal(args ...any) { s.fatal = fmt.Sprint(args...) }
 
 func TestRequire(t *testing.T) {
+	if testing.Short() {
+		t.Skip("Require always skips with -short")
+	}
 	const why = "kcat is not installed: run integration/install"
 	for _, c := range []struct {
 		name      string

@@ -27,6 +27,9 @@ const browserTimeout = time.Minute
 // openBrowser starts Chromium. If it is not installed, the test is skipped, or fails in CI.
 func openBrowser(t testing.TB) *browser {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("a browser takes seconds")
+	}
 	var found [2]string
 	for i, name := range []string{"chromedriver", "chromium"} {
 		path, err := exec.LookPath(name)
