@@ -1,0 +1,272 @@
+package main
+
+import (
+	"fmt"
+	"go/constant"
+	"go/importer"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// goSurface returns what a program can write with the root package.
+//
+// Many public types are aliases of internal ones. apidiff does not look into the types of other packages, and reports a type that
+// moves between internal packages as a change. So a line here names a type by the way to it, as a user does:
+//
+//	Verdict.Topics: []_                  _ is a type of this module
+//	Verdict.Topics[].Name: string        [] is an element
+//	Broker.Verdict(2) is Query           (2) is the second parameter
+//	Broker.Verdict()#1 is Verdict        ()#1 is the first result
+//	Query{Wait}                          the field is allowed in a literal
+func goSurface(t *tree) ([]string, error) {
+	root, err := loadRoot(t)
+	if err != nil {
+		return nil, err
+	}
+	a := goAPI{root: root, brief: t.brief}
+	for _, name := range root.Scope().Names() {
+		if o := root.Scope().Lookup(name); o.Exported() {
+			a.object(o)
+		}
+	}
+	return a.lines, nil
+}
+
+// loadRoot compiles the root package and reads its types.
+func loadRoot(t *tree) (*types.Package, error) {
+	out, err := t.goCommand("list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", ".")
+	if err != nil {
+		return nil, err
+	}
+	var path string // of the root, which is the last
+	exports := map[string]string{}
+	for _, line := range splitLines(out) {
+		var file string
+		path, file, _ = strings.Cut(line, " ")
+		exports[path] = file
+	}
+	open := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
+	return importer.ForCompiler(token.NewFileSet(), "gc", open).Import(path)
+}
+
+type goAPI struct {
+	root  *types.Package
+	brief bool // describe a type that has a public name only under that name
+	lines []string
+	open  []*types.Named // the types that are being described
+}
+
+func (a *goAPI) add(format string, args ...any) {
+	a.lines = append(a.lines, fmt.Sprintf(format, args...))
+}
+
+func (a *goAPI) object(o types.Object) {
+	switch o := o.(type) {
+	case *types.TypeName:
+		a.add("%s is a type", o.Name())
+		if named := a.own(o.Type()); named != nil {
+			a.describe(o.Name(), named)
+			a.literal(o.Name(), named)
+			return
+		}
+	case *types.Const:
+		a.add("%s is a constant", o.Name())
+		if o.Val().Kind() == constant.String { // numbers are defaults and estimates
+			a.add("%s = %s", o.Name(), o.Val().ExactString())
+		}
+	case *types.Var:
+		a.add("%s is a variable", o.Name())
+	}
+	a.value(o.Name(), o.Type())
+}
+
+// own returns the type if this module defines it, otherwise nil.
+func (a *goAPI) own(t types.Type) *types.Named {
+	named, ok := types.Unalias(t).(*types.Named)
+	if !ok || named.Obj().Pkg() == nil || !strings.HasPrefix(named.Obj().Pkg().Path()+"/", a.root.Path()+"/") {
+		return nil
+	}
+	return named
+}
+
+// value adds the type of the expression path.
+func (a *goAPI) value(path string, t types.Type) {
+	a.add("%s: %s", path, a.shape(path, t))
+}
+
+// shape returns a type as text, with _ for each type of this module. It adds the lines of those types.
+func (a *goAPI) shape(path string, t types.Type) string {
+	if named := a.own(t); named != nil {
+		a.reach(path, named)
+		return "_"
+	}
+	switch t := types.Unalias(t).(type) {
+	case *types.Pointer:
+		return "*" + a.shape(path, t.Elem())
+	case *types.Slice:
+		return "[]" + a.shape(path+"[]", t.Elem())
+	case *types.Array:
+		return fmt.Sprintf("[%d]%s", t.Len(), a.shape(path+"[]", t.Elem()))
+	case *types.Map:
+		return "map[" + a.shape(path+"[key]", t.Key()) + "]" + a.shape(path+"[]", t.Elem())
+	case *types.Chan:
+		return map[types.ChanDir]string{types.SendRecv: "chan ", types.SendOnly: "chan<- ", types.RecvOnly: "<-chan "}[t.Dir()] + a.shape(path+"[]", t.Elem())
+	case *types.Signature:
+		return a.signature(path, t)
+	case *types.TypeParam:
+		return fmt.Sprint("T", t.Index()+1)
+	case *types.Interface:
+		var methods []string // in one line, because a further method breaks the types that implement the interface
+		for m := range t.Methods() {
+			methods = append(methods, m.Name()+strings.TrimPrefix(a.shape(path+"."+m.Name(), m.Type()), "func"))
+		}
+		return "interface{" + strings.Join(methods, "; ") + "}"
+	case *types.Struct:
+		a.fields(path, t, t)
+		return "struct"
+	case *types.Named:
+		name := types.TypeString(t.Obj().Type(), nil)
+		name, _, _ = strings.Cut(name, "[")
+		for i := range t.TypeArgs().Len() {
+			name += "[" + a.shape(fmt.Sprintf("%s[T%d]", path, i+1), t.TypeArgs().At(i)) + "]"
+		}
+		return name
+	case *types.Basic:
+		return types.Typ[t.Kind()].Name() // byte is uint8
+	}
+	return t.String()
+}
+
+func (a *goAPI) signature(path string, s *types.Signature) string {
+	var constraints string
+	var params, results []string
+	for p := range s.TypeParams().TypeParams() {
+		constraints += "[" + a.shape(fmt.Sprintf("%s[T%d]", path, p.Index()+1), p.Constraint()) + "]"
+	}
+	for i := range s.Params().Len() {
+		dots, t := "", s.Params().At(i).Type()
+		if s.Variadic() && i == s.Params().Len()-1 {
+			dots, t = "...", t.(*types.Slice).Elem()
+		}
+		params = append(params, dots+a.shape(fmt.Sprintf("%s(%d)", path, i+1), t))
+	}
+	for i := range s.Results().Len() {
+		results = append(results, a.shape(fmt.Sprintf("%s()#%d", path, i+1), s.Results().At(i).Type()))
+	}
+	text := "func" + constraints + "(" + strings.Join(params, ", ") + ")"
+	if len(results) > 0 {
+		text += " (" + strings.Join(results, ", ") + ")"
+	}
+	return text
+}
+
+// reach adds the public names of the type of path, and what a program can do with it. A check describes even a type that has a
+// public name, because the release may have had none.
+func (a *goAPI) reach(path string, t *types.Named) {
+	names := a.publicNames(t)
+	for _, name := range names {
+		a.add("%s is %s", path, name)
+	}
+	if !a.brief || len(names) == 0 {
+		a.describe(path, t)
+	}
+}
+
+func (a *goAPI) publicNames(t *types.Named) (names []string) {
+	for _, name := range a.root.Scope().Names() {
+		if o, ok := a.root.Scope().Lookup(name).(*types.TypeName); ok && o.Exported() {
+			if named := a.own(o.Type()); named != nil && named.Origin() == t.Origin() {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
+
+// describe adds the underlying type, the fields and the methods of a type of this module.
+func (a *goAPI) describe(path string, t *types.Named) {
+	if slices.Contains(a.open, t.Origin()) {
+		return
+	}
+	a.open = append(a.open, t.Origin())
+	defer func() { a.open = a.open[:len(a.open)-1] }()
+	switch u := t.Underlying().(type) {
+	case *types.Struct:
+		a.add("%s is a struct", path)
+		if types.Comparable(t) {
+			a.add("%s is comparable", path)
+		}
+		a.fields(path, t, u)
+	case *types.Signature:
+		a.add("%s is a function", path)
+		if a.callable(u) { // an Option is opaque
+			a.add("%s is based on %s", path, a.shape(path, u))
+		}
+	default:
+		a.add("%s is based on %s", path, a.shape(path, u))
+	}
+	ofValue := types.NewMethodSet(t)
+	for m := range types.NewMethodSet(types.NewPointer(t)).Methods() {
+		if name := m.Obj().Name(); m.Obj().Exported() && (!a.brief || a.callable(m.Type().(*types.Signature))) {
+			a.value(path+"."+name, m.Type())
+			if ofValue.Lookup(nil, name) != nil {
+				a.add("%s.%s needs no pointer", path, name)
+			}
+		}
+	}
+}
+
+// callable reports whether a program can write the arguments of a function. It cannot write a struct that has no public name.
+func (a *goAPI) callable(s *types.Signature) bool {
+	for p := range s.Params().Variables() {
+		t := p.Type()
+		if pointer, ok := types.Unalias(t).(*types.Pointer); ok {
+			t = pointer.Elem()
+		}
+		if named := a.own(t); named != nil && len(a.publicNames(named)) == 0 {
+			if _, ok := named.Underlying().(*types.Struct); ok {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// fields adds the fields of s that a program can select on a value of type outer, with those of embedded structs.
+func (a *goAPI) fields(path string, outer types.Type, s *types.Struct) {
+	for i := range s.NumFields() {
+		f := s.Field(i)
+		if selected, _, _ := types.LookupFieldOrMethod(outer, true, f.Pkg(), f.Name()); selected != f {
+			continue
+		}
+		if f.Exported() {
+			a.value(path+"."+f.Name(), f.Type())
+			if name, _, _ := strings.Cut(reflect.StructTag(s.Tag(i)).Get("json"), ","); name != "" && name != "-" {
+				a.add("%s.%s is %q in JSON", path, f.Name(), name)
+			}
+		}
+		t := f.Type()
+		if pointer, ok := t.(*types.Pointer); ok {
+			t = pointer.Elem()
+		}
+		if embedded, ok := t.Underlying().(*types.Struct); ok && f.Embedded() {
+			a.fields(path, outer, embedded)
+		}
+	}
+}
+
+// literal adds the fields that a literal of a public type can have. Those of embedded structs are not among them.
+func (a *goAPI) literal(name string, t *types.Named) {
+	if s, ok := t.Underlying().(*types.Struct); ok {
+		for f := range s.Fields() {
+			if f.Exported() {
+				a.add("%s{%s}", name, f.Name())
+			}
+		}
+	}
+}

@@ -1,0 +1,112 @@
+//go:build ignore
+
+// The check of the released surface compiles this file as a part of cmd/fencepost. If FENCEPOST_SURFACE is set, the command
+// prints that surface and ends.
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func init() {
+	switch os.Getenv("FENCEPOST_SURFACE") {
+	case "command":
+		root := newRoot()
+		root.InitDefaultCompletionCmd()
+		root.InitDefaultVersionFlag()
+		probeCommand("fencepost", root)
+		os.Exit(0)
+	case "metrics":
+		if err := probeMetrics(); err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		os.Exit(0)
+	}
+}
+
+func probeCommand(path string, cmd *cobra.Command) {
+	fmt.Println(path)
+	for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
+		flags.VisitAll(func(f *pflag.Flag) { probeFlag(path, f) })
+	}
+	for _, sub := range cmd.Commands() {
+		for _, name := range append([]string{sub.Name()}, sub.Aliases...) {
+			probeCommand(path+" "+name, sub)
+		}
+	}
+}
+
+func probeFlag(command string, f *pflag.Flag) {
+	flag := command + " --" + f.Name
+	if f.NoOptDefVal == "" {
+		fmt.Println(flag, "VALUE")
+	} else {
+		fmt.Println(flag)
+	}
+	if f.Shorthand != "" {
+		fmt.Println(flag, "is -"+f.Shorthand)
+	}
+	if _, ok := f.Value.(pflag.SliceValue); ok {
+		fmt.Println(flag, "is repeatable")
+	}
+	if values, _ := pflag.UnquoteUsage(f); strings.Contains(f.Usage, "`") {
+		for value := range strings.SplitSeq(values, "|") {
+			if value != "" && value == strings.ToLower(value) { // others are placeholders, such as FILE
+				fmt.Println(flag, value)
+			}
+		}
+	}
+}
+
+// probeMetrics prints the metrics and labels of a broker with a record, a fault rule and a finding, so that each metric has a value.
+func probeMetrics() error {
+	b, err := fencepost.Run(fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1),
+		fencepost.ExpectRecords("orders", 0), fencepost.Fault("delay 1ms before produce"))
+	if err != nil {
+		return err
+	}
+	defer b.Close()
+	cl, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()))
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	err = cl.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr()
+	cl.Close()
+	if err != nil {
+		return err
+	}
+	b.Finish(ctx)
+	response, err := http.Get("http://" + b.HTTPAddr() + "/metrics")
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	for _, m := range regexp.MustCompile(`(?m)^# TYPE (fencepost_\w+) (\w+)`).FindAllSubmatch(text, -1) {
+		fmt.Printf("%s: %s\n", m[1], m[2])
+	}
+	for _, m := range regexp.MustCompile(`(?m)^(fencepost_\w+)\{(.*)\}`).FindAllSubmatch(text, -1) {
+		for _, label := range regexp.MustCompile(`(\w+)="[^"]*"`).FindAllSubmatch(m[2], -1) {
+			fmt.Printf("%s{%s}\n", m[1], label[1])
+			if string(label[1]) == "outcome" { // the values of other labels depend on the run
+				fmt.Printf("%s{%s}\n", m[1], label[0])
+			}
+		}
+	}
+	return err
+}

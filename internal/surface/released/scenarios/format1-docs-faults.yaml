@@ -1,0 +1,38 @@
+faults:
+  - disconnect after produce every=10 times=all
+  - disconnect after produce attempt=1 times=all
+  - delay 500ms, disconnect after produce
+  - crash after produce
+  - crash 10s detect=2s before end_txn
+  - move after offset_commit group=billing
+  - error COORDINATOR_LOAD_IN_PROGRESS before init_producer_id times=2
+  - delay 1s before metadata
+  - drop after fetch topic=orders
+  - disconnect after produce topic=orders,audit*
+  - disconnect after produce client="order service"
+  - error REBALANCE_IN_PROGRESS before offset_commit group=billing
+  - disconnect after end_txn txn=billing-*
+  - disconnect after produce node=2
+  - disconnect after produce topic=orders partition=0,3..5
+  - disconnect after produce producer=1000
+  - disconnect after produce producer=-1
+  - disconnect after produce attempt=1..2 times=all
+  - disconnect after produce sequence=100
+  - disconnect after produce offset=41
+  - disconnect before fetch offset=41
+  - drop after produce
+  - disconnect after produce times=3
+  - disconnect after produce nth=3
+  - disconnect after produce nth=3 times=2
+  - disconnect after produce every=10
+  - error NOT_LEADER_OR_FOLLOWER before produce for=30s
+  - disconnect after produce chance=30% times=all
+  - drop after produce topic=orders name=lost
+  - hold before produce name=late
+  - drop after produce client="web, eu"
+  - drop after produce client="say \"hello\""
+  - drop after produce topic=orders client=""
+  - error SASL_AUTHENTICATION_FAILED before sasl_authenticate client=billing
+  - disconnect after sasl_authenticate every=3
+  - delay 40s before sasl_handshake
+  - error TOPIC_AUTHORIZATION_FAILED before produce client=billing topic=orders times=all
