@@ -76,6 +76,7 @@ var allowedImports = map[string][]string{
 	"integration/kafka":   {""},
 	"internal/histories":  nil,
 	"internal/kafkatest":  nil,
+	"internal/surface":    nil,
 	"internal/simulation": nil,
 }
 

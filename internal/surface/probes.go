@@ -16,7 +16,13 @@ import (
 //go:embed probes/*.*
 var probes embed.FS
 
-func commandSurface(t *tree) ([]string, error) { return t.probeCommand("command") }
+func commandSurface(t *tree) ([]string, error) {
+	if t.brief {
+		return t.probeCommand("command in brief")
+	}
+	return t.probeCommand("command")
+}
+
 func metricsSurface(t *tree) ([]string, error) { return t.probeCommand("metrics") }
 
 func pythonSurface(t *tree) ([]string, error) {

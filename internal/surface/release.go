@@ -48,6 +48,7 @@ func (r release) missing(t *tree, k kind) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.released = slices.Clone(released)
 	current, err := k.extract(t)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", k.name, err)

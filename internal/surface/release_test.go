@@ -74,7 +74,7 @@ const (
 
 var removals = []edit{
 	{"go", "*.go", "func (b *Broker) ClearFaults(", "func (b *Broker) DeleteFaults(", "Broker.ClearFaults: func()"},
-	{"command", "cmd/fencepost/*.go", "newRebalance(), ", "", "fencepost rebalance"},
+	{"command", "cmd/fencepost/*.go", `"rebalance GROUP"`, `"shuffle GROUP"`, "fencepost rebalance"},
 	{"command", "cmd/fencepost/*.go", `"idle-timeout"`, `"idle"`, "fencepost --idle-timeout VALUE"},
 	{"command", "cmd/fencepost/*.go", "`console|json`", "`console`", "fencepost --log-format json"},
 	{"http", openAPIFile, "\n  /healthz:", "\n  /health:", "GET /healthz"},
@@ -83,6 +83,7 @@ var removals = []edit{
 	{"http", openAPIFile, "required: [error]", "required: []", "error application/json.error is always there"},
 	{"scenario", schemaFile, `"brokers": {`, `"nodes": {`, "scenario.brokers"},
 	{"scenario", schemaFile, `, "nothing"`, "", "scenario.expect = nothing"},
+	{"scenario", schemaFile, "|value$", "", "scenario.identity = value"},
 	{"stored", "internal/scenario/*.go", "s.Brokers = ", "_ = ", "format1-docs-scenario.yaml .brokers = 3"},
 	{"metrics", "internal/web/*.go", `"records_aborted_total"`, `"aborted_total"`, "fencepost_records_aborted_total: counter"},
 	{"python", pythonFiles, "def add_fault(", "def _add_fault(", "Fencepost.add_fault"},
@@ -95,7 +96,6 @@ var removals = []edit{
 
 var additions = []edit{
 	{"go", "*.go", "type Broker struct {", "type Broker struct {\nExtra int", "Broker.Extra: int"},
-	{"command", "cmd/fencepost/*.go", "newRebalance(), ", `newRebalance(), &cobra.Command{Use: "extra"}, `, "fencepost extra"},
 	{"command", "cmd/fencepost/*.go", `"rebalance GROUP",`, `"shuffle GROUP", Aliases: []string{"rebalance"}, Hidden: true,`, "fencepost shuffle"},
 	{"http", openAPIFile, "\n  /healthz:", "\n  /extra:\n    get: {summary: Extra}\n  /healthz:", "GET /extra"},
 	{"scenario", schemaFile, `"brokers": {`, `"extra": {}, "brokers": {`, "scenario.extra"},
@@ -126,19 +126,19 @@ func TestRemovalFails(t *testing.T) {
 
 func TestAdditionPasses(t *testing.T) {
 	forEachKind(t, additions, func(t *testing.T, source *tree, k kind, lines []string) {
-		current, err := k.extract(source)
-		if err != nil {
-			t.Fatal(err)
+		var current []string
+		remember := kind{k.name, func(source *tree) (_ []string, err error) {
+			current, err = k.extract(source)
+			return current, err
+		}}
+		var out strings.Builder
+		if err := released.check(source, []kind{remember}, &out); err != nil {
+			t.Errorf("%v\n%s", err, &out)
 		}
 		for _, line := range lines {
 			if !slices.Contains(current, line) {
 				t.Errorf("the surface does not have %q", line)
 			}
-		}
-		var out strings.Builder
-		k.extract = func(*tree) ([]string, error) { return current, nil }
-		if err := released.check(source, []kind{k}, &out); err != nil {
-			t.Errorf("%v\n%s", err, &out)
 		}
 	})
 }

@@ -24,22 +24,23 @@ const (
 // A document collects the lines of a JSON schema or an OpenAPI document. A line has the path of a field and not the name of
 // its schema, which users do not see.
 type document struct {
-	root  object
-	lines []string
-	open  []string // the references that are being followed
+	root     object
+	released []string // see tree
+	lines    []string
+	open     []string // the references that are being followed
 }
 
-func readDocument(file string) (*document, error) {
-	text, err := os.ReadFile(file)
+func readDocument(t *tree, file string) (*document, error) {
+	text, err := os.ReadFile(t.path(file))
 	if err != nil {
 		return nil, err
 	}
-	d := new(document)
+	d := &document{released: t.released}
 	return d, yaml.Unmarshal(text, &d.root)
 }
 
 func scenarioSurface(t *tree) ([]string, error) {
-	d, err := readDocument(t.path("internal/scenario/scenario.schema.json"))
+	d, err := readDocument(t, "internal/scenario/scenario.schema.json")
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +52,7 @@ func scenarioSurface(t *tree) ([]string, error) {
 var pathParameter = regexp.MustCompile(`\{[^}]*\}`)
 
 func httpSurface(t *tree) ([]string, error) {
-	d, err := readDocument(t.path("internal/web/page/openapi.yaml"))
+	d, err := readDocument(t, "internal/web/page/openapi.yaml")
 	if err != nil {
 		return nil, err
 	}
@@ -113,9 +114,7 @@ func (d *document) schema(path string, value any, dir direction) {
 	for _, name := range list(s["type"]) {
 		d.add(path, fmt.Sprint(": ", name))
 	}
-	for _, v := range slices.Concat(list(s["enum"]), list(s["const"])) {
-		d.add(path, fmt.Sprint(" = ", v))
-	}
+	d.values(path, s)
 	for _, part := range slices.Concat(list(s["allOf"]), list(s["anyOf"]), list(s["oneOf"])) {
 		d.schema(path, part, dir)
 	}
@@ -135,6 +134,24 @@ func (d *document) schema(path string, value any, dir direction) {
 	if dir == toUser {
 		for _, name := range required {
 			d.add(fmt.Sprint(path, ".", name), " is always there")
+		}
+	}
+}
+
+// values adds the values that a schema lists, and the released ones that its pattern matches.
+func (d *document) values(path string, s object) {
+	for _, v := range slices.Concat(list(s["enum"]), list(s["const"])) {
+		d.add(path, fmt.Sprint(" = ", v))
+	}
+	pattern, ok := s["pattern"].(string)
+	if !ok {
+		return
+	}
+	for _, line := range d.released {
+		if v, ok := strings.CutPrefix(line, path+" = "); ok {
+			if matches, _ := regexp.MatchString(pattern, v); matches {
+				d.add(line, "")
+			}
 		}
 	}
 }

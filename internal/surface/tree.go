@@ -16,6 +16,7 @@ type tree struct {
 	dir       string
 	scenarios string            // the directory with the released scenario files
 	brief     bool              // leave out lines that follow from others
+	released  []string          // the lines that a check looks for
 	temp      string            // deleted by close
 	overlay   map[string]string // files that the go command reads in place of those in dir, see go help build
 	binary    string            // see buildCommand

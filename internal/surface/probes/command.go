@@ -22,7 +22,7 @@ import (
 
 func init() {
 	switch os.Getenv("FENCEPOST_SURFACE") {
-	case "command":
+	case "command", "command in brief":
 		root := newRoot()
 		root.InitDefaultCompletionCmd()
 		root.InitDefaultVersionFlag()
@@ -67,6 +67,11 @@ func probeFlag(command string, f *pflag.Flag) {
 			if value != "" && value == strings.ToLower(value) { // others are placeholders, such as FILE
 				fmt.Println(flag, value)
 			}
+		}
+	}
+	if os.Getenv("FENCEPOST_SURFACE") != "command in brief" { // a released value may now be listed anywhere in the text
+		for _, word := range regexp.MustCompile(`[\w-]+`).FindAllString(f.Usage, -1) {
+			fmt.Println(flag, word)
 		}
 	}
 }
