@@ -208,7 +208,7 @@ type ListenError struct {
 }
 
 func (e *ListenError) Error() string {
-	if errors.Is(e.Err, syscall.EADDRINUSE) {
+	if wire.IsErrno(e.Err, syscall.EADDRINUSE) {
 		return fmt.Sprintf("%s is in use by another program", e.Address)
 	}
 	var op *net.OpError

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/spf13/cobra"
 )
 
@@ -55,7 +55,7 @@ type unreachableError struct {
 }
 
 func (e *unreachableError) Error() string {
-	if errors.Is(e.err, syscall.ECONNREFUSED) {
+	if wire.IsErrno(e.err, syscall.ECONNREFUSED) {
 		return "no broker serves HTTP at " + e.base
 	}
 	return fmt.Sprintf("cannot reach a broker at %s: %v", e.base, e.err)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -60,7 +61,7 @@ func explainNetwork(err error) (problem, try string) {
 	if d, ok := errors.AsType[*net.DNSError](err); ok {
 		return fmt.Sprintf("the name %q cannot be resolved", d.Name), "the full name of the host, or its IP address"
 	}
-	if errors.Is(err, syscall.ECONNREFUSED) {
+	if wire.IsErrno(err, syscall.ECONNREFUSED) {
 		return "nothing listens on this port", tryAddress
 	}
 	if o, ok := errors.AsType[*net.OpError](err); ok && o.Op == "dial" && o.Timeout() {

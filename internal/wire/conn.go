@@ -140,7 +140,7 @@ func (c *Conn) serve() {
 		f = &failure{ReasonClientClosed, syscall.EPIPE}
 	}
 	closed := f.reason == ReasonFault || f.reason == ReasonCrash || f.reason == ReasonUpstream || f.reason == ReasonAcks0Error
-	if f.reason == ReasonFault || f.reason == ReasonUpstream || errors.Is(f.err, syscall.ECONNRESET) || errors.Is(f.err, syscall.EPIPE) {
+	if f.reason == ReasonFault || f.reason == ReasonUpstream || IsErrno(f.err, syscall.ECONNRESET) || IsErrno(f.err, syscall.EPIPE) {
 		c.server.mu.Lock()
 		c.server.recordResetLocked(c.ID, c.droppedBy)
 		c.server.mu.Unlock()

@@ -270,7 +270,7 @@ func (r *frameReader) failure(n int, err error) *failure {
 		return closeWith(ReasonIdle, "the client sent nothing for %v", r.server.Limits.IdleTimeout)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return closeWith(ReasonSlowRequest, "only %d bytes of a request arrived in %v", n, time.Since(r.frameStart).Round(time.Second))
-	case n == 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) || errors.Is(err, syscall.ECONNRESET)):
+	case n == 0 && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) || IsErrno(err, syscall.ECONNRESET)):
 		return &failure{ReasonClientClosed, err}
 	}
 	return &failure{ReasonReadFailed, fmt.Errorf("after %d bytes of a request: %w", n, err)}

@@ -1,11 +1,12 @@
-//go:build !unix
+//go:build !linux || portable
 
 package wire
 
 import "net"
 
 // A HeldPort is the port of a broker that is down. Connections to it are refused. On this system
-// another program may get it.
+// another program may get it. A socket that is bound and does not listen would hold it, but macOS and the BSDs
+// do not refuse connections to such a socket: they let them time out.
 type HeldPort struct{ address *net.TCPAddr }
 
 // HoldPort takes a port whose listener was closed.

@@ -244,7 +244,7 @@ func (w *responseWriter) freeBuffers() {
 // writeFailure returns why a response could not be written.
 func writeFailure(err error) *failure {
 	switch {
-	case errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET):
+	case IsErrno(err, syscall.EPIPE), IsErrno(err, syscall.ECONNRESET):
 		return &failure{ReasonClientClosed, err}
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return closeWith(ReasonSlowReader, "the client read none of %d bytes in %v", writeChunk, WriteTimeout)

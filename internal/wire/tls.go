@@ -64,7 +64,7 @@ func (c *Conn) handshake() *failure {
 		return nil
 	case c.ctx.Err() != nil:
 		return errShutdown
-	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
+	case errors.Is(err, io.EOF), IsErrno(err, syscall.ECONNRESET):
 		return &failure{ReasonClientClosed, err}
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return closeWith(ReasonTLSFailed, "it was not complete after %v", ReadTimeout)
