@@ -82,3 +82,49 @@ func TestRecordsOverHTTPAreNotCompressed(t *testing.T) {
 		t.Errorf("got %d records, want one without compression", len(got))
 	}
 }
+
+func TestRejectedRecordsAreNotStored(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Brokers(2))
+	call(t, b, "POST", "/scenario", `topics:
+  - {name: orders, partitions: 2, configs: {cleanup.policy: compact, max.message.bytes: 1000}}
+  - {name: single, partitions: 2, configs: {max.message.bytes: 100}}`)
+	stored := func(topic string) int {
+		records, err := b.Records(topic)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(records)
+	}
+	const good = `{"key": "a", "partition": 0}`
+	for bad, want := range map[string]string{
+		`{"key": "b", "partition": 9}`: "record 2: the topic has no partition 9",
+		`{"partition": 1}`:             "record 2: Compacted topic cannot accept message without key",
+		`{"key": "b", "partition": 1, "time": "2999-01-01T00:00:00Z"}`:               "record 2: Timestamp 32472144000000 of message",
+		`{"key": "b", "partition": 1, "value": "` + strings.Repeat("x", 1000) + `"}`: "record 2: it is too large for the topic's max.message.bytes of 1000",
+	} {
+		if got := call(t, b, "POST", "/records/orders", "["+good+","+bad+"]"); !strings.Contains(got, want) || stored("orders") != 0 {
+			t.Fatalf("%d records are stored, and the response is %s; want none, and %s", stored("orders"), got, want)
+		}
+	}
+	t.Run("around the size limit", func(t *testing.T) {
+		for topic, sizes := range map[string][2]int{"orders": {920, 934}, "single": {22, 36}} {
+			seen := map[int]bool{}
+			for size := sizes[0]; size < sizes[1]; size++ {
+				before := stored(topic)
+				got := call(t, b, "POST", "/records/"+topic, fmt.Sprintf(`%s %[1]s {"key": "b", "partition": 0, "value": %q}`, good, strings.Repeat("x", size)))
+				added := stored(topic) - before
+				if seen[added] = true; added != map[bool]int{false: 3, true: 0}[strings.Contains(got, `"error"`)] {
+					t.Errorf("a value of %d bytes: %d records are stored, and the response is %.200s", size, added, got)
+				}
+			}
+			if !seen[0] || !seen[3] {
+				t.Errorf("the sizes are not around the limit of %s", topic)
+			}
+		}
+	})
+	t.Run("a new topic", func(t *testing.T) {
+		if got := call(t, b, "POST", "/records/new", good); stored("new") != 1 {
+			t.Error(got)
+		}
+	})
+}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+	"syscall"
+	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/scenario"
@@ -25,7 +27,7 @@ With --output json, a scenario file is printed as JSON. POST /scenario accepts i
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text := strings.Join(args, " ")
 			s, err := scenario.Read(text)
-			if errors.Is(err, fs.ErrNotExist) && strings.Contains(text, " ") {
+			if isNoFile(err) && strings.ContainsFunc(text, unicode.IsSpace) {
 				r, err := fault.Parse(text)
 				if err != nil {
 					return err
@@ -40,4 +42,11 @@ With --output json, a scenario file is printed as JSON. POST /scenario accepts i
 	}
 	output.register(cmd)
 	return cmd
+}
+
+// isNoFile reports whether a file does not exist, or cannot exist because of its name: a rule may be longer than
+// a name, and Windows allows no *, ? or quotes in one.
+func isNoFile(err error) bool {
+	const windowsInvalidName = syscall.Errno(123) // ERROR_INVALID_NAME
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENAMETOOLONG) || errors.Is(err, windowsInvalidName)
 }

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"go.uber.org/zap"
@@ -147,11 +148,11 @@ func faultError(err error) *Error {
 
 // readRule returns the fault rule in the body of a request. The body is the rule, or {"rule": "..."}.
 func readRule(w http.ResponseWriter, r *http.Request) (string, error) {
-	body, err := readBody(w, r)
-	if err != nil || !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) {
-		return string(body), err
+	body, err := readText(w, r)
+	if err != nil || !strings.HasPrefix(strings.TrimSpace(body), "{") {
+		return body, err
 	}
-	return ruleText(body)
+	return ruleText([]byte(body))
 }
 
 // newRule is the body of POST /faults in JSON.

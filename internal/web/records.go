@@ -10,9 +10,11 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/recordfile"
 )
 
 // A Topic is a topic in the response of GET /topics.
@@ -127,19 +129,13 @@ const wantRecords = `[{"key": "o-1", "value": "an order"}]`
 
 // writeRecords writes records without a producer.
 func (s *Server) writeRecords(w http.ResponseWriter, r *http.Request) error {
-	body, err := readBody(w, r)
+	body, err := readBodyUpTo(w, r, maxRecordsBody)
 	if err != nil {
 		return err
 	}
-	var records []newRecord
-	d := json.NewDecoder(bytes.NewReader(body))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&records); err != nil {
-		return badRequest("invalid records: "+err.Error(), wantRecords, "")
-	}
-	all := make([]readback.Record, len(records))
-	for i := range records {
-		all[i] = records[i].record()
+	all, err := recordfile.ParseBody(body)
+	if err != nil {
+		return &Error{Status: http.StatusBadRequest, Message: "invalid records: " + err.Error(), Want: wantedRecords(err)}
 	}
 	if all, err = s.o.Write(r.Context(), r.PathValue("topic"), all); err != nil {
 		return &Error{Status: http.StatusConflict, Message: "the records cannot be written: " + err.Error()}
@@ -147,16 +143,10 @@ func (s *Server) writeRecords(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, http.StatusCreated, all)
 }
 
-// A newRecord is a record to write. If it has no partition, its key decides.
-type newRecord struct {
-	readback.Record
-	Partition *int32 `json:"partition"`
-}
-
-func (r *newRecord) record() readback.Record {
-	r.Record.Partition = -1
-	if r.Partition != nil {
-		r.Record.Partition = *r.Partition
+// wantedRecords returns the form of a body, unless the error says what is wanted.
+func wantedRecords(err error) string {
+	if strings.Contains(err.Error(), ": want ") || strings.Contains(err.Error(), "UTF-8") {
+		return ""
 	}
-	return r.Record
+	return wantRecords
 }

@@ -40,9 +40,11 @@ func TestWriteRecords(t *testing.T) {
 		t.Errorf("got %+v", records)
 	}
 	wantError(t, h.do(post("audit", "[]")), 409, Error{Message: "the records cannot be written: it is not orders"})
-	wantError(t, h.do(post("orders", `[{"value": 7}]`)), 400, Error{
-		Message: `invalid records: unexpected 7: want a string, null or {"base64": "..."}`, Want: wantRecords,
+	wantError(t, h.do(post("orders", `[{"value": "a"}] [{"value": "b"}]`)), 400, Error{
+		Message: "invalid records: line 1: there is more text after the list", Want: wantRecords,
 	})
+	wantError(t, h.do(post("orders", "[{\"value\": \"M\xfcller\"}]")), 400, Error{Message: "invalid records: line 1: the text is not UTF-8: save it as UTF-8"})
+	wantError(t, h.do(post("orders", strings.Repeat(" ", maxRecordsBody+1))), 413, Error{Message: "the body is larger than 16777216 bytes"})
 }
 
 func TestRecordsQuery(t *testing.T) {

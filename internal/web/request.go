@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // parseBool returns a parameter that is true or false. The default is false.
@@ -34,17 +36,37 @@ func parseDuration(values url.Values, name string) (time.Duration, error) {
 	return d, nil
 }
 
-// maxBody is the maximum size of a request body, in bytes.
-const maxBody = 1 << 20
+// The maximum size of a request body, in bytes.
+const (
+	maxBody        = 1 << 20
+	maxRecordsBody = 16 << 20 // of POST /records
+)
 
 // readBody returns the body of a request. Its Content-Type does not matter, because curl -d sends the
 // type of a form. Pages of other sites are rejected before, see secure.
 func readBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	return readBodyUpTo(w, r, maxBody)
+}
+
+// readText returns the body of a request as UTF-8, see text.Decode.
+func readText(w http.ResponseWriter, r *http.Request) (string, error) {
+	body, err := readBody(w, r)
+	if err != nil {
+		return "", err
+	}
+	s, err := text.Decode(body)
+	if err != nil {
+		return "", badRequest("invalid body: "+err.Error(), "", "")
+	}
+	return s, nil
+}
+
+func readBodyUpTo(w http.ResponseWriter, r *http.Request, limit int64) ([]byte, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, limit))
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
 		return nil, &Error{
 			Status:  http.StatusRequestEntityTooLarge,
-			Message: fmt.Sprintf("the body is larger than %d bytes", maxBody),
+			Message: fmt.Sprintf("the body is larger than %d bytes", limit),
 		}
 	}
 	return body, err

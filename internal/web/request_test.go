@@ -1,6 +1,9 @@
 package web
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestAccepts(t *testing.T) {
 	h := newHarness(t)
@@ -13,4 +16,15 @@ func TestAccepts(t *testing.T) {
 			t.Errorf("Accept %q: got Content-Type %q, want %q", accept, got, want)
 		}
 	}
+}
+
+func TestRuleAsEditorsSaveIt(t *testing.T) {
+	h := newHarness(t)
+	for _, body := range []string{"\ufeffdrop after produce\r\n", "\xff\xfe" + strings.Join(strings.Split(`{"rule": "drop after produce"}`, ""), "\x00") + "\x00"} {
+		if got := decode[Rule](t, h.do(postFault("text/plain", body))); got.Text != "drop after produce" {
+			t.Errorf("%q: got %+v", body, got)
+		}
+	}
+	wantError(t, h.do(postFault("text/plain", `{"rule": "drop after produce client=b`+"\xfc"+`ro"}`)), 400,
+		Error{Message: "invalid body: line 1: the text is not UTF-8: save it as UTF-8"})
 }
