@@ -23,23 +23,21 @@ func (r release) commit() (string, error) {
 	return strings.TrimSpace(string(text)), err
 }
 
-// lines returns the released lines of a kind, after the replacements of the file exceptions.
+// lines returns the released lines of a kind.
 func (r release) lines(k kind) ([]string, error) {
 	text, err := os.ReadFile(filepath.Join(r.dir, k.name+".txt"))
-	if err != nil {
-		return nil, err
-	}
-	exceptions, err := os.ReadFile(filepath.Join(r.dir, "exceptions"))
-	if err != nil {
-		return nil, err
-	}
-	lines := splitLines(string(text))
-	for _, exception := range splitLines(string(exceptions)) {
-		if from, to, ok := strings.Cut(exception, " => "); ok && slices.Contains(lines, from) {
-			lines[slices.Index(lines, from)] = to
+	return splitLines(string(text)), err
+}
+
+// excepted returns the released lines for which the file exceptions allows one of the current lines instead.
+func (r release) excepted(current []string) (lines []string, err error) {
+	text, err := os.ReadFile(filepath.Join(r.dir, "exceptions"))
+	for _, exception := range splitLines(string(text)) {
+		if from, to, _ := strings.Cut(exception, " => "); slices.Contains(current, to) {
+			lines = append(lines, from)
 		}
 	}
-	return lines, nil
+	return lines, err
 }
 
 // missing returns the released lines of a kind that the tree does not have.
@@ -53,7 +51,11 @@ func (r release) missing(t *tree, k kind) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", k.name, err)
 	}
-	slices.Sort(current)
+	excepted, err := r.excepted(current)
+	if err != nil {
+		return nil, err
+	}
+	current = slices.Sorted(slices.Values(append(excepted, current...)))
 	return slices.DeleteFunc(released, func(line string) bool {
 		_, found := slices.BinarySearch(current, line)
 		return found
