@@ -163,6 +163,9 @@ func TestCheckExactlyOnceReports(t *testing.T) {
 		f.wantError(t, "orders is not exactly once (seed 42)\n  duplicated  offsets 0 and 1 hold key \"o-41\": sent again without idempotence after its response was lost")
 	})
 	t.Run("an empty topic", func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("waits for seconds")
+		}
 		var f fakeT
 		b := fencepost.RunT(&f, fencepost.Topic("orders", 1), fencepost.Seed(7))
 		b.CheckExactlyOnce(&f, "orders")

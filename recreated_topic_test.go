@@ -11,6 +11,9 @@ import (
 
 // A topic that is created again begins at offset 0. Its records have nothing to do with those of the old topic.
 func TestUpstreamTopicCreatedAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for seconds")
+	}
 	for _, name := range []string{"through the gateway", "by another client of the cluster"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -48,6 +48,9 @@ func TestUpstreamPorts(t *testing.T) {
 
 // TestUpstreamPortTaken lets another program have the port of a broker that joins later.
 func TestUpstreamPortTaken(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for seconds")
+	}
 	retried, started := make(chan struct{}, 100), make(chan struct{})
 	core, logged := observer.New(zap.DebugLevel)
 	log := zap.New(core, zap.Hooks(func(e zapcore.Entry) error {

@@ -132,6 +132,9 @@ func TestFetchSession(t *testing.T) {
 // TestFetchSessionFaults fires faults in the middle of a session. They match topics and
 // partitions although the requests of a session do not list them each time.
 func TestFetchSessionFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for seconds")
+	}
 	t.Parallel()
 	for _, tt := range []struct {
 		fault   string

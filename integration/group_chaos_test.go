@@ -348,6 +348,9 @@ func (c *chaosGroupTest) checkFired() {
 // Killed members are removed from the group, because waiting for the end of their sessions
 // would take most of the time. In a long run one in ten is not.
 func TestGroupChaos(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs for seconds")
+	}
 	duration, removal := chaosDuration, 1.0
 	if os.Getenv("FENCEPOST_LONG") != "" {
 		duration, removal = chaosLongDuration, 0.9

@@ -171,6 +171,9 @@ func millionTopicsAnnounced() []byte {
 // TestHostileClients attacks a broker with many connections. Another producer still gets every
 // acknowledgement, and the broker never uses more memory than documented.
 func TestHostileClients(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs for seconds")
+	}
 	duration, shutdown := attackTime, shutdownTime
 	if os.Getenv("FENCEPOST_LONG") != "" {
 		duration, shutdown = longAttackTime, longShutdownTime

@@ -47,6 +47,9 @@ func TestProduceFaults(t *testing.T) {
 						"franz-go": (*testBroker).produceWithFranz, "kcat": (*testBroker).produceWithKcat,
 					} {
 						t.Run(fmt.Sprintf("%s/idempotence=%t/partitions=%d/%s", client, idempotent, partitions, fault), func(t *testing.T) {
+							if testing.Short() && tt.retrySoon {
+								t.Skip("waits for timeouts of the client")
+							}
 							t.Parallel()
 							b := startBroker(t, fencepost.Topic("orders", partitions), fencepost.Fault(fault))
 							write(b, t, idempotent, tt.retrySoon)

@@ -28,6 +28,9 @@ import (
 // TestVerdictWhileRetrying requests the verdict again and again while idempotent clients lose
 // the first response to every batch. It must never be negative.
 func TestVerdictWhileRetrying(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for seconds")
+	}
 	t.Parallel()
 	fencepostCommand(t)
 	for _, client := range []string{"confluent-kafka", "Java", "franz-go"} {
@@ -201,6 +204,9 @@ func TestVerdictDelayedRequest(t *testing.T) {
 // TestVerdictImpatientApplication has an application write an order again while its own idempotent
 // producer still waits for the response.
 func TestVerdictImpatientApplication(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for seconds")
+	}
 	t.Parallel()
 	const patience = 500 * time.Millisecond
 	b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("delay 3s after produce"))

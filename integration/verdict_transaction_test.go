@@ -105,6 +105,9 @@ func TestVerdictTransaction(t *testing.T) {
 		b.checkLogAndVerdict(t, "", `never_committed key "o-0" 0:0`)
 	})
 	t.Run("timed out", func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("waits for seconds")
+		}
 		t.Parallel()
 		b := startBroker(t, fencepost.Topic("orders", 1))
 		b.leaveTransactionOpen(t).Close()

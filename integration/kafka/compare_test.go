@@ -104,6 +104,9 @@ func (c *comparison) compareFile(t *testing.T, file string, scripts []script) {
 	}
 	for _, sc := range scripts {
 		t.Run(sc.name, func(t *testing.T) {
+			if testing.Short() && (file == "groups_rebalance" || file == "consumer_groups") {
+				t.Skip("waits for timeouts of groups")
+			}
 			if !sc.alone { // parallel scripts start after all others of the file
 				t.Parallel()
 			}

@@ -102,6 +102,9 @@ func FuzzDecode(f *testing.F) {
 				f.Add(api.Key, v, req.AppendTo(nil))
 			}
 		}
+		if testing.Short() {
+			continue // these seeds take seconds
+		}
 		for _, frame := range falseCountFrames(api.Key, api.Max, 4<<10) {
 			f.Add(api.Key, api.Max, frame[len(rawHeader(0, 0, 0)):])
 		}

@@ -81,6 +81,9 @@ func TestMemoryOfFalseTopicCount(t *testing.T) {
 const maxPerByte = 128
 
 func TestMemoryOfDecoding(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for seconds")
+	}
 	const size = 16 << 10
 	for _, api := range APIs() {
 		for _, v := range []int16{api.Min, flexibleFrom[api.Key] - 1, api.Max} {
