@@ -10,7 +10,14 @@ permissions:
   id-token: write # for PyPI and npm, which need no password
 
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+    with: { release: true }
+    permissions:
+      contents: read
+
   release:
+    needs: test
     runs-on: ubuntu-latest
     env:
       GH_TOKEN: ${{ github.token }}
