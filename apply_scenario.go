@@ -76,6 +76,7 @@ func (b *Broker) startScenario(ctx context.Context, text []byte) error {
 	if err := memory.Reset(c.topics, c.broker.UnknownProducer); err != nil {
 		return err
 	}
+	b.positions.Reset()
 	b.journal.ResetAll(ctx, c.criteria)
 	for topic, records := range c.expected {
 		b.Expect(topic, records)

@@ -24,6 +24,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/admin"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/fetchsession"
@@ -46,6 +47,7 @@ type Broker struct {
 	broker       backend
 	gateway      *gateway.Gateway // nil unless the cluster is a real one; then also broker
 	faults       *fault.Injector
+	positions    *admin.Positions
 	journal      *journal.Journal
 	server       *wire.Server
 	web          *web.Server
@@ -97,7 +99,8 @@ func Run(options ...Option) (*Broker, error) {
 	}
 	b.faults = fault.New(c.seed, b.broker)
 	b.faults.Cluster = faultCluster{b}
-	var handler wire.Handler = fetchsession.New(b.faults, b.broker.TopicName)
+	b.positions = admin.NewPositions(b.faults, b.broker.TopicName)
+	var handler wire.Handler = fetchsession.New(b.positions, b.broker.TopicName)
 	if c.sasl {
 		handler = wire.RequireSASL(handler)
 	}
@@ -190,7 +193,7 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 		Journal: b.journal, Faults: b.faults, Seed: b.seed, Version: Version(), KafkaAddrs: b.Addrs(),
 		OnReset: b.Reset, OnScenario: b.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: b.passwordCheck(), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
-		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.Groups, Write: b.write, Log: log,
+		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.Groups, Clients: b, Write: b.write, Log: log,
 	})
 	b.server.Observe = b.web.Observe
 	go func() {

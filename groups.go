@@ -23,8 +23,15 @@ func (b *Broker) Groups(ctx context.Context) (all []Group, err error) {
 		all, err = admin.Groups(ctx, client)
 		return err
 	})
+	b.positions.AddTo(all)
 	return all, err
 }
+
+// A Position is the offset that a client asked for in its last Fetch request for a partition.
+type Position = admin.Position
+
+// Positions returns the position of each client id in each partition that it has fetched, also of consumers without a group.
+func (b *Broker) Positions() []Position { return b.positions.All() }
 
 // RemoveMembers removes members from a consumer group, as if their sessions had ended. Their partitions are free at
 // once. Each member is given by its id or its instance id. A member that is still alive joins again.

@@ -26,7 +26,7 @@ func TestGroupsOverHTTP(t *testing.T) {
 		if err := kadm.NewClient(client).CommitAllOffsets(t.Context(), "billing", offsets); err != nil {
 			t.Fatal(err)
 		}
-		const want = `[{"group":"billing","state":"Empty","partitions":[{"topic":"orders","partition":0,"committed":1,"lag":2}]}]` + "\n"
+		const want = `[{"group":"billing","state":"Empty","partitions":[{"topic":"orders","partition":0,"committed":1,"lag":2,"position":-1}]}]` + "\n"
 		if got := call(t, b, "GET", "/groups", ""); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}

@@ -57,8 +57,8 @@ var allowedImports = map[string][]string{
 
 	"internal/recordfile": {"internal/readback"},
 
-	// It has only a Kafka client.
-	"internal/admin": nil,
+	// It has a Kafka client, and sees requests.
+	"internal/admin": {"internal/wire", "internal/readback", "internal/recordbatch"},
 
 	"internal/scenario": {"internal/identity", "internal/fault", "internal/cluster", "internal/config"},
 	"internal/web":      {"internal/admin", "internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},

@@ -19,20 +19,29 @@ const clientTimeout = 5 * time.Second
 func (b *Broker) withClient(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error {
 	ctx, cancel := context.WithTimeout(ctx, clientTimeout)
 	defer cancel()
-	if b.gateway != nil {
-		options = append(options, b.gateway.ClientOptions()...)
-	} else {
-		server := wire.NewServer(b.broker, b.broker.TopicName, b.log)
-		defer server.Shutdown(ctx)
-		options = append(options, kgo.SeedBrokers(inMemoryAddr(inMemory.Node)), kgo.ClientID("fencepost"),
-			kgo.Dialer(func(_ context.Context, _, address string) (net.Conn, error) { return dial(server, inMemoryAt(address)) }))
-	}
-	client, err := kgo.NewClient(options...)
+	client, closeClient, err := b.openClient(options...)
 	if err != nil {
 		return err
 	}
-	defer client.Close()
+	defer closeClient()
 	return use(ctx, client)
+}
+
+// openClient returns a client as for withClient, without a time limit.
+func (b *Broker) openClient(options ...kgo.Opt) (client *kgo.Client, closeClient func(), err error) {
+	if b.gateway != nil {
+		client, err = kgo.NewClient(append(options, b.gateway.ClientOptions()...)...)
+		return client, client.Close, err
+	}
+	server := wire.NewServer(b.broker, b.broker.TopicName, b.log)
+	client, err = kgo.NewClient(append(options, kgo.SeedBrokers(inMemoryAddr(inMemory.Node)), kgo.ClientID("fencepost"),
+		kgo.Dialer(func(_ context.Context, _, address string) (net.Conn, error) { return dial(server, inMemoryAt(address)) }))...)
+	return client, func() {
+		client.Close()
+		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+		defer cancel()
+		server.Shutdown(ctx)
+	}, err
 }
 
 // inMemoryAt returns the broker with this address. It is the inverse of inMemoryAddr.

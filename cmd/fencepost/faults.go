@@ -85,11 +85,7 @@ the rule saw instead.`,
 			}
 			path := fmt.Sprintf("%s?fired=%d&wait=%s", faultPath(args), times, timeout)
 			_, err := printResponse(cmd, c, http.MethodGet, path, nil, func(r web.Rule) string { return formatRules([]web.Rule{r}) })
-			if e := (*web.Error)(nil); errors.As(err, &e) && e.Status == http.StatusGatewayTimeout {
-				fmt.Fprintf(cmd.ErrOrStderr(), "fencepost: %v\n", err)
-				return exitCode(exitFailed)
-			}
-			return err
+			return failOnTimeout(cmd, err)
 		},
 	}
 	cmd.Flags().IntVar(&times, "times", 1, "wait until the rule has fired `N` times since it was added or reset")

@@ -65,7 +65,8 @@ If the report is good but the program fails, the exit code is the program's.`,
 	cmd.SetFlagErrorFunc(suggestFlag)
 	cmd.Version = fencepost.Version()
 	cmd.SetVersionTemplate(thisVersion().String())
-	cmd.AddCommand(newDemo(), newSweep(), newExplain(), newFaults(), newVerdict(), newEvents(), newRecords(), newBrokers(), newLeader(), newRebalance(), newUsers(), newVersion())
+	cmd.AddCommand(newDemo(), newSweep(), newExplain(), newFaults(), newVerdict(), newEvents(), newRecords(), newBrokers(), newLeader(), newRebalance(),
+		newGroups(), newPositions(), newTransactions(), newWait(), newUsers(), newVersion())
 	addDeprecated(cmd)
 	return cmd
 }

@@ -1,6 +1,6 @@
 // Package admin looks at the consumer groups and transactions of a cluster, and ends those of programs that died.
 //
-// It sends only Kafka's own requests, so it works for the brokers in memory and for a real cluster.
+// It sends only Kafka's own requests, and reads those of clients, so it works for the brokers in memory and for a real cluster.
 package admin
 
 import (
@@ -19,7 +19,14 @@ import (
 // ErrNotFound is wrapped by the errors about a group, a member or a transaction that does not exist.
 var ErrNotFound = errors.New("not found")
 
-// NoOffset is the committed offset of a partition without a commit.
+type notFoundError string
+
+func (e notFoundError) Error() string { return string(e) }
+func (notFoundError) Unwrap() error   { return ErrNotFound }
+
+func notFound(format string, args ...any) error { return notFoundError(fmt.Sprintf(format, args...)) }
+
+// NoOffset is the committed offset of a partition without a commit, and a position that is not known.
 const NoOffset = -1
 
 // A Group is a consumer group.
@@ -30,7 +37,15 @@ type Group struct {
 	Partitions []GroupPartition `json:"partitions"`
 	Members    []Member         `json:"members,omitempty"`
 
-	topics []string // that members subscribe to or are assigned
+	topics  []string         // that members subscribe to or are assigned
+	unknown []partitionError // left out of Partitions
+}
+
+// A partitionError is why the offsets of a partition cannot be listed, for example because it has no leader.
+type partitionError struct {
+	topic     string
+	partition int32
+	err       error
 }
 
 // A GroupPartition is how far a group has come in a partition.
@@ -39,6 +54,9 @@ type GroupPartition struct {
 	Partition int32  `json:"partition"`
 	Committed int64  `json:"committed"` // -1 without a commit
 	Lag       int64  `json:"lag"`       // offsets after the committed one; without a commit, all that the log has
+	// Position is the offset that the member with this partition has last asked for, -1 if that is not known. Fetch requests
+	// name no group, so they are attributed by their client id.
+	Position int64 `json:"position"`
 }
 
 // A Member is a member of a consumer group.
@@ -49,17 +67,17 @@ type Member struct {
 	Partitions map[string][]int32 `json:"partitions"`            // that are assigned to it, by topic
 }
 
-// Groups returns the groups with these names that exist, or all groups without names. They are sorted by name.
-func Groups(ctx context.Context, client *kgo.Client, names ...string) ([]Group, error) {
+// Groups returns all groups, sorted by name.
+func Groups(ctx context.Context, client *kgo.Client) ([]Group, error) {
 	admin := kadm.NewClient(client)
-	groups, err := describeGroups(ctx, admin, names...)
+	groups, err := describeGroups(ctx, admin)
 	if err != nil || len(groups) == 0 {
 		return nil, err
 	}
 	return groups, addOffsets(ctx, admin, groups)
 }
 
-// describeGroups is Groups without Group.Partitions. Each protocol has its own request.
+// describeGroups returns the groups with these names that exist, or all, without Group.Partitions. Each protocol has its own request.
 func describeGroups(ctx context.Context, admin *kadm.Client, names ...string) ([]Group, error) {
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
@@ -150,31 +168,36 @@ func (g *Group) addMember(id, clientID string, instanceID *string, assigned kadm
 	g.Members = append(g.Members, m)
 }
 
-// addOffsets sets Group.Partitions.
-func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group) error {
-	var names, topics []string
+// addOffsets sets Group.Partitions, also for the further topics.
+func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group, further ...string) error {
+	var names []string
 	for _, g := range groups {
 		names = append(names, g.Name)
 	}
 	committed := admin.FetchManyOffsets(ctx, names...)
+	topics := make([][]string, len(groups))
 	for i := range groups {
 		g := &groups[i]
 		if err := committed[g.Name].Err; err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 			return fmt.Errorf("group %q: %w", g.Name, err)
 		}
-		g.topics = sortedUnique(append(g.topics, committed[g.Name].CommittedPartitions().Topics()...))
-		topics = append(topics, g.topics...)
+		g.topics = sortedUnique(g.topics)
+		topics[i] = sortedUnique(slices.Concat(g.topics, further, committed[g.Name].CommittedPartitions().Topics()))
 	}
-	logs, err := listLogs(ctx, admin, sortedUnique(topics))
+	logs, err := listLogs(ctx, admin, sortedUnique(slices.Concat(topics...)))
 	if err != nil {
 		return err
 	}
 	for i := range groups {
 		g := &groups[i]
 		g.Partitions = []GroupPartition{}
-		for _, topic := range g.topics {
+		for _, topic := range topics[i] {
 			for _, l := range logs[topic] {
-				p := GroupPartition{Topic: topic, Partition: l.partition, Committed: NoOffset}
+				if l.err != nil {
+					g.unknown = append(g.unknown, partitionError{topic, l.partition, l.err})
+					continue
+				}
+				p := GroupPartition{Topic: topic, Partition: l.partition, Committed: NoOffset, Position: NoOffset}
 				if o, ok := committed[g.Name].Fetched.Lookup(topic, l.partition); ok && o.At >= 0 {
 					p.Committed = o.At
 				}
@@ -190,31 +213,33 @@ func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group) error {
 type logRange struct {
 	partition  int32
 	start, end int64
+	err        error // why the offsets are not known
 }
 
-// listLogs returns the partitions of topics in order. It leaves out topics that do not exist, and partitions without a leader.
+// listLogs returns the partitions of topics in order. It leaves out topics that do not exist.
 func listLogs(ctx context.Context, admin *kadm.Client, topics []string) (map[string][]logRange, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
-	starts, err := admin.ListStartOffsets(ctx, topics...)
+	metadata, err := admin.Metadata(ctx, topics...)
 	if err != nil {
 		return nil, err
 	}
-	ends, err := admin.ListEndOffsets(ctx, topics...)
-	if err != nil {
-		return nil, err
-	}
+	starts, startErr := admin.ListStartOffsets(ctx, topics...) // they return the partitions that did not fail, too
+	ends, endErr := admin.ListEndOffsets(ctx, topics...)
 	logs := map[string][]logRange{}
-	ends.Each(func(end kadm.ListedOffset) {
-		if start, ok := starts.Lookup(end.Topic, end.Partition); ok && start.Err == nil && end.Err == nil {
-			logs[end.Topic] = append(logs[end.Topic], logRange{end.Partition, start.Offset, end.Offset})
+	for name, t := range metadata.Topics {
+		for _, p := range t.Partitions.Sorted() {
+			start, hasStart := starts.Lookup(name, p.Partition)
+			end, hasEnd := ends.Lookup(name, p.Partition)
+			l := logRange{p.Partition, start.Offset, end.Offset, cmp.Or(start.Err, end.Err)}
+			if !hasStart || !hasEnd {
+				l.err = cmp.Or(p.Err, startErr, endErr, error(kerr.UnknownTopicOrPartition))
+			}
+			logs[name] = append(logs[name], l)
 		}
-	})
-	for _, partitions := range logs {
-		slices.SortFunc(partitions, func(a, b logRange) int { return cmp.Compare(a.partition, b.partition) })
 	}
-	return logs, nil
+	return logs, ctx.Err()
 }
 
 func sortedUnique(names []string) []string {

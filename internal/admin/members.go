@@ -3,7 +3,6 @@ package admin
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -20,12 +19,12 @@ func RemoveMembers(ctx context.Context, client *kgo.Client, group string, ids ..
 		return err
 	}
 	if len(groups) == 0 {
-		return fmt.Errorf("group %q: %w", group, ErrNotFound)
+		return unknownGroup(ctx, kadm.NewClient(client), group)
 	}
 	members := groups[0].Members
 	for _, id := range ids {
 		if !slices.ContainsFunc(members, func(m Member) bool { return m.is(id) }) {
-			return fmt.Errorf("member %q of group %q: %w", id, group, ErrNotFound)
+			return notFound("group %q has no member with the id or instance id %q", group, id)
 		}
 	}
 	req := kmsg.NewPtrLeaveGroupRequest()

@@ -75,7 +75,7 @@ func AbortTransaction(ctx context.Context, client *kgo.Client, id string) error 
 		return err
 	}
 	if len(open) == 0 {
-		return fmt.Errorf("open transaction %q: %w", id, ErrNotFound)
+		return notFound("the transactional id %q has no open transaction", id)
 	}
 	t := open[0]
 	req := kmsg.NewPtrInitProducerIDRequest()

@@ -40,6 +40,19 @@ func TestConsumerGroupHeartbeat(t *testing.T) {
 	})
 }
 
+func TestConsumerGroupConfigs(t *testing.T) {
+	inSynctest(t, func(t *testing.T, _ *testBroker, c *client) {
+		c.alterConfigs(groupResource("g"), "consumer.session.timeout.ms=2000", "consumer.heartbeat.interval.ms=300")
+		want(t, "joining", c.consumerHeartbeat(consumerJoinRequest(1, "g", "a")), "me: epoch 2, every 300 ms [0 1]")
+		want(t, "joining another group", c.consumerHeartbeat(consumerJoinRequest(1, "other", "a")), "me: epoch 2, every 5000 ms [0 1]")
+		sleep(1999 * time.Millisecond)
+		want(t, "within the session", c.consumerHeartbeat(consumerHeartbeatRequest("g", 2)), "me: epoch 2, every 300 ms")
+		sleep(2000 * time.Millisecond)
+		want(t, "after the session", c.consumerHeartbeat(consumerHeartbeatRequest("g", 2)), "UNKNOWN_MEMBER_ID")
+		want(t, "the other group", c.consumerHeartbeat(consumerHeartbeatRequest("other", 2)), "me: epoch 2, every 5000 ms")
+	})
+}
+
 func TestConsumerGroupHeartbeatError(t *testing.T) {
 	_, c := startWithTopics(t, "there")
 	for _, tt := range []struct {

@@ -1,11 +1,11 @@
 package config
 
-// groupDefinitions are Kafka's group configs (GroupConfig). They have no effect. They are here
-// so that kafka-configs.sh shows and alters groups as usual.
+// groupDefinitions are Kafka's group configs (GroupConfig). GroupSettings has those with an effect.
+// The others are here so that kafka-configs.sh shows and alters groups as usual.
 var groupDefinitions = []definition{
 	{name: "consumer.assignment.interval.ms", kind: integer, value: "1000", brokerName: "group.consumer.assignment.interval.ms"},
-	{name: "consumer.heartbeat.interval.ms", kind: integer, value: "5000", brokerName: "group.consumer.heartbeat.interval.ms"},
-	{name: "consumer.session.timeout.ms", kind: integer, value: "45000", brokerName: "group.consumer.session.timeout.ms"},
+	{name: "consumer.heartbeat.interval.ms", kind: integer, value: "5000", brokerName: "group.consumer.heartbeat.interval.ms", check: atLeast(1)},
+	{name: "consumer.session.timeout.ms", kind: integer, value: "45000", brokerName: "group.consumer.session.timeout.ms", check: atLeast(1)},
 	{name: "errors.deadletterqueue.copy.record.enable", kind: boolean, value: "false", brokerName: "errors.deadletterqueue.copy.record.enable"},
 	{name: "errors.deadletterqueue.topic.name", kind: text, brokerName: "errors.deadletterqueue.topic.name"},
 	{name: "share.assignment.interval.ms", kind: integer, value: "1000", brokerName: "group.share.assignment.interval.ms"},

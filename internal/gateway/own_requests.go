@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -27,6 +28,12 @@ func (g *Gateway) ask(ctx context.Context, body kmsg.Request) kmsg.Response {
 		return g.fetch(ctx, fetch)
 	}
 	resp, err := g.client.Request(ctx, body)
+	if list, ok := body.(*kmsg.ListOffsetsRequest); ok && errors.Is(err, kerr.UnknownTopicOrPartition) {
+		// The client remembers for seconds that a topic did not exist.
+		if _, err = g.leader(ctx, list.Topics[0].Topic, list.Topics[0].Partitions[0].Partition, time.Nanosecond); err == nil {
+			resp, err = g.client.Request(ctx, body)
+		}
+	}
 	if err != nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -10,9 +11,6 @@ import (
 )
 
 const (
-	// ConsumerHeartbeatInterval is the default of Kafka's
-	// group.consumer.heartbeat.interval.ms.
-	ConsumerHeartbeatInterval = 5 * time.Second
 	// consumerSessionTimeout is the default of group.consumer.session.timeout.ms.
 	consumerSessionTimeout = 45 * time.Second
 	// assignmentInterval is the default of group.consumer.assignment.interval.ms: the
@@ -48,6 +46,8 @@ type consumerGroup struct {
 	targetTime  time.Time // of the last target assignment; zero if the next one need not wait
 	assignor    string
 	members     []*consumerMember
+
+	sessionTimeout time.Duration // as of the last heartbeat; 0 for the default
 
 	topics           *Topics             // the latest snapshot
 	subscribedTopics map[string]Topic    // as of epoch, to notice changes
@@ -157,7 +157,7 @@ func (g *consumerGroup) fence(m *consumerMember) {
 // restartSession starts the session timeout of a member again: it sent a request, or got the response that
 // it waited for, or the group has another protocol.
 func (g *consumerGroup) restartSession(m *consumerMember) {
-	timeout := consumerSessionTimeout
+	timeout := cmp.Or(g.sessionTimeout, consumerSessionTimeout)
 	if m.classic != nil {
 		timeout = m.classic.sessionTimeout
 	}

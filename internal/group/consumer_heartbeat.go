@@ -35,7 +35,8 @@ type ConsumerHeartbeatRequest struct {
 	Owned                []TopicPartition // the partitions that the member reads; nil if omitted
 	ServerAssignsID      bool             // a new member has no id yet (version 0)
 
-	Topics *Topics // the present topics
+	Topics         *Topics       // the present topics
+	SessionTimeout time.Duration // the group config consumer.session.timeout.ms; 0 for the default
 }
 
 // A ConsumerHeartbeatResponse is the response to a ConsumerHeartbeatRequest.
@@ -58,6 +59,7 @@ func (c *Coordinator) ConsumerHeartbeat(r ConsumerHeartbeatRequest) (ConsumerHea
 	if err != nil {
 		return ConsumerHeartbeatResponse{}, err
 	}
+	g.sessionTimeout = r.SessionTimeout
 	if r.Epoch < joinEpoch {
 		return g.leave(&r)
 	}

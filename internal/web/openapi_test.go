@@ -101,6 +101,11 @@ func checkResponse(t testing.TB, r *http.Request, w *httptest.ResponseRecorder) 
 			path = prefix + name
 		}
 	}
+	for prefix, template := range map[string]string{"/groups/": "{group}/members", "/transactions/": "{id}/abort"} {
+		if strings.HasPrefix(path, prefix) {
+			path = prefix + template
+		}
+	}
 	root, _ := openAPI()
 	response := root.get("paths", path, strings.ToLower(r.Method), "responses", fmt.Sprint(w.Code))
 	if response.fields == nil && slices.Contains([]int{400, 403, 404, 405}, w.Code) {

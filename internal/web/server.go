@@ -57,6 +57,7 @@ type Options struct {
 	Journal     *journal.Journal
 	Faults      *fault.Injector
 	Cluster     Cluster
+	Clients     Clients
 	Seed        uint64
 	Version     string
 	KafkaAddrs  []string                            // HOST:PORT

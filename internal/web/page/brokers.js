@@ -37,7 +37,7 @@ export async function refreshGroups() {
     el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state)),
     g.state === "Stable" && button("Rebalance", "broker", { path: `/rebalance?${new URLSearchParams({ group: g.group })}` }, { "aria-label": `Rebalance ${g.group}` }),
     el("ul", {}, g.partitions.slice(0, MAX_PARTITIONS).map((p) => el("li", {}, `${p.topic}-${p.partition}: `,
-      p.lag === 0 ? "has read everything" : `${plural(p.lag, "record")} behind`, ` (offset ${p.committed})`)),
+      p.lag === 0 ? "has read everything" : `${plural(p.lag, "record")} behind`, p.committed < 0 ? " (no commit)" : ` (offset ${p.committed})`)),
     g.partitions.length > MAX_PARTITIONS && el("li", {}, `and ${g.partitions.length - MAX_PARTITIONS} more partitions`)))),
   groups.length === 0 && el("li", { class: "hint" }, "None."));
 }

@@ -611,7 +611,7 @@ paths:
                   value: {error: the body is larger than 1048576 bytes}
   /groups:
     get:
-      summary: All consumer groups, with their committed offsets
+      summary: All consumer groups, with their members and their committed offsets
       responses:
         "200":
           description: In the order of their names.
@@ -622,7 +622,132 @@ paths:
                 items: {$ref: "#/components/schemas/Group"}
               examples:
                 one:
-                  value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3}]}]
+                  value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3, position: 10}]}]
+  /groups/{group}/members:
+    delete:
+      summary: Remove members from a consumer group
+      description: As if their sessions had ended. Their partitions are free at once. A member that is still alive joins again.
+      parameters:
+        - {name: group, in: path, required: true, schema: {type: string}}
+        - name: member
+          in: query
+          description: The id or the instance id of a member. May be repeated. Without it, all members that are not static.
+          schema: {type: string}
+      responses:
+        "204":
+          description: They are removed.
+        "404":
+          description: There is no such group or member. Nothing was removed.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+              examples:
+                one:
+                  value: {error: 'there is no group "biling", only "billing"'}
+  /positions:
+    get:
+      summary: The offset that each client id has last asked for in each partition
+      responses:
+        "200":
+          description: In the order of client id, topic and partition.
+          content:
+            application/json:
+              schema:
+                type: array
+                items: {$ref: "#/components/schemas/Position"}
+              examples:
+                one:
+                  value: [{client_id: billing-1, topic: orders, partition: 0, offset: 10, time: "2026-01-02T15:04:05Z"}]
+  /transactions:
+    get:
+      summary: All open transactions
+      responses:
+        "200":
+          description: In the order of their ids.
+          content:
+            application/json:
+              schema:
+                type: array
+                items: {$ref: "#/components/schemas/Transaction"}
+              examples:
+                one:
+                  value: [{transactional_id: billing-1, producer_id: 1000, epoch: 2, started: "2026-01-02T15:04:05Z", deadline: "2026-01-02T15:05:05Z", partitions: {invoices: [0]}}]
+  /transactions/{id}/abort:
+    post:
+      summary: Abort an open transaction, as if it had timed out
+      parameters:
+        - {name: id, in: path, required: true, description: The transactional id., schema: {type: string}}
+      responses:
+        "204":
+          description: It has ended.
+        "404":
+          description: There is no such transaction.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+              examples:
+                one:
+                  value: {error: 'the transactional id "billing-1" has no open transaction'}
+  /wait/assigned:
+    get:
+      summary: Wait until a consumer group has its partitions
+      description: It must be stable, and its members must have all partitions of their topics.
+      parameters:
+        - {name: group, in: query, required: true, schema: {type: string}}
+        - {name: members, in: query, schema: {type: integer, minimum: 1, default: 1}}
+        - {name: timeout, in: query, description: With 0s it checks once., schema: {type: string, default: 30s}}
+      responses:
+        "204":
+          description: That is the case.
+        "400": {$ref: "#/components/responses/Bad"}
+        "504":
+          description: The time is over. The error says what is missing.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+              examples:
+                one:
+                  value: {error: 'gave up waiting: group "billing" has 1 of 2 members'}
+  /wait/consumed:
+    get:
+      summary: Wait until a consumer group has committed the end of a topic
+      description: Records of aborted and open transactions do not count.
+      parameters:
+        - {name: group, in: query, required: true, schema: {type: string}}
+        - {name: topic, in: query, required: true, schema: {type: string}}
+        - {name: timeout, in: query, description: With 0s it checks once., schema: {type: string, default: 30s}}
+      responses:
+        "204":
+          description: That is the case.
+        "400": {$ref: "#/components/responses/Bad"}
+        "504":
+          description: The time is over. The error says what is missing.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+              examples:
+                one:
+                  value: {error: 'gave up waiting: group "billing" in state Stable has not committed the end of orders-1 (lag 3)'}
+  /wait/records:
+    get:
+      summary: Wait until a topic has at least so many records
+      description: Records of aborted and open transactions do not count.
+      parameters:
+        - {name: topic, in: query, required: true, schema: {type: string}}
+        - {name: count, in: query, required: true, schema: {type: integer, minimum: 0}}
+        - {name: timeout, in: query, description: With 0s it checks once., schema: {type: string, default: 30s}}
+      responses:
+        "204":
+          description: That is the case.
+        "400": {$ref: "#/components/responses/Bad"}
+        "504":
+          description: The time is over. The error says what is missing.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Error"}
+              examples:
+                one:
+                  value: {error: 'gave up waiting: topic "invoices" has 7 of 10 records'}
   /producers/{partition}:
     get:
       summary: What a partition remembers of its producers
@@ -779,7 +904,7 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           examples:
             parameter:
-              value: {error: unknown parameter "topics", want: "topic, wait, final, ordered, records, findings", suggestion: topic}
+              value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, records, findings", suggestion: topic}
     Cluster:
       description: The brokers and the leaders of all partitions.
       content:
@@ -908,15 +1033,49 @@ components:
         state: {type: string, description: "As Kafka names it, such as Stable or Empty."}
         partitions:
           type: array
-          description: Those of which the group has committed an offset.
+          description: All of the topics that the group reads or has committed offsets for.
           items:
             type: object
-            required: [topic, partition, committed, lag]
+            required: [topic, partition, committed, lag, position]
             properties:
               topic: {type: string}
               partition: {type: integer}
-              committed: {type: integer, description: The offset of the next record that the group reads.}
-              lag: {type: integer, description: The number of offsets from there to the end.}
+              committed: {type: integer, description: "The offset of the next record that the group reads, -1 without a commit."}
+              lag: {type: integer, description: "The number of offsets from there to the end, or from the start without a commit."}
+              position: {type: integer, description: "The offset that the client id of the partition's member has last asked for, -1 if that is not known."}
+        members:
+          type: array
+          description: Missing if there are none.
+          items:
+            type: object
+            required: [id, client_id, partitions]
+            properties:
+              id: {type: string}
+              client_id: {type: string}
+              instance_id: {type: string, description: Of a static member.}
+              partitions: {$ref: "#/components/schemas/PartitionsByTopic"}
+    PartitionsByTopic:
+      type: object
+      additionalProperties: {type: array, items: {type: integer}}
+    Position:
+      type: object
+      required: [client_id, topic, partition, offset, time]
+      properties:
+        client_id: {type: string}
+        topic: {type: string}
+        partition: {type: integer}
+        offset: {type: integer}
+        time: {type: string, format: date-time, description: Of the Fetch request.}
+    Transaction:
+      type: object
+      required: [transactional_id, producer_id, epoch, started, deadline, partitions]
+      properties:
+        transactional_id: {type: string}
+        producer_id: {type: integer}
+        epoch: {type: integer}
+        started: {type: string, format: date-time}
+        deadline: {type: string, format: date-time, description: The coordinator aborts it then.}
+        partitions: {$ref: "#/components/schemas/PartitionsByTopic"}
     Producer:
       type: object
       required: [producer_id, epoch, next_sequence, batches]
