@@ -1,57 +1,38 @@
 package histories
 
 import (
-	"math/rand/v2"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 const readTimeout = 2 * time.Second
 
+// perfect returns a connection that does not break.
+func perfect() simtest.Network { return simtest.Network{Resets: true} }
+
 // A baseClient has what all clients need that do not produce.
 type baseClient struct {
 	*world
-	name       string
-	random     *rand.Rand
-	connection *connection
+	*simtest.Client
 }
 
 func newBaseClient(w *world, name string) baseClient {
-	return baseClient{world: w, name: name, random: w.plan.generator(name)}
+	return baseClient{w, w.NewClient(&simtest.Behavior{Name: name, Timeout: readTimeout, Tick: time.Millisecond}, w.plan.generator(name), perfect)}
 }
 
-// request sends a request to the leader and returns the response, nil if none arrives. It connects if necessary.
+// request sends a request to the broker that leads all partitions. It returns nil if no response arrives.
 func (c *baseClient) request(req kmsg.Request) kmsg.Response {
-	if c.connection != nil && c.connection.node != c.leader() {
-		c.disconnect()
-		c.connection = nil
-	}
-	if c.connection == nil {
-		if c.connection = c.connect(uncut); c.connection == nil {
-			pause(time.Millisecond)
-			return nil
-		}
-	}
-	resp := c.connection.request(req, c.name, readTimeout)
-	if resp == nil {
-		c.connection = nil
-	}
-	return resp
+	return c.Request(simtest.LeaderOf(0), req, nil)
 }
 
-func (c *baseClient) disconnect() {
-	if c.connection != nil {
-		c.connection.close()
-	}
-}
+func (c *baseClient) disconnect() { c.Disconnect("the client ended") }
 
 // pause waits for a random time, and reports whether producers are still running.
 func (c *baseClient) pause(most time.Duration) bool {
-	timer := time.NewTimer(time.Duration(1+c.random.Int64N(int64(most/time.Millisecond))) * time.Millisecond)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(c.UpTo(most)):
 	case <-c.producersDone:
 	}
 	return !c.allProduced()

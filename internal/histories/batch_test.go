@@ -5,26 +5,18 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A producerEpoch identifies the producer of a batch.
-type producerEpoch struct {
-	id    int64
-	epoch int16
-}
-
-// noProducer is for batches without idempotence.
-var noProducer = producerEpoch{-1, -1}
-
 // encode returns a batch. Records keep their first timestamp when they are sent again in
 // another batch.
-func encode(by producerEpoch, sequence int32, records []record) []byte {
+func encode(by simtest.ProducerID, sequence int32, records []record) []byte {
 	all := make([]kmsg.Record, len(records))
 	for i, r := range records {
 		all[i] = kmsg.Record{Value: []byte(r.value), TimestampDelta64: r.time - records[0].time}
 	}
-	return kafkatest.NewBatch(all, kafkatest.WithProducer(by.id, by.epoch, sequence), kafkatest.WithTimestamp(records[0].time))
+	return kafkatest.NewBatch(all, kafkatest.WithProducer(by.ID, by.Epoch, sequence), kafkatest.WithTimestamp(records[0].time))
 }
 
 // A record has a unique value.
@@ -50,8 +42,8 @@ func (s storedBatch) header() (h kmsg.RecordBatch) {
 	return h
 }
 
-func (s storedBatch) producer() producerEpoch {
-	return producerEpoch{int64(binary.BigEndian.Uint64(s.raw[recordbatch.ProducerIDOffset:])), int16(binary.BigEndian.Uint16(s.raw[recordbatch.ProducerEpochOffset:]))}
+func (s storedBatch) producer() simtest.ProducerID {
+	return simtest.ProducerID{ID: int64(binary.BigEndian.Uint64(s.raw[recordbatch.ProducerIDOffset:])), Epoch: int16(binary.BigEndian.Uint16(s.raw[recordbatch.ProducerEpochOffset:]))}
 }
 
 func (s storedBatch) sequence() int32 {

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -74,10 +75,10 @@ func (w *world) checkOffsets(n int32, v partitionLog) {
 // batches of an older epoch after a newer one.
 func (w *world) checkSequences(n int32, v partitionLog) {
 	newest := map[int64]int16{}
-	next := map[producerEpoch]int32{}
+	next := map[simtest.ProducerID]int32{}
 	for _, b := range v.batches {
 		by := b.producer()
-		if by.id < 0 {
+		if by.ID < 0 {
 			continue
 		}
 		want, known := next[by]
@@ -85,12 +86,12 @@ func (w *world) checkSequences(n int32, v partitionLog) {
 			want = b.sequence() // earlier ones may have been deleted
 		}
 		if b.sequence() != want {
-			w.addProblem("partition %d offset %d: producer %d epoch %d continues with sequence %d, want %d", n, b.base, by.id, by.epoch, b.sequence(), want)
+			w.addProblem("partition %d offset %d: producer %d epoch %d continues with sequence %d, want %d", n, b.base, by.ID, by.Epoch, b.sequence(), want)
 		}
-		if by.epoch < newest[by.id] {
-			w.addProblem("partition %d offset %d: producer %d wrote in epoch %d after epoch %d", n, b.base, by.id, by.epoch, newest[by.id])
+		if by.Epoch < newest[by.ID] {
+			w.addProblem("partition %d offset %d: producer %d wrote in epoch %d after epoch %d", n, b.base, by.ID, by.Epoch, newest[by.ID])
 		}
-		newest[by.id] = max(newest[by.id], by.epoch)
+		newest[by.ID] = max(newest[by.ID], by.Epoch)
 		next[by] = b.sequence() + b.header().NumRecords
 	}
 }
@@ -177,15 +178,15 @@ func (w *world) checkProducers() {
 		}
 	}
 	for _, p := range w.history.producers {
-		if !p.finished && !w.isShuttingDown() {
-			w.addProblem("%s did not finish within a minute after the last fault", p.plan.name)
+		if p.late && !w.isShuttingDown() {
+			w.addProblem("%s did not finish within a minute after the last fault", p.plan.Name)
 		}
-		if p.plan.kind != idempotent || p.raisedEpochs > 0 || p.restarted {
+		if !p.plan.Idempotent || p.raisedEpoch || p.restarted {
 			continue
 		}
 		for _, r := range p.acked {
 			if n := times[r.value]; n != 1 && !w.recordsDeleted() {
-				w.addProblem("%s: record %q was acknowledged, and is in the log %d times", p.plan.name, r.value, n)
+				w.addProblem("%s: record %q was acknowledged, and is in the log %d times", p.plan.Name, r.value, n)
 			}
 		}
 	}
@@ -205,8 +206,8 @@ func (w *world) recordsDeleted() bool {
 func (w *world) checkProducerState(n int32, v partitionLog) {
 	newest := map[int64]storedBatch{}
 	for _, b := range v.batches {
-		if b.producer().id >= 0 {
-			newest[b.producer().id] = b
+		if b.producer().ID >= 0 {
+			newest[b.producer().ID] = b
 		}
 	}
 	resp := w.sendDirectly(describeProducersRequest(n)).(*kmsg.DescribeProducersResponse)
@@ -221,9 +222,9 @@ func (w *world) checkProducerState(n int32, v partitionLog) {
 			continue
 		}
 		last := producer.LastSequence(b.sequence(), b.header().NumRecords)
-		if p.ProducerEpoch != int32(b.producer().epoch) || p.LastSequence != last {
+		if p.ProducerEpoch != int32(b.producer().Epoch) || p.LastSequence != last {
 			w.addProblem("partition %d: the broker reports epoch %[3]d and sequence %[4]d for producer %[2]d, but the log has epoch %[5]d and sequence %[6]d",
-				n, p.ProducerID, p.ProducerEpoch, p.LastSequence, b.producer().epoch, last)
+				n, p.ProducerID, p.ProducerEpoch, p.LastSequence, b.producer().Epoch, last)
 		}
 	}
 	for id := range newest {
@@ -238,7 +239,7 @@ func (w *world) checkProducerState(n int32, v partitionLog) {
 func (w *world) checkRetries(n int32, v partitionLog) {
 	of := map[int64][]storedBatch{}
 	for _, b := range v.batches {
-		if id := b.producer().id; id >= 0 {
+		if id := b.producer().ID; id >= 0 {
 			of[id] = append(of[id], b)
 		}
 	}
@@ -260,7 +261,7 @@ func (w *world) checkRetries(n int32, v partitionLog) {
 // that the producer has written since. It is nil if the broker must recognize the retry.
 func retryError(batches []storedBatch, last storedBatch) *kerr.Error {
 	switch {
-	case batches[0].producer().epoch < last.producer().epoch:
+	case batches[0].producer().Epoch < last.producer().Epoch:
 		return kerr.InvalidProducerEpoch
 	case len(batches) > producer.Window:
 		return kerr.OutOfOrderSequenceNumber
@@ -270,14 +271,14 @@ func retryError(batches []storedBatch, last storedBatch) *kerr.Error {
 
 // checkRetry sends a batch again without faults, and checks the response.
 func (w *world) checkRetry(n int32, b storedBatch, want *kerr.Error) {
-	req := produceRequest(produceVersion, -1, map[int32][]byte{n: slices.Clone(b.raw)}, []int32{n})
+	req := produceRequest(n, slices.Clone(b.raw))
 	copy(req.Topics[0].Partitions[0].Records, make([]byte, recordbatch.LengthOffset)) // a client's base offset is 0
 	result := kafkatest.PartitionResponse(w.sendDirectly(req), n)
 	switch {
 	case result == nil:
 		w.addProblem("partition %d: no response to a retry", n)
 	case want != nil && result.ErrorCode != want.Code:
-		w.addProblem("partition %d: a retry of sequence %d of producer %d got %v, want %s", n, b.sequence(), b.producer().id, kerr.ErrorForCode(result.ErrorCode), want.Message)
+		w.addProblem("partition %d: a retry of sequence %d of producer %d got %v, want %s", n, b.sequence(), b.producer().ID, kerr.ErrorForCode(result.ErrorCode), want.Message)
 	case want == nil && (result.ErrorCode != 0 || result.BaseOffset != b.base):
 		w.addProblem("partition %d: a retry of the batch at offset %d got offset %d (%v)", n, b.base, result.BaseOffset, kerr.ErrorForCode(result.ErrorCode))
 	}

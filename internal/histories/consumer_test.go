@@ -3,6 +3,7 @@ package histories
 import (
 	"fmt"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -26,14 +27,14 @@ func (c *consumerClient) run() {
 
 // poll sends one Fetch, and reports whether there may be more records.
 func (c *consumerClient) poll() (more bool) {
-	var positions []position
+	positions := map[int32]int64{}
 	knownEnds := make([]int64, len(c.offsets))
 	for n, offset := range c.offsets {
-		positions = append(positions, at(int32(n), offset))
+		positions[int32(n)] = offset
 		_, knownEnds[n] = c.history.bounds(int32(n))
 	}
-	req := fetchRequest(oneOf[int32](c.random, 1, 300, 1<<20), positions...)
-	req.MinBytes, req.MaxWaitMillis = c.random.Int32N(500), c.random.Int32N(200)
+	req := simtest.FetchRequest(topic, oneOf[int32](c.Random, 1, 300, 1<<20), positions)
+	req.MinBytes, req.MaxWaitMillis = c.Random.Int32N(500), c.Random.Int32N(200)
 	resp, ok := c.request(req).(*kmsg.FetchResponse)
 	if !ok || resp.ErrorCode != 0 {
 		return !c.faultsOver()
@@ -50,7 +51,7 @@ func (c *consumerClient) handlePartition(p *kmsg.FetchResponseTopicPartition, kn
 	if p.ErrorCode == kerr.OffsetOutOfRange.Code {
 		start, _ := c.history.bounds(p.Partition)
 		if start <= *offset {
-			start = offsetOf(c.request(listOffsetsRequest(p.Partition, earliest)))
+			start = offsetOf(c.request(listOffsetsRequest(p.Partition, simtest.Earliest)))
 		}
 		*offset = max(*offset, start)
 		return true

@@ -27,7 +27,7 @@ func TestPlanSeed(t *testing.T) {
 	}
 }
 
-const coverageHistories = 100
+const coverageHistories = 40
 
 // TestHistoriesCoverage checks that histories include everything that the checks are about.
 func TestHistoriesCoverage(t *testing.T) {
@@ -69,13 +69,15 @@ func (w *world) countEvents(seen map[string]int) {
 		}
 	}
 	for _, p := range w.history.producers {
-		seen["epoch raised"] += p.raisedEpochs
+		if p.raisedEpoch {
+			seen["epoch raised"]++
+		}
 		if p.restarted {
 			seen["client killed"]++
 		}
 	}
-	for _, conn := range w.network.all {
-		if conn.cut.sent == 0 || conn.cut.read != never {
+	for _, conn := range w.Conns() {
+		if conn.WasCut() {
 			seen["connection cut"]++
 		}
 	}

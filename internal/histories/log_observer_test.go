@@ -3,6 +3,7 @@ package histories
 import (
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -23,7 +24,7 @@ func (o *logObserver) run() {
 		if !o.pause(200 * time.Millisecond) {
 			return
 		}
-		if o.random.IntN(3) == 0 {
+		if o.Random.IntN(3) == 0 {
 			o.list()
 		} else {
 			o.fetch()
@@ -33,17 +34,17 @@ func (o *logObserver) run() {
 
 func (o *logObserver) list() {
 	op := o.history.beginOperation(nil)
-	if end := offsetOf(o.request(listOffsetsRequest(0, latest))); end >= 0 {
+	if end := offsetOf(o.request(listOffsetsRequest(0, simtest.Latest))); end >= 0 {
 		o.history.endOperation(op, end)
 	}
 }
 
 func (o *logObserver) fetch() {
-	if o.random.IntN(4) == 0 {
+	if o.Random.IntN(4) == 0 {
 		o.offset = 0
 	}
 	op := o.history.beginOperation(nil)
-	resp, ok := o.request(fetchRequest(1<<20, at(0, o.offset))).(*kmsg.FetchResponse)
+	resp, ok := o.request(fetchRequest(0, o.offset)).(*kmsg.FetchResponse)
 	if !ok || resp.ErrorCode != 0 || resp.Topics[0].Partitions[0].ErrorCode != 0 {
 		return
 	}

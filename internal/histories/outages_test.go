@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -45,40 +46,37 @@ func (w *world) createTopic() {
 			Partition: n, Replicas: cluster.FirstBrokers(w.plan.brokers).IDs(),
 		})
 	}
-	req := kmsg.NewPtrCreateTopicsRequest()
-	req.Version, req.Topics = 7, append(req.Topics, t)
-	resp := w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: req}).Result.(*kmsg.CreateTopicsResponse)
-	if code := resp.Topics[0].ErrorCode; code != 0 {
-		w.addProblem("creating the topic: error %d", code)
+	if err := w.CreateTopic(t); err != nil {
+		w.addProblem("creating the topic: %v", err)
 	}
 }
 
 // leader returns the broker that leads, or the first one while there is none.
-func (w *world) leader() int32 { return max(w.broker.Partitions()[0].Leader, cluster.FirstNode) }
+func (w *world) leader() int32 { return max(w.Broker.Partitions()[0].Leader, cluster.FirstNode) }
 
 // failBrokers carries out the outages of the plan.
 func (w *world) failBrokers() {
 	for _, o := range w.plan.outages {
-		pause(o.after)
+		simtest.Pause(o.after)
 		leader := w.leader()
 		if o.move {
 			for n := range w.plan.partitions {
-				if err := w.broker.MoveLeader(topic, n, 0); err != nil {
+				if err := w.Broker.MoveLeader(topic, n, 0); err != nil {
 					w.addProblem("moving a leader: %v", err)
 				}
 			}
 			continue
 		}
-		w.server.CrashBroker(leader, wire.Firing{Rule: o.String()})
+		w.Server.CrashBroker(leader, wire.Firing{Rule: o.String()})
 		w.checkNothingAppended(o.detect)
-		w.broker.SetAlive(leader, false)
+		w.Broker.SetAlive(leader, false)
 		if w.plan.brokers == 1 {
 			w.checkNothingAppended(o.down)
 		} else {
-			pause(o.down)
+			simtest.Pause(o.down)
 		}
-		w.server.StartBroker(leader)
-		w.broker.SetAlive(leader, true)
+		w.Server.StartBroker(leader)
+		w.Broker.SetAlive(leader, true)
 	}
 }
 
@@ -86,7 +84,7 @@ func (w *world) failBrokers() {
 // broker was handling must not be appended.
 func (w *world) checkNothingAppended(wait time.Duration) {
 	before := w.logEnds()
-	pause(wait)
+	simtest.Pause(wait)
 	for n, end := range w.logEnds() {
 		if end != before[n] {
 			w.addProblem("partition %d ended at %d when its broker crashed, and at %d while it was down", n, before[n], end)
@@ -96,7 +94,7 @@ func (w *world) checkNothingAppended(wait time.Duration) {
 
 func (w *world) logEnds() (ends []int64) {
 	for n := range w.plan.partitions {
-		ends = append(ends, offsetOf(w.sendDirectly(listOffsetsRequest(n, latest))))
+		ends = append(ends, offsetOf(w.sendDirectly(listOffsetsRequest(n, simtest.Latest))))
 	}
 	return ends
 }
@@ -104,7 +102,7 @@ func (w *world) logEnds() (ends []int64) {
 // slowdown makes some Produce requests take so long that their broker may crash meanwhile.
 func slowdown(next wire.Handler) wire.Handler {
 	return everyNth(4, func(next wire.Handler, req *wire.Request) wire.Reply {
-		pause(20 * time.Millisecond)
+		simtest.Pause(20 * time.Millisecond)
 		return next.Handle(context.Background(), req)
 	})(next)
 }

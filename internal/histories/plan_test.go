@@ -3,9 +3,12 @@ package histories
 import (
 	"fmt"
 	"hash/fnv"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/simtest"
 )
 
 // A plan has everything that is decided before a history starts. Each client has its own
@@ -36,22 +39,12 @@ const (
 	noAcks
 )
 
-func (k kind) String() string {
-	return [...]string{idempotent: "idempotent", nonidempotent: "nonidempotent", noAcks: "acks=0"}[k]
-}
-
 type producerPlan struct {
-	name          string
-	kind          kind
-	version       int16 // of Produce
-	inFlight      int
-	records       int
-	batch         int           // most records per batch
-	exceedsWindow bool          // sends new batches although the broker may then forget an unacknowledged one
-	timeout       time.Duration // of requests
-	cutChance     float64       // probability for each connection
-	killed        time.Duration // when it crashes and restarts, or 0
-	resends       bool          // after a restart it sends unacknowledged records again
+	simtest.Behavior
+	version   int16 // of Produce
+	records   int
+	batch     int     // most records per batch
+	cutChance float64 // probability for each connection
 }
 
 // generator returns a client's random generator.
@@ -97,18 +90,20 @@ func pick(r *rand.Rand, weights ...int) int {
 }
 
 // oneOf returns a random element.
-func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
+func oneOf[T any](r *rand.Rand, all ...T) T { return simtest.OneOf(r, all...) }
 
 func generateProducer(r *rand.Rand, number int, k kind) producerPlan {
-	plan := producerPlan{
-		name: fmt.Sprintf("p%d", number), kind: k, version: oneOf[int16](r, 3, 7, 8, 9, 11, 12),
-		inFlight: 1 + r.IntN(5), records: 5 + r.IntN(40), batch: 1 + r.IntN(4),
-		timeout:       time.Duration(oneOf(r, 50, 300, 2000)) * time.Millisecond,
-		cutChance:     oneOf(r, 0, 0, 0.2, 0.5),
-		exceedsWindow: r.IntN(4) == 0,
+	plan := producerPlan{version: oneOf[int16](r, 3, 7, 8, 9, 11, 12), records: 5 + r.IntN(40), batch: 1 + r.IntN(4), cutChance: oneOf(r, 0, 0, 0.2, 0.5)}
+	plan.Behavior = simtest.Behavior{
+		Name: fmt.Sprintf("p%d", number), NextName: fmt.Sprintf("p%d", number), Idempotent: k == idempotent, Acks: -1, InFlight: 1 + r.IntN(5),
+		Timeout: time.Duration(oneOf(r, 50, 300, 2000)) * time.Millisecond, Backoff: 5 * time.Millisecond, Tick: time.Millisecond,
+		Retries: math.MaxInt, Resends: r.IntN(3), Ordered: r.IntN(2) == 0, KeepsWindow: r.IntN(4) > 0,
+	}
+	if k == noAcks {
+		plan.Acks = 0
 	}
 	if r.IntN(4) == 0 {
-		plan.killed, plan.resends = time.Duration(1+r.IntN(oneOf(r, 30, 30, 2000)))*time.Millisecond, r.IntN(2) == 0
+		plan.Dies, plan.Forgets = time.Duration(1+r.IntN(oneOf(r, 30, 30, 2000)))*time.Millisecond, r.IntN(2) == 0
 	}
 	return plan
 }
@@ -179,21 +174,20 @@ func generateSchedule(r *rand.Rand) []string {
 	return []string{fmt.Sprintf("times=%d", 1+r.IntN(3))}
 }
 
-// generateCut decides where a connection breaks.
-func generateCut(r *rand.Rand, chance float64) cut {
-	limits := uncut
+// generateNetwork decides where a connection breaks.
+func generateNetwork(r *rand.Rand, chance float64) simtest.Network {
+	n := perfect()
 	if r.IntN(4) == 0 {
-		limits.split = 1 + r.IntN(300)
+		n.Split = 1 + r.IntN(300)
 	}
-	if r.Float64() >= chance {
-		return limits
+	switch {
+	case r.Float64() >= chance:
+	case r.IntN(2) == 0:
+		n.CutSent = 1 + r.IntN(1500)
+	default:
+		n.CutRead = 1 + r.IntN(400)
 	}
-	if r.IntN(2) == 0 {
-		limits.sent = 1 + r.IntN(1500)
-	} else {
-		limits.read = 1 + r.IntN(400)
-	}
-	return limits
+	return n
 }
 
 // String describes the plan of a history that failed.
@@ -208,17 +202,7 @@ func (p *plan) String() string {
 		fmt.Fprintf(&b, "rule %s\n", r)
 	}
 	for _, c := range p.producers {
-		fmt.Fprintf(&b, "%s %s, version %d, %d in flight, %d records, %d per batch, timeout %s", c.name, c.kind, c.version, c.inFlight, c.records, c.batch, c.timeout)
-		if c.exceedsWindow {
-			b.WriteString(", exceeds the window")
-		}
-		if c.cutChance > 0 {
-			fmt.Fprintf(&b, ", cut %.0f%%", 100*c.cutChance)
-		}
-		if c.killed > 0 {
-			fmt.Fprintf(&b, ", killed after %s, resends %v", c.killed, c.resends)
-		}
-		b.WriteString("\n")
+		fmt.Fprintf(&b, "producer%s\n", simtest.Settings(c))
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }

@@ -3,6 +3,7 @@ package histories
 import (
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -19,21 +20,21 @@ func (c *recordDeleter) run() {
 		if !c.pause(300 * time.Millisecond) {
 			return
 		}
-		c.deleteRecords(c.random.Int32N(c.plan.partitions))
+		c.deleteRecords(c.Random.Int32N(c.plan.partitions))
 	}
 }
 
 func (c *recordDeleter) deleteRecords(n int32) {
 	start, knownEnd := c.history.bounds(n)
-	end := offsetOf(c.request(listOffsetsRequest(n, latest)))
+	end := offsetOf(c.request(listOffsetsRequest(n, simtest.Latest)))
 	if end < 0 {
 		return
 	}
 	if end < knownEnd {
 		c.addProblem("partition %d: its end fell to %d from %d", n, end, knownEnd)
 	}
-	to := start + c.random.Int64N(max(end-start, 0)+1)
-	resp, ok := c.request(deleteRecordsRequest(n, to)).(*kmsg.DeleteRecordsResponse)
+	to := start + c.Random.Int64N(max(end-start, 0)+1)
+	resp, ok := c.request(simtest.DeleteRecordsRequest(map[int32]int64{n: to})).(*kmsg.DeleteRecordsResponse)
 	if !ok || resp.Topics[0].Partitions[0].ErrorCode != 0 {
 		return
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -95,7 +96,7 @@ func respond(resp kmsg.Response, req *wire.Request) wire.Reply {
 func acknowledgeOnly(next wire.Handler, req *wire.Request) wire.Reply {
 	resp := wire.ErrorResponse(req.Body, 0, "")
 	for _, b := range req.Batches {
-		end := next.Handle(context.Background(), &wire.Request{Conn: req.Conn, Body: listOffsetsRequest(b.Partition, latest)}).Result
+		end := next.Handle(context.Background(), &wire.Request{Conn: req.Conn, Body: listOffsetsRequest(b.Partition, simtest.Latest)}).Result
 		kafkatest.PartitionResponse(resp, b.Partition).BaseOffset = offsetOf(end)
 	}
 	return respond(resp, req)
@@ -127,15 +128,15 @@ func storeOtherBytes(next wire.Handler, req *wire.Request) wire.Reply {
 // changeBatches returns a copy of a Produce request with changed batches.
 func changeBatches(req *wire.Request, change func(raw []byte)) *wire.Request {
 	body := req.Body.(*kmsg.ProduceRequest)
-	batches, order := map[int32][]byte{}, []int32{}
+	batches := map[int32][]byte{}
 	for _, b := range req.Batches {
 		raw := slices.Clone(b.Raw)
 		change(raw)
 		kafkatest.SetChecksum(raw)
-		batches[b.Partition], order = raw, append(order, b.Partition)
+		batches[b.Partition] = raw
 	}
 	c := *req
-	c.Body = produceRequest(body.Version, body.Acks, batches, order)
+	c.Body = simtest.ProduceRequest(topic, body.Version, body.Acks, batches)
 	c.Batches = wire.AppendBatches(nil, c.Body.(*kmsg.ProduceRequest))
 	return &c
 }
@@ -153,7 +154,7 @@ func renumberRetries(next wire.Handler) wire.Handler {
 			seen[key] = true
 			mu.Unlock()
 			if p := kafkatest.PartitionResponse(reply.Result, b.Partition); again && p != nil && p.ErrorCode == 0 && b.Header.ProducerID >= 0 && !req.Internal {
-				end := next.Handle(ctx, &wire.Request{Conn: req.Conn, Body: listOffsetsRequest(b.Partition, latest)}).Result
+				end := next.Handle(ctx, &wire.Request{Conn: req.Conn, Body: listOffsetsRequest(b.Partition, simtest.Latest)}).Result
 				p.BaseOffset = offsetOf(end)
 			}
 		}
@@ -178,7 +179,7 @@ func returnOldEnds(next wire.Handler) wire.Handler {
 		}
 		switch resp := reply.Result.(type) {
 		case *kmsg.ListOffsetsResponse:
-			if req.Body.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Timestamp == latest {
+			if req.Body.(*kmsg.ListOffsetsRequest).Topics[0].Partitions[0].Timestamp == simtest.Latest {
 				stale(resp.Topics[0].Partitions[0].Partition, &resp.Topics[0].Partitions[0].Offset)
 			}
 		case *kmsg.FetchResponse:

@@ -1,11 +1,11 @@
 package histories
 
 import (
-	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -56,14 +56,15 @@ func runShutdown(t *testing.T, p plan) (w *world) {
 		for range r.IntN(3) {
 			w.sendWithoutReading()
 		}
-		pause(time.Duration(r.IntN(oneOf(r, 20, 100, 400))) * time.Millisecond)
+		simtest.Pause(time.Duration(r.IntN(oneOf(r, 20, 100, 400))) * time.Millisecond)
 		w.shutdownInTime()
 		w.producing.Wait()
 		close(w.producersDone)
-		w.closeUnread()
 		w.running.Wait()
+		synctest.Wait()
 		w.checkResponses()
 		w.check()
+		w.Close()
 	})
 	return w
 }
@@ -71,64 +72,51 @@ func runShutdown(t *testing.T, p plan) (w *world) {
 // shutdownInTime shuts the server down, and checks how long it takes and what is left.
 func (w *world) shutdownInTime() {
 	close(w.shuttingDown)
-	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
-	defer cancel()
 	began := time.Now()
-	w.server.Shutdown(ctx)
+	w.Shutdown(shutdownTimeout)
 	if took := time.Since(began); took > shutdownTimeout {
 		w.addProblem("the shutdown took %s", took)
 	}
-	if open, _ := w.server.Connections(); open > 0 {
+	if open, _ := w.Server.Connections(); open > 0 {
 		w.addProblem("%d connections are open after the shutdown", open)
 	}
 	if w.recorder.requestsInProgress() > 0 {
 		w.addProblem("%d requests are in progress after the shutdown", w.recorder.requestsInProgress())
 	}
-	if conn := w.connect(uncut); conn != nil {
+	if conn := w.Dial("late", w.leader(), perfect()); conn != nil {
 		w.addProblem("a client could connect after the shutdown")
-		conn.close()
+		conn.Close()
 	}
 }
 
 // fetchForHours sends a Fetch that waits for an hour.
 func (w *world) fetchForHours() {
-	conn := w.connect(uncut)
+	conn := w.Dial("waiting", w.leader(), perfect())
 	if conn == nil {
 		return
 	}
-	req := fetchRequest(1<<20, at(0, 0))
+	req := fetchRequest(0, 0)
 	req.MinBytes, req.MaxWaitMillis = 1<<20, hour
-	conn.request(req, "waiting", 2*time.Hour)
+	conn.Ask(req, 2*time.Hour)
 }
 
 // sendWithoutReading sends requests and does not read the responses.
 func (w *world) sendWithoutReading() {
-	conn := w.openConnection(uncut, true)
+	conn := w.Dial("no reads", w.leader(), simtest.Network{NeverReads: true})
 	if conn == nil {
 		return
 	}
 	for range 20 {
-		conn.send(initProducerIDRequest(), "no reads")
-	}
-}
-
-func (w *world) closeUnread() {
-	for _, conn := range w.network.all {
-		if conn.neverReads {
-			conn.closeBy(false)
-		}
+		conn.Send(simtest.InitProducerIDRequest())
 	}
 }
 
 // checkResponses checks that every response of the broker arrived, unless the client closed
 // the connection or did not read.
 func (w *world) checkResponses() {
-	for _, conn := range w.network.all {
-		if conn.neverReads || conn.closedByClient || conn.cut.sent != never || conn.cut.read != never {
-			continue
-		}
-		if sent := w.recorder.responses[conn.number]; sent != conn.responses {
-			w.addProblem("the broker sent %[2]d responses over connection %[1]d, but %[3]d arrived", conn.number, sent, conn.responses)
+	for _, conn := range w.Conns() {
+		if got, all := conn.Received(); all && got != w.recorder.responses[conn.Number] {
+			w.addProblem("the broker sent %d responses over connection %d, but %d arrived", w.recorder.responses[conn.Number], conn.Number, got)
 		}
 	}
 }
@@ -143,21 +131,22 @@ func (r *recorder) requestsInProgress() int {
 func TestShutdownDelayedResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(plan{partitions: 1, rules: []string{"delay 1h after produce sequence=1"}}, noBug)
-		conn := w.connect(uncut)
+		defer w.Close()
+		conn := w.Dial("app", w.leader(), perfect())
 		for sequence := range int32(3) { // the responses to the last two are delayed
-			raw := encode(producerEpoch{1000, 0}, sequence, []record{{"v", 0}})
-			conn.send(produceRequest(produceVersion, -1, map[int32][]byte{0: raw}, []int32{0}), "app")
+			raw := encode(simtest.ProducerID{ID: 1000}, sequence, []record{{"v", 0}})
+			conn.Send(produceRequest(0, raw))
 		}
 		synctest.Wait()
 		w.shutdownInTime()
-		w.running.Wait()
-		if conn.responses != 2 {
-			t.Errorf("%d responses arrived, want 2: the first and the delayed one", conn.responses)
+		synctest.Wait()
+		if n, _ := conn.Received(); n != 2 {
+			t.Errorf("%d responses arrived, want 2: the first and the delayed one", n)
 		}
 		if v := w.readLog(0); v.end != 2 {
 			t.Errorf("the log ends at %d, want 2, because the third request had not started before the shutdown", v.end)
 		}
-		resp := w.sendDirectly(fetchRequest(1<<20, at(0, 0))).(*kmsg.FetchResponse)
+		resp := w.sendDirectly(fetchRequest(0, 0)).(*kmsg.FetchResponse)
 		if got := batchesIn(0, resp.Topics[0].Partitions[0].RecordBatches); len(got) != 2 {
 			t.Errorf("%d batches can be read, want 2", len(got))
 		}

@@ -1,23 +1,19 @@
 package histories
 
 import (
-	"context"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/fetchsession"
-	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"go.uber.org/zap"
 )
 
 const (
-	topic = "orders"
+	topic = simtest.Topic
 
 	// recoveryTime is how long producers have after the last fault. A producer that needs
 	// longer never finishes.
@@ -28,20 +24,16 @@ const (
 
 // A world is a broker with all its handlers, and the clients of one history.
 type world struct {
+	*simtest.World
 	problems
 	plan     plan
-	broker   *broker.Broker
 	target   wire.Handler // the broker, or the seeded bug in front of it
-	faults   *fault.Injector
 	recorder *recorder
-	server   *wire.Server
 	history  *history
-	network  network
 
 	finalLogs map[int32]partitionLog // by partition
 
-	began         time.Time
-	running       sync.WaitGroup // all clients and connections
+	running       sync.WaitGroup // all clients
 	producing     sync.WaitGroup // producers
 	producersDone chan struct{}  // closed when all producers have ended
 	shuttingDown  chan struct{}  // closed when the shutdown starts
@@ -57,19 +49,23 @@ func noBug(next wire.Handler) wire.Handler { return next }
 // comes first, and a seeded bug is between the faults and the broker.
 func newWorld(p plan, bug seededBug) *world {
 	p.brokers = max(p.brokers, 1)
-	w := &world{
-		plan: p, broker: broker.New(broker.Options{Seed: p.seed, Brokers: p.brokers}), history: newHistory(),
-		began: time.Now(), producersDone: make(chan struct{}), shuttingDown: make(chan struct{}),
-	}
-	w.target = bug(w.broker)
-	w.faults = fault.New(p.seed, slowdown(w.target))
-	w.recorder = newRecorder(journal.New(wire.DropAfterCrash(fetchsession.New(w.faults, w.broker.TopicName)), journal.Options{Seed: p.seed}))
-	w.server = wire.NewServer(w.recorder, w.broker.TopicName, zap.NewNop())
+	w := &world{plan: p, history: newHistory(), producersDone: make(chan struct{}), shuttingDown: make(chan struct{})}
+	w.World = simtest.NewWorld(simtest.Options{
+		Seed: p.seed, Brokers: p.brokers,
+		BeforeBroker: func(broker wire.Handler) wire.Handler {
+			w.target = bug(broker)
+			return slowdown(w.target)
+		},
+		BeforeJournal: func(journal wire.Handler) wire.Handler {
+			w.recorder = newRecorder(journal)
+			return w.recorder
+		},
+	})
 	w.createTopic()
 	for _, sentence := range p.rules {
 		rule, err := fault.Parse(sentence)
 		if err == nil {
-			_, err = w.faults.Add(rule)
+			_, err = w.Faults.Add(rule)
 		}
 		if err != nil {
 			w.addProblem("rule %q: %v", sentence, err)
@@ -86,9 +82,11 @@ func runHistory(t *testing.T, p plan, bug seededBug) (w *world) {
 		w.producing.Wait()
 		close(w.producersDone)
 		w.running.Wait()
-		w.drain()
+		if err := w.Drain(drainTimeout); err != nil {
+			w.addProblem("connections still open after %s: %v", drainTimeout, err)
+		}
 		w.check()
-		w.shutdown()
+		w.Close()
 	})
 	return w
 }
@@ -121,14 +119,14 @@ func (w *world) endFaults() {
 	case <-timer.C:
 	case <-w.shuttingDown:
 	}
-	w.faults.Clear()
+	w.Faults.Clear()
 }
 
 // faultsOver reports whether faultTime has passed.
-func (w *world) faultsOver() bool { return time.Since(w.began) >= w.plan.faultTime }
+func (w *world) faultsOver() bool { return time.Since(w.Began) >= w.plan.faultTime }
 
 // timedOut reports whether recoveryTime has passed, too.
-func (w *world) timedOut() bool { return time.Since(w.began) >= w.plan.faultTime+recoveryTime }
+func (w *world) timedOut() bool { return time.Since(w.Began) >= w.plan.faultTime+recoveryTime }
 
 // allProduced reports whether all producers have ended.
 func (w *world) allProduced() bool {
@@ -149,35 +147,9 @@ func (w *world) isShuttingDown() bool {
 	}
 }
 
-// drain waits until all requests are handled.
-func (w *world) drain() {
-	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
-	defer cancel()
-	if err := w.server.Drain(ctx); err != nil {
-		w.addProblem("connections still open after %s: %v", drainTimeout, err)
-	}
-}
-
-// shutdown ends the broker and all connections.
-func (w *world) shutdown() {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	w.server.Shutdown(ctx)
-	for _, conn := range w.network.all {
-		conn.close()
-	}
-	synctest.Wait()
-}
-
 // sendDirectly sends a request to the broker without faults. The recorder and the journal
 // do not see it.
-func (w *world) sendDirectly(req kmsg.Request) kmsg.Response {
-	r := &wire.Request{Conn: &wire.Conn{}, Client: "checker", Body: req, Internal: true}
-	if produce, ok := req.(*kmsg.ProduceRequest); ok {
-		r.Batches = wire.AppendBatches(nil, produce)
-	}
-	return w.target.Handle(context.Background(), r).Result
-}
+func (w *world) sendDirectly(req kmsg.Request) kmsg.Response { return simtest.Ask(w.target, req) }
 
 // A partitionLog has all batches of a partition.
 type partitionLog struct {
@@ -187,10 +159,10 @@ type partitionLog struct {
 
 // readLog reads a partition directly from the broker.
 func (w *world) readLog(partition int32) (v partitionLog) {
-	v.start = offsetOf(w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: listOffsetsRequest(partition, earliest)}).Result)
-	v.end = offsetOf(w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: listOffsetsRequest(partition, latest)}).Result)
+	v.start = offsetOf(simtest.Ask(w.Broker, listOffsetsRequest(partition, simtest.Earliest)))
+	v.end = offsetOf(simtest.Ask(w.Broker, listOffsetsRequest(partition, simtest.Latest)))
 	for offset := v.start; offset < v.end; {
-		resp := w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: fetchRequest(1<<20, at(partition, offset))}).Result
+		resp := simtest.Ask(w.Broker, fetchRequest(partition, offset))
 		p := resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 		got := batchesIn(partition, p.RecordBatches)
 		if len(got) == 0 {

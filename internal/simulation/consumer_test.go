@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -16,10 +17,10 @@ func drawConsumerPlan(seed uint64) plan {
 	p := oneOf(r, drawPlan, drawPlan, drawEqualPlan, drawTransactionPlan, drawTransactionPlan, drawEqualTransactionPlan)(seed)
 	p.clients, p.rules = p.clients[:1], p.rules[:min(len(p.rules), r.IntN(3))]
 	c := &p.clients[0]
-	c.consumes, c.offsets, c.aborts, c.dies, c.newID = true, c.transactional, 0, 0, false
+	c.consumes, c.offsets, c.aborts, c.Dies, c.newID = true, c.transactional, 0, 0, false
 	c.deaths, c.readsOffset, c.latest, c.keepsTime = oneOf(r, 0, 10, 30), chance(r, 70), chance(r, 30), chance(r, 30)
 	c.commitsFirst = !c.transactional && chance(r, 15)
-	c.nextName = oneOf(r, c.name, c.name+"1")
+	c.NextName = oneOf(r, c.Name, c.Name+"1")
 	for range r.IntN(3) {
 		rule := drawRule(r, p.partitions, "fetch", "offset_commit", "offset_commit", "offset_fetch")
 		if chance(r, 40) {
@@ -46,26 +47,24 @@ type consumer struct {
 // newConsumer writes the input. Each of the client's batches is the output for one batch of it.
 func newConsumer(t *transactor) *consumer {
 	c := &consumer{transactor: t, input: t.inOrder()}
-	clear(c.queues)
+	clear(c.Queues)
 	for _, b := range c.input {
 		var values []string
-		for _, i := range b.intents {
+		for _, i := range b.Records {
 			i.input, i.open = groupOffset{c.group(), c.end}, false
 			values = append(values, "input for "+i.name)
 			c.end++
 		}
-		records := kafkatest.NewBatch(kafkatest.Values(values...), kafkatest.WithTimestamp(b.times[0]))
-		c.administer(&kmsg.ProduceRequest{Version: 9, Acks: -1, Topics: []kmsg.ProduceRequestTopic{{
-			Topic: inputTopic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records}},
-		}}})
+		records := kafkatest.NewBatch(kafkatest.Values(values...), kafkatest.WithTimestamp(b.Times[0]))
+		c.administer(simtest.ProduceRequest(inputTopic, 9, -1, map[int32][]byte{0: records}))
 	}
 	return c
 }
 
 func (c *consumer) run() {
-	defer c.disconnect("the client ended")
+	defer c.Disconnect("the client ended")
 	for ok := c.join() && c.seek(); ok && c.position < c.end; {
-		<-time.After(c.upTo(c.plan.pause))
+		<-time.After(c.UpTo(c.plan.pause))
 		ok = c.poll() || c.recover()
 	}
 	if c.position == c.end && !c.died && c.jumped {
@@ -84,14 +83,14 @@ func (c *consumer) seek() bool {
 
 // reset follows auto.offset.reset.
 func (c *consumer) reset() bool {
-	timestamp := int64(-2)
+	timestamp := int64(simtest.Earliest)
 	if c.plan.latest {
-		timestamp = -1
+		timestamp = simtest.Latest
 	}
-	resp, ok := c.call(leaderOf(0), kafkatest.ListOffsetsRequest(7, inputTopic, 0, timestamp), nil)
+	resp, ok := c.call(simtest.LeaderOf(0), kafkatest.ListOffsetsRequest(7, inputTopic, 0, timestamp), nil)
 	if ok {
 		c.position, c.jumped = resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].Offset, true
-		c.truth.note("%s resets its position to %d", c.plan.name, c.position)
+		c.truth.note("%s resets its position to %d", c.plan.Name, c.position)
 		if c.position == c.end {
 			c.fetch() // it finds nothing
 		}
@@ -107,33 +106,33 @@ func (c *consumer) recover() bool {
 	if !c.died {
 		return !c.plan.readsOffset || c.seek()
 	}
-	<-time.After(c.upTo(2 * time.Second))
-	c.died, c.stale, c.plan.name, c.by = false, false, c.plan.nextName, noProducerID
-	clear(c.next)
+	<-time.After(c.UpTo(2 * time.Second))
+	c.died, c.plan.Name = false, c.plan.NextName
+	c.Forget()
 	return c.join() && c.seek()
 }
 
 func (c *consumer) fetch() (kmsg.Response, bool) {
-	return c.call(leaderOf(0), fetchRequest(inputTopic, 0, c.position, 1), nil)
+	return c.call(simtest.LeaderOf(0), simtest.FetchRequest(inputTopic, 1, map[int32]int64{0: c.position}), nil)
 }
 
 // poll reads and processes the next batch. It reports whether all went well.
 func (c *consumer) poll() bool {
 	resp, ok := c.fetch()
-	if code, _ := codeFor(resp, 0); code == kerr.OffsetOutOfRange.Code {
+	if code, _ := simtest.ErrorCode(resp, 0); code == kerr.OffsetOutOfRange.Code {
 		c.starts++
 		return c.reset()
 	} else if !ok {
 		return false
 	}
-	in := c.input[slices.IndexFunc(c.input, func(b *batch) bool { return b.intents[0].input.offset == c.position })]
-	out := &batch{partition: in.partition, intents: in.intents, times: in.times, ready: time.Now(), version: c.starts}
+	in := c.input[slices.IndexFunc(c.input, func(b *batch) bool { return b.Records[0].input.offset == c.position })]
+	out := &batch{Partition: in.Partition, Records: in.Records, Times: in.Times, Ready: time.Now(), Version: c.starts}
 	if !c.plan.keepsTime {
-		out.times = slices.Repeat([]int64{time.Now().UnixMilli()}, len(in.intents))
+		out.Restamp()
 	}
-	c.position += int64(len(in.intents))
+	c.position += int64(len(in.Records))
 	c.truth.locked(func() {
-		for _, i := range in.intents {
+		for _, i := range in.Records {
 			i.consumed, i.open = true, true
 		}
 	})
@@ -143,8 +142,8 @@ func (c *consumer) poll() bool {
 	if c.plan.commitsFirst && !c.commit() || c.mayDie() {
 		return false
 	}
-	c.enqueue(out)
-	c.flush()
+	c.Enqueue(out)
+	c.Flush()
 	return c.plan.commitsFirst || !c.mayDie() && c.commit()
 }
 
@@ -152,9 +151,8 @@ func (c *consumer) poll() bool {
 func (c *consumer) transact(out *batch) (committed bool) {
 	c.inputOffset = c.position
 	c.unconfirmed[c.position] = []*batch{out}
-	c.enqueue(out)
 	committed = c.write([]*batch{out})
-	c.settle(out, committed)
+	c.Settled(out, committed)
 	return committed
 }
 
@@ -165,6 +163,6 @@ func (c *consumer) commit() bool {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Version, req.Group, req.Generation, req.MemberID = 7, c.group(), c.generation, c.member
 	req.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: inputTopic, Partitions: []kmsg.OffsetCommitRequestTopicPartition{p}}}
-	_, ok := c.call(role{coordinatesGroup, c.group()}, req, nil)
+	_, ok := c.call(simtest.Role{Kind: simtest.CoordinatesGroup, Key: c.group()}, req, nil)
 	return ok
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -23,9 +24,6 @@ func drawCrashPlan(seed uint64) plan {
 	}
 	p := draw(seed)
 	p.brokers, p.slow = oneOf(r, 1, 2, 3, 3), oneOf(r, 0, 20*time.Millisecond)
-	if p.slow > 0 {
-		p.clients[0].dies = 0 // the journal does not look for a client that left during a quick request
-	}
 	p.rules = p.rules[:min(len(p.rules), r.IntN(3))]
 	for range r.IntN(3) {
 		action := oneOf(r, "crash", "crash 5ms", "crash 50ms", "crash 500ms", "crash 1s detect=200ms", "crash 60ms detect=50ms")
@@ -70,7 +68,7 @@ func (w *world) slowDown(next wire.Handler) wire.Handler {
 }
 
 // Brokers returns the number of brokers.
-func (w *world) Brokers() int { return w.broker.Brokers() }
+func (w *world) Brokers() int { return w.Broker.Brokers() }
 
 // CheckMove allows rules with the action move. With the next three methods a world is a fault.Cluster.
 func (w *world) CheckMove() error {
@@ -89,43 +87,43 @@ func (w *world) CrashNode(node int32, c cluster.Crash, cause wire.Firing) {
 	}
 	w.result.counts["crashes"]++
 	w.truth.crashed(node, cause.Rule)
-	w.journal.BrokerCrashed(cause.Rule)
+	w.Journal.BrokerCrashed(cause.Rule)
 	crash := (*wire.Server).CrashBroker
 	if w.bug != nil && w.bug.crash != nil {
 		crash = w.bug.crash
 	}
-	crash(w.server, node, cause)
+	crash(w.Server, node, cause)
 	detect := min(c.Detect, c.Down)
 	w.outages.Go(func() {
 		<-time.After(detect)
 		w.changeLeaders(func() {
 			w.truth.alive = w.truth.alive.Without(node)
-			w.journal.LeadersMoved(w.broker.SetAlive(node, false))
+			w.Journal.LeadersMoved(w.Broker.SetAlive(node, false))
 		})
 		<-time.After(c.Down - detect)
 		w.changeLeaders(func() {
 			w.truth.down, w.truth.alive = w.truth.down.Without(node), w.truth.alive.With(node)
-			w.server.StartBroker(node)
-			w.broker.SetAlive(node, true)
+			w.Server.StartBroker(node)
+			w.Broker.SetAlive(node, true)
 		})
 	})
 }
 
 // MoveLeaderOf lets the next broker lead a partition.
 func (w *world) MoveLeaderOf(tp wire.TopicPartition) bool {
-	return w.move("leaders moved", func() error { return w.broker.MoveLeader(tp.Topic, tp.Partition, 0) })
+	return w.move("leaders moved", func() error { return w.Broker.MoveLeader(tp.Topic, tp.Partition, 0) })
 }
 
 // MoveCoordinatorOf lets the next broker coordinate a group or a transactional id.
 func (w *world) MoveCoordinatorOf(group, txn string) bool {
-	return w.move("coordinators moved", func() error { return w.broker.MoveCoordinator(group, txn) })
+	return w.move("coordinators moved", func() error { return w.Broker.MoveCoordinator(group, txn) })
 }
 
 func (w *world) move(what string, move func() error) (moved bool) {
 	w.changeLeaders(func() {
 		if moved = move() == nil; moved {
 			w.result.counts[what]++
-			w.journal.LeadersMoved(1, nil)
+			w.Journal.LeadersMoved(1, nil)
 		}
 	})
 	return moved
@@ -134,7 +132,7 @@ func (w *world) move(what string, move func() error) (moved bool) {
 // electLeaders lets the preferred leaders lead again, as far as they are alive.
 func (w *world) electLeaders() {
 	w.changeLeaders(func() {
-		w.handler.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: &kmsg.ElectLeadersRequest{Version: 2}, Internal: true})
+		simtest.Ask(w.handler, &kmsg.ElectLeadersRequest{Version: 2})
 		for _, p := range w.leaders() {
 			if w.truth.alive.Has(p.Replicas[0]) && p.Leader != p.Replicas[0] {
 				w.problem("wrong election", "%+v", p)
@@ -161,7 +159,7 @@ func (w *world) changeLeaders(change func()) {
 
 // leaders returns the leader and the replicas of each partition.
 func (w *world) leaders() []kmsg.MetadataResponseTopicPartition {
-	resp := w.handler.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: leaderOf(0).request(), Internal: true}).Result
+	resp := simtest.Ask(w.handler, simtest.LeaderOf(0).Request())
 	return resp.(*kmsg.MetadataResponse).Topics[0].Partitions
 }
 
@@ -170,6 +168,6 @@ func (t *truth) crashed(node int32, rule string) {
 	t.down, t.crashes = t.down.With(node), append(t.crashes, time.Now())
 	t.fired[rule] = true
 	for _, l := range t.links {
-		l.crashed = l.crashed || l.node == node
+		l.crashed = l.crashed || l.Node == node
 	}
 }

@@ -2,16 +2,15 @@ package simulation
 
 import (
 	"cmp"
-	"context"
 	"math/rand/v2"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -44,7 +43,7 @@ func drawEventPlan(seed uint64) plan {
 
 func (p *plan) drawEvents(r *rand.Rand) {
 	for n := range p.clients {
-		p.clients[n].reusesSequences = false // after a reset nobody knows who had the sequence number first
+		p.clients[n].ReusesSequences = false // after a reset nobody knows who had the sequence number first
 	}
 	within := int64(oneOf(r, 100*time.Millisecond, time.Second, 10*time.Second))
 	for _, what := range [][]string{{resetJournal}, {deleteRecords}, {deleteTopic}, {resetJournal, deleteRecords}, {deleteTopic, resetJournal}, {deleteRecords, deleteTopic}, {}}[r.IntN(7)] {
@@ -69,22 +68,20 @@ func (w *world) createTopic(name string) error {
 	for name, value := range configs {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
 	}
-	req := &kmsg.CreateTopicsRequest{Version: 7, Topics: []kmsg.CreateTopicsRequestTopic{topic}}
-	resp := w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: req, Internal: true}).Result
-	return kerr.ErrorForCode(resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
+	return w.CreateTopic(topic)
 }
 
 // runEvents lets the events of the plan happen.
 func (w *world) runEvents() {
 	for _, e := range w.plan.events {
-		<-time.After(time.Until(w.began.Add(e.at)))
+		<-time.After(time.Until(w.Began.Add(e.at)))
 		w.truth.locked(func() { w.result.counts[e.what]++ })
 		w.truth.note("%s", e.what)
 		switch e.what {
 		case crashBroker:
 			w.CrashNode(e.node, e.crash, wire.Firing{Rule: crashBroker})
 		case moveLeader:
-			w.MoveLeaderOf(wire.TopicPartition{Topic: topicName, Partition: e.partition})
+			w.MoveLeaderOf(wire.TopicPartition{Topic: simtest.Topic, Partition: e.partition})
 		case moveCoordinator:
 			w.MoveCoordinatorOf("", "c1-txn-0")
 			w.MoveCoordinatorOf("c1-group", "")
@@ -92,18 +89,16 @@ func (w *world) runEvents() {
 			w.electLeaders()
 		case resetJournal:
 			w.truth.locked(func() { w.truth.beginEra(); w.truth.deleted, w.truth.lastReset = nil, time.Now() })
-			w.journal.Reset()
+			w.Journal.Reset()
 		case deleteRecords:
-			req, topic := kmsg.NewPtrDeleteRecordsRequest(), kmsg.NewDeleteRecordsRequestTopic()
-			topic.Topic = topicName
+			all := map[int32]int64{}
 			for n := range w.plan.partitions {
-				topic.Partitions = append(topic.Partitions, kmsg.DeleteRecordsRequestTopicPartition{Partition: n, Offset: -1})
+				all[n] = simtest.Latest
 			}
-			req.Topics = append(req.Topics, topic)
-			w.administer(req)
+			w.administer(simtest.DeleteRecordsRequest(all))
 		case deleteTopic:
-			w.administer(&kmsg.DeleteTopicsRequest{Version: 3, TopicNames: []string{topicName}})
-			if err := w.createTopic(topicName); err != nil {
+			w.administer(&kmsg.DeleteTopicsRequest{Version: 3, TopicNames: []string{simtest.Topic}})
+			if err := w.createTopic(simtest.Topic); err != nil {
 				panic(err)
 			}
 		}
@@ -112,9 +107,9 @@ func (w *world) runEvents() {
 
 // administer sends a request over a connection of its own.
 func (w *world) administer(req kmsg.Request) {
-	l := w.dial("admin", cluster.FirstNode, time.Microsecond, 0)
-	defer l.Close()
-	if l.ask(req, time.Minute) == nil {
+	conn := w.Dial("admin", cluster.FirstNode, simtest.Network{Latency: time.Microsecond})
+	defer conn.Close()
+	if conn.Ask(req, time.Minute) == nil {
 		panic("no response")
 	}
 }
@@ -160,7 +155,7 @@ func (t *truth) beginEra() *era {
 // ignore forgets a delivery that was waiting on its connection when the journal was reset.
 func (d *delivery) ignore() {
 	d.ignored = true
-	for _, i := range d.intents {
+	for _, i := range d.Records {
 		i.deliveries = slices.DeleteFunc(i.deliveries, func(other *delivery) bool { return other == d })
 		i.spansEras, i.arrivedEarlier = i.inTxn, true
 	}

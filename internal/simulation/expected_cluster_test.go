@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,15 +19,15 @@ func (t *truth) checkAppend(d *delivery, l *link) string {
 	switch {
 	case l.crashed:
 		return "its broker had crashed"
-	case l.node != t.leaders[d.partition].Leader:
+	case l.Node != t.leaders[d.Partition].Leader:
 		return "its broker did not lead"
-	case d.acks == -1 && len(t.leaders[d.partition].ISR) < min(t.minInSync, len(t.leaders[d.partition].Replicas)):
+	case d.acks == -1 && len(t.leaders[d.Partition].ISR) < min(t.minInSync, len(t.leaders[d.Partition].Replicas)):
 		return "too few replicas were in sync"
-	case d.by == noProducerID:
+	case d.by == simtest.NoProducerID:
 		return ""
 	}
-	for _, other := range d.intents[0].deliveries {
-		if other != d && other.appended && other.by == d.by && other.partition == d.partition && other.sequence == d.sequence {
+	for _, other := range d.Records[0].deliveries {
+		if other != d && other.appended && other.by == d.by && other.Partition == d.Partition && other.Sequence == d.Sequence {
 			return "it was a retry"
 		}
 	}
@@ -42,7 +43,7 @@ func (w *world) watchCluster(next wire.Handler) wire.Handler {
 		}
 		for _, broken := range []string{w.checkCoordinator(req, reply.Result), w.checkBrokers(req, reply.Result), w.truth.checkState(req, reply.Result)} {
 			if broken != "" {
-				w.problem("wrong response", "%T of broker %d after %v: %s", req.Body, req.Node(), time.Since(w.began), broken)
+				w.problem("wrong response", "%T of broker %d after %v: %s", req.Body, req.Node(), time.Since(w.Began), broken)
 			}
 		}
 		return reply
@@ -52,13 +53,12 @@ func (w *world) watchCluster(next wire.Handler) wire.Handler {
 // checkCoordinator checks that a broker served a request only if it had not crashed and is the coordinator.
 func (w *world) checkCoordinator(req *wire.Request, resp kmsg.Response) string {
 	r, ok := coordinates(req.Body)
-	if code, _ := codeFor(resp, 0); !ok || code != 0 {
+	if code, _ := simtest.ErrorCode(resp, 0); !ok || code != 0 {
 		return ""
 	}
-	find := &wire.Request{Conn: &wire.Conn{}, Body: r.request(), Internal: true}
-	coordinator := w.broker.Handle(context.Background(), find).Result.(*kmsg.FindCoordinatorResponse).NodeID
-	if l := w.truth.links[req.Conn.Port]; l.crashed || l.node != coordinator {
-		return fmt.Sprintf("served (crashed: %v), but broker %d %s %s", l.crashed, coordinator, r.kind, r.key)
+	coordinator := simtest.Ask(w.Broker, r.Request()).(*kmsg.FindCoordinatorResponse).NodeID
+	if l := w.truth.links[req.Conn.Port]; l.crashed || l.Node != coordinator {
+		return fmt.Sprintf("served (crashed: %v), but broker %d %s %s", l.crashed, coordinator, r.Kind, r.Key)
 	}
 	return ""
 }
@@ -104,7 +104,7 @@ func (w *world) checkBrokers(req *wire.Request, resp kmsg.Response) string {
 
 // checkState checks that open transactions and committed offsets outlast crashes and moves.
 func (t *truth) checkState(req *wire.Request, resp kmsg.Response) string {
-	code, _ := codeFor(resp, 0)
+	code, _ := simtest.ErrorCode(resp, 0)
 	switch r := req.Body.(type) {
 	case *kmsg.TxnOffsetCommitRequest:
 		if code == 0 {
@@ -121,7 +121,7 @@ func (t *truth) checkState(req *wire.Request, resp kmsg.Response) string {
 		}
 	case *kmsg.EndTxnRequest:
 		if x := t.open[r.TransactionalID]; x != nil && x.attempt == t.in(req)[0].txnAttempt && !x.attempt.mayTimeOut && code != 0 && code != kerr.NotCoordinator.Code {
-			return fmt.Sprintf("%s, but the transaction is open", codeName(code))
+			return fmt.Sprintf("%s, but the transaction is open", simtest.CodeName(code))
 		}
 	}
 	return ""
@@ -134,26 +134,26 @@ type groupOffset struct {
 }
 
 // coordinates returns the role that a broker needs for a request.
-func coordinates(req kmsg.Request) (r role, ok bool) {
+func coordinates(req kmsg.Request) (r simtest.Role, ok bool) {
 	switch req := req.(type) {
 	case *kmsg.InitProducerIDRequest:
 		if req.TransactionalID != nil {
-			return role{coordinatesTxn, *req.TransactionalID}, true
+			return simtest.Role{Kind: simtest.CoordinatesTxn, Key: *req.TransactionalID}, true
 		}
 	case *kmsg.AddPartitionsToTxnRequest:
-		return role{coordinatesTxn, req.TransactionalID}, true
+		return simtest.Role{Kind: simtest.CoordinatesTxn, Key: req.TransactionalID}, true
 	case *kmsg.EndTxnRequest:
-		return role{coordinatesTxn, req.TransactionalID}, true
+		return simtest.Role{Kind: simtest.CoordinatesTxn, Key: req.TransactionalID}, true
 	case *kmsg.TxnOffsetCommitRequest:
-		return role{coordinatesGroup, req.Group}, true
+		return simtest.Role{Kind: simtest.CoordinatesGroup, Key: req.Group}, true
 	case *kmsg.OffsetFetchRequest:
-		return role{coordinatesGroup, req.Group}, true
+		return simtest.Role{Kind: simtest.CoordinatesGroup, Key: req.Group}, true
 	case *kmsg.JoinGroupRequest:
-		return role{coordinatesGroup, req.Group}, true
+		return simtest.Role{Kind: simtest.CoordinatesGroup, Key: req.Group}, true
 	case *kmsg.SyncGroupRequest:
-		return role{coordinatesGroup, req.Group}, true
+		return simtest.Role{Kind: simtest.CoordinatesGroup, Key: req.Group}, true
 	case *kmsg.HeartbeatRequest:
-		return role{coordinatesGroup, req.Group}, true
+		return simtest.Role{Kind: simtest.CoordinatesGroup, Key: req.Group}, true
 	}
 	return r, false
 }

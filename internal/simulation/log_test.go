@@ -1,9 +1,7 @@
 package simulation
 
 import (
-	"context"
-
-	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -70,18 +68,9 @@ func (w *world) readLog(partition int32) (states map[int64]string, start int64) 
 	}
 }
 
-func fetchRequest(topic string, partition int32, offset int64, maxBytes int32) *kmsg.FetchRequest {
-	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, offset, maxBytes
-	req := kmsg.NewPtrFetchRequest()
-	req.Version, req.ReplicaID, req.SessionEpoch, req.MaxBytes = 12, -1, -1, maxBytes
-	req.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-	return req
-}
-
 func (w *world) fetch(partition int32, offset int64) *kmsg.FetchResponseTopicPartition {
-	reply := w.broker.Handle(context.Background(), &wire.Request{Conn: &wire.Conn{}, Body: fetchRequest(topicName, partition, offset, 1<<20), Internal: true})
-	return &reply.Result.(*kmsg.FetchResponse).Topics[0].Partitions[0]
+	resp := simtest.Ask(w.Broker, simtest.FetchRequest(simtest.Topic, 1<<20, map[int32]int64{partition: offset}))
+	return &resp.(*kmsg.FetchResponse).Topics[0].Partitions[0]
 }
 
 func markerState(marker *kgo.Record) string {

@@ -5,12 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // TestLostResponses plays correct idempotent producers with distinct records, whose connections close after a batch is
 // stored. That is the first thing that users try, so the verdict must have no doubt, and must never fail meanwhile.
-func TestLostResponses(t *testing.T) { playAll(t, count(200), drawLostResponsesPlan) }
+func TestLostResponses(t *testing.T) { playAll(t, simtest.Count(200), drawLostResponsesPlan) }
 
 func drawLostResponsesPlan(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 8))
@@ -18,10 +19,11 @@ func drawLostResponsesPlan(seed uint64) plan {
 	p.rules = []string{"disconnect after produce " + oneOf(r, "", "nth=2", "times=3", "attempt=1 times=all", "attempt=1..2 times=all", "every=7")}
 	for n := range 1 + r.IntN(2) {
 		c := drawClient(r, n+1)
-		p.clients = append(p.clients, clientPlan{
-			number: c.number, name: c.name, version: c.version, inFlight: c.inFlight, records: c.records, batch: c.batch, pause: c.pause, backoff: c.backoff,
-			idempotent: true, ordered: true, acks: -1, retries: 1000, timeout: 30 * time.Second, deliveryTimeout: time.Hour,
-		})
+		c.Behavior = simtest.Behavior{
+			Name: c.Name, InFlight: c.InFlight, Backoff: c.Backoff, Ordered: chance(r, 50), KeepsWindow: true,
+			Idempotent: true, Acks: -1, Retries: 1000, Timeout: 30 * time.Second, DeliveryTimeout: time.Hour,
+		}
+		p.clients = append(p.clients, c)
 	}
 	return p
 }
@@ -31,8 +33,8 @@ func (w *world) judgeCertainty(v *verdict.Topic, final bool) {
 	switch {
 	case !w.plan.certain:
 	case v.State == verdict.NotExactlyOnce || final && v.State != verdict.ExactlyOnce:
-		w.problem("a correct producer does not pass", "%s after %v", v.State, time.Since(w.began))
+		w.problem("a correct producer does not pass", "%s after %v", v.State, time.Since(w.Began))
 	case len(v.Doubts) > 0:
-		w.problem("a correct producer has a doubt", "%s after %v", v.Doubts[0].Kind, time.Since(w.began))
+		w.problem("a correct producer has a doubt", "%s after %v", v.Doubts[0].Kind, time.Since(w.Began))
 	}
 }

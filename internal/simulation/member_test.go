@@ -3,6 +3,7 @@ package simulation
 import (
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -11,9 +12,9 @@ const instanceID = "member"
 
 // join makes the client the only member of its group.
 func (c *transactor) join() bool {
-	to, instance := role{coordinatesGroup, c.group()}, instanceID
+	to, instance := simtest.Role{Kind: simtest.CoordinatesGroup, Key: c.group()}, instanceID
 	join := kmsg.NewPtrJoinGroupRequest()
-	join.Version, join.Group, join.InstanceID, join.ProtocolType = 5, to.key, &instance, "consumer"
+	join.Version, join.Group, join.InstanceID, join.ProtocolType = 5, to.Key, &instance, "consumer"
 	join.SessionTimeoutMillis = int32((30 * time.Minute).Milliseconds()) // longer than a broker is down
 	join.RebalanceTimeoutMillis = join.SessionTimeoutMillis
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{inputTopic}}
@@ -25,7 +26,7 @@ func (c *transactor) join() bool {
 	c.member, c.generation = resp.(*kmsg.JoinGroupResponse).MemberID, resp.(*kmsg.JoinGroupResponse).Generation
 	assignment := kmsg.ConsumerMemberAssignment{Topics: []kmsg.ConsumerMemberAssignmentTopic{{Topic: inputTopic, Partitions: []int32{0}}}}
 	_, ok = c.call(to, &kmsg.SyncGroupRequest{
-		Version: 3, Group: to.key, InstanceID: &instance, MemberID: c.member, Generation: c.generation,
+		Version: 3, Group: to.Key, InstanceID: &instance, MemberID: c.member, Generation: c.generation,
 		GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{{MemberID: c.member, MemberAssignment: assignment.AppendTo(nil)}},
 	}, nil)
 	return ok
@@ -33,8 +34,8 @@ func (c *transactor) join() bool {
 
 // runMember joins the group of the first client, and checks that it stays a member until the other clients have ended.
 func (w *world) runMember() {
-	m := newTransactor(newClient(w, clientPlan{name: "member", timeout: time.Second, retries: 1000, backoff: 10 * time.Millisecond}))
-	defer m.disconnect("the client ended")
+	m := newTransactor(newClient(w, clientPlan{Behavior: simtest.Behavior{Name: "member", Timeout: time.Second, Retries: 1000, Backoff: 10 * time.Millisecond}}))
+	defer m.Disconnect("the client ended")
 	m.application = "c1"
 	instance, ok := instanceID, m.join()
 	for ended := false; ok && !ended; {
@@ -44,9 +45,9 @@ func (w *world) runMember() {
 		case <-time.After(time.Minute):
 		}
 		heartbeat := &kmsg.HeartbeatRequest{Version: 3, Group: m.group(), InstanceID: &instance, MemberID: m.member, Generation: m.generation}
-		_, ok = m.call(role{coordinatesGroup, m.group()}, heartbeat, nil)
+		_, ok = m.call(simtest.Role{Kind: simtest.CoordinatesGroup, Key: m.group()}, heartbeat, nil)
 	}
 	if !ok {
-		w.truth.locked(func() { w.problem("lost member", "after %v", time.Since(w.began)) })
+		w.truth.locked(func() { w.problem("lost member", "after %v", time.Since(w.Began)) })
 	}
 }

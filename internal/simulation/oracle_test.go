@@ -288,7 +288,7 @@ func (w *world) judgeEarly(v earlyVerdict) {
 	}
 	for _, i := range w.truth.intents {
 		if i.isUnsettled(v.asked) {
-			w.problem(earlyPass, "%s is not settled after %v", i.name, v.asked.Sub(w.began))
+			w.problem(earlyPass, "%s is not settled after %v", i.name, v.asked.Sub(w.Began))
 		}
 	}
 }
@@ -297,7 +297,7 @@ func (w *world) judgeEarlyFindings() {
 	for _, v := range w.result.early {
 		for n := range v.Findings {
 			if f := &v.Findings[n]; w.truth.eraBegan.Before(v.asked) && !saysProbably(f) && !w.truth.isFounded(f) {
-				w.problem(earlyFinding, "%s %s after %v", f.Kind, f.First, v.asked.Sub(w.began))
+				w.problem(earlyFinding, "%s %s after %v", f.Kind, f.First, v.asked.Sub(w.Began))
 			}
 		}
 	}

@@ -3,10 +3,11 @@ package simulation
 import (
 	"fmt"
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/simtest"
 )
 
 // A plan is everything about a history that follows from its seed.
@@ -29,37 +30,18 @@ type plan struct {
 
 // A clientPlan says how a client behaves.
 type clientPlan struct {
-	number          int
-	name            string
-	idempotent      bool
-	acks            int16
-	version         int16
-	inFlight        int
-	records         int
-	equal           int           // percent of the records that are equal
-	batch           int           // most records in one
-	pause           time.Duration // most between two batches that the application writes
-	timeout         time.Duration // of a request
-	deliveryTimeout time.Duration
-	backoff         time.Duration // most
-	retries         int           // of a batch
-	keepsConnection bool          // after a timeout, as kafkajs does
-	restamps        bool          // retries have new timestamps, as in kafkajs and aiokafka
-	rebatches       bool          // retries have other batch borders
-	ordered         bool          // a retry waits for later batches
-	repeatsLater    bool          // what was sent after a failed batch is sent again, as in franz-go
-	reusesSequences bool          // reuses the sequence number of a batch that failed
-	resends         int           // how often the application sends a failed record again
-	resendsAnew     bool          // with a new timestamp
-	rewrites        bool          // and with another value
-	identifies      bool          // each record has its name in a header
-	newProducer     bool          // a failure starts a new producer id instead of a new epoch
-	otherPartition  bool          // the application sends again to any partition
-	dies            time.Duration // after this time the client dies and starts again, 0 for never
-	nextName        string        // its client id then
-	busy            time.Duration // it reads each response so much later, and goes on sending
-	padding         int           // bytes in a header of each record
-	compresses      bool          // with another codec for each request
+	simtest.Behavior
+	number     int
+	version    int16 // of Produce
+	records    int
+	equal      int           // percent of the records that are equal
+	batch      int           // most records in one
+	pause      time.Duration // most between two batches that the application writes
+	rewrites   bool          // a record that the application writes again has another value
+	identifies bool          // each record has its name in a header
+	busy       time.Duration // it reads each response so much later, and goes on sending
+	padding    int           // bytes in a header of each record
+	compresses bool          // with another codec for each request
 
 	transactional bool
 	newProtocol   bool // KIP-890: Produce adds partitions, and each end starts a new epoch
@@ -108,10 +90,10 @@ func drawPlan(seed uint64) plan {
 		p.clients = append(p.clients, drawClient(r, n+1))
 	}
 	if c := &p.clients[0]; chance(r, 30) {
-		c.dies, c.nextName = time.Duration(1+r.Int64N(int64(time.Second))), oneOf(r, c.name, c.name+"1")
+		c.Dies, c.NextName = time.Duration(1+r.Int64N(int64(time.Second))), oneOf(r, c.Name, c.Name+"1")
 	}
 	for n := range p.clients {
-		if c := &p.clients[n]; c.timeout >= time.Second && chance(r, 15) {
+		if c := &p.clients[n]; c.Timeout >= time.Second && chance(r, 15) {
 			c.busy = time.Duration(1 + r.Int64N(int64(500*time.Millisecond)))
 		}
 	}
@@ -126,8 +108,8 @@ func drawEqualPlan(seed uint64) plan {
 	names := oneOf(r, []string{"c1", "c1", "c1"}, []string{"c1", "c2", "c3"}, []string{"c1", "billing", "metrics"})
 	for n := range p.clients {
 		c := &p.clients[n]
-		c.name, c.nextName, c.equal = names[n], names[n]+"1", oneOf(r, 30, 100)
-		c.reusesSequences = false // an equal record under the same sequence number is a retry to everybody else
+		c.Name, c.NextName, c.equal = names[n], names[n]+"1", oneOf(r, 30, 100)
+		c.ReusesSequences = false // an equal record under the same sequence number is a retry to everybody else
 	}
 	return p
 }
@@ -146,7 +128,7 @@ func drawTransactionPlan(seed uint64) plan {
 			continue
 		}
 		c := &p.clients[n]
-		c.idempotent, c.reusesSequences, c.acks, c.version = true, false, -1, oneOf[int16](r, 3, 8, 11)
+		c.Idempotent, c.ReusesSequences, c.Acks, c.version = true, false, -1, oneOf[int16](r, 3, 8, 11)
 		c.transactional, c.newProtocol, c.aborts, c.deaths, c.newID, c.offsets = true, chance(r, 50), oneOf(r, 0, 20), oneOf(r, 0, 0, 10), chance(r, 30), chance(r, 40)
 		c.readsOffset = c.offsets && !c.newID && chance(r, 70)
 		if c.newProtocol {
@@ -163,7 +145,7 @@ func drawEqualTransactionPlan(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 4))
 	for n := range p.clients {
 		c := &p.clients[n]
-		c.equal, c.reusesSequences, c.keepsProducer = oneOf(r, 30, 100), false, false // see drawEqualPlan
+		c.equal, c.ReusesSequences, c.keepsProducer = oneOf(r, 30, 100), false, false // see drawEqualPlan
 	}
 	return p
 }
@@ -192,25 +174,28 @@ func drawMixed(seed uint64, kinds ...func(seed uint64) plan) plan {
 
 func drawClient(r *rand.Rand, number int) clientPlan {
 	c := clientPlan{
-		number: number, name: fmt.Sprintf("c%d", number), idempotent: chance(r, 60), acks: oneOf[int16](r, -1, -1, 1), version: oneOf[int16](r, 3, 7, 8, 9, 11, 12),
-		inFlight: oneOf(r, 1, 1, 2, 5), records: 1 + r.IntN(12), batch: oneOf(r, 1, 1, 3, 5), pause: oneOf[time.Duration](r, 0, time.Millisecond, 50*time.Millisecond, time.Second),
-		timeout:         oneOf(r, 100*time.Millisecond, 200*time.Millisecond, time.Second, 5*time.Second),
-		deliveryTimeout: oneOf(r, 500*time.Millisecond, 5*time.Second, 30*time.Second),
-		backoff:         oneOf[time.Duration](r, 0, 10*time.Millisecond, 100*time.Millisecond, 2*time.Second),
-		retries:         oneOf(r, 2, 5, 20), keepsConnection: chance(r, 20), restamps: chance(r, 25), resends: oneOf(r, 0, 0, 1, 2), newProducer: chance(r, 40), otherPartition: chance(r, 30),
+		number: number, version: oneOf[int16](r, 3, 7, 8, 9, 11, 12),
+		records: 1 + r.IntN(12), batch: oneOf(r, 1, 1, 3, 5), pause: oneOf[time.Duration](r, 0, time.Millisecond, 50*time.Millisecond, time.Second),
+	}
+	c.Behavior = simtest.Behavior{
+		Name: fmt.Sprintf("c%d", number), Idempotent: chance(r, 60), Acks: oneOf[int16](r, -1, -1, 1), InFlight: oneOf(r, 1, 1, 2, 5),
+		Timeout:         oneOf(r, 100*time.Millisecond, 200*time.Millisecond, time.Second, 5*time.Second),
+		DeliveryTimeout: oneOf(r, 500*time.Millisecond, 5*time.Second, 30*time.Second),
+		Backoff:         oneOf[time.Duration](r, 0, 10*time.Millisecond, 100*time.Millisecond, 2*time.Second),
+		Retries:         oneOf(r, 2, 5, 20), KeepsConnection: chance(r, 20), Restamps: chance(r, 25), Resends: oneOf(r, 0, 0, 1, 2), NewProducer: chance(r, 40), OtherPartition: chance(r, 30),
 	}
 	switch {
-	case c.idempotent:
-		c.ordered, c.acks, c.repeatsLater, c.reusesSequences = true, -1, chance(r, 20), chance(r, 10)
-		if c.reusesSequences {
-			c.inFlight, c.otherPartition = 1, false
+	case c.Idempotent:
+		c.Ordered, c.Acks, c.RepeatsLater, c.ReusesSequences = true, -1, chance(r, 20), chance(r, 10)
+		if c.ReusesSequences {
+			c.InFlight, c.OtherPartition = 1, false
 		}
 	case chance(r, 10):
-		c.acks = 0
+		c.Acks = 0
 	default:
-		c.ordered, c.rebatches, c.repeatsLater = chance(r, 50), chance(r, 25), chance(r, 20)
+		c.Ordered, c.Rebatches, c.RepeatsLater = chance(r, 50), chance(r, 25), chance(r, 20)
 	}
-	c.resendsAnew = chance(r, 50)
+	c.ResendsAnew, c.Splits = chance(r, 50), !c.ReusesSequences
 	return c
 }
 
@@ -246,34 +231,18 @@ func drawConditions(r *rand.Rand, partitions int32, action, phase, api string) s
 
 func chance(r *rand.Rand, percent int) bool { return r.IntN(100) < percent }
 
-func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
+func oneOf[T any](r *rand.Rand, all ...T) T { return simtest.OneOf(r, all...) }
 
 func (p *plan) String() string {
-	text := "plan" + settings(*p)
+	text := "plan" + simtest.Settings(*p)
 	for _, e := range p.events {
-		text += "\nevent" + settings(e)
+		text += "\nevent" + simtest.Settings(e)
 	}
 	for _, r := range p.rules {
 		text += "\nrule " + r
 	}
 	for _, c := range p.clients {
-		text += "\nclient" + settings(c)
-	}
-	return text
-}
-
-// settings lists the fields of a struct that are set, except for lists.
-func settings(of any) (text string) {
-	for field, v := range reflect.ValueOf(of).Fields() {
-		switch {
-		case v.IsZero() || v.Kind() == reflect.Slice:
-		case v.Kind() == reflect.Bool:
-			text += " " + field.Name
-		case v.Type() == reflect.TypeFor[time.Duration]():
-			text += fmt.Sprintf(" %s=%v", field.Name, time.Duration(v.Int()))
-		default:
-			text += fmt.Sprintf(" %s=%v", field.Name, v)
-		}
+		text += "\nclient" + simtest.Settings(c)
 	}
 	return text
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,7 +19,7 @@ func clusterBugs() []*bug {
 		}},
 		{name: "a broker that does not lead any more appends", request: func(w *world, req *wire.Request) {
 			if !req.Conn.BrokerCrashed() {
-				req.Conn = &wire.Conn{AdvertisedAddr: wire.AdvertisedAddr{Node: w.truth.leaders[w.truth.in(req)[0].partition].Leader}}
+				req.Conn = &wire.Conn{AdvertisedAddr: wire.AdvertisedAddr{Node: w.truth.leaders[w.truth.in(req)[0].Partition].Leader}}
 			}
 		}},
 		{name: "a coordinator that has crashed ends a transaction", api: kmsg.EndTxn, request: func(_ *world, req *wire.Request) {
@@ -126,13 +127,13 @@ func metadata(change func(*world, *kmsg.MetadataResponseTopicPartition)) func(*w
 // loseProducers changes the producer ids after each crash, so that the broker does not know them.
 func loseProducers(w *world, req *wire.Request) {
 	body, topic := *req.Body.(*kmsg.ProduceRequest), kmsg.NewProduceRequestTopic()
-	topic.Topic = topicName
+	topic.Topic = simtest.Topic
 	for _, d := range w.truth.in(req) {
 		other := *d
-		if d.by != noProducerID {
-			other.by.id += int64(1000 * len(w.truth.crashes))
+		if d.by != simtest.NoProducerID {
+			other.by.ID += int64(1000 * len(w.truth.crashes))
 		}
-		topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: d.partition, Records: other.encode(&clientPlan{})})
+		topic.Partitions = append(topic.Partitions, kmsg.ProduceRequestTopicPartition{Partition: d.Partition, Records: other.encode(&clientPlan{})})
 	}
 	body.Topics = []kmsg.ProduceRequestTopic{topic}
 	req.Body, req.Batches = &body, wire.AppendBatches(nil, &body)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -88,10 +89,10 @@ func TestPlantedBugs(t *testing.T) {
 			}
 			t.Parallel()
 			found := map[string]int{}
-			for s := *first; s < *first+maxHistories; s++ {
+			for s := simtest.FirstSeed(); s < simtest.FirstSeed()+maxHistories; s++ {
 				for name := range b.causes(t, draw(s)) {
 					if found[name]++; found[name] > ceiling(name, usualHistories) {
-						t.Logf("found after %d histories: %s", s-*first+1, name)
+						t.Logf("found after %d histories: %s", s-simtest.FirstSeed()+1, name)
 						return
 					}
 				}

@@ -34,7 +34,7 @@ type ruleCount struct {
 func (c *ruleCount) matches(req *wire.Request) bool {
 	r, _ := coordinates(req.Body)
 	return c.rule.Name == countedRule && c.rule.API == req.Body.Key() && (c.rule.Node == nil || c.rule.Node[0].First == int64(req.Node())) &&
-		(c.rule.Txn == nil || c.rule.Txn[0] == r.key) && (c.rule.Group == nil || c.rule.Group[0] == r.key)
+		(c.rule.Txn == nil || c.rule.Txn[0] == r.Key) && (c.rule.Group == nil || c.rule.Group[0] == r.Key)
 }
 
 // want returns how often the rule had to fire.
@@ -63,7 +63,7 @@ func (w *world) addRules() error {
 		if w.bug != nil && w.bug.rule != nil {
 			w.bug.rule(&rule)
 		}
-		if rule, err = w.faults.Add(rule); err != nil {
+		if rule, err = w.Faults.Add(rule); err != nil {
 			return err
 		}
 		w.throttles[rule.String()] = throttle
@@ -80,7 +80,7 @@ func (w *world) watchRules(next wire.Handler) wire.Handler {
 		var l *link
 		w.truth.locked(func() {
 			if l = w.truth.links[req.Conn.Port]; time.Now().Before(l.throttled) && !l.crashed {
-				w.problem("not throttled", "%T %v after the start", req.Body, time.Since(w.began))
+				w.problem("not throttled", "%T %v after the start", req.Body, time.Since(w.Began))
 			}
 			if w.counted.matches(req) {
 				w.counted.matched = append(w.counted.matched, time.Now())
@@ -110,14 +110,14 @@ func (w *world) checkRules() {
 
 // releaseHeld waits until a rule holds a request, and releases it after a while.
 func (w *world) releaseHeld(ctx context.Context) {
-	if w.faults.WaitFired(ctx, heldRule, 1) != nil || w.bug != nil && w.bug.keeps {
+	if w.Faults.WaitFired(ctx, heldRule, 1) != nil || w.bug != nil && w.bug.keeps {
 		return
 	}
 	w.truth.locked(func() {
-		if s, _ := w.faults.Lookup(heldRule); s.Held != 1 && len(w.truth.crashes) == 0 {
+		if s, _ := w.Faults.Lookup(heldRule); s.Held != 1 && len(w.truth.crashes) == 0 {
 			w.problem("nothing is held", "%+v", s)
 		}
 	})
 	<-time.After(time.Duration(w.plan.seed%20) * 100 * time.Millisecond)
-	w.faults.Release(heldRule) //nolint:errcheck // its broker may have crashed
+	w.Faults.Release(heldRule) //nolint:errcheck // its broker may have crashed
 }

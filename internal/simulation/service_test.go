@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,7 +23,7 @@ const maxMissed = 3
 func TestServices(t *testing.T) {
 	t.Parallel()
 	duplicated, missed := 0, 0
-	for seed := *first; seed < *first+uint64(count(400)); seed++ {
+	for seed := simtest.FirstSeed(); seed < simtest.FirstSeed()+uint64(simtest.Count(400)); seed++ {
 		synctest.Test(t, func(t *testing.T) {
 			a := drawService(rand.New(rand.NewPCG(seed, 0)))
 			copies, v := a.run(t)

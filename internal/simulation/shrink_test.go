@@ -65,16 +65,16 @@ func (p *plan) simpler() (all []plan) {
 // options returns functions that each turn off a behavior which no other depends on.
 func (c *clientPlan) options() (all []func()) {
 	for _, b := range []*bool{
-		&c.keepsConnection, &c.restamps, &c.rebatches, &c.repeatsLater, &c.reusesSequences, &c.resendsAnew, &c.rewrites, &c.newProducer,
-		&c.otherPartition, &c.compresses, &c.newID, &c.keepsProducer, &c.commitsFirst, &c.keepsTime,
+		&c.KeepsConnection, &c.Restamps, &c.Rebatches, &c.RepeatsLater, &c.ReusesSequences, &c.ResendsAnew, &c.rewrites, &c.NewProducer,
+		&c.OtherPartition, &c.compresses, &c.newID, &c.keepsProducer, &c.commitsFirst, &c.keepsTime,
 	} {
 		all = append(all, func() { *b = false })
 	}
-	for _, n := range []*int{&c.equal, &c.resends, &c.padding, &c.aborts, &c.deaths} {
+	for _, n := range []*int{&c.equal, &c.Resends, &c.padding, &c.aborts, &c.deaths} {
 		all = append(all, func() { *n = 0 })
 	}
-	for _, d := range []*time.Duration{&c.pause, &c.backoff, &c.dies, &c.busy, &c.txnTimeout} {
+	for _, d := range []*time.Duration{&c.pause, &c.Backoff, &c.Dies, &c.busy, &c.txnTimeout} {
 		all = append(all, func() { *d = 0 })
 	}
-	return append(all, func() { c.batch = 1 }, func() { c.inFlight = 1 }, func() { c.retries = min(c.retries, 2) })
+	return append(all, func() { c.batch = 1 }, func() { c.InFlight = 1 }, func() { c.Retries = min(c.Retries, 2) })
 }

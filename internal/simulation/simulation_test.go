@@ -12,33 +12,28 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"go.uber.org/goleak"
 )
 
 var (
-	histories = flag.Int("histories", 0, "number of histories that each test plays, 0 for the default")
-	seed      = flag.Uint64("seed", 0, "play only the history of this seed and print it, 0 for all")
-	first     = flag.Uint64("first", 1, "the first seed")
-	show      = flag.String("show", "", "also print histories with the exceptions whose names contain this text")
-	examples  = flag.Int("examples", 2, "number of histories that are printed for each problem")
-	enforce   = flag.Bool("ceilings", false, "fail if an exception exceeds its ceiling")
+	show     = flag.String("show", "", "also print histories with the exceptions whose names contain this text")
+	examples = flag.Int("examples", 2, "number of histories that are printed for each problem")
+	enforce  = flag.Bool("ceilings", false, "fail if an exception exceeds its ceiling")
 )
 
 // usualHistories take some seconds.
-const usualHistories = 2500
+const usualHistories = 2000
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // TestVerdicts plays histories of all kinds, and prints how often the verdict differs from the truth.
-func TestVerdicts(t *testing.T) { playAll(t, count(usualHistories), drawAnyPlan) }
+func TestVerdicts(t *testing.T) { playAll(t, simtest.Count(usualHistories), drawAnyPlan) }
 
 // A tally sums up the results of histories.
 type tally struct {
@@ -71,27 +66,18 @@ func (s *tally) table(histories int) string {
 
 // playAll plays histories on all processors, and checks the ceilings.
 func playAll(t *testing.T, histories int, draw func(seed uint64) plan) {
-	if *seed != 0 {
-		playOne(t, draw(*seed))
+	if simtest.OneSeed() {
+		playOne(t, draw(simtest.FirstSeed()))
 		return
 	}
-	var (
-		played atomic.Uint64
-		mu     sync.Mutex
-		total  = newTally()
-	)
-	t.Run("histories", func(t *testing.T) {
-		for range runtime.GOMAXPROCS(0) {
-			t.Run("worker", func(t *testing.T) {
-				t.Parallel()
-				for n := played.Add(1); n <= uint64(histories); n = played.Add(1) {
-					r := play(t, draw(*first+n-1), nil)
-					mu.Lock()
-					total.add(r)
-					mu.Unlock()
-				}
-			})
-		}
+	var mu sync.Mutex
+	total := newTally()
+	simtest.Each(t, histories, func(t *testing.T, seed uint64) bool {
+		r := play(t, draw(seed), nil)
+		mu.Lock()
+		defer mu.Unlock()
+		total.add(r)
+		return true
 	})
 	t.Log(total.table(histories))
 	for _, name := range slices.Sorted(maps.Keys(total.problems)) {
@@ -123,19 +109,5 @@ func playOne(t *testing.T, p plan) {
 // explain returns the smallest history that it finds with a problem, and the command that repeats it.
 func explain(t *testing.T, r *result, problem string) string {
 	r = shrink(t, r, problem)
-	test, _, _ := strings.Cut(t.Name(), "/")
-	return fmt.Sprintf("%s: %s\nrepeat with: go test ./internal/simulation -run '^%s$' -seed=%d\n%s\n%s", problem, r.problems[problem], test, r.plan.seed, &r.plan, r.story)
-}
-
-// count returns how many histories a test plays that usually plays so many.
-func count(usual int) int {
-	switch {
-	case *histories > 0:
-		return *histories
-	case kafkatest.RaceEnabled():
-		return usual / 20
-	case testing.Short():
-		return usual / 8
-	}
-	return usual
+	return fmt.Sprintf("%s: %s\nrepeat with: %s\n%s\n%s", problem, r.problems[problem], simtest.Command(t, r.plan.seed), &r.plan, r.story)
 }

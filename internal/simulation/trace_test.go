@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -60,7 +61,7 @@ func describeRequest(body kmsg.Request) string {
 }
 
 func (x *exchange) String() string {
-	text := fmt.Sprintf("%s conn %d: %s", x.link.client, x.link.number, x.request)
+	text := fmt.Sprintf("%s conn %d: %s", x.link.Client, x.link.Number, x.request)
 	if len(x.deliveries) == 0 {
 		text += fmt.Sprintf(" -> broker %s, response %s", x.result, x.response)
 	}
@@ -77,23 +78,23 @@ func (x *exchange) String() string {
 }
 
 func (d *delivery) String() (text string) {
-	if d.intents != nil {
+	if d.Records != nil {
 		var names []string
-		for _, i := range d.intents {
+		for _, i := range d.Records {
 			names = append(names, i.name)
 		}
-		text = fmt.Sprintf("%v@%dms to p%d ", names, d.times[0]%time.Hour.Milliseconds(), d.partition)
+		text = fmt.Sprintf("%v@%dms to p%d ", names, d.Times[0]%time.Hour.Milliseconds(), d.Partition)
 	}
-	if d.by != noProducerID {
-		text += fmt.Sprintf("pid %d/%d ", d.by.id, d.by.epoch)
+	if d.by != simtest.NoProducerID {
+		text += fmt.Sprintf("pid %d/%d ", d.by.ID, d.by.Epoch)
 	}
-	if d.intents != nil && d.by != noProducerID {
-		text += fmt.Sprintf("seq %d ", d.sequence)
+	if d.Records != nil && d.by != simtest.NoProducerID {
+		text += fmt.Sprintf("seq %d ", d.Sequence)
 	}
 	switch {
 	case d.appended:
 		text += fmt.Sprintf("-> appended at %d", d.base)
-	case d.intents != nil && d.base >= 0:
+	case d.Records != nil && d.base >= 0:
 		text += fmt.Sprintf("-> retry of %d", d.base)
 	case d.result == "":
 		text += "-> not handled"
@@ -111,7 +112,7 @@ func (w *world) story(report string) string {
 	var b strings.Builder
 	steps := w.truth.steps
 	for _, s := range steps[:min(len(steps), maxSteps)] {
-		fmt.Fprintf(&b, "%9.1f ms  %s\n", float64(s.at.Sub(w.began))/float64(time.Millisecond), s.text())
+		fmt.Fprintf(&b, "%9.1f ms  %s\n", float64(s.at.Sub(w.Began))/float64(time.Millisecond), s.text())
 	}
 	if len(steps) > maxSteps {
 		fmt.Fprintf(&b, "and %d more steps\n", len(steps)-maxSteps)

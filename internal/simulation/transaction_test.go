@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -24,23 +25,23 @@ type transactor struct {
 }
 
 func newTransactor(c *client) *transactor {
-	return &transactor{client: c, application: c.plan.name, unconfirmed: map[int64][]*batch{}, generation: -1}
+	return &transactor{client: c, application: c.plan.Name, unconfirmed: map[int64][]*batch{}, generation: -1}
 }
 
 func (c *transactor) id() string { return fmt.Sprintf("%s-txn-%d", c.application, c.idNumber) }
 
 // inOrder returns the batches in the order in which the application writes them.
 func (c *transactor) inOrder() []*batch {
-	batches := slices.Concat(c.queues...)
-	slices.SortStableFunc(batches, func(a, b *batch) int { return a.ready.Compare(b.ready) })
+	batches := c.Waiting()
+	slices.SortStableFunc(batches, func(a, b *batch) int { return a.Ready.Compare(b.Ready) })
 	return batches
 }
 
 // mayDie lets the program die as often as its plan says.
 func (c *transactor) mayDie() bool {
-	if c.died = chance(c.random, c.plan.deaths); c.died {
-		c.truth.note("%s dies", c.plan.name)
-		c.disconnect("the client died")
+	if c.died = chance(c.Random, c.plan.deaths); c.died {
+		c.Died()
+		c.Disconnect("the client died")
 	}
 	return c.died
 }
@@ -48,38 +49,37 @@ func (c *transactor) mayDie() bool {
 func (c *transactor) run() {
 	batches := c.inOrder()
 	for len(batches) > 0 {
-		n := min(len(batches), 1+c.random.IntN(3))
-		<-time.After(time.Until(batches[n-1].ready))
+		n := min(len(batches), 1+c.Random.IntN(3))
+		<-time.After(time.Until(batches[n-1].Ready))
 		for _, b := range batches[:n] {
-			c.inputOffset += int64(len(b.intents))
+			c.inputOffset += int64(len(b.Records))
 		}
 		committed := c.write(batches[:n])
 		for _, b := range batches[:n] {
-			c.settle(b, committed)
+			c.Settled(b, committed)
 		}
 		if !committed {
 			c.unconfirmed[c.inputOffset] = batches[:n]
 		}
 		batches = batches[n:]
 	}
-	c.disconnect("the client ended")
+	c.Disconnect("the client ended")
 }
 
 // write writes batches in a transaction. After a failure it tries again as often as the plan says.
 func (c *transactor) write(batches []*batch) (committed bool) {
-	for range 1 + c.plan.resends {
+	for range 1 + c.plan.Resends {
 		if committed, ok := c.attempt(batches); ok {
 			return committed
 		}
 		if !c.keepsProducer {
-			c.by = noProducerID
-			clear(c.next)
+			c.Forget()
 		}
 		if c.died && c.plan.consumes {
 			return false // it has to read its input again
 		}
 		for _, b := range batches {
-			b.version++
+			b.Version++
 		}
 		if c.plan.readsOffset {
 			if offset, ok := c.committedOffset(); !ok || offset == c.inputOffset {
@@ -112,7 +112,7 @@ func (c *transactor) attempt(batches []*batch) (committed, ok bool) {
 	case !ok:
 		c.keepsProducer = c.end(a, false) && c.plan.keepsProducer
 		return false, false
-	case !chance(c.random, c.plan.aborts):
+	case !chance(c.Random, c.plan.aborts):
 		if ok = c.end(a, true); !ok && c.plan.keepsProducer {
 			c.keepsProducer = c.end(a, false)
 		}
@@ -120,18 +120,17 @@ func (c *transactor) attempt(batches []*batch) (committed, ok bool) {
 	}
 	c.withdraw(batches)
 	if !c.end(a, false) {
-		c.by = noProducerID
-		clear(c.next)
+		c.Forget()
 	}
 	return false, true
 }
 
 // withdraw records that the application does not want the records of batches any more.
 func (c *transactor) withdraw(batches []*batch) {
-	c.truth.note("%s aborts on purpose", c.plan.name)
+	c.truth.note("%s aborts on purpose", c.plan.Name)
 	c.truth.locked(func() {
 		for _, b := range batches {
-			for _, i := range b.intents {
+			for _, i := range b.Records {
 				i.withdrawn = true
 			}
 		}
@@ -140,14 +139,14 @@ func (c *transactor) withdraw(batches []*batch) {
 
 // initialize gets a producer id if the client has none. That aborts an open transaction.
 func (c *transactor) initialize() bool {
-	if c.by.id >= 0 {
+	if c.By.ID >= 0 {
 		return true
 	}
-	id, req := c.id(), kmsg.NewPtrInitProducerIDRequest()
-	req.Version, req.TransactionalID, req.TransactionTimeoutMillis = 4, &id, int32(cmp.Or(c.plan.txnTimeout, maxTxnTimeout).Milliseconds())
+	id, req := c.id(), simtest.InitProducerIDRequest()
+	req.TransactionalID, req.TransactionTimeoutMillis = &id, int32(cmp.Or(c.plan.txnTimeout, maxTxnTimeout).Milliseconds())
 	resp, ok := c.call(c.coordinator(), req, nil)
 	if ok {
-		c.by = producerID{resp.(*kmsg.InitProducerIDResponse).ProducerID, resp.(*kmsg.InitProducerIDResponse).ProducerEpoch}
+		c.By = simtest.ProducerID{ID: resp.(*kmsg.InitProducerIDResponse).ProducerID, Epoch: resp.(*kmsg.InitProducerIDResponse).ProducerEpoch}
 	}
 	return ok
 }
@@ -159,21 +158,21 @@ const maxTxnTimeout = 15 * time.Minute
 func (c *transactor) produceIn(a *attempt, b *batch) bool {
 	if !c.plan.newProtocol {
 		add := kmsg.NewPtrAddPartitionsToTxnRequest()
-		add.Version, add.TransactionalID, add.ProducerID, add.ProducerEpoch = 3, c.id(), c.by.id, c.by.epoch
-		add.Topics = []kmsg.AddPartitionsToTxnRequestTopic{{Topic: topicName, Partitions: []int32{b.partition}}}
+		add.Version, add.TransactionalID, add.ProducerID, add.ProducerEpoch = 3, c.id(), c.By.ID, c.By.Epoch
+		add.Topics = []kmsg.AddPartitionsToTxnRequestTopic{{Topic: simtest.Topic, Partitions: []int32{b.Partition}}}
 		if _, ok := c.call(c.coordinator(), add, nil); !ok {
 			return false
 		}
 	}
 	var req kmsg.ProduceRequest
-	_, ok := c.call(leaderOf(b.partition), &req, func(*link) *delivery {
-		b.sequence = c.next[b.partition]
-		d := &delivery{batch: *b, by: c.by, acks: -1, txnAttempt: a}
+	_, ok := c.call(simtest.LeaderOf(b.Partition), &req, func(*simtest.Conn) *delivery {
+		b.Sequence = c.Next[b.Partition]
+		d := &delivery{batch: *b, by: c.By, acks: -1, txnAttempt: a}
 		req = *c.truth.request(&c.plan, []*delivery{d})
 		return d
 	})
 	if ok || !c.plan.keepsProducer { // else the next batch gets the same sequence number, as in franz-go
-		c.next[b.partition] += int32(len(b.intents))
+		c.Next[b.Partition] += int32(len(b.Records))
 	}
 	return ok
 }
@@ -181,21 +180,21 @@ func (c *transactor) produceIn(a *attempt, b *batch) bool {
 // end commits or aborts a transaction.
 func (c *transactor) end(a *attempt, commit bool) bool {
 	req := kmsg.NewPtrEndTxnRequest()
-	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Commit = 4, c.id(), c.by.id, c.by.epoch, commit
+	req.Version, req.TransactionalID, req.ProducerID, req.ProducerEpoch, req.Commit = 4, c.id(), c.By.ID, c.By.Epoch, commit
 	if c.plan.newProtocol {
 		req.Version = 5
 	}
-	resp, ok := c.call(c.coordinator(), req, func(l *link) *delivery {
-		d := &delivery{by: c.by, acks: -1, txnAttempt: a, sent: time.Now()}
+	resp, ok := c.call(c.coordinator(), req, func(conn *simtest.Conn) *delivery {
+		d := &delivery{by: c.By, acks: -1, txnAttempt: a, sent: time.Now()}
 		c.truth.locked(func() {
 			a.ends = append(a.ends, d)
-			l.ends = []*delivery{d}
+			c.truth.links[conn.Number].ends = []*delivery{d}
 		})
 		return d
 	})
 	if ok && req.Version >= 5 {
-		c.by = producerID{resp.(*kmsg.EndTxnResponse).ProducerID, resp.(*kmsg.EndTxnResponse).ProducerEpoch}
-		clear(c.next)
+		c.By = simtest.ProducerID{ID: resp.(*kmsg.EndTxnResponse).ProducerID, Epoch: resp.(*kmsg.EndTxnResponse).ProducerEpoch}
+		clear(c.Next)
 	}
 	return ok
 }
@@ -205,10 +204,10 @@ func (c *transactor) commitOffset() bool {
 	p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 	p.Offset = c.inputOffset
 	req := kmsg.NewPtrTxnOffsetCommitRequest()
-	req.Version, req.TransactionalID, req.Group, req.ProducerID, req.ProducerEpoch = 5, c.id(), c.group(), c.by.id, c.by.epoch
+	req.Version, req.TransactionalID, req.Group, req.ProducerID, req.ProducerEpoch = 5, c.id(), c.group(), c.By.ID, c.By.Epoch
 	req.MemberID, req.Generation = c.member, c.generation
 	req.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: inputTopic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}}}
-	_, ok := c.call(role{coordinatesGroup, c.group()}, req, nil)
+	_, ok := c.call(simtest.Role{Kind: simtest.CoordinatesGroup, Key: c.group()}, req, nil)
 	return ok
 }
 
@@ -221,7 +220,7 @@ func (c *transactor) committedOffset() (offset int64, ok bool) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	req.Version, req.Group, req.RequireStable = 7, c.group(), true
 	req.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: inputTopic, Partitions: []int32{0}}}
-	resp, ok := c.call(role{coordinatesGroup, c.group()}, req, nil)
+	resp, ok := c.call(simtest.Role{Kind: simtest.CoordinatesGroup, Key: c.group()}, req, nil)
 	if !ok {
 		return -1, false
 	}
@@ -234,7 +233,7 @@ func (c *transactor) committedOffset() (offset int64, ok bool) {
 func (c *transactor) confirm(offset int64) {
 	c.truth.locked(func() {
 		for _, b := range c.unconfirmed[offset] {
-			for _, i := range b.intents {
+			for _, i := range b.Records {
 				i.confirmed = true
 			}
 		}
@@ -243,34 +242,30 @@ func (c *transactor) confirm(offset int64) {
 
 func (c *transactor) group() string { return c.application + "-group" }
 
-func (c *transactor) coordinator() role { return role{coordinatesTxn, c.id()} }
+func (c *transactor) coordinator() simtest.Role {
+	return simtest.Role{Kind: simtest.CoordinatesTxn, Key: c.id()}
+}
 
 // call sends a request to the broker with a role, and retries it after a retriable error or without a response.
 // Before each attempt it calls record, which returns the delivery if the truth needs it.
-func (c *transactor) call(to role, req kmsg.Request, record func(*link) *delivery) (resp kmsg.Response, ok bool) {
-	for range 1 + c.plan.retries {
-		l := c.reach(to)
-		if l == nil {
-			<-time.After(50*time.Millisecond + c.upTo(c.plan.backoff))
-			continue
-		}
+func (c *transactor) call(to simtest.Role, req kmsg.Request, record func(*simtest.Conn) *delivery) (resp kmsg.Response, ok bool) {
+	for range 1 + c.plan.Retries {
 		d := &delivery{}
-		if record != nil {
-			d = record(l)
-		}
-		resp := l.ask(req, c.plan.timeout)
-		if resp == nil {
-			c.learn(d, "no response")
-			c.hangUp(l, "no response")
-		} else {
-			code, _ := codeFor(resp, d.partition)
-			c.truth.locked(func() { d.outcome, d.read = codeName(code), code == 0 })
-			if code == 0 || !kerr.ErrorForCode(code).(*kerr.Error).Retriable {
-				return resp, code == 0
+		resp := c.Request(to, req, func(conn *simtest.Conn) {
+			if record != nil {
+				d = record(conn)
 			}
-			delete(c.brokers, to)
+		})
+		code, responded := simtest.ErrorCode(resp, d.Partition)
+		c.truth.locked(func() {
+			if d.outcome = "no response"; responded {
+				d.outcome, d.read = simtest.CodeName(code), code == 0
+			}
+		})
+		if responded && !kerr.IsRetriable(kerr.ErrorForCode(code)) {
+			return resp, code == 0
 		}
-		<-time.After(c.upTo(c.plan.backoff))
+		simtest.Pause(c.UpTo(c.plan.Backoff))
 	}
 	return nil, false
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -80,7 +81,7 @@ type attempt struct {
 type delivery struct {
 	batch            // as it was sent
 	request    int32 // a number that no other request has
-	by         producerID
+	by         simtest.ProducerID
 	acks       int16
 	txnAttempt *attempt // nil if it is not in a transaction
 	sent       time.Time
@@ -106,7 +107,7 @@ type truth struct {
 	intents     []*intent
 	deliveries  map[int32][]*delivery // by request
 	log         map[slot]*intent
-	links       []*link // by number
+	links       map[int32]*link // by number
 	steps       []step
 	fired       map[string]bool         // fault rules, and crashes by hand
 	open        map[string]*transaction // by transactional id
@@ -123,9 +124,17 @@ type truth struct {
 	deleted     *era // of the topic that was deleted, nil for none
 }
 
+// A link is what the truth knows of a connection.
+type link struct {
+	*simtest.Conn
+	crashed   bool        // its broker, since the client connected
+	throttled time.Time   // the broker does not read before
+	ends      []*delivery // the last EndTxn request
+}
+
 func newTruth() *truth {
 	return &truth{
-		fired: map[string]bool{}, deliveries: map[int32][]*delivery{}, log: map[slot]*intent{},
+		fired: map[string]bool{}, links: map[int32]*link{}, deliveries: map[int32][]*delivery{}, log: map[slot]*intent{},
 		open: map[string]*transaction{}, uncommitted: map[string]groupOffset{}, committed: map[string]int64{},
 	}
 }
@@ -158,11 +167,11 @@ func (t *truth) watchBroker(next wire.Handler) wire.Handler {
 		defer t.mu.Unlock()
 		reply := next.Handle(ctx, req)
 		for _, d := range t.in(req) {
-			if code, ok := codeFor(reply.Result, d.partition); ok {
-				d.result = codeName(code)
+			if code, ok := simtest.ErrorCode(reply.Result, d.Partition); ok {
+				d.result = simtest.CodeName(code)
 			}
-			done := kafkatest.PartitionResponse(reply.Result, d.partition)
-			if done != nil && done.ErrorCode == kerr.NotLeaderForPartition.Code && done.CurrentLeader.LeaderID != t.leaders[d.partition].Leader {
+			done := kafkatest.PartitionResponse(reply.Result, d.Partition)
+			if done != nil && done.ErrorCode == kerr.NotLeaderForPartition.Code && done.CurrentLeader.LeaderID != t.leaders[d.Partition].Leader {
 				d.broken = "its response named the wrong leader"
 			}
 			if done != nil && done.ErrorCode == 0 {
@@ -187,7 +196,7 @@ func (t *truth) watchBroker(next wire.Handler) wire.Handler {
 // appendLocked records the offsets of a batch. If it was a retry that the broker
 // recognized, they may be known.
 func (t *truth) appendLocked(d *delivery) {
-	d.appended = t.log[slot{d.partition, d.base}] == nil
+	d.appended = t.log[slot{d.Partition, d.base}] == nil
 	var txn *transaction
 	if d.txnAttempt != nil && d.appended {
 		if t.open[d.txnAttempt.id] == nil {
@@ -195,7 +204,7 @@ func (t *truth) appendLocked(d *delivery) {
 		}
 		txn = t.open[d.txnAttempt.id]
 	}
-	for _, i := range d.intents {
+	for _, i := range d.Records {
 		at := d.slotOf(i)
 		if d.appended {
 			t.log[at] = i
@@ -220,7 +229,7 @@ func (i *intent) storedAt(at slot) (last position) {
 
 // slotOf returns where a delivery stored an intent, according to its response.
 func (d *delivery) slotOf(i *intent) slot {
-	return slot{d.partition, d.base + int64(slices.Index(d.intents, i))}
+	return slot{d.Partition, d.base + int64(slices.Index(d.Records, i))}
 }
 
 // endLocked records which transaction a request ended.
@@ -234,7 +243,7 @@ func (t *truth) endLocked(req *wire.Request, reply *wire.Reply) {
 			id = *r.TransactionalID
 		}
 	}
-	code, ok := codeFor(reply.Result, 0)
+	code, ok := simtest.ErrorCode(reply.Result, 0)
 	if !ok || id == "" {
 		return
 	}
@@ -275,8 +284,8 @@ func (t *truth) watchResponses(next wire.Handler) wire.Handler {
 		}
 		x.took, x.result, x.response = time.Since(arrived), outcomeOf(reply.Result, 0), responseOf(&reply, req, 0)
 		for _, d := range x.deliveries {
-			d.responded, d.response, d.rules = time.Now(), responseOf(&reply, req, d.partition), x.rules
-			d.success = d.response == codeName(0)
+			d.responded, d.response, d.rules = time.Now(), responseOf(&reply, req, d.Partition), x.rules
+			d.success = d.response == simtest.CodeName(0)
 			if d.success && x.link.crashed && t.crashes[len(t.crashes)-1].Before(d.responded) { // at the same instant either may be first
 				d.broken = "its broker responded after a crash"
 			}
@@ -299,53 +308,10 @@ func responseOf(reply *wire.Reply, req *wire.Request, partition int32) string {
 }
 
 func outcomeOf(resp kmsg.Response, partition int32) string {
-	if code, found := codeFor(resp, partition); found {
-		return codeName(code)
+	if code, found := simtest.ErrorCode(resp, partition); found {
+		return simtest.CodeName(code)
 	}
 	return "-"
-}
-
-func codeName(code int16) string {
-	if err := kerr.TypedErrorForCode(code); err != nil {
-		return err.Message
-	}
-	return "NONE"
-}
-
-// codeFor returns the error code that a response has for a partition, if any. Clients ask
-// the other APIs about one partition at a time.
-func codeFor(resp kmsg.Response, partition int32) (code int16, ok bool) {
-	switch r := resp.(type) {
-	case *kmsg.AddPartitionsToTxnResponse:
-		return r.Topics[0].Partitions[0].ErrorCode, true
-	case *kmsg.TxnOffsetCommitResponse:
-		return r.Topics[0].Partitions[0].ErrorCode, true
-	case *kmsg.OffsetCommitResponse:
-		return r.Topics[0].Partitions[0].ErrorCode, true
-	case *kmsg.ListOffsetsResponse:
-		return r.Topics[0].Partitions[0].ErrorCode, true
-	case *kmsg.FetchResponse:
-		if len(r.Topics) == 0 {
-			return r.ErrorCode, true
-		}
-		return r.Topics[0].Partitions[0].ErrorCode, true
-	case *kmsg.OffsetFetchResponse:
-		return max(r.ErrorCode, r.Topics[0].Partitions[0].ErrorCode), true
-	case *kmsg.EndTxnResponse:
-		return r.ErrorCode, true
-	case *kmsg.JoinGroupResponse:
-		return r.ErrorCode, true
-	case *kmsg.SyncGroupResponse:
-		return r.ErrorCode, true
-	case *kmsg.HeartbeatResponse:
-		return r.ErrorCode, true
-	case *kmsg.InitProducerIDResponse:
-		return r.ErrorCode, true
-	}
-	if p := kafkatest.PartitionResponse(resp, partition); p != nil {
-		return p.ErrorCode, true
-	}
-	return 0, false
 }
 
 // arrived reports whether the broker's side saw an intent at all.

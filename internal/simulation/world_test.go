@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -12,36 +11,27 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/fetchsession"
-	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/simtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
-	"go.uber.org/zap"
 )
 
 const (
-	topicName  = "orders"
-	inputTopic = "input"   // transactions commit offsets for it
+	inputTopic = "input"   // consumers read it, and transactions commit offsets for it
 	drainTime  = time.Hour // longer than all delays of a history
 )
 
 // A world has the brokers and their clients.
 type world struct {
+	*simtest.World
 	plan      plan
 	bug       *bug
-	broker    *broker.Broker
 	handler   wire.Handler // the broker, with the bug if it has one
-	faults    *fault.Injector
 	counted   ruleCount
 	throttles map[string]time.Duration // by rule
-	journal   *journal.Journal
-	server    *wire.Server
 	truth     *truth
 	result    *result
-	began     time.Time
 	clients   sync.WaitGroup
 	outages   sync.WaitGroup
 	ended     chan struct{} // closed when all clients have ended
@@ -81,33 +71,39 @@ func play(t *testing.T, p plan, b *bug) (r *result) {
 		w.clients.Wait()
 		close(w.ended)
 		observers.Wait()
-		ctx, cancel := context.WithTimeout(context.Background(), drainTime)
-		defer cancel()
-		if err := w.server.Drain(ctx); err != nil {
+		if err := w.Drain(drainTime); err != nil {
 			w.truth.locked(func() { w.problem("connections are still open", "after %v", drainTime) })
 		}
 		stop()
 		w.truth.locked(w.checkLog)
 		w.truth.locked(w.checkRules)
 		w.askFinal()
-		w.server.Shutdown(ctx)
-		w.journal.Close()
+		w.Close()
 		w.outages.Wait()
-		<-time.After(time.Second) // for what is still on its way
+		simtest.Pause(time.Minute) // for the timers of planted bugs
 		r = w.result
 	})
 	return r
 }
 
 func newWorld(t *testing.T, p plan, b *bug) *world {
-	w := &world{plan: p, bug: b, broker: broker.New(broker.Options{Seed: p.seed, Brokers: p.brokers}), truth: newTruth(), result: &result{plan: p, counts: map[string]int{}, problems: map[string]string{}}, began: time.Now(), ended: make(chan struct{})}
-	w.handler = b.inBroker(w, w.broker)
-	w.faults = fault.New(p.seed, w.slowDown(w.truth.watchBroker(w.watchCluster(w.handler))))
-	w.faults.Cluster = w
-	next := b.below(wire.DropAfterCrash(fetchsession.New(w.watchRules(w.faults), w.broker.TopicName)))
-	w.journal = journal.New(next, journal.Options{Seed: p.seed, RecentEvents: 10, Identity: verdict.Identity(p.identity)})
-	w.server = wire.NewServer(w.truth.watchResponses(b.above(w.journal, next)), w.broker.TopicName, zap.NewNop())
-	if err := errors.Join(w.createTopic(topicName), w.createTopic(inputTopic)); err != nil {
+	w := &world{plan: p, bug: b, truth: newTruth(), result: &result{plan: p, counts: map[string]int{}, problems: map[string]string{}}, ended: make(chan struct{})}
+	var sessions wire.Handler
+	w.World = simtest.NewWorld(simtest.Options{
+		Seed: p.seed, Brokers: p.brokers, Identity: verdict.Identity(p.identity), Accept: w.accept,
+		BeforeBroker: func(broker wire.Handler) wire.Handler {
+			w.handler = b.inBroker(w, broker)
+			return w.slowDown(w.truth.watchBroker(w.watchCluster(w.handler)))
+		},
+		BeforeFaults: w.watchRules,
+		BeforeSessions: func(next wire.Handler) wire.Handler {
+			sessions = b.below(next)
+			return sessions
+		},
+		BeforeJournal: func(journal wire.Handler) wire.Handler { return w.truth.watchResponses(b.above(journal, sessions)) },
+	})
+	w.Faults.Cluster = w
+	if err := errors.Join(w.createTopic(simtest.Topic), w.createTopic(inputTopic)); err != nil {
 		t.Fatal(err)
 	}
 	w.truth.leaders, w.truth.alive, w.truth.minInSync = w.leaders(), cluster.FirstBrokers(w.Brokers()), p.minInSync
@@ -136,24 +132,15 @@ func (w *world) start(t *testing.T) {
 	}
 }
 
-// dial connects a client to a broker. It returns nil if that is down.
-func (w *world) dial(client string, node int32, latency, delay time.Duration) *link {
-	near, far := dialPipe(latency, delay)
-	l := &link{Conn: near, node: node, client: client, responses: bufio.NewReader(near)}
-	var err error
+// accept checks that a client can connect to a broker unless that is down.
+func (w *world) accept(conn *simtest.Conn, serve func() error) (err error) {
 	w.truth.locked(func() {
-		l.number = int32(len(w.truth.links))
-		w.truth.links = append(w.truth.links, l)
-		if err = w.server.ServeConn(far, wire.AdvertisedAddr{Node: node, Host: "simulation", Port: l.number}); (err != nil) != w.truth.down.Has(node) {
-			w.problem("wrong connection", "to broker %d: %v, and the brokers %v are down", node, err, w.truth.down.IDs())
+		w.truth.links[conn.Number] = &link{Conn: conn}
+		if err = serve(); (err != nil) != w.truth.down.Has(conn.Node) {
+			w.problem("wrong connection", "to broker %d: %v, and the brokers %v are down", conn.Node, err, w.truth.down.IDs())
 		}
 	})
-	if err != nil {
-		near.Close()
-		far.Close()
-		return nil
-	}
-	return l
+	return err
 }
 
 // verdict asks for a verdict and lets judge compare it with the truth. A panic is a
@@ -165,7 +152,7 @@ func (w *world) verdict(q verdict.Query, judge func(verdict.Report)) {
 			w.truth.locked(func() { w.problem("no verdict", "%v, panic %v\n%s", err, p, debug.Stack()) })
 		}
 	}()
-	if r, err = w.journal.Verdict(context.Background(), q); err != nil {
+	if r, err = w.Journal.Verdict(context.Background(), q); err != nil {
 		return
 	}
 	if w.bug != nil && w.bug.report != nil {
@@ -178,13 +165,13 @@ func (w *world) verdict(q verdict.Query, judge func(verdict.Report)) {
 func (w *world) askFinal() {
 	q, report := verdict.Query{Final: true}, verdict.Report{}
 	if want, _ := w.truth.wanted(); w.plan.counted {
-		q.Records = map[string]uint64{topicName: uint64(want)}
+		q.Records = map[string]uint64{simtest.Topic: uint64(want)}
 	}
 	w.verdict(q, func(r verdict.Report) {
 		report, w.result.final = r, joined(r, false)
 		w.judgeTopics(r)
 	})
-	if len(w.result.problems) > 0 || *seed != 0 {
+	if len(w.result.problems) > 0 || simtest.OneSeed() {
 		w.truth.locked(func() { w.result.story = w.story(report.String()) })
 	}
 }
