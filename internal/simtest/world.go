@@ -37,7 +37,7 @@ func (w Wrapper) around(next wire.Handler) wire.Handler {
 type Options struct {
 	Seed     uint64
 	Brokers  int // 0 for 1
-	Identity verdict.Identity
+	Criteria verdict.Criteria
 
 	// Tests watch requests, or plant bugs, in front of each handler.
 	BeforeBroker, BeforeFaults, BeforeSessions, BeforeJournal Wrapper
@@ -63,7 +63,7 @@ func NewWorld(o Options) *World {
 	w := &World{Broker: broker.New(broker.Options{Seed: o.Seed, Brokers: o.Brokers}), Began: time.Now(), accept: o.Accept}
 	w.Faults = fault.New(o.Seed, o.BeforeBroker.around(w.Broker))
 	sessions := wire.DropAfterCrash(fetchsession.New(o.BeforeFaults.around(w.Faults), w.Broker.TopicName))
-	w.Journal = journal.New(o.BeforeSessions.around(sessions), journal.Options{Seed: o.Seed, Identity: o.Identity, RecentEvents: 10})
+	w.Journal = journal.New(o.BeforeSessions.around(sessions), journal.Options{Seed: o.Seed, Criteria: o.Criteria, RecentEvents: 10})
 	w.Server = wire.NewServer(o.BeforeJournal.around(w.Journal), w.Broker.TopicName, zap.NewNop())
 	return w
 }

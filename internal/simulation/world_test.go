@@ -89,8 +89,15 @@ func play(t *testing.T, p plan, b *bug) (r *result) {
 func newWorld(t *testing.T, p plan, b *bug) *world {
 	w := &world{plan: p, bug: b, truth: newTruth(), result: &result{plan: p, counts: map[string]int{}, problems: map[string]string{}}, ended: make(chan struct{})}
 	var sessions wire.Handler
+	var criteria verdict.Criteria
+	if p.identity != "" {
+		var err error
+		if criteria.Identity, err = criteria.Identity.With(simtest.Topic + ":" + p.identity); err != nil {
+			t.Fatal(err)
+		}
+	}
 	w.World = simtest.NewWorld(simtest.Options{
-		Seed: p.seed, Brokers: p.brokers, Identity: verdict.Identity(p.identity), Accept: w.accept,
+		Seed: p.seed, Brokers: p.brokers, Criteria: criteria, Accept: w.accept,
 		BeforeBroker: func(broker wire.Handler) wire.Handler {
 			w.handler = b.inBroker(w, broker)
 			return w.slowDown(w.truth.watchBroker(w.watchCluster(w.handler)))
