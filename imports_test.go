@@ -77,6 +77,7 @@ var allowedImports = map[string][]string{
 	"internal/histories":  nil,
 	"internal/kafkatest":  nil,
 	"internal/surface":    nil,
+	"internal/simtest":    {anyInternal},
 	"internal/simulation": nil,
 }
 
