@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -14,9 +13,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/config"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/identity"
-	"github.com/goccy/go-yaml"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 )
 
@@ -29,17 +27,9 @@ func Parse(name string, data []byte) (*Scenario, error) {
 	if name != "" {
 		name += ":"
 	}
-	d := &decoder{prefix: name, oneLine: name == "" && !bytes.Contains(bytes.TrimSpace(data), []byte("\n")), anchors: make(map[string]ast.Node)}
-	file, err := parser.ParseBytes(bytes.TrimPrefix(data, []byte("\ufeff")), 0)
-	if syntax := yaml.Error(nil); errors.As(err, &syntax) {
-		d.errorAt(syntax.GetToken(), syntax.GetMessage())
-		return nil, errors.Join(d.errs...)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s %w", name, err)
-	}
+	d := &decoder{prefix: name, anchors: make(map[string]ast.Node)}
 	var s *Scenario
-	for _, doc := range file.Docs {
+	for _, doc := range d.documents(data) {
 		switch {
 		case doc.Body == nil || doc.Body.Type() == ast.CommentType:
 		case s != nil:
@@ -52,6 +42,7 @@ func Parse(name string, data []byte) (*Scenario, error) {
 		s = new(Scenario)
 	}
 	if len(d.errs) > 0 {
+		d.explainSpaces()
 		return nil, errors.Join(d.errs...)
 	}
 	return s, nil
@@ -60,13 +51,19 @@ func Parse(name string, data []byte) (*Scenario, error) {
 // A decoder decodes the YAML nodes of a file and collects errors.
 type decoder struct {
 	prefix  string // of errors, such as chaos.yaml:
-	oneLine bool   // as programs write JSON; then errors have no position
+	source  string
+	oneLine bool // as programs write JSON; then errors have no position
 	anchors map[string]ast.Node
 	errs    []error
 }
 
 func (d *decoder) errorAt(t *token.Token, problem string) {
-	if d.oneLine {
+	if len(d.errs) > maxErrors {
+		return
+	} else if len(d.errs) == maxErrors {
+		problem = "there are more errors from here on"
+	}
+	if problem = text.Printable(problem); d.oneLine {
 		d.errs = append(d.errs, errors.New(problem))
 		return
 	}
@@ -77,7 +74,7 @@ func (d *decoder) errorAt(t *token.Token, problem string) {
 func (d *decoder) unexpected(n ast.Node, want, suggestion string) {
 	what := strings.ToLower(n.Type().YAMLName())
 	if text, ok := scalar(n); ok {
-		what = strconv.Quote(text)
+		what = fmt.Sprintf("%.200q", text)
 	}
 	d.errorAt(start(n), "unexpected "+what+": want "+want+didYouMean(suggestion))
 }
@@ -163,7 +160,7 @@ func (d *decoder) list(n ast.Node, decode func(ast.Node)) {
 		return
 	}
 	for _, value := range list.Values {
-		if value = d.resolve(value); value != nil {
+		if value = d.resolve(value); value != nil && len(d.errs) <= maxErrors {
 			decode(value)
 		}
 	}
@@ -233,6 +230,9 @@ func (d *decoder) topic(n ast.Node, others []Topic) (t Topic) {
 			}
 			t.Partitions = i
 		}
+	} else if meant := nameAndPartitions(n); meant != "" {
+		d.errorAt(start(n), "a space after the colon: want NAME:PARTITIONS"+didYouMean(meant))
+		return t
 	} else {
 		d.mapping(n,
 			field{"name", func(n ast.Node) { t.Name, _ = scalar(n) }},
@@ -247,6 +247,19 @@ func (d *decoder) topic(n ast.Node, others []Topic) (t Topic) {
 		d.errorAt(start(n), fmt.Sprintf("a second topic %q", t.Name))
 	}
 	return t
+}
+
+// nameAndPartitions returns orders:3 for the mapping orders: 3, and "" for other nodes.
+func nameAndPartitions(n ast.Node) string {
+	m, ok := n.(*ast.MappingNode)
+	if !ok || len(m.Values) != 1 || m.Values[0].Value.Type() != ast.IntegerType {
+		return ""
+	}
+	name := m.Values[0].Key.GetToken().Value
+	if slices.Contains([]string{"name", "partitions", "partition", "records"}, name) {
+		return ""
+	}
+	return name + ":" + m.Values[0].Value.GetToken().Value
 }
 
 // configs decodes topic configs. Their values stay as they are written.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/identity"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Describe says in plain English what the scenario does, in several lines.
@@ -14,7 +15,7 @@ func (s *Scenario) Describe() string {
 	var b strings.Builder
 	section := func(label string, lines ...string) {
 		for _, line := range lines {
-			fmt.Fprintf(&b, "%-11s%s\n", label, line)
+			fmt.Fprintf(&b, "%-11s%s\n", label, text.Printable(line))
 			label = ""
 		}
 	}

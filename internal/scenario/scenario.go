@@ -23,10 +23,9 @@ package scenario
 import (
 	"encoding/json"
 	"fmt"
-	"io"
-	"os"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const (
@@ -83,17 +82,9 @@ type Topic struct {
 // Read reads the file at path. The error lists everything that is wrong in the file, one
 // line each.
 func Read(path string) (*Scenario, error) {
-	f, err := os.Open(path)
+	data, err := text.ReadFile(path, MaxFileSize)
 	if err != nil {
 		return nil, fmt.Errorf("scenario: %w", err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, MaxFileSize+1))
-	if err != nil {
-		return nil, fmt.Errorf("scenario: %w", err)
-	}
-	if len(data) > MaxFileSize {
-		return nil, fmt.Errorf("%s: the file has more than %d bytes", path, MaxFileSize)
 	}
 	return Parse(path, data)
 }

@@ -132,7 +132,7 @@ func TestParseErrors(t *testing.T) {
 		{"topics: *orders", `1:10: unknown alias "orders": want an anchor &orders before it`},
 		{"seed: 1\n---\nseed: 2", `3:1: a second document: want one scenario in a file`},
 		{"seed: 1\nseed: 2", `2:1: mapping key "seed" already defined at [1:1]`},
-		{"topics:\n\t- a", "2:1: found character '\t' that cannot start any token"},
+		{"topics:\n\t- a", `2:1: found character '\t' that cannot start any token`},
 		{"topics: [a", `1:9: sequence end token ']' not found`},
 		{"sed: 1\nexpect: all", "1:1: unknown key \"sed\": want seed, brokers, topics, faults, expect, ignore, identity or unknown-producer; did you mean \"seed\"?\n" +
 			`a.yaml:2:9: unexpected "all": want exactly-once, at-least-once or nothing`},
