@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/upstream"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"go.uber.org/zap"
 )
 
 // Upstream passes all requests on to a real Kafka cluster instead of brokers in memory. addresses are those of some
@@ -50,6 +51,9 @@ func (b *Broker) openBackend() error {
 	if c.upstream == nil {
 		b.broker = broker.New(c.broker)
 		return nil
+	}
+	if unused := c.upstream.Unused; unused != nil {
+		c.log.Warn("the properties file has no effect", zap.String("problem", unused.Problem), zap.String("try", unused.Try))
 	}
 	g, err := gateway.New(context.Background(), gateway.Options{
 		Upstream: c.upstream, NewBroker: b.listenFor, SetReachable: b.setReachable, IsOwn: b.isOwn, Log: c.log,

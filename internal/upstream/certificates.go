@@ -2,11 +2,15 @@ package upstream
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 
 	"software.sslmate.com/src/go-pkcs12"
@@ -15,19 +19,11 @@ import (
 // tls returns the configuration of TLS.
 func (f *properties) tls() *tls.Config {
 	c := new(tls.Config)
-	if p, ok := f.values["ssl.ca.location"]; ok && p.value != "probe" { // in librdkafka that is the default, too
-		c.RootCAs = f.authorities(p)
-	}
-	if p, ok := f.values["ssl.keystore.location"]; ok {
+	c.RootCAs = f.authorities(f.values["ssl.ca.location"])
+	if p := f.values["ssl.keystore.location"]; p.value != "" {
 		f.addCertificate(c, p, f.keystore)
-	} else if p, ok := f.values["ssl.certificate.location"]; ok {
-		f.addCertificate(c, p, func(data []byte) (tls.Certificate, error) {
-			k, err := read(f.values["ssl.key.location"])
-			if err != nil {
-				return tls.Certificate{}, fmt.Errorf("ssl.key.location: %w", err)
-			}
-			return keyPair(data, k)
-		})
+	} else if p := f.values["ssl.certificate.location"]; p.value != "" {
+		f.addCertificate(c, p, f.withKey)
 	}
 	f.verification(c)
 	return c
@@ -36,42 +32,23 @@ func (f *properties) tls() *tls.Config {
 // verification sets how the certificate of a broker is checked.
 func (f *properties) verification(c *tls.Config) {
 	if p, ok := f.values["enable.ssl.certificate.verification"]; ok {
-		switch p.value {
-		case "true":
-		case "false":
+		verify, err := strconv.ParseBool(strings.ToLower(p.value)) // the words of librdkafka
+		if err != nil {
+			f.invalid(p, "true", "false")
+		} else if !verify {
 			c.InsecureSkipVerify = true
 			return
-		default:
-			f.invalid(p, "true", "false")
 		}
 	}
 	p, ok := f.values["ssl.endpoint.identification.algorithm"]
 	switch {
 	case !ok || strings.EqualFold(p.value, "https"):
-	case p.value == "" || p.value == "none": // any host name
-		c.InsecureSkipVerify = true
-		c.VerifyConnection = func(s tls.ConnectionState) error {
-			o := x509.VerifyOptions{Roots: c.RootCAs, Intermediates: x509.NewCertPool()}
-			for _, i := range s.PeerCertificates[1:] {
-				o.Intermediates.AddCert(i)
-			}
-			_, err := s.PeerCertificates[0].Verify(o)
-			return err
-		}
+	case p.value == "" || strings.EqualFold(p.value, "none"):
+		c.InsecureSkipVerify, c.VerifyConnection = true, verifier(c.RootCAs, "")
 	default:
 		f.invalid(p, "https", "none")
 	}
 }
-
-// read returns PEM from the setting itself or from the file that it names.
-func read(p property) ([]byte, error) {
-	if strings.HasPrefix(p.value, "-----BEGIN") {
-		return []byte(p.value), nil
-	}
-	return os.ReadFile(p.value)
-}
-
-func isPEM(data []byte) bool { return bytes.Contains(data, []byte("-----BEGIN")) }
 
 // checkPKCS12 returns an error for data in another format than PKCS12.
 func checkPKCS12(data []byte) error {
@@ -84,21 +61,52 @@ func checkPKCS12(data []byte) error {
 	return nil
 }
 
-// authorities returns the CA certificates that fencepost trusts.
+// authorities returns the CA certificates that fencepost trusts, or nil for those of the system.
 func (f *properties) authorities(p property) *x509.CertPool {
-	pool := x509.NewCertPool()
-	data, err := read(p)
-	if err == nil && isPEM(data) {
-		if !pool.AppendCertsFromPEM(data) {
-			err = errors.New("no valid certificate in the PEM data")
-		}
-	} else if err == nil {
-		err = f.addTruststore(pool, data)
+	if p.value == "" || p.value == "probe" { // in librdkafka that is the default, too
+		return nil
 	}
-	if err != nil {
+	pool := x509.NewCertPool()
+	if err := f.addAuthorities(pool, p); err != nil {
 		f.errorAt(p.line, "%s: %w", p.name, err)
 	}
 	return pool
+}
+
+func (f *properties) addAuthorities(pool *x509.CertPool, p property) error {
+	if info, err := os.Stat(p.value); err == nil && info.IsDir() {
+		return addDirectory(pool, p.value)
+	}
+	data, err := read(p)
+	switch {
+	case err != nil:
+		return err
+	case !isPEM(data):
+		return f.addTruststore(pool, data)
+	case !pool.AppendCertsFromPEM(data):
+		return errors.New("no valid certificate in the PEM data")
+	}
+	return nil
+}
+
+// addDirectory adds the certificates of all PEM files in a directory, such as /etc/ssl/certs.
+func addDirectory(pool *x509.CertPool, dir string) error {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	found := false
+	for _, file := range files {
+		path := filepath.Join(dir, file.Name())
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+			data, _ := read(property{value: path})
+			found = pool.AppendCertsFromPEM(data) || found
+		}
+	}
+	if !found {
+		return errors.New("no file in the directory has a certificate in PEM")
+	}
+	return nil
 }
 
 // addTruststore adds the certificates of a truststore in PKCS12.
@@ -106,7 +114,11 @@ func (f *properties) addTruststore(pool *x509.CertPool, data []byte) error {
 	if err := checkPKCS12(data); err != nil {
 		return err
 	}
-	all, err := pkcs12.DecodeTrustStore(data, f.values["ssl.truststore.password"].value)
+	password := f.values["ssl.truststore.password"].value
+	all, err := pkcs12.DecodeTrustStore(data, password)
+	if _, first, others, errWithKey := pkcs12.DecodeChain(data, password); err != nil && errWithKey == nil { // it is the keystore, too
+		all, err = append(others, first), nil
+	}
 	for _, c := range all {
 		pool.AddCert(c)
 	}
@@ -134,20 +146,50 @@ func (f *properties) keystore(data []byte) (tls.Certificate, error) {
 	if err := checkPKCS12(data); err != nil {
 		return tls.Certificate{}, err
 	}
-	k, own, others, err := pkcs12.DecodeChain(data, f.values["ssl.keystore.password"].value)
+	k, first, others, err := pkcs12.DecodeChain(data, f.values["ssl.keystore.password"].value)
 	if err != nil {
 		return tls.Certificate{}, explainPKCS12(err, "ssl.keystore.password")
 	}
-	c := tls.Certificate{Certificate: [][]byte{own.Raw}, PrivateKey: k}
-	for _, o := range others {
-		c.Certificate = append(c.Certificate, o.Raw)
+	return chainOf(k, append([]*x509.Certificate{first}, others...))
+}
+
+// chainOf returns a key with its certificate and the issuers of that. A keystore has them in any order, among those of other CAs.
+func chainOf(key any, all []*x509.Certificate) (tls.Certificate, error) {
+	c := tls.Certificate{PrivateKey: key}
+	signer, ok := key.(crypto.Signer)
+	if !ok {
+		return c, errors.New("the key cannot sign: want RSA, ECDSA or Ed25519")
+	}
+	public := signer.Public().(interface{ Equal(crypto.PublicKey) bool }) // all keys of the standard library have it
+	i := slices.IndexFunc(all, func(c *x509.Certificate) bool { return public.Equal(c.PublicKey) })
+	if i < 0 {
+		return c, errors.New("no certificate is for the key")
+	}
+	for i >= 0 {
+		last := all[i]
+		c.Certificate = append(c.Certificate, last.Raw)
+		all = slices.DeleteFunc(all, last.Equal)
+		i = slices.IndexFunc(all, func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, last.RawIssuer) })
 	}
 	return c, nil
 }
 
+// withKey returns certificates in PEM together with the key of another setting.
+func (f *properties) withKey(chain []byte) (tls.Certificate, error) {
+	p := f.values["ssl.key.location"]
+	if p.value == "" {
+		return tls.Certificate{}, errors.New("there is no key: want ssl.key.location or ssl.keystore.key")
+	}
+	key, err := read(p)
+	if err != nil {
+		return tls.Certificate{}, fmt.Errorf("%s: %w", p.name, err)
+	}
+	return keyPair(chain, key)
+}
+
 func keyPair(chain, key []byte) (tls.Certificate, error) {
 	if bytes.Contains(key, []byte("ENCRYPTED")) {
-		return tls.Certificate{}, errors.New("the key is encrypted: want a PKCS12 file in ssl.keystore.location, or a key without a password")
+		return tls.Certificate{}, errors.New("the key is encrypted, and ssl.key.password is not supported: want a PKCS12 file in ssl.keystore.location, or a key without a password")
 	}
 	return tls.X509KeyPair(chain, key)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"net"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -25,6 +27,8 @@ type Report struct {
 	Unreadable []string  `json:"unreadable,omitempty"` // topics that fencepost's user may not read
 	Mechanisms []string  `json:"mechanisms,omitempty"` // with which clients can authenticate; none without SASL
 	Problems   []Problem `json:"problems"`
+
+	rightsUnknown bool // the cluster does not say which topics the user may read
 }
 
 // A Broker is one of a Report.
@@ -59,7 +63,11 @@ func (c *Config) Check(ctx context.Context) (*Report, error) {
 	if resp.ClusterID != nil {
 		r.Cluster = *resp.ClusterID
 	}
+	if c.Unused != nil {
+		r.Problems = append(r.Problems, *c.Unused)
+	}
 	r.checkTopics(resp.Topics)
+	r.checkEpochs(resp.Version)
 	r.checkRights(ctx, broker)
 	c.checkBrokers(ctx, r, resp.Brokers)
 	if c.SASL != nil {
@@ -127,13 +135,29 @@ func checkVersions(broker int32, resp *kmsg.ApiVersionsResponse) (problems []Pro
 // readOperation is the bit for reading in the authorized operations of a topic: 3 is the code of READ in Kafka.
 const readOperation = 1 << 3
 
+// unknownOperations is the value of the authorized operations if a response does not have them, as before Metadata version 8.
+const unknownOperations = math.MinInt32
+
+// checkEpochs notices a cluster without leader epochs. The gateway needs them to find the end of a leader's log.
+func (r *Report) checkEpochs(metadataVersion int16) {
+	const firstWithEpochs = 7
+	if metadataVersion < firstWithEpochs {
+		r.Problems = append(r.Problems, Problem{
+			fmt.Sprintf("the cluster has no leader epochs, because it has Metadata only up to version %d: fencepost cannot find out whether a record was stored if the broker did not respond", metadataVersion),
+			"Kafka 2.1 or later; here the verdict stays pending after such a failure",
+		})
+	}
+}
+
 func (r *Report) checkTopics(topics []kmsg.MetadataResponseTopic) {
 	for _, t := range topics {
 		if t.Topic == nil || t.IsInternal {
 			continue
 		}
 		r.Topics++
-		if t.AuthorizedOperations&readOperation == 0 {
+		if t.AuthorizedOperations == unknownOperations {
+			r.rightsUnknown = true
+		} else if t.AuthorizedOperations&readOperation == 0 {
 			r.Unreadable = append(r.Unreadable, *t.Topic)
 		}
 	}
@@ -172,7 +196,11 @@ func (r *Report) String() string {
 		}
 		b.WriteByte('\n')
 	}
-	fmt.Fprintf(&b, "topics: %d, of which fencepost can read %d\n", r.Topics, r.Topics-len(r.Unreadable))
+	if r.rightsUnknown {
+		fmt.Fprintf(&b, "topics: %d; the cluster does not say whether fencepost can read them\n", r.Topics)
+	} else {
+		fmt.Fprintf(&b, "topics: %d, of which fencepost can read %d\n", r.Topics, r.Topics-len(r.Unreadable))
+	}
 	if r.Mechanisms != nil {
 		fmt.Fprintf(&b, "clients authenticate with %s\n", fault.JoinOr(r.Mechanisms))
 	}
@@ -182,5 +210,5 @@ func (r *Report) String() string {
 	if len(r.Problems) == 0 {
 		b.WriteString("nothing is missing\n")
 	}
-	return b.String()
+	return text.PrintableLines(b.String())
 }

@@ -8,9 +8,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
+	"regexp"
+	"strconv"
 	"strings"
+	"unicode"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/sasl"
 )
 
@@ -20,6 +23,11 @@ type Config struct {
 	TLS   *tls.Config    // nil without TLS
 	SASL  sasl.Mechanism // fencepost's own credentials, nil without SASL
 
+	// Unused is not nil if there is a properties file, and none of its settings is one of fencepost's.
+	Unused *Problem
+
+	credentialsHint string // what to try if the broker rejects the credentials, or ""
+
 	// Dialer replaces TCP, for tests in virtual time.
 	Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 }
@@ -28,7 +36,7 @@ type Config struct {
 func Read(file, seeds string) (*Config, error) {
 	c := new(Config)
 	if file != "" {
-		data, err := os.ReadFile(file)
+		data, err := text.ReadFile(file, maxFileSize)
 		if err != nil {
 			return nil, err
 		}
@@ -36,12 +44,16 @@ func Read(file, seeds string) (*Config, error) {
 			return nil, err
 		}
 	}
+	setting := file + ": bootstrap.servers: "
 	if seeds != "" {
-		c.Seeds = splitAddresses(seeds)
+		c.Seeds, setting = splitAddresses(seeds), ""
 	}
-	for _, s := range c.Seeds {
-		if err := checkAddress(s); err != nil {
-			return nil, err
+	for i, s := range c.Seeds {
+		if seeds == "" && !strings.Contains(s, ":") { // as in librdkafka
+			c.Seeds[i] += ":9092"
+		}
+		if !isAddress(c.Seeds[i]) {
+			return nil, fmt.Errorf("%sinvalid upstream address %q: want HOST:PORT, such as kafka-1:9092", setting, withoutSecrets(s))
 		}
 	}
 	if len(c.Seeds) == 0 {
@@ -50,18 +62,33 @@ func Read(file, seeds string) (*Config, error) {
 	return c, nil
 }
 
-func splitAddresses(text string) (all []string) {
-	for a := range strings.SplitSeq(text, ",") {
-		if a = strings.TrimSpace(a); a != "" {
-			all = append(all, a)
-		}
+// scheme is the name of a protocol or a listener before an address. Kafka's clients ignore it, too.
+var scheme = regexp.MustCompile(`^[\w%.-]*://`)
+
+// splitAddresses splits at commas, and at spaces as librdkafka does.
+func splitAddresses(list string) (all []string) {
+	for a := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
+		all = append(all, scheme.ReplaceAllString(a, ""))
 	}
 	return all
 }
 
-func checkAddress(address string) error {
-	if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" || strings.Contains(host, "/") {
-		return fmt.Errorf("invalid upstream address %q: want HOST:PORT, such as kafka-1:9092", address)
+func isAddress(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	_, notNumber := strconv.ParseUint(port, 10, 16)
+	return err == nil && notNumber == nil && host != "" && !strings.ContainsAny(host, `/=@"'`)
+}
+
+// withoutSecrets returns an address without USER:PASSWORD@, and without the value of a setting that follows in its line.
+func withoutSecrets(address string) string {
+	if i := strings.LastIndex(address, "@"); i >= 0 {
+		address = "..." + address[i:]
 	}
-	return nil
+	if name, _, found := strings.Cut(address, "="); found {
+		return name + "=..."
+	}
+	if host, port, found := strings.Cut(address, ":"); found && strings.ContainsFunc(port, unicode.IsLetter) {
+		return host + ":..."
+	}
+	return address
 }

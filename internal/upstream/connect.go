@@ -66,7 +66,7 @@ func (c *Config) dial(ctx context.Context, address string) (net.Conn, error) {
 	case c.Dialer != nil:
 		return c.Dialer(ctx, "tcp", address)
 	case c.TLS != nil:
-		return (&tls.Dialer{Config: c.TLS}).DialContext(ctx, "tcp", address)
+		return (&tls.Dialer{Config: c.tlsFor(address)}).DialContext(ctx, "tcp", address)
 	}
 	return new(net.Dialer).DialContext(ctx, "tcp", address)
 }
@@ -95,7 +95,7 @@ func (c *Config) Connect(ctx context.Context) (cl *kgo.Client, responded int, er
 		}
 	}
 	cl.Close()
-	return nil, 0, c.diagnose(ctx, c.Seeds[0], errs[0])
+	return nil, 0, c.withHints(c.diagnose(ctx, c.Seeds[0], errs[0]))
 }
 
 // ping returns an error if a broker does not respond. It ends early if the address turns out to be that of an HTTP server,

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -22,7 +23,9 @@ type Error struct {
 	Err     error  // the cause
 }
 
-func (e *Error) Error() string { return fmt.Sprintf("upstream %s: %s", e.Address, e.Problem) }
+func (e *Error) Error() string {
+	return text.Printable(fmt.Sprintf("upstream %s: %s", e.Address, e.Problem))
+}
 
 func (e *Error) Unwrap() error { return e.Err }
 
@@ -99,6 +102,18 @@ func hosts(c *x509.Certificate) []string {
 		return []string{"no host"}
 	}
 	return all
+}
+
+// withHints adds what is odd about the properties file to an error.
+func (c *Config) withHints(e *Error) *Error {
+	if c.Unused != nil {
+		e.Problem += ", and " + c.Unused.Problem
+		e.Try += "; " + c.Unused.Try
+	}
+	if c.credentialsHint != "" && errors.Is(e.Err, kerr.SaslAuthenticationFailed) {
+		e.Try = c.credentialsHint
+	}
+	return e
 }
 
 // diagnose says why a request failed. If the error does not say it, diagnose finds out what the port serves.

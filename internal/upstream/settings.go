@@ -30,6 +30,8 @@ var names = map[string]string{
 	"sasl.oauthbearer.client.credentials.client.secret": "sasl.oauthbearer.client.secret",
 	"sasl.oauthbearer.scope":                            "sasl.oauthbearer.scope",
 	"sasl.oauthbearer.extensions":                       "sasl.oauthbearer.extensions",
+	"https.ca.location":                                 "https.ca.location",
+	"https.ca.pem":                                      "https.ca.location",
 	"ssl.ca.location":                                   "ssl.ca.location",
 	"ssl.ca.pem":                                        "ssl.ca.location",
 	"ssl.truststore.location":                           "ssl.ca.location",
@@ -59,11 +61,11 @@ var names = map[string]string{
 //	client.properties:3: invalid security.protocol "SASL": want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL
 func Parse(name string, data []byte) (*Config, error) {
 	f := &properties{file: name, values: make(map[string]property)}
-	f.parse(string(data))
+	f.parse(data)
 	if err := f.err(); err != nil {
 		return nil, err
 	}
-	c := &Config{Seeds: splitAddresses(f.values["bootstrap.servers"].value)}
+	c := &Config{Seeds: splitAddresses(f.values["bootstrap.servers"].value), Unused: f.unused(), credentialsHint: f.credentialsHint()}
 	encrypted, authenticated := f.protocol()
 	if encrypted {
 		c.TLS = f.tls()
@@ -161,7 +163,7 @@ func (f *properties) user() (user, pass string, isToken bool) {
 }
 
 // jaasOption is an option of a login module. Its value may be in quotes.
-var jaasOption = regexp.MustCompile(`(\w+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+))`)
+var jaasOption = regexp.MustCompile(`([\w.-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+))`)
 
 var jaasEscape = regexp.MustCompile(`\\(.)`)
 
@@ -174,10 +176,35 @@ func parseJAAS(text string) map[string]string {
 	return options
 }
 
+// credentialsHint says what may be wrong with credentials that a broker rejects, or returns "".
+func (f *properties) credentialsHint() string {
+	for _, name := range []string{"sasl.password", "sasl.username"} {
+		if isQuoted.MatchString(f.values[name].value) {
+			return name + " without the quotes around it: in a properties file they are part of the value"
+		}
+	}
+	for _, name := range []string{"sasl.password", "sasl.username", "sasl.jaas.config"} {
+		if strings.Contains(f.values[name].value, "${") {
+			return "the value itself in " + name + ": fencepost does not replace ${...}"
+		}
+	}
+	return ""
+}
+
+var (
+	isQuoted  = regexp.MustCompile(`^["'“„‘].*["'”“’]$`)
+	firstWord = regexp.MustCompile(`^["']?[\pL\d_-]{0,30}["';]?`)
+)
+
 // invalid adds an error that lists the valid values of a property.
 func (f *properties) invalid(p property, choices ...string) {
-	text := fmt.Sprintf("invalid %s %q: want %s", p.name, p.value, fault.JoinOr(choices))
-	if s := fault.Suggest(p.value, choices); s != "" {
+	word := firstWord.FindString(p.value)
+	shown := word
+	if word != p.value { // the rest may be further settings, with a password
+		shown += "..."
+	}
+	text := fmt.Sprintf("invalid %s %q: want %s", p.name, shown, fault.JoinOr(choices))
+	if s := fault.Suggest(word, choices); s != "" {
 		text += fmt.Sprintf("; did you mean %q?", s)
 	}
 	f.errorAt(p.line, "%s", text)
