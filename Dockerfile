@@ -4,9 +4,9 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /files/fencepost ./cmd/fencepost && mkdir /files/tmp
+RUN binary=$(GOFLAGS=-trimpath bash packages/binaries) && bash packages/image "$(dirname "$binary")" /files
 
-# The binary needs no other files. It writes the CA certificate of --tls auto to /tmp.
+# packages/image says which files the binary needs.
 FROM scratch
 COPY --from=build --chown=65532:65532 /files/ /
 USER 65532:65532

@@ -16,5 +16,6 @@ runs:
         case $RUNNER_ARCH in ARM64) arch=arm64 ;; *) arch=amd64 ;; esac
         dir=$RUNNER_TEMP/fencepost
         mkdir -p "$dir"
-        gh release download ${VERSION:+"$VERSION"} --repo fencepostmq/fencepost --pattern "fencepost-$os-$arch.tar.gz" --output - | tar xz -C "$dir"
+        cd "$dir" # not tar -C, which takes the backslashes of Windows for escapes
+        gh release download ${VERSION:+"$VERSION"} --repo fencepostmq/fencepost --pattern "fencepost-$os-$arch.tar.gz" --output - | tar xz
         echo "$dir" >>"$GITHUB_PATH"

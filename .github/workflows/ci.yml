@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
-        with: { go-version-file: go.mod }
+        with: { go-version: "1.26", check-latest: true }
       - uses: actions/setup-java@v4
         with: { distribution: temurin, java-version: "17" }
       - uses: actions/setup-node@v4
@@ -47,6 +47,6 @@ jobs:
       - run: git config --global core.autocrlf false # tests compare files byte by byte
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
-        with: { go-version-file: go.mod }
+        with: { go-version: "1.26", check-latest: true }
       - run: go run ./cmd/fencepost demo
       - run: go test -short ./...

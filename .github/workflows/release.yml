@@ -25,7 +25,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
-        with: { go-version-file: go.mod }
+        with: { go-version: "1.26", check-latest: true } # go.mod would give 1.26.0, without the fixes since
       - uses: actions/setup-java@v4
         with: { distribution: temurin, java-version: "17" }
       - uses: actions/setup-node@v4
@@ -36,21 +36,7 @@ jobs:
           packages/build "${GITHUB_REF_NAME#v}"
           dist/bin/linux-amd64/fencepost version | grep -F "fencepost $GITHUB_REF_NAME ("
 
-      # The image has the binaries of the release instead of those that the Dockerfile compiles.
-      - name: Publish the container image
-        run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          for arch in amd64 arm64; do
-            mkdir -p "dist/image/$arch/files/tmp"
-            cp "dist/bin/linux-$arch/fencepost" "dist/image/$arch/files/"
-            docker buildx build --push --platform "linux/$arch" --build-context "build=dist/image/$arch" --tag "$IMAGE:$GITHUB_REF_NAME-$arch" .
-          done
-          docker buildx imagetools create --tag "$IMAGE:$GITHUB_REF_NAME" --tag "$IMAGE:latest" "$IMAGE:$GITHUB_REF_NAME"-{amd64,arm64}
-
-      - name: Publish the wheels
-        uses: pypa/gh-action-pypi-publish@release/v1
-        with: { packages-dir: dist/python, skip-existing: true }
-
+      # npm comes first, because its settings are the most likely to stop a release. Then nothing else is public yet.
       - name: Publish the npm packages, first those with a binary
         run: |
           for package in ./dist/npm/fencepost-[a-z]*.tgz ./dist/npm/fencepost-[0-9]*.tgz; do
@@ -58,6 +44,20 @@ jobs:
             # After a failed release some are already published.
             npm view "$id" name 2>/dev/null | grep -q . || npm publish --access public "$package"
           done
+
+      # The image has the binaries of the release instead of those that the Dockerfile compiles.
+      - name: Publish the container image
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for arch in amd64 arm64; do
+            packages/image "dist/bin/linux-$arch" "dist/image/$arch/files"
+            docker buildx build --push --platform "linux/$arch" --build-context "build=dist/image/$arch" --tag "$IMAGE:$GITHUB_REF_NAME-$arch" .
+          done
+          docker buildx imagetools create --tag "$IMAGE:$GITHUB_REF_NAME" --tag "$IMAGE:latest" "$IMAGE:$GITHUB_REF_NAME"-{amd64,arm64}
+
+      - name: Publish the wheels
+        uses: pypa/gh-action-pypi-publish@release/v1
+        with: { packages-dir: dist/python, skip-existing: true }
 
       # Maven Central checks the files after this step. The result is at https://central.sonatype.com/publishing/deployments.
       - name: Publish the jars

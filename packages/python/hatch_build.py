@@ -31,3 +31,4 @@ class BinaryHook(BuildHookInterface):
         build_data["tag"] = "py3-none-" + TAGS[binary.parent.name]
         build_data["force_include"][str(binary)] = f"fencepost/bin/{binary.name}"
         build_data["force_include"][str(repository / "LICENSE")] = "fencepost/LICENSE"
+        build_data["force_include"][str(binary.parent / "THIRD_PARTY_LICENSES")] = "fencepost/THIRD_PARTY_LICENSES"

@@ -82,6 +82,18 @@
   </dependencies>
 
   <!-- For Maven Central, which wants both jars. -->
+  <build>
+    <resources>
+      <resource>
+        <directory>${project.basedir}/../../..</directory>
+        <targetPath>META-INF</targetPath>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+      </resource>
+    </resources>
+  </build>
+
   <profiles>
     <profile>
       <id>release</id>
