@@ -1,0 +1,269 @@
+// Package compare compares what a program wrote in a run with faults with what it wrote without faults, and names
+// the records that are lost or repeated.
+//
+// All of it is pure: runs in, findings out. It knows no broker, process or clock, and guesses nothing about what the
+// program meant.
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+)
+
+// A Record is an input record, an output record, or a line of the effects as a value.
+type Record = readback.Record
+
+// An Input is a record that the program gets.
+type Input struct {
+	Topic string
+	Record
+}
+
+// A Run has the outputs of one run, by sink. A sink is a topic, or Effects.
+type Run map[string][]Record
+
+// Effects is the sink of the effects outside Kafka. No topic can have this name.
+const Effects = "(effects)"
+
+// A Part returns a part of a record, and reports whether the record has it.
+type Part func(*Record) ([]byte, bool)
+
+// Rules say how to compare. Each function may be nil, and may return nil.
+type Rules struct {
+	Input    *Index                 // never nil
+	Identity func(sink string) Part // the part that identifies an output
+	Last     func(sink string) Part // the aggregate, if the sink holds updates of one for each key
+	// Early has the number of outputs that a sink had before there was any input. A program may write those at each start.
+	Early map[string]int
+}
+
+// A Kind is a kind of finding.
+type Kind string
+
+// The kinds of findings, the worst first.
+const (
+	Lost       Kind = "lost"         // fewer outputs than without faults
+	Unexpected Kind = "not expected" // an output that does not exist without faults
+	Duplicated Kind = "duplicated"   // more outputs than without faults
+	Moved      Kind = "moved"        // lost in one sink, and found in a dead letter topic
+)
+
+// Kinds lists the kinds of findings, the worst first.
+var Kinds = []Kind{Lost, Unexpected, Duplicated, Moved}
+
+// NoInput is Subject.Input if the input record is unknown.
+const NoInput = -1
+
+// A Subject is a record that a finding names.
+type Subject struct {
+	Name   string // a word of the input record, an identity, or the key of an aggregate
+	Input  int    // the index of the input record, or NoInput
+	Detail string // for an aggregate, its two values
+}
+
+// A Finding is one kind of difference in one sink.
+type Finding struct {
+	Kind     Kind
+	Sink     string
+	Records  int       // how many records differ
+	Subjects []Subject // those that can be named, in the order of the run without faults
+	MovedTo  string    // the dead letter topic, for Moved
+}
+
+// A Method is how the outputs of a sink are compared.
+type Method string
+
+// The methods.
+const (
+	ByWords    Method = "words"    // the words of each input record are counted
+	ByIdentity Method = "identity" // each identity is counted
+	ByLast     Method = "last"     // the last value of each key is compared
+	ByCount    Method = "count"    // only the outputs are counted, so a duplicate can hide a loss
+	NotAtAll   Method = "none"     // the outputs do not depend on the input
+)
+
+// A Sink says how a sink is compared.
+type Sink struct {
+	Name    string `json:"name"`
+	Method  Method `json:"method"`
+	Records int    `json:"records"` // without faults
+}
+
+// An expectation is what one sink holds without faults.
+type expectation interface {
+	// compare adds the differences of the outputs of another run.
+	compare(outputs []Record, d differences)
+}
+
+// differences collects the findings of one sink.
+type differences map[Kind]*Finding
+
+// add adds n records that cannot be named.
+func (d differences) add(kind Kind, n int) *Finding {
+	if d[kind] == nil {
+		d[kind] = &Finding{Kind: kind}
+	}
+	d[kind].Records += n
+	return d[kind]
+}
+
+func (d differences) name(kind Kind, s Subject) {
+	f := d.add(kind, 1)
+	f.Subjects = append(f.Subjects, s)
+}
+
+// count adds the difference of two numbers of outputs.
+func (d differences) count(want, got int) {
+	if got < want {
+		d.add(Lost, want-got)
+	} else if got > want {
+		d.add(Duplicated, got-want)
+	}
+}
+
+// A Reference is what a program writes without faults.
+type Reference struct {
+	rules        Rules
+	sinks        []Sink
+	expectations map[string]expectation
+}
+
+// A Disagreement is the error of NewReference if the two runs differ.
+type Disagreement struct {
+	Sink   string
+	Detail string
+}
+
+func (d *Disagreement) Error() string { return fmt.Sprintf("%s: %s", d.Sink, d.Detail) }
+
+// NewReference returns the reference for two runs without faults. The error is a *Disagreement.
+func NewReference(rules Rules, a, b Run) (*Reference, error) {
+	r := &Reference{rules: rules, expectations: make(map[string]expectation)}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
+	slices.Sort(names)
+	for _, sink := range slices.Compact(names) {
+		if len(a[sink])+len(b[sink]) == 0 {
+			continue
+		}
+		method, e, problem := rules.expect(sink, a[sink], b[sink])
+		if problem != "" {
+			return nil, &Disagreement{sink, problem}
+		}
+		r.sinks, r.expectations[sink] = append(r.sinks, Sink{sink, method, len(a[sink])}), e
+	}
+	return r, nil
+}
+
+// expect chooses the method for a sink. If the runs disagree, problem says how.
+func (r *Rules) expect(sink string, a, b []Record) (m Method, e expectation, problem string) {
+	if part := partOf(r.Last, sink); part != nil {
+		e, problem = expectLast(part, sink == Effects, a, b)
+		return ByLast, e, problem
+	}
+	if part := partOf(r.Identity, sink); part != nil && hasPart(part, a) {
+		e, problem = expectIdentities(part, r.Input, a, b)
+		return ByIdentity, e, problem
+	}
+	if w, problem := expectWords(r.Input, a, b, r.Early[sink] == 0); w != nil {
+		return ByWords, w, problem
+	}
+	if r.Early[sink] >= len(a) && len(a) > 0 {
+		return NotAtAll, anything{}, ""
+	}
+	return ByCount, count(len(a)), differentCounts(a, b)
+}
+
+func partOf(parts func(string) Part, sink string) Part {
+	if parts == nil {
+		return nil
+	}
+	return parts(sink)
+}
+
+func hasPart(part Part, outputs []Record) bool {
+	return slices.ContainsFunc(outputs, func(r Record) bool { _, ok := part(&r); return ok })
+}
+
+func differentCounts(a, b []Record) string {
+	if len(a) == len(b) {
+		return ""
+	}
+	return fmt.Sprintf("%d records in one run and %d in the other", len(a), len(b))
+}
+
+// count expects a number of outputs.
+type count int
+
+func (c count) compare(outputs []Record, d differences) { d.count(int(c), len(outputs)) }
+
+// anything expects any outputs.
+type anything struct{}
+
+func (anything) compare([]Record, differences) {}
+
+// Sinks returns the sinks that have outputs without faults, sorted by name.
+func (r *Reference) Sinks() []Sink { return r.sinks }
+
+// Compare returns the differences of a run, the worst kind first.
+func (r *Reference) Compare(run Run) (all []Finding) {
+	dead := r.deadLetters(run)
+	for _, sink := range r.sinks {
+		d := differences{}
+		r.expectations[sink.Name].compare(run[sink.Name], d)
+		dead.move(d)
+		if isDeadLetterName(sink.Name) {
+			delete(d, Unexpected)
+		}
+		for _, f := range d {
+			f.Sink = sink.Name
+			all = append(all, *f)
+		}
+	}
+	slices.SortFunc(all, func(a, b Finding) int {
+		return cmp.Or(slices.Index(Kinds, a.Kind)-slices.Index(Kinds, b.Kind), cmp.Compare(a.Sink, b.Sink))
+	})
+	return all
+}
+
+// CompareAborted is Compare for a run in which one input record was only in an aborted transaction. That record is
+// rightly missing.
+func (r *Reference) CompareAborted(run Run, input int) []Finding {
+	if Has(r.Compare(run), Lost) {
+		return nil
+	}
+	sink := r.sinks[max(0, slices.IndexFunc(r.sinks, func(s Sink) bool { return s.Method != NotAtAll }))].Name
+	return []Finding{{Kind: Unexpected, Sink: sink, Records: 1, Subjects: []Subject{{Name: r.rules.Input.Name(input), Input: input}}}}
+}
+
+// Effective returns an input record that has an output, as near to the middle as possible. If no output can be
+// traced to its input, it is the middle one.
+func (r *Reference) Effective() int {
+	var inputs []int
+	for _, f := range r.Compare(nil) {
+		for _, s := range f.Subjects {
+			if s.Input != NoInput {
+				inputs = append(inputs, s.Input)
+			}
+		}
+	}
+	if len(inputs) == 0 {
+		return r.rules.Input.Len() / 2
+	}
+	slices.Sort(inputs)
+	return inputs[len(inputs)/2]
+}
+
+// Has reports whether there is a finding of a kind.
+func Has(findings []Finding, kind Kind) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Kind == kind })
+}
+
+// deadLetterName matches the usual names of dead letter topics, such as orders.DLT and orders-dead-letter.
+var deadLetterName = regexp.MustCompile(`(?i)(^|[._-])(dlq|dlt|dead[._-]?letters?)($|[._-])`)
+
+func isDeadLetterName(topic string) bool { return deadLetterName.MatchString(topic) }

@@ -1,0 +1,165 @@
+package compare
+
+import (
+	"strconv"
+)
+
+// A tier is how well a word identifies an input record.
+type tier uint8
+
+const (
+	unused tier = iota
+	// distinct words are in one input record only, and are unlikely to be in an output by chance.
+	distinct
+	// numeric words are in one input record only, but a counter, a time or a uuid may have them by chance.
+	numeric
+	// shared words are the rarest ones of a record that are in other records, too: the id of an order with two events.
+	shared
+	tiers
+)
+
+// A word is a word of the input.
+type word struct {
+	text    string // as the input spells it
+	input   int32  // the first record that has it
+	latest  int32  // the last one
+	records int32  // how many have it
+	tier    tier
+}
+
+// An Index has the words by which outputs are traced to input records. It is never changed.
+type Index struct {
+	input []Input
+	words []word           // in the order of the input
+	ids   map[string]int32 // of the words that have a tier, in lower case
+	names []int32          // the best word of each input record, -1 for none
+}
+
+// NewIndex finds the words of the input, which may be empty.
+func NewIndex(input []Input) *Index {
+	x := &Index{input: input, ids: make(map[string]int32, len(input)), names: make([]int32, len(input))}
+	var all []int32 // the words of all records
+	ends := make([]int, len(input))
+	var folded []byte
+	for i := range input {
+		eachField(&input[i].Record, func(_ int, field []byte) {
+			eachWord(field, func(text []byte) {
+				folded = appendFolded(folded[:0], text)
+				if id, isNew := x.add(folded, text, int32(i)); isNew {
+					all = append(all, id)
+				}
+			})
+		})
+		ends[i] = len(all)
+	}
+	start := 0
+	for i, end := range ends {
+		x.names[i] = x.rank(all[start:end])
+		start = end
+	}
+	for text, id := range x.ids {
+		if x.words[id].tier == unused {
+			delete(x.ids, text)
+		}
+	}
+	return x
+}
+
+// add counts a word of an input record, and reports whether it is new in this record.
+func (x *Index) add(folded, text []byte, input int32) (id int32, isNew bool) {
+	id, ok := x.ids[string(folded)]
+	if !ok {
+		id = int32(len(x.words))
+		x.ids[string(folded)] = id
+		x.words = append(x.words, word{text: string(text), input: input, latest: -1})
+	}
+	w := &x.words[id]
+	if w.latest == input {
+		return id, false
+	}
+	w.latest = input
+	w.records++
+	return id, true
+}
+
+// rank sets the tiers of the words of one record, and returns its best word.
+func (x *Index) rank(ids []int32) (best int32) {
+	rarest := int32(len(x.input)) // of the shared words
+	for _, id := range ids {
+		if w := &x.words[id]; w.records > 1 && !isNumeric(w.text) {
+			rarest = min(rarest, w.records)
+		}
+	}
+	best = -1
+	for _, id := range ids {
+		switch w := &x.words[id]; {
+		case w.records == 1 && isNumeric(w.text):
+			w.tier = numeric
+		case w.records == 1:
+			w.tier = distinct
+		case w.records == rarest && int(rarest) < len(x.input) && !isNumeric(w.text):
+			w.tier = shared
+		default:
+			continue
+		}
+		if best < 0 || x.words[id].tier < x.words[best].tier {
+			best = id
+		}
+	}
+	return best
+}
+
+// Len returns the number of input records.
+func (x *Index) Len() int { return len(x.input) }
+
+// Input returns an input record.
+func (x *Index) Input(i int) *Input { return &x.input[i] }
+
+// Name returns the word that names an input record best, or its number.
+func (x *Index) Name(i int) string {
+	if id := x.names[i]; id >= 0 {
+		return x.words[id].text
+	}
+	return "record " + strconv.Itoa(i+1)
+}
+
+// find returns the input record that an identity belongs to, or NoInput.
+func (x *Index) find(id []byte) int {
+	s := scanner{index: x}
+	if seen := s.sightings(&Record{Value: id}); len(seen) > 0 {
+		return int(x.words[seen[0].word].input)
+	}
+	return NoInput
+}
+
+// Traces counts the input records by their number of outputs in the sink that has most of them.
+type Traces struct{ None, One, Several int }
+
+// Trace follows each input record into the outputs of a run, without a reference.
+func (x *Index) Trace(run Run) (t Traces) {
+	most := make([]int32, len(x.input))
+	for _, outputs := range run {
+		counts := make([]int32, len(x.input))
+		tally := x.tally(outputs)
+		tier := tally.bestTier()
+		for seen, n := range tally.counts {
+			if w := &x.words[seen.word]; w.tier == tier && (counts[w.input] == 0 || n < counts[w.input]) {
+				counts[w.input] = n
+			}
+		}
+		for i, n := range counts {
+			most[i] = max(most[i], n)
+		}
+	}
+	for _, n := range most {
+		switch n {
+		case 0:
+			t.None++
+		case 1:
+			t.One++
+		default:
+			t.Several++
+		}
+	}
+	return t
+}

@@ -1,0 +1,120 @@
+package compare
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+)
+
+// last expects the last value of each key to be as without faults. A smaller number means that input was lost, and a
+// greater one that input was counted twice.
+type last struct {
+	part   Part
+	lines  bool     // the key is the first column of the value
+	keys   []string // in the order of their first output
+	values map[string][]byte
+}
+
+func lastValues(part Part, lines bool, outputs []Record) *last {
+	l := &last{part: part, lines: lines, values: make(map[string][]byte)}
+	seen := make(map[string]bool)
+	for _, r := range outputs {
+		if i := bytes.IndexAny(r.Value, "|,\t "); lines && i >= 0 && r.Value[0] != '{' {
+			r.Key, r.Value = r.Value[:i], r.Value[i+1:]
+		} else if i := bytes.IndexByte(r.Value, ','); lines && i >= 0 { // JSON: the first member
+			r.Key = r.Value[1:i]
+		}
+		if !seen[string(r.Key)] {
+			seen[string(r.Key)], l.keys = true, append(l.keys, string(r.Key))
+		}
+		if value, ok := part(&r); ok && r.Value != nil {
+			l.values[string(r.Key)] = value
+		} else {
+			delete(l.values, string(r.Key))
+		}
+	}
+	return l
+}
+
+func expectLast(part Part, lines bool, a, b []Record) (l *last, problem string) {
+	l = lastValues(part, lines, a)
+	if len(l.values) == 0 && slices.ContainsFunc(a, func(r Record) bool { return r.Value != nil }) && !hasPart(part, a) {
+		return l, "no record has the field of --last"
+	}
+	d := differences{}
+	l.compare(b, d)
+	for _, kind := range Kinds {
+		if f := d[kind]; f != nil {
+			return l, fmt.Sprintf("the last value of %q differs: %s", f.Subjects[0].Name, f.Subjects[0].Detail)
+		}
+	}
+	return l, ""
+}
+
+func (l *last) compare(outputs []Record, d differences) {
+	run := lastValues(l.part, l.lines, outputs)
+	for _, key := range l.keys {
+		want, wanted := l.values[key]
+		if got, ok := run.values[key]; wanted && !ok {
+			d.name(Lost, Subject{key, NoInput, "none instead of " + readable(want)})
+		} else if wanted && !bytes.Equal(got, want) {
+			d.name(kindOfValue(want, got), Subject{key, NoInput, readable(got) + " instead of " + readable(want)})
+		}
+	}
+	for _, key := range run.keys {
+		_, wanted := l.values[key]
+		if got, ok := run.values[key]; ok && !wanted {
+			d.name(Unexpected, Subject{key, NoInput, readable(got) + " instead of none"})
+		}
+	}
+}
+
+// kindOfValue returns what it means that an aggregate has another value.
+func kindOfValue(want, got []byte) Kind {
+	a, b := numbers(want), numbers(got)
+	if len(a) != len(b) || slices.Equal(a, b) {
+		return Unexpected
+	}
+	for i := range a {
+		if math.Abs(b[i]) < math.Abs(a[i]) {
+			return Lost
+		}
+	}
+	return Duplicated
+}
+
+var decimal = regexp.MustCompile(`-?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+)?`)
+
+// numbers returns the numbers in a value: those of Kafka's serializers for long and int, or all decimal ones.
+func numbers(value []byte) (all []float64) {
+	switch binaryValue := isBinary(value); {
+	case binaryValue && len(value) == 8:
+		return []float64{float64(int64(binary.BigEndian.Uint64(value)))}
+	case binaryValue && len(value) == 4:
+		return []float64{float64(int32(binary.BigEndian.Uint32(value)))}
+	case binaryValue:
+		return nil
+	}
+	for _, text := range decimal.FindAll(value, -1) {
+		n, _ := strconv.ParseFloat(string(text), 64) // infinite if it is too large
+		all = append(all, n)
+	}
+	return all
+}
+
+// maxShown is the length of the longest value that a finding shows, in bytes.
+const maxShown = 60
+
+func readable(value []byte) string {
+	if n := numbers(value); len(n) == 1 && (isBinary(value) || len(decimal.Find(value)) == len(value)) {
+		return strconv.FormatFloat(n[0], 'f', -1, 64)
+	}
+	if len(value) > maxShown {
+		return strconv.Quote(string(value[:maxShown])) + "..."
+	}
+	return strconv.Quote(string(value))
+}

@@ -1,0 +1,213 @@
+package compare
+
+import (
+	"bytes"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+const (
+	// maxWord is the length of the longest word, in bytes. Longer ones are payload, not ids.
+	maxWord = 128
+	// minUnprefixed is the length of the shortest word that counts in binary data without its length before it.
+	minUnprefixed = 6
+	// maxNumeric is the length of the longest number or hex word that an output may have by chance.
+	maxNumeric = 15
+	// joiners join letters and digits to one word, as in o-05 and 17.50.
+	joiners = "-_.@"
+)
+
+// eachField calls f for the key, the value and the value of each header.
+func eachField(r *Record, f func(n int, field []byte)) {
+	f(0, r.Key)
+	f(1, r.Value)
+	for _, h := range r.Headers {
+		f(2, h.Value)
+	}
+}
+
+// isBinary reports whether a field is not text. A Protobuf message often begins with a line feed.
+func isBinary(field []byte) bool {
+	return !utf8.Valid(field) || bytes.HasPrefix(field, []byte("\n")) ||
+		slices.ContainsFunc(field, func(c byte) bool { return c < ' ' && c != '\t' && c != '\n' && c != '\r' })
+}
+
+func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+
+func isJoiner(c byte) bool { return strings.IndexByte(joiners, c) >= 0 }
+
+// isLetter reports whether a byte is a digit or a part of a letter.
+func isLetter(c byte, binary bool) bool {
+	return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'z' || c >= utf8.RuneSelf && !binary
+}
+
+// isNumeric reports whether a word is very short, or a short number or hex word.
+func isNumeric(w string) bool {
+	return len(w) <= 2 || len(w) <= maxNumeric && strings.Trim(w, "0123456789abcdefABCDEF"+joiners) == ""
+}
+
+// appendFolded appends text in lower case, as far as it is ASCII. Its length does not change.
+func appendFolded(to, text []byte) []byte {
+	for _, c := range text {
+		if 'A' <= c && c <= 'Z' {
+			c |= 0x20
+		}
+		to = append(to, c)
+	}
+	return to
+}
+
+// wordEnd returns the end of the word that begins at start, or an end beyond start+maxWord if it is longer.
+func wordEnd(field []byte, start int, binary bool) int {
+	end := start
+	for end < len(field) && end-start <= maxWord &&
+		(isLetter(field[end], binary) || isJoiner(field[end]) && end+1 < len(field) && isLetter(field[end+1], binary)) {
+		end++
+	}
+	return end
+}
+
+// prefixedLengths returns the lengths that a byte announces in Protobuf, in Avro and in MessagePack.
+func prefixedLengths(c byte) [3]int {
+	lengths := [3]int{int(c)}
+	if c%2 == 0 {
+		lengths[1] = int(c / 2)
+	}
+	if c&0xe0 == 0xa0 {
+		lengths[2] = int(c & 0x1f)
+	}
+	return lengths
+}
+
+// eachWord calls f for the words of a field of the input.
+func eachWord(field []byte, f func(text []byte)) {
+	binary := isBinary(field)
+	next := 0 // where the next word may begin
+	for i := range field {
+		if !isLetter(field[i], binary) {
+			continue
+		}
+		if binary && i > 0 { // the bytes around a string may be letters by chance
+			for _, n := range prefixedLengths(field[i-1]) {
+				if n > 2 && n <= maxWord && i+n <= wordEnd(field, i, true) {
+					f(field[i : i+n])
+				}
+			}
+		}
+		if i < next || i > 0 && isLetter(field[i-1], binary) {
+			continue
+		}
+		if next = wordEnd(field, i, binary); next-i <= maxWord {
+			f(field[i:next])
+		}
+	}
+}
+
+// A sighting is a word of the input in an output. For a numeric word the field matters, too, because a counter in another
+// field has the same numbers.
+type sighting struct {
+	word  int32
+	field uint32
+}
+
+// A scanner finds words of the input in outputs. It reuses its memory.
+type scanner struct {
+	index  *Index
+	folded []byte
+	seen   []sighting
+}
+
+// sightings returns the sightings in one output, each once, in the order of the input. They are valid until the next call.
+func (s *scanner) sightings(r *Record) []sighting {
+	s.seen = s.seen[:0]
+	if len(s.index.ids) == 0 {
+		return nil
+	}
+	eachField(r, s.scan)
+	slices.SortFunc(s.seen, func(a, b sighting) int {
+		if a.word != b.word {
+			return int(a.word - b.word)
+		}
+		return int(int64(a.field) - int64(b.field))
+	})
+	return slices.Compact(s.seen)
+}
+
+func (s *scanner) scan(n int, field []byte) {
+	s.folded = appendFolded(s.folded[:0], field)
+	binary, column := isBinary(field), uint32(n)<<16
+	for i := 0; i < len(field); i++ {
+		if c := field[i]; !isLetter(c, binary) {
+			if !binary && (c == '|' || c == ',' || c == '\t') {
+				column++
+			}
+			continue
+		}
+		id, length := int32(0), 0
+		if binary && i > 0 {
+			id, length = s.matchPrefixed(i, field[i-1])
+		}
+		if length == 0 && (i == 0 || !isLetter(field[i-1], binary)) {
+			id, length = s.matchDelimited(i, binary)
+		}
+		if length == 0 {
+			continue
+		}
+		seen := sighting{word: id}
+		if s.index.words[id].tier == numeric {
+			if seen.field = column; !binary {
+				seen.field = fieldOf(s.folded[:i], column)
+			}
+		}
+		s.seen = append(s.seen, seen)
+		i += length - 1
+	}
+}
+
+// matchPrefixed returns the word at start whose length the byte before it announces. The length is 0 if there is none.
+func (s *scanner) matchPrefixed(start int, prefix byte) (id int32, length int) {
+	for _, n := range prefixedLengths(prefix) {
+		if n > 0 && start+n <= len(s.folded) {
+			if id, ok := s.index.ids[string(s.folded[start:start+n])]; ok {
+				return id, n
+			}
+		}
+	}
+	return 0, 0
+}
+
+// matchDelimited returns the longest word at start that no letter follows. A numeric word must be a whole field.
+func (s *scanner) matchDelimited(start int, binary bool) (id int32, length int) {
+	text := s.folded
+	whole := wordEnd(text, start, binary)
+	for end := whole; end > start && (!binary || end-start >= minUnprefixed); end-- {
+		if end < len(text) && isLetter(text[end], binary) {
+			continue
+		}
+		id, ok := s.index.ids[string(text[start:end])]
+		if ok && (s.index.words[id].tier != numeric || end == whole && !isJoined(text, start, end)) {
+			return id, end - start
+		}
+	}
+	return 0, 0
+}
+
+// isJoined reports whether text[start:end] is a part of a longer word, or of a time of day.
+func isJoined(text []byte, start, end int) bool {
+	if start >= 2 && (isJoiner(text[start-1]) && isLetter(text[start-2], false) || text[start-1] == ':' && isDigit(text[start-2])) {
+		return true
+	}
+	return end+1 < len(text) && text[end] == ':' && isDigit(text[end+1])
+}
+
+// fieldOf identifies the field whose value follows a text: by its name in "name": and name=, otherwise by its column.
+func fieldOf(before []byte, column uint32) uint32 {
+	before = bytes.TrimRight(before[max(0, len(before)-maxWord):], ` "`)
+	if len(before) == 0 || before[len(before)-1] != ':' && before[len(before)-1] != '=' {
+		return column
+	}
+	name := bytes.TrimRight(before[:len(before)-1], ` "`)
+	return crc32.ChecksumIEEE(name[bytes.LastIndexAny(name, ` ",{`)+1:])
+}

@@ -1,0 +1,160 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// A tally counts the words of the input in the outputs of a sink.
+type tally struct {
+	counts  map[sighting]int32 // outputs
+	outputs int
+	traced  [tiers]int // outputs with a word of this tier
+}
+
+func (x *Index) tally(outputs []Record) tally {
+	t := tally{counts: make(map[sighting]int32, len(outputs)), outputs: len(outputs)}
+	s := scanner{index: x}
+	for i := range outputs {
+		var has [tiers]bool
+		for _, seen := range s.sightings(&outputs[i]) {
+			t.counts[seen]++
+			has[x.words[seen.word].tier] = true
+		}
+		for tier, ok := range has {
+			if ok {
+				t.traced[tier]++
+			}
+		}
+	}
+	return t
+}
+
+// bestTier returns the tier that traces the outputs best, or unused. Numbers that are only in some outputs are there by chance.
+func (t *tally) bestTier() tier {
+	best := unused
+	if t.traced[distinct] > 0 {
+		best = distinct
+	}
+	if n := t.traced[numeric]; 2*n > t.outputs && 9*n > 10*t.traced[distinct] {
+		best = numeric
+	}
+	if t.traced[shared] > 2*t.traced[best] {
+		best = shared
+	}
+	return best
+}
+
+// evidence is how one input record shows in a sink without faults.
+type evidence struct {
+	sightings []sighting
+	outputs   int32 // that have each of the sightings
+}
+
+// words expects the words of each input record in as many outputs as without faults.
+type words struct {
+	index    *Index
+	tier     tier
+	records  []evidence     // in the order of the input
+	known    map[int32]bool // subjects that have any output without faults
+	outputs  int
+	untraced int  // outputs without a word
+	counted  bool // the two numbers above are the same in every run
+}
+
+// subject returns what a word is evidence for. Shared words are independent of each other.
+func (x *Index) subject(id int32) int32 {
+	if x.words[id].tier == shared {
+		return id
+	}
+	return x.words[id].input
+}
+
+// expectWords returns nil if the outputs do not have words of the input. steady means that the program writes
+// nothing here only because it starts.
+func expectWords(x *Index, a, b []Record, steady bool) (w *words, problem string) {
+	ta, tb := x.tally(a), x.tally(b)
+	tier := ta.bestTier()
+	if tier == unused {
+		return nil, ""
+	}
+	w = &words{index: x, tier: tier, known: make(map[int32]bool, len(a)), outputs: len(a), untraced: len(a) - ta.traced[tier]}
+	w.counted = steady && len(a) == len(b) && ta.traced[tier] == tb.traced[tier]
+	position := make(map[int32]int, len(a)) // in w.records, by subject
+	for _, seen := range w.sorted(ta) {
+		subject, n := x.subject(seen.word), ta.counts[seen]
+		if w.known[subject] = true; n != tb.counts[seen] {
+			continue
+		}
+		// A word in many outputs is weaker evidence than one in few: it may be a constant of the program.
+		switch i, ok := position[subject]; {
+		case !ok:
+			position[subject] = len(w.records)
+			w.records = append(w.records, evidence{[]sighting{seen}, n})
+		case n < w.records[i].outputs:
+			w.records[i] = evidence{[]sighting{seen}, n}
+		case n == w.records[i].outputs:
+			w.records[i].sightings = append(w.records[i].sightings, seen)
+		}
+	}
+	if tier == numeric {
+		return w, differentCounts(a, b)
+	}
+	for _, seen := range slices.Concat(w.sorted(ta), w.sorted(tb)) {
+		if _, ok := position[x.subject(seen.word)]; !ok {
+			return w, fmt.Sprintf("%q is in %d records in one run and in %d in the other", x.words[seen.word].text, ta.counts[seen], tb.counts[seen])
+		}
+	}
+	return w, ""
+}
+
+// sorted returns the sightings of the tier in the order of the input.
+func (w *words) sorted(t tally) []sighting {
+	all := slices.DeleteFunc(slices.Collect(maps.Keys(t.counts)), func(s sighting) bool { return w.index.words[s.word].tier != w.tier })
+	slices.SortFunc(all, func(a, b sighting) int { return cmp.Or(cmp.Compare(a.word, b.word), cmp.Compare(a.field, b.field)) })
+	return all
+}
+
+func (w *words) compare(outputs []Record, d differences) {
+	t := w.index.tally(outputs)
+	for _, e := range w.records {
+		least, most := t.counts[e.sightings[0]], int32(0)
+		for _, seen := range e.sightings {
+			least, most = min(least, t.counts[seen]), max(most, t.counts[seen])
+		}
+		if most < e.outputs {
+			d.name(Lost, w.subjectOf(e.sightings[0]))
+		} else if least > e.outputs {
+			d.name(Duplicated, w.subjectOf(e.sightings[0]))
+		}
+	}
+	if w.tier == distinct {
+		w.addUnexpected(t, d)
+	}
+	switch {
+	case !w.counted:
+	case w.tier != numeric:
+		d.count(w.untraced, len(outputs)-t.traced[w.tier])
+	case len(d) == 0: // a counter may have hidden the record
+		d.count(w.outputs, len(outputs))
+	}
+}
+
+// addUnexpected adds the input records that have no output without faults, and have one in the tally.
+func (w *words) addUnexpected(t tally, d differences) {
+	maps.DeleteFunc(t.counts, func(s sighting, _ int32) bool { return w.known[w.index.subject(s.word)] })
+	last := int32(-1)
+	for _, seen := range w.sorted(t) {
+		if subject := w.index.subject(seen.word); subject != last {
+			d.name(Unexpected, w.subjectOf(seen))
+			last = subject
+		}
+	}
+}
+
+func (w *words) subjectOf(s sighting) Subject {
+	word := &w.index.words[s.word]
+	return Subject{Name: word.text, Input: int(word.input)}
+}
