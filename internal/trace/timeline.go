@@ -1,0 +1,91 @@
+package trace
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// A Kind is a kind of event.
+type Kind string
+
+// These events are requests.
+const (
+	Fetched   Kind = "fetched"
+	Written   Kind = "written"
+	Committed Kind = "committed"
+	Joined    Kind = "joined"
+	Request   Kind = "request" // any other that a fault rule fired on
+)
+
+// These events come from Note.
+const (
+	Fed       Kind = "input"
+	Started   Kind = "started"
+	Killed    Kind = "killed"
+	Stopped   Kind = "stopped"
+	Exited    Kind = "exited"
+	Disturbed Kind = "disturbed"
+	Effects   Kind = "effects"
+)
+
+// A Delivery is what became of a request or a response. It is "" if there was none.
+type Delivery string
+
+// The deliveries.
+const (
+	Delivered    Delivery = "delivered"
+	NotDelivered Delivery = "not_delivered"
+)
+
+// An Event is one step of a run.
+type Event struct {
+	Seconds  float64  `json:"seconds"` // since the broker started
+	Kind     Kind     `json:"kind"`
+	Text     string   `json:"text"`
+	Request  Delivery `json:"request,omitempty"`
+	Response Delivery `json:"response,omitempty"`
+	Error    string   `json:"error,omitempty"` // Kafka's name for the error in the response
+	Fault    string   `json:"fault,omitempty"` // the rule that fired, or what else disturbed the program
+}
+
+// A timeline has this many events before the first fault, and this many from it on.
+const (
+	maxBefore = 50
+	maxAfter  = 150
+)
+
+// A timeline has the events around the first fault.
+type timeline struct {
+	began         time.Time
+	before, after []Event
+}
+
+func (t *Trace) addLocked(at time.Time, e Event) {
+	l := &t.events
+	e.Seconds = at.Sub(l.began).Round(100 * time.Microsecond).Seconds()
+	switch {
+	case l.after == nil && e.Fault == "":
+		if l.before = append(l.before, e); len(l.before) > maxBefore {
+			l.before = l.before[1:]
+		}
+	case len(l.after) < maxAfter:
+		l.after = append(l.after, e)
+	}
+}
+
+// Note adds an event that is no request.
+func (t *Trace) Note(e Event) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.addLocked(time.Now(), e)
+}
+
+// Events returns the events around the first fault, in the order in which they began.
+func (t *Trace) Events() []Event {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	all := slices.Concat(t.events.before, t.events.after)
+	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(a.Seconds, b.Seconds) })
+	return all
+}
