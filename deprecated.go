@@ -1,7 +1,6 @@
 package fencepost
 
 import (
-	"cmp"
 	"context"
 	"time"
 )
@@ -49,17 +48,6 @@ func (b *Broker) Drain(ctx context.Context) error { return b.server.Drain(ctx) }
 //
 // Deprecated: Use the option CountWorkload and Broker.Workload.
 func (b *Broker) CountWorkload() (func() Workload, error) {
-	for _, rule := range countingRules {
-		if err := b.Fault(rule); err != nil {
-			return nil, err
-		}
-	}
+	b.trace.Enable()
 	return b.Workload, nil
-}
-
-// withDeprecated returns the cell with each deprecated field equal to its successor, whichever of the two was set.
-func (c Cell) withDeprecated() Cell {
-	c.Phase, c.Fault, c.Rule = cmp.Or(c.Phase, c.Place), cmp.Or(c.Fault, c.Trouble), cmp.Or(c.Rule, c.Sentence)
-	c.Place, c.Trouble, c.Sentence = c.Phase, c.Fault, c.Rule
-	return c
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fetchsession"
 	"github.com/fencepostmq/fencepost/internal/gateway"
 	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -39,6 +40,8 @@ import (
 // A Broker is a running broker, or a cluster of them with the option Brokers. Its methods are safe for
 // concurrent use.
 type Broker struct {
+	sweepAccess
+
 	config       *config // of the start
 	seed         uint64
 	log          *zap.Logger
@@ -48,6 +51,7 @@ type Broker struct {
 	gateway      *gateway.Gateway // nil unless the cluster is a real one; then also broker
 	faults       *fault.Injector
 	positions    *admin.Positions
+	trace        *trace.Trace
 	journal      *journal.Journal
 	server       *wire.Server
 	web          *web.Server
@@ -98,8 +102,11 @@ func Run(options ...Option) (*Broker, error) {
 		return nil, err
 	}
 	b.faults = fault.New(c.seed, b.broker)
-	b.faults.Cluster = faultCluster{b}
-	b.positions = admin.NewPositions(b.faults, b.broker.TopicName)
+	b.faults.Cluster, b.faults.Kill = faultCluster{b}, c.kill
+	if b.trace = trace.New(b.faults); c.traced {
+		b.trace.Enable()
+	}
+	b.positions = admin.NewPositions(b.trace, b.broker.TopicName)
 	var handler wire.Handler = fetchsession.New(b.positions, b.broker.TopicName)
 	if c.sasl {
 		handler = wire.RequireSASL(handler)
@@ -114,7 +121,7 @@ func Run(options ...Option) (*Broker, error) {
 	if b.gateway != nil {
 		b.server.PassUnserved, b.server.MayPipeline = true, b.faults.MayPipeline
 	}
-	b.restoreUsers = c.users.Snapshot()
+	b.restoreUsers, b.sweepAccess = c.users.Snapshot(), b.newSweepAccess()
 	if err := b.start(c); err != nil {
 		b.Close()
 		return nil, err
@@ -413,6 +420,7 @@ func waitForAccept(ctx context.Context, p *port) {
 // and rules stay.
 func (b *Broker) Reset() {
 	b.faults.Reset()
+	b.trace.Reset()
 	b.journal.Reset()
 }
 

@@ -63,6 +63,13 @@ var allowedImports = map[string][]string{
 	"internal/scenario": {"internal/identity", "internal/fault", "internal/cluster", "internal/config"},
 	"internal/web":      {"internal/admin", "internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
+	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
+	"internal/process":      nil,
+	"internal/trace":        {"internal/wire", "internal/recordbatch"},
+	"internal/compare":      {"internal/readback"},
+	"internal/sweep":        {"internal/compare", "internal/fault", "internal/identity", "internal/process", "internal/readback", "internal/recordfile", "internal/trace", "internal/verdict", "internal/wire"},
+	"internal/sweep/report": {"internal/compare", "internal/sweep", "internal/trace"},
+
 	"":              {anyInternal},
 	"cmd/fencepost": {"", anyInternal},
 

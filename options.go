@@ -38,6 +38,8 @@ type config struct {
 	seed        uint64
 	criteria    verdict.Criteria
 	ordered     bool
+	traced      bool              // see CountWorkload
+	kill        func()            // see OnKill
 	expected    map[string]uint64 // number of records by topic
 	verdictWait time.Duration
 	settle      time.Duration

@@ -1,9 +1,22 @@
 package fencepost
 
 import (
+	"context"
 	"slices"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
 )
+
+// A Cell is one case of a sweep: one fault on one of the program's requests. Its fields API, Phase, Fault and Position
+// are the parts of its Name, such as produce/after/disconnect/each, and Rule is its fault rule. Matches reports whether
+// a pattern of path.Match matches the name or one part of it.
+type Cell = sweep.Cell
+
+// SweepCells returns the cells for a workload. Each fault fires before or after the broker handles the first, the
+// middle or the last Produce or InitProducerId request, or the first attempt of every batch. With several brokers, the
+// faults crash and move are added. They also fire on OffsetCommit and EndTxn.
+func SweepCells(w Workload, delay time.Duration) []Cell { return sweep.StrictCells(w, delay) }
 
 // SweepT is the part of *testing.T that Sweep uses.
 type SweepT[T any] interface {
@@ -15,20 +28,27 @@ type SweepT[T any] interface {
 type SweepOption func(*sweepConfig)
 
 type sweepConfig struct {
-	only, skip []string
-	delay      time.Duration
-	options    []Option
+	sweep.Selection
+	all     bool
+	delay   time.Duration
+	options []Option
 }
 
 // SweepOnly runs only the cells that match one of the patterns, such as "produce/after/*/*" or
-// "disconnect". See Cell.Matches.
+// "disconnect". See Cell.
 func SweepOnly(patterns ...string) SweepOption {
-	return func(c *sweepConfig) { c.only = append(c.only, patterns...) }
+	return func(c *sweepConfig) { c.Only = append(c.Only, patterns...) }
 }
 
 // SweepSkip skips the cells that match one of the patterns.
 func SweepSkip(patterns ...string) SweepOption {
-	return func(c *sweepConfig) { c.skip = append(c.skip, patterns...) }
+	return func(c *sweepConfig) { c.Skip = append(c.Skip, patterns...) }
+}
+
+// SweepAll adds the cells that the command has beyond SweepCells: an outage of three seconds, and faults on
+// OffsetCommit and EndTxn with one broker. They are not the default, because a test that gives up in them fails its t.
+func SweepAll() SweepOption {
+	return func(c *sweepConfig) { c.all = true }
 }
 
 // DefaultSweepDelay is the default of SweepDelay.
@@ -46,9 +66,9 @@ func SweepBroker(options ...Option) SweepOption {
 }
 
 // Sweep runs a test with every kind of fault. It first runs the test without faults and counts
-// the requests. Then it runs the test once for each cell of SweepCells, as a subtest with its own
-// broker. A subtest fails if a record was not written exactly once, if a topic has a different
-// number of records than without faults, or if the fault did not fire.
+// the requests. Then it runs the test once for each cell of SweepCells, one at a time, as a subtest with its own
+// broker. A subtest fails if a record was not written exactly once, or if a topic has a different
+// number of records than without faults.
 func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) {
 	t.Helper()
 	c := sweepConfig{delay: DefaultSweepDelay}
@@ -60,15 +80,19 @@ func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) 
 		t.Errorf("fencepost: the test fails without faults, so Sweep did not try any")
 		return
 	}
-	for _, cell := range SweepCells(w, c.delay) {
-		if c.includes(cell) {
+	cells := SweepCells(w, c.delay)
+	if c.all {
+		cells = append(cells, sweep.LenientCells(w)...)
+	}
+	for _, cell := range cells {
+		if c.Includes(cell) {
 			t.Run(cell.Name(), func(t T) { runCell(t, &c, w, cell, test) })
 		}
 	}
 }
 
-// runWithoutFaults runs the test and counts its requests. It does not use RunT, which would report that the rules of
-// CountWorkload never fired.
+// runWithoutFaults runs the test and counts its requests. It does not use RunT, because a rule of the options may need
+// the fault of a cell to fire.
 func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker)) Workload {
 	b, err := Run(append([]Option{CountWorkload()}, c.options...)...)
 	if err != nil {
@@ -82,11 +106,19 @@ func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker
 
 func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, cell Cell, test func(t T, b *Broker)) {
 	b := RunT(t, append([]Option{Fault(cell.Rule)}, c.options...)...) // first, so that no other rule hides a request
+	t.Cleanup(func() {
+		if fired, err := b.Fired(cell.Rule); err == nil && fired == 0 {
+			t.Logf("not reached: the test sent fewer requests than without faults")
+			b.RemoveFault(cell.Rule) //nolint:errcheck // it exists
+		}
+	})
 	test(t, b)
 	b.ExpectWorkload(w)
+	if slices.Contains(sweep.LenientCells(w), cell) {
+		v, _ := b.Verdict(context.Background(), Query{Wait: b.verdictWait, Final: true})
+		if _, breaks := sweep.Judge(cell, sweep.End{Reached: true}, &v, b.journal.Criteria().Expect); !breaks {
+			return
+		}
+	}
 	b.Check(t)
-}
-
-func (c *sweepConfig) includes(cell Cell) bool {
-	return (len(c.only) == 0 || slices.ContainsFunc(c.only, cell.Matches)) && !slices.ContainsFunc(c.skip, cell.Matches)
 }

@@ -2,75 +2,37 @@ package fencepost
 
 import (
 	"context"
+	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/web"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A Workload counts what a producer sends without faults.
-type Workload struct {
-	Produces int               `json:"produces"` // Produce requests
-	Inits    int               `json:"inits"`    // InitProducerId requests
-	Records  map[string]uint64 `json:"records"`  // by topic
-	// Contents has the sums of these records, by topic.
-	Contents map[string]verdict.Contents `json:"-"`
+// A Workload counts what a program sends without faults: its Produces, Inits (InitProducerId), Commits (OffsetCommit)
+// and TxnEnds (EndTxn), and the Records of each topic.
+type Workload = sweep.Workload
 
-	// These are only counted for several brokers.
-	Commits int `json:"commits,omitempty"`  // OffsetCommit requests
-	TxnEnds int `json:"txn_ends,omitempty"` // EndTxn requests
-	Brokers int `json:"brokers,omitempty"`
-
-	Upstream bool `json:"-"` // the brokers are those of a real cluster
-
-	// These requests reached the broker. Others did not because of the fault rules of a scenario file.
-	HandledProduces int `json:"-"`
-	HandledInits    int `json:"-"`
-}
-
-// requests returns how many Produce and InitProducerId requests a rule of a phase can fire on.
-func (w Workload) requests(phase string) (produces, inits int) {
-	if phase == "after" {
-		return w.HandledProduces, w.HandledInits
-	}
-	return w.Produces, w.Inits
-}
-
-// countingRules count requests in Status.Matched, by their name. They never fire, because no program
-// sends so many requests.
-var countingRules = []string{
-	"delay 1ms before produce attempt=1 nth=1000000000 name=sweep-produces",
-	"delay 1ms after produce attempt=1 nth=1000000000 name=sweep-handled-produces",
-	"delay 1ms before init_producer_id nth=1000000000 name=sweep-inits",
-	"delay 1ms after init_producer_id nth=1000000000 name=sweep-handled-inits",
-	"delay 1ms before offset_commit nth=1000000000 name=sweep-commits",
-	"delay 1ms before end_txn nth=1000000000 name=sweep-txn-ends",
-}
-
-// CountWorkload lets Broker.Workload count what a producer sends. It has to come before all other
-// options with fault rules, because a rule hides the requests that it fires on from later rules.
+// CountWorkload lets Broker.Workload count what a program sends.
 func CountWorkload() Option {
-	return func(c *config) error {
-		for _, rule := range countingRules {
-			if err := Fault(rule)(c); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
+	return func(c *config) error { c.traced = true; return nil }
 }
 
-// Workload returns what the producer has sent so far. It needs the option CountWorkload.
+// OnKill sets what the fault action kill does: kill ends the client at once. The request of the rule waits until it returns,
+// and then gets no response. Without this option, a rule with that action is an error.
+func OnKill(kill func()) Option {
+	return func(c *config) error { c.kill = kill; return nil }
+}
+
+// Workload returns what the program has sent so far. It needs the option CountWorkload.
 func (b *Broker) Workload() (w Workload) {
-	var commits, txnEnds int
-	for name, n := range map[string]*int{
-		"sweep-commits": &commits, "sweep-txn-ends": &txnEnds,
-		"sweep-produces": &w.Produces, "sweep-handled-produces": &w.HandledProduces, "sweep-inits": &w.Inits, "sweep-handled-inits": &w.HandledInits,
-	} {
-		if rule, err := b.faults.Lookup(name); err == nil {
-			*n = rule.Matched
-		}
-	}
+	requests := b.trace.State().Requests
+	w.Produces, w.HandledProduces = requests[kmsg.Produce].Arrived, requests[kmsg.Produce].Handled
+	w.Inits, w.HandledInits = requests[kmsg.InitProducerID].Arrived, requests[kmsg.InitProducerID].Handled
+	w.Commits, w.TxnEnds = requests[kmsg.OffsetCommit].Arrived, requests[kmsg.EndTxn].Arrived
 	if n := len(b.broker.Nodes()); n > 1 {
-		w.Brokers, w.Commits, w.TxnEnds = n, commits, txnEnds
+		w.Brokers = n
 	}
 	if b.gateway != nil { // in other runs, the cluster may not make the client try again
 		w.Upstream = true
@@ -99,4 +61,20 @@ func (b *Broker) ExpectWorkload(w Workload) {
 		b.Expect(topic, n)
 		b.journal.CompareContents(context.Background(), topic, w.Contents[topic])
 	}
+}
+
+// sweepAccess makes a Broker a sweep.Broker. The alias keeps the embedded field private.
+type sweepAccess = sweep.Access
+
+func (b *Broker) newSweepAccess() sweepAccess {
+	return sweep.NewAccess(sweep.Internals{
+		Upstream: b.gateway != nil, Trace: b.trace, Criteria: b.journal.Criteria, ReadBack: b.journal.ReadBack, Write: b.write, WithClient: b.withClient,
+		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
+			err := b.broker.CreateTopic(name, partitions, configs)
+			if err != nil && slices.ContainsFunc(b.topics(), func(t web.Topic) bool { return t.Name == name }) {
+				return nil
+			}
+			return err
+		},
+	})
 }

@@ -39,7 +39,7 @@ func sweep(t *testing.T, idempotent string) (code int, cells []sweepCell, keys m
 		args = append(args, "--parallel", "8")
 	} else {
 		args = append(args, "--parallel", "4", "--upstream-config", filepath.Join(kafka, "plaintext.properties"))
-		for _, fault := range []string{"disconnect", "drop", "retriable", "fatal", "delay"} {
+		for _, fault := range []string{"disconnect", "drop", "retriable", "fatal", "delay", "outage"} {
 			args = append(args, "--only", fault) // the cells of one broker
 		}
 	}
@@ -95,8 +95,8 @@ func TestSweepCommand(t *testing.T) {
 		broken     bool
 		cells      int
 	}{
-		{"true", false, 50},
-		{"false", true, 40},
+		{"true", false, 51},
+		{"false", true, 41},
 	} {
 		t.Run("idempotent="+c.idempotent, func(t *testing.T) {
 			if os.Getenv("FENCEPOST_GATEWAY") == "" { // a real cluster would be too slow for the client's timeout
@@ -172,6 +172,9 @@ func (c *fakeT) Run(name string, f func(*fakeT)) bool {
 
 // TestSweepInGo compares the result of each subtest with the records in the log.
 func TestSweepInGo(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the timeouts of a client")
+	}
 	t.Parallel()
 	for _, c := range []struct {
 		name    string

@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/spf13/cobra"
@@ -86,8 +87,8 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 }
 
 // options returns the options of the broker. changed reports whether a flag was given. The
-// scenario comes first, so that flags override it.
-func (f *commonFlags) options(changed func(flag string) bool) (o []fencepost.Option) {
+// scenario comes first, so that flags override it. run replaces {run} in the names of topics.
+func (f *commonFlags) options(changed func(flag string) bool, run string) (o []fencepost.Option) {
 	if f.scenario != "" {
 		o = append(o, fencepost.Scenario(f.scenario))
 	}
@@ -132,7 +133,7 @@ func (f *commonFlags) options(changed func(flag string) bool) (o []fencepost.Opt
 		o = append(o, fencepost.SASLLifetime(f.saslLifetime))
 	}
 	for _, t := range f.topics {
-		o = append(o, fencepost.TopicSpec(t))
+		o = append(o, fencepost.TopicSpec(sweep.InRun(t, run)))
 	}
 	for topic, n := range f.records.topics {
 		o = append(o, fencepost.ExpectRecords(topic, n))
@@ -189,6 +190,7 @@ func (f *recordsFlag) Set(text string) error {
 // rootFlags are the flags of the root command.
 type rootFlags struct {
 	commonFlags
+	program        programFlags
 	listen         []string
 	http           string
 	autoCreate     bool
@@ -212,6 +214,7 @@ func (f *rootFlags) register(cmd *cobra.Command) {
 	flags.SortFlags = false
 	flags.StringArrayVar(&f.faults, "fault", nil, "add a fault `RULE`, see docs/faults.md; repeatable")
 	f.commonFlags.register(flags, 0, "seed of all random choices (default: random, and printed)")
+	f.program.register(flags)
 	flags.BoolVar(&f.check, "check", false, "connect to the cluster of --upstream, print what is missing, and end")
 	flags.StringArrayVar(&f.listen, "listen", []string{defaultListen}, "serve Kafka at `[PROTOCOL://]ADDR[=ADVERTISED]`; clients connect to ADVERTISED after the first connection; repeatable")
 	flags.StringVar(&f.http, "http", defaultHTTP, "serve the page, the HTTP API and metrics at `ADDR`, or off")
@@ -240,7 +243,7 @@ func defaultMaxConnections() int {
 }
 
 // options returns the options of the broker.
-func (f *rootFlags) options(cmd *cobra.Command) ([]fencepost.Option, error) {
+func (f *rootFlags) options(cmd *cobra.Command, run string) ([]fencepost.Option, error) {
 	changed := cmd.Flags().Changed
 	if err := checkChoice("--expect", f.expect, expectExactlyOnce, expectAtLeastOnce, expectNothing); err != nil {
 		return nil, err
@@ -279,7 +282,7 @@ func (f *rootFlags) options(cmd *cobra.Command) ([]fencepost.Option, error) {
 	for _, rule := range f.faults { // before those of the scenario, so that they take precedence
 		o = append(o, fencepost.Fault(rule))
 	}
-	o = append(o, f.commonFlags.options(changed)...)
+	o = append(o, f.commonFlags.options(changed, run)...)
 	o = append(o, f.listenOptions(changed, cmd.ArgsLenAtDash() >= 0 || f.ready != "")...)
 	return o, nil
 }

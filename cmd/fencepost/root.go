@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
@@ -35,6 +36,9 @@ HTTP API in FENCEPOST_HTTP. With --tls auto, KAFKA_SSL_CA_LOCATION is the file w
 the CA certificate. FENCEPOST_RUN is different in each run, for the names of topics
 and groups.
 
+A service gets its records with --input, and ends when it has handled them. The
+fault action kill ends the program at a request, and starts it again.
+
 A test in any language can start it with --ready json --exit-on-eof, and then use
 the HTTP API: see docs/embedding.md.
 
@@ -55,6 +59,8 @@ If the report is good but the program fails, the exit code is the program's.`,
 				return checkUpstream(cmd, &f)
 			case len(args) > 0 && (f.ready != "" || f.exitOnEOF):
 				return errors.New("--ready and --exit-on-eof are for a broker without a program")
+			case len(args) == 0 && f.program.Managed():
+				return errors.New("--input, --service, --setup, --effects and --last need a program after --")
 			case len(args) > 0:
 				return s.runProgram(cmd, args)
 			}
@@ -97,22 +103,21 @@ func checkProgram(cmd *cobra.Command, args, faults []string) error {
 type session struct {
 	out, err io.Writer
 	flags    *rootFlags
+	program  *sweep.SingleResult // nil unless a program was supervised
 }
 
-// start starts the broker and prints its addresses and fault rules to w.
-func (s session) start(cmd *cobra.Command, w io.Writer) (*fencepost.Broker, error) {
-	options, err := s.flags.options(cmd)
+// start starts the broker and prints its addresses and fault rules to w. run is the name of the program's run.
+func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fencepost.Option) (*fencepost.Broker, error) {
+	options, err := s.flags.options(cmd, run)
 	if err != nil {
 		return nil, err
 	}
-	if s.flags.reportFile != "" { // fail before the run if the file cannot be written
-		f, err := os.OpenFile(s.flags.reportFile, os.O_CREATE|os.O_WRONLY, 0o644)
-		if err != nil {
-			return nil, fmt.Errorf("--report: %w", err)
+	if s.flags.reportFile != "" {
+		if err := checkReportFile(s.flags.reportFile); err != nil {
+			return nil, err
 		}
-		f.Close()
 	}
-	b, err := fencepost.Run(options...)
+	b, err := fencepost.Run(append(options, more...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +148,7 @@ func (s session) serve(cmd *cobra.Command) error {
 	case s.flags.output == outputJSON:
 		start = s.err
 	}
-	b, err := s.start(cmd, start)
+	b, err := s.start(cmd, start, sweep.NewRunName())
 	if err != nil {
 		return err
 	}
@@ -156,10 +161,7 @@ func (s session) serve(cmd *cobra.Command) error {
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
 	if s.flags.exitOnEOF {
-		go func() {
-			io.Copy(io.Discard, cmd.InOrStdin()) //nolint:errcheck // it ends in any case
-			cancel()
-		}()
+		go onEOF(cmd.InOrStdin(), cancel)
 	}
 	<-ctx.Done()
 	b.Close()
@@ -168,6 +170,11 @@ func (s session) serve(cmd *cobra.Command) error {
 		return err
 	}
 	return code.asError()
+}
+
+func onEOF(r io.Reader, f func()) {
+	io.Copy(io.Discard, r) //nolint:errcheck // it ends in any case
+	f()
 }
 
 // A readyMessage tells the program that started the broker where it serves.
@@ -185,58 +192,6 @@ func newReadyMessage(b *fencepost.Broker) readyMessage {
 		r.HTTP = "http://" + b.HTTPAddr()
 	}
 	return r
-}
-
-// runProgram runs a program against the broker. Standard output is left to the program.
-func (s session) runProgram(cmd *cobra.Command, args []string) error {
-	b, err := s.start(cmd, s.err)
-	if err != nil {
-		return err
-	}
-	defer b.Close()
-	ctx := context.WithoutCancel(cmd.Context()) // signals go to the program, which decides when to end
-	p := process{args: args, stdout: s.out, stderr: s.err, env: programEnv(b, newRunName())}
-	programCode, err := p.run(ctx)
-	if err != nil {
-		fmt.Fprintf(s.err, "fencepost: %v\n", err)
-		return exitCode(programCode)
-	}
-	_, connections := b.Connections()
-	b.Finish(ctx)
-	b.Close()
-	v, code, err := s.report(s.err, b)
-	if err != nil {
-		return err
-	}
-	if hint := nothingStoredHint(v, code, connections > 0, b.Faults()); hint != "" && !s.flags.records.none {
-		if err := b.UpstreamError(); err != nil {
-			hint = describe(err, cmd)
-		}
-		fmt.Fprintln(s.err, hint)
-		if programCode == exitOK && s.flags.expect != expectNothing {
-			code = exitFailed
-		}
-	}
-	if code == exitOK {
-		code = exitCode(programCode)
-	}
-	return code.asError()
-}
-
-// newRunName returns a name that no other run has. A real cluster keeps the topics and groups of earlier runs, so a program
-// can make it a part of their names.
-func newRunName() string { return strings.ToLower(rand.Text()[:10]) }
-
-// programEnv returns the environment variables for a program: the addresses of the broker, and the name of the run.
-func programEnv(b *fencepost.Broker, run string) []string {
-	env := []string{"KAFKA_BOOTSTRAP_SERVERS=" + b.Bootstrap(), "FENCEPOST_RUN=" + run}
-	if b.CAFile() != "" {
-		env = append(env, "KAFKA_SSL_CA_LOCATION="+b.CAFile())
-	}
-	if b.HTTPAddr() != "" {
-		env = append(env, "FENCEPOST_HTTP=http://"+b.HTTPAddr())
-	}
-	return env
 }
 
 // nothingStoredHint says why no record is stored. It returns "" if there are records, or if none were expected.
@@ -272,7 +227,7 @@ func (s session) report(w io.Writer, b *fencepost.Broker) (v fencepost.Verdict, 
 	switch code = verdictExitCode(v); {
 	case s.flags.expect == expectNothing:
 		code = exitOK
-	case len(unfired) > 0:
+	case len(unfired) > 0 || s.programBreaks():
 		code = exitFailed
 	}
 	if s.flags.reportFile == "" {
@@ -289,8 +244,13 @@ func (s session) report(w io.Writer, b *fencepost.Broker) (v fencepost.Verdict, 
 }
 
 func (s session) write(w io.Writer, r fencepost.Verdict, unfired []fencepost.FaultStatus, ok bool) error {
-	v := web.NewVerdict(r, unfired)
-	v.OK = ok
+	v := struct {
+		web.Verdict
+		Program *sweep.SingleResult `json:"program,omitempty"`
+	}{web.NewVerdict(r, unfired), s.program}
+	if v.OK = ok; s.program != nil {
+		v.Text += report.SingleText(s.program)
+	}
 	if s.flags.output == outputJSON {
 		e := json.NewEncoder(w)
 		e.SetIndent("", "  ")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -85,6 +86,9 @@ func TestSweepInterrupted(t *testing.T) {
 // TestSweepUpstream compares the sweeps of a program with brokers in memory and in front of another cluster, which keeps
 // the topics of all runs.
 func TestSweepUpstream(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs four sweeps")
+	}
 	for _, tt := range []struct {
 		name, plain string
 		code        int
@@ -165,8 +169,11 @@ func TestSweepSeed(t *testing.T) {
 			if err := cmd.ParseFlags(c.args); err != nil {
 				t.Fatal(err)
 			}
-			s := sweeper{flags: &f, changed: cmd.Flags().Changed}
-			b, err := fencepost.Run(s.options(fencepost.AutoCreate(true))...)
+			o, err := f.sweepOptions(cmd.Flags().Changed)
+			if err != nil {
+				t.Fatal(err)
+			}
+			b, err := o.Start(sweep.Launch{})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -75,6 +75,7 @@ func (r *Rule) describeAction() string {
 			Disconnect: "close the connection: " + notHandled,
 			Error:      returnCode + " " + without,
 			Crash:      r.describeCrash() + ": " + notHandled,
+			Kill:       "kill the program and start it again: " + notHandled,
 			Move:       r.describeMove() + ", and return an error that names it",
 		}[r.Action]
 	}
@@ -84,6 +85,7 @@ func (r *Rule) describeAction() string {
 		Disconnect: "close the connection without a response: the client does not know that " + handled,
 		Error:      returnCode + " although " + handled,
 		Crash:      r.describeCrash() + ": the client does not know that " + handled,
+		Kill:       "kill the program and start it again: it does not know that " + handled,
 		Move:       r.describeMove(),
 		Throttle:   "send the response with throttle_time_ms=" + strconv.Itoa(int(throttleMillis(r.Throttle))) + " and handle no other request of the connection for " + durationText(r.Throttle),
 	}[r.Action]

@@ -48,6 +48,9 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 		reply = in.injectAfter(ctx, req)
 	case Drop:
 		reply.Action = wire.DropAll
+	case Kill:
+		in.Kill()
+		fallthrough
 	case Disconnect:
 		reply.Action, reply.Reason = wire.Disconnect, wire.ReasonFault
 	case Error:
@@ -74,6 +77,9 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 	switch f.rule.Action {
 	case Drop:
 		reply.Response, reply.Action, reply.Reason = nil, wire.DropResponses, wire.ReasonNone
+	case Kill:
+		in.Kill()
+		fallthrough
 	case Disconnect:
 		reply.Response, reply.Action, reply.Reason = nil, wire.Disconnect, wire.ReasonFault
 	case Error:

@@ -38,6 +38,8 @@ var (
 type Injector struct {
 	// Cluster is needed for the actions crash and move. It has to be set before the first rule is added.
 	Cluster Cluster
+	// Kill is needed for the action kill, and has to be set like Cluster. It returns when the program is dead.
+	Kill func()
 
 	seed uint64
 	next wire.Handler
@@ -82,12 +84,15 @@ func New(seed uint64, next wire.Handler) *Injector {
 }
 
 // Add adds a rule after the others and returns it in canonical form. The error is a
-// *SyntaxError for a rule that [Parse] does not accept, ErrNameTaken, ErrFull, or for the action move that of
+// *SyntaxError for a rule that [Parse] does not accept, ErrNameTaken, ErrFull, ErrNoProgram, or for the action move that of
 // Cluster.CheckMove.
 func (in *Injector) Add(r Rule) (Rule, error) {
 	r, err := Parse(r.String())
 	if err != nil {
 		return Rule{}, err
+	}
+	if r.Action == Kill && in.Kill == nil {
+		return Rule{}, fmt.Errorf("fault %q: %w", r, ErrNoProgram)
 	}
 	if r.Action == Move {
 		err := ErrOneBroker

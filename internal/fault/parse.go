@@ -19,7 +19,7 @@ const grammar = "<action>[, <action>] <before|after> <api> [key=value ...]"
 // synonyms maps words that people try to the words of the grammar.
 var synonyms = map[string]string{
 	"close": "disconnect", "cut": "disconnect", "reset": "disconnect",
-	"kill": "crash", "stop": "crash", "restart": "crash", "elect": "move", "failover": "move",
+	"sigkill": "kill", "stop": "crash", "restart": "crash", "elect": "move", "failover": "move",
 	"lose": "drop", "loss": "drop", "mute": "drop", "blackhole": "drop", "timeout": "drop",
 	"quota": "throttle", "limit-rate": "throttle",
 	"pause": holdWord, "block": holdWord, "suspend": holdWord, "freeze": holdWord,
@@ -96,12 +96,12 @@ func (p *parser) fail(t token, problem, want, suggestion string) error {
 
 // actions parses everything before the phase.
 func (p *parser) actions() error {
-	if err := p.action("drop, disconnect, error CODE, crash, move, throttle DURATION, delay DURATION or hold"); err != nil {
+	if err := p.action("drop, disconnect, error CODE, crash, move, kill, throttle DURATION, delay DURATION or hold"); err != nil {
 		return err
 	}
 	for p.peek().kind == commaToken {
 		p.next()
-		if err := p.action("drop, disconnect, error CODE, crash, move or throttle DURATION after the comma"); err != nil {
+		if err := p.action("drop, disconnect, error CODE, crash, move, kill or throttle DURATION after the comma"); err != nil {
 			return err
 		}
 	}

@@ -20,7 +20,7 @@ import (
 func anyRule() *rapid.Generator[Rule] {
 	return rapid.Custom(func(t *rapid.T) Rule {
 		r := Rule{
-			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move}).Draw(t, "action"),
+			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill}).Draw(t, "action"),
 			Phase:  rapid.SampledFrom([]Phase{Before, After}).Draw(t, "phase"),
 			API:    rapid.SampledFrom(wire.APIs()).Draw(t, "api").Key,
 			Nth:    1, Every: 1, Chance: 1,

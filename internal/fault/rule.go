@@ -62,6 +62,8 @@ const (
 	Crash
 	// Move lets another broker lead the partitions, or coordinate the group or transaction.
 	Move
+	// Kill kills the program, see Injector.Kill.
+	Kill
 )
 
 // These actions can come before another one.
@@ -70,7 +72,7 @@ const (
 	holdWord  = "hold"
 )
 
-var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move"}
+var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill"}
 
 // String returns the action as a rule spells it, "" for DelayOnly.
 func (a Action) String() string { return wordOrNumber(actionWords, int(a)) }

@@ -214,6 +214,7 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 			d.oneOrList(n, func(n ast.Node) { s.Identity = append(s.Identity, d.identity(n)) })
 		}},
 		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
+		field{"sweep", func(n ast.Node) { s.Sweep = d.sweep(n) }},
 	)
 	return s
 }

@@ -46,6 +46,9 @@ func (s *Scenario) Describe() string {
 	}
 	section("ignore", s.Ignore...)
 	section("identity", s.Identity.describe()...)
+	if s.Sweep != nil {
+		section("sweep", s.Sweep.describe()...)
+	}
 	switch s.UnknownProducer {
 	case RejectUnknown:
 		section("producers", "the first batch of a producer in a partition must begin at sequence 0")

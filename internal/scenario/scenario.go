@@ -58,6 +58,7 @@ type Scenario struct {
 	Ignore          []string     `json:"ignore,omitempty"`           // patterns of topics that are not judged
 	Identity        Identities   `json:"identity,omitempty"`         // what makes two records equal
 	UnknownProducer string       `json:"unknown-producer,omitempty"` // whether a partition accepts a first batch with a sequence above 0
+	Sweep           *Sweep       `json:"sweep,omitempty"`
 }
 
 // Identities has values of the form [TOPIC:]IDENTITY.

@@ -298,14 +298,14 @@ paths:
                 misspelled:
                   value:
                     error: unknown action "disconect"
-                    want: drop, disconnect, error CODE, crash, move, throttle DURATION, delay DURATION or hold
+                    want: drop, disconnect, error CODE, crash, move, kill, throttle DURATION, delay DURATION or hold
                     suggestion: disconnect
                     syntax:
                       rule: disconect after produce
                       word: disconect
                       offset: 0
                       problem: unknown action "disconect"
-                      want: drop, disconnect, error CODE, crash, move, throttle DURATION, delay DURATION or hold
+                      want: drop, disconnect, error CODE, crash, move, kill, throttle DURATION, delay DURATION or hold
                       suggestion: disconnect
         "409":
           description: Another rule has this name, or there are too many rules.
@@ -828,7 +828,7 @@ paths:
               schema: {$ref: "#/components/schemas/Error"}
               examples:
                 misspelled:
-                  value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity or unknown-producer; did you mean "topics"?'}
+                  value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, unknown-producer or sweep; did you mean "topics"?'}
         "413":
           description: The body is too large.
           content:

@@ -1,4 +1,4 @@
-package main
+package process
 
 import (
 	"bytes"
@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-func TestTailWriter(t *testing.T) {
-	var out tailWriter
+func TestTail(t *testing.T) {
+	var out Tail
 	for range 3 {
 		out.Write(bytes.Repeat([]byte("x"), tailSize)) //nolint:errcheck // it cannot fail
 	}

@@ -1,20 +1,20 @@
-package main
+package process
 
 import (
 	"strings"
 	"sync"
 )
 
-// tailSize is how much of a program's output a tailWriter keeps, in bytes.
+// tailSize is how much of a program's output a Tail keeps, in bytes.
 const tailSize = 8 << 10
 
-// A tailWriter keeps the end of what is written to it.
-type tailWriter struct {
+// A Tail keeps the end of what is written to it.
+type Tail struct {
 	mu   sync.Mutex
 	tail []byte
 }
 
-func (t *tailWriter) Write(p []byte) (int, error) {
+func (t *Tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.tail = append(t.tail, p...)
@@ -24,7 +24,7 @@ func (t *tailWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (t *tailWriter) String() string {
+func (t *Tail) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return strings.ToValidUTF8(string(t.tail), "?")

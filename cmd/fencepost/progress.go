@@ -1,0 +1,54 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"golang.org/x/term"
+)
+
+// progress shows how far a sweep is: in one line on a terminal, and otherwise with a line for each cell.
+type progress struct {
+	w      io.Writer
+	broken int
+}
+
+func (p *progress) show(step sweep.Progress) {
+	if step.Cell != nil && step.Cell.Breaks {
+		p.broken++
+	}
+	switch {
+	case step.Note != "":
+		p.clear()
+		fmt.Fprintln(p.w, "fencepost:", text.PrintableLines(step.Note))
+	case !isTerminal(p.w) && step.Cell != nil:
+		fmt.Fprintln(p.w, report.CellLine(step, false))
+	case !isTerminal(p.w):
+	case step.Planned == 0:
+		p.overwrite("running without faults")
+	case step.Cell == nil:
+		p.overwrite(fmt.Sprintf("running %d cells", step.Planned))
+	default:
+		p.overwrite(fmt.Sprintf("%s, %d broken", report.CellLine(step, hasColor(p.w)), p.broken))
+	}
+}
+
+// overwrite replaces the line. The terminal does not wrap it meanwhile, because only its last part would be replaced.
+func (p *progress) overwrite(line string) { fmt.Fprintf(p.w, "\r\x1b[K\x1b[?7l%s\x1b[?7h", line) }
+
+func (p *progress) clear() {
+	if isTerminal(p.w) {
+		fmt.Fprint(p.w, "\r\x1b[K")
+	}
+}
+
+func isTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd())) && os.Getenv("TERM") != "dumb"
+}
+
+func hasColor(w io.Writer) bool { return isTerminal(w) && os.Getenv("NO_COLOR") == "" }

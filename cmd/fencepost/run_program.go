@@ -1,0 +1,104 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/process"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/spf13/cobra"
+)
+
+// runProgram runs a program against the broker. Standard output is left to the program.
+func (s session) runProgram(cmd *cobra.Command, args []string) error {
+	p := &s.flags.program
+	if p.Command = args; p.Managed() || p.timeout > 0 || p.InputKey != "" {
+		return s.supervise(cmd)
+	}
+	run := sweep.NewRunName()
+	b, err := s.start(cmd, s.err, run)
+	if errors.Is(err, fault.ErrNoProgram) {
+		return s.supervise(cmd)
+	} else if err != nil {
+		return err
+	}
+	defer b.Close()
+	code, err := process.Command{Args: args, Stdout: s.out, Stderr: s.err, Env: sweep.Env(b, run)}.RunAttached()
+	if err != nil {
+		return s.startFailed(err)
+	}
+	b.Finish(context.WithoutCancel(cmd.Context())) // signals went to the program, which decided when to end
+	return s.judge(cmd, b, code)
+}
+
+// startFailed ends with the exit code of a shell if the program cannot be started.
+func (s session) startFailed(err error) error {
+	start, ok := errors.AsType[*process.StartError](err)
+	if !ok {
+		return err
+	}
+	fmt.Fprintf(s.err, "fencepost: %v\n", start)
+	return exitCode(start.ExitCode())
+}
+
+// supervise runs a program that gets input, or that a fault rule may kill.
+func (s session) supervise(cmd *cobra.Command) error {
+	f := s.flags
+	o := sweep.Options{Program: f.program.Program, Timeout: f.program.timeout, Progress: func(p sweep.Progress) {
+		if p.Note != "" {
+			(&progress{w: s.err}).show(p)
+		}
+	}}
+	o.Start = func(l sweep.Launch) (sweep.Broker, error) {
+		b, err := f.launch(l, cmd.Flags().Changed, fencepost.AutoCreate(f.autoCreate), fencepost.Partitions(f.partitions))
+		if err == nil {
+			b.(sweptBroker).ClearFaults() // those of the scenario
+		}
+		return b, err
+	}
+	var b *fencepost.Broker
+	ctx, stop := untilHangup(cmd.Context())
+	defer stop()
+	result, err := sweep.Single(ctx, o, func(l sweep.Launch) (_ sweep.Broker, err error) {
+		b, err = s.start(cmd, s.err, l.Run, fencepost.CountWorkload(), fencepost.OnKill(l.Kill))
+		return b, err
+	}, s.out, s.err)
+	if err != nil {
+		return s.startFailed(err)
+	}
+	s.program = result
+	return s.judge(cmd, b, result.ExitCode)
+}
+
+// judge prints the report after the program has ended, and returns the exit code.
+func (s session) judge(cmd *cobra.Command, b *fencepost.Broker, programCode int) error {
+	_, connections := b.Connections()
+	b.Close()
+	v, code, err := s.report(s.err, b)
+	if err != nil {
+		return err
+	}
+	hasEffects := s.flags.program.Effects != "" && connections > 0
+	if hint := nothingStoredHint(v, code, connections > 0, b.Faults()); hint != "" && !s.flags.records.none && !hasEffects {
+		if err := b.UpstreamError(); err != nil {
+			hint = describe(err, cmd)
+		}
+		fmt.Fprintln(s.err, hint)
+		if programCode == exitOK && s.flags.expect != expectNothing {
+			code = exitFailed
+		}
+	}
+	if code == exitOK {
+		code = exitCode(programCode)
+	}
+	return code.asError()
+}
+
+// programBreaks reports whether the outputs of a supervised program break its promise.
+func (s session) programBreaks() bool {
+	return s.program != nil && slices.ContainsFunc(s.program.Problems, func(p sweep.Problem) bool { return p.Breaks })
+}

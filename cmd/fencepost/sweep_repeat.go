@@ -1,0 +1,69 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/spf13/pflag"
+)
+
+// notRepeated are the flags that choose cells or say where the report goes.
+var notRepeated = []string{"only", "allow", "shard", "output", "report", "progress", "exit-on-eof"}
+
+// repeatCommand returns the command that repeats a cell: a sweep of this cell if outputs are compared, otherwise a
+// single run with its rule.
+func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep.Result, c *sweep.CellResult) string {
+	if len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "") || len(args) == 0 {
+		words := slices.Concat([]string{"fencepost", "sweep", "--only", c.Name()}, givenFlags(flags, notRepeated...))
+		if len(args) > 0 {
+			words = slices.Concat(words, []string{"--"}, args)
+		}
+		return report.ShellQuote(words...)
+	}
+	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay"})...)...)
+	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
+		if !strings.Contains(topic, r.RunName) { // else the topic has another name in each run
+			words = append(words, "--records", fmt.Sprintf("%s=%d", topic, r.Workload.Records[topic]))
+		}
+	}
+	return report.ShellQuote(slices.Concat(words, []string{"--fault", c.Rule, "--"}, args)...)
+}
+
+// givenFlags returns the flags of the command line, without passwords.
+func givenFlags(flags *pflag.FlagSet, except ...string) (words []string) {
+	flags.Visit(func(flag *pflag.Flag) {
+		values := []string{flag.Value.String()}
+		if list, ok := flag.Value.(interface{ GetSlice() []string }); ok {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			switch user, _, hasPassword := strings.Cut(value, ":"); {
+			case slices.Contains(except, flag.Name):
+			case flag.NoOptDefVal == value && value != "":
+				words = append(words, "--"+flag.Name)
+			case flag.NoOptDefVal != "":
+				words = append(words, "--"+flag.Name+"="+value)
+			case flag.Name == "sasl" && hasPassword:
+				words = append(words, "--sasl", user+":PASSWORD")
+			default:
+				words = append(words, "--"+flag.Name, value)
+			}
+		}
+	})
+	return words
+}
+
+// GetSlice returns the values as they can be given again.
+func (f *recordsFlag) GetSlice() (values []string) {
+	for _, topic := range slices.Sorted(maps.Keys(f.topics)) {
+		values = append(values, fmt.Sprintf("%s=%d", topic, f.topics[topic]))
+	}
+	if f.none {
+		values = append(values, "0")
+	}
+	return values
+}

@@ -1,0 +1,191 @@
+package sweep
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/compare"
+	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// judgeService sets the outcome of a cell of a service.
+func (r *run) judgeService(c *CellResult) {
+	var end []Problem
+	switch r.err {
+	case nil:
+	case errGaveUp:
+		end = []Problem{{
+			Outcome: ProgramFailed, Breaks: true, Advice: "read its output: the fault is over, so the program should recover",
+			Text: fmt.Sprintf("the program exited %d times in a row without any work, last with exit code %d", r.failures+1, r.exitCode),
+		}}
+	case errTimeout:
+		end = []Problem{{Outcome: Hung, Breaks: true, Text: "the program did not finish: " + r.busyWith(), Advice: "read its output; if it only needs longer, raise --timeout"}}
+	default:
+		return
+	}
+	if r.err != nil { // what is missing may still come
+		r.findings = slices.DeleteFunc(r.findings, func(f compare.Finding) bool { return f.Kind != compare.Duplicated })
+	}
+	if r.stalled > 0 && r.err == nil {
+		end = append(end, Problem{
+			Outcome: Stalled, Advice: "let the program exit after a fatal error, or fail its health check",
+			Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.stalled.Round(time.Second)),
+		})
+	}
+	if r.waited > r.Timers.Lost {
+		c.Note = fmt.Sprintf("waited %s for the transaction of a killed process to time out; --abort-transactions ends it at once, "+
+			"unless the program commits it after its restart, as Flink does", r.waited.Round(time.Second))
+	}
+	c.Outcome, c.ExitCode, c.Problems, c.Restarts, c.compared = ExactlyOnce, r.exitCode, append(r.problems(), end...), r.restarts, true
+	if !r.reached() {
+		c.Outcome = NotReached
+	}
+}
+
+// maxNames is the number of records that a Problem lists.
+const maxNames = 100
+
+// problems explains the findings of the comparison.
+func (r *run) problems() (all []Problem) {
+	if r.reference == nil {
+		return nil
+	}
+	state := r.Trace.State()
+	for _, f := range r.findings {
+		p := Problem{Outcome: Outcome(f.Kind), Sink: userName(f.Sink), Records: f.Records}
+		p.Breaks = f.Kind != compare.Moved && (f.Kind != compare.Duplicated || r.criteria.Expect != verdict.PromiseAtLeastOnce)
+		for _, s := range f.Subjects[:min(maxNames, len(f.Subjects))] {
+			p.Names = append(p.Names, s.Name)
+		}
+		switch f.Kind {
+		case compare.Lost:
+			p.Cause, p.Advice = r.causeOfLoss(&f, &state)
+		case compare.Duplicated:
+			p.Cause, p.Advice = r.causeOfDuplicate(&f, &state)
+		case compare.Moved:
+			p.Cause = fmt.Sprintf("in %s instead of %s", quote(f.MovedTo), sinkName(f.Sink))
+		default:
+			p.Cause, p.Advice = "in "+sinkName(f.Sink)+", and not so without faults", "look for state in memory that a restart or a rebalance loses"
+			if r.cell.Fault == faultAborted {
+				p.Cause, p.Advice = "in "+sinkName(f.Sink)+", although the transaction was aborted", "set isolation.level=read_committed"
+			}
+		}
+		p.Text = r.recordsText(&f) + ": " + p.Cause
+		all = append(all, p)
+	}
+	return all
+}
+
+func (r *run) causeOfLoss(f *compare.Finding, now *trace.State) (cause, advice string) {
+	sink := sinkName(f.Sink)
+	commitLater := "commit offsets only after the output is acknowledged"
+	if f.Sink == compare.Effects {
+		commitLater = "commit offsets only after the effect is stored"
+	}
+	const earliest = "set auto.offset.reset=earliest, because a group without a committed offset otherwise begins at the end"
+	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return s.Input != compare.NoInput && s.Input < len(r.written) }); i >= 0 {
+		at := r.written[f.Subjects[i].Input]
+		in := now.Inputs[at.TopicPartition]
+		committed := r.firstLife != nil && r.firstLife.Inputs[at.TopicPartition].Committed > at.offset
+		switch {
+		case !committed && (!in.WasDelivered(at.offset) || r.restarts == 1 && in.First > at.offset):
+			return "the consumer began to read after them, so " + sink + " never got them", earliest
+		case committed && (r.cell.Fault == faultKill || r.cell.Fault == faultSigterm || r.cell.Fault == ""):
+			return "their offsets were committed before " + sink + " had them", commitLater
+		}
+	}
+	switch r.cell.Fault {
+	case faultFatal, faultOutage, faultRetriable:
+		return "a request failed, and the program went on although " + sink + " did not have them",
+			"wait for the result of each send and do not commit past a failure; after an aborted transaction, seek back to the committed offsets"
+	case faultDisturb:
+		return "the work failed, and the program went on although " + sink + " did not have them", "retry the record or exit, and do not commit past it"
+	case faultRebalance:
+		return "the group rebalanced, and " + sink + " never got them", "before partitions are revoked, finish their records or leave their offsets uncommitted"
+	case faultBacklog:
+		return "the consumer began to read after them, so " + sink + " never got them", earliest
+	}
+	if r.input.Len() == 0 {
+		return "they were marked as done before " + sink + " had them", "mark work as done only after the output is acknowledged"
+	}
+	return "missing in " + sink, commitLater + ", and keep no state only in memory"
+}
+
+func (r *run) causeOfDuplicate(f *compare.Finding, now *trace.State) (cause, advice string) {
+	sink := sinkName(f.Sink)
+	const allowed = "; if duplicates are allowed, use --expect at-least-once"
+	repeated := false
+	for tp := range r.ends {
+		repeated = repeated || now.Inputs[tp].Repeated
+	}
+	switch {
+	case repeated && f.Sink == compare.Effects:
+		return "the input was read again, and " + sink + " got them again",
+			"make the effect idempotent, for example with a unique key, or store the offset in the same database transaction" + allowed
+	case repeated && r.cell.Fault == faultRebalance:
+		return "the input was read again after the rebalance, and " + sink + " got them again",
+			"when partitions are revoked, commit what is done and drop the records that are still in memory" + allowed
+	case repeated:
+		return "the input was read again, and " + sink + " got them again", "commit the offsets in the transaction that writes the output" + allowed
+	case r.restarts > 0:
+		return "written to " + sink + " again after a restart", "after a start, look at what is already written, or let readers drop repeated ids" + allowed
+	}
+	return "sent to " + sink + " again after an error or a lost response",
+		"turn on idempotence (enable.idempotence=true), and leave retries to the producer" + allowed
+}
+
+// maxRuns is the number of separate records or ranges that a text names.
+const maxRuns = 4
+
+// recordsText names the records of a finding, such as: orders "o-05" to "o-08".
+func (r *run) recordsText(f *compare.Finding) string {
+	if len(f.Subjects) == 0 {
+		return trace.Plural(f.Records, "record") + " that only their number shows"
+	}
+	var texts []string
+	named := 0
+	for named < len(f.Subjects) && len(texts) < maxRuns {
+		s, n := f.Subjects[named], 1
+		for s.Input != compare.NoInput && named+n < len(f.Subjects) && f.Subjects[named+n].Input == s.Input+n {
+			n++
+		}
+		switch text := quote(s.Name); {
+		case n > 2:
+			texts = append(texts, text+" to "+quote(f.Subjects[named+n-1].Name))
+		case s.Detail != "":
+			texts, n = append(texts, text+" ("+s.Detail+")"), 1
+		default:
+			texts, n = append(texts, text), 1
+		}
+		named += n
+	}
+	text := strings.Join(texts, ", ")
+	if more := f.Records - named; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	if i := f.Subjects[0].Input; i != compare.NoInput {
+		return r.input.Input(i).Topic + " " + text
+	}
+	return text
+}
+
+// maxQuoted is the length of the longest name that a text shows, in bytes.
+const maxQuoted = 80
+
+func quote(name string) string {
+	if len(name) > maxQuoted {
+		return strconv.Quote(strings.ToValidUTF8(name[:maxQuoted], "")) + "..."
+	}
+	return strconv.Quote(name)
+}
+
+func sinkName(sink string) string {
+	if sink == compare.Effects {
+		return "--effects"
+	}
+	return quote(sink)
+}

@@ -1,0 +1,125 @@
+package sweep
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// A Workload counts what a program sends without faults.
+type Workload struct {
+	Produces int               `json:"produces"` // Produce requests
+	Inits    int               `json:"inits"`    // InitProducerId requests
+	Records  map[string]uint64 `json:"records"`  // by topic
+	// Contents has the sums of these records, by topic.
+	Contents map[string]verdict.Contents `json:"-"`
+
+	Commits int `json:"commits,omitempty"`  // OffsetCommit requests
+	TxnEnds int `json:"txn_ends,omitempty"` // EndTxn requests
+	Brokers int `json:"brokers,omitempty"`  // 0 for a single one
+
+	Upstream bool `json:"-"` // the brokers are those of a real cluster
+
+	// These requests reached the broker. Others did not because of the fault rules of a scenario file.
+	HandledProduces int `json:"-"`
+	HandledInits    int `json:"-"`
+}
+
+// requests returns how many Produce and InitProducerId requests a rule of a phase can fire on.
+func (w Workload) requests(phase string) (produces, inits int) {
+	if phase == after {
+		return w.HandledProduces, w.HandledInits
+	}
+	return w.Produces, w.Inits
+}
+
+// A faultKind is a fault of the sweep, with its action for Produce and for requests to a coordinator.
+type faultKind struct{ name, produce, coordinator string }
+
+// The errors are ones that brokers really return in such a situation.
+var (
+	disconnect = faultKind{faultDisconnect, "disconnect", "disconnect"}
+	retriable  = faultKind{faultRetriable, "error NOT_LEADER_OR_FOLLOWER", "error COORDINATOR_LOAD_IN_PROGRESS"}
+	fatal      = faultKind{faultFatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
+)
+
+// outageRule leaves the partitions without a leader for longer than the retries of many applications take.
+const outageRule = "error NOT_LEADER_OR_FOLLOWER before produce%s for=3s"
+
+// clusterFaults returns the faults that need several brokers. In a real cluster no leader can be moved.
+func (w Workload) clusterFaults() (kinds []faultKind) {
+	if w.Brokers > 1 {
+		kinds = append(kinds, faultKind{faultCrash, "crash 500ms", "crash 500ms"})
+	}
+	if w.Brokers > 1 && !w.Upstream {
+		kinds = append(kinds, faultKind{faultMove, "move", "move"})
+	}
+	return kinds
+}
+
+// StrictCells returns the cells in which a program that ends has to succeed, unless the error is fatal. Each fault fires before
+// or after the broker handles the first, the middle or the last Produce or InitProducerId request, or the first attempt of
+// every batch. With several brokers, the faults crash and move are added. They also fire on OffsetCommit and EndTxn.
+func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
+	delayAction := fmt.Sprintf("delay %s", delay)
+	kinds := append([]faultKind{disconnect, {faultDrop, "drop", "drop"}, retriable, fatal, {faultDelay, delayAction, delayAction}}, w.clusterFaults()...)
+	for _, phase := range phases {
+		produces, _ := w.requests(phase)
+		for _, f := range kinds {
+			rule := fmt.Sprintf("%s %s produce attempt=1", f.produce, phase)
+			for _, at := range positions(produces) {
+				cells = append(cells, newCell("produce", phase, f.name, at.name, rule+at.condition()))
+			}
+			if produces > 1 {
+				cells = append(cells, newCell("produce", phase, f.name, each, rule+" times=all"))
+			}
+		}
+	}
+	for _, phase := range phases {
+		_, inits := w.requests(phase)
+		for _, f := range kinds {
+			if f.name != faultMove { // a producer id has no leader
+				cells = append(cells, coordinatorCells("init_producer_id", phase, f, inits)...)
+			}
+		}
+	}
+	return append(cells, w.commitCells(w.clusterFaults())...)
+}
+
+// LenientCells returns the cells that break only for a lost or duplicated record: an outage, and faults on OffsetCommit
+// and EndTxn that need no second broker.
+func LenientCells(w Workload) (cells []Cell) {
+	if w.Produces > 0 {
+		cells = append(cells, newCell("produce", before, faultOutage, first, fmt.Sprintf(outageRule, "")))
+	}
+	return append(cells, w.commitCells([]faultKind{disconnect, retriable})...)
+}
+
+// isLenient reports whether the cell is one of LenientCells.
+func (c Cell) isLenient() bool {
+	return c.Fault == faultOutage || (c.API == "offset_commit" || c.API == "end_txn") && (c.Fault == faultDisconnect || c.Fault == faultRetriable)
+}
+
+func (w Workload) commitCells(kinds []faultKind) (cells []Cell) {
+	for _, phase := range phases {
+		for _, f := range kinds {
+			cells = slices.Concat(cells, coordinatorCells("offset_commit", phase, f, w.Commits), coordinatorCells("end_txn", phase, f, w.TxnEnds))
+		}
+	}
+	return cells
+}
+
+func coordinatorCells(api, phase string, f faultKind, requests int) (cells []Cell) {
+	for _, at := range positions(requests) {
+		cells = append(cells, newCell(api, phase, f.name, at.name, fmt.Sprintf("%s %s %s%s", f.coordinator, phase, api, at.condition())))
+	}
+	return cells
+}
+
+// possibleCells returns the cells of a program that ends and sends everything several times.
+func possibleCells(brokers int, upstream bool) []Cell {
+	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
+	return append(StrictCells(w, time.Second), LenientCells(w)...)
+}

@@ -1,0 +1,127 @@
+package sweep
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/fault"
+)
+
+// A serviceLoad is what a service does without faults.
+type serviceLoad struct {
+	Workload
+	txnCommits      int      // TxnOffsetCommit requests
+	inputs, outputs []string // topics
+	records         int      // of the input
+	hasGroup        bool
+	disturbs        bool // there is a command that breaks a dependency
+}
+
+// killDelay keeps a Produce request in flight before the kill, so that a program that does not wait for the
+// acknowledgement has the time to commit.
+const killDelay = "delay 500ms, "
+
+// topicCondition returns the condition of a fault rule for topics. It is "" if the rule would become too long.
+func topicCondition(topics []string) string {
+	list := strings.ReplaceAll(strings.Join(topics, ","), placeholderRun, "*")
+	if list == "" || len(list) > fault.MaxRuleLength/2 {
+		return ""
+	}
+	return " topic=" + list
+}
+
+// cells returns the cells of a service, also those that run only on request.
+func (l *serviceLoad) cells() (cells []Cell) {
+	produce := "produce" + topicCondition(l.outputs) + " attempt=1"
+	add := func(api, phase, fault, action, target string, requests int) {
+		for _, at := range positions(requests) {
+			cells = append(cells, newCell(api, phase, fault, at.name, fmt.Sprintf("%s %s %s%s", action, phase, target, at.condition())))
+		}
+	}
+	add("produce", before, faultKill, killDelay+"kill", produce, l.Produces)
+	add("produce", after, faultKill, "kill", produce, l.Produces)
+	commits := []struct {
+		api      string
+		requests int
+	}{{"offset_commit", l.Commits}, {"txn_offset_commit", l.txnCommits}, {"end_txn", l.TxnEnds}}
+	for _, c := range commits {
+		for _, phase := range phases {
+			add(c.api, phase, faultKill, "kill", c.api, c.requests)
+		}
+	}
+	if l.records > 0 {
+		add("fetch", after, faultKill, "kill", "fetch"+topicCondition(l.inputs), 1)
+	}
+	add("produce", before, faultFatal, fatal.produce, produce, l.Produces)
+	add("produce", after, faultDisconnect, disconnect.produce, produce, l.Produces)
+	if l.Produces > 0 {
+		cells = append(cells, newCell("produce", before, faultOutage, first, fmt.Sprintf(outageRule, topicCondition(l.outputs))))
+	}
+	for _, f := range l.clusterFaults() {
+		add("produce", after, f.name, f.produce, produce, l.Produces)
+		for _, c := range commits {
+			add(c.api, after, f.name, f.coordinator, c.api, c.requests)
+		}
+	}
+	return append(cells, l.scriptedCells()...)
+}
+
+// scriptedCells returns the cells without a fault rule.
+func (l *serviceLoad) scriptedCells() (cells []Cell) {
+	add := func(possible bool, api, phase, fault string) {
+		if possible {
+			cells = append(cells, newCell(api, phase, fault, first, ""))
+		}
+	}
+	add(l.records > 0 && l.hasGroup && !l.Upstream, "fetch", after, faultRebalance)
+	add(l.records > 0, "fetch", after, faultSigterm)
+	add(l.records == 0, "start", after, faultSigterm)
+	add(l.records > 0, "start", before, faultBacklog)
+	add(l.disturbs, "input", before, faultDisturb)
+	add(l.records > 0, "input", before, faultAborted)
+	return cells
+}
+
+// includesService reports whether a cell of a service runs. Later requests than the first have not found more bugs, and
+// Java's consumer reads aborted records by default, so these cells run only if a pattern names them.
+func (s Selection) includesService(c Cell) bool {
+	return s.Includes(c) && (c.Position == first || s.requests(c, c.Position)) && (c.Fault != faultAborted || s.requests(c, faultAborted))
+}
+
+func possibleServiceCells(brokers int, upstream bool) []Cell {
+	l := serviceLoad{Workload: Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, txnCommits: 3, records: 1, hasGroup: true, disturbs: true}
+	return slices.Concat(l.cells(), []Cell{newCell("start", after, faultSigterm, first, "")})
+}
+
+// moment says in words what happens in a cell.
+func (c Cell) moment() string {
+	request := c.Phase + " " + map[string]string{
+		"produce": "a Produce", "init_producer_id": "an InitProducerId", "fetch": "a Fetch",
+		"offset_commit": "an OffsetCommit", "txn_offset_commit": "a TxnOffsetCommit", "end_txn": "an EndTxn",
+	}[c.API]
+	switch c.Fault {
+	case faultKill:
+		return "the program was killed " + request
+	case faultDisconnect:
+		return "the connection was closed " + request
+	case faultDrop:
+		return "the connection went silent " + request
+	case faultRetriable, faultFatal:
+		return "a " + c.Fault + " error was returned " + request
+	case faultDelay:
+		return "there was a delay " + request
+	case faultCrash:
+		return "a broker crashed " + request
+	case faultMove:
+		return "a leader or coordinator moved " + request
+	}
+	return map[string]string{
+		faultOutage:    "the partitions had no leader for 3 s",
+		faultRebalance: "the group rebalanced while records were in memory",
+		faultSigterm:   "the program got SIGTERM while it worked",
+		faultBacklog:   "input was waiting before the first start",
+		faultDisturb:   "--disturb broke a dependency",
+		faultAborted:   "an input record was in an aborted transaction",
+	}[c.Fault]
+}

@@ -1,0 +1,137 @@
+package sweep
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/compare"
+	"github.com/fencepostmq/fencepost/internal/trace"
+)
+
+// A Result is the result of a sweep.
+type Result struct {
+	Command  []string     `json:"command"`
+	Seed     uint64       `json:"seed"`
+	Workload Workload     `json:"workload"`
+	Cells    []CellResult `json:"cells"`
+	Broken   int          `json:"broken"`
+	Planned  int          `json:"planned"` // cells, also if the sweep was interrupted
+	Findings []Finding    `json:"findings"`
+
+	Service     bool           `json:"service"`
+	AtLeastOnce bool           `json:"at_least_once,omitempty"` // duplicates are allowed
+	Input       int            `json:"input,omitempty"`         // records
+	InputTopics []string       `json:"input_topics,omitempty"`
+	Compared    []compare.Sink `json:"compared,omitempty"`
+	NotCompared []string       `json:"not_compared,omitempty"` // topics that the program writes
+
+	RunName string `json:"-"` // of the run that Workload is from
+
+	Parallel        int     `json:"parallel"`
+	Seconds         float64 `json:"seconds"`
+	BaselineSeconds float64 `json:"seconds_without_faults"` // of one run
+}
+
+// A CellResult is the result of one cell.
+type CellResult struct {
+	Cell
+	Outcome    Outcome       `json:"outcome"`
+	Breaks     bool          `json:"breaks"`
+	BrokeAgain *bool         `json:"broke_again,omitempty"` // nil unless the cell ran once more
+	ExitCode   int           `json:"exit_code"`
+	Restarts   int           `json:"restarts,omitempty"`
+	Seconds    float64       `json:"seconds"`
+	Report     string        `json:"report"`
+	Note       string        `json:"note,omitempty"`
+	Problems   []Problem     `json:"problems,omitempty"`
+	Events     []trace.Event `json:"events,omitempty"` // around the fault
+	Output     string        `json:"output"`           // the end of what the program printed
+
+	compared bool // the outcome is that of the comparison
+}
+
+// A Problem is one thing that is wrong in a cell, or that is worth knowing.
+type Problem struct {
+	Outcome Outcome  `json:"outcome"`
+	Breaks  bool     `json:"breaks"`
+	Sink    string   `json:"sink,omitempty"` // a topic, or effects
+	Records int      `json:"records,omitempty"`
+	Names   []string `json:"names,omitempty"` // of the first records
+	Text    string   `json:"text,omitempty"`  // the records and the cause
+	Cause   string   `json:"cause,omitempty"`
+	Advice  string   `json:"advice,omitempty"`
+	Verdict string   `json:"verdict,omitempty"` // its text, if the verdict has found the problem
+}
+
+// finish applies the allowances, and sets the outcome to that of the first problem that breaks the cell, or of any.
+func (c *CellResult) finish(allowed []Allowance) {
+	var lines []string
+	for i := range c.Problems {
+		p := &c.Problems[i]
+		if p.Outcome == CouldNotRun && p.Verdict == "" {
+			p.Breaks = true
+		}
+		p.Breaks = p.Breaks && !allows(allowed, c.Cell, p.Outcome)
+		if i == 0 || p.Breaks && !c.Breaks {
+			c.Outcome, c.Breaks = p.Outcome, p.Breaks
+		}
+		if p.Text != "" {
+			lines = append(lines, string(p.Outcome)+"  "+p.Text)
+		}
+		if p.Advice != "" && !strings.Contains(c.Report, p.Advice) {
+			lines = append(lines, "  to do: "+p.Advice)
+		}
+	}
+	c.Report = strings.Trim(c.Report+"\n"+strings.Join(lines, "\n"), "\n")
+}
+
+// A Finding is the problems of all cells that have one cause. Its Problem is that of the first cell.
+type Finding struct {
+	Problem
+	Cells   []string `json:"cells"`
+	Moments []string `json:"moments"`          // what happened in these cells, each once
+	Repeat  string   `json:"repeat,omitempty"` // a command that repeats the first cell; the caller of Run sets it
+}
+
+// Cell returns the result of the first cell of a finding.
+func (r *Result) Cell(f *Finding) *CellResult {
+	return &r.Cells[slices.IndexFunc(r.Cells, func(c CellResult) bool { return c.Name() == f.Cells[0] })]
+}
+
+// summarize counts the broken cells, and groups their problems by cause. A stall is a finding even if it breaks nothing.
+func (r *Result) summarize() {
+	cells := slices.Clone(r.Cells)
+	slices.SortStableFunc(cells, func(a, b CellResult) int { return a.flakiness() - b.flakiness() }) // to be repeated, a reliable one
+	for _, c := range cells {
+		if c.Breaks {
+			r.Broken++
+		}
+		for _, p := range c.Problems {
+			if !p.Breaks && p.Outcome != Stalled {
+				continue
+			}
+			i := slices.IndexFunc(r.Findings, func(f Finding) bool {
+				return f.Outcome == p.Outcome && f.Cause == p.Cause && f.Advice == p.Advice && f.Breaks == p.Breaks
+			})
+			if i < 0 {
+				i, r.Findings = len(r.Findings), append(r.Findings, Finding{Problem: p})
+			}
+			f := &r.Findings[i]
+			if f.Cells = append(f.Cells, c.Name()); !slices.Contains(f.Moments, c.moment()) {
+				f.Moments = append(f.Moments, c.moment())
+			}
+		}
+	}
+	order := append([]string{string(Lost), string(Unexpected)}, outcomeNames()...)
+	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
+		return cmp.Compare(slices.Index(order, string(a.Outcome)), slices.Index(order, string(b.Outcome)))
+	})
+}
+
+func (c *CellResult) flakiness() int {
+	if c.BrokeAgain != nil && !*c.BrokeAgain {
+		return 1
+	}
+	return 0
+}
