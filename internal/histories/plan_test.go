@@ -65,7 +65,7 @@ func generatePlan(seed uint64) plan {
 		p.deletions = 1 + r.IntN(4)
 	}
 	for i := range 1 + r.IntN(4) {
-		p.producers = append(p.producers, generateProducer(r, i, kind(pick(r, 6, 3, 1))))
+		p.producers = append(p.producers, generateProducer(r, i, []kind{idempotent, nonidempotent, noAcks}[pick(r, 6, 3, 1)]))
 	}
 	for range r.IntN(5) {
 		p.rules = append(p.rules, generateRule(r, p.partitions))

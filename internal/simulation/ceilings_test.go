@@ -10,16 +10,17 @@ const (
 	guessWithIdentity = "guess with an identity"
 	doubtWithIdentity = "doubt about equal records with an identity"
 
-	falseGuess    = "false guess in a run that is broken anyway"
-	wrongKind     = "finding on a broken record has another kind or number"
-	wrongOffset   = "finding names the offset of another record"
-	noCause       = "finding names no rule, although one hit its record"
-	incomplete    = "failure without doubts leaves out a broken record"
-	staysPending  = "pending at the end"
-	earlyPass     = "silent pass while programs run"
-	earlyFinding  = "false certain finding while programs run"
-	spansEras     = "reset or deleted topic during a transaction"
-	leavesNoTrace = "pass without a count, and a record never reached a broker"
+	falseGuess       = "false guess in a run that is broken anyway"
+	wrongKind        = "wrong kind or number, on a broken record"
+	wrongKindOfEqual = "wrong kind or number, on equal records of which one is broken"
+	wrongOffset      = "finding names the offset of another record"
+	noCause          = "finding names no rule, although one hit its record"
+	incomplete       = "failure without doubts leaves out a broken record"
+	staysPending     = "pending at the end"
+	earlyPass        = "silent pass while programs run"
+	earlyFinding     = "false certain finding while programs run"
+	spansEras        = "reset or deleted topic during a transaction"
+	leavesNoTrace    = "pass without a count, and a record never reached a broker"
 )
 
 // fullRun is the number of histories that the ceilings are for.
@@ -29,7 +30,7 @@ const fullRun = 20_000
 var ceilings = map[string]int{
 	silentPass: 20, falseFinding: 5, falseAlarm: 30, guessWithIdentity: 0, doubtWithIdentity: 0,
 
-	falseGuess: 100, wrongKind: 100, wrongOffset: 5, noCause: 20, incomplete: 100, staysPending: 20,
+	falseGuess: 100, wrongKind: 20, wrongKindOfEqual: 100, wrongOffset: 5, noCause: 20, incomplete: 100, staysPending: 20,
 	earlyPass: 20, earlyFinding: 5, spansEras: 100, leavesNoTrace: 200,
 }
 

@@ -154,6 +154,7 @@ func (w *world) judgeFinal(v verdict.Topic) {
 			wrong = append(wrong, i)
 		}
 	}
+	w.result.flaws |= all
 	want, have := w.truth.wanted()
 	isBroken := all&broken != 0 || w.plan.counted && want != have
 	w.countVerdict(isBroken, &v)
@@ -236,7 +237,11 @@ func (w *world) judgeFinding(f *verdict.Finding, isBroken bool) {
 		w.problem(falseGuess, "%s %s", f.Kind, f.First)
 	case f.Kind == verdict.WrongCount || saysProbably(f):
 	case len(t.find(named, claims[f.Kind])) == 0 || len(t.find(t.intents, claims[f.Kind])) < f.Records:
-		w.problem(wrongKind, "%s %s, %d records", f.Kind, f.First, f.Records)
+		name := wrongKind
+		if len(named) > 1 {
+			name = wrongKindOfEqual
+		}
+		w.problem(name, "%s %s, %d records", f.Kind, f.First, f.Records)
 	case claims[f.Kind]&(duplicated|unconfirmed) != 0 && !t.holds(f.Copies, named):
 		w.problem(wrongOffset, "%s %s", f.Kind, f.First)
 	}
@@ -311,7 +316,7 @@ func (i *intent) isUnsettled(at time.Time) bool {
 	case i.spansEras || !slices.ContainsFunc(i.deliveries, early):
 		return false
 	case i.inTxn:
-		return slices.ContainsFunc(i.deliveries, func(d *delivery) bool {
+		return visible(i.stored) == 0 && slices.ContainsFunc(i.deliveries, func(d *delivery) bool {
 			return early(d) && d.appended && i.storedAt(d.slotOf(i)).isOpen() && !d.txnAttempt.mayTimeOut
 		})
 	}

@@ -97,6 +97,7 @@ func playAll(t *testing.T, histories int, draw func(seed uint64) plan) {
 
 // playOne prints a history. It fails with any problem, also with an exception.
 func playOne(t *testing.T, p plan) {
+	p.traced = true
 	r := play(t, p, nil)
 	if len(r.problems) == 0 {
 		t.Logf("%s\n%s", &p, r.story)

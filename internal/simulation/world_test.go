@@ -42,9 +42,10 @@ type result struct {
 	plan     plan
 	counts   map[string]int
 	problems map[string]string // the first detail of each, by its name
+	flaws    flaw              // of all intents
 	early    []earlyVerdict
 	final    verdict.Topic // on all topics that exist
-	story    string        // only if there are problems, or with -seed
+	story    string        // only if there are problems, or if the plan asks for it
 }
 
 // problem records that something differs from the truth. The caller holds the lock of the truth.
@@ -178,7 +179,7 @@ func (w *world) askFinal() {
 		report, w.result.final = r, joined(r, false)
 		w.judgeTopics(r)
 	})
-	if len(w.result.problems) > 0 || simtest.OneSeed() {
+	if len(w.result.problems) > 0 || w.plan.traced {
 		w.truth.locked(func() { w.result.story = w.story(report.String()) })
 	}
 }
