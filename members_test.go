@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -24,17 +25,17 @@ type site struct {
 	name string
 }
 
-// atEachSite runs a test with brokers in memory and through a gateway: to Apache Kafka if FENCEPOST_GATEWAY has its address.
+// atEachSite runs a test with brokers in memory and through a gateway: to Apache Kafka under integration/kafka/start-kafka.
 func atEachSite(t *testing.T, test func(s site)) {
 	for _, kind := range []string{"in memory", "upstream"} {
 		t.Run(kind, func(t *testing.T) {
 			b := fencepost.RunT(t, fencepost.Brokers(3))
 			if kind == "upstream" {
-				address := os.Getenv("FENCEPOST_GATEWAY")
-				if !strings.Contains(address, ":") {
-					address = b.Bootstrap()
+				upstream := fencepost.Upstream(b.Bootstrap())
+				if dir := os.Getenv("FENCEPOST_GATEWAY"); filepath.IsAbs(dir) {
+					upstream = fencepost.Upstream("", filepath.Join(dir, "plaintext.properties"))
 				}
-				b = fencepost.RunT(t, fencepost.Upstream(address))
+				b = fencepost.RunT(t, upstream)
 			}
 			test(newSite(t, b))
 		})
@@ -108,7 +109,12 @@ func (s site) joinClassic(cl *kgo.Client, memberID string, instanceID *string) (
 	req.SessionTimeoutMillis, req.RebalanceTimeoutMillis = 300_000, 300_000
 	subscription := kmsg.ConsumerMemberMetadata{Topics: []string{s.name}}
 	req.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription.AppendTo(nil)}}
-	return req.RequestWith(s.ctx, cl)
+	for {
+		resp, err := req.RequestWith(s.ctx, cl)
+		if err != nil || !kerr.IsRetriable(kerr.ErrorForCode(resp.ErrorCode)) { // a new Kafka has no coordinator yet
+			return resp, err
+		}
+	}
 }
 
 // deadMember adds a member that sends nothing after it has joined. A classic one dies before SyncGroup.
