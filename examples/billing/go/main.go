@@ -1,0 +1,91 @@
+// Billing writes a ledger row to SQLite and an invoice to Kafka for each order.
+//
+//	billing [-wrong] DATABASE
+//
+// A Kafka transaction commits the invoices together with the offsets. The wrong version relies on it for the ledger, too.
+// But an abort does not undo the rows, so it writes them again.
+package main
+
+import (
+	"context"
+	"database/sql"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	_ "modernc.org/sqlite"
+)
+
+const (
+	insertAlways = `insert into ledger values (?1, ?2)`
+	insertOnce   = `insert into ledger select ?1, ?2 where not exists (select 1 from ledger where order_id = ?1)`
+)
+
+func main() {
+	wrong := flag.Bool("wrong", false, "write a row even if the order has one")
+	flag.Parse()
+	insert := insertOnce
+	if *wrong {
+		insert = insertAlways
+	}
+	log.Fatal(run(context.Background(), flag.Arg(0), insert))
+}
+
+func run(ctx context.Context, database, insert string) error {
+	db, err := sql.Open("sqlite", database+"?_pragma=busy_timeout(5000)")
+	if err != nil {
+		return err
+	}
+	defer db.Close()
+	if _, err := db.ExecContext(ctx, `create table if not exists ledger (order_id text, cents integer)`); err != nil {
+		return err
+	}
+	session, err := kgo.NewGroupTransactSession(
+		kgo.SeedBrokers(strings.Split(os.Getenv("KAFKA_BOOTSTRAP_SERVERS"), ",")...),
+		kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.TransactionalID("billing"), kgo.DefaultProduceTopic("invoices"), kgo.AllowAutoTopicCreation(),
+	)
+	if err != nil {
+		return err
+	}
+	defer session.Close()
+	// This aborts the transaction of a process that died. Until then its offsets are pending, and the group cannot read.
+	if _, _, err := session.Client().ProducerID(ctx); err != nil {
+		return err
+	}
+	for {
+		fetches := session.PollFetches(ctx)
+		fetches.EachError(func(_ string, _ int32, err error) { log.Print(err) })
+		if err := session.Begin(); err != nil {
+			return err
+		}
+		billErr := bill(ctx, db, insert, session, fetches.Records())
+		_, err := session.End(ctx, billErr == nil)
+		if err := errors.Join(billErr, err); err != nil {
+			return err
+		}
+	}
+}
+
+func bill(ctx context.Context, db *sql.DB, insert string, session *kgo.GroupTransactSession, orders []*kgo.Record) error {
+	var invoices []*kgo.Record
+	for _, r := range orders {
+		var order struct {
+			ID    string
+			Cents int
+		}
+		if err := json.Unmarshal(r.Value, &order); err != nil {
+			return err
+		}
+		if _, err := db.ExecContext(ctx, insert, order.ID, order.Cents); err != nil {
+			return err
+		}
+		invoices = append(invoices, kgo.KeyStringRecord(order.ID, fmt.Sprintf("please pay %d cents", order.Cents)))
+	}
+	return session.ProduceSync(ctx, invoices...).FirstErr()
+}
