@@ -60,6 +60,9 @@ func (b *Broker) startScenario(ctx context.Context, text []byte) error {
 	if err != nil {
 		return err
 	}
+	if scenario.MayHaveLostLines(text) {
+		b.log.Warn("a comment may hide the rest of the scenario: curl -d @FILE removes the line ends, and --data-binary @FILE keeps them")
+	}
 	c := *b.config
 	c.topics, c.rules, c.expected = nil, nil, map[string]uint64{}
 	if err := c.apply(s); err != nil {

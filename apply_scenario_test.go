@@ -12,6 +12,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 )
 
 // TestScenarioConstants compares the values that a scenario file may have with the
@@ -118,5 +120,15 @@ func TestStartScenarioEndsHeldRequests(t *testing.T) {
 	}
 	if records, err := b.Records("orders"); len(records) != 0 || err != nil {
 		t.Errorf("got records %v (%v), want none", records, err)
+	}
+}
+
+func TestScenarioWithoutLineEnds(t *testing.T) {
+	core, logs := observer.New(zap.WarnLevel)
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Log(zap.New(core)))
+	call(t, b, "POST", "/scenario", "# chaos\ntopics: [orders]\n")
+	call(t, b, "POST", "/scenario", "# chaostopics: [orders]")
+	if got := logs.All(); len(got) != 1 || !strings.Contains(got[0].Message, "--data-binary") {
+		t.Errorf("got the warnings %v", got)
 	}
 }

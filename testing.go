@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -112,7 +113,7 @@ func (b *Broker) failureReport() string {
 		events = events[n:]
 	}
 	for _, e := range events {
-		fmt.Fprintf(&s, "  %s\n", e)
+		fmt.Fprintf(&s, "  %s\n", text.Printable(e.String()))
 	}
 	return strings.TrimRight(s.String(), "\n")
 }

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 )
@@ -69,11 +70,11 @@ func (c *client) listEvents(cmd *cobra.Command, path string) error {
 // printLine prints a value as a line of text or JSON.
 func (c *client) printLine(w io.Writer, v fmt.Stringer) error {
 	if c.output == outputJSON {
-		e := json.NewEncoder(w)
+		e := json.NewEncoder(text.JSONWriter{Writer: w})
 		e.SetEscapeHTML(false)
 		return e.Encode(v)
 	}
-	_, err := fmt.Fprintln(w, shorten(v.String(), columns(w)))
+	_, err := fmt.Fprintln(w, shorten(text.Printable(v.String()), columns(w)))
 	return err
 }
 

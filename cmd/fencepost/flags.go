@@ -17,6 +17,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/spf13/cobra"
@@ -350,5 +351,5 @@ func newLog(w io.Writer, level, format string) (*zap.Logger, error) {
 	if format == "json" {
 		encoder = zapcore.NewJSONEncoder(c)
 	}
-	return zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(w)), l)), nil
+	return zap.New(zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(text.JSONWriter{Writer: w})), l)), nil
 }

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"syscall"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/spf13/cobra"
@@ -45,7 +47,16 @@ func (c *client) resolve() error {
 		c.base = "http://" + c.base
 	}
 	c.base = strings.TrimSuffix(c.base, "/")
+	if u, err := url.Parse(c.base); strings.Contains(c.base, "@") && (err != nil || u.User == nil) {
+		return fmt.Errorf("invalid --http %q: want http://USER:PASSWORD@HOST:PORT, with %%2F for a / in the password, and so on", c.withoutPassword())
+	}
 	return nil
+}
+
+// withoutPassword returns the address of the broker for an error.
+func (c *client) withoutPassword() string {
+	scheme, rest, _ := strings.Cut(c.base, "://")
+	return scheme + "://" + rest[strings.LastIndex(rest, "@")+1:]
 }
 
 // An unreachableError means that the broker does not respond.
@@ -67,7 +78,7 @@ func (e *unreachableError) Unwrap() error { return e.err }
 func (c *client) do(ctx context.Context, method, path, accept string, body []byte) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
 	if err != nil {
-		return nil, fmt.Errorf("invalid --http %q: %w", c.base, err)
+		return nil, fmt.Errorf("invalid --http %q: %w", c.withoutPassword(), err)
 	}
 	req.Header.Set("Accept", accept)
 	if body != nil {
@@ -75,7 +86,7 @@ func (c *client) do(ctx context.Context, method, path, accept string, body []byt
 	}
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return nil, &unreachableError{c.base, err}
+		return nil, &unreachableError{c.withoutPassword(), err}
 	}
 	if resp.StatusCode >= http.StatusBadRequest {
 		defer resp.Body.Close()
@@ -107,9 +118,9 @@ func (c *client) read(ctx context.Context, method, path string, body []byte) ([]
 	return io.ReadAll(resp.Body)
 }
 
-// printResponse sends a request and prints the response, as it is or formatted by text. It also
+// printResponse sends a request and prints the response, as it is or formatted by format. It also
 // returns the decoded response.
-func printResponse[T any](cmd *cobra.Command, c *client, method, path string, body []byte, text func(T) string) (v T, err error) {
+func printResponse[T any](cmd *cobra.Command, c *client, method, path string, body []byte, format func(T) string) (v T, err error) {
 	raw, err := c.read(cmd.Context(), method, path, body)
 	if err != nil {
 		return v, err
@@ -118,9 +129,9 @@ func printResponse[T any](cmd *cobra.Command, c *client, method, path string, bo
 		return v, err
 	}
 	if c.output == outputJSON {
-		_, err = cmd.OutOrStdout().Write(raw)
+		_, err = cmd.OutOrStdout().Write(text.PrintableJSON(raw))
 	} else {
-		_, err = io.WriteString(cmd.OutOrStdout(), text(v))
+		_, err = io.WriteString(cmd.OutOrStdout(), text.PrintableLines(format(v)))
 	}
 	return v, err
 }

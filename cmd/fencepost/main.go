@@ -16,6 +16,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/upstream"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
@@ -63,7 +64,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // describe returns two lines: what is wrong, and what to try.
 func describe(err error, cmd *cobra.Command) string {
-	return fmt.Sprintf("fencepost: %v\ntry: %s", err, suggestion(err, cmd))
+	return text.PrintableLines(fmt.Sprintf("fencepost: %v\ntry: %s", err, suggestion(err, cmd)))
 }
 
 // An exitCode is an error that ends the command without a message.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"io"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
 )
 
@@ -20,13 +21,13 @@ func (f *outputFlag) check() error {
 }
 
 // print prints a value as JSON, or its text.
-func (f *outputFlag) print(cmd *cobra.Command, v any, text string) error {
+func (f *outputFlag) print(cmd *cobra.Command, v any, lines string) error {
 	if err := f.check(); err != nil {
 		return err
 	}
 	if *f == outputJSON {
-		return json.NewEncoder(cmd.OutOrStdout()).Encode(v)
+		return json.NewEncoder(text.JSONWriter{Writer: cmd.OutOrStdout()}).Encode(v)
 	}
-	_, err := io.WriteString(cmd.OutOrStdout(), text)
+	_, err := io.WriteString(cmd.OutOrStdout(), text.PrintableLines(lines))
 	return err
 }

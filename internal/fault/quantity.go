@@ -21,7 +21,7 @@ var unitWords = map[string]string{
 
 var (
 	// A numberAndUnit is 5, 5s or 1.5 seconds.
-	numberAndUnit = regexp.MustCompile(`^([0-9]*\.?[0-9]+)\s*(\pL*)$`)
+	numberAndUnit = regexp.MustCompile(`^([0-9]*\.?[0-9]+)[\s\pZ]*(\pL*)$`)
 	// A number with commas between its thousands is 1,000 or 12,500,000, and then its unit or the rest of a range.
 	thousands = regexp.MustCompile(`^[1-9][0-9]{0,2}(,[0-9]{3})+($|[^0-9,])`)
 	// In a list, 1,500 is two numbers. But nobody writes the second of two numbers as 000 or 050.
@@ -56,7 +56,7 @@ func (p *parser) withUnit(t token) token {
 	if word := strings.ToLower(next.text); slices.Contains(allActions, word) || Suggest(word, phaseWords) != "" || findKey(word) != nil {
 		return t
 	}
-	t.text += " " + p.next().text
+	t.text = p.text[t.offset : p.next().offset+len(next.text)]
 	return t
 }
 

@@ -239,7 +239,7 @@ func writeFor(r *Rule) string {
 
 // parseChance parses a probability such as 0.3 or 30%.
 func parseChance(r *Rule, word string) error {
-	number, isPercent := strings.CutSuffix(strings.Replace(word, " percent", "%", 1), "%")
+	number, isPercent := strings.CutSuffix(strings.Replace(word, "percent", "%", 1), "%")
 	if isPercent {
 		number = strings.TrimSpace(number) + "e-2" // parsed as one number, so that 7% is exactly 0.07
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -32,7 +33,7 @@ func (c *Coordinator) listActiveLocked() string {
 	var ids []string
 	for id, g := range c.groups {
 		if g.state() != Empty {
-			ids = append(ids, id)
+			ids = append(ids, text.Printable(id))
 		}
 	}
 	if len(ids) == 0 {

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -30,7 +31,7 @@ func (r Record) String() string {
 		line += " key " + r.Key.readable()
 	}
 	for _, h := range r.Headers {
-		line += " " + h.Key + "=" + h.Value.readable()
+		line += " " + text.Printable(h.Key) + "=" + h.Value.readable()
 	}
 	return line + ": " + r.Value.readable()
 }

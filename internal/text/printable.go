@@ -1,8 +1,11 @@
 package text
 
 import (
+	"fmt"
+	"io"
 	"strconv"
 	"strings"
+	"unicode/utf16"
 	"unicode/utf8"
 )
 
@@ -31,4 +34,35 @@ func escape(s, keep string) string {
 		return s
 	}
 	return b.String() + s[done:]
+}
+
+// PrintableJSON is Printable for JSON: it writes the same characters as \u escapes, so the value stays the same.
+// Encoders of JSON escape only those below U+0020.
+func PrintableJSON(encoded []byte) []byte {
+	var escaped []byte
+	done := 0
+	for i, r := range string(encoded) {
+		if r < 0x7f || strconv.IsPrint(r) {
+			continue
+		}
+		escaped = append(escaped, encoded[done:i]...)
+		for _, unit := range utf16.AppendRune(nil, r) {
+			escaped = fmt.Appendf(escaped, `\u%04x`, unit)
+		}
+		done = i + utf8.RuneLen(r)
+	}
+	if done == 0 {
+		return encoded
+	}
+	return append(escaped, encoded[done:]...)
+}
+
+// A JSONWriter calls PrintableJSON before it writes. No write may end within a character.
+type JSONWriter struct{ io.Writer }
+
+func (w JSONWriter) Write(p []byte) (int, error) {
+	if _, err := w.Writer.Write(PrintableJSON(p)); err != nil {
+		return 0, err
+	}
+	return len(p), nil
 }

@@ -1,7 +1,9 @@
 package text
 
 import (
+	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -93,6 +95,18 @@ func TestPrintable(t *testing.T) {
 	}
 	if got := PrintableLines("a\r\n\tb\x1b\r"); got != "a\n\tb\\x1b\\r" {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestPrintableJSON(t *testing.T) {
+	const s = "ü\x1b\x7f\u009b\u202e\U000e0041🙂"
+	var out bytes.Buffer
+	var back string
+	if err := errors.Join(json.NewEncoder(JSONWriter{&out}).Encode(s), json.Unmarshal(out.Bytes(), &back)); err != nil || back != s {
+		t.Errorf("read back as %q, %v", back, err)
+	}
+	if want := `"ü\u001b\u007f\u009b\u202e\udb40\udc41🙂"` + "\n"; out.String() != want {
+		t.Errorf("got %s, want %s", &out, want)
 	}
 }
 

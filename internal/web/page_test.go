@@ -330,6 +330,10 @@ func testEscaping(t *testing.T, b *browser) {
 	if n := run[int](b, `return document.querySelectorAll("main img").length`); n != 0 {
 		t.Errorf("the page has %d images from the client id", n)
 	}
+	h.produce(batch{topic: "orders", first: 1, records: 1, client: "a\u202eb"})
+	b.await(rows + ` === 2`)
+	run[any](b, `document.querySelector("#batches details:not([open]) summary").click()`)
+	b.await(`document.body.textContent.includes("a\\u202eb") && !document.body.textContent.includes("\u202e")`)
 	checkConsole(t, b)
 }
 
