@@ -17,7 +17,6 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/simtest"
-	"go.uber.org/goleak"
 )
 
 const (
@@ -27,7 +26,7 @@ const (
 	seededBugHistories = 200 // that may be needed to find a seeded bug
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { simtest.Main(m) }
 
 // forEachSeed runs a history for each seed, and prints its problems with the command that repeats it.
 func forEachSeed(t *testing.T, run func(t *testing.T, seed uint64) (problems []string, plan string)) {

@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"go.uber.org/goleak"
 )
 
 var (
@@ -21,6 +23,12 @@ var (
 	first     = flag.Uint64("first", 1, "the first seed")
 	only      = flag.Uint64("seed", 0, "play only the history of this seed, 0 for all")
 )
+
+// Main runs the tests of a package, and fails if goroutines are left.
+func Main(m *testing.M) {
+	debug.SetGCPercent(800) // the heap is small, and each connection allocates buffers
+	goleak.VerifyTestMain(m)
+}
 
 // OneSeed reports whether a single history was asked for.
 func OneSeed() bool { return *only != 0 }

@@ -18,7 +18,6 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/simtest"
-	"go.uber.org/goleak"
 )
 
 var (
@@ -30,7 +29,7 @@ var (
 // usualHistories take some seconds.
 const usualHistories = 2000
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { simtest.Main(m) }
 
 // TestVerdicts plays histories of all kinds, and prints how often the verdict differs from the truth.
 func TestVerdicts(t *testing.T) { playAll(t, simtest.Count(usualHistories), drawAnyPlan) }
