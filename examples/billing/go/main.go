@@ -1,4 +1,5 @@
-// Billing writes a ledger row to SQLite and an invoice to Kafka for each order.
+// Billing writes a ledger row to PostgreSQL and an invoice to Kafka for each order. The variables PGHOST, PGUSER and so on
+// say where the server is.
 //
 //	billing [-wrong] DATABASE
 //
@@ -17,13 +18,13 @@ import (
 	"os"
 	"strings"
 
+	_ "github.com/lib/pq"
 	"github.com/twmb/franz-go/pkg/kgo"
-	_ "modernc.org/sqlite"
 )
 
 const (
-	insertAlways = `insert into ledger values (?1, ?2)`
-	insertOnce   = `insert into ledger select ?1, ?2 where not exists (select 1 from ledger where order_id = ?1)`
+	insertAlways = `insert into ledger values ($1, $2)`
+	insertOnce   = `insert into ledger select $1::text, $2::int where not exists (select 1 from ledger where order_id = $1)`
 )
 
 func main() {
@@ -37,7 +38,7 @@ func main() {
 }
 
 func run(ctx context.Context, database, insert string) error {
-	db, err := sql.Open("sqlite", database+"?_pragma=busy_timeout(5000)")
+	db, err := sql.Open("postgres", "dbname="+database)
 	if err != nil {
 		return err
 	}
