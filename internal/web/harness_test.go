@@ -86,8 +86,10 @@ func newHarnessWith(t testing.TB, o journal.Options) *harness {
 	h.journal = journal.New(h.faults, o)
 	h.server = New(Options{
 		Journal: h.journal, Faults: h.faults, Cluster: &testCluster{Broker: b, down: map[int]bool{}}, Seed: testSeed, Version: "v1.2.3", KafkaAddrs: []string{"127.0.0.1:9092"},
-		OnReset:     func() { h.faults.Reset(); h.journal.Reset() },
-		OnScenario:  func(_ context.Context, text []byte) error { return fmt.Errorf("a scenario of %d bytes", len(text)) },
+		OnReset: func() { h.faults.Reset(); h.journal.Reset() },
+		OnScenario: func(_ context.Context, _ string, text []byte) error {
+			return fmt.Errorf("a scenario of %d bytes", len(text))
+		},
 		Connections: func() (open, opened int64) { return 3, 7 }, Rebalance: b.Rebalance,
 		SetUser: func(string, string) {}, RemoveUser: func(name string) error { return fmt.Errorf("there is no user %q", name) },
 		Advertise: func(address string) error { return fmt.Errorf("invalid address %q", address) },

@@ -53,7 +53,7 @@ func (s *Server) routes() []route {
 		{"GET", "/topics", nil, s.listTopics},
 		{"GET", "/records/{topic}", []string{"committed", "partition", "offset", "limit", "contains"}, s.records},
 		{"POST", "/records/{topic}", nil, s.writeRecords},
-		{"POST", "/scenario", nil, s.startScenario},
+		{"POST", "/scenario", []string{"when"}, s.startScenario},
 		{"POST", "/reset", nil, s.reset},
 		{"GET", "/metrics", nil, s.metrics.serve},
 		{"GET", "/healthz", nil, s.healthz},

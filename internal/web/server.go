@@ -60,15 +60,15 @@ type Options struct {
 	Clients     Clients
 	Seed        uint64
 	Version     string
-	KafkaAddrs  []string                            // HOST:PORT
-	OnReset     func()                              // resets events and counters
-	OnScenario  func(context.Context, []byte) error // deletes everything, and sets up what a scenario file says
-	Finish      func(context.Context)               // waits for the last requests of clients that have ended; may be nil
-	Connections func() (open, opened int64)         // of Kafka clients; may be nil
-	Rebalance   func(group string) error            // fails if the consumer group has no members
-	Advertise   func(address string) error          // changes the address that Kafka clients get
-	HasPassword func(user, password string) bool    // nil if clients need not authenticate
-	SetUser     func(name, password string)         // changes the password of a Kafka user
+	KafkaAddrs  []string                                    // HOST:PORT
+	OnReset     func()                                      // resets events and counters
+	OnScenario  func(context.Context, string, []byte) error // serves POST /scenario, with its parameter when and its body
+	Finish      func(context.Context)                       // waits for the last requests of clients that have ended; may be nil
+	Connections func() (open, opened int64)                 // of Kafka clients; may be nil
+	Rebalance   func(group string) error                    // fails if the consumer group has no members
+	Advertise   func(address string) error                  // changes the address that Kafka clients get
+	HasPassword func(user, password string) bool            // nil if clients need not authenticate
+	SetUser     func(name, password string)                 // changes the password of a Kafka user
 	RemoveUser  func(name string) error
 	Topics      func() []Topic
 	Groups      func(context.Context) ([]Group, error)
@@ -158,19 +158,6 @@ func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) error {
 // advertise changes the address that Kafka clients get.
 func (s *Server) advertise(w http.ResponseWriter, r *http.Request) error {
 	if err := s.o.Advertise(r.URL.Query().Get("address")); err != nil {
-		return badRequest(err.Error(), "", "")
-	}
-	w.WriteHeader(http.StatusNoContent)
-	return nil
-}
-
-// startScenario gives the next test a fresh state.
-func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
-	body, err := readBody(w, r)
-	if err != nil {
-		return err
-	}
-	if err := s.o.OnScenario(r.Context(), body); err != nil {
 		return badRequest(err.Error(), "", "")
 	}
 	w.WriteHeader(http.StatusNoContent)

@@ -808,6 +808,14 @@ paths:
         Deletes all topics, records, committed offsets, fault rules, events and expected numbers of records, and starts
         brokers that are down. Then it creates what the body says: a scenario file as YAML or JSON. Without a body the
         broker is empty. Producers and consumers may stay connected.
+      parameters:
+        - name: when
+          in: query
+          description: |
+            Tells the broker when tests run. Topics that are created while no test runs are then emptied, and not deleted.
+            `after-test` empties all topics, and `after-suite` also deletes those of the tests; both take no body. `in-sweep` is
+            `before-test` for the broker of a sweep, whose fault rules, options and events stay.
+          schema: {type: string, enum: [before-test, after-test, after-suite, in-sweep]}
       requestBody:
         description: The Content-Type does not matter.
         content:

@@ -1,0 +1,37 @@
+package web
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/fault"
+)
+
+// Values of the parameter when of POST /scenario. Without it the broker does not know whether a test runs.
+const (
+	BeforeTest = "before-test"
+	AfterTest  = "after-test"
+	AfterSuite = "after-suite"
+	InSweep    = "in-sweep"
+)
+
+// startScenario gives the next test a fresh state.
+func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
+	when, known := r.URL.Query().Get("when"), []string{BeforeTest, AfterTest, AfterSuite, InSweep}
+	if r.URL.Query().Has("when") && !slices.Contains(known, when) {
+		return badRequest(fmt.Sprintf("invalid when %q", when), "one of "+shortList(known), fault.Suggest(when, known))
+	}
+	body, err := readBody(w, r)
+	if err != nil {
+		return err
+	}
+	if len(body) > 0 && (when == AfterTest || when == AfterSuite) {
+		return badRequest("unexpected body with when="+when, "none, because no test begins", "")
+	}
+	if err := s.o.OnScenario(r.Context(), when, body); err != nil {
+		return badRequest(err.Error(), "", "")
+	}
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
