@@ -1,9 +1,14 @@
 #!/usr/bin/env node
 'use strict'
 // The command fencepost.
-const { spawnSync } = require('node:child_process')
+const { spawn } = require('node:child_process')
+const { constants } = require('node:os')
 const { binary } = require('./index.js')
 
-const { error, status } = spawnSync(binary(), process.argv.slice(2), { stdio: 'inherit' })
-if (error) throw error
-process.exit(status ?? 1)
+const child = spawn(binary(), process.argv.slice(2), { stdio: 'inherit' })
+child.on('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal]))
+
+// A terminal sends Ctrl-C to the child, too.
+for (const signal of ['SIGTERM', 'SIGHUP', 'SIGINT']) {
+  process.on(signal, () => (signal === 'SIGINT' && process.stdin.isTTY) || child.kill(signal))
+}

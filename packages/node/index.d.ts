@@ -10,8 +10,10 @@ export interface Scenario {
   seed?: number
   /** What makes two records equal: `key`, `value`, `header=NAME` or `field=order.id`; for one topic `orders:key`. */
   identity?: string | string[]
-  /** With `at-least-once`, duplicates do not fail. */
-  expect?: 'exactly-once' | 'at-least-once'
+  /** With `at-least-once`, duplicates do not fail. With `nothing`, withFencepost does not check at the end of the test. */
+  expect?: 'exactly-once' | 'at-least-once' | 'nothing'
+  /** Whether a doubt fails the check. Otherwise it is a warning. */
+  strict?: boolean
   /** Topics that are not judged, such as `*-changelog`. */
   ignore?: string | string[]
   'unknown-producer'?: 'reject' | 'accept'
@@ -30,6 +32,51 @@ export interface Topic {
   records?: number
 }
 
+/** A record to write. Bytes stay as they are, a string is UTF-8, null is null, and everything else becomes JSON. */
+export interface NewRecord {
+  value: unknown
+  key?: unknown
+  headers?: Record<string, unknown>
+  /** Without it the key decides. */
+  partition?: number
+}
+
+export interface StoredRecord {
+  key: Buffer | null
+  value: Buffer | null
+  headers: { key: string; value: Buffer | null }[]
+  partition: number
+  offset: number
+  /** Returns the value, parsed as JSON. */
+  json(): any
+}
+
+/** The flags of `fencepost sweep`, see docs/services.md. */
+export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed' | 'identity' | 'strict' | 'ignore' | 'flags'> {
+  /** For each topic the name of a file, or values as in NewRecord. */
+  input?: Record<string, string | unknown[]>
+  /** The JSON field of a value that is its key. */
+  inputKey?: string
+  /** A command line that prints one line for each effect outside Kafka. */
+  effects?: string
+  /** A command line that runs before each run. */
+  setup?: string
+  expect?: 'exactly-once' | 'at-least-once'
+  /** Whether the program does not end by itself. */
+  service?: boolean
+  /** Topics such as `orders:3`. */
+  topics?: string[]
+  /** Patterns of the cells to run, such as `kill`. */
+  only?: string | string[]
+  /** The directory in which the commands run. */
+  cwd?: string
+  /** Ends the sweep. */
+  signal?: AbortSignal
+}
+
+/** Runs a program once for each kind of fault, and rejects with the report if one breaks it. Returns the report. */
+export function sweep(command: string[], options?: SweepOptions): Promise<string>
+
 /**
  * Returns a function for `test()` of any test runner. It runs the test with a broker that has only the topics and faults of the
  * scenario. Then the test fails unless every record was written exactly once and every fault rule fired.
@@ -39,13 +86,15 @@ export function withFencepost<Context extends unknown[]>(
   test: (broker: Fencepost, ...context: Context) => unknown,
 ): (...context: Context) => Promise<void>
 
-/** A running broker. It ends with this process, even if this process is killed. */
+/** A running broker. It ends with this process, even if this process is killed. Under `fencepost sweep` it is that of the sweep. */
 export class Fencepost {
   private constructor()
   static start(options?: Pick<Options, 'brokers' | 'seed' | 'flags'>): Promise<Fencepost>
 
   /** The address for Kafka clients. */
   readonly bootstrapServers: string
+  /** The same as a list, as kafkajs takes it. */
+  readonly brokers: string[]
   /** The URL of the web page and of the HTTP API. */
   readonly http: string
   /** The file of the CA certificate, if the broker has the flag `--tls=auto`. */
@@ -57,12 +106,32 @@ export class Fencepost {
   reset(scenario?: Scenario): Promise<void>
   /**
    * Rejects unless every record was written exactly once and every fault rule has fired. A client may take as long as `wait`,
-   * 5s by default, to send a record again.
+   * 5s by default, to send a record again. All waits end before the timeout of a test in Jest or Vitest.
    */
   check(options?: { wait?: string }): Promise<void>
   addFault(rule: string): Promise<void>
   /** Waits until a fault rule, given by its name or text, has fired. */
   waitFired(rule: string, options?: { times?: number; wait?: string }): Promise<void>
+  /** Lets the requests continue that wait because of a fault rule with the action `hold`. */
+  release(rule: string): Promise<void>
+
+  /** Writes records. No fault rule applies to them, and the verdict does not count them. */
+  write(topic: string, ...records: NewRecord[]): Promise<void>
+  /** Returns the records of a topic by partition and offset, without those of aborted and open transactions. */
+  records(topic: string): Promise<StoredRecord[]>
+  /** Waits until a topic has at least so many records, and returns all of them. */
+  waitRecords(topic: string, count: number, options?: { wait?: string }): Promise<StoredRecord[]>
+  /** Waits until a consumer group has at least so many members, and they have all partitions of their topics. */
+  waitAssigned(group: string, options?: { members?: number; wait?: string }): Promise<void>
+  /** Waits until a consumer group has committed its offsets past the last record of a topic. */
+  waitConsumed(group: string, topic: string, options?: { wait?: string }): Promise<void>
+  /** Removes members from a consumer group, as if their sessions had ended. The default is all that are not static. */
+  removeMembers(group: string, ...members: string[]): Promise<void>
+  rebalance(group: string): Promise<void>
+  /** Crashes a broker. The first has the id 1. */
+  crashBroker(id: number): Promise<void>
+  startBroker(id: number): Promise<void>
+
   /** Sends a request to the HTTP API, see docs/http.md. Returns the JSON of the response. */
   request(method: string, path: string, body?: string): Promise<any>
   /** Ends the broker. */

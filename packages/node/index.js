@@ -4,6 +4,9 @@ const { once } = require('node:events')
 const http = require('node:http')
 const { createInterface } = require('node:readline')
 const { text } = require('node:stream/consumers')
+const { encode, StoredRecord } = require('./records.js')
+const { deadline, now, sourceWithoutBroker } = require('./runner.js')
+const { runSweep } = require('./sweep.js')
 
 // binary returns the path of the fencepost command. The environment variable FENCEPOST_BINARY overrides it.
 function binary() {
@@ -16,12 +19,38 @@ function binary() {
   }
 }
 
+// The time at which the test that has a broker must stop waiting, by broker.
+const deadlines = new WeakMap()
+
+// Brokers whose scenario has expect: 'nothing'.
+const unchecked = new WeakSet()
+
+const units = { ms: 1, s: 1000, m: 60_000 }
+
+// limit returns a duration such as 5s, or a shorter one if the test would time out first.
+function limit(broker, wait) {
+  const [, number, unit] = /^([\d.]+)(ms|s|m)$/.exec(wait) ?? []
+  const left = Math.max(1, Math.floor((deadlines.get(broker) ?? Infinity) - now()))
+  return left < number * units[unit] ? `${left}ms` : wait
+}
+
+// hint returns a line for an error after a wait that limit has shortened.
+function hint(broker, wait, limited) {
+  const shortened = limited !== wait && now() >= deadlines.get(broker) - 50
+  return shortened ? `the timeout of the test left ${limited} to wait, instead of ${wait}` : ''
+}
+
 class Fencepost {
-  #process
+  #process // undefined under a sweep
   #ended
 
   // start starts a broker. It ends with this process, even if this process is killed.
   static async start({ brokers, seed, flags = [] } = {}) {
+    const { env } = process
+    if (env.FENCEPOST_CELL && env.FENCEPOST_HTTP) {
+      const ofSweep = { bootstrapServers: env.KAFKA_BOOTSTRAP_SERVERS, http: env.FENCEPOST_HTTP, caFile: env.KAFKA_SSL_CA_LOCATION }
+      return Object.assign(new Fencepost(), ofSweep, { checkFailed: false })
+    }
     const args = ['--ready', 'json', '--exit-on-eof', '--log-level', 'warn', ...flags]
     if (brokers !== undefined) args.push(`--brokers=${brokers}`)
     if (seed !== undefined) args.push(`--seed=${seed}`)
@@ -47,16 +76,83 @@ class Fencepost {
     return broker
   }
 
+  get brokers() {
+    return this.bootstrapServers.split(',')
+  }
+
   async reset(scenario = {}) {
-    await this.request('POST', '/scenario', JSON.stringify(scenario))
+    await this.request('POST', this.#process ? '/scenario' : '/scenario?when=in-sweep', JSON.stringify(scenario))
     this.checkFailed = false
+    unchecked[scenario.expect === 'nothing' ? 'add' : 'delete'](this)
   }
 
   async check({ wait = '5s' } = {}) {
-    const verdict = await this.request('GET', `/verdict?wait=${wait}&final=true`)
-    if (verdict.ok) return
-    this.checkFailed = true
-    throw new Error(verdict.text)
+    if (!this.#process) return // the sweep judges the run
+    const limited = limit(this, wait)
+    const verdict = await this.request('GET', `/verdict?wait=${limited}&final=true`)
+    if (!verdict.ok) {
+      this.checkFailed = true
+      throw new Error(verdict.text + hint(this, wait, limited))
+    }
+    for (const { topic, doubts } of verdict.topics) {
+      for (const doubt of doubts) console.warn(`fencepost: ${topic}: ${doubt.text}; decided by ${doubt.decided_by}`)
+    }
+  }
+
+  async write(topic, ...records) {
+    const encoded = records.map((record) => {
+      if (record?.value === undefined) throw new TypeError("a record has no value: want { key: 'o-1', value: 'an order' }")
+      const headers = Object.entries(record.headers ?? {}).map(([key, value]) => ({ key, value: encode(value) }))
+      return { ...record, key: encode(record.key), value: encode(record.value), headers }
+    })
+    await this.request('POST', `/records/${encodeURIComponent(topic)}`, JSON.stringify(encoded))
+  }
+
+  async records(topic) {
+    const all = await this.request('GET', `/records/${encodeURIComponent(topic)}?committed=true`)
+    return all.map((record) => new StoredRecord(record))
+  }
+
+  async waitRecords(topic, count, { wait = '30s' } = {}) {
+    await this.#wait(`/wait/records?${new URLSearchParams({ topic, count })}&timeout=`, wait)
+    return this.records(topic)
+  }
+
+  async waitAssigned(group, { members = 1, wait = '30s' } = {}) {
+    await this.#wait(`/wait/assigned?${new URLSearchParams({ group, members })}&timeout=`, wait)
+  }
+
+  async waitConsumed(group, topic, { wait = '30s' } = {}) {
+    await this.#wait(`/wait/consumed?${new URLSearchParams({ group, topic })}&timeout=`, wait)
+  }
+
+  // #wait sends a request whose path ends with the parameter for the duration.
+  async #wait(path, wait) {
+    const limited = limit(this, wait)
+    await this.request('GET', path + limited).catch((error) => {
+      const why = hint(this, wait, limited)
+      throw why ? new Error(`${error.message}\n${why}`) : error
+    })
+  }
+
+  async removeMembers(group, ...members) {
+    await this.request('DELETE', `/groups/${encodeURIComponent(group)}/members?${new URLSearchParams(members.map((id) => ['member', id]))}`)
+  }
+
+  async rebalance(group) {
+    await this.request('POST', `/rebalance?${new URLSearchParams({ group })}`)
+  }
+
+  async crashBroker(id) {
+    await this.request('POST', `/brokers/${id}/crash`)
+  }
+
+  async startBroker(id) {
+    await this.request('POST', `/brokers/${id}/start`)
+  }
+
+  async release(rule) {
+    await this.request('POST', `/faults/${encodeURIComponent(rule)}/release`)
   }
 
   async addFault(rule) {
@@ -64,7 +160,7 @@ class Fencepost {
   }
 
   async waitFired(rule, { times = 1, wait = '30s' } = {}) {
-    await this.request('GET', `/faults/${encodeURIComponent(rule)}?fired=${times}&wait=${wait}`)
+    await this.#wait(`/faults/${encodeURIComponent(rule)}?fired=${times}&wait=`, wait)
   }
 
   async request(method, path, body) {
@@ -80,6 +176,7 @@ class Fencepost {
   }
 
   async close() {
+    if (!this.#process) return
     this.#process.ref()
     this.#process.stdin.end()
     await this.#ended
@@ -98,20 +195,27 @@ function withFencepost({ flags, ...scenario }, test) {
   // Jest loads this module again for each test file, in a process that goes on.
   globalThis.afterAll?.(closeIdle)
 
-  return async (...context) => {
+  const run = async (...context) => {
+    const until = deadline(context)
     const { brokers, seed } = scenario
     const key = JSON.stringify([brokers, seed, flags]) // these cannot change
     const found = idle.findIndex((entry) => entry.key === key)
     const broker = found < 0 ? await Fencepost.start({ brokers, seed, flags }) : idle.splice(found, 1)[0].broker
+    deadlines.set(broker, until)
     try {
       await broker.reset(scenario)
       await test(broker, ...context)
-      if (!broker.checkFailed) await broker.check()
+      if (!broker.checkFailed && !unchecked.has(broker)) await broker.check()
     } finally {
       const running = await broker.request('GET', '/healthz').catch(() => false) // the test may have ended it
       if (running) idle.push({ key, broker })
     }
   }
+  return Object.assign(run, { toString: () => sourceWithoutBroker(test) })
 }
 
-module.exports = { Fencepost, withFencepost, binary }
+async function sweep(command, options = {}) {
+  return runSweep(binary(), command, options)
+}
+
+module.exports = { Fencepost, withFencepost, sweep, binary }

@@ -4,7 +4,9 @@ FENCEPOST_VERSION is the version of the wheel, and FENCEPOST_PLATFORM a key of T
 """
 
 import os
+import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
@@ -25,9 +27,15 @@ class BinaryHook(BuildHookInterface):
     def initialize(self, version, build_data):
         if version == "editable":
             return  # it runs the binary in FENCEPOST_BINARY
+        for tool, name in ("go", "Go 1.26 (https://go.dev/dl)"), ("bash", "bash"):
+            if not shutil.which(tool):
+                sys.exit(f"fencepost is built from source, which needs {name}: there is no {tool} on the PATH")
         repository = Path(self.root).parent.parent
         command = ["bash", "packages/binaries", *os.environ.get("FENCEPOST_PLATFORM", "").split()]
-        binary = repository / subprocess.check_output(command, cwd=repository, text=True).strip()
+        build = subprocess.run(command, cwd=repository, text=True, stdout=subprocess.PIPE)
+        if build.returncode != 0:
+            sys.exit("fencepost cannot be compiled: see the error above")
+        binary = repository / build.stdout.strip()
         build_data["tag"] = "py3-none-" + TAGS[binary.parent.name]
         build_data["force_include"][str(binary)] = f"fencepost/bin/{binary.name}"
         build_data["force_include"][str(repository / "LICENSE")] = "fencepost/LICENSE"

@@ -7,21 +7,30 @@ import http.client
 import json
 import os
 import subprocess
-from collections.abc import Iterable, Iterator
+import warnings
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
-__all__ = ["Fencepost", "FencepostError", "run"]
+from fencepost import _records
+from fencepost._records import Record
+from fencepost._sweep import sweep
+
+__all__ = ["Fencepost", "FencepostError", "FencepostWarning", "Record", "run", "sweep"]
 
 
 class FencepostError(Exception):
     """The broker did not start, rejected a request or does not respond."""
 
 
+class FencepostWarning(UserWarning):
+    """The verdict has passed, and has a doubt."""
+
+
 @contextlib.contextmanager
 def run(*faults: str, flags: Iterable[str] = (), **scenario: Any) -> Iterator[Fencepost]:
-    """Runs a broker for a with statement, and then calls check().
+    """Runs a broker for a with statement, and then calls check(), unless expect is "nothing".
 
     The arguments are the fault rules, further flags of the command such as ["--tls=auto"], and the other keys of a scenario file,
     such as topics=["orders:3"].
@@ -29,12 +38,14 @@ def run(*faults: str, flags: Iterable[str] = (), **scenario: Any) -> Iterator[Fe
     with contextlib.closing(Fencepost(scenario.get("brokers"), scenario.get("seed"), flags)) as broker:
         broker.reset(*faults, **scenario)
         yield broker
-        if not broker.check_failed:
-            broker.check()
+        broker._check_at_end()
 
 
 class Fencepost:
-    """A running broker. It ends with this process, even if this process is killed."""
+    """A running broker. It ends with this process, even if this process is killed.
+
+    Under the command `fencepost sweep` it is the broker of the sweep, with the sweep's number of brokers, seed and flags.
+    """
 
     bootstrap_servers: str
     """The address for Kafka clients."""
@@ -49,6 +60,14 @@ class Fencepost:
     """Whether check() has failed since the last reset()."""
 
     def __init__(self, brokers: int | None = None, seed: int | None = None, flags: Iterable[str] = ()) -> None:
+        self.check_failed = self._expects_nothing = False
+        self._in_sweep = bool(os.environ.get("FENCEPOST_CELL") and os.environ.get("FENCEPOST_HTTP"))
+        if self._in_sweep:
+            if os.environ.get("PYTEST_XDIST_WORKER"):
+                raise FencepostError("under a sweep all tests have one broker, so they cannot run at the same time: use pytest -n 0")
+            self.bootstrap_servers, self.http = os.environ["KAFKA_BOOTSTRAP_SERVERS"], os.environ["FENCEPOST_HTTP"]
+            self.ca_file = os.environ.get("KAFKA_SSL_CA_LOCATION")
+            return
         command = [binary(), "--ready", "json", "--exit-on-eof", "--log-level", "warn"]
         command += [f"--{flag}={value}" for flag, value in (("brokers", brokers), ("seed", seed)) if value is not None]
         command += flags
@@ -59,24 +78,88 @@ class Fencepost:
             self.close()
             raise FencepostError(ready["error"])
         self.bootstrap_servers, self.http, self.ca_file = ready["bootstrap_servers"], ready["http"], ready.get("ca_file")
-        self.check_failed = False
 
     def reset(self, *faults: str, **scenario: Any) -> None:
         """Deletes all records and fault rules, and sets up new ones. The arguments are those of run() without flags."""
         keys = {key.replace("_", "-"): value for key, value in scenario.items()}
-        self.request("POST", "/scenario", json.dumps({**keys, "faults": faults}))
-        self.check_failed = False
+        self.request("POST", "/scenario?when=in-sweep" if self._in_sweep else "/scenario", json.dumps({**keys, "faults": faults}))
+        self.check_failed, self._expects_nothing = False, keys.get("expect") == "nothing"
 
     def check(self, wait: float = 5) -> None:
         """Raises an AssertionError unless every record was written exactly once and every fault rule has fired.
 
-        A client may take `wait` seconds to send a record again.
+        A client may take `wait` seconds to send a record again. A doubt is a FencepostWarning. Under a sweep it does nothing,
+        because the sweep judges the run.
         """
         __tracebackhide__ = True
+        if self._in_sweep:
+            return
         verdict = self.request("GET", f"/verdict?wait={wait}s&final=true")
         if not verdict["ok"]:
             self.check_failed = True
             raise AssertionError(verdict["text"])
+        for topic in verdict["topics"]:
+            for doubt in topic["doubts"]:
+                warnings.warn(f"{topic['topic']}: {doubt['text']}; decided by {doubt['decided_by']}", FencepostWarning, stacklevel=2)
+
+    def _check_at_end(self) -> None:
+        __tracebackhide__ = True
+        if not self.check_failed and not self._expects_nothing:
+            self.check()
+
+    def write(
+        self, topic: str, *values: object, key: object = None, headers: Mapping[str, object] | None = None, partition: int | None = None
+    ) -> None:
+        """Writes one record for each value. No fault rule applies to them, and the verdict does not count them.
+
+        Bytes stay as they are, a str is UTF-8, None is null, and everything else becomes JSON. Without a partition the key decides.
+        """
+        common = {
+            "key": _records.encode(key),
+            "headers": [{"key": name, "value": _records.encode(value)} for name, value in (headers or {}).items()],
+            "partition": partition,
+        }
+        self.request("POST", f"/records/{quote(topic, safe='')}", json.dumps([{**common, "value": _records.encode(v)} for v in values]))
+
+    def records(self, topic: str) -> list[Record]:
+        """Returns the records of a topic by partition and offset, without those of aborted and open transactions."""
+        return [_records.parse(r) for r in self.request("GET", f"/records/{quote(topic, safe='')}?committed=true")]
+
+    def wait_records(self, topic: str, count: int, timeout: float = 30) -> list[Record]:
+        """Waits until a topic has at least so many records, and returns all of them."""
+        self._wait("records", timeout, topic=topic, count=count)
+        return self.records(topic)
+
+    def wait_assigned(self, group: str, members: int = 1, timeout: float = 30) -> None:
+        """Waits until a consumer group has at least so many members, and they have all partitions of their topics."""
+        self._wait("assigned", timeout, group=group, members=members)
+
+    def wait_consumed(self, group: str, topic: str, timeout: float = 30) -> None:
+        """Waits until a consumer group has committed its offsets past the last record of a topic."""
+        self._wait("consumed", timeout, group=group, topic=topic)
+
+    def _wait(self, condition: str, timeout: float, **query: object) -> None:
+        self.request("GET", f"/wait/{condition}?{urlencode(query)}&timeout={timeout}s", timeout=timeout + 10)
+
+    def remove_members(self, group: str, *members: str) -> None:
+        """Removes members from a consumer group, as if their sessions had ended. The default is all that are not static."""
+        self.request("DELETE", f"/groups/{quote(group, safe='')}/members?{urlencode({'member': members}, doseq=True)}")
+
+    def rebalance(self, group: str) -> None:
+        """Makes a consumer group rebalance."""
+        self.request("POST", f"/rebalance?{urlencode({'group': group})}")
+
+    def crash_broker(self, broker: int) -> None:
+        """Crashes a broker. The first has the id 1."""
+        self.request("POST", f"/brokers/{broker}/crash")
+
+    def start_broker(self, broker: int) -> None:
+        """Starts a broker that is down."""
+        self.request("POST", f"/brokers/{broker}/start")
+
+    def release(self, rule: str) -> None:
+        """Lets the requests continue that wait because of a fault rule with the action hold."""
+        self.request("POST", f"/faults/{quote(rule, safe='')}/release")
 
     def add_fault(self, rule: str) -> None:
         """Adds a fault rule."""
@@ -102,10 +185,14 @@ class Fencepost:
 
     def has_ended(self) -> bool:
         """Reports whether the broker has ended, for example because it was killed."""
-        return self._process.poll() is not None
+        return not self._in_sweep and self._process.poll() is not None
 
     def close(self) -> None:
         """Ends the broker."""
+        if self._in_sweep:
+            return
+        if os.name != "nt":
+            self._process.terminate()  # a forked child may keep standard input open
         self._process.communicate()  # closes standard input
 
 

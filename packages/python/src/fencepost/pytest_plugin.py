@@ -16,7 +16,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
         "fencepost(*faults, topics=[], flags=[], **scenario): run the test with a Kafka broker that has these fault rules and topics, "
-        "and fail it unless every record was written exactly once and every rule fired",
+        "and fail it unless every record was written exactly once and every rule fired; expect, strict, ignore and identity change the check",
     )
 
 
@@ -60,7 +60,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, Any]:
         result = yield
     except (Exception, pytest.fail.Exception):
         broker = item.stash.get(BROKER, None)
-        if broker and not broker.check_failed:
+        if broker and not broker.check_failed and not broker._in_sweep:
             try:
                 report = broker.request("GET", "/verdict?final=true")["text"]
             except FencepostError as e:
@@ -68,9 +68,9 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, Any]:
             item.add_report_section("call", "fencepost", report)
         raise
     broker = item.stash.get(BROKER, None)
-    if broker and not broker.check_failed:
+    if broker:
         try:
-            broker.check()
+            broker._check_at_end()
         except (AssertionError, FencepostError) as e:
             raise pytest.fail.Exception(str(e), pytrace=False) from None
     return result

@@ -1,0 +1,62 @@
+'use strict'
+// Runs the command fencepost sweep for a test.
+const { spawn } = require('node:child_process')
+const { once } = require('node:events')
+const fs = require('node:fs')
+const os = require('node:os')
+const path = require('node:path')
+const { text } = require('node:stream/consumers')
+const { encode } = require('./records.js')
+
+/** @type {Record<string, string>} Options that are keys of a scenario, and their flags. */
+const flagNames = { topics: 'topic', faults: 'fault' }
+
+/**
+ * @param {Record<string, unknown>} options
+ * @returns {string[]}
+ */
+function flagsOf(options) {
+  return Object.entries(options).flatMap(([name, values]) => {
+    const flag = flagNames[name] ?? name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
+    return [values ?? []].flat().map((value) => `--${flag}=${value}`)
+  })
+}
+
+/**
+ * Returns the name of a file with the values.
+ * @param {string | unknown[]} values
+ * @param {string} file
+ * @returns {string}
+ */
+function inputFile(values, file) {
+  if (typeof values === 'string') return values
+  if (!Array.isArray(values)) throw new TypeError('invalid input of a topic: want an array of values, or the name of a file')
+  // With all these fields a line is a whole record, whose value may have any bytes.
+  fs.writeFileSync(file, values.map((value) => `${JSON.stringify({ partition: -1, offset: 0, time: null, value: encode(value) })}\n`).join(''))
+  return file
+}
+
+/**
+ * @param {string} binary
+ * @param {string[]} command
+ * @param {import('./index.js').SweepOptions} options
+ * @returns {Promise<string>}
+ */
+async function runSweep(binary, command, { input = {}, cwd, signal, flags = [], ...options }) {
+  if (!Array.isArray(command)) throw new TypeError("invalid command: want an array, such as ['node', 'billing.js']")
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'fencepost-input-'))
+  let keep = false
+  try {
+    const inputs = Object.entries(input).map(([topic, values], n) => `${topic}=${inputFile(values, path.join(folder, `${n}.jsonl`))}`)
+    // Standard input stays open, so that the sweep ends with this process.
+    const child = spawn(binary, ['sweep', '--exit-on-eof', ...flagsOf({ input: inputs, ...options }), ...flags, '--', ...command], { cwd, signal })
+    const [[code], report, errors] = await Promise.all([once(child, 'close'), text(child.stdout), text(child.stderr)])
+    if (code === 0) return report
+    keep = code === 1 && fs.readdirSync(folder).length > 0 // the report has commands that need the files
+    throw new Error((code === 1 && report) || errors.trim() || `fencepost sweep ended with exit code ${code}`)
+  } finally {
+    if (!keep) fs.rmSync(folder, { recursive: true })
+  }
+}
+
+module.exports = { runSweep }

@@ -1,0 +1,86 @@
+"""Runs the command fencepost sweep for a test."""
+
+from __future__ import annotations
+
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+
+import fencepost
+from fencepost._records import encode
+
+# Keywords that are keys of a scenario, and their flags.
+FLAGS = {"topics": "topic", "faults": "fault"}
+
+
+def sweep(
+    command: str | Sequence[str | os.PathLike[str]],
+    *,
+    input: Mapping[str, str | os.PathLike[str] | Iterable[object]] | None = None,
+    effects: str | None = None,
+    expect: str | None = None,
+    cwd: str | os.PathLike[str] | None = None,
+    flags: Iterable[str] = (),
+    **options: object,
+) -> str:
+    """Runs a program once for each kind of fault, and raises an AssertionError with the report if one breaks it. Returns the report.
+
+    `input` has for each topic a file, or values as in Fencepost.write. `effects` is a command line that prints one line for each
+    effect outside Kafka. `expect` is "exactly-once" or "at-least-once". Every other flag of `fencepost sweep` is a keyword, too:
+    only=["kill"], input_key="id", strict=True, or timeout=90 in seconds.
+    """
+    __tracebackhide__ = True
+    program = shlex.split(command) if isinstance(command, str) else [os.fspath(word) for word in command]
+    folder = Path(tempfile.mkdtemp(prefix="fencepost-input-"))
+    code = None
+    try:
+        inputs = [f"{topic}={input_file(values, folder / f'{n}.jsonl')}" for n, (topic, values) in enumerate((input or {}).items())]
+        args = flags_of({"input": inputs, "effects": effects, "expect": expect, **options})
+        code, report, errors = run([fencepost.binary(), "sweep", "--exit-on-eof", *args, *flags, "--", *program], cwd)
+    finally:
+        if code != 1 or not any(folder.iterdir()):  # otherwise the report has commands that need the files
+            shutil.rmtree(folder)
+    if code == 0:
+        return report
+    if code == 1:
+        raise AssertionError(report or errors)
+    raise fencepost.FencepostError(errors.strip() or f"fencepost sweep ended with exit code {code}")
+
+
+def input_file(values: str | os.PathLike[str] | Iterable[object], file: Path) -> str:
+    """Returns the name of a file with the values."""
+    if isinstance(values, (str, os.PathLike)):
+        return os.fspath(values)
+    if isinstance(values, (bytes, Mapping)):
+        raise TypeError(f"the input of a topic is one {type(values).__name__}: want a list of values, or the name of a file")
+    # With all these fields a line is a whole record, whose value may have any bytes.
+    file.write_text("".join(json.dumps({"partition": -1, "offset": 0, "time": None, "value": encode(v)}) + "\n" for v in values))
+    return str(file)
+
+
+def flags_of(options: Mapping[str, object]) -> list[str]:
+    flags = []
+    for name, values in options.items():
+        for value in values if isinstance(values, (list, tuple)) else [values]:
+            if isinstance(value, bool):
+                value = str(value).lower()
+            elif name in ("timeout", "delay") and isinstance(value, (int, float)):
+                value = f"{value}s"
+            if value is not None:
+                flags.append(f"--{FLAGS.get(name, name).replace('_', '-')}={value}")
+    return flags
+
+
+def run(command: list[str], cwd: str | os.PathLike[str] | None) -> tuple[int, str, str]:
+    """Returns the exit code, standard output and standard error. Standard input stays open, so that the command ends with this process."""
+    with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
+        with subprocess.Popen(command, cwd=cwd, stdin=subprocess.PIPE, stdout=stdout, stderr=stderr) as process:
+            code = process.wait()
+        stdout.seek(0)
+        stderr.seek(0)
+        return code, stdout.read().decode(errors="replace"), stderr.read().decode(errors="replace")
