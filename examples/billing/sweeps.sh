@@ -19,4 +19,7 @@ sweep_ends() {
 sweep_fails() { sweep_ends 1 "$@"; }
 
 # sweep_passes ARG... wants none.
-sweep_passes() { sweep_ends 0 . "$@"; }
+sweep_passes() { sweep_ends 0 '^0 of [1-9][0-9]* cells break' "$@"; }
+
+# names_order OUTCOME prints the regular expression for a finding that names a record of orders.jsonl.
+names_order() { printf '^ +%s +orders "o-[0-9]{2}"' "$1"; }
