@@ -129,16 +129,25 @@ func (f *fields) record(entry string) (r readback.Record, err error) {
 
 func (f *fields) timestamp() (t time.Time, err error) {
 	switch {
-	case f.Time != nil:
-		if t.UnmarshalJSON(f.Time) != nil {
-			return t, errors.New(`want a time such as "2026-01-02T03:04:05Z"`)
-		}
+	case !isNull(f.Time):
+		return parseTime(f.Time)
 	case f.Millis != nil && *f.Millis >= 0: // kcat prints -1 for none
 		if t = time.UnixMilli(*f.Millis); t.Year() > 9999 {
 			return t, errors.New("want milliseconds since 1970")
 		}
 	}
 	return t, nil
+}
+
+// parseTime parses RFC 3339, also as Python, Java and SQL write it. Without a zone a time is ambiguous.
+func parseTime(raw json.RawMessage) (t time.Time, err error) {
+	s := strings.Replace(strings.Trim(string(raw), `"`), " ", "T", 1)
+	for _, zone := range []string{"Z07:00", "Z0700", "Z07"} {
+		if t, err = time.Parse("2006-01-02T15:04:05"+zone, s); err == nil {
+			return t, nil
+		}
+	}
+	return t, errors.New(`want a time with its zone, such as "2026-01-02T03:04:05Z"`)
 }
 
 var errHeaders = errors.New(`want {"id": "1"} or [{"key": "id", "value": "1"}]`)

@@ -12,8 +12,10 @@
 package recordfile
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -71,6 +73,9 @@ func Parse(data []byte, keyField string) (*File, error) {
 	if len(entries) > 0 {
 		f.Whole, f.Note = classify(entries[0].text, isList)
 	}
+	if f.Note == "" && !f.Whole {
+		f.Note = noteOnBrokenJSON(entries)
+	}
 	for i, e := range entries {
 		r := &f.Records[i]
 		if f.Whole {
@@ -122,6 +127,24 @@ func classify(first string, isList bool) (whole bool, note string) {
 		return false, "each JSON object is sent as a value, with all its fields, because it has fields that a whole record does not have"
 	}
 	return false, ""
+}
+
+// noteOnBrokenJSON returns a note for JSON with other lines in it. They may be broken on purpose, to test a consumer,
+// or be a comment that keeps a list from being recognized.
+func noteOnBrokenJSON(entries []entry) string {
+	hasJSON, first := false, 0
+	for _, e := range entries {
+		line := strings.TrimSpace(e.text)
+		valid := json.Valid([]byte(line))
+		hasJSON = hasJSON || line == "{" || line == "[" || valid && line[0] == '{'
+		if !valid && first == 0 {
+			first = e.line
+		}
+		if hasJSON && first > 0 {
+			return fmt.Sprintf("line %d is not JSON; each line is sent as a value, also this one", first)
+		}
+	}
+	return ""
 }
 
 // recordOfFile is stricter than record, so that a value among whole records does not become an empty record.

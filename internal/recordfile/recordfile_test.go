@@ -45,7 +45,8 @@ func TestParse(t *testing.T) {
 		{name: "log lines", file: "[INFO] a\n[WARN] b\n", want: "[INFO] a | [WARN] b"},
 		{name: "JSON lines", file: `{"b": 1.0,  "a": "\u00fc"}` + "\n7\n", want: `{"b": 1.0,  "a": "\u00fc"} | 7`},
 		{name: "lists as values", file: "[{\"a\":1}]\n[{\"a\":2}]", want: `[{"a":1}] | [{"a":2}]`},
-		{name: "a broken line on purpose", file: "{\"id\":1\n{\"id\":2}", want: `{"id":1 | {"id":2}`},
+		{name: "a broken line on purpose", file: "{\"id\":1\n{\"id\":2}", want: `{"id":1 | {"id":2}`, note: "line 1 is not JSON"},
+		{name: "a comment before a list", file: "// orders\n[\n]", want: "// orders | [ | ]", note: "line 1 is not JSON"},
 		{name: "orders with a value", file: `{"id":1,"key":"a","value":9}`, want: `{"id":1,"key":"a","value":9}`},
 		{name: "orders with only a key and a value", file: `{"key":"a","value":9}`, want: `{"key":"a","value":9}`, note: "put them in a list"},
 		{
@@ -159,6 +160,8 @@ func TestParseBody(t *testing.T) {
 		`[{"value": "\ud83d\ude42\/\u00fc"}]`:                "🙂/ü",
 		`[{"headers": {"b": "1", "a": 2, "b": null}}]`:       " b=1 a=2 b=null: null",
 		`[{"partition": -2, "time": null, "headers": null}]`: "null",
+		`{"time": "2026-01-02 04:04:05.5+01:00"} {"time": "2026-01-02T03:04:05+0000"}`: "null at 2026-01-02T03:04:05.5Z | null at 2026-01-02T03:04:05Z",
+
 		kcat: described,
 
 		"":                                 "there is no text",
@@ -168,7 +171,7 @@ func TestParseBody(t *testing.T) {
 		`["a"]`:                            "line 1: record 1: unexpected string: want a JSON object",
 		`[{}, {"valeu": 1}]`:               `line 1: record 2: unknown field "valeu": want key, value, headers, partition or time`,
 		`[{"partition": "1"}]`:             `line 1: record 1: unexpected string in "partition": want a whole number`,
-		`[{"time": 5}]`:                    `line 1: record 1: invalid time: want a time such as "2026-01-02T03:04:05Z"`,
+		`[{"time": 5}]`:                    `line 1: record 1: invalid time: want a time with its zone, such as "2026-01-02T03:04:05Z"`,
 		`[{"value": {"base64": "!"}}]`:     `line 1: record 1: invalid value: "base64" is not base64`,
 		`[{"key": "\ud83d"}]`:              `line 1: record 1: invalid key: \ud83d is half of a surrogate pair: want text, or {"base64": "..."}`,
 		`[{"headers": ["a"]}]`:             "line 1: record 1: invalid headers: " + errHeaders.Error(),

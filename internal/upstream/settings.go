@@ -193,7 +193,7 @@ func (f *properties) credentialsHint() string {
 
 var (
 	isQuoted  = regexp.MustCompile(`^["'“„‘].*["'”“’]$`)
-	firstWord = regexp.MustCompile(`^["']?[\pL\d_-]{0,30}["';]?`)
+	firstWord = regexp.MustCompile(`^["']?[\pL\d_-]{0,30}["';.,]?`)
 )
 
 // invalid adds an error that lists the valid values of a property.
