@@ -42,6 +42,7 @@ var recordedScripts = []struct {
 	{"consumer_groups", consumerGroupScripts},
 	{"txn", txnScripts},
 	{"txn_log", txnLogScripts},
+	{"admin", adminScripts},
 }
 
 // TestResponses plays every script on Fencepost, and compares the responses with Apache

@@ -99,6 +99,8 @@ var differences = []difference{
 			{step: "Produce *", field: "*.ErrorMessage", kafka: `"Partition was not added *`, ours: `"the partition is not in an open transaction *`},
 			{step: "ConsumerGroupHeartbeat *", field: "ErrorMessage", kafka: `"Cannot upgrade classic group *`, ours: `"Group g is not a consumer group."`},
 			{step: "DescribeProducers *", field: "*.ErrorMessage", ours: `"*`},
+			{step: "AlterClientQuotas *", field: "*.ErrorMessage", kafka: `"*entity shouldnot *`, ours: `"*entity should not *`},
+			{step: "AlterClientQuotas *", field: "*.ErrorMessage", kafka: `"Ignoring duplicate entity *`, ours: `"Duplicate quota key *`},
 			{step: "FindCoordinator *", field: "*ErrorMessage", kafka: `"*`, ours: `"*`},
 			{step: "ElectLeaders *", field: "*.ErrorMessage", kafka: `"No such *`, ours: `"there is no such *`},
 			{step: "DescribeConfigs *", field: "*.ErrorMessage", kafka: `"This most likely occurs *`, ours: `"Unknown resource type *`},
@@ -150,6 +152,13 @@ var differences = []difference{
 			{step: "DescribeLogDirs *", field: "*.TotalBytes", ours: "-"},
 			{step: "DescribeLogDirs *", field: "*.UsableBytes", ours: "-"},
 		},
+	},
+	{
+		situation: "the record of a committed offset in `__consumer_offsets`",
+		kafka:     "has the id of the topic in a tagged field",
+		ours:      "has only the name",
+		reason:    "offsets are deleted with their topic, so the name is enough",
+		where:     []occurrence{{script: "commits in __consumer_offsets", field: "*.Value.TopicID", ours: "-"}},
 	},
 	{
 		situation: "the response to ApiVersions",

@@ -58,6 +58,7 @@ func hideText(_ *scriptState, v reflect.Value) string {
 }
 
 func hidePort(_ *scriptState, v reflect.Value) string {
+	v = v.Convert(reflect.TypeFor[int64]())
 	if v.Int() > 0 {
 		return "(any)"
 	}

@@ -91,10 +91,10 @@ func (f *responseWriter) addStruct(path string, v reflect.Value) {
 	for i := range v.NumField() {
 		name := v.Type().Field(i).Name
 		switch value := v.Field(i); {
-		case name == "Version" && path == "" || name == "UnknownTags":
+		case name == "Version" && path == "" || name == "UnknownTags" || v.Type().Field(i).Anonymous:
 		case isNested(value):
 			f.addNested(dotted(path, name), value, defaults.Field(i))
-		case name == "RecordBatches":
+		case name == "RecordBatches", name == "Records" && value.Kind() == reflect.Slice:
 			fields = append(fields, field{name, summarizeRecords(value.Bytes(), value.IsNil())})
 			f.addBatches(dotted(path, name), value.Bytes())
 		default:
@@ -165,7 +165,7 @@ func onlyGroupsPartitions(v reflect.Value) bool {
 // keyFields are the fields that identify an entry of a list. The first one that exists is
 // used.
 var keyFields = []string{
-	"Topic", "Partition", "ApiKey", "ResourceName", "Name", "Key", "NodeID", "Group", "MemberID", "TransactionalID", "ProducerID", "Dir", "TopicID",
+	"Topic", "Partition", "ApiKey", "ResourceName", "Name", "Key", "NodeID", "Group", "GroupID", "SubtopologyID", "MemberID", "TransactionalID", "ProducerID", "Dir", "TopicID",
 }
 
 // key returns the field that identifies an entry and its value, or else the entry's index.

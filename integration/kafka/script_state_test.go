@@ -191,6 +191,7 @@ func (s *scriptState) resolveValue(v reflect.Value, field string) {
 var namedFields = map[string]bool{
 	"Topic": true, "Topics": true, "TopicNames": true, "ResourceName": true, "TransactionalID": true, "TransactionID": true,
 	"TransactionalIDs": true, "Group": true, "Groups": true, "SubscribedTopicNames": true,
+	"GroupID": true, "GroupIDs": true, "SourceTopics": true, "RepartitionSinkTopics": true,
 }
 
 // fieldName returns the name of a field, or "" for the name of a resource that is not a

@@ -62,6 +62,7 @@ type Broker struct {
 	memory         memory
 	txns           *transactions
 	groups         *group.Coordinator
+	quotas         quotas
 	nextProducerID atomic.Int64
 
 	// coordinating is held for reading while a coordinator serves a request, and locked while
@@ -160,7 +161,10 @@ func (b *Broker) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	case *kmsg.ProduceRequest:
 		return b.produce(req, r)
 	case *kmsg.FetchRequest:
+		b.noticeReader(r)
 		return respond(b.fetch(ctx, req, r))
+	case *kmsg.ListOffsetsRequest:
+		b.noticeReader(r)
 	case *kmsg.JoinGroupRequest:
 		return b.joinGroup(ctx, req, r)
 	case *kmsg.SyncGroupRequest:
@@ -233,6 +237,17 @@ var handlers = [...]func(*Broker, *wire.Request) kmsg.Response{
 	kmsg.AlterUserSCRAMCredentials:    handler((*Broker).alterUserScramCredentials),
 	kmsg.ListConfigResources:          handler((*Broker).listConfigResources),
 	kmsg.DescribeTopicPartitions:      handler((*Broker).describeTopicPartitions),
+	kmsg.DescribeACLs:                 handler((*Broker).describeACLs),
+	kmsg.CreateACLs:                   handler((*Broker).changeACLs),
+	kmsg.DeleteACLs:                   handler((*Broker).changeACLs),
+	kmsg.CreateDelegationToken:        (*Broker).delegationToken,
+	kmsg.RenewDelegationToken:         (*Broker).delegationToken,
+	kmsg.ExpireDelegationToken:        (*Broker).delegationToken,
+	kmsg.DescribeDelegationToken:      (*Broker).delegationToken,
+	kmsg.AlterPartitionAssignments:    handler((*Broker).alterPartitionReassignments),
+	kmsg.DescribeClientQuotas:         handler((*Broker).describeClientQuotas),
+	kmsg.AlterClientQuotas:            handler((*Broker).alterClientQuotas),
+	kmsg.DescribeQuorum:               (*Broker).describeQuorum,
 }
 
 // handler adapts a method for handlers.

@@ -11,7 +11,7 @@ import (
 
 // The coordinator of a group or transactional id is the leader of its partition of
 // __consumer_offsets or __transaction_state. These topics are created when they are first needed.
-// They stay empty, because the state is in packages group and txn.
+// The state itself is in packages group and txn.
 
 // A coordinatorKey is what a coordinator is responsible for.
 type coordinatorKey struct {

@@ -3,8 +3,8 @@ package broker
 import "strings"
 
 // internalTopics are the topics in which Kafka stores its own state (Topic.INTERNAL_TOPICS), with
-// their configs. This broker creates them when a client asks for them or for a coordinator. They
-// stay empty.
+// their configs. This broker creates them when a client asks for them or for a coordinator. Only
+// __consumer_offsets gets records, see consumer_offsets.go.
 var internalTopics = map[string]map[string]string{
 	consumerOffsets: {
 		"cleanup.policy": "compact", "compression.type": "producer", "segment.bytes": "104857600",

@@ -127,6 +127,18 @@ var sampleRequests = map[kmsg.Key]func(c *client, version int16) kmsg.Request{
 	kmsg.ListConfigResources: func(_ *client, v int16) kmsg.Request {
 		return listConfigResourcesRequest(v, kmsg.ConfigResourceTypeTopic)
 	},
+	kmsg.AlterPartitionAssignments: func(*client, int16) kmsg.Request { return reassignRequest("orders", 1) },
+	kmsg.DescribeClientQuotas:      func(*client, int16) kmsg.Request { return kmsg.NewPtrDescribeClientQuotasRequest() },
+	kmsg.AlterClientQuotas:         func(*client, int16) kmsg.Request { return quotaRequest("app") },
+	kmsg.DescribeQuorum: func(*client, int16) kmsg.Request {
+		return &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: clusterMetadata, Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}}
+	},
+}
+
+// alwaysFail has the APIs of features that are disabled. integration/kafka compares the errors of all their versions.
+var alwaysFail = map[kmsg.Key]bool{
+	kmsg.DescribeACLs: true, kmsg.CreateACLs: true, kmsg.DeleteACLs: true,
+	kmsg.CreateDelegationToken: true, kmsg.RenewDelegationToken: true, kmsg.ExpireDelegationToken: true, kmsg.DescribeDelegationToken: true,
 }
 
 // TestEveryVersion checks that each served version has a response that can be decoded and has no error.
@@ -134,6 +146,9 @@ func TestEveryVersion(t *testing.T) {
 	for _, api := range wire.APIs() {
 		key := kmsg.Key(api.Key)
 		newRequest := sampleRequests[key]
+		if alwaysFail[key] {
+			continue
+		}
 		if newRequest == nil {
 			t.Errorf("%s has no sample request", api.Name)
 			continue
@@ -183,7 +198,7 @@ func firstError(v reflect.Value) (code int16) {
 
 func TestHandleUnknownAPI(t *testing.T) {
 	defer func() {
-		want(t, "panic", fmt.Sprint(recover()), "package wire serves CreateDelegationToken, and the broker does not")
+		want(t, "panic", fmt.Sprint(recover()), "package wire serves AddRaftVoter, and the broker does not")
 	}()
-	New(Options{}).Handle(t.Context(), &wire.Request{Body: kmsg.NewPtrCreateDelegationTokenRequest()})
+	New(Options{}).Handle(t.Context(), &wire.Request{Body: kmsg.NewPtrAddRaftVoterRequest()})
 }

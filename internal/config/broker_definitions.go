@@ -58,6 +58,9 @@ func allBrokerDefinitions() []definition {
 	for _, d := range slices.Concat(topicDefinitions, groupDefinitions) {
 		if d.brokerName != "" {
 			d.name, d.doc = d.brokerName, "The default of "+d.name+"."
+			if d.name == "log.retention.ms" {
+				d.check = nil // as in Kafka, every negative value means no limit
+			}
 			all = append(all, d)
 		}
 	}

@@ -140,6 +140,7 @@ func (c *cache) removeUnchanged(s *session, r *kmsg.FetchRequest, full *kmsg.Fet
 		return resp
 	}
 	short := s.removeUnchanged(full)
+	s.rotate()
 	short.SessionID = s.id
 	return short
 }

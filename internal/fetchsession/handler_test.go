@@ -27,7 +27,7 @@ func TestSession(t *testing.T) {
 	eachVersion(t, func(t *testing.T, c *client) {
 		c.produce("a", 0)
 		c.wantFetch([]position{{"a", 0, 0}, {"a", 1, 0}, {"b", 0, 9}}, "session", "a-0 to 1, records", "a-1 to 0", "b-0 OFFSET_OUT_OF_RANGE")
-		c.wantFetch(nil, "session", "b-0 OFFSET_OUT_OF_RANGE", "a-0 to 1, records") // until the client reads on
+		c.wantFetch(nil, "session", "a-0 to 1, records", "b-0 OFFSET_OUT_OF_RANGE") // until the client reads on
 		c.wantFetch([]position{{"a", 0, 1}, {"b", 0, 0}}, "session", "b-0 to 0")
 		c.wantFetch(nil, "session")
 		c.produce("a", 1)
@@ -263,4 +263,12 @@ func TestConcurrentRequests(t *testing.T) {
 		})
 	}
 	wg.Wait()
+}
+
+func TestFirstFetchKeepsOrder(t *testing.T) {
+	c := newClient(t, 12)
+	c.produce("a", 0)
+	c.wantFetch([]position{{"a", 0, 0}, {"a", 1, 0}}, "session", "a-0 to 1, records", "a-1 to 0")
+	c.produce("a", 1)
+	c.wantFetch(nil, "session", "a-0 to 1, records", "a-1 to 1, records")
 }

@@ -120,8 +120,7 @@ func (s *session) topics(topicName func(id [16]byte) string) (topics []kmsg.Fetc
 }
 
 // removeUnchanged returns a response without the partitions that are as the client already
-// knows them. Partitions with records move to the end of the order, so that the others get
-// their turn if responses are full.
+// knows them.
 func (s *session) removeUnchanged(full *kmsg.FetchResponse) *kmsg.FetchResponse {
 	short := *full
 	short.Topics = nil
@@ -138,7 +137,6 @@ func (s *session) removeUnchanged(full *kmsg.FetchResponse) *kmsg.FetchResponse 
 			short.Topics = append(short.Topics, t)
 		}
 	}
-	s.rotate()
 	return &short
 }
 
@@ -152,7 +150,8 @@ func (p *partition) update(resp *kmsg.FetchResponseTopicPartition) bool {
 	return changed || resp.ErrorCode != 0 || p.hasRecords || resp.DivergingEpoch.Epoch >= 0 || resp.PreferredReadReplica >= 0
 }
 
-// rotate moves the partitions that had records to the end of the order.
+// rotate moves the partitions that had records to the end of the order, so that the others get their turn if
+// responses are full. As in Kafka, only incremental fetches do that.
 func (s *session) rotate() {
 	first := s.order[:0]
 	var last []*partition

@@ -26,6 +26,7 @@ import (
 // The caller of every method holds Coordinator.mu.
 type classicGroup struct {
 	c            *Coordinator
+	id           string
 	state        State
 	generation   int32
 	protocolType string           // the same for all members; "" until the first one joined
@@ -357,6 +358,7 @@ func (g *classicGroup) completeRebalance() {
 	g.syncTimer.stop()
 	if len(g.members) == 0 {
 		g.state, g.protocol, g.subscribedTopics = Empty, "", g.findSubscribedTopics()
+		g.publish()
 		return
 	}
 	g.protocol = g.chooseProtocol()

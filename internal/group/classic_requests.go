@@ -92,7 +92,7 @@ func (c *Coordinator) joinableLocked(r *JoinRequest) (*group, error) {
 	}
 	g, err := c.createLocked(r.Group)
 	if err == nil && g.consumer != nil && len(g.consumer.members) == 0 {
-		g.classic, g.consumer = &classicGroup{c: c}, nil
+		g.classic, g.consumer = &classicGroup{c: c, id: g.id}, nil
 	}
 	return g, err
 }
@@ -338,6 +338,7 @@ func (g *classicGroup) storeAssignments(assignments map[string][]byte) {
 		g.updateBytes(m)
 		g.respondSync(m, g.syncResponse(m))
 	}
+	g.publish()
 }
 
 func (g *classicGroup) syncResponse(m *classicMember) SyncResponse {

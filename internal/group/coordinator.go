@@ -62,6 +62,8 @@ type Coordinator struct {
 	groups  map[string]*group
 	bytes   int64 // limited by maxBytes
 	offsets int   // committed and pending offsets, limited by maxOffsets
+	log     Log   // nil until Publish
+	logID   [16]byte
 }
 
 // New returns a coordinator without groups. newID returns the unique part of a new
@@ -78,6 +80,8 @@ type group struct {
 	consumer *consumerGroup
 	offsets  map[string]map[int32]CommittedOffset  // by topic and partition
 	pending  map[int64]map[Partition]pendingOffset // of open transactions, by producer id
+
+	committed time.Time // of the last commit
 }
 
 // A State is the state of a group of either protocol.
@@ -118,7 +122,7 @@ func (c *Coordinator) createLocked(id string) (*group, error) {
 	if err := c.reserveLocked(int64(overhead + len(id))); err != nil {
 		return nil, err
 	}
-	g := &group{id: id, classic: &classicGroup{c: c}, offsets: map[string]map[int32]CommittedOffset{}, pending: map[int64]map[Partition]pendingOffset{}}
+	g := &group{id: id, classic: &classicGroup{c: c, id: id}, offsets: map[string]map[int32]CommittedOffset{}, pending: map[int64]map[Partition]pendingOffset{}}
 	c.groups[id] = g
 	return g, nil
 }
@@ -153,6 +157,9 @@ func (c *Coordinator) deleteLocked(g *group) {
 	c.deleteAllOffsetsLocked(g)
 	c.bytes -= int64(overhead + len(g.id))
 	delete(c.groups, g.id)
+	if g.classic != nil {
+		c.publishDeletionLocked(g.id)
+	}
 }
 
 // DeleteAll deletes all committed offsets, and all groups without members.

@@ -112,7 +112,7 @@ func (g *consumerGroup) allClassic() bool {
 // downgrade converts the group to the classic protocol and starts a rebalance. All members must be
 // classic, see allClassic.
 func (g *consumerGroup) downgrade() {
-	to := &classicGroup{c: g.c, state: Stable, generation: g.epoch}
+	to := &classicGroup{c: g.c, id: g.group.id, state: Stable, generation: g.epoch}
 	for _, m := range g.members {
 		m.sessionTimer.stop()
 		m.rebalanceTimer.stop()

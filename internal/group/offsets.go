@@ -3,6 +3,7 @@ package group
 import (
 	"cmp"
 	"slices"
+	"time"
 	"unicode/utf16"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -113,7 +114,8 @@ func (c *Coordinator) storeLocked(g *group, o PartitionOffset) error {
 	if g.offsets[o.Topic] == nil {
 		g.offsets[o.Topic] = map[int32]CommittedOffset{}
 	}
-	g.offsets[o.Topic][o.Number] = o.CommittedOffset
+	g.offsets[o.Topic][o.Number], g.committed = o.CommittedOffset, time.Now()
+	c.publishOffsetLocked(g, o.Partition)
 	return nil
 }
 
@@ -155,6 +157,7 @@ func (c *Coordinator) deleteOffsetLocked(g *group, p Partition) {
 	if o, ok := g.offsets[p.Topic][p.Number]; ok {
 		c.releaseOffsetLocked(p.Topic, o)
 		delete(g.offsets[p.Topic], p.Number)
+		c.publishOffsetLocked(g, p)
 	}
 	for producerID := range g.pending {
 		c.deletePendingLocked(g, producerID, p)
@@ -162,8 +165,8 @@ func (c *Coordinator) deleteOffsetLocked(g *group, p Partition) {
 }
 
 func (c *Coordinator) deleteTopicLocked(g *group, topic string) {
-	for _, o := range g.offsets[topic] {
-		c.releaseOffsetLocked(topic, o)
+	for n := range g.offsets[topic] {
+		c.deleteOffsetLocked(g, Partition{topic, n})
 	}
 	delete(g.offsets, topic)
 	for producerID, pending := range g.pending {

@@ -303,7 +303,11 @@ func (c *Conn) decode(frame []byte) (header, kmsg.Request, *failure) {
 	if c.in.rawToken {
 		return c.tokenRequest(frame)
 	}
-	return c.decoder.decode(frame, c.in.reserveRequest)
+	h, body, f := c.decoder.decode(frame, c.in.reserveRequest)
+	if f != nil && f.reason == ReasonUnknownAPI {
+		c.server.noteUnserved(h)
+	}
+	return h, body, f
 }
 
 // recoverPanic turns a panic into a closed connection, so that other clients are still

@@ -72,7 +72,7 @@ func (d *decoder) decode(frame []byte, reserve func(cost int64) bool) (header, k
 	}
 	api, ok := lookup(h.key)
 	if !ok {
-		return h, nil, closeWith(ReasonUnknownAPI, "API key %d is not served", h.key)
+		return h, nil, unservedFailure(h.key)
 	}
 	h.client = d.clientID(&r)
 	if !r.Ok() {

@@ -85,7 +85,7 @@ var requestLists = map[string][]string{
 	"Topics":            {"Topics", "TopicNames"}, // DeleteTopics
 	"Coordinators":      {"CoordinatorKeys"},
 	"TransactionStates": {"TransactionalIDs"},
-	"Results":           {"Users", "Deletions", "Upsertions"}, // of SCRAM credentials
+	"Results":           {"Users", "Deletions", "Upsertions", "Creations", "Filters"}, // of SCRAM credentials and ACLs
 }
 
 // fill sets the fields of a response, or of an entry of one, from the part of the request

@@ -158,8 +158,8 @@ func TestUnsupportedVersion(t *testing.T) {
 		{0, 2, ReasonUnknownVersion, "version 2 of Produce is not served, only 3 to 13"},
 		{999, 0, ReasonUnknownAPI, "API key 999 is not served"},
 		{-1, 0, ReasonUnknownAPI, "API key -1 is not served"},
-		{38, 1, ReasonUnknownAPI, "API key 38 is not served"},
-		{7, 0, ReasonUnknownAPI, "API key 7 is not served"},
+		{80, 1, ReasonUnknownAPI, "AddRaftVoter (API key 80) is not served"},
+		{7, 0, ReasonUnknownAPI, "ControlledShutdown (API key 7) is not served"},
 	}
 	for _, w := range wantAPIs {
 		if w.name == "ApiVersions" {

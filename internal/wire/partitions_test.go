@@ -241,7 +241,7 @@ func TestHasTopicsAndPartitions(t *testing.T) {
 	// each partition.
 	partitions := []string{
 		"produce", "fetch", "list_offsets", "delete_records", "describe_producers", "offset_for_leader_epoch", "elect_leaders",
-		"add_partitions_to_txn", "txn_offset_commit", "offset_commit", "offset_fetch", "offset_delete",
+		"add_partitions_to_txn", "txn_offset_commit", "offset_commit", "offset_fetch", "offset_delete", "alter_partition_reassignments", "describe_quorum",
 	}
 	for _, api := range APIs() {
 		wantPartitions := slices.Contains(partitions, api.SnakeName())

@@ -62,6 +62,7 @@ type Server struct {
 	down       map[int32]bool // brokers by id
 	conns      map[*Conn]struct{}
 	resetConns [256]resetConn // the newest first, see Conn.WasReset
+	unserved   []string       // see Unserved
 	ended      chan struct{}  // closed and replaced when a connection ends
 }
 

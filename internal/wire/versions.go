@@ -42,18 +42,29 @@ var apis = []API{
 	{Key: int16(kmsg.AddOffsetsToTxn), Min: 0, Max: 4},
 	{Key: int16(kmsg.EndTxn), Min: 0, Max: 5},
 	{Key: int16(kmsg.TxnOffsetCommit), Min: 0, Max: 6},
+	{Key: int16(kmsg.DescribeACLs), Min: 1, Max: 3},
+	{Key: int16(kmsg.CreateACLs), Min: 1, Max: 3},
+	{Key: int16(kmsg.DeleteACLs), Min: 1, Max: 3},
 	{Key: int16(kmsg.DescribeConfigs), Min: 1, Max: 4},
 	{Key: int16(kmsg.AlterConfigs), Min: 0, Max: 2},
 	{Key: int16(kmsg.DescribeLogDirs), Min: 1, Max: 5},
 	{Key: int16(kmsg.SASLAuthenticate), Min: 0, Max: 2},
 	{Key: int16(kmsg.CreatePartitions), Min: 0, Max: 3},
+	{Key: int16(kmsg.CreateDelegationToken), Min: 1, Max: 3},
+	{Key: int16(kmsg.RenewDelegationToken), Min: 1, Max: 2},
+	{Key: int16(kmsg.ExpireDelegationToken), Min: 1, Max: 2},
+	{Key: int16(kmsg.DescribeDelegationToken), Min: 1, Max: 3},
 	{Key: int16(kmsg.DeleteGroups), Min: 0, Max: 3},
 	{Key: int16(kmsg.ElectLeaders), Min: 0, Max: 2},
 	{Key: int16(kmsg.IncrementalAlterConfigs), Min: 0, Max: 1},
+	{Key: int16(kmsg.AlterPartitionAssignments), Min: 0, Max: 1},
 	{Key: int16(kmsg.ListPartitionReassignments), Min: 0, Max: 0},
 	{Key: int16(kmsg.OffsetDelete), Min: 0, Max: 0},
+	{Key: int16(kmsg.DescribeClientQuotas), Min: 0, Max: 1},
+	{Key: int16(kmsg.AlterClientQuotas), Min: 0, Max: 1},
 	{Key: int16(kmsg.DescribeUserSCRAMCredentials), Min: 0, Max: 0},
 	{Key: int16(kmsg.AlterUserSCRAMCredentials), Min: 0, Max: 0},
+	{Key: int16(kmsg.DescribeQuorum), Min: 0, Max: 2},
 	{Key: int16(kmsg.DescribeCluster), Min: 0, Max: 2},
 	{Key: int16(kmsg.DescribeProducers), Min: 0, Max: 0},
 	{Key: int16(kmsg.DescribeTransactions), Min: 0, Max: 0},
@@ -73,7 +84,7 @@ func init() {
 // protocolName returns the name on Kafka's protocol page for a name in kmsg, such as
 // InitProducerId for InitProducerID.
 func protocolName(name string) string {
-	name = strings.NewReplacer("SASL", "Sasl", "SCRAM", "Scram").Replace(name)
+	name = strings.NewReplacer("SASL", "Sasl", "SCRAM", "Scram", "ACL", "Acl", "PartitionAssignments", "PartitionReassignments").Replace(name)
 	if base, ok := strings.CutSuffix(name, "ID"); ok {
 		return base + "Id"
 	}

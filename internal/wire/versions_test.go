@@ -40,18 +40,29 @@ var wantAPIs = []struct {
 	{25, "AddOffsetsToTxn", "add_offsets_to_txn", 0, 4},
 	{26, "EndTxn", "end_txn", 0, 5},
 	{28, "TxnOffsetCommit", "txn_offset_commit", 0, 6},
+	{29, "DescribeAcls", "describe_acls", 1, 3},
+	{30, "CreateAcls", "create_acls", 1, 3},
+	{31, "DeleteAcls", "delete_acls", 1, 3},
 	{32, "DescribeConfigs", "describe_configs", 1, 4},
 	{33, "AlterConfigs", "alter_configs", 0, 2},
 	{35, "DescribeLogDirs", "describe_log_dirs", 1, 5},
 	{36, "SaslAuthenticate", "sasl_authenticate", 0, 2},
 	{37, "CreatePartitions", "create_partitions", 0, 3},
+	{38, "CreateDelegationToken", "create_delegation_token", 1, 3},
+	{39, "RenewDelegationToken", "renew_delegation_token", 1, 2},
+	{40, "ExpireDelegationToken", "expire_delegation_token", 1, 2},
+	{41, "DescribeDelegationToken", "describe_delegation_token", 1, 3},
 	{42, "DeleteGroups", "delete_groups", 0, 3},
 	{43, "ElectLeaders", "elect_leaders", 0, 2},
 	{44, "IncrementalAlterConfigs", "incremental_alter_configs", 0, 1},
+	{45, "AlterPartitionReassignments", "alter_partition_reassignments", 0, 1},
 	{46, "ListPartitionReassignments", "list_partition_reassignments", 0, 0},
 	{47, "OffsetDelete", "offset_delete", 0, 0},
+	{48, "DescribeClientQuotas", "describe_client_quotas", 0, 1},
+	{49, "AlterClientQuotas", "alter_client_quotas", 0, 1},
 	{50, "DescribeUserScramCredentials", "describe_user_scram_credentials", 0, 0},
 	{51, "AlterUserScramCredentials", "alter_user_scram_credentials", 0, 0},
+	{55, "DescribeQuorum", "describe_quorum", 0, 2},
 	{60, "DescribeCluster", "describe_cluster", 0, 2},
 	{61, "DescribeProducers", "describe_producers", 0, 0},
 	{65, "DescribeTransactions", "describe_transactions", 0, 0},
@@ -101,7 +112,7 @@ func TestLookup(t *testing.T) {
 
 func TestLookupName(t *testing.T) {
 	for _, w := range wantAPIs {
-		for _, name := range []string{w.name, w.snake, strings.ToUpper(w.snake), strings.ToLower(w.name), kmsg.NameForKey(w.key)} {
+		for _, name := range []string{w.name, w.snake, strings.ToUpper(w.snake), strings.ToLower(w.name), protocolName(kmsg.NameForKey(w.key))} {
 			if api, ok := LookupName(name); !ok || api.Key != w.key {
 				t.Errorf("LookupName(%q) = %+v, %v; want key %d", name, api, ok, w.key)
 			}

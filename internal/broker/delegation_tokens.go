@@ -1,0 +1,34 @@
+package broker
+
+import (
+	"cmp"
+
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// CreateDelegationToken and DescribeDelegationToken, versions 1 to 3. RenewDelegationToken and ExpireDelegationToken,
+// versions 1 and 2.
+//
+// They fail as in a Kafka without delegation.token.secret.key: with DELEGATION_TOKEN_AUTH_DISABLED if the client has
+// authenticated, else with DELEGATION_TOKEN_REQUEST_NOT_ALLOWED.
+
+func (*Broker) delegationToken(req *wire.Request) kmsg.Response {
+	err, user := kerr.DelegationTokenRequestNotAllowed, "ANONYMOUS"
+	if req.Conn.SASL != nil {
+		err, user = kerr.DelegationTokenAuthDisabled, req.Conn.SASL.User()
+	}
+	resp := wire.ErrorResponse(req.Body, err.Code, "")
+	switch resp := resp.(type) {
+	case *kmsg.CreateDelegationTokenResponse:
+		resp.PrincipalType, resp.PrincipalName = "User", *cmp.Or(req.Body.(*kmsg.CreateDelegationTokenRequest).OwnerPrincipalName, &user)
+		resp.TokenRequesterPrincipalType, resp.TokenRequesterPrincipalName = "User", user
+		resp.IssueTimestamp, resp.ExpiryTimestamp, resp.MaxTimestamp = -1, -1, -1
+	case *kmsg.RenewDelegationTokenResponse:
+		resp.ExpiryTimestamp = -1
+	case *kmsg.ExpireDelegationTokenResponse:
+		resp.ExpiryTimestamp = -1
+	}
+	return resp
+}

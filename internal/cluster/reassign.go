@@ -1,0 +1,15 @@
+package cluster
+
+import "slices"
+
+// Reassign returns the partition with other replicas. The leader stays if it is one of them.
+func (p *Partition) Reassign(replicas []int32, alive Set) *Partition {
+	next := NewPartition(replicas, alive)
+	if slices.Contains(next.ISR, p.Leader) {
+		next.Leader = p.Leader
+	}
+	if next.Epoch = p.Epoch; next.Leader != p.Leader {
+		next.Epoch++
+	}
+	return next
+}
