@@ -141,7 +141,8 @@ func (x *Index) Trace(run Run) (t Traces) {
 	for _, outputs := range run {
 		counts := make([]int32, len(x.input))
 		tally := x.tally(outputs)
-		tier := tally.bestTier()
+		tier := x.bestTier(&tally)
+		x.keepBestFields(&tally)
 		for seen, n := range tally.counts {
 			if w := &x.words[seen.word]; w.tier == tier && (counts[w.input] == 0 || n < counts[w.input]) {
 				counts[w.input] = n

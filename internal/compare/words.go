@@ -32,19 +32,43 @@ func (x *Index) tally(outputs []Record) tally {
 	return t
 }
 
-// bestTier returns the tier that traces the outputs best, or unused. Numbers that are only in some outputs are there by chance.
-func (t *tally) bestTier() tier {
+// bestTier returns the tier that tells most outputs apart, or unused. One word in all outputs is a constant of the
+// program, and numbers that are only in some outputs are there by chance.
+func (x *Index) bestTier(t *tally) tier {
+	var score [tiers]int
+	seen := make([]bool, len(x.words))
+	for s := range t.counts {
+		if !seen[s.word] {
+			seen[s.word] = true
+			score[x.words[s.word].tier]++
+		}
+	}
+	for tier := range score {
+		score[tier] = min(score[tier], t.traced[tier])
+	}
 	best := unused
-	if t.traced[distinct] > 0 {
+	if score[distinct] > 0 {
 		best = distinct
 	}
-	if n := t.traced[numeric]; 2*n > t.outputs && 9*n > 10*t.traced[distinct] {
+	if 2*t.traced[numeric] > t.outputs && 9*score[numeric] > 10*score[distinct] {
 		best = numeric
 	}
-	if t.traced[shared] > 2*t.traced[best] {
+	if score[shared] > 2*score[best] {
 		best = shared
 	}
 	return best
+}
+
+// keepBestFields removes the numbers of all fields but those that have most of them. The others have them by chance.
+func (x *Index) keepBestFields(t *tally) {
+	numbers, most := make(map[uint32]int), 0
+	for s := range t.counts {
+		if x.words[s.word].tier == numeric {
+			numbers[s.field]++
+			most = max(most, numbers[s.field])
+		}
+	}
+	maps.DeleteFunc(t.counts, func(s sighting, _ int32) bool { return x.words[s.word].tier == numeric && numbers[s.field] < most })
 }
 
 // evidence is how one input record shows in a sink without faults.
@@ -76,10 +100,11 @@ func (x *Index) subject(id int32) int32 {
 // nothing here only because it starts.
 func expectWords(x *Index, a, b []Record, steady bool) (w *words, problem string) {
 	ta, tb := x.tally(a), x.tally(b)
-	tier := ta.bestTier()
+	tier := x.bestTier(&ta)
 	if tier == unused {
 		return nil, ""
 	}
+	x.keepBestFields(&ta)
 	w = &words{index: x, tier: tier, known: make(map[int32]bool, len(a)), outputs: len(a), untraced: len(a) - ta.traced[tier]}
 	w.counted = steady && len(a) == len(b) && ta.traced[tier] == tb.traced[tier]
 	position := make(map[int32]int, len(a)) // in w.records, by subject
