@@ -29,6 +29,16 @@ func (r *unreadResponse) IsFlexible() bool            { return false } // frame 
 func (r *unreadResponse) ReadFrom(frame []byte) error { r.frame = frame; return nil }
 func (r *unreadResponse) AppendTo(to []byte) []byte   { return append(to, r.frame...) }
 
+// Decoded returns a copy with the content, for a handler that needs it. It returns nil if the frame is invalid.
+func (r *unreadResponse) Decoded() kmsg.Response {
+	resp := kmsg.ResponseForKey(r.Key())
+	resp.SetVersion(r.GetVersion())
+	if wire.DecodeResponse(append(make([]byte, 4), r.frame...), 0, resp) != nil { // with correlation id 0
+		return nil
+	}
+	return resp
+}
+
 // translate adapts a response to the clients of the gateway. It replaces the addresses of brokers by those of the
 // gateway, and removes API versions and SASL mechanisms that do not work through it. It adds the names of topics that the
 // response has only by id, because faults and the verdict need names.

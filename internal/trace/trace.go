@@ -161,9 +161,20 @@ func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	t.mu.Unlock()
 	return t.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
 		x.reply = reply
+		x.reply.Result, x.reply.Response = decoded(reply.Result), decoded(reply.Response)
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.endLocked(&x)
 		return reply
 	})
+}
+
+// decoded returns a response with its content. The gateway passes on most responses without reading them.
+func decoded(resp kmsg.Response) kmsg.Response {
+	if unread, ok := resp.(interface{ Decoded() kmsg.Response }); ok {
+		if content := unread.Decoded(); content != nil {
+			return content
+		}
+	}
+	return resp
 }
