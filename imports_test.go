@@ -79,6 +79,8 @@ var allowedImports = map[string][]string{
 	"bench":               {"internal/kafkatest", "internal/producer", "internal/recordbatch"},
 	"docs":                nil,
 	"integration":         {"", anyInternal},
+	"integration/service": nil,
+	"bench/sweep":         {"internal/compare", "internal/sweep"},
 	"integration/clients": nil,
 	"integration/kafka":   {""},
 	"internal/histories":  nil,

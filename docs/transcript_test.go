@@ -62,6 +62,7 @@ var clients = []client{
 	{regexp.MustCompile(`\bmvn\b`), "the Java client", "examples/install java", stamped("m2")},
 	{regexp.MustCompile(`\bkcat\b`), "kcat", "integration/install", onPath("kcat")},
 	{regexp.MustCompile(`\bcurl\b`), "curl", "apt-get install curl", onPath("curl")},
+	{regexp.MustCompile(`\bsqlite3\b`), "sqlite3", "apt-get install sqlite3", onPath("sqlite3")},
 	{regexp.MustCompile(`\bjq\b`), "jq", "apt-get install jq", onPath("jq")},
 }
 
@@ -137,7 +138,7 @@ func newTranscript(t *testing.T) *transcript {
 
 // copyExamples copies the examples, except those in Go, which need the module around them.
 func (s *transcript) copyExamples(root, cache string) error {
-	for _, example := range []string{"python", "node", "java"} {
+	for _, example := range []string{"python", "node", "java", "billing"} {
 		from := filepath.Join(root, "examples", example)
 		err := filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 			name, _ := filepath.Rel(root, path)

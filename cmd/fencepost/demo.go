@@ -20,8 +20,9 @@ func newDemo() *cobra.Command {
 	var output outputFlag
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Show how the broker recognizes retries, with a real producer that loses acknowledgements",
+		Short: "Show a producer that loses acknowledgements, and a service that loses an order when it is killed",
 		Long: `Show how the broker recognizes retries, with a real producer that loses acknowledgements.
+Then sweep a small billing service, which loses an order when it is killed.
 
 With --output json, the verdict is printed as JSON, and the rest to standard error.`,
 		Args: cobra.NoArgs,
@@ -40,11 +41,15 @@ With --output json, the verdict is printed as JSON, and the rest to standard err
 			if err := output.print(cmd, web.NewVerdict(v, nil), v.String()); err != nil {
 				return err
 			}
+			if err := showSweep(cmd.Context(), out); err != nil && cmd.Context().Err() == nil {
+				return fmt.Errorf("the demo failed: %w", err)
+			}
 			return verdictExitCode(v).asError()
 		},
 	}
 	cmd.Flags().Uint64Var(&seed, "seed", 42, "seed of all random choices")
 	output.register(cmd)
+	cmd.AddCommand(newDemoService())
 	return cmd
 }
 

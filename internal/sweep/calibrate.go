@@ -95,7 +95,7 @@ func (s *sweep) baselineError(a, b baseline) error {
 // baseline runs the program without faults. Its err is errEnded if it was run as a service and has ended by itself.
 func (s *sweep) baseline(ctx context.Context, inWaves bool) (b baseline) {
 	began := time.Now()
-	r := s.newRun(ctx, Cell{}, Launch{}, s.Start)
+	r := s.newRun(ctx, Cell{}, s.Start)
 	defer r.close()
 	if b.run = r; r.err != nil {
 		return b

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/compare"
 	"github.com/fencepostmq/fencepost/internal/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // judgeService sets the outcome of a cell of a service.
@@ -30,7 +31,7 @@ func (r *run) judgeService(c *CellResult) {
 	if r.err != nil { // what is missing may still come
 		r.findings = slices.DeleteFunc(r.findings, func(f compare.Finding) bool { return f.Kind != compare.Duplicated })
 	}
-	if r.stalled > 0 && r.err == nil {
+	if r.stalled > 0 && r.err == nil && !compare.Has(r.findings, compare.Lost) { // else it had nothing left to do
 		end = append(end, Problem{
 			Outcome: Stalled, Advice: "let the program exit after a fatal error, or fail its health check",
 			Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.stalled.Round(time.Second)),
@@ -69,7 +70,7 @@ func (r *run) problems() (all []Problem) {
 		case compare.Moved:
 			p.Cause = fmt.Sprintf("in %s instead of %s", quote(f.MovedTo), sinkName(f.Sink))
 		default:
-			p.Cause, p.Advice = "in "+sinkName(f.Sink)+", and not so without faults", "look for state in memory that a restart or a rebalance loses"
+			p.Cause, p.Advice = "in "+sinkName(f.Sink)+" only with the fault", "look for state in memory that a restart or a rebalance loses"
 			if r.cell.Fault == faultAborted {
 				p.Cause, p.Advice = "in "+sinkName(f.Sink)+", although the transaction was aborted", "set isolation.level=read_committed"
 			}
@@ -80,62 +81,69 @@ func (r *run) problems() (all []Problem) {
 	return all
 }
 
+// A cause names no number of records, because findings are grouped by it.
 func (r *run) causeOfLoss(f *compare.Finding, now *trace.State) (cause, advice string) {
-	sink := sinkName(f.Sink)
-	commitLater := "commit offsets only after the output is acknowledged"
+	missing, done, commitLater := "not in "+quote(f.Sink), quote(f.Sink)+" had the output", "commit offsets only after the output is acknowledged"
 	if f.Sink == compare.Effects {
-		commitLater = "commit offsets only after the effect is stored"
+		missing, done, commitLater = "no effect", "the effect was stored", "commit offsets only after the effect is stored"
 	}
+	skipped := missing + ", because the consumer began at a later offset"
 	const earliest = "set auto.offset.reset=earliest, because a group without a committed offset otherwise begins at the end"
 	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return s.Input != compare.NoInput && s.Input < len(r.written) }); i >= 0 {
 		at := r.written[f.Subjects[i].Input]
 		in := now.Inputs[at.TopicPartition]
 		committed := r.firstLife != nil && r.firstLife.Inputs[at.TopicPartition].Committed > at.offset
 		switch {
+		case !committed && in.WasDelivered(at.offset) && len(now.Members) == 0 && now.Requests[kmsg.OffsetFetch].Arrived == 0 && r.restarts > 0:
+			return skipped + " after the restart", "do not store the position before the work is done"
 		case !committed && (!in.WasDelivered(at.offset) || r.restarts == 1 && in.First > at.offset):
-			return "the consumer began to read after them, so " + sink + " never got them", earliest
+			return skipped, earliest
 		case committed && (r.cell.Fault == faultKill || r.cell.Fault == faultSigterm || r.cell.Fault == ""):
-			return "their offsets were committed before " + sink + " had them", commitLater
+			return "committed before " + done, commitLater
 		}
 	}
 	switch r.cell.Fault {
 	case faultFatal, faultOutage, faultRetriable:
-		return "a request failed, and the program went on although " + sink + " did not have them",
+		return missing + ", because the program went on after a request had failed",
 			"wait for the result of each send and do not commit past a failure; after an aborted transaction, seek back to the committed offsets"
 	case faultDisturb:
-		return "the work failed, and the program went on although " + sink + " did not have them", "retry the record or exit, and do not commit past it"
+		return missing + ", because the program went on after the work had failed", "retry the record or exit, and do not commit past it"
 	case faultRebalance:
-		return "the group rebalanced, and " + sink + " never got them", "before partitions are revoked, finish their records or leave their offsets uncommitted"
+		return missing + " after a rebalance", "before partitions are revoked, finish their records or leave their offsets uncommitted"
 	case faultBacklog:
-		return "the consumer began to read after them, so " + sink + " never got them", earliest
+		return skipped, earliest
 	}
 	if r.input.Len() == 0 {
-		return "they were marked as done before " + sink + " had them", "mark work as done only after the output is acknowledged"
+		return missing + ", and not written after the restart", "mark work as done only after the output is acknowledged"
 	}
-	return "missing in " + sink, commitLater + ", and keep no state only in memory"
+	return missing, commitLater + ", and keep no state only in memory"
 }
 
 func (r *run) causeOfDuplicate(f *compare.Finding, now *trace.State) (cause, advice string) {
-	sink := sinkName(f.Sink)
+	again := "written to " + quote(f.Sink) + " again"
+	if f.Sink == compare.Effects {
+		again = "the effect happened again"
+	}
 	const allowed = "; if duplicates are allowed, use --expect at-least-once"
 	repeated := false
 	for tp := range r.ends {
 		repeated = repeated || now.Inputs[tp].Repeated
 	}
-	switch {
-	case repeated && f.Sink == compare.Effects:
-		return "the input was read again, and " + sink + " got them again",
-			"make the effect idempotent, for example with a unique key, or store the offset in the same database transaction" + allowed
+	switch reread := again + ", because the input was read again"; {
 	case repeated && r.cell.Fault == faultRebalance:
-		return "the input was read again after the rebalance, and " + sink + " got them again",
-			"when partitions are revoked, commit what is done and drop the records that are still in memory" + allowed
+		return reread + " after a rebalance", "when partitions are revoked, commit what is done and drop the records that are still in memory" + allowed
+	case repeated && r.cell.Fault == faultSigterm:
+		return reread + " after a shutdown", "on SIGTERM, finish the work and commit it before the exit" + allowed
+	case repeated && f.Sink == compare.Effects:
+		return reread, "make the effect idempotent, for example with a unique key, or store the offset in the same database transaction" + allowed
 	case repeated:
-		return "the input was read again, and " + sink + " got them again", "commit the offsets in the transaction that writes the output" + allowed
+		return reread, "commit the offsets in the transaction that writes the output" + allowed
 	case r.restarts > 0:
-		return "written to " + sink + " again after a restart", "after a start, look at what is already written, or let readers drop repeated ids" + allowed
+		return again + " after a restart", "after a start, look at what is already written, or let readers drop repeated ids" + allowed
+	case f.Sink == compare.Effects:
+		return again + " after an error", "make the effect idempotent, and do not repeat the work because a later step failed" + allowed
 	}
-	return "sent to " + sink + " again after an error or a lost response",
-		"turn on idempotence (enable.idempotence=true), and leave retries to the producer" + allowed
+	return again + " after an error or a lost response", "turn on idempotence (enable.idempotence=true), and leave retries to the producer" + allowed
 }
 
 // maxRuns is the number of separate records or ranges that a text names.

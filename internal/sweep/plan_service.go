@@ -50,8 +50,8 @@ func (l *serviceLoad) cells() (cells []Cell) {
 			add(c.api, phase, faultKill, "kill", c.api, c.requests)
 		}
 	}
-	if l.records > 0 {
-		add("fetch", after, faultKill, "kill", "fetch"+topicCondition(l.inputs), 1)
+	if l.records > 0 { // not the first fetches, which are empty: the program has got records when it reads from a later offset
+		add("fetch", after, faultKill, "kill", fmt.Sprintf("fetch%s offset=1..%d", topicCondition(l.inputs), l.records), 1)
 	}
 	add("produce", before, faultFatal, fatal.produce, produce, l.Produces)
 	add("produce", after, faultDisconnect, disconnect.produce, produce, l.Produces)
@@ -102,15 +102,15 @@ func (c Cell) moment() string {
 	}[c.API]
 	switch c.Fault {
 	case faultKill:
-		return "the program was killed " + request
+		return "killed " + request
 	case faultDisconnect:
-		return "the connection was closed " + request
+		return "a disconnect " + request
 	case faultDrop:
-		return "the connection went silent " + request
+		return "a drop " + request
 	case faultRetriable, faultFatal:
-		return "a " + c.Fault + " error was returned " + request
+		return "a " + c.Fault + " error " + request
 	case faultDelay:
-		return "there was a delay " + request
+		return "a delay " + request
 	case faultCrash:
 		return "a broker crashed " + request
 	case faultMove:

@@ -56,11 +56,12 @@ type run struct {
 }
 
 // newRun starts a broker, and runs Setup. The caller has to close the run, also if its err is set.
-func (s *sweep) newRun(ctx context.Context, cell Cell, l Launch, start func(Launch) (Broker, error)) *run {
+func (s *sweep) newRun(ctx context.Context, cell Cell, start func(Launch) (Broker, error)) *run {
 	r := &run{sweep: s, cell: cell, name: NewRunName()}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	r.stdout, r.stderr = &r.output, &r.output
-	if l.Run = r.name; process.ErrCannotSupervise == nil {
+	l := Launch{Run: r.name, Rule: cell.Rule}
+	if process.ErrCannotSupervise == nil {
 		l.Kill = r.killByRule
 	}
 	if r.broker, r.err = start(l); r.err != nil {

@@ -72,6 +72,8 @@ func (r *run) isDoneAlone(v *view) bool {
 		return v.quiet >= t.Flush && countOutputs(r.outputs) > 0
 	case r.covered: // wait for the commit of a group, because cells need to know how long it takes
 		return v.settled || len(v.Members) == 0
+	case len(v.Members) == 0 && countOutputs(r.outputs) > 0: // there may never be a commit
+		return v.quiet >= t.Lost
 	}
 	return v.settled && v.quiet >= t.Flush
 }
@@ -116,13 +118,6 @@ func (r *run) serveCell() {
 	case r.cell.Fault == faultAborted:
 		r.feed(r.aborted)
 		r.feedAborted()
-	case r.cell.API == "fetch": // only now, because the first fetches are empty
-		r.feedWaves(1)
-		r.awaitFetched(0)
-		if r.err == nil {
-			r.fail(r.broker.Fault(r.cell.Rule))
-		}
-		r.awaitFault()
 	case r.cell.Position != first:
 		r.feedWaves(3)
 	case r.cell.Rule != "":
@@ -138,9 +133,6 @@ func (r *run) reached() bool {
 		return r.disturbed || r.cell.Fault == faultBacklog || r.cell.Fault == faultAborted
 	}
 	faults := r.broker.Faults()
-	if r.cell.API == "fetch" && r.serves { // it was added last
-		slices.Reverse(faults)
-	}
 	return len(faults) > 0 && faults[0].Fired > 0
 }
 
@@ -286,7 +278,7 @@ func (r *run) ending(v *view, mayFlush bool) ending {
 		}
 	case r.stalled == 0 && v.quiet >= r.stallTime(v):
 		return endStalled
-	case !open && v.quiet >= max(p.patience(t.Silent), r.stallTime(v)):
+	case !open && v.quiet >= max(p.patience(t.Silent)-r.stalled, r.stallTime(v)):
 		return endMissing
 	}
 	return notYet

@@ -29,7 +29,7 @@ func Single(ctx context.Context, o Options, start func(Launch) (Broker, error), 
 	if err != nil {
 		return nil, err
 	}
-	r := s.newRun(ctx, Cell{}, Launch{}, start)
+	r := s.newRun(ctx, Cell{}, start)
 	r.stdout, r.stderr = stdout, stderr
 	r.runOnce()
 	r.close()

@@ -232,12 +232,8 @@ func (s *sweep) runCell(ctx context.Context, c Cell) CellResult {
 }
 
 func (s *sweep) tryCell(ctx context.Context, c Cell) CellResult {
-	l := Launch{Rule: c.Rule}
-	if s.serves && c.API == "fetch" {
-		l.Rule = "" // see serveCell
-	}
 	began := time.Now()
-	r := s.newRun(ctx, c, l, s.Start)
+	r := s.newRun(ctx, c, s.Start)
 	defer r.close()
 	result := CellResult{Cell: c, Outcome: CouldNotRun}
 	if r.err == nil {

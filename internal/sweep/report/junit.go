@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 type junitSuite struct {
@@ -34,8 +35,8 @@ type junitMessage struct {
 func writeJUnit(w io.Writer, r *sweep.Result) error {
 	suite := junitSuite{Name: "fencepost sweep", Tests: len(r.Cells), Failures: r.Broken}
 	for _, c := range r.Cells {
-		jc := junitCase{Class: "fencepost." + c.API, Name: c.Name(), Seconds: fmt.Sprintf("%.3f", c.Seconds), Output: c.Output}
-		message := &junitMessage{Message: string(c.Outcome) + ": " + cmp.Or(c.Rule, c.Name()), Text: c.Report}
+		jc := junitCase{Class: "fencepost." + c.API, Name: c.Name(), Seconds: fmt.Sprintf("%.3f", c.Seconds), Output: text.PrintableLines(c.Output)}
+		message := &junitMessage{Message: string(c.Outcome) + ": " + cmp.Or(c.Rule, c.Name()), Text: text.PrintableLines(c.Report)}
 		if c.Breaks {
 			jc.Failure = message
 		} else if c.Outcome == sweep.NotReached {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Format is a form of the report.
@@ -39,7 +40,7 @@ func FormatOf(name string) Format {
 func Write(w io.Writer, r *sweep.Result, format Format, color bool) error {
 	switch format {
 	case JSON:
-		e := json.NewEncoder(w)
+		e := json.NewEncoder(text.JSONWriter{Writer: w})
 		e.SetIndent("", "  ")
 		return e.Encode(r)
 	case JUnit:

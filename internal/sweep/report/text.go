@@ -177,6 +177,9 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 	}
 	line(depth, where(r, f))
 	c := r.Cell(f)
+	if len(f.Cells) > 1 && f.Verdict == "" {
+		line(depth, "the run of "+c.Name()+":")
+	}
 	for _, e := range around(c.Events, eventsBefore, eventsAfter) {
 		code := faint
 		if e.Fault != "" {

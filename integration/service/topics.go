@@ -1,0 +1,117 @@
+package main
+
+import (
+	"context"
+	"log"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// relay writes an invoice for each order, at least once. An invoice that is rejected goes to a dead letter topic.
+func relay() {
+	options := append(consumerOptions(), kgo.DisableAutoCommit())
+	if bug == "no-idempotence" {
+		options = append(options, kgo.DisableIdempotentWrite())
+	}
+	client := newClient(options)
+	for {
+		for r := range client.PollFetches(ctx).RecordsAll() {
+			sent := make(chan error, 100)
+			send := func() { client.Produce(ctx, invoice(orderOf(r).ID), func(_ *kgo.Record, err error) { sent <- err }) }
+			send()
+			for deadline := time.Now().Add(2 * time.Second); bug == "resends" && len(sent) == 0; time.Sleep(10 * time.Millisecond) {
+				if time.Now().After(deadline) {
+					send()
+					break
+				}
+			}
+			if bug != "does-not-wait" {
+				reject(client, r, <-sent)
+			}
+			check(client.CommitRecords(ctx, r))
+		}
+	}
+}
+
+func reject(client *kgo.Client, r *kgo.Record, err error) {
+	switch {
+	case err == nil:
+	case bug == "logs-errors":
+		log.Print(err)
+	case bug == "stalls":
+		client.PauseFetchTopics(r.Topic)
+		time.Sleep(time.Hour)
+	default:
+		check(client.ProduceSync(ctx, &kgo.Record{Topic: name("rejected"), Value: r.Value}).FirstErr())
+	}
+}
+
+func newSession() *kgo.GroupTransactSession {
+	id := name("billing")
+	if bug == "new-transactional-id" {
+		id += strconv.FormatInt(time.Now().UnixNano(), 10)
+	}
+	session, err := kgo.NewGroupTransactSession(append(consumerOptions(), kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute))...)
+	check(err)
+	_, _, err = session.Client().ProducerID(ctx) // aborts the transaction of an earlier process
+	check(err)
+	return session
+}
+
+// txn writes an invoice for each order, exactly once.
+func txn() {
+	if bug == "offsets-outside" || bug == "no-rewind" {
+		txnByHand()
+	}
+	session := newSession()
+	producer := session.Client()
+	if bug == "output-outside" {
+		producer = newClient(producerOptions())
+	}
+	for {
+		records := session.PollFetches(ctx).Records()
+		check(session.Begin())
+		for _, r := range records {
+			check(producer.ProduceSync(ctx, invoice(orderOf(r).ID)).FirstErr())
+		}
+		_, err := session.End(ctx, kgo.TryCommit)
+		check(err)
+	}
+}
+
+// txnByHand commits its offsets after each transaction instead of in it. After an error it aborts and goes on.
+func txnByHand() {
+	consumer := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	producer := newClient(producerOptions(), kgo.TransactionalID(name("billing")))
+	for {
+		for r := range consumer.PollFetches(ctx).RecordsAll() {
+			check(producer.BeginTransaction())
+			err := producer.ProduceSync(ctx, invoice(orderOf(r).ID)).FirstErr()
+			check(producer.EndTransaction(context.Background(), err == nil))
+			if err == nil {
+				check(consumer.CommitRecords(ctx, r))
+			}
+		}
+	}
+}
+
+// totals writes the sum of each customer's orders. It keeps them in memory, and so reads all orders again after a start.
+func totals() {
+	options := append(producerOptions(), kgo.ConsumeTopics(name("orders")))
+	if bug == "forgets" {
+		options = append(consumerOptions(), kgo.AutoCommitInterval(100*time.Millisecond), kgo.GreedyAutoCommit())
+	}
+	client, sums := newClient(options), map[string]int{}
+	for {
+		changed := map[string]bool{}
+		for r := range client.PollFetches(ctx).RecordsAll() {
+			o := orderOf(r)
+			sums[o.Customer], changed[o.Customer] = sums[o.Customer]+o.Cents, true
+		}
+		for customer := range changed {
+			check(client.ProduceSync(ctx, &kgo.Record{Topic: name("totals"), Key: []byte(customer), Value: []byte(strconv.Itoa(sums[customer]))}).FirstErr())
+		}
+	}
+}

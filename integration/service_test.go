@@ -1,0 +1,263 @@
+//go:build unix
+
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+)
+
+var buildService = sync.OnceValues(func() (string, error) {
+	path := filepath.Join(workDir, "service")
+	if out, err := exec.Command("go", "build", "-o", path, "./service").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%v: %s", err, out)
+	}
+	return path, kafkatest.DependOn("service")
+})
+
+// service returns the end of a command line that runs a design of the program in the directory service.
+func service(t *testing.T, design, bug string) []string {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("waits for a service to be quiet")
+	}
+	path, err := buildService()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return []string{"--", path, design, "{dir}", bug}
+}
+
+func writeFile(t *testing.T, name, content string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// ordersFile has the orders o-01 to o-12 of three customers.
+func ordersFile(t *testing.T) string {
+	var lines strings.Builder
+	for i := 1; i <= 12; i++ {
+		fmt.Fprintf(&lines, `{"id": "o-%02d", "customer": %q, "cents": %d}`+"\n", i, []string{"ana", "bob", "cem"}[i%3], i)
+	}
+	return writeFile(t, "orders.jsonl", lines.String())
+}
+
+// flagsOf returns the flags that a design needs.
+func flagsOf(t *testing.T, design string) []string {
+	if design == "outbox" {
+		return []string{"--service", "--setup", "seq -f o-%02g 12 > {dir}/outbox", "--identity", "field=order", "--expect", "at-least-once"}
+	}
+	flags := []string{"--input", "orders=" + ordersFile(t)}
+	switch design {
+	case "ledger", "position", "buffer", "job":
+		return append(flags, "--effects", "cat {dir}/ledger")
+	case "totals":
+		return append(flags, "--last", "totals")
+	}
+	return flags
+}
+
+func sweepService(t *testing.T, env []string, design, bug string, flags ...string) (r sweeps.Result) {
+	t.Helper()
+	args := slices.Concat([]string{"sweep", "--output", "json"}, flagsOf(t, design), flags, service(t, design, bug))
+	p := start(t, env, "", fencepostCommand(t), args...)
+	code := p.wait(t)
+	if err := json.Unmarshal([]byte(p.out.String()), &r); err != nil || code != min(1, r.Broken) {
+		t.Fatalf("exit code %d with %d broken cells: %v", code, r.Broken, err)
+	}
+	if lines := strings.Count(p.errors.String(), "\n"); lines != len(r.Cells) {
+		t.Errorf("standard error has %d lines for %d cells", lines, len(r.Cells))
+	}
+	return r
+}
+
+var (
+	disturb      = []string{"--disturb", "touch {dir}/down; sleep 2; rm {dir}/down"}
+	threeBrokers = []string{"--brokers", "3"}
+)
+
+// TestServiceBugs runs each bug in the cell that is there to find it. TestRightServices has the corrected programs.
+func TestServiceBugs(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		design, bug, cell string
+		flags             []string
+		outcome           sweeps.Outcome
+		record, advice    string
+	}{
+		{"ledger", "commits-first", "offset_commit/after/kill/first", nil, sweeps.Lost, "o-01", "only after the effect is stored"},
+		{"ledger", "not-idempotent", "offset_commit/before/kill/first", nil, sweeps.Duplicated, "o-01", "make the effect idempotent"},
+		{"ledger", "pool", "fetch/after/kill/first", nil, sweeps.Lost, "o-04", "only after the effect is stored"},
+		{"position", "stores-first", "fetch/after/kill/first", nil, sweeps.Lost, "o-04", "before the work is done"},
+		{"relay", "does-not-wait", "produce/before/kill/first", nil, sweeps.Lost, "o-01", "only after the output is acknowledged"},
+		{"relay", "", "produce/after/kill/first", nil, sweeps.Duplicated, "o-01", "--expect at-least-once"},
+		{"outbox", "marks-first", "produce/before/kill/first", nil, sweeps.Lost, "o-01", "mark work as done only after"},
+		{"txn", "output-outside", "txn_offset_commit/before/kill/first", nil, sweeps.Duplicated, "o-01", "in the transaction"},
+		{"txn", "output-outside", "txn_offset_commit/after/kill/first", nil, sweeps.Duplicated, "o-01", "in the transaction"},
+		{"txn", "output-outside", "end_txn/before/kill/first", nil, sweeps.Duplicated, "o-01", "in the transaction"},
+		{"txn", "offsets-outside", "end_txn/after/kill/first", nil, sweeps.Duplicated, "o-01", "in the transaction"},
+		{"totals", "forgets", "produce/before/kill/first", nil, sweeps.Lost, "bob", "no state only in memory"},
+
+		{"relay", "logs-errors", "produce/before/fatal/first", nil, sweeps.Lost, "o-01", "do not commit past a failure"},
+		{"txn", "no-rewind", "produce/before/fatal/first", nil, sweeps.Lost, "o-01", "seek back"},
+		{"relay", "resends", "produce/before/outage/first", nil, sweeps.Duplicated, "o-01", "leave retries to the producer"},
+		{"relay", "no-idempotence", "produce/after/disconnect/first", nil, sweeps.Duplicated, "o-01", "enable.idempotence=true"},
+		{"buffer", "keeps-revoked", "fetch/after/rebalance/first", nil, sweeps.Duplicated, "o-01", "when partitions are revoked"},
+		{"buffer", "no-shutdown-hook", "fetch/after/sigterm/first", nil, sweeps.Duplicated, "o-01", "on SIGTERM"},
+		{"ledger", "latest", "start/before/backlog/first", nil, sweeps.Lost, "o-01", "auto.offset.reset=earliest"},
+		{"ledger", "skips-failures", "input/before/disturb/first", disturb, sweeps.Lost, "o-05", "do not commit past it"},
+		{"relay", "no-idempotence", "produce/after/crash/first", threeBrokers, sweeps.Duplicated, "o-01", "enable.idempotence=true"},
+		{"relay", "no-idempotence", "produce/after/move/first", threeBrokers, sweeps.Duplicated, "o-01", "enable.idempotence=true"},
+		{"ledger", "reads-aborted", "input/before/aborted/first", nil, sweeps.Unexpected, "o-07", "read_committed"},
+	} {
+		t.Run(c.design+" "+c.bug+" "+c.cell, func(t *testing.T) {
+			t.Parallel()
+			r := sweepService(t, nil, c.design, c.bug, append(c.flags, "--only", c.cell)...)
+			if len(r.Cells) != 1 || len(r.Findings) != 1 {
+				t.Fatalf("%d cells and %d findings, want one of each", len(r.Cells), len(r.Findings))
+			}
+			f := r.Findings[0]
+			if f.Outcome != c.outcome || !slices.Contains(f.Names, c.record) || !strings.Contains(f.Advice, c.advice) {
+				t.Errorf("%s %s\nto do: %s\nwant %s %s, and %q", f.Outcome, f.Text, f.Advice, c.outcome, c.record, c.advice)
+			}
+			if r.Cells[0].BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+c.cell+" --") {
+				t.Errorf("the cell did not run again, or the command to repeat it is %q", f.Repeat)
+			}
+		})
+	}
+}
+
+// TestRightServices has every cell reached, and none broken.
+func TestRightServices(t *testing.T) {
+	t.Parallel()
+	only := func(patterns ...string) (flags []string) {
+		for _, p := range patterns {
+			flags = append(flags, "--only", p)
+		}
+		return flags
+	}
+	for _, c := range []struct {
+		name, design string
+		flags        []string
+		cells        int
+		others       map[string]sweeps.Outcome // than exactly once
+	}{
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 8, nil},
+		{"a position in a file", "position", nil, 3, nil},
+		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 13, nil},
+		{"an aggregate", "totals", nil, 8, nil},
+		{"idempotence and a dead letter topic", "relay", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 7,
+			map[string]sweeps.Outcome{"produce/before/fatal/first": sweeps.Moved}},
+		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
+			map[string]sweeps.Outcome{"produce/after/kill/first": sweeps.Duplicated, "produce/after/kill/last": sweeps.Duplicated}},
+		{"an outbox", "outbox", only("produce"), 5, map[string]sweeps.Outcome{"produce/after/kill/first": sweeps.Duplicated}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			r := sweepService(t, nil, c.design, "", c.flags...)
+			if r.Broken > 0 || len(r.Cells) != c.cells || !r.Service {
+				t.Errorf("%d of %d cells break, want 0 of %d of a service", r.Broken, len(r.Cells), c.cells)
+			}
+			for _, cell := range r.Cells {
+				if want, ok := c.others[cell.Name()]; ok && cell.Outcome != want || !ok && cell.Outcome != sweeps.ExactlyOnce {
+					t.Errorf("%s: %s\n%s", cell.Name(), cell.Outcome, cell.Report)
+				}
+			}
+		})
+	}
+}
+
+func TestServiceThatStalls(t *testing.T) {
+	t.Parallel()
+	r := sweepService(t, nil, "relay", "stalls", "--only", "fatal")
+	if c := r.Cells[0]; c.Outcome != sweeps.Stalled || c.Breaks || c.Restarts != 1 || len(r.Findings) != 1 {
+		t.Errorf("%s with %d restarts and %d findings; want a stall that is reported and breaks nothing", c.Outcome, c.Restarts, len(r.Findings))
+	}
+}
+
+// TestAbortTransactions has a service whose next process cannot end the transaction of a killed one, which stays open for a minute.
+func TestAbortTransactions(t *testing.T) {
+	t.Parallel()
+	flags := []string{"--only", "produce/after/kill/first", "--timeout", "15s"}
+	for want, flags := range map[sweeps.Outcome][]string{sweeps.Hung: flags, sweeps.ExactlyOnce: append(flags, "--abort-transactions")} {
+		t.Run(string(want), func(t *testing.T) {
+			t.Parallel()
+			c := sweepService(t, nil, "txn", "new-transactional-id", flags...).Cells[0]
+			if c.Outcome != want || strings.Contains(c.Note, "--abort-transactions") != (want == sweeps.Hung) {
+				t.Errorf("%s with the note %q", c.Outcome, c.Note)
+			}
+		})
+	}
+}
+
+// TestSweepOfJob has a program that only consumes, and ends.
+func TestSweepOfJob(t *testing.T) {
+	t.Parallel()
+	for bug, broken := range map[string]int{"": 0, "not-idempotent": 2} {
+		t.Run(bug, func(t *testing.T) {
+			t.Parallel()
+			r := sweepService(t, []string{"ORDERS=12"}, "job", bug, "--only", "*/*/disconnect/first")
+			if r.Service || len(r.Cells) != 2 || r.Broken != broken || broken > 0 && !slices.Equal(r.Findings[0].Names, []string{"o-01"}) {
+				t.Errorf("service is %v, %d of %d cells break: %+v", r.Service, r.Broken, len(r.Cells), r.Findings)
+			}
+		})
+	}
+}
+
+// TestServiceUpstream sweeps in front of another cluster: a second Fencepost, or Apache Kafka as in TestSweepCommand.
+func TestServiceUpstream(t *testing.T) {
+	t.Parallel()
+	for bug, broken := range map[string]int{"": 0, "offsets-outside": 1} {
+		t.Run(bug, func(t *testing.T) {
+			t.Parallel()
+			upstream := []string{"--upstream", fencepost.RunT(t).Addr()}
+			if kafka := os.Getenv("FENCEPOST_GATEWAY"); kafka != "" {
+				upstream = []string{"--upstream-config", filepath.Join(kafka, "plaintext.properties")}
+			}
+			args := slices.Concat([]string{"sweep", "--input", "orders-{run}=" + ordersFile(t), "--only", "end_txn/*/kill/*"}, upstream, service(t, "txn", bug))
+			p := start(t, []string{"SUFFIX=run"}, "", fencepostCommand(t), args...)
+			code, out := p.wait(t), p.out.String()
+			if code != broken || !strings.Contains(out, fmt.Sprintf("%d of 2 cells break", broken)) || broken > 0 && !strings.Contains(out, `orders-{run} "o-01"`) {
+				t.Errorf("exit code %d", code)
+			}
+		})
+	}
+}
+
+func TestKillInSingleRun(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, design, bug, rule string
+		code                    int
+		want                    string
+	}{
+		{"a right service", "txn", "", "kill after end_txn", 0, "each of the 12 input records has its output"},
+		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "each of the 12 input records has its output"},
+		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02": committed before the effect was stored`},
+		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, `lost  orders "o-03"`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			code, p := runCommand(t, slices.Concat(flagsOf(t, c.design), []string{"--fault", c.rule}, service(t, c.design, c.bug))...)
+			if code != c.code || !strings.Contains(p.errors.String(), c.want) {
+				t.Errorf("exit code %d, want %d and %q", code, c.code, c.want)
+			}
+		})
+	}
+}
