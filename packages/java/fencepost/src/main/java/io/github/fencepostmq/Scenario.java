@@ -21,4 +21,19 @@ public @interface Scenario {
 
   /** Topics, such as {@code orders:3} for three partitions, or <code>{name: orders, records: 10}</code> to expect ten records. */
   String[] topics() default {};
+
+  /**
+   * With {@code at-least-once}, duplicates do not fail. With {@code nothing}, there is no check at the end of the test. The default
+   * is {@code exactly-once}, or the flag of the broker.
+   */
+  String expect() default "";
+
+  /** Whether a doubt fails the check. Otherwise it is a warning. */
+  boolean strict() default false;
+
+  /** Topics that are not judged, such as {@code *-changelog}. */
+  String[] ignore() default {};
+
+  /** What makes two records equal: {@code key}, {@code header=NAME} or {@code field=order.id}; for one topic {@code orders:key}. */
+  String[] identity() default {};
 }

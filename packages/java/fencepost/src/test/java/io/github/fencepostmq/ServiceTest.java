@@ -1,0 +1,125 @@
+package io.github.fencepostmq;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
+
+/** The calls for the test of a service. */
+@Scenario(topics = "orders", expect = "nothing")
+class ServiceTest {
+  private static final Duration SHORT = Duration.ofMillis(50);
+
+  @RegisterExtension static Fencepost kafka = new Fencepost("--brokers=2");
+
+  private static void assertFails(Class<? extends Throwable> type, String want, Executable call) {
+    String message = assertThrows(type, call).getMessage();
+    assertTrue(message.contains(want), message);
+  }
+
+  @Test
+  void records() {
+    byte[] bytes = {0, (byte) 0xff};
+    var order = Map.of("id", "\"é\\\n\u0001😀", "lines", Arrays.asList(1, 1L << 40, -1.5, true, null, Map.of(), List.of()));
+    kafka.write("orders", "o-1", order, Map.of("trace", "t-1", "raw", bytes));
+    kafka.write("orders", bytes);
+    kafka.write("orders", Map.of("base64", "AA=="));
+    kafka.write("orders", "o-1", null);
+
+    List<StoredRecord> all = kafka.waitRecords("orders", 4);
+    assertEquals(order, all.get(0).json());
+    assertEquals(List.of("o-1", "t-1"), List.of(all.get(0).key(), all.get(0).header("trace")));
+    assertArrayEquals(bytes, all.get(0).headerBytes("raw"));
+    assertArrayEquals(bytes, all.get(1).valueBytes());
+    assertEquals("{\"base64\":\"AA==\"}", all.get(2).value());
+    assertNull(all.get(3).value());
+    assertEquals(3, all.get(3).offset() - all.get(0).offset());
+    assertFails(IllegalArgumentException.class, "4", () -> kafka.waitRecords("orders", 5, SHORT));
+    assertFails(IllegalArgumentException.class, "java.time.Duration", () -> kafka.write("orders", SHORT));
+  }
+
+  @Test
+  void invalidJson() {
+    for (String text : List.of("", "an order", "{\"a\" 1}", "[1,]", "[1 2]", "\"a", "\"\\x\"", "\"\\u12\"", "{} x", "{\"a\":1")) {
+      assertFails(IllegalArgumentException.class, "invalid JSON", () -> Json.parse(text));
+    }
+  }
+
+  @Test
+  void group() {
+    kafka.write("orders", "an order");
+    Map<String, Object> config = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "a b/c", "auto.offset.reset", "earliest",
+        "enable.auto.commit", false);
+    try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      consumer.subscribe(List.of("orders"));
+      assertEquals(1, consumer.poll(Duration.ofSeconds(60)).count());
+      kafka.waitAssigned("a b/c");
+      assertFails(IllegalArgumentException.class, "lag 1", () -> kafka.waitConsumed("a b/c", "orders", SHORT));
+      consumer.commitSync();
+      kafka.waitConsumed("a b/c", "orders");
+      kafka.rebalance("a b/c");
+      kafka.removeMembers("a b/c", consumer.groupMetadata().memberId());
+      assertFails(IllegalArgumentException.class, "with members", () -> kafka.rebalance("a b/c"));
+    }
+  }
+
+  @Test
+  void brokersAndHolds() throws Exception {
+    kafka.crashBroker(2);
+    assertFails(IllegalArgumentException.class, "2", () -> kafka.crashBroker(2));
+    kafka.startBroker(2);
+    kafka.addFault("hold before produce name=held");
+    var released = CompletableFuture.runAsync(() -> {
+      kafka.waitFired("held");
+      assertEquals(List.of(), kafka.records("orders"));
+      kafka.release("held");
+    });
+    Orders.place(kafka, true);
+    released.join();
+  }
+
+  @Test
+  void checkIgnoresExpectNothing() {
+    assertFails(AssertionError.class, "no batch was produced", kafka::check);
+  }
+
+  @Test
+  @Scenario(topics = "orders", identity = "key")
+  void identity() throws Exception {
+    Orders.place(kafka, true);
+    Orders.place(kafka, true);
+    assertFails(AssertionError.class, "duplicated", kafka::check);
+  }
+
+  @Test
+  @Scenario(topics = "orders", identity = "key", expect = "at-least-once")
+  void atLeastOnce() throws Exception {
+    Orders.place(kafka, true);
+    Orders.place(kafka, true);
+  }
+
+  @Test
+  @Scenario(topics = "orders", ignore = "*ders")
+  void ignore() throws Exception {
+    Orders.place(kafka, true);
+    assertFails(AssertionError.class, "ignored", kafka::check);
+  }
+
+  @Test
+  void sweepThatCannotRun() {
+    assertFails(IllegalArgumentException.class, "no such table",
+        Sweep.of("sh", "-c", "echo no such table; exit 3").input("orders", List.of("o-1"))::run);
+  }
+}
