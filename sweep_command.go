@@ -1,0 +1,157 @@
+package fencepost
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+)
+
+// A Program is what SweepCommand runs. Its fields are the flags of the command fencepost sweep, see docs/services.md.
+// In all commands {dir}, {port}, {brokers} and {run} are replaced.
+type Program struct {
+	Command []string
+	Dir     string // in which the commands run; "" for the current directory
+	Service bool   // it does not end by itself; input implies that
+
+	Input      map[string][]any  // the values of each topic, see Broker.Write
+	InputFiles map[string]string // the file of each topic
+	InputKey   string            // the JSON field of a value that is its key
+
+	// These are command lines for a shell.
+	Setup   string // runs before each run
+	Effects string // prints one line for each effect outside Kafka
+	Disturb string // breaks a dependency for a moment
+
+	Last              []string      // TOPIC[=FIELD] of each topic that holds updates of an aggregate
+	AbortTransactions bool          // those of a killed process
+	Timeout           time.Duration // of one run; 0 for the default
+	Parallel          int           // runs at a time; 0 for the default
+}
+
+// SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
+// logs the report. A service is fed its input, killed and started again.
+func SweepCommand(t TB, p Program, options ...SweepOption) {
+	t.Helper()
+	c := sweepConfig{delay: DefaultSweepDelay}
+	for _, o := range options {
+		o(&c)
+	}
+	ctx, stop := sweepContext(t)
+	defer stop()
+	result, err := p.sweep(ctx, &c)
+	if err != nil {
+		t.Fatalf("fencepost: %v", err)
+		return
+	}
+	for i, f := range result.Findings {
+		result.Findings[i].Repeat = fmt.Sprintf("fencepost.SweepOnly(%q)", f.Cells[0])
+	}
+	var text strings.Builder
+	report.Write(&text, result, report.Text, false) //nolint:errcheck // a Builder does not fail
+	switch {
+	case ctx.Err() != nil:
+		t.Errorf("fencepost: interrupted after %d of %d cells: %v\n%s", len(result.Cells), result.Planned, context.Cause(ctx), &text)
+	case result.Broken > 0:
+		t.Errorf("%s", strings.TrimSpace(text.String()))
+	default:
+		t.Logf("%s", strings.TrimSpace(text.String()))
+	}
+}
+
+// sweepContext ends with Ctrl-C, and shortly before go test times out. Otherwise the programs would outlive the test.
+func sweepContext(t TB) (_ context.Context, stop func()) {
+	const cleanup = 3 * time.Second
+	signaled, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	ctx, cancel := signaled, func() {}
+	if t, ok := t.(interface{ Deadline() (time.Time, bool) }); ok {
+		if deadline, ok := t.Deadline(); ok {
+			ctx, cancel = context.WithDeadline(ctx, deadline.Add(-cleanup))
+		}
+	}
+	return ctx, func() {
+		interrupted := signaled.Err() != nil
+		cancel()
+		restore()
+		if self, err := os.FindProcess(os.Getpid()); interrupted && err == nil {
+			self.Signal(os.Interrupt) //nolint:errcheck // then the other tests run
+		}
+	}
+}
+
+func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, error) {
+	if len(p.Command) == 0 {
+		return nil, errors.New("missing Command in the Program")
+	}
+	for _, pattern := range slices.Concat(c.Only, c.Skip) {
+		if err := sweep.CheckPattern(pattern); err != nil {
+			return nil, err
+		}
+	}
+	dir, err := os.MkdirTemp("", "fencepost-input-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	inputs, err := p.inputs(dir)
+	if err != nil {
+		return nil, err
+	}
+	return sweep.Run(ctx, sweep.Options{
+		Program: sweep.Program{
+			Command: p.Command, Dir: p.Dir, Service: p.Service, Inputs: inputs, InputKey: p.InputKey,
+			Setup: p.Setup, Effects: p.Effects, Disturb: p.Disturb, Last: p.Last, AbortTransactions: p.AbortTransactions,
+		},
+		Selection: c.Selection, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel, Start: c.launch,
+	})
+}
+
+// inputs returns TOPIC=FILE for all input. It writes the values to files in dir.
+func (p *Program) inputs(dir string) (inputs []string, err error) {
+	for _, topic := range slices.Sorted(maps.Keys(p.InputFiles)) {
+		inputs = append(inputs, topic+"="+p.InputFiles[topic])
+	}
+	for i, topic := range slices.Sorted(maps.Keys(p.Input)) {
+		records, err := recordsOf(p.Input[topic])
+		if err != nil {
+			return nil, fmt.Errorf("input of %s: %w", topic, err)
+		}
+		var lines bytes.Buffer
+		for _, r := range records {
+			if err := json.NewEncoder(&lines).Encode(r); err != nil {
+				return nil, fmt.Errorf("input of %s: %w", topic, err)
+			}
+		}
+		file := filepath.Join(dir, fmt.Sprint(i, ".jsonl"))
+		if err := os.WriteFile(file, lines.Bytes(), 0o600); err != nil {
+			return nil, err
+		}
+		inputs = append(inputs, topic+"="+file)
+	}
+	return inputs, nil
+}
+
+// launch starts the broker of one run. The seed is fixed as in the command, so that two sweeps give the same result.
+func (c *sweepConfig) launch(l sweep.Launch) (sweep.Broker, error) {
+	options := []Option{Seed(42), CountWorkload(), OnKill(l.Kill), HTTP("127.0.0.1:0")}
+	if l.Rule != "" {
+		options = append(options, Fault(l.Rule))
+	}
+	b, err := Run(append(options, c.options...)...)
+	if err != nil {
+		return nil, err
+	}
+	return b, nil
+}
