@@ -77,11 +77,15 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
 /** Runs a program once for each kind of fault, and rejects with the report if one breaks it. Returns the report. */
 export function sweep(command: string[], options?: SweepOptions): Promise<string>
 
+/** TypeScript infers the arguments that a test runner passes, except for those of Vitest's `test`. */
+// @ts-ignore: without Vitest the type is any
+type VitestArguments = [context: import('vitest').TestContext & Record<string, any>] // with the fixtures of test.extend
+
 /**
  * Returns a function for `test()` of any test runner. It runs the test with a broker that has only the topics and faults of the
  * scenario. Then the test fails unless every record was written exactly once and every fault rule fired.
  */
-export function withFencepost<Context extends unknown[]>(
+export function withFencepost<Context extends unknown[] = VitestArguments>(
   scenario: Options,
   test: (broker: Fencepost, ...context: Context) => unknown,
 ): (...context: Context) => Promise<void>
@@ -140,3 +144,5 @@ export class Fencepost {
 
 /** Returns the path of the fencepost command. */
 export function binary(): string
+
+export {}

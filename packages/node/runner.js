@@ -2,7 +2,7 @@
 // What the test runners need to know about a test function, and what they know about the test that runs.
 
 // How long before its timeout a test has to stop waiting, so that the runner shows its error. In milliseconds.
-const margin = 500
+const margin = 700
 
 /**
  * Returns the milliseconds since this process began. Fake timers do not change them.
