@@ -13,19 +13,23 @@ import (
 	"github.com/fencepostmq/fencepost/internal/web"
 )
 
-// A testSeries serves POST /scenario, for tests that use one broker one after the other.
+// A testSeries is what a broker remembers of the tests that use it one after the other.
 type testSeries struct {
-	b *Broker
-
 	mu         sync.Mutex
 	topics     broker.SharedTopics
 	sweepRules map[string]bool // the rules that were there before the first test of a sweep's run; nil until then
 }
 
-// start gives the next test a fresh state, see broker.Broker.Reset. There are only the topics and fault rules of the scenario
+func (ts *testSeries) inSweep() bool {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	return ts.sweepRules != nil
+}
+
+// startScenario gives the next test a fresh state, see broker.Broker.Reset. There are only the topics and fault rules of the scenario
 // file, and with when also the shared topics. Other options that the file does not set are as at the start of the broker.
-func (ts *testSeries) start(ctx context.Context, when string, text []byte) error {
-	b := ts.b
+func (b *Broker) startScenario(ctx context.Context, when string, text []byte) error {
+	ts := &b.tests
 	memory, ok := b.broker.(*broker.Broker)
 	if !ok {
 		return fmt.Errorf("a scenario would delete the topics, which is %w; reset the events instead", gateway.ErrNotPossible)
@@ -45,7 +49,7 @@ func (ts *testSeries) start(ctx context.Context, when string, text []byte) error
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if when == web.InSweep || ts.sweepRules != nil {
-		return ts.startInSweep(ctx, memory, when, &c)
+		return b.startInSweep(ctx, memory, when, &c)
 	}
 	if c.seed != b.seed {
 		return fmt.Errorf("seed %d needs another broker: this one has seed %d", c.seed, b.seed)
@@ -85,8 +89,8 @@ func (ts *testSeries) nextTopics(when string, own, now []broker.Topic) []broker.
 
 // startInSweep gives the next test its topics and rules, and no records. A sweep judges all tests of a run together, so its
 // rules, its options and the events stay.
-func (ts *testSeries) startInSweep(ctx context.Context, memory *broker.Broker, when string, c *config) error {
-	b := ts.b
+func (b *Broker) startInSweep(ctx context.Context, memory *broker.Broker, when string, c *config) error {
+	ts := &b.tests
 	first := ts.sweepRules == nil
 	if first {
 		ts.sweepRules = make(map[string]bool)

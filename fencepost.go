@@ -57,6 +57,7 @@ type Broker struct {
 	web          *web.Server
 	httpListener net.Listener
 	verdictWait  time.Duration // see VerdictWait
+	tests        testSeries
 	closing      sync.Once
 
 	ports atomic.Pointer[[][]*port] // of all brokers, for each Listen option; replaced when a broker joins a real cluster
@@ -198,7 +199,7 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 	b.httpListener = l
 	b.web = web.New(web.Options{
 		Journal: b.journal, Faults: b.faults, Seed: b.seed, Version: Version(), KafkaAddrs: b.Addrs(),
-		OnReset: b.Reset, OnScenario: (&testSeries{b: b}).start, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
+		OnReset: b.Reset, OnScenario: b.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: b.passwordCheck(), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
 		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.Groups, Clients: b, Write: b.write, Log: log,
 	})

@@ -40,6 +40,7 @@ type Internals struct {
 	Upstream bool // the brokers are those of a real cluster
 	Trace    *trace.Trace
 	Criteria func() verdict.Criteria
+	Attached func() bool // reports whether a test package has used the broker
 	ReadBack func(topic string, committed bool) *readback.Topic
 	// CreateTopic succeeds if the topic exists.
 	CreateTopic func(name string, partitions int32, configs map[string]string) error

@@ -47,7 +47,7 @@ func (s *sweep) calibrate(ctx context.Context) error {
 	s.cost = a.usage
 	s.pace = pace{max(a.own.startup, b.own.startup), max(a.own.silence, b.own.silence), a.stubborn || b.stubborn}
 	s.result.Seed, s.result.Workload, s.result.Service, s.result.BaselineSeconds = a.broker.Seed(), a.load.Workload, s.serves, a.seconds
-	s.result.RunName = a.name
+	s.result.RunName, s.result.Attached = a.name, a.Attached()
 	s.result.AtLeastOnce, s.result.InputTopics = s.criteria.Expect == verdict.PromiseAtLeastOnce, s.inputTopics()
 	if a.run == b.run {
 		return nil

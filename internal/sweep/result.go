@@ -26,7 +26,8 @@ type Result struct {
 	Compared    []compare.Sink `json:"compared,omitempty"`
 	NotCompared []string       `json:"not_compared,omitempty"` // topics that the program writes
 
-	RunName string `json:"-"` // of the run that Workload is from
+	RunName  string `json:"-"` // of the run that Workload is from
+	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
 
 	Parallel        int     `json:"parallel"`
 	Seconds         float64 `json:"seconds"`
