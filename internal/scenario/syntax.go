@@ -29,7 +29,7 @@ func (d *decoder) documents(data []byte) []*ast.DocumentNode {
 		d.add(err)
 		return nil
 	}
-	file, err := parser.Parse(withoutEmptyDocuments(tokens), 0)
+	file, err := parser.Parse(joinColons(withoutEmptyDocuments(tokens)), 0)
 	if syntax := yaml.Error(nil); errors.As(err, &syntax) && syntax.GetToken() != nil {
 		d.errorAt(syntax.GetToken(), syntax.GetMessage())
 		return nil
@@ -46,6 +46,35 @@ func withoutEmptyDocuments(tokens token.Tokens) token.Tokens {
 	return slices.CompactFunc(slices.DeleteFunc(tokens, isComment), func(a, b *token.Token) bool {
 		return a.Type == token.DocumentHeaderType && b.Type == token.DocumentHeaderType
 	})
+}
+
+// joinColons makes one value of orders:3 in {topics: [orders:3]}. In YAML a colon without a space after it is part of the
+// value, but within braces the lexer splits there. Where a key can stand it stays split, so {seed:1} and [name:a] keep their meaning.
+func joinColons(tokens token.Tokens) (joined token.Tokens) {
+	var brackets []token.Type
+	for i := 0; i < len(tokens); i++ {
+		t := tokens[i]
+		switch n := len(joined); {
+		case t.Type == token.SequenceStartType || t.Type == token.MappingStartType:
+			brackets = append(brackets, t.Type)
+		case t.Type == token.SequenceEndType || t.Type == token.MappingEndType:
+			brackets = brackets[:max(len(brackets)-1, 0)]
+		case t.Type == token.MappingValueType && len(brackets) > 0 && n >= 2 && i+1 < len(tokens):
+			before, after := joined[n-1], tokens[i+1]
+			isValue := joined[n-2].Type == token.MappingValueType || brackets[len(brackets)-1] == token.SequenceStartType && before.Value != "name"
+			if isValue && isPlain(before) && isPlain(after) && strings.HasPrefix(after.Origin, after.Value) {
+				before.Type, before.Value = token.StringType, before.Value+":"+after.Value
+				i++
+				continue
+			}
+		}
+		joined = append(joined, t)
+	}
+	return joined
+}
+
+func isPlain(t *token.Token) bool {
+	return t.Indicator == token.NotIndicator && t.Type != token.InvalidType
 }
 
 func isComment(t *token.Token) bool { return t.Type == token.CommentType }

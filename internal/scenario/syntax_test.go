@@ -36,6 +36,17 @@ func TestAsEditorsSaveIt(t *testing.T) {
 	}
 }
 
+func TestColonsWithinBraces(t *testing.T) {
+	want, err := Parse("", []byte("seed: 1\ntopics: [app:5, 2024:2, {name: a}, b]\nidentity: app:key\nfaults: [drop after produce client=a:b:c]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := Parse("", []byte("{seed:1, topics: [app:5, 2024:2, name:a, {name:b}], identity: app:key, faults: [drop after produce client=a:b:c]}"))
+	if err != nil || !cmp.Equal(want, got) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+}
+
 func TestErrorsOfText(t *testing.T) {
 	for file, want := range map[string]string{
 		"faults:\n  - drop after produce client=b\xfcro":               "a.yaml:2: the text is not UTF-8",
@@ -44,6 +55,7 @@ func TestErrorsOfText(t *testing.T) {
 		"seed:\u00a042\ntopics: [a]":                                   "a.yaml:1:6: a non-breaking space (U+00A0): want a normal space\n",
 		"# a:\u00a0b\ntopics:\n\u3000- a":                              "a.yaml:3:1: an unusual space (U+3000): want a normal space\n",
 		"topics:\n  - orders: 3":                                       `a.yaml:2:5: a space after the colon: want NAME:PARTITIONS; did you mean "orders:3"?`,
+		"{topics: [orders: 3]}":                                        "a.yaml:1:11: a space after the colon",
 		`{"seed": 1} {"seed": 2}`:                                      "a.yaml:1:13: ",
 		`{"seed": 1}` + "\nmore":                                       "a.yaml:2:1: ",
 		"seed: 1\n...\nseed: 2":                                        "a.yaml:3:1: a second document",
