@@ -80,7 +80,7 @@ func sweepService(t *testing.T, env []string, design, bug string, flags ...strin
 	if err := json.Unmarshal([]byte(p.out.String()), &r); err != nil || code != min(1, r.Broken) {
 		t.Fatalf("exit code %d with %d broken cells: %v", code, r.Broken, err)
 	}
-	if lines := strings.Count(p.errors.String(), "\n"); lines != len(r.Cells) {
+	if lines := strings.Count(p.errors.String(), "\n["); lines != len(r.Cells) {
 		t.Errorf("standard error has %d lines for %d cells", lines, len(r.Cells))
 	}
 	return r

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/trace"
 	"golang.org/x/term"
 )
 
@@ -25,20 +26,25 @@ func (p *progress) show(step sweep.Progress) {
 	case step.Note != "":
 		p.clear()
 		fmt.Fprintln(p.w, "fencepost:", text.PrintableLines(step.Note))
-	case !isTerminal(p.w) && step.Cell != nil:
-		fmt.Fprintln(p.w, report.CellLine(step, false))
-	case !isTerminal(p.w):
-	case step.Planned == 0:
-		p.overwrite("running without faults")
+	case step.Cell == nil && step.Planned == 0:
+		p.line("running without faults")
 	case step.Cell == nil:
-		p.overwrite(fmt.Sprintf("running %d cells", step.Planned))
+		p.line(fmt.Sprintf("running %s, %d at a time", trace.Plural(step.Planned, "cell"), step.Parallel))
+	case isTerminal(p.w):
+		p.line(fmt.Sprintf("%s, %d broken", report.CellLine(step, hasColor(p.w)), p.broken))
 	default:
-		p.overwrite(fmt.Sprintf("%s, %d broken", report.CellLine(step, hasColor(p.w)), p.broken))
+		p.line(report.CellLine(step, false))
 	}
 }
 
-// overwrite replaces the line. The terminal does not wrap it meanwhile, because only its last part would be replaced.
-func (p *progress) overwrite(line string) { fmt.Fprintf(p.w, "\r\x1b[K\x1b[?7l%s\x1b[?7h", line) }
+// line prints a line, on a terminal in place of the last one. It does not wrap there, because only its last part would be replaced.
+func (p *progress) line(line string) {
+	if isTerminal(p.w) {
+		fmt.Fprintf(p.w, "\r\x1b[K\x1b[?7l%s\x1b[?7h", line)
+	} else {
+		fmt.Fprintln(p.w, line)
+	}
+}
 
 func (p *progress) clear() {
 	if isTerminal(p.w) {

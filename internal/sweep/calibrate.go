@@ -109,6 +109,7 @@ func (s *sweep) baseline(ctx context.Context, inWaves bool) (b baseline) {
 		r.feedRest()
 		r.finishAlone()
 		r.err = r.explain()
+		r.checkCounts()
 	} else {
 		r.runToEnd()
 		r.checkEnded()
@@ -118,6 +119,21 @@ func (s *sweep) baseline(ctx context.Context, inWaves bool) (b baseline) {
 	}
 	b.seconds = time.Since(began).Seconds()
 	return b
+}
+
+// checkCounts fails a service without faults if a topic does not have the number of records that the user expects. The
+// comparison then holds each cell to that number.
+func (r *run) checkCounts() {
+	if r.err != nil {
+		return
+	}
+	v, err := r.broker.Verdict(r.ctx, verdict.Query{Final: true})
+	r.fail(err)
+	for _, t := range v.Topics {
+		if t.Totals[verdict.WrongCount] > 0 && !t.State.Passed() {
+			r.fail(fmt.Errorf("even without faults the number of records is wrong:\n%s", strings.TrimSuffix(t.String(), "\n")))
+		}
+	}
 }
 
 // measureLoad returns what the program has done, and the topics that it wrote and that are not judged.

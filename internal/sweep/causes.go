@@ -136,6 +136,8 @@ func (r *run) causeOfDuplicate(f *compare.Finding, now *trace.State) (cause, adv
 		return reread + " after a shutdown", "on SIGTERM, finish the work and commit it before the exit" + allowed
 	case repeated && f.Sink == compare.Effects:
 		return reread, "make the effect idempotent, for example with a unique key, or store the offset in the same database transaction" + allowed
+	case repeated && slices.ContainsFunc(r.result.NotCompared, func(topic string) bool { return strings.HasSuffix(topic, "-changelog") }):
+		return reread, "commit the offsets in the transaction that writes the output: in Kafka Streams, processing.guarantee=exactly_once_v2" + allowed
 	case repeated:
 		return reread, "commit the offsets in the transaction that writes the output" + allowed
 	case r.restarts > 0:

@@ -98,7 +98,10 @@ func (r *run) feed(n int) {
 }
 
 func (r *run) inputText(from, to int) string {
-	if to == from+1 {
+	switch {
+	case len(r.aggregates) > 0: // its words are no ids
+		return fmt.Sprintf("records %d to %d", from+1, to)
+	case to == from+1:
 		return quote(r.input.Name(from))
 	}
 	return fmt.Sprintf("%d records, %s to %s", to-from, quote(r.input.Name(from)), quote(r.input.Name(to-1)))

@@ -37,17 +37,18 @@ type Result struct {
 // A CellResult is the result of one cell.
 type CellResult struct {
 	Cell
-	Outcome    Outcome       `json:"outcome"`
-	Breaks     bool          `json:"breaks"`
-	BrokeAgain *bool         `json:"broke_again,omitempty"` // nil unless the cell ran once more
-	ExitCode   int           `json:"exit_code"`
-	Restarts   int           `json:"restarts,omitempty"`
-	Seconds    float64       `json:"seconds"`
-	Report     string        `json:"report"`
-	Note       string        `json:"note,omitempty"`
-	Problems   []Problem     `json:"problems,omitempty"`
-	Events     []trace.Event `json:"events,omitempty"` // around the fault
-	Output     string        `json:"output"`           // the end of what the program printed
+	Outcome     Outcome       `json:"outcome"`
+	Breaks      bool          `json:"breaks"`
+	BrokeAgain  *bool         `json:"broke_again,omitempty"` // nil unless the cell ran once more
+	ExitCode    int           `json:"exit_code"`
+	Restarts    int           `json:"restarts,omitempty"`
+	Seconds     float64       `json:"seconds"`
+	Report      string        `json:"report"`
+	Note        string        `json:"note,omitempty"`
+	Problems    []Problem     `json:"problems,omitempty"`
+	Events      []trace.Event `json:"events,omitempty"`       // around the fault
+	Output      string        `json:"output"`                 // the end of what the program printed
+	FirstOutput string        `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
 	compared bool // the outcome is that of the comparison
 }

@@ -46,7 +46,7 @@ func (r *run) finishAlone() {
 		if r.err == nil && !v.fetched {
 			r.fail(r.withOutput("the program stopped reading its input, and was silent for %s", v.idle.Round(time.Second)))
 		}
-		if r.stopAndLook(v) {
+		if r.stopAndLook(v, stopDone) {
 			return
 		}
 		r.restart()
@@ -87,8 +87,8 @@ func countOutputs(outputs compare.Run) (n int) {
 
 // stopAndLook stops the program and reads its outputs. It reports false if a fault hit the shutdown, after which the
 // program has to get another chance.
-func (r *run) stopAndLook(v *view) bool {
-	r.stop("")
+func (r *run) stopAndLook(v *view, reason string) bool {
+	r.stop(reason)
 	if r.err != nil {
 		return true
 	}
@@ -147,7 +147,7 @@ func (r *run) awaitFault() {
 			v.idle >= r.pace.patience(r.Timers.Flush) || v.fetched && v.idle >= r.Timers.Flush && r.holdsBack() && r.cell.Fault == faultKill
 	})
 	if r.err == nil && !r.reached() && !v.settled && r.holdsBack() && r.cell.Fault == faultKill {
-		r.stop("")
+		r.stop(stopFlush)
 		r.restart()
 	}
 }
@@ -187,7 +187,7 @@ func (r *run) sigterm() {
 	r.awaitFetched(0)
 	r.sleep(wavePause / 4) // the client passes the records to the program
 	r.disturbed = true
-	r.stop(faultSigterm)
+	r.stop(stopFault)
 	r.restart()
 }
 
@@ -229,7 +229,7 @@ func (r *run) finish() {
 			end = r.ending(v, flushed != v.fired)
 			return end != notYet
 		})
-		undisturbed := r.stopAndLook(v)
+		undisturbed := r.stopAndLook(v, cmp.Or(map[ending]string{endFlush: stopFlush, endStalled: stopStalled}[end], stopDone))
 		switch {
 		case r.err != nil || !undisturbed:
 		case end == endMissing && !v.fetched:

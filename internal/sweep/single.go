@@ -87,7 +87,7 @@ func (r *run) runOnce() {
 		r.lookLast()
 	case r.ctx.Err() != nil && r.current() != nil:
 		r.err, r.ctx = nil, context.WithoutCancel(r.ctx)
-		r.stop("")
+		r.stop(stopDone)
 		r.broker.Finish(r.ctx)
 		if !r.serves {
 			r.exitCode, _ = r.current().ExitCode()

@@ -15,17 +15,18 @@ type supervisor struct {
 	group  *process.Group
 	killed bool // by a fault rule
 
-	started   time.Time // of the current process
-	restarts  int
-	failures  int  // exits by the program itself since it last did any work
-	worked    int  // the most records that it had written to a topic at an exit
-	exitCode  int  // of the last exit by the program itself
-	stopped   bool // by the sweep
-	resting   bool // the program has exited because it had nothing left to do
-	stubborn  bool // the program has ignored SIGTERM
-	usage     process.Usage
-	firstLife *trace.State // when the first process had ended; nil if there was no restart
-	abandoned time.Time    // since when a transaction of a dead process has kept the run from ending; zero if none has
+	started     time.Time // of the current process
+	restarts    int
+	failures    int  // exits by the program itself since it last did any work
+	worked      int  // the most records that it had written to a topic at an exit
+	exitCode    int  // of the last exit by the program itself
+	stopped     bool // by the sweep
+	resting     bool // the program has exited because it had nothing left to do
+	stubborn    bool // the program has ignored SIGTERM
+	usage       process.Usage
+	firstOutput string       // the end of what the first process printed before the sweep stopped it
+	firstLife   *trace.State // when the first process had ended; nil if there was no restart
+	abandoned   time.Time    // since when a transaction of a dead process has kept the run from ending; zero if none has
 }
 
 func (s *supervisor) current() *process.Group {
@@ -70,14 +71,27 @@ func (r *run) start() {
 	}
 }
 
-// stop sends SIGTERM and waits for the end of the program. fault is "" unless the signal is the fault of the cell.
-func (r *run) stop(fault string) {
+// Reasons for SIGTERM.
+const (
+	stopDone    = "because the run is over"
+	stopFlush   = "so that the program flushes"
+	stopStalled = "because the program does nothing"
+	stopFault   = "as in a deployment" // the fault of the cell
+)
+
+// stop sends SIGTERM and waits for the end of the program.
+func (r *run) stop(reason string) {
 	if r.err != nil {
 		return
 	}
 	g := r.current()
-	if _, exited := g.ExitCode(); !exited {
-		r.note(trace.Stopped, fault, "SIGTERM")
+	if _, exited := g.ExitCode(); !exited && reason == stopFault {
+		r.note(trace.Stopped, faultSigterm, "SIGTERM, %s", reason)
+	} else if !exited {
+		r.note(trace.Stopped, "", "SIGTERM, %s", reason)
+	}
+	if r.firstLife == nil && reason != stopFault {
+		r.firstOutput = r.output.String()
 	}
 	r.measure()
 	ctx, cancel := context.WithTimeout(r.ctx, r.pace.grace(r.Timers))
@@ -104,7 +118,9 @@ func (r *run) restart() {
 	if r.err != nil {
 		return
 	}
-	r.current().Kill()
+	if r.current().Kill(); r.firstLife == nil && r.firstOutput == "" {
+		r.firstOutput = r.output.String()
+	}
 	if _, killed := r.down(); killed {
 		r.sleep(tick) // so that the request comes first in the timeline
 		r.note(trace.Killed, faultKill, "the program is killed")

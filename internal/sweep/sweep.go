@@ -41,6 +41,7 @@ type Options struct {
 // Progress is a step of a sweep.
 type Progress struct {
 	Done, Planned int
+	Parallel      int         // before the first cell
 	Cell          *CellResult // that has ended; nil before the first
 	Note          string      // what the user should know now, if Cell is nil
 }
@@ -116,7 +117,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 		return nil, err
 	}
 	s.repeated = true
-	s.Progress(Progress{})
+	s.Progress(Progress{}) // the runs without faults begin
 	if err := s.calibrate(ctx); err != nil {
 		return nil, err
 	}
@@ -153,7 +154,7 @@ func (s *sweep) plan() ([]Cell, error) {
 func (s *sweep) runCells(ctx context.Context, cells []Cell) {
 	parallel, gap := s.parallelism(runtime.GOMAXPROCS(0))
 	s.result.Parallel = min(parallel, len(cells))
-	s.Progress(Progress{Planned: len(cells)})
+	s.Progress(Progress{Planned: len(cells), Parallel: s.result.Parallel})
 	results := make([]CellResult, len(cells))
 	running := make(chan struct{}, parallel)
 	var wg sync.WaitGroup
@@ -245,7 +246,7 @@ func (s *sweep) tryCell(ctx context.Context, c Cell) CellResult {
 			r.runToEnd()
 			r.judgeEnded(&result)
 		}
-		result.Output, result.Events = r.output.String(), r.Trace.Events()
+		result.Output, result.FirstOutput, result.Events = r.output.String(), r.firstOutput, r.Trace.Events()
 	}
 	if result.Outcome == CouldNotRun && r.err != nil {
 		result.Problems = []Problem{{Outcome: CouldNotRun, Text: r.err.Error()}}

@@ -187,8 +187,14 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 		}
 		line(depth+1, p.paint(code, fmt.Sprintf("%6.2f s  %s", e.Seconds, text.Printable(eventText(e)))))
 	}
-	if output := strings.Split(strings.TrimSpace(c.Output), "\n"); output[0] != "" && f.Outcome != sweep.CouldNotRun {
-		line(depth, "the end of its output:")
+	heading, printed := "the end of its output:", c.Output
+	if c.FirstOutput != "" && f.Outcome != sweep.Hung && f.Outcome != sweep.ProgramFailed {
+		if printed = c.FirstOutput; c.Restarts > 0 {
+			heading = "the end of its output before the restart:"
+		}
+	}
+	if output := strings.Split(strings.TrimSpace(printed), "\n"); output[0] != "" && f.Outcome != sweep.CouldNotRun {
+		line(depth, heading)
 		for _, l := range output[max(0, len(output)-outputLines):] {
 			line(depth+1, p.paint(faint, shorten(text.Printable(strings.TrimSuffix(l, "\r")))))
 		}
@@ -207,14 +213,26 @@ const maxLine = 200
 
 func shorten(line string) string {
 	if len(line) > maxLine {
-		return strings.ToValidUTF8(line[:maxLine], "") + "..."
+		return strings.ToValidUTF8(line[:maxLine/3]+" ... "+line[len(line)-maxLine*2/3:], "") // a log line has its message at the end
 	}
 	return line
 }
 
-// around returns some events before the first fault and some from it on. It leaves out an event that repeats the one before.
-func around(events []trace.Event, before, after int) []trace.Event {
-	events = slices.CompactFunc(slices.Clone(events), func(a, b trace.Event) bool { a.Seconds = b.Seconds; return a == b })
+// around returns some events before the first fault and some from it on. Equal events in a row become one.
+func around(all []trace.Event, before, after int) []trace.Event {
+	var events []trace.Event
+	for i := 0; i < len(all); {
+		e, n := all[i], 1
+		for ; i+n < len(all); n++ {
+			if next := all[i+n]; next.Text != e.Text || next.Fault != e.Fault || fate(next) != fate(e) {
+				break
+			}
+		}
+		if n > 1 {
+			e.Text += fmt.Sprintf(", %d times", n)
+		}
+		events, i = append(events, e), i+n
+	}
 	at := max(0, slices.IndexFunc(events, func(e trace.Event) bool { return e.Fault != "" }))
 	return events[max(0, at-before):min(len(events), at+after)]
 }
@@ -237,6 +255,9 @@ func fate(e trace.Event) string {
 func eventText(e trace.Event) string {
 	if f := fate(e); f != "" {
 		return e.Text + ": " + f
+	}
+	if e.Fault != "" && e.Request != "" {
+		return e.Text + ": " + e.Fault
 	}
 	return e.Text
 }
