@@ -34,6 +34,9 @@ func (c *config) apply(s *scenario.Scenario) error {
 	for _, part := range s.Identity {
 		options = append(options, Identity(part))
 	}
+	if s.Strict {
+		options = append(options, Strict())
+	}
 	if s.UnknownProducer != "" {
 		options = append(options, UnknownProducer(s.UnknownProducer))
 	}

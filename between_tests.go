@@ -67,6 +67,9 @@ func (b *Broker) startScenario(ctx context.Context, when string, text []byte) er
 	}
 	b.positions.Reset()
 	b.journal.ResetAll(ctx, c.criteria)
+	for _, t := range c.topics {
+		b.journal.Declare(t.Name)
+	}
 	for topic, records := range c.expected {
 		b.Expect(topic, records)
 	}

@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
+	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/fetchsession"
@@ -113,7 +114,10 @@ func Run(options ...Option) (*Broker, error) {
 		handler = wire.RequireSASL(handler)
 	}
 	handler = wire.DropAfterCrash(handler)
-	b.journal = journal.New(handler, journal.Options{Seed: c.seed, Criteria: c.criteria, Ordered: c.ordered, Shared: b.gateway != nil, RetryTimeout: c.settle, Finish: b.Finish})
+	b.journal = journal.New(handler, journal.Options{Seed: c.seed, Criteria: c.criteria, Ordered: c.ordered, Shared: b.gateway != nil, SeesMarkers: b.gateway == nil, RetryTimeout: c.settle, Finish: b.Finish})
+	if memory, ok := b.broker.(*broker.Broker); ok {
+		memory.OnMarker(b.journal.Marker)
+	}
 	for topic, records := range c.expected {
 		b.journal.Expect(topic, records)
 	}
@@ -136,6 +140,7 @@ func (b *Broker) start(c *config) error {
 		if err := b.broker.CreateTopic(t.Name, t.Partitions, t.Configs); err != nil && !errors.Is(err, gateway.ErrTopicExists) {
 			return fmt.Errorf("topic %q: %w", t.Name, err)
 		}
+		b.journal.Declare(t.Name)
 	}
 	if err := b.addRules(c.rules); err != nil {
 		return err

@@ -49,8 +49,12 @@ var allowedImports = map[string][]string{
 	"internal/fetchsession": {"internal/wire"},
 	"internal/gateway":      {"internal/cluster", "internal/wire", "internal/producer", "internal/recordbatch", "internal/readback", "internal/upstream"},
 	"internal/readback":     {"internal/wire", "internal/recordbatch"},
-	"internal/journal":      {"internal/wire", "internal/recordbatch", "internal/producer", "internal/readback", "internal/verdict"},
-	"internal/verdict":      {"internal/identity", "internal/wire", "internal/recordbatch", "internal/producer"},
+	"internal/journal":      {"internal/wire", "internal/recordbatch", "internal/producer", "internal/readback", "internal/identity", "internal/facts", "internal/check", "internal/verdict"},
+
+	// The check is a pure function of the facts.
+	"internal/facts":   {"internal/identity", "internal/recordbatch"},
+	"internal/check":   {"internal/facts", "internal/producer"},
+	"internal/verdict": {"internal/check", "internal/facts", "internal/identity", "internal/wire", "internal/recordbatch", "internal/producer"},
 
 	// The connections of the gateway to a real cluster.
 	"internal/upstream": {"internal/fault", "internal/wire"},

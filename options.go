@@ -304,6 +304,14 @@ func Ordered() Option {
 	}
 }
 
+// Strict makes the verdict fail if it has a doubt. Without this option, a doubt is only reported.
+func Strict() Option {
+	return func(c *config) error {
+		c.criteria.Strict = true
+		return nil
+	}
+}
+
 // ExpectRecords sets how many records a topic should have. The verdict reports a wrong count. Without
 // this option, the broker cannot notice a record that was never sent.
 func ExpectRecords(topic string, n uint64) Option {

@@ -67,10 +67,10 @@ func (b *Broker) check(t TB, expect verdict.Promise, topics []string) {
 	}
 	if len(v.Topics) == 0 && len(v.Ignored) > 0 {
 		t.Errorf("%s (seed %d)", verdict.AllIgnored, b.seed)
-	} else if len(v.Topics) == 0 && len(topics) == 0 {
+	} else if len(v.Topics) == 0 && len(topics) == 0 && !verdict.OnlyConsumed(&v) {
 		t.Errorf("nothing was produced (seed %d)", b.seed)
 	}
-	if len(v.Topics) > 0 && v.State.Passed() && !v.Stored() {
+	if len(v.Topics) > 0 && v.State.Passed() && !v.Stored() && !verdict.OnlyConsumed(&v) {
 		t.Errorf("%s (seed %d)", verdict.NothingStored, b.seed)
 	}
 	produced := map[string]bool{}

@@ -59,6 +59,7 @@ func (b *testBroker) compareVerdict(t *testing.T, output string) {
 	for i, k := range log {
 		offsets[k] = append(offsets[k], i)
 	}
+	late := slices.ContainsFunc(v.Doubts, func(d verdict.Doubt) bool { return d.Kind == verdict.DoubtUnheard })
 	want, totals := map[string]string{}, map[verdict.Kind]int{}
 	for n := range matrixOrders {
 		k := fmt.Sprint("o-", n)
@@ -70,7 +71,7 @@ func (b *testBroker) compareVerdict(t *testing.T, output string) {
 			totals[verdict.FalselyAcknowledged]++
 		case len(at) == 0:
 			totals[verdict.Missing]++
-		case !acknowledged && len(v.Notes) == 0: // a note says that responses came late
+		case !acknowledged && !late: // a doubt says that responses came late
 			want[k] = fmt.Sprint("unconfirmed ", at)
 		}
 	}
@@ -80,7 +81,7 @@ func (b *testBroker) compareVerdict(t *testing.T, output string) {
 		}
 	}
 	got := storedFindings(v, log)
-	if len(v.Notes) > 0 {
+	if late {
 		maps.DeleteFunc(got, func(_, what string) bool { return strings.HasPrefix(what, "unconfirmed") })
 	}
 	if !maps.Equal(want, got) {

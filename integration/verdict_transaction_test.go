@@ -137,7 +137,7 @@ func TestVerdictTransaction(t *testing.T) {
 		write(client, "o-1", 3)
 		other.Close()
 		client.Close()
-		b.checkLogAndVerdict(t, "o-0 o-1", `never_committed key "o-1" 0:2`)
+		b.checkLogAndVerdict(t, "o-0 o-1", `never_committed key "o-0" to key "o-1" 0:2`)
 	})
 	t.Run("never committed, and written again in another one", func(t *testing.T) {
 		t.Parallel()
@@ -163,7 +163,7 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 	}{
 		{"written again, records deleted", "o-0", false, "orders is exactly once"},
 		{"written again, topic deleted", "o-0", true, "orders (deleted) is exactly once"},
-		{"lost, records deleted", "o-1", false, "orders is pending: not everything could be judged"},
+		{"lost, records deleted", "o-1", false, `never committed  key "o-0"`},
 		{"lost, topic deleted", "o-1", true, `never committed  key "o-0"`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

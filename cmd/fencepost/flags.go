@@ -64,6 +64,7 @@ type commonFlags struct {
 	identity        []string
 	records         recordsFlag
 	ordered         bool
+	strict          bool
 	tls             string
 	users           []string
 	saslLifetime    time.Duration
@@ -79,6 +80,7 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	flags.Var(&f.records, "records", "expect `TOPIC=N` records at the end; repeatable; 0 if the program writes nothing")
 	flags.StringArrayVar(&f.ignore, "ignore", nil, "do not judge the topics that match `PATTERN`, such as '*-changelog'; repeatable")
 	flags.StringArrayVar(&f.identity, "identity", nil, "report records with the same `[TOPIC:]PART` as duplicates: key, value, header=NAME or field=order.id; repeatable")
+	flags.BoolVar(&f.strict, "strict", false, "fail if the verdict has a doubt")
 	flags.BoolVar(&f.ordered, "ordered", false, "report records that are not in the order in which the client sent them")
 	flags.StringVar(&f.unknownProducer, "unknown-producer", "reject", "`reject|accept` the first batch of a producer if it does not begin at sequence 0; Apache Kafka accepts it")
 	flags.Uint64Var(&f.seed, "seed", defaultSeed, seedUsage)
@@ -117,6 +119,9 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 	for _, part := range f.identity {
 		o = append(o, fencepost.Identity(part))
 	}
+	if f.strict {
+		o = append(o, fencepost.Strict())
+	}
 	if f.ordered {
 		o = append(o, fencepost.Ordered())
 	}
@@ -152,7 +157,7 @@ func (f *commonFlags) verdict(ctx context.Context, b *fencepost.Broker) (fencepo
 	}
 	q.Records = make(map[string]uint64)
 	for _, t := range v.Topics {
-		if t.Expected == nil {
+		if t.Expected == nil && t.Counts != (verdict.Counts{}) {
 			q.Records[t.Name] = 0
 		}
 	}

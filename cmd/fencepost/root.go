@@ -200,6 +200,8 @@ func nothingStoredHint(v fencepost.Verdict, code exitCode, connected bool, fault
 	switch {
 	case v.WasReset() && !v.Stored(): // the records before it have had their verdict
 		return ""
+	case verdict.OnlyConsumed(&v):
+		return ""
 	case v.Produced():
 		if code == exitOK && !v.Stored() {
 			return verdict.NothingStored

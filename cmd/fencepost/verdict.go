@@ -12,7 +12,7 @@ import (
 func newVerdict() *cobra.Command {
 	var c client
 	var wait time.Duration
-	var final, ordered bool
+	var final, ordered, strict bool
 	var expect string
 	var records, ignore []string
 	cmd := &cobra.Command{
@@ -35,6 +35,9 @@ Exit codes:
 			if final {
 				query.Set("final", "true")
 			}
+			if strict {
+				query.Set("strict", "true")
+			}
 			if ordered {
 				query.Set("ordered", "true")
 			}
@@ -56,6 +59,7 @@ Exit codes:
 	flags.StringArrayVar(&records, "records", nil, "expect `TOPIC=N` records; repeatable")
 	flags.StringVar(&expect, "expect", "", "expect `exactly-once|at-least-once` (default: as the broker does)")
 	flags.StringArrayVar(&ignore, "ignore", nil, "do not judge the topics that match `PATTERN`; repeatable")
+	flags.BoolVar(&strict, "strict", false, "fail if the verdict has a doubt")
 	flags.BoolVar(&ordered, "ordered", false, "report records that are not in the order in which the client sent them")
 	return cmd
 }

@@ -31,16 +31,16 @@ type abortedTxn struct {
 
 // endTxn writes the marker that ends a transaction. The marker may exceed the memory limit:
 // without it, committed readers would never get past the transaction.
-func (p *partition) endTxn(by txn.Producer, commit bool) {
+func (p *partition) endTxn(by txn.Producer, commit bool) (offset int64, written bool) {
 	defer p.memory.releaseTxnPartition()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.deleted {
-		return
+		return 0, false
 	}
 	m := recordbatch.NewTxnMarker(by.ID, by.Epoch, commit, time.Now().UnixMilli())
 	p.memory.used.Add(int64(len(m.Raw)))
-	offset := p.log.Append(m.Raw, p.epochs.Last(), log.BatchInfo{Records: 1, MaxTimestamp: m.MaxTimestamp})
+	offset = p.log.Append(m.Raw, p.epochs.Last(), log.BatchInfo{Records: 1, MaxTimestamp: m.MaxTimestamp})
 	before := p.producers.Len()
 	p.producers.EndTxn(by.ID, by.Epoch)
 	p.countProducersLocked(before)
@@ -53,6 +53,7 @@ func (p *partition) endTxn(by txn.Producer, commit bool) {
 	}
 	delete(p.txns.open, by.ID)
 	p.wakeLocked()
+	return offset, true
 }
 
 // checkTxn reports whether a producer has written to the partition in its open transaction. outcome is

@@ -35,9 +35,19 @@ type transactions struct {
 	timers  map[string]*time.Timer // abort open transactions after their timeout, by transactional id
 	idBytes int                    // see maxTransactionalBytes
 
+	onMarker func(topic string, partition int32, offset, producerID int64, commit bool) // may be nil
+
 	groups *group.Coordinator
 	memory *memory // of the whole broker
 	log    *zap.Logger
+}
+
+// OnMarker sets a function that is called after each transaction marker, before any other transactional request is handled. It must not
+// send a request to the broker.
+func (b *Broker) OnMarker(f func(topic string, partition int32, offset, producerID int64, commit bool)) {
+	b.txns.mu.Lock()
+	defer b.txns.mu.Unlock()
+	b.txns.onMarker = f
 }
 
 // A txnPartition is a partition that was added to a transaction. It refers to the partition
@@ -183,7 +193,9 @@ func (t *transactions) finishLocked(id string, end *txn.TxnEnd[txnPartition]) {
 			t.memory.releaseTxnPartition()
 			continue
 		}
-		p.partition.endTxn(end.Producer, end.Commit)
+		if offset, written := p.partition.endTxn(end.Producer, end.Commit); written && t.onMarker != nil {
+			t.onMarker(p.topic, p.number, offset, end.Producer.ID, end.Commit)
+		}
 	}
 	if hasOffsets { // one call ends those of all groups
 		t.groups.EndTxnOffsets(end.Producer.ID, end.Commit)

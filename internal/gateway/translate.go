@@ -12,6 +12,7 @@ func responseTo(req kmsg.Request) kmsg.Response {
 	switch resp.(type) {
 	case *kmsg.ApiVersionsResponse, *kmsg.SASLHandshakeResponse, *kmsg.MetadataResponse, *kmsg.DescribeClusterResponse, *kmsg.FindCoordinatorResponse,
 		*kmsg.ProduceResponse, *kmsg.FetchResponse, *kmsg.ShareFetchResponse, *kmsg.ShareAcknowledgeResponse, *kmsg.OffsetFetchResponse, *kmsg.DeleteTopicsResponse,
+		*kmsg.OffsetCommitResponse,
 		*kmsg.InitProducerIDResponse, *kmsg.AddPartitionsToTxnResponse, *kmsg.AddOffsetsToTxnResponse, *kmsg.TxnOffsetCommitResponse, *kmsg.EndTxnResponse:
 		return resp
 	}

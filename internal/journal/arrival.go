@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/check"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -19,17 +19,10 @@ func (a *arrival) giveUp() time.Time { return a.at.Add(a.patience) }
 
 // giveUp is like that of arrival when the result of the request is known.
 func (r *request) giveUp() time.Time {
-	if r.undisturbed && r.patience == verdict.Patience {
-		return r.at.Add(verdict.PatienceWithoutFault)
+	if r.undisturbed && r.patience == check.ClientTimeout {
+		return r.at.Add(check.AppTimeout)
 	}
 	return r.arrival.giveUp()
-}
-
-// noticeClose corrects the patience if the client closed the connection while a request waited.
-func (a *arrival) noticeClose(conn *wire.Conn) {
-	if closed := conn.ClosedDuringWait(); !closed.IsZero() {
-		a.patience = min(a.patience, max(0, closed.Sub(a.at)))
-	}
 }
 
 // A slowResponse is remembered on a connection whose client may have given up on it. The client then closes the
@@ -44,7 +37,7 @@ type slowResponse struct {
 // for an earlier response, it gives up both together. If it has that response by now, the connection forgets
 // that it was slow.
 func (j *Journal) arrivalOf(req *wire.Request) arrival {
-	a := arrival{at: req.Arrived, patience: verdict.Patience}
+	a := arrival{at: req.Arrived, patience: check.ClientTimeout}
 	if a.at.IsZero() {
 		a.at = time.Now()
 	}
@@ -71,8 +64,8 @@ func (r *request) setResponse(ctx context.Context, acks int16, reply *wire.Reply
 	conn, took := r.req.Conn, time.Since(r.at)
 	r.status, r.responded = statusOf(r.req, acks, reply), r.at.Add(took)
 	closed := !conn.ClosedDuringWait().IsZero()
-	r.slow, r.undisturbed = closed || took >= r.patience, conn.Memo == nil && len(reply.Fired) == 0
-	r.late = closed || r.slow && !r.responded.Before(r.giveUp())
+	r.undisturbed = conn.Memo == nil && len(reply.Fired) == 0
+	r.late = closed || took >= r.patience && !r.responded.Before(r.giveUp())
 	if r.status == Returned && (r.late || ctx.Err() != nil) && (closed || !r.req.Pipelined && conn.ProbeClosed()) {
 		r.status = Closed // the connection of a pipelined request is read all the time, so it need not be probed
 	}
@@ -93,17 +86,16 @@ func (r *request) setResponse(ctx context.Context, acks int16, reply *wire.Reply
 // client may give up on them as after a slow response.
 func (j *Journal) trackMute(conn *wire.Conn, mute func(), rule string) func() {
 	return func() {
-		r := j.arrive(&wire.Request{Conn: conn}, arrival{at: time.Now(), patience: verdict.Patience}, nil)
+		r := j.arrive(&wire.Request{Conn: conn}, arrival{at: time.Now(), patience: check.ClientTimeout})
 		mute()
 		ended := time.Now()
 		if w, ok := conn.Memo.(*slowResponse); ok && !w.written.IsZero() {
 			w.written, w.rule = ended, rule
 		} else if !ok {
-			conn.Memo = &slowResponse{giveUp: ended.Add(verdict.Patience), written: ended, rule: rule}
+			conn.Memo = &slowResponse{giveUp: ended.Add(check.ClientTimeout), written: ended, rule: rule}
 		}
 		j.mu.Lock()
 		defer j.mu.Unlock()
-		j.inFlight.reorderUntil(ended.Add(slowTime))
 		j.inFlight.remove(r)
 	}
 }

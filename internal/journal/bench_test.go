@@ -111,7 +111,7 @@ func fill(s *setup, records int) {
 // BenchmarkVerdict measures the verdict on five million records of which one
 // batch is unconfirmed, with and without an identity.
 func BenchmarkVerdict(b *testing.B) {
-	for _, id := range []verdict.Identity{verdict.IdentityNone, verdict.IdentityValue} {
+	for _, id := range []string{"", "value"} {
 		b.Run("identity="+string(id), func(b *testing.B) {
 			set, err := identity.Set{}.With(string(id))
 			if err != nil {

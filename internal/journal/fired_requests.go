@@ -9,13 +9,15 @@ import (
 )
 
 // recordRequest records a request of another API than Produce if a fault rule fired on it.
-func (j *Journal) recordRequest(req *wire.Request, reply *wire.Reply) {
+func (j *Journal) recordRequest(r *request, reply *wire.Reply) {
 	if len(reply.Fired) == 0 {
 		return
 	}
+	req := r.req
 	api, _ := wire.LookupKnown(req.Body.Key())
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	j.firedLocked(r, reply)
 	e := j.state.events.next()
 	e.begin(KindRequest, req, api.Name, time.Now())
 	e.Rules, e.Result.Outcome, e.Response.Status = rulesOn(reply.Fired, nil), NotReceived, statusOf(req, 1, reply)
@@ -27,6 +29,16 @@ func (j *Journal) recordRequest(req *wire.Request, reply *wire.Reply) {
 		e.Response.Error = wire.ErrorText(e.Response.Code)
 	}
 	j.addLocked(e)
+}
+
+// firedLocked records that fault rules fired on a request.
+func (j *Journal) firedLocked(r *request, reply *wire.Reply) {
+	if r.state != j.state {
+		return
+	}
+	if j.state.history.fault(r.at); reply.Action == wire.Disconnect {
+		j.state.history.reset(r.req.Conn.ID, firedRules(reply.Fired))
+	}
 }
 
 // firstError returns the first error code of a response that is not 0, else 0. The response

@@ -5,31 +5,24 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
-const (
-	// inFlightTime is how long a verdict waits for the requests in flight.
-	inFlightTime = time.Second
+// inFlightTime is how long a verdict waits for the requests in flight.
+const inFlightTime = time.Second
 
-	// slowTime is how long after a slow request all deliveries are remembered. Requests
-	// on other connections may be older than they look.
-	slowTime = time.Second
-)
-
-// A request is a Produce or EndTxn request in flight, with its response. The topics of its batches may be read
+// A request is a request in flight, with its response. The topics of its batches may be read
 // under the journal's lock.
 type request struct {
 	arrival
-	number     uint64 // counts from 1, in the order of arrival
-	req        *wire.Request
-	state      *state               // when it arrived
-	inDoubt    bool                 // records of one of its topics were in doubt when it arrived
-	deleted    []string             // topics that were deleted since
-	txn        *verdict.Transaction // that it is part of, nil for none
-	txnEnded   bool                 // txn had ended before the request was handled
-	firedAfter bool                 // the first fault rule fired after the broker had handled the request
+	number   uint64 // counts from 1, in the order of arrival
+	req      *wire.Request
+	state    *state   // when it arrived
+	recorded bool     // it is in the history
+	deleted  []string // topics that were deleted since
+	acks     int16
+	txnID    string // of a Produce request
 
 	// What arrive found for the last batch, see deliveries.findLocked.
 	partition *partition
@@ -37,19 +30,15 @@ type request struct {
 
 	status      ResponseStatus
 	responded   time.Time
-	failure     int16  // the first error in the response to several batches, 0 for none
-	failedBy    string // the fault rules that fired then
-	slow        bool   // the application may have written again what is in flight
 	late        bool   // the client may have given up before
 	undisturbed bool   // no fault rule has delayed it or an earlier response
 	slowRule    string // that delayed or dropped the response, or an earlier one
 }
 
-// inFlight has the Produce and EndTxn requests that are being handled.
+// inFlight has the Produce requests and the transactional ones that are being handled.
 type inFlight struct {
 	requests  []*request    // in the order of arrival; after the last one are others for reuse
 	last      uint64        // number of the newest request
-	reordered time.Time     // until then copies may arrive in any order, see reorderUntil
 	changed   chan struct{} // closed when a request ends; nil if nobody waits
 	searching int           // requests whose result is not known, see judgeLater
 }
@@ -83,29 +72,23 @@ func (f *inFlight) remove(r *request) {
 	}
 }
 
-// reorderUntil states that copies may arrive in any order for some time, after a slow request or the crash of a broker.
-func (f *inFlight) reorderUntil(t time.Time) {
-	if f.reordered.Before(t) {
-		f.reordered = t
+// exchange returns the facts about the request and its response.
+func (r *request) exchange(response *ClientResponse, rule string) facts.Exchange {
+	return facts.Exchange{
+		Request: r.number, Client: r.req.Client, Connection: r.req.Conn.ID, Arrived: r.at, Responded: r.responded,
+		Response: responseOf(response), Code: response.Code, Rule: rule,
 	}
 }
 
-// mayReorder reports whether copies may arrive in any order when a request in flight has its response. That is so also while a
-// client may have given up on it, or on another one.
-func (f *inFlight) mayReorder(own *request) bool {
-	now := own.responded
-	if own.slow || f.searching > 0 || !f.reordered.IsZero() && now.Before(f.reordered) {
-		return true
+// txnRequests returns the transactional requests of a state that have no response yet.
+func (f *inFlight) txnRequests(s *state, now time.Time) (all []facts.TxnRequest) {
+	for _, r := range f.requests {
+		if fact := txnRequestOf(r.req.Body); fact.TxnID != "" && r.state == s && !r.recorded {
+			fact.Exchange = facts.Exchange{Request: r.number, Client: r.req.Client, Connection: r.req.Conn.ID, Arrived: r.at, Responded: now}
+			all = append(all, fact)
+		}
 	}
-	if len(f.requests) == 1 || now.Sub(f.requests[0].at) < time.Millisecond {
-		return false
-	}
-	return slices.ContainsFunc(f.requests, func(r *request) bool { return now.Sub(r.at) >= r.patience || !r.req.Conn.ClosedDuringWait().IsZero() })
-}
-
-// awaitsResponse reports whether a transaction has a batch in flight, and no retry of that batch was acknowledged.
-func (f *inFlight) awaitsResponse(x *verdict.Transaction) bool {
-	return slices.ContainsFunc(f.requests, func(r *request) bool { return r.txn == x && r.sent != nil && r.sent.acknowledged == 0 })
+	return all
 }
 
 // topics counts the records for each topic in the requests up to a number.

@@ -1,6 +1,6 @@
 // Package journal records every batch that arrives, what the broker did with it, what
-// the client learned, and which fault rules fired. From the same pass it feeds the
-// tracker of package verdict.
+// the client learned, and which fault rules fired. From the same pass it records the
+// facts that the verdict is drawn from. It decides nothing about them.
 //
 // A Journal is the outermost wire.Handler of the chain: it sees each delivery before
 // any fault does, and afterwards both the broker's result and the client's response.
@@ -12,13 +12,13 @@
 package journal
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/facts"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -38,6 +38,8 @@ type Options struct {
 	Criteria     verdict.Criteria // until ResetAll
 	Ordered      bool             // see verdict.Query; for all verdicts
 	Shared       bool             // other programs may write to the topics without this journal
+	SeesMarkers  bool             // the broker calls Journal.Marker; otherwise markers are inferred and read from the log
+	HistorySize  int              // below 1: DefaultHistorySize
 	RecentEvents int              // recent events that are kept; below 1: DefaultRecentEvents
 	// RetryTimeout is how long a client may take to send a record again, 0 for verdict.DefaultRetryTimeout.
 	RetryTimeout time.Duration
@@ -50,21 +52,28 @@ type Options struct {
 type Journal struct {
 	next    wire.Handler
 	options Options
-	scans   chan struct{} // a slot for each verdict that compares identities
+	scans   chan struct{} // a slot for each verdict that is being drawn
+	reading chan struct{} // one slot, see beginRead
 
 	// mu guards everything below. It is not held while next works, while records are
 	// hashed or read back, or across a send that could block.
-	mu          sync.Mutex
-	state       *state
-	tracker     *verdict.Tracker
-	inFlight    inFlight
-	closed      bool                          // no client sends anything any more
-	changed     bool                          // something has happened since the last ReadLog
-	countFrom   map[wire.TopicPartition]int64 // offsets that Reset found, where there were records
-	subscribers []*subscriber
+	mu               sync.Mutex
+	state            *state
+	logs             map[string]*topicLog
+	generation       int // of the newest topic in logs
+	ledgers, markers int // in logs
+	consumers        consumers
+	expected         map[string]uint64 // numbers of records
+	declared         []string          // topics
+	wasReset         bool              // after batches had arrived
+	inFlight         inFlight
+	closed           bool                          // no client sends anything any more
+	changed          bool                          // something has happened since the last ReadLog
+	countFrom        map[wire.TopicPartition]int64 // offsets that Reset found, where there were records
+	subscribers      []*subscriber
 }
 
-// state is what Reset replaces, besides the tracker.
+// state is what Reset replaces.
 type state struct {
 	criteria      verdict.Criteria // does not change
 	began         time.Time        // of the last Reset; zero for none
@@ -74,7 +83,11 @@ type state struct {
 	producers     recentMap[sentBatches]
 	nonidempotent recentMap[sentBatch]
 	cluster       cluster
-	fired         map[string]time.Time // by client id: when a fault rule fired last
+	history       history
+	topics        map[string]*topic
+	deleted       []deletedTopic
+	openLedgers   map[*ledger]struct{}   // that have had open transactions
+	txnOffsets    map[string]*txnOffsets // by transactional id
 
 	// What is not judged.
 	untrackedBatches uint64 // for partitions beyond maxPartitions
@@ -86,9 +99,12 @@ func (s *state) beganAfter(req *wire.Request) bool {
 	return !s.began.IsZero() && !req.Arrived.IsZero() && !req.Estimated && req.Arrived.Before(s.began)
 }
 
-func (j *Journal) wasResetAfter(req *wire.Request) (was bool) {
-	j.withLock(func() { was = j.state.beganAfter(req) })
-	return was
+// numberLocked gives a request that is not in flight its number and its state.
+func (j *Journal) numberLocked(r *request) {
+	j.inFlight.last++
+	if r.number = j.inFlight.last; !j.state.beganAfter(r.req) {
+		r.state = j.state
+	}
 }
 
 // New returns a journal in front of next.
@@ -96,18 +112,30 @@ func New(next wire.Handler, o Options) *Journal {
 	if o.RecentEvents < 1 {
 		o.RecentEvents = DefaultRecentEvents
 	}
+	if o.HistorySize < 1 {
+		o.HistorySize = DefaultHistorySize
+	}
+	if o.RetryTimeout <= 0 {
+		o.RetryTimeout = verdict.DefaultRetryTimeout
+	}
 	return &Journal{
 		next:      next,
 		options:   o,
 		scans:     make(chan struct{}, maxScans),
 		state:     newState(o, o.Criteria),
-		tracker:   verdict.New(o.Seed, o.RetryTimeout),
+		reading:   make(chan struct{}, 1),
+		logs:      map[string]*topicLog{},
+		expected:  map[string]uint64{},
 		countFrom: make(map[wire.TopicPartition]int64),
 	}
 }
 
 func newState(o Options, c verdict.Criteria) *state {
-	return &state{criteria: c, events: eventLog{ring: make([]Event, o.RecentEvents), maxNotable: maxNotable}, partitions: make(map[wire.TopicPartition]*partition), fired: make(map[string]time.Time)}
+	return &state{
+		criteria: c, events: eventLog{ring: make([]Event, o.RecentEvents), maxNotable: maxNotable},
+		history:    history{History: facts.History{Began: time.Now(), Reset: map[int64]string{}}, limit: o.HistorySize},
+		partitions: map[wire.TopicPartition]*partition{}, topics: map[string]*topic{}, openLedgers: map[*ledger]struct{}{}, txnOffsets: map[string]*txnOffsets{},
+	}
 }
 
 // Reset forgets everything but the expected numbers of records, as between two tests.
@@ -119,9 +147,10 @@ func (j *Journal) resetLocked(c verdict.Criteria) {
 	for tp, p := range j.state.partitions {
 		j.countFrom[tp] = max(j.countFrom[tp], p.end)
 	}
+	j.wasReset = j.wasReset || len(j.topicsLocked()) > 0
 	j.state = newState(j.options, c)
 	j.state.began = time.Now()
-	j.tracker.Reset()
+	j.resetLedgersLocked()
 }
 
 // ResetAll is like Reset after all records were deleted, and maybe their topics. It also forgets the
@@ -140,7 +169,9 @@ func (j *Journal) ResetAll(ctx context.Context, c verdict.Criteria) {
 	defer j.mu.Unlock()
 	j.resetLocked(c) // without what was produced since the first reset
 	j.countFrom = since
-	j.tracker.ResetAll()
+	j.ledgers, j.markers, j.consumers, j.declared = 0, 0, consumers{}, nil
+	clear(j.logs)
+	clear(j.expected)
 }
 
 // Close states that no client sends anything any more. What would be pending in a
@@ -149,7 +180,12 @@ func (j *Journal) Close() { j.withLock(func() { j.closed = true }) }
 
 // Expect states how many records will be written to a topic. Reset does not forget it.
 func (j *Journal) Expect(topic string, records uint64) {
-	j.withLock(func() { j.tracker.Expect(topic, records) })
+	j.withLock(func() { j.expected[topic] = records })
+}
+
+// Declare states that the user has named a topic. The final verdict notes if it stayed empty. Reset does not forget it.
+func (j *Journal) Declare(topic string) {
+	j.withLock(func() { j.declared = append(j.declared, topic) })
 }
 
 // Handle passes a request on and records the result. In a Produce request it first counts how often
@@ -158,12 +194,11 @@ func (j *Journal) Handle(ctx context.Context, req *wire.Request) (reply wire.Rep
 	if req.Internal {
 		return j.next.Handle(ctx, req)
 	}
-	switch r := req.Body.(type) {
-	case *kmsg.ProduceRequest:
+	if r, ok := req.Body.(*kmsg.ProduceRequest); ok {
 		reply = j.produce(ctx, req, r)
-	case *kmsg.EndTxnRequest:
-		reply = j.endTxn(ctx, req, r)
-	default:
+	} else if fact := txnRequestOf(req.Body); fact.TxnID != "" {
+		reply = j.transact(ctx, req, fact)
+	} else {
 		reply = j.handleOther(ctx, req)
 	}
 	if reply.Mute != nil {
@@ -173,26 +208,19 @@ func (j *Journal) Handle(ctx context.Context, req *wire.Request) (reply wire.Rep
 	return reply
 }
 
-// handleOther handles the other APIs. These matter for the verdict:
-//   - InitProducerId ends the open transaction of a transactional id.
-//   - TxnOffsetCommit commits offsets with a transaction. OffsetFetch can then show a program that it was committed.
-//   - Fetch shows whether a consumer reads the input of a failed transaction again.
-//   - DeleteTopics deletes records.
+// handleOther handles the other APIs. Those of consumer groups matter for the verdict, and those that delete records.
 func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply {
-	r, writer := request{arrival: j.arrivalOf(req), req: req}, writerOf(req.Body)
-	if writer.Transactional != "" && j.wasResetAfter(req) {
-		return j.next.Handle(ctx, req) // it belongs to a transaction that is forgotten
-	}
-	if writer.Transactional != "" {
-		j.withLock(func() { r.txn = j.tracker.Requested(writer, r.at) })
-	}
+	r := request{arrival: j.arrivalOf(req), req: req}
+	j.withLock(func() { j.numberLocked(&r) })
 	switch body := req.Body.(type) {
-	case *kmsg.TxnOffsetCommitRequest: // now, because the transaction may end while the request is delayed
-		j.withLock(func() { j.tracker.CommitsOffsets(writer, offsetsIn(body), r.at) })
-	case *kmsg.FetchRequest:
-		j.fetched(req.Client, req.Conn.ID, body)
-	case *kmsg.DeleteTopicsRequest:
-		j.checkBeforeDeletion(ctx, body)
+	case *kmsg.JoinGroupRequest:
+		j.joined(&r, body.Group)
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		if body.MemberEpoch == 0 || body.Topics != nil {
+			j.joined(&r, body.Group)
+		}
+	case *kmsg.DeleteTopicsRequest, *kmsg.DeleteRecordsRequest:
+		j.beforeDeletion(ctx, body)
 	}
 	return j.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
 		if req.Pipelined {
@@ -205,35 +233,31 @@ func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply
 
 // finishOther records the reply to a request, and what it means for the verdict.
 func (j *Journal) finishOther(ctx context.Context, r *request, reply *wire.Reply) {
-	req := r.req
-	j.recordRequest(req, reply)
-	if _, offsets := reply.Result.(*kmsg.OffsetFetchResponse); offsets || len(reply.Fired) > 0 {
+	j.recordRequest(r, reply)
+	switch r.req.Body.(type) {
+	case *kmsg.OffsetFetchRequest, *kmsg.OffsetCommitRequest:
 		r.setResponse(ctx, 1, reply)
-	}
-	if r.txn != nil {
-		response := ClientResponse{Status: cmp.Or(r.status, statusOf(req, 1, reply)), Code: firstError(reply.Response)}
-		d := verdict.Delivery{Arrived: r.at, Response: responseOf(&response), Code: response.Code, Rule: firedRules(reply.Fired)}
-		j.withLock(func() { j.tracker.RequestEnded(r.txn, d) })
-	}
-	switch done := reply.Result.(type) {
-	case *kmsg.FetchResponse:
-		j.delivered(req.Conn.ID, done)
-	case *kmsg.InitProducerIDResponse:
-		if id := req.Body.(*kmsg.InitProducerIDRequest).TransactionalID; id != nil && done.ErrorCode == 0 {
-			var x *verdict.Transaction
-			j.withLock(func() { x = j.tracker.Replaced(*id, done.ProducerID, done.ProducerEpoch, time.Now()) })
-			if x != nil { // it was aborted, unless a delayed EndTxn request had committed it
-				j.endFromLog(ctx, x)
-			}
+	default:
+		if r.status, r.responded = statusOf(r.req, 1, reply), time.Now(); len(reply.Fired) > 0 {
+			r.setResponse(ctx, 1, reply)
 		}
-	case *kmsg.OffsetFetchResponse:
-		if r.status == Returned && firstError(reply.Response) == 0 {
-			fetch := req.Body.(*kmsg.OffsetFetchRequest)
-			offsets := committedOffsets(fetch.Group, done)
-			byConsumer := fetch.RequireStable || fetch.Version < 7 // since version 7, requests without it only look at the lag
-			j.withLock(func() { j.tracker.OffsetsRead(req.Client, offsets, byConsumer, r.responded) })
+	}
+	switch body := r.req.Body.(type) {
+	case *kmsg.FetchRequest:
+		j.fetched(ctx, r, body, reply)
+	case *kmsg.OffsetCommitRequest:
+		j.committed(r, body, reply)
+	case *kmsg.OffsetFetchRequest:
+		if resp, ok := reply.Response.(*kmsg.OffsetFetchResponse); ok && r.status == Returned {
+			j.offsetsRead(r, body, resp)
 		}
-	case *kmsg.DeleteTopicsResponse:
+	case *kmsg.ConsumerGroupHeartbeatRequest:
+		if resp, ok := reply.Response.(*kmsg.ConsumerGroupHeartbeatResponse); ok && resp.Assignment != nil {
+			r.at = r.responded
+			j.joined(r, body.Group)
+		}
+	}
+	if done, ok := reply.Result.(*kmsg.DeleteTopicsResponse); ok {
 		j.withLock(func() {
 			for i := range done.Topics {
 				if t := &done.Topics[i]; t.ErrorCode == 0 && t.Topic != nil {
@@ -285,10 +309,4 @@ func (j *Journal) withLock(do func()) {
 func (j *Journal) Criteria() (c verdict.Criteria) {
 	j.withLock(func() { c = j.state.criteria })
 	return c
-}
-
-// pauseLocked lets others have the lock for a moment.
-func (j *Journal) pauseLocked() {
-	j.mu.Unlock()
-	j.mu.Lock()
 }

@@ -139,7 +139,7 @@ func TestCommitOfFencedProducer(t *testing.T) {
 }
 
 // A program fails, and its second run writes what was confirmed again.
-func TestNoteOnRestartedProgram(t *testing.T) {
+func TestDoubtOnRestartedProgram(t *testing.T) {
 	for _, rules := range [][]string{nil, {"error INVALID_RECORD before produce nth=2"}} {
 		s := newSetup(t, Options{}, rules...)
 		for run := range int64(2) {
@@ -148,8 +148,8 @@ func TestNoteOnRestartedProgram(t *testing.T) {
 			p.send(by(1000+run, 1, "o-1=v").at(1001 + run))
 		}
 		v := s.verdict()
-		noted := slices.ContainsFunc(v.Notes, func(n string) bool { return strings.Contains(n, `equals an earlier one, such as key "o-0"`) })
-		if v.State != verdict.ExactlyOnce || noted != (rules != nil) {
+		doubted := slices.ContainsFunc(v.Doubts, func(d verdict.Doubt) bool { return d.Kind == verdict.DoubtEqual && strings.Contains(d.Text, `key "o-0"`) })
+		if v.State != verdict.ExactlyOnce || !doubted {
 			t.Errorf("rules %q: %s", rules, v)
 		}
 	}

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/check"
+	"github.com/fencepostmq/fencepost/internal/facts"
+	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,14 +20,12 @@ var duplicateSequence = kerr.DuplicateSequenceNumber.Code
 
 func (j *Journal) produce(ctx context.Context, req *wire.Request, produce *kmsg.ProduceRequest) (reply wire.Reply) {
 	if req.Unread {
-		j.judgeUnread(req, produce)
+		j.recordUnread(req, produce)
 		return dropped(req)
 	}
-	if id := produce.TransactionID; id != nil {
-		j.endEarly(ctx, *id, nil)
-	}
-	d := deliveries{journal: j, request: j.arrive(req, j.arrivalOf(req), produce.TransactionID)}
+	d := deliveries{journal: j, request: j.arrive(req, j.arrivalOf(req))}
 	defer d.leave()
+	d.setProduce(produce)
 	if req.Dropped {
 		reply = dropped(req)
 	} else {
@@ -55,7 +55,7 @@ func (d *deliveries) finishLater(ctx context.Context, wait func() wire.Reply, fi
 }
 
 func (d *deliveries) finish(ctx context.Context, reply *wire.Reply) {
-	d.setResponse(ctx, d.req.Body.(*kmsg.ProduceRequest).Acks, reply)
+	d.setResponse(ctx, d.acks, reply)
 	if reply.FindResult != nil {
 		d.judgeLater(*reply)
 	} else {
@@ -75,7 +75,7 @@ func dropped(req *wire.Request) wire.Reply {
 }
 
 // arrive adds a request to those in flight, and sets Attempt of its batches.
-func (j *Journal) arrive(req *wire.Request, a arrival, transactional *string) *request {
+func (j *Journal) arrive(req *wire.Request, a arrival) *request {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	r := j.inFlight.add(req, a, j.state)
@@ -89,43 +89,25 @@ func (j *Journal) arrive(req *wire.Request, a arrival, transactional *string) *r
 		if p := j.partitionLocked(b.Topic, b.Partition); p != nil && b.Err == nil {
 			r.partition, r.sent = p, j.state.attempt(p, b, req.Client)
 			b.Attempt = int(r.sent.attempts)
-			r.inDoubt = r.inDoubt || p.tracked.InDoubt()
-		}
-	}
-	if transactional != nil {
-		r.txn = j.transactionLocked(*transactional, req, a.at)
-		r.txnEnded = r.txn.Ended
-		for i := range req.Batches {
-			b := &req.Batches[i]
-			if p := j.partitionLocked(b.Topic, b.Partition); p != nil && b.Err == nil {
-				j.state.sentBatch(p, b, req.Client).arrivedIn(r.txn)
-			}
 		}
 	}
 	return r
 }
 
-func (j *Journal) transactionLocked(id string, req *wire.Request, arrived time.Time) *verdict.Transaction {
-	by, retry := verdict.Writer{Transactional: id}, true
-	if len(req.Batches) > 0 && req.Batches[0].Err == nil {
-		b := &req.Batches[0]
-		by.ProducerID, by.Epoch, retry = b.Header.ProducerID, b.Header.ProducerEpoch, b.Attempt != 1
-	}
-	return j.tracker.Write(by, arrived, retry)
-}
-
-// deliveries are the batches of a Produce request. An EndTxn request has none.
+// deliveries are the batches of a Produce request. A transactional request has none.
 type deliveries struct {
 	*request // nil once it is no longer in flight
 	journal  *Journal
 	searched bool // the result is from the log, see judgeLater
 }
 
-// An uncertainBatch is a batch whose records have to be judged one by one.
-type uncertainBatch struct {
-	earlierDelivery
-	batch    *wire.Batch
-	delivery verdict.Delivery
+// A hashedBatch is a batch whose records are added to the history.
+type hashedBatch struct {
+	facts.Delivery
+	batch     *wire.Batch
+	ledger    *ledger
+	mayDiffer bool           // the log may have other records at its offset
+	inLog     []facts.Record // these records, nil if they are not known
 }
 
 // leave removes the request from those in flight.
@@ -147,78 +129,54 @@ func (d *deliveries) judgeLater(reply wire.Reply) {
 		later.req = later.req.Clone()
 		j.inFlight.searching++
 		if later.status == Closed { // other requests on this connection may be lost, as after a crash
-			j.inFlight.reorderUntil(later.responded.Add(verdict.ReconnectTime))
-			j.tracker.BrokerCrashed(later.responded, "")
+			later.state.history.crashed(later.responded, "")
 		}
 	})
 	go func() {
 		defer later.leave()
 		reply.Result = reply.FindResult(later.req)
-		j.withLock(func() {
-			j.inFlight.searching--
-			j.inFlight.reorderUntil(time.Now().Add(slowTime))
-		})
+		j.withLock(func() { j.inFlight.searching-- })
 		later.judge(context.Background(), &reply)
 	}()
 }
 
-// judge records every batch. The records of uncertain batches are hashed without the lock.
+// judge records every batch. Records are hashed without the lock.
 func (d *deliveries) judge(ctx context.Context, reply *wire.Reply) {
-	if d.status == Closed && len(reply.Fired) > 0 && len(d.req.Batches) > 0 && d.req.Batches[0].Header.ProducerID < 0 {
-		d.doubtResponses(ctx, firedRules(reply.Fired))
+	all := d.record(reply)
+	if len(all) == 0 {
+		return
 	}
-	uncertain := d.record(reply)
-	for _, q := range uncertain {
-		records, err := d.state.criteria.IdentityOf(q.batch.Topic).HashRecords(q.batch.Raw, q.batch.Header.NumRecords)
-		if err != nil {
-			records = verdict.Unreadable(&q.batch.Header)
+	for _, q := range all {
+		if d.state.hash(q); q.mayDiffer {
+			q.inLog = d.readBack(ctx, &q.Delivery)
 		}
-		differ := false
-		if q.delivery.RetryOfAborted = q.aborted; q.aborted {
-			differ = records.Compare(&verdict.Records{}) // readers see none of them
-		} else if q.compareLog {
-			if stored, ok := d.readBack(ctx, &q.delivery); ok {
-				differ = records.Compare(&stored)
-			}
-		}
-		d.judgeRecords(q, records, differ)
 	}
-}
-
-// judgeRecords adds the records to the verdict. differ means that the log has other records under the
-// same sequence numbers.
-func (d *deliveries) judgeRecords(q *uncertainBatch, records verdict.Records, differ bool) {
 	j := d.journal
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	q.delivery.RetryConfirmed = q.confirmedSince && !differ
-	if q.delivery.RetryConfirmed && !j.tracker.RemembersRetry(&q.delivery, records) {
-		return // else it shows why there was a retry
-	}
-	if d.state == j.state && !slices.Contains(d.deleted, q.delivery.Topic) {
-		if p := j.partitionLocked(q.batch.Topic, q.batch.Partition); differ && p != nil {
-			if sent := j.state.sentBatch(p, q.batch, d.req.Client); sent != nil {
-				sent.acknowledged, sent.crc = 0, 0 // both belong to the records of this request, which are not stored
+	for i := 0; i < len(all) && d.state == j.state; i++ {
+		q := all[i]
+		if l := q.ledger; q.inLog != nil && !j.state.history.Incomplete {
+			if l.Batches == nil {
+				l.Batches = map[int64][]facts.Record{}
 			}
+			l.Batches[q.Offset] = q.inLog
 		}
-		if u := q.unread; u != nil {
-			first := q.delivery // the earlier delivery, just before this one
-			first.Connection, first.Offset, first.Response, first.Code, first.Rule = u.Connection, u.Offset, verdict.Closed, 0, u.Rule
-			first.Arrived = first.Arrived.Add(-time.Nanosecond)
-			first.GiveUp, first.Responded = first.Arrived, first.Arrived
-			j.tracker.AddEarlier(first, d.txn, records)
-		}
-		oldest := time.Time{}
-		if j.inFlight.mayReorder(d.request) {
-			oldest = j.inFlight.requests[0].at
-		}
-		j.tracker.Add(q.delivery, d.txn, records, oldest)
+		j.addDeliveryLocked(&q.Delivery)
 	}
 }
 
-// record writes an event for each batch and counts it. It returns the batches that may be lost, and
-// the batches that may be copies of others.
-func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
+// hash reads the records of a batch.
+func (s *state) hash(q *hashedBatch) {
+	var err error
+	h := &q.batch.Header
+	if q.Records, err = facts.ReadRecords(q.batch.Raw, h.NumRecords, s.criteria.IdentityOf(q.Topic.Name)); err != nil {
+		q.Records = []facts.Record{facts.Unreadable(h.NumRecords, uint64(uint32(h.CRC)), uint64(h.ProducerID), h.FirstTimestamp)}
+	}
+}
+
+// record writes an event for each batch and counts it. It returns the batches that have to be hashed.
+func (d *deliveries) record(reply *wire.Reply) (hashed []*hashedBatch) {
 	j, req := d.journal, d.req
 	var results, responses partitionResponses
 	same := results.init(reply.Result) == responses.init(reply.Response)
@@ -227,17 +185,9 @@ func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 	if d.state != j.state {
 		return nil // the journal was reset meanwhile
 	}
-	if d.slow {
-		d.noticeClose(req.Conn)
-		j.inFlight.reorderUntil(d.responded.Add(slowTime))
+	if len(reply.Fired) > 0 {
+		j.firedLocked(d.request, reply)
 	}
-	if len(req.Batches) > 1 {
-		if d.failure = responses.firstError(); d.failure != 0 {
-			d.failedBy = firedRules(reply.Fired)
-		}
-	}
-	d.firedAfter = len(reply.Fired) > 0 && reply.Fired[0].After
-	judgeAll := d.inDoubt || j.inFlight.mayReorder(d.request)
 	for i := range req.Batches {
 		b := &req.Batches[i]
 		e := j.state.events.next()
@@ -253,21 +203,21 @@ func (d *deliveries) record(reply *wire.Reply) (uncertain []*uncertainBatch) {
 		if len(reply.Fired) > 0 {
 			e.Rules = rulesOn(reply.Fired, &wire.TopicPartition{Topic: b.Topic, Partition: b.Partition})
 		}
-		if q := d.recordLocked(b, e, judgeAll, result != nil && result.LogAppendTime >= 0); q != nil {
-			uncertain = append(uncertain, q)
+		if q := d.recordLocked(b, e, result != nil && result.LogAppendTime >= 0); q != nil {
+			hashed = append(hashed, q)
 		}
 		j.addLocked(e)
 	}
-	if len(uncertain) == 0 {
+	if len(hashed) == 0 {
 		j.inFlight.remove(d.request)
 		d.request = nil
 	}
-	return uncertain
+	return hashed
 }
 
-// recordLocked counts the event of a batch. It returns the batch if it may be lost, or a copy of another. hasTime means
+// recordLocked counts the event of a batch. It returns the batch if it has to be hashed. hasTime means
 // that the response has a time, as for retries and for topics with LogAppendTime.
-func (d *deliveries) recordLocked(b *wire.Batch, e *Event, judgeAll, hasTime bool) (q *uncertainBatch) {
+func (d *deliveries) recordLocked(b *wire.Batch, e *Event, hasTime bool) *hashedBatch {
 	s := d.state
 	if b.Topic == "" {
 		s.unknownTopic++
@@ -281,46 +231,74 @@ func (d *deliveries) recordLocked(b *wire.Batch, e *Event, judgeAll, hasTime boo
 		s.untrackedBatches++
 		return nil
 	}
-	if e.Result.Outcome == Accepted {
-		p.appended(e.Result.BaseOffset, e.Result.BaseOffset+int64(e.Records))
+	if e.Connection != p.connection {
+		d.noticeResetLocked(p, sent)
 	}
-	var k earlierDelivery
-	shown := Outcome("")                                               // by the event, if another one counts
-	if e.Result.Outcome == Accepted && e.Result.BaseOffset < p.start { // a retry of a batch from before the reset
-		e.Result.Outcome, k.compareLog = Duplicate, true
-	} else if sent != nil {
-		k, shown = sent.record(e, d.request, hasTime)
-	} else {
-		k.confirmedSince = s.wentOn(p, &b.Header)
-		if k.confirmedSince && d.searched && e.Result.Outcome == Accepted {
-			e.Result.Outcome = Duplicate // the retry was counted
-		}
+	stored := facts.Span{From: e.Result.BaseOffset, To: e.Result.BaseOffset + int64(e.Records)}
+	if e.Result.Outcome == Accepted {
+		p.appended(stored.From, stored.To)
+	}
+	shown, mayDiffer := Outcome(""), false // shown by the event, if another outcome counts
+	switch accepted := e.Result.Outcome == Accepted; {
+	case accepted && stored.From < p.start: // a retry of a batch from before the reset
+		e.Result.Outcome, mayDiffer = Duplicate, true
+	case sent != nil:
+		shown, mayDiffer = sent.record(e, hasTime)
+	case accepted && d.searched && s.wentOn(p, &b.Header):
+		e.Result.Outcome = Duplicate // the retry was counted
 	}
 	if d.journal.options.Shared && e.Result.Outcome == Accepted && shown != Duplicate && e.Response.Confirmed() && b.Err == nil {
-		produce, ok := d.req.Body.(*kmsg.ProduceRequest)
-		p.confirm(&b.Header, e.Result.BaseOffset, e.Node, ok && produce.Acks == 1, d.at, d.responded)
+		p.confirm(&b.Header, stored.From, e.Node, d.acks == 1, d.at, d.responded)
 	}
-	count(&p.tracked.Counts, e)
-	// While a request is slow, the first delivery of a batch may not be recorded yet. The response to a retry has a time.
-	k.compareLog = k.compareLog || judgeAll && hasTime && e.Attempt > 1 && e.ProducerID >= 0 && e.Result.Outcome == Accepted
-	othersFailed := d.failure != 0 && e.Response.Confirmed() && (e.ProducerID < 0 || !verdict.IsRetriable(d.failure))
-	if b.Err == nil && e.Result.Outcome != Unknown && (judgeAll || k != earlierDelivery{} || othersFailed || !e.needsNoRetry()) {
-		q = &uncertainBatch{earlierDelivery: k, batch: b, delivery: deliveryOf(e, d.at, d.giveUp(), d.responded)}
-		q.delivery.Rule = cmp.Or(q.delivery.Rule, d.slowRule)
-		// If one batch was not stored, the broker would reject the next one. Only librdkafka relies on that (rd_kafka_dr_implicit_ack).
-		software := d.req.Software
-		q.delivery.ConfirmsEarlier = strings.Contains(software, "rdkafka") || strings.HasPrefix(software, "confluent-kafka-")
-		if othersFailed {
-			q.delivery.OthersFailed, q.delivery.Code, q.delivery.OthersRule = true, d.failure, d.failedBy
-		}
-	}
-	if d.txn != nil && e.Result.Outcome == Accepted {
-		d.appendedLocked(e, k.aborted)
+	count(&p.topic.counts, e)
+	if id := d.txnIDOf(b); id != "" && e.Result.Outcome == Accepted && stored.From >= 0 {
+		p.topic.transactional = true
+		d.journal.appendedLocked(p, id, facts.Producer{ID: e.ProducerID, Epoch: e.Epoch}, stored)
 	}
 	if shown != "" {
 		e.Result.Outcome = shown
 	}
+	if b.Err != nil || e.Result.Outcome == Unknown || s.history.Incomplete {
+		return nil
+	}
+	if d.addToRunLocked(p, b, e) {
+		return nil
+	}
+	q := &hashedBatch{Delivery: d.deliveryOf(p, b, e), batch: b, ledger: p.ledger, mayDiffer: mayDiffer}
+	s.history.disturbed = s.history.disturbed || !check.Clean(&q.Delivery)
 	return q
+}
+
+// addToRunLocked adds a batch to a run, if nothing has gone wrong.
+func (d *deliveries) addToRunLocked(p *partition, b *wire.Batch, e *Event) bool {
+	h := &d.state.history
+	if !h.lazy() || e.Result.Outcome != Accepted || e.Result.BaseOffset < 0 || !e.Response.succeeded() || d.late {
+		return false
+	}
+	if !h.extendRun(p, e, responseOf(&e.Response)) {
+		run := d.deliveryOf(p, b, e)
+		d.journal.addRunLocked(p, &run)
+	}
+	return true
+}
+
+// noticeResetLocked asks, when a batch comes over another connection, whether the connection before was reset.
+func (d *deliveries) noticeResetLocked(p *partition, sent *sentBatch) {
+	conn, t := d.req.Conn, p.topic
+	t.connection = cmp.Or(t.connection, conn.ID)
+	t.severalConnections = t.severalConnections || t.connection != conn.ID
+	ask := func(id int64) {
+		if by, reset := conn.WasReset(id); reset {
+			d.state.history.reset(id, firedRules(by))
+		}
+	}
+	if sent != nil && sent.stored && sent.connection != conn.ID && conn.ID > p.connection {
+		ask(sent.connection)
+	}
+	if conn.ID > p.connection && p.connection > 0 {
+		ask(p.connection)
+	}
+	p.connection = max(p.connection, conn.ID)
 }
 
 // findLocked returns the partition of a batch and what is remembered of the batch. Both may be nil. If no other batch has arrived
@@ -335,133 +313,91 @@ func (d *deliveries) findLocked(b *wire.Batch) (p *partition, sent *sentBatch) {
 	return p, sent
 }
 
-// appendedLocked counts an appended batch for its transaction. If aborted is set, the log has the batch of an aborted transaction instead.
-func (d *deliveries) appendedLocked(e *Event, aborted bool) {
-	x, t := d.txn, d.journal.tracker
-	if !aborted && (t.Fenced(x) || x.Aborted && !x.Abandoned && d.firedAfter && !d.txnEnded) { // the batch was stored before the abort
-		t.Topic(e.Topic).Counts.Aborted += uint64(e.Records)
-	} else if aborted || x.Abandoned || x.Aborted || d.txnEnded {
-		x = t.Leftover(x)
+// txnIDOf returns the transactional id of a batch, "" if it is not part of a transaction.
+func (r *request) txnIDOf(b *wire.Batch) string {
+	if b.Err != nil || !recordbatch.IsTransactional(b.Header.Attributes) {
+		return ""
 	}
-	if !aborted {
-		d.txn = x
-	}
-	stored := deliveryOf(e, d.at, d.giveUp(), d.responded)
-	x.Appended(&stored, int(e.Records))
+	return r.txnID
 }
 
-// deliveryOf returns the part of an event that the verdict needs.
-func deliveryOf(e *Event, arrived, giveUp, responded time.Time) verdict.Delivery {
-	return verdict.Delivery{
-		Topic: e.Topic, Partition: e.Partition, Client: e.Client, Connection: e.Connection,
-		ProducerID: e.ProducerID, Epoch: e.Epoch, Sequence: e.FirstSequence,
-		Arrived: arrived, GiveUp: giveUp, Responded: responded,
-		Offset: e.Result.BaseOffset, Response: responseOf(&e.Response), Code: e.Response.Code, Rule: e.rule(),
+// setProduce copies what is needed of a request after its body is gone.
+func (r *request) setProduce(produce *kmsg.ProduceRequest) {
+	if r.acks = produce.Acks; produce.TransactionID != nil {
+		r.txnID = *produce.TransactionID
 	}
 }
 
-func responseOf(r *ClientResponse) verdict.Response {
+// deliveryOf returns the facts of an event, without the records.
+func (r *request) deliveryOf(p *partition, b *wire.Batch, e *Event) facts.Delivery {
+	return facts.Delivery{
+		Exchange: r.exchange(&e.Response, cmp.Or(e.rule(), r.slowRule)), Partition: p.ledger.Partition,
+		Producer: facts.Producer{ID: e.ProducerID, Epoch: e.Epoch}, TxnID: r.txnIDOf(b),
+		Sequence: e.FirstSequence, Count: e.Records, Offset: e.Result.BaseOffset, Recognized: e.Result.Outcome == Duplicate,
+	}
+}
+
+func responseOf(r *ClientResponse) facts.Response {
 	switch {
 	case r.Status == Closed:
-		return verdict.Closed
+		return facts.Closed
 	case r.Status == Dropped:
-		return verdict.Dropped
+		return facts.Dropped
 	case r.Status == NotRequested:
-		return verdict.NotRequested
+		return facts.NotRequested
 	case r.Confirmed() || r.Code == duplicateSequence:
-		return verdict.Success
+		return facts.Success
 	}
-	return verdict.Failure
+	return facts.Failure
 }
 
-// judgeUnread judges batches that were sent and never read.
-func (j *Journal) judgeUnread(req *wire.Request, produce *kmsg.ProduceRequest) {
-	a, now := j.arrivalOf(req), time.Now()
-	if j.wasResetAfter(req) {
-		return
+// recordUnread records batches that were sent and never read.
+func (j *Journal) recordUnread(req *wire.Request, produce *kmsg.ProduceRequest) {
+	r := request{arrival: j.arrivalOf(req), req: req, responded: time.Now(), slowRule: firedRules(req.Conn.DroppedBy())}
+	if slow, ok := req.Conn.Memo.(*slowResponse); ok && r.slowRule == "" { // the client did not wait any longer
+		r.slowRule = slow.rule
 	}
-	a.noticeClose(req.Conn)
-	rule := firedRules(req.Conn.DroppedBy())
-	if slow, ok := req.Conn.Memo.(*slowResponse); ok && rule == "" { // the client did not wait any longer
-		rule = slow.rule
-	}
-	status := Closed
-	if produce.Acks == 0 {
-		status = NotRequested
-	}
-	var x *verdict.Transaction
-	if id := produce.TransactionID; id != nil {
-		j.withLock(func() { x = j.transactionLocked(*id, req, a.at) })
-	}
-	criteria := j.Criteria()
+	r.setProduce(produce)
+	j.withLock(func() { j.numberLocked(&r) })
 	for i := range req.Batches {
-		b := &req.Batches[i]
-		if b.Err != nil || b.Topic == "" {
-			continue
-		}
-		records, err := criteria.IdentityOf(b.Topic).HashRecords(b.Raw, b.Header.NumRecords)
-		if err != nil {
-			continue
-		}
-		e := Event{}
-		e.begin(KindBatch, req, "Produce", now)
+		b, e := &req.Batches[i], Event{}
+		e.begin(KindBatch, req, "Produce", r.responded)
 		e.setBatch(b)
-		e.Response.Status = status
+		if e.Response.Status = Closed; produce.Acks == 0 {
+			e.Response.Status = NotRequested
+		}
+		q := hashedBatch{batch: b}
 		j.withLock(func() {
-			p := j.partitionLocked(b.Topic, b.Partition)
-			if p == nil {
+			if r.state != j.state || b.Err != nil {
 				return
 			}
-			if sent := j.state.sentBatch(p, b, req.Client); sent != nil && sent.confirmedAfter(a.at, e.CRC) {
-				return
+			if p := j.partitionLocked(b.Topic, b.Partition); p != nil {
+				q.Delivery, q.ledger, j.state.history.disturbed = r.deliveryOf(p, b, &e), p.ledger, true
 			}
-			d := deliveryOf(&e, a.at, a.giveUp(), now)
-			d.Rule = rule
-			j.tracker.Add(d, x, records, time.Time{})
 		})
-	}
-}
-
-// unreadTime is how old a response may be that a client has not read when its connection is closed.
-const unreadTime = 10 * time.Millisecond
-
-// doubtResponses notes that a client without idempotence may not have read the last responses on its connection, because a
-// fault rule has closed it. kafkajs fails to write its next request then, and sends everything again.
-func (d *deliveries) doubtResponses(ctx context.Context, rule string) {
-	j := d.journal
-	var last []verdict.Delivery
-	j.withLock(func() {
-		if j.inFlight.mayReorder(d.request) {
-			return // other copies may follow, which say more
+		if q.ledger == nil {
+			continue
 		}
-		for _, e := range d.state.events.ring {
-			if e.Connection == d.req.Conn.ID && e.Result.Outcome == Accepted && e.Response.Confirmed() && d.responded.Sub(e.Time) < unreadTime {
-				unread := deliveryOf(&e, e.Time, d.responded, d.responded)
-				unread.Rule = rule
-				last = append(last, unread)
-			}
-		}
-	})
-	for _, unread := range last {
-		records, ok := d.readBack(ctx, &unread)
+		r.state.hash(&q)
 		j.withLock(func() {
-			if ok && d.state == j.state && !slices.Contains(d.deleted, unread.Topic) {
-				j.tracker.AddUnread(unread, records)
+			if r.state == j.state {
+				j.addDeliveryLocked(&q.Delivery)
 			}
 		})
 	}
 }
 
-// readBack returns the records that the log has at the offset of a batch. It fails if the log cannot be read any more.
-func (d *deliveries) readBack(ctx context.Context, at *verdict.Delivery) (records verdict.Records, ok bool) {
+// readBack returns the records that the log has at the offset of a batch, nil if it cannot be read any more.
+func (d *deliveries) readBack(ctx context.Context, at *facts.Delivery) (records []facts.Record) {
 	ctx = context.WithoutCancel(ctx) // the log is read also after a crash
-	log := d.journal.ReadBack(at.Topic, false)
-	log.EachBatch(ctx, at.Partition, at.Offset, at.Offset+1, func(b *kmsg.RecordBatch, raw []byte) (err error) { //nolint:errcheck // then ok is false
-		records, err = d.state.criteria.IdentityOf(at.Topic).HashRecords(raw, b.NumRecords)
-		ok = err == nil
-		return err
+	log := d.journal.ReadBack(at.Topic.Name, false)
+	log.EachBatch(ctx, at.Number, at.Offset, at.Offset+1, func(b *kmsg.RecordBatch, raw []byte) error { //nolint:errcheck // then records is nil
+		if found, err := facts.ReadRecords(raw, b.NumRecords, d.state.criteria.IdentityOf(at.Topic.Name)); err == nil {
+			records = found
+		}
+		return nil
 	})
-	return records, ok
+	return records
 }
 
 // firedRules is the fault rules that fired on a request, as one text.

@@ -45,18 +45,6 @@ func (r *partitionResponses) find(topic string, partition int32) *kmsg.ProduceRe
 	return nil
 }
 
-// firstError returns the first error of any partition, 0 for none. The function firstError is for all APIs, and slower.
-func (r *partitionResponses) firstError() int16 {
-	for i := range r.topics {
-		for j := range r.topics[i].Partitions {
-			if code := r.topics[i].Partitions[j].ErrorCode; code != 0 {
-				return code
-			}
-		}
-	}
-	return 0
-}
-
 // set sets what the broker did with a batch. The response to a recognized retry looks like a
 // success: only the offset shows that it is a Duplicate, see sentBatches.record.
 func (r *Result) set(resp *kmsg.ProduceResponseTopicPartition, b *wire.Batch) {

@@ -2,10 +2,8 @@ package journal
 
 import (
 	"hash/maphash"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -38,23 +36,6 @@ type sentBatch struct {
 	crc        uint32 // of the stored copy
 	offset     int64  // of its first record
 	connection int64  // of the stored copy
-	responded  int64  // when the response to the stored copy was written, in ns since 1970
-	txn        *verdict.Transaction
-
-	acknowledged int64 // when the client got a success for any copy, in ns since 1970; 0 if it did not
-}
-
-// confirmedAfter reports whether the client got a success for the same records after a time.
-func (b *sentBatch) confirmedAfter(at time.Time, crc uint32) bool {
-	return b.stored && b.crc == crc && at.UnixNano() < b.acknowledged
-}
-
-// arrivedIn sets the transaction of a new delivery. It does nothing while an earlier delivery has no response, because the
-// broker may store that one. b may be nil.
-func (b *sentBatch) arrivedIn(x *verdict.Transaction) {
-	if b != nil && !b.stored && b.responses == b.attempts-1 {
-		b.txn = x
-	}
 }
 
 // sentBatches are the newest batches that a producer sent to one partition. They are for the attempt
@@ -113,7 +94,7 @@ func (s *state) attempt(p *partition, b *wire.Batch, client string) (sent *sentB
 	} else {
 		batches, added := s.producers.findOrAdd(p.producerKey(b.Header.ProducerID), maxProducers)
 		if added {
-			p.tracked.CountProducer(b.Header.ProducerID)
+			p.topic.countProducer(b.Header.ProducerID)
 		}
 		sent = batches.findOrAdd(&b.Header)
 	}
@@ -132,83 +113,36 @@ func (s *state) sentBatch(p *partition, b *wire.Batch, client string) *sentBatch
 	return nil
 }
 
-// wentOn reports whether the producer of a batch that is no longer remembered still writes in the same epoch. Then it got a
-// success for the batch, else it would not have sent so many others.
-func (s *state) wentOn(p *partition, h *kmsg.RecordBatch) bool {
-	newer := s.producers.find(p.producerKey(h.ProducerID))
-	return newer != nil && newer.epoch == h.ProducerEpoch
-}
-
 func (p *partition) producerKey(id int64) uint64 { return p.random ^ uint64(id) }
 
 func (p *partition) nonidempotentKey(h *kmsg.RecordBatch, client string) uint64 {
 	return p.random ^ uint64(h.CRC)<<32 ^ uint64(uint32(h.NumRecords)) ^ maphash.String(clientSeed, client)
 }
 
-// An earlierDelivery is what earlier deliveries of a batch mean for a new one.
-type earlierDelivery struct {
-	// confirmedSince means that the client has got a success for the batch since it sent this copy.
-	confirmedSince bool
-	// compareLog means that the broker may have taken the batch for a retry, and that the log may
-	// have other records under its sequence numbers.
-	compareLog bool
-	// aborted means that the broker took the batch for a retry of a batch in an aborted transaction.
-	// Readers do not see it.
-	aborted bool
-	// unread is an earlier delivery that is stored. The client sent the batch again, so it did not read the
-	// response. It has only an offset, a connection, and the rule that closed the connection. It is nil for none.
-	unread *verdict.Delivery
-}
-
-// recordNonidempotent updates what is remembered of a batch without a producer id. The same bytes over
-// another connection are a retry if the client never read the response to the first one.
-func (b *sentBatch) recordNonidempotent(e *Event, conn *wire.Conn) (k earlierDelivery) {
-	if b.stored && b.connection != e.Connection {
-		if by, reset := conn.WasReset(b.connection); reset {
-			k.unread = &verdict.Delivery{Offset: b.offset, Connection: b.connection, Rule: firedRules(by)}
-		}
-	}
-	if e.Result.Outcome == Accepted {
-		b.stored, b.connection, b.offset = true, e.Connection, e.Result.BaseOffset
-	}
-	return k
-}
-
-// record updates what is remembered of a batch. It turns the outcome
-// of a recognized retry into Duplicate. Usually that is the second delivery with a response. If the
-// response to a retry overtook the first one, only the time in it shows which one was stored. Then record returns
-// the outcome that the event has to show.
-func (b *sentBatch) record(e *Event, h *request, hasTime bool) (k earlierDelivery, shown Outcome) {
-	if e.ProducerID < 0 {
-		return b.recordNonidempotent(e, h.req.Conn), ""
-	}
-	now := e.Time.UnixNano()
+// record updates what is remembered of a batch. It turns the outcome of a recognized retry into Duplicate. Usually that is the second
+// delivery with a response. If the response to a retry overtook the first one, only the time in it shows which one was stored. Then record
+// returns the outcome that the event has to show. mayDiffer means that the log may have other records under the same sequence numbers.
+func (b *sentBatch) record(e *Event, hasTime bool) (shown Outcome, mayDiffer bool) {
 	b.responses++
 	switch {
 	case e.Result.Outcome != Accepted:
-		if b.stored && b.crc == e.CRC && b.responded < h.at.UnixNano() {
-			k.unread = &verdict.Delivery{Offset: b.offset, Connection: b.connection}
-		}
-		k.confirmedSince = b.confirmedAfter(h.at, e.CRC)
-		return k, ""
-	case b.stored && b.offset == e.Result.BaseOffset:
+		return "", false
+	case e.ProducerID >= 0 && b.stored && b.offset == e.Result.BaseOffset:
 		if !hasTime {
 			shown = Accepted
 		}
-		e.Result.Outcome, k.compareLog = Duplicate, b.crc != e.CRC
-		k.aborted = b.txn != nil && b.txn.Aborted
-		k.confirmedSince = h.at.UnixNano() < b.acknowledged
-	default:
-		if hasTime && b.responses < b.attempts {
-			shown, k.aborted = Duplicate, b.txn != nil && b.txn.Aborted
-		} else {
-			b.txn = h.txn
-		}
-		b.stored, b.crc = true, e.CRC
-		b.offset, b.connection, b.responded = e.Result.BaseOffset, e.Connection, now
+		e.Result.Outcome = Duplicate
+		return shown, b.crc != e.CRC
+	case e.ProducerID >= 0 && hasTime && b.responses < b.attempts:
+		shown = Duplicate
 	}
-	if e.Response.Confirmed() {
-		b.acknowledged = now
-	}
-	return k, shown
+	b.stored, b.crc, b.offset, b.connection = true, e.CRC, e.Result.BaseOffset, e.Connection
+	return shown, shown == Duplicate
+}
+
+// wentOn reports whether the producer of a batch that is no longer remembered still writes in the same epoch. Then it got a
+// success for the batch, else it would not have sent so many others.
+func (s *state) wentOn(p *partition, h *kmsg.RecordBatch) bool {
+	newer := s.producers.find(p.producerKey(h.ProducerID))
+	return newer != nil && newer.epoch == h.ProducerEpoch
 }

@@ -34,11 +34,6 @@ func (j *Journal) Subscribe(ctx context.Context) <-chan Event {
 func (j *Journal) addLocked(e *Event) {
 	j.state.events.add(e)
 	j.changed = true
-	if len(e.Rules) > 0 {
-		if _, known := j.state.fired[e.Client]; known || len(j.state.fired) < maxProducers {
-			j.state.fired[e.Client] = e.Time
-		}
-	}
 	for _, s := range j.subscribers {
 		sent := *e
 		sent.Missed = s.missed

@@ -3,26 +3,69 @@ package journal
 import (
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // maxPartitions is the number of partitions whose records are judged. For further ones there
 // are only events.
 const maxPartitions = 10_000
 
+// maxDeleted is the number of deleted topics whose verdict is kept.
+const maxDeleted = 1000
+
+// A topic is one that a batch has arrived for since the last Reset.
+type topic struct {
+	log        *topicLog
+	counts     verdict.Counts
+	producers  map[int64]struct{} // up to maxProducers
+	connection int64              // of the first batch
+	complete   uint64             // counts.Records when it had the same records as without faults
+	uncompared int                // stored records that the history no longer has
+
+	severalPartitions, severalConnections, transactional bool
+}
+
+func (t *topic) countProducer(id int64) {
+	if len(t.producers) < maxProducers {
+		t.producers[id] = struct{}{}
+		t.counts.Producers = len(t.producers)
+	}
+}
+
+// A deletedTopic keeps its verdict. topic is nil if it was only read.
+type deletedTopic struct {
+	log   *topicLog
+	topic *topic
+}
+
+// eachTopicLocked calls do for each topic, the deleted ones first. t is nil if no batch has arrived for it.
+func (j *Journal) eachTopicLocked(do func(l *topicLog, t *topic)) {
+	for _, d := range j.state.deleted {
+		do(d.log, d.topic)
+	}
+	for name, l := range j.logs {
+		do(l, j.state.topics[name])
+	}
+}
+
 // A partition has the offsets that the journal has seen in one partition.
 type partition struct {
 	wire.TopicPartition
-	tracked *verdict.Tracked
-	random  uint64 // distinguishes the batches of two partitions, see state.attempt
-	start   int64  // log end offset at the last Reset, see Journal.countFrom
-	first   int64  // offset of the first record that was appended since then
-	end     int64  // after the last record that was appended
+	topic  *topic
+	ledger *ledger
+	random uint64 // distinguishes the batches of two partitions, see state.attempt
+	start  int64  // log end offset at the last Reset, see Journal.countFrom
+	first  int64  // offset of the first record that was appended since then
+	end    int64  // after the last record that was appended
+
+	connection int64  // the newest one that has written to it
+	open       bool   // its ledger is in state.openLedgers
+	run        int    // position of its last run in history.runs, unless that has moved
+	runRequest uint64 // the request number of that run
 
 	confirmed   int64       // end offset of the last batch that a client got a success for
 	confirmedAt time.Time   // when the client got it
@@ -30,55 +73,11 @@ type partition struct {
 	earlier     []lastBatch // the last batches of earlier leaders, until ReadLog checks them
 }
 
-// A lastBatch is the last batch that a leader has confirmed. If it is in the log, so are the ones before.
-type lastBatch struct {
-	leader     int32
-	first, end int64 // offsets
-	header     kmsg.RecordBatch
-}
-
-// replacedBy reports whether the batch that the log has at the last offset is another one.
-func (l *lastBatch) replacedBy(b *kmsg.RecordBatch) bool {
-	if b.FirstOffset >= l.end || b.NumRecords <= b.LastOffsetDelta {
-		return false // retention or compaction has removed records
-	}
-	h := &l.header
-	return b.FirstOffset != l.first || b.ProducerID != h.ProducerID || b.ProducerEpoch != h.ProducerEpoch || b.FirstSequence != h.FirstSequence ||
-		b.FirstTimestamp != h.FirstTimestamp && !recordbatch.HasAppendTime(b.Attributes)
-}
-
 func (p *partition) appended(first, end int64) {
 	if p.end == 0 || first < p.first {
 		p.first = first
 	}
-	p.end = max(p.end, end)
-}
-
-// confirm records the offsets of a batch that a client got a success for. If it was sent after the last one, and has lower
-// offsets, the log was truncated: a new leader did not have the records. leaderOnly means acks=1: the other brokers may not have them yet.
-func (p *partition) confirm(b *kmsg.RecordBatch, first int64, leader int32, leaderOnly bool, sent, responded time.Time) {
-	truncated := first < p.confirmed && sent.After(p.confirmedAt)
-	if truncated || leader != p.last.leader && p.last.end > 0 && first >= p.confirmed {
-		p.earlier = append(p.earlier, p.last)
-	}
-	if truncated {
-		p.truncate(first)
-	}
-	if end := first + int64(b.NumRecords); end > p.confirmed {
-		p.confirmed, p.confirmedAt, p.last = end, responded, lastBatch{}
-		if leaderOnly {
-			p.last = lastBatch{leader, first, end, *b}
-			p.last.header.Records = nil // they alias the request
-		}
-	}
-}
-
-// truncate records that the log of the cluster ended at an offset.
-func (p *partition) truncate(end int64) {
-	if end < p.confirmed {
-		p.tracked.Truncated(p.Partition, end, p.confirmed)
-		p.confirmed = end
-	}
+	p.end, p.ledger.End = max(p.end, end), max(p.ledger.End, end)
 }
 
 // partitionLocked returns a partition, and adds it if it is new. It returns nil if there are
@@ -90,9 +89,16 @@ func (j *Journal) partitionLocked(name string, number int32) *partition {
 	}
 	tp := wire.TopicPartition{Topic: name, Partition: number}
 	p := s.partitions[tp]
-	if p == nil && name != "" && len(s.partitions) < maxPartitions {
-		p = &partition{TopicPartition: tp, tracked: j.tracker.AddTopic(name), random: rand.Uint64(), start: j.countFrom[tp]}
-		s.partitions[tp] = p
+	if p == nil {
+		l := j.ledgerLocked(name, number)
+		if l == nil {
+			return nil
+		}
+		if s.topics[name] == nil {
+			s.topics[name] = &topic{log: j.logs[name], producers: map[int64]struct{}{}}
+		}
+		p = &partition{TopicPartition: tp, topic: s.topics[name], ledger: l, random: rand.Uint64(), start: j.countFrom[tp]}
+		s.partitions[tp], p.topic.severalPartitions = p, p.topic.severalPartitions || number > 0
 	}
 	s.lastPartition = p
 	return p
@@ -136,18 +142,47 @@ func (j *Journal) deleteTopicLocked(name string) {
 	for _, r := range j.inFlight.requests {
 		r.deleted = append(r.deleted, name)
 	}
-	j.state.lastPartition = nil
-	j.tracker.Delete(name)
+	s, log := j.state, j.logs[name]
+	if s.lastPartition = nil; log == nil {
+		return
+	}
+	for _, l := range log.ledgers {
+		l.Deleted = true
+	}
+	j.ledgers -= len(log.ledgers)
+	s.deleted = append(s.deleted[max(0, len(s.deleted)+1-maxDeleted):], deletedTopic{log, s.topics[name]})
+	for n, r := range j.consumers.readers {
+		if n.Topic == name {
+			r.committed, r.next = -1, -1
+		}
+	}
+	delete(s.topics, name)
+	delete(j.logs, name)
 }
 
 // Counts returns the number of records and batches of each topic by their outcome.
-func (j *Journal) Counts() (all map[string]verdict.Counts) {
-	j.withLock(func() { all = j.tracker.Counts() })
+func (j *Journal) Counts() map[string]verdict.Counts {
+	all := map[string]verdict.Counts{}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for name, t := range j.state.topics {
+		all[name] = t.counts
+	}
 	return all
 }
 
 // Topics returns the names of all topics that a batch arrived for, deleted ones included.
 func (j *Journal) Topics() (names []string) {
-	j.withLock(func() { names = j.tracker.Topics() })
+	j.withLock(func() { names = j.topicsLocked() })
 	return names
+}
+
+func (j *Journal) topicsLocked() (names []string) {
+	j.eachTopicLocked(func(l *topicLog, t *topic) {
+		if t != nil {
+			names = append(names, l.Name)
+		}
+	})
+	slices.Sort(names)
+	return slices.Compact(names)
 }

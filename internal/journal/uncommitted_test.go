@@ -39,9 +39,9 @@ func TestVerdictSkippedInputAfterRejectedAbort(t *testing.T) {
 		name, keys, want string
 		rules            []string
 	}{
-		{"a record is stored", "o-1 o-2", `key "o-1" of transaction "tx", which was aborted after an error`, []string{reject + "3"}},
-		{"no record is stored", "o-1", "2 records of the input were skipped", []string{reject + "2"}},
-		{"the rejection is dropped", "o-1", `missing  key "o-1"`, []string{reject + "2", disconnect}},
+		{"a record is stored", "o-1 o-2", `key "o-1" to key "o-2", of transaction "tx", which was aborted after an error`, []string{reject + "3"}},
+		{"no record is stored", "o-1", `never committed  key "o-1"`, []string{reject + "2"}},
+		{"the rejection is dropped", "o-1", `never committed  key "o-1"`, []string{reject + "2", disconnect}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -68,7 +68,7 @@ func TestVerdictFirstTransactionFails(t *testing.T) {
 		name, rule, next, want string
 		fetch                  int64 // offset, after the abort
 	}{
-		{"skipped, nothing is stored", before, "o-1 o-2", "1 record of the input was skipped", 3},
+		{"skipped, nothing is stored", before, "o-1 o-2", `never committed  key "o-0"`, 3},
 		{"skipped, a record is stored", after, "o-1 o-2", `never committed  key "o-0"`, 3},
 		{"kept and filtered, nothing is stored", before, "o-0 o-2", "orders is exactly once", 3},
 		{"kept and filtered, a record is stored", after, "o-0 o-2", "orders is exactly once", 3},
@@ -78,8 +78,7 @@ func TestVerdictFirstTransactionFails(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSetup(t, Options{}, tt.rule)
 			p := s.peer("c")
-			p.fetchInput(0)
-			p.fetchInput(1)
+			p.beginInput()
 			p.abortOutput("tx", "o-0", "")
 			p.fetchInput(tt.fetch)
 			p.handle(p.writeOutput("tx", tt.next, "another time", 3))
@@ -97,14 +96,13 @@ func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
 		fetch            int64
 	}{
 		{"read again, with a new key", "x", "orders is exactly once", 0},
-		{"kept", "o-0", "orders is exactly once", 2},
-		{"skipped", "o-1", "1 record of the input was skipped", 2},
+		{"kept", "o-0", "orders is exactly once", 3},
+		{"skipped", "o-1", `never committed  key "o-0"`, 3},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newSetup(t, Options{}, "error INVALID_RECORD before produce")
 			p := s.peer("c")
-			p.fetchInput(0)
-			p.fetchInput(1)
+			p.beginInput()
 			p.abortOutput("tx", "o-0", "")
 			other := p.writeOutput("tx", "p-0", "", 0)
 			p.sendOffset(other, "b", 1)
@@ -118,9 +116,10 @@ func TestVerdictOtherPartitionCommitsFirst(t *testing.T) {
 	}
 }
 
-// The second transaction fails before it sends offsets. The third one has the same key, and fewer records than the first one suggests.
+// The second transaction fails before it sends offsets. The third one has the same key: the program kept the input, or the key repeats.
 func TestVerdictKeptInput(t *testing.T) {
-	for first, want := range map[string]string{"o-0": "orders is exactly once", "o-1": "of the input were skipped"} {
+	const want = "orders is exactly once unless aborted records were needed"
+	for _, first := range []string{"o-0", "o-1"} {
 		t.Run("after key "+first, func(t *testing.T) {
 			s := newSetup(t, Options{}, "error INVALID_RECORD before produce nth=2")
 			p := s.peer("c")
@@ -141,9 +140,11 @@ func (p *peer) abortOutput(id, keys, value string) {
 	p.handle(abort)
 }
 
-// fetchInput reads the input topic a from an offset.
-func (p *peer) fetchInput(offset int64) {
-	p.handle(&kmsg.FetchRequest{Version: 4, Topics: []kmsg.FetchRequestTopic{{Topic: "a", Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: offset}}}}})
+// beginInput reads the first three records of the input topic a for the group g.
+func (p *peer) beginInput() {
+	p.preload("a", 3)
+	p.join("g")
+	p.fetchInput(0)
 }
 
 // writeOutput starts a new producer, writes a batch for each key, and sends an offset of the input topic a. It returns the request that
@@ -152,20 +153,24 @@ func (p *peer) writeOutput(id, keys, value string, offset int64) *kmsg.EndTxnReq
 	producer := p.handle(&kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000, ProducerID: -1, ProducerEpoch: -1}).Result.(*kmsg.InitProducerIDResponse)
 	pid, epoch := producer.ProducerID, producer.ProducerEpoch
 	for i, key := range strings.Fields(keys) {
-		r := kmsg.Record{Value: []byte(value)}
-		if key != "-" {
-			r.Key = []byte(key)
-		}
-		batch := kafkatest.NewBatch([]kmsg.Record{r}, kafkatest.WithProducer(pid, epoch, int32(i)), kafkatest.WithAttributes(0x10))
-		produce := produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: batch})
-		produce.Version, produce.TransactionID = 12, &id
-		p.handle(produce)
+		p.writeRecord(id, pid, epoch, int32(i), key, value)
 	}
 	commit := &kmsg.EndTxnRequest{Version: 5, TransactionalID: id, ProducerID: pid, ProducerEpoch: epoch, Commit: true}
 	if offset > 0 {
 		p.sendOffset(commit, "a", offset)
 	}
 	return commit
+}
+
+func (p *peer) writeRecord(id string, producer int64, epoch int16, sequence int32, key, value string) {
+	r := kmsg.Record{Value: []byte(value)}
+	if key != "-" {
+		r.Key = []byte(key)
+	}
+	batch := kafkatest.NewBatch([]kmsg.Record{r}, kafkatest.WithProducer(producer, epoch, sequence), kafkatest.WithAttributes(0x10))
+	produce := produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "orders"}: batch})
+	produce.Version, produce.TransactionID = 12, &id
+	p.handle(produce)
 }
 
 // sendOffset adds an input offset to the transaction that a request will end.

@@ -5,27 +5,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/facts"
+	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// replicationTime is how long other brokers may take to get records that the leader has acknowledged with acks=1. Before that, the
-// log seems to end earlier.
-const replicationTime = time.Second
-
 // waitStep is how often a verdict that waits looks again.
 const waitStep = 20 * time.Millisecond
 
-// maxScans is the number of verdicts that compare identities at a time, because each
-// reads the log and may take 250 MB. Further ones wait.
+// maxScans is the number of verdicts that are drawn at a time, because each may take some hundred MB. Further ones wait.
 const maxScans = 2
-
-// maxCompared is the largest topic, in records, that is searched for equal records without an identity. One topic takes about
-// 50 MB and half a second.
-const maxCompared = 1_000_000
 
 // Verdict draws the verdict on the topics that q names. Before, it waits up to a second
 // for the Produce requests that are being handled. The error is that of ctx, or says what is invalid in q.
@@ -37,37 +31,24 @@ func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report,
 	if q.Wait > 0 && len(j.Topics()) > 0 {
 		q.Asked = began // else it waits for the first records
 	}
-	for checked, counted := false, false; ; {
-		upTo := j.AwaitInFlight(ctx)
-		r := j.report(q, upTo, false)
-		if err := ctx.Err(); err != nil {
+	for {
+		drawn := time.Now()
+		waits := q.Wait > drawn.Sub(began)
+		r, err := j.report(ctx, q, q.Final && q.Wait == 0)
+		if err == nil && r.State == verdict.Pending && waits {
+			wait(ctx, min(q.Wait-time.Since(began), max(waitStep, time.Since(drawn)/2)))
+			continue
+		}
+		if err == nil && q.Final && q.Wait > 0 {
+			if r.State == verdict.Pending && j.options.Finish != nil {
+				j.options.Finish(ctx)
+			}
+			r, err = j.report(ctx, q, true)
+		}
+		if err != nil {
 			return verdict.Report{}, err
 		}
-		if !counted && j.countEqual(ctx, &r, false) {
-			counted = true // only once, because clients may go on writing records again
-			continue
-		}
-		if r.State == verdict.Pending && !checked {
-			checked = true
-			if j.checkUncommitted(ctx, false) {
-				continue
-			}
-		}
-		if left := q.Wait - time.Since(began); r.State == verdict.Pending && left > 0 {
-			wait(ctx, min(left, waitStep))
-			continue
-		}
-		if q.Final {
-			if r.State == verdict.Pending && q.Wait > 0 && j.options.Finish != nil {
-				j.options.Finish(ctx)
-				upTo = j.AwaitInFlight(ctx)
-			}
-			j.checkUncommitted(ctx, true)
-			if r = j.report(q, upTo, true); j.countEqual(ctx, &r, true) {
-				r = j.report(q, upTo, true)
-			}
-		}
-		return r, j.judgeIdentity(ctx, q, &r)
+		return r, j.judgeIdentity(ctx, &r)
 	}
 }
 
@@ -76,38 +57,6 @@ func wait(ctx context.Context, d time.Duration) {
 	case <-time.After(d):
 	case <-ctx.Done():
 	}
-}
-
-// countEqual counts the stored records that equal those that were probably written again. It reports whether there are any
-// that it had not counted before. Then the report has to be drawn again.
-func (j *Journal) countEqual(ctx context.Context, r *verdict.Report, final bool) (counted bool) {
-	if r.State != verdict.NotExactlyOnce && r.State != verdict.AtLeastOnce && !final || j.beginScan(ctx) != nil {
-		return false
-	}
-	defer j.endScan()
-	for i := range r.Topics {
-		t := &r.Topics[i]
-		var tracked *verdict.Tracked
-		var equal *verdict.EqualRecords
-		j.withLock(func() {
-			if tracked = j.tracker.Topic(t.Name); tracked != nil && j.state.criteria.IdentityOf(t.Name) == verdict.IdentityNone {
-				equal = tracked.Uncounted(final)
-			}
-		})
-		if equal == nil {
-			continue
-		}
-		if t.Counts.Records <= maxCompared {
-			j.readCounted(t.Name, false).Each(ctx, equal.Add) //nolint:errcheck // what was read so far is enough
-		}
-		if ctx.Err() != nil {
-			return false
-		}
-		equal.CountChanged()
-		j.withLock(func() { tracked.SetEqual(equal) })
-		counted = true
-	}
-	return counted
 }
 
 // Contents reads the committed records of a topic.
@@ -123,39 +72,101 @@ func (j *Journal) CompareContents(ctx context.Context, topic string, want verdic
 		return
 	}
 	j.withLock(func() {
-		if t := j.tracker.Topic(topic); t != nil {
-			t.SetComplete()
+		if t := j.state.topics[topic]; t != nil {
+			t.complete = t.counts.Records
 		}
 	})
 }
 
-// report draws the verdict now. Requests that are still being handled keep a topic
-// pending.
-func (j *Journal) report(q verdict.Query, upTo uint64, final bool) verdict.Report {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	q.Final, q.Ordered = final || j.closed, q.Ordered || j.options.Ordered
-	q.Expect, q.Ignore = cmp.Or(q.Expect, j.state.criteria.Expect), slices.Concat(q.Ignore, j.state.criteria.Ignore)
-	r := j.tracker.Report(q, time.Now(), j.inFlight.topics(upTo), j.pauseLocked)
-	j.state.cluster.addTo(&r)
-	for i := range r.Topics {
-		if t := &r.Topics[i]; t.Counts.NotRequested > 0 && len(j.state.fired) > 0 {
-			t.Notes = append(t.Notes, "with acks=0, records leave no trace that a client wrote to a connection as it ended: --records tells whether any are missing")
-		}
+// report draws the verdict now. Requests that are still being handled keep a topic pending.
+func (j *Journal) report(ctx context.Context, q verdict.Query, final bool) (verdict.Report, error) {
+	upTo := j.AwaitInFlight(ctx)
+	if err := j.beginScan(ctx); err != nil {
+		return verdict.Report{}, err
 	}
-	r.Limits = append(r.Limits, j.state.describeLimits()...)
-	if j.state.untrackedBatches > 0 {
+	defer j.endScan()
+	if err := j.beginRead(ctx); err != nil {
+		return verdict.Report{}, err
+	}
+	j.withLock(func() { q.Final = final || j.closed })
+	j.readFacts(ctx, func(string) bool { return q.Final })
+	j.readEnds(ctx)
+	j.mu.Lock()
+	c := j.state.criteria
+	q.Expect, q.Ignore = cmp.Or(q.Expect, c.Expect), slices.Concat(q.Ignore, c.Ignore)
+	q.Ordered, q.Strict = q.Ordered || j.options.Ordered, q.Strict || c.Strict
+	run, limits, undecided := j.runLocked(q, upTo), j.state.describeLimits(), j.state.untrackedBatches > 0
+	j.mu.Unlock()
+	j.endRead()
+	run.Empty = slices.DeleteFunc(run.Empty, func(topic string) bool { return !j.ReadBack(topic, false).NeverWritten(ctx) })
+	r := verdict.NewReport(run, q)
+	if r.Limits = limits; undecided {
 		r.Undecided()
 	}
-	return r
+	return r, ctx.Err()
 }
 
-// judgeIdentity looks for records that have the same identity. If none is set and a fault has fired, the final verdict
-// has a note on records that may be repeated.
-func (j *Journal) judgeIdentity(ctx context.Context, q verdict.Query, r *verdict.Report) error {
-	criteria, fired := j.Criteria(), false
-	j.withLock(func() { fired = len(j.state.fired) > 0 || j.state.cluster.ClusterCounts != verdict.ClusterCounts{} })
-	if criteria.Identity.Empty() && !(fired && q.Final) {
+// runLocked returns all that is known now. Later requests do not change it.
+func (j *Journal) runLocked(q verdict.Query, upTo uint64) *verdict.Run {
+	s, now := j.state, time.Now()
+	run := &verdict.Run{Seed: j.options.Seed, WasReset: j.wasReset, History: s.history.snapshot(), Log: j.logLocked(), Cluster: s.cluster.ClusterCounts}
+	h := &run.History
+	h.Now, h.Ended, h.Settled, h.Asked = now, q.Final, now.Add(-j.options.RetryTimeout), q.Asked
+	h.TxnRequests = append(h.TxnRequests, j.inFlight.txnRequests(s, now)...)
+	expected, inFlight := maps.Clone(j.expected), j.inFlight.topics(upTo)
+	maps.Copy(expected, q.Records)
+	j.eachTopicLocked(func(l *topicLog, t *topic) {
+		o := verdict.Observed{Topic: l.Topic, Deleted: j.logs[l.Name] != l, Produced: t != nil, Stuck: t != nil && slices.Contains(s.cluster.stuck, l.Name)}
+		if t != nil {
+			o.Counts, o.SeveralPartitions, o.Complete = t.counts, t.severalPartitions, t.complete > 0 && t.complete == t.counts.Records
+			if s.history.disturbed {
+				o.Uncompared = t.uncompared
+			}
+		}
+		if n, ok := expected[l.Name]; ok && !o.Deleted {
+			o.Expected = &n
+			delete(expected, l.Name)
+		}
+		for _, number := range slices.Sorted(maps.Keys(l.ledgers)) {
+			l.ledgers[number].describe(&o, run.Log.Partitions[l.ledgers[number].Partition], q.Final)
+		}
+		if !o.Deleted {
+			o.InFlight = inFlight[l.Name]
+		}
+		run.Topics = append(run.Topics, o)
+	})
+	for name, n := range expected {
+		run.Topics = append(run.Topics, verdict.Observed{Topic: facts.Topic{Name: name}, Expected: &n})
+	}
+	for _, name := range j.declared {
+		_, expected := j.expected[name]
+		if q.Final && !expected && s.topics[name] == nil && !slices.Contains(run.Empty, name) {
+			run.Empty = append(run.Empty, name)
+		}
+	}
+	return run
+}
+
+// describe adds what consumers of the partition may have missed, or should not have seen.
+func (l *ledger) describe(o *verdict.Observed, log *facts.PartitionLog, final bool) {
+	if len(log.Aborted.Within(l.dirty)) > 0 {
+		o.DirtyReader = l.dirtyReader
+	}
+	if !final || l.Deleted || len(log.Open) == 0 {
+		return
+	}
+	first := log.Open[0].From
+	for _, x := range l.open {
+		if hidden := log.Count(facts.Span{From: first, To: log.End}); x.spans[0].From == first && hidden > 0 {
+			o.Hiding = append(o.Hiding, verdict.OpenTransaction{ID: x.id, Partition: l.Number, Offset: first, Hidden: hidden})
+		}
+	}
+}
+
+// judgeIdentity looks in the log for records that have the same identity. That needs less memory than the history, and covers all records.
+func (j *Journal) judgeIdentity(ctx context.Context, r *verdict.Report) error {
+	criteria := j.Criteria()
+	if criteria.Identity.Empty() {
 		return nil
 	}
 	if err := j.beginScan(ctx); err != nil {
@@ -165,14 +176,7 @@ func (j *Journal) judgeIdentity(ctx context.Context, q verdict.Query, r *verdict
 	for i := range r.Topics {
 		t := &r.Topics[i]
 		id := criteria.IdentityOf(t.Name)
-		if id == verdict.IdentityNone {
-			if !fired || !q.Final || t.Deleted || t.Counts.Records > maxCompared {
-				continue
-			}
-			repeats := t.NewRepeats()
-			if err := j.readCounted(t.Name, true).Each(ctx, repeats.Add); err == nil {
-				repeats.AddNotes()
-			}
+		if id == identity.None || t.Counts.Batches == 0 {
 			continue
 		}
 		if t.Deleted {
@@ -192,7 +196,7 @@ func (j *Journal) judgeIdentity(ctx context.Context, q verdict.Query, r *verdict
 	return ctx.Err()
 }
 
-// beginScan waits until fewer than maxScans verdicts read the log.
+// beginScan waits until fewer than maxScans verdicts are being drawn.
 func (j *Journal) beginScan(ctx context.Context) error {
 	select {
 	case j.scans <- struct{}{}:

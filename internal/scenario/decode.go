@@ -213,6 +213,7 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		field{"identity", func(n ast.Node) {
 			d.oneOrList(n, func(n ast.Node) { s.Identity = append(s.Identity, d.identity(n)) })
 		}},
+		field{"strict", func(n ast.Node) { s.Strict = d.oneOf(n, "true", "false") == "true" }},
 		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
 		field{"sweep", func(n ast.Node) { s.Sweep = d.sweep(n) }},
 	)

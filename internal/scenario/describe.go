@@ -49,6 +49,9 @@ func (s *Scenario) Describe() string {
 	if s.Sweep != nil {
 		section("sweep", s.Sweep.describe()...)
 	}
+	if s.Strict {
+		section("strict", "a doubt fails the verdict")
+	}
 	switch s.UnknownProducer {
 	case RejectUnknown:
 		section("producers", "the first batch of a producer in a partition must begin at sequence 0")

@@ -57,6 +57,7 @@ type Scenario struct {
 	Expect          string       `json:"expect,omitempty"`
 	Ignore          []string     `json:"ignore,omitempty"`           // patterns of topics that are not judged
 	Identity        Identities   `json:"identity,omitempty"`         // what makes two records equal
+	Strict          bool         `json:"strict,omitempty"`           // a doubt fails the verdict
 	UnknownProducer string       `json:"unknown-producer,omitempty"` // whether a partition accepts a first batch with a sequence above 0
 	Sweep           *Sweep       `json:"sweep,omitempty"`
 }

@@ -63,7 +63,8 @@ func NewWorld(o Options) *World {
 	w := &World{Broker: broker.New(broker.Options{Seed: o.Seed, Brokers: o.Brokers}), Began: time.Now(), accept: o.Accept}
 	w.Faults = fault.New(o.Seed, o.BeforeBroker.around(w.Broker))
 	sessions := wire.DropAfterCrash(fetchsession.New(o.BeforeFaults.around(w.Faults), w.Broker.TopicName))
-	w.Journal = journal.New(o.BeforeSessions.around(sessions), journal.Options{Seed: o.Seed, Criteria: o.Criteria, RecentEvents: 10})
+	w.Journal = journal.New(o.BeforeSessions.around(sessions), journal.Options{Seed: o.Seed, Criteria: o.Criteria, RecentEvents: 10, SeesMarkers: true})
+	w.Broker.OnMarker(w.Journal.Marker)
 	w.Server = wire.NewServer(o.BeforeJournal.around(w.Journal), w.Broker.TopicName, zap.NewNop())
 	return w
 }

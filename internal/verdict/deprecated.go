@@ -7,3 +7,14 @@ func (r *Report) setDeprecated() {
 		r.Topics[i].ExactlyOnce = r.Topics[i].State == ExactlyOnce
 	}
 }
+
+// Repeats is what Topic.NewRepeats returns.
+type Repeats struct{}
+
+// NewRepeats returns a search that finds nothing.
+//
+// Deprecated: Records that equal earlier ones are in Topic.Doubts.
+func (t *Topic) NewRepeats() *Repeats { return &Repeats{} }
+
+// AddNotes adds no notes.
+func (*Repeats) AddNotes() {}

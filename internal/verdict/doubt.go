@@ -1,26 +1,35 @@
 package verdict
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/check"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
 // A DoubtKind is a kind of doubt.
 type DoubtKind string
 
 // The kinds of doubts.
 const (
 	// DoubtEqual records equal an earlier one, after a fault or a replay, or from another connection.
-	DoubtEqual DoubtKind = "equal_records"
-	// DoubtReplaced records failed, and an equal one was stored later, or after a replay one with their key.
-	DoubtReplaced DoubtKind = "replaced"
+	DoubtEqual DoubtKind = check.DoubtEqual
+	// DoubtReplaced records failed, and an equal one is stored, or after a replay one with their key.
+	DoubtReplaced DoubtKind = check.DoubtReplaced
 	// DoubtAborted records were aborted after an error, and no equal ones were committed later.
-	DoubtAborted DoubtKind = "aborted"
+	DoubtAborted DoubtKind = check.DoubtAborted
 	// DoubtWaited records waited for long while their client wrote others.
-	DoubtWaited DoubtKind = "waited"
+	DoubtWaited DoubtKind = check.DoubtWaited
 	// DoubtUnheard records are stored, and their client may have given up before it learned that.
-	DoubtUnheard DoubtKind = "unheard"
+	DoubtUnheard DoubtKind = check.DoubtUnheard
 	// DoubtReadAgain records were sent to a consumer group twice.
-	DoubtReadAgain DoubtKind = "read_again"
+	DoubtReadAgain DoubtKind = check.DoubtReadAgain
 	// DoubtPassed records were never sent to a consumer group that went past them, maybe on purpose.
-	DoubtPassed DoubtKind = "passed"
+	DoubtPassed DoubtKind = check.DoubtPassed
 	// DoubtUnacknowledged means that a client with acks=0 may have written records that left no trace.
-	DoubtUnacknowledged DoubtKind = "acks_0"
+	DoubtUnacknowledged DoubtKind = check.DoubtUnacknowledged
 )
 
 // A Doubt is a question that the facts leave open. It fails a verdict only with Query.Strict.
@@ -41,4 +50,95 @@ type Group struct {
 	Why       string `json:"why,omitempty"`
 	Skipped   int    `json:"skipped"` // records that it went past and was never sent
 	Lag       int    `json:"lag"`     // records after its committed offsets
+}
+
+// doubtTexts has the sentences of each kind of doubt, in the order of the report.
+var doubtTexts = []struct {
+	kind      DoubtKind
+	one, many string // follow the number of records
+	rest      string
+	unless    string // what would make "exactly once" untrue, in a few words
+	decidedBy string
+	onlyExtra bool // at worst, a record is stored twice or without its client knowing
+}{
+	{DoubtPassed, "record was", "records were", "never sent to group %q, which went past them: after a seek, or after retention had removed them",
+		"a consumer group skipped input by mistake", "--records for its output", false},
+	{DoubtAborted, "record was", "records were", "aborted after an error, and no equal ones were committed later",
+		"aborted records were needed", "--records", false},
+	{DoubtReplaced, "record", "records", "failed, and a similar one is stored: the same record, or another?",
+		"a record that failed was not sent again", "--identity or --records", false},
+	{DoubtUnacknowledged, "", "", "with acks=0, records leave no trace that a client wrote to a connection as it ended",
+		"records with acks=0 were lost", "--records", false},
+	{DoubtReadAgain, "record was", "records were", "sent to group %q twice, and may have been processed twice",
+		"input was processed twice", "--identity or --records for its output", true},
+	{DoubtEqual, "record equals", "records equal", "an earlier one: on purpose, or written twice?",
+		"equal records are duplicates", "--identity or --records", true},
+	{DoubtWaited, "record", "records", "waited for long while the client wrote others: written again with another value?",
+		"a record was written again with another value", "--identity or --records", true},
+	{DoubtUnheard, "record is", "records are", "stored, but the client may have given up before it learned that",
+		"the client gave up before a late response", "the program's own result", true},
+}
+
+// describeDoubts writes the sentences of the doubts that matter for a promise.
+func describeDoubts(found map[string]*check.Doubt, promise Promise) []Doubt {
+	all := []Doubt{}
+	for _, t := range doubtTexts {
+		d := found[string(t.kind)]
+		if d == nil || t.onlyExtra && promise == PromiseAtLeastOnce {
+			continue
+		}
+		sentence := t.rest
+		if strings.Contains(sentence, "%q") {
+			sentence = fmt.Sprintf(sentence, d.Group)
+		}
+		if d.Records > 0 {
+			sentence = Plural(d.Records, t.one, t.many) + " " + sentence
+		} else if t.kind == DoubtAborted {
+			sentence = "a transaction failed before its first record, and its consumer group went on"
+		}
+		if d.Example != nil && d.Example.Name() != "" {
+			sentence += " (" + choose(d.Records, "", "such as ") + d.Example.Name() + ")"
+		}
+		all = append(all, Doubt{Kind: t.kind, Records: d.Records, Text: sentence, DecidedBy: t.decidedBy})
+	}
+	return all
+}
+
+// unless says in one phrase what would make the state of a topic untrue, and what decides it. It is empty without doubts.
+func unless(doubts []Doubt) string {
+	var causes, deciders []string
+	for _, t := range doubtTexts {
+		if slices.ContainsFunc(doubts, func(d Doubt) bool { return d.Kind == t.kind }) {
+			if causes = append(causes, t.unless); !slices.Contains(deciders, t.decidedBy) {
+				deciders = append(deciders, t.decidedBy)
+			}
+		}
+	}
+	if len(causes) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" unless %s (decided by %s)", strings.Join(causes, ", or "), strings.Join(deciders, "; "))
+}
+
+// rewinds says why a group read input again.
+var rewinds = [...]string{
+	check.RewindSeek: "after a consumer went back", check.RewindReset: "after OFFSET_OUT_OF_RANGE",
+	check.RewindCommit: "after a failed commit", check.RewindJoin: "after a restart or a rebalance",
+}
+
+func describeGroup(g *check.Group) Group {
+	d := Group{Name: g.Name, Topic: g.Topic.Name, Consumed: g.Consumed, ReadAgain: g.ReadAgain, Skipped: g.Passed, Lag: g.Lag}
+	for _, s := range g.Skips {
+		d.Skipped += s.Records
+	}
+	if g.ReadAgain > 0 {
+		d.Why = rewinds[g.Why]
+	}
+	return d
+}
+
+// String is one line, such as: group "billing" consumed 100 records of orders: 20 read again after a failed commit, 0 skipped, lag 0.
+func (g Group) String() string {
+	return fmt.Sprintf("group %q consumed %s of %s: %s, %d skipped, lag %d",
+		g.Name, Plural(g.Consumed, "record", "records"), text.Printable(g.Topic), strings.TrimSpace(fmt.Sprintf("%d read again %s", g.ReadAgain, g.Why)), g.Skipped, g.Lag)
 }

@@ -3,377 +3,279 @@ package verdict
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
-	"time"
 
+	"github.com/fencepostmq/fencepost/internal/check"
+	"github.com/fencepostmq/fencepost/internal/facts"
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/wire"
 )
-
-// maxMerged is the number of records with a finding that a report describes. It counts all of them.
-const maxMerged = 20_000
 
 // A problem is a row of records with the same wrong result. Its method finding describes it for people.
 type problem struct {
-	kind        Kind
-	copies      []*recordCopy // of the first record
-	last        *recordCopy   // the last copy of the last record
-	records     int
-	transaction *Transaction // for NeverCommitted
-	lost        lostRecords  // of the transaction in this topic
-	ranges      []Range      // of the transaction in this topic
-	input       []Range      // that its consumer group went past, if it has no records
+	kind    Kind
+	guess   bool
+	copies  []attempt   // of the first record, in the order of arrival
+	last    *check.Send // of the last record
+	txn     *check.Transaction
+	records int
 }
 
-// Report returns the verdict on the topics that q names. Topics without batches are left out, unless a number of
-// records is expected. inFlight has the records of each topic that the broker is handling. Report calls pause now
-// and then, so that the caller can unlock the tracker for a moment; it may be nil.
-func (t *Tracker) Report(q Query, now time.Time, inFlight map[string]int, pause func()) Report {
-	at := moment{now: now, retryTimeout: t.retryTimeout, final: q.Final, pause: pause, asked: q.Asked}
-	t.expire(now)
-	expected := maps.Clone(t.expected)
-	maps.Copy(expected, q.Records)
-	q.Records = expected
-	topics := slices.AppendSeq(slices.Clone(t.deleted), maps.Values(t.topics))
-	for name := range q.Records {
-		if t.topics[name] == nil {
-			topics = append(topics, &Tracked{Name: name})
-		}
-	}
-	r := Report{Seed: t.seed, Topics: []Topic{}, final: q.Final, wasReset: t.wasReset}
-	for _, topic := range topics {
-		if q.Topics == nil && Ignores(q.Ignore, topic.Name) {
-			r.Ignored = append(r.Ignored, topic.Name)
-		} else if q.Topics == nil || slices.Contains(q.Topics, topic.Name) {
-			r.Topics = append(r.Topics, t.report(topic, q, at, inFlight[topic.Name]))
-		}
-	}
-	slices.SortStableFunc(r.Topics, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
-	r.Ignored = slices.Compact(slices.Sorted(slices.Values(r.Ignored)))
-	if t.forgotten > 0 {
-		r.Limits = append(r.Limits, Plural(t.forgotten, "stored record was", "stored records were")+" forgotten early: a copy that arrives very late is not recognized")
-	}
-	r.Summarize()
-	return r
+// An attempt is one delivery of a record.
+type attempt struct {
+	check.Copy
+	send *check.Send
 }
 
-func (t *Tracker) report(topic *Tracked, q Query, at moment, inFlight int) Topic {
-	r := Topic{
-		Name: topic.Name, Deleted: topic.deleted, Seed: t.seed, State: ExactlyOnce, Counts: topic.Counts, severalPartitions: topic.severalPartitions,
-		Totals: make(map[Kind]int), Findings: []Finding{}, Doubts: []Doubt{}, doubts: make(map[string]*doubt), promise: q.Expect, final: q.Final,
+// returnedOffset is the offset in the broker's response, which may be that of another record.
+func (a *attempt) returnedOffset() int64 {
+	if a.Offset < 0 {
+		return -1
 	}
-	all := topic.judge(&r, at)
-	for _, f := range t.uncommitted(topic, &r) {
-		if !at.final {
-			r.Pending += f.records
-			continue
-		}
-		r.Totals[NeverCommitted] += f.records
-		all = append(all, f)
-	}
-	if q.Ordered {
-		for i := range topic.reordered {
-			c := &topic.reordered[i]
-			all = append(all, &problem{kind: Reordered, copies: []*recordCopy{c}, last: c, records: 1})
-			r.Totals[Reordered]++
-		}
-	} else {
-		r.note(len(topic.reordered), "record is", "records are", "after records that the client sent later: a retry changed the order (--ordered makes this a finding)")
-	}
-	for _, f := range merge(all) {
-		if len(r.Findings) < MaxFindings {
-			r.Findings = append(r.Findings, f.finding(r.severalPartitions))
-		}
-	}
-	lost := topic.checkTruncated(&r)
-	topic.checkCount(q.Records, lost, &r, at)
-	if topic.complete > 0 && topic.complete == topic.Counts.Records {
-		r.accept("doubtful after a fault, but the topic has exactly the same records as without faults",
-			Duplicated, ProbablyDuplicated, CommittedTwice, Missing, NeverCommitted, FalselyAcknowledged)
-	}
-	r.replaced += topic.replaced
-	r.note(r.replaced, "record failed", "records failed", "first, and an equal one is stored: sent again, or another record? --records tells whether one is missing")
-	r.note(r.givenUp, "record was aborted", "records were aborted", "after an error, and no equal ones were committed later: --records tells whether any are missing")
-	r.note(topic.sameInput, "record was", "records were", "written in transactions that did not advance a consumer group: was the same input processed twice?")
-	if client := t.readAborted(topic.Name); client != "" {
-		r.Notes = append(r.Notes, fmt.Sprintf("consumer %q may have read aborted records: it needs isolation.level=read_committed", client))
-	}
-	r.note(topic.late, "response came", "responses came",
-		fmt.Sprintf("late, up to %s: a client that gave up waiting does not know that its records are stored", topic.slowest.Round(time.Millisecond)))
-	if topic.skipped > 0 {
-		r.undecided = true
-		r.Limits = append(r.Limits, fmt.Sprintf("%s in doubt beyond the first %d could not be judged", Plural(topic.skipped, "record", "records"), MaxRecords))
-	}
-	if i := slices.IndexFunc(topic.unreadable, (*Transaction).NeedsRecords); i >= 0 {
-		r.undecided = true
-		r.Limits = append(r.Limits, fmt.Sprintf("transaction %q could not be judged, because its records cannot be read any more: keep the records until the verdict", topic.unreadable[i].ID))
-	}
-	if !topic.deleted {
-		r.Pending += inFlight
-	}
-	r.summarize()
-	return r
+	return a.Offset + int64(a.Index)
 }
 
-// note adds a note that begins with a number, unless that is 0.
-func (t *Topic) note(n int, one, many, text string) {
-	if n > 0 {
-		t.Notes = append(t.Notes, Plural(n, one, many)+" "+text)
+// stored reports whether readers see this copy.
+func (a *attempt) stored() bool { return a.There && a.Fate == facts.Visible }
+
+// decisive returns the exchange that informed the client. In a transaction that is the commit, unless the batch itself failed.
+func (a *attempt) decisive() *facts.Exchange {
+	if x := a.send.Txn; x != nil && x.Commit != nil && a.Response == facts.Success {
+		return x.Commit
+	}
+	return &a.Exchange
+}
+
+func (a *attempt) cause() string { return cmp.Or(a.decisive().Rule, a.Rule) }
+
+func newProblem(f *check.Finding) *problem {
+	p := &problem{kind: Kind(f.Kind), guess: f.Guess, last: f.Intent.Last(), txn: f.Transaction(), records: 1}
+	for _, s := range f.Intent {
+		for _, c := range s.Copies {
+			p.copies = append(p.copies, attempt{c, s})
+		}
+	}
+	slices.SortStableFunc(p.copies, func(a, b attempt) int { return a.Compare(&b.Exchange) })
+	return p
+}
+
+// addFindings counts all findings, and describes the first MaxFindings.
+func (t *Topic) addFindings(found *check.Topic, groups []*check.Group) {
+	for i := range found.Findings {
+		f := &found.Findings[i]
+		t.Totals[Kind(f.Kind)]++
+		if kind := Kind(f.Kind); kind.duplicates() {
+			copies := len(f.Intent.Stored()) - 1
+			if t.extra += copies; kind != ProbablyDuplicated {
+				t.certainExtra += copies
+			}
+		}
+	}
+	for _, p := range merge(found.Findings) {
+		t.Findings = append(t.Findings, p.finding(t.severalPartitions))
+	}
+	add := func(f Finding) {
+		f.Copies = []Copy{}
+		t.Totals[f.Kind] += f.Records
+		t.Findings = append(t.Findings, f)
+	}
+	for _, lost := range found.Lost {
+		t.committed -= min(t.committed, uint64(lost.Len()))
+		add(lostFinding(lost))
+	}
+	for _, g := range groups {
+		for _, s := range g.Skips {
+			add(skipFinding(g.Name, s))
+		}
+	}
+	if found.Count != nil {
+		add(countFinding(found.Count))
+	}
+	slices.SortStableFunc(t.Findings, func(a, b Finding) int { return compareKinds(a.Kind, b.Kind) })
+	t.Findings = t.Findings[:min(len(t.Findings), MaxFindings)]
+}
+
+func compareKinds(a, b Kind) int {
+	if a == b {
+		return 0
+	}
+	return slices.Index(Kinds, a) - slices.Index(Kinds, b)
+}
+
+func lostFinding(lost check.Lost) Finding {
+	n := lost.Len()
+	return Finding{
+		Kind: FalselyAcknowledged, Records: n, Advice: "use acks=all, and min.insync.replicas=2 for the topic",
+		Text: fmt.Sprintf("%s acknowledged and lost later: a new leader of partition %d did not have %s %s",
+			Plural(n, "record was", "records were"), lost.Partition, choose(n, "offset", "offsets"), span(lost.From, n)),
 	}
 }
 
-// judge judges all records in doubt, and counts them in r. It returns the problems.
-func (t *Tracked) judge(r *Topic, at moment) (all []*problem) {
-	n := 0
-	for _, g := range t.groups {
-		if n++; n%1000 == 0 && at.pause != nil {
-			at.pause()
-		}
-		if g.incomplete {
-			r.undecided = true
-			continue
-		}
-		if g.copies[len(g.copies)-1].isGivenUp() {
-			r.givenUp++
-		}
-		for _, x := range g.intents() {
-			later := !at.asked.IsZero() && x.copies[0].Arrived.After(at.asked)
-			state := x.judge(at)
-			r.extra += state.extra
-			if state.kind != ProbablyDuplicated {
-				r.certainExtra += state.extra
-			}
-			if later && !state.kind.duplicates() {
-				continue // the verdict was asked for before
-			}
-			if state.pending {
-				r.Pending++
-			}
-			if x.probable && state.retention < judgeLater {
-				r.replaced++
-			}
-			if txn := x.last().txn; state.kind == Missing && txn != nil && (txn.wentBack() || txn.WantsAbort()) {
-				continue // the program writes it again, maybe with another value, or has given it up
-			}
-			if c := x.last(); state.kind == CommitUnconfirmed && t.deleted && (c.txn.commit.Response == Success || c.txn.confirmedByOffsets) {
-				continue // the client got the response to its retry after the topic was deleted
-			}
-			if state.kind == Missing && t.storedLater(&g, x.last()) {
-				r.replaced++
-				continue
-			}
-			if state.kind == "" || state.kind == Missing && t.skipped > 0 { // the copy that is stored may have been left out
-				r.addDoubt(&x)
-				continue
-			}
-			r.onlyCopies = r.onlyCopies || state.kind == ProbablyDuplicated && g.stored <= state.extra+1
-			r.Totals[state.kind]++
-			all = append(all, &problem{kind: state.kind, copies: x.copies, last: x.last(), records: 1})
-			if len(all) == 2*maxMerged {
-				slices.SortFunc(all, compareProblems)
-				all = all[:maxMerged]
-			}
-		}
+func skipFinding(group string, s check.Skip) Finding {
+	why := "it had no committed offset, and started again at the end"
+	if s.OutOfRange {
+		why = "it got OFFSET_OUT_OF_RANGE, and went on at a later offset"
 	}
-	if r.undecided {
-		r.Limits = append(r.Limits, fmt.Sprintf("more than %d equal records in doubt cannot be distinguished: use --identity", MaxEqual))
+	return Finding{
+		Kind: Skipped, Records: s.Records, First: fmt.Sprintf("group %q", group), Rule: s.Rule,
+		Text: fmt.Sprintf("group %q committed %s that it was never sent, at %s %s of partition %d: %s",
+			group, Plural(s.Records, "record", "records"), choose(s.Len(), "offset", "offsets"), span(s.From, s.Len()), s.Partition, why),
+		Advice: "set auto.offset.reset to earliest, or to none and handle the error",
 	}
-	return all
 }
 
-// storedLater reports whether an equal record was stored after c had failed. It may be the same one.
-func (t *Tracked) storedLater(g *group, c *recordCopy) bool {
-	failed, _ := c.resendWindow()
-	if failed.IsZero() {
-		return false // with acks=0, the client does not send it again
+func countFinding(c *check.Count) Finding {
+	f := Finding{
+		Kind: WrongCount, Records: max(c.Want-c.Have, c.Have-c.Want),
+		Text:   fmt.Sprintf("%s expected, and %d stored", Plural(c.Want, "record was", "records were"), c.Have),
+		Advice: "look for a send that was not awaited: call flush() or close the producer before the program ends; or for records that the program gave up after an error",
 	}
-	return t.lastStored[g.content].After(failed) || slices.ContainsFunc(g.copies, func(o recordCopy) bool {
-		return o.offset() >= 0 && o.Arrived.After(failed) && o.sameApplication(c.batch) && (o.txn == nil || o.txn.Ended && !o.txn.Aborted)
-	})
+	if c.Have > c.Want {
+		f.Advice = "look for records that the application writes twice, or for another program that writes to the topic"
+	}
+	if c.Extra > 0 {
+		f.Text += ", of which " + Plural(c.Extra, "is a copy", "are copies")
+	}
+	return f
 }
 
-// uncommitted finds the records of transactions that were not committed.
-func (t *Tracker) uncommitted(topic *Tracked, r *Topic) (all []*problem) {
-	if topic.deleted {
-		return slices.DeleteFunc(slices.Clone(topic.uncommitted), func(f *problem) bool {
-			x := f.transaction
-			return (x.Ended || x.WantsAbort()) && !x.abortedByMistake() // its client has ended it since
-		})
-	}
-	for _, x := range t.Uncommitted() {
-		n := 0
-		var ranges []Range
-		for _, r := range x.Ranges {
-			if r.Topic == topic.Name {
-				n, ranges = n+r.Records, append(ranges, r)
-			}
-		}
-		if !x.Aborted {
-			r.open += n
-		}
-		lost := lostRecords{number: n}
-		if x.lost != nil {
-			lost = x.lost[topic.Name]
-		}
-		var input []Range
-		if x.output == topic.Name {
-			input = x.lostInput()
-		}
-		for _, in := range input {
-			lost.number += in.Records
-		}
-		if len(input) > 0 && x.hasAssumedInput() {
-			lost.number = min(lost.number, max(1, x.estimate))
-		}
-		switch {
-		case lost.number == 0:
-		case !x.mayBeLost(), x.TimedOut && !x.wantsCommit && len(x.offsets) == 0 && t.takenOver.After(x.began) && topic.hasInput: // the input will be read again
-			r.givenUp += lost.number
+// merge sorts findings, and joins those of the same kind about adjacent records. It returns at most MaxFindings.
+func merge(all []check.Finding) (merged []*problem) {
+	slices.SortStableFunc(all, compareFindings)
+	for i := range all {
+		p := newProblem(&all[i])
+		switch n := len(merged); {
+		case n > 0 && merged[n-1].continuedBy(p):
+			merged[n-1].records, merged[n-1].last = merged[n-1].records+1, p.last
+		case n == MaxFindings:
+			return merged
 		default:
-			all = append(all, &problem{kind: NeverCommitted, records: lost.number, transaction: x, lost: lost, ranges: ranges, input: input})
+			merged = append(merged, p)
 		}
-	}
-	return reduceEstimates(all)
-}
-
-// checkCount compares the number of committed records with the expected one. r.extra of them are copies of other records, and lost are
-// not in the log any more. The number may match with these copies or without them, because an application may write equal records on purpose.
-func (t *Tracked) checkCount(expected map[string]uint64, lost int, r *Topic, at moment) {
-	want, ok := expected[t.Name]
-	if !ok || t.deleted {
-		return
-	}
-	r.Expected = &want
-	have := t.Counts.Records - t.Counts.Aborted
-	have -= min(have, uint64(r.open+lost)) // other programs may have lost records, too
-	r.committed = have
-	switch {
-	case have == want:
-		r.acceptEqual()
-	case have-min(have, uint64(r.extra)) == want:
-	case have < want && !at.final:
-		r.Pending += int(want - have)
-	default:
-		differ := int(max(want, have) - min(want, have))
-		r.Totals[WrongCount] = differ
-		advice := "look for a send that was not awaited: call flush() or close the producer before the program ends; or for records that the program gave up after an error"
-		if have > want {
-			advice = "look for records that the application writes twice, or for another program that writes to the topic"
-		}
-		text := fmt.Sprintf("%s expected, and %d stored", Plural(want, "record was", "records were"), have)
-		if r.extra > 0 {
-			text += fmt.Sprintf(", of which %s", Plural(r.extra, "is a copy", "are copies"))
-		}
-		r.Findings = append(r.Findings, Finding{Kind: WrongCount, Records: differ, Copies: []Copy{}, Advice: advice, Text: text})
-	}
-}
-
-// acceptEqual turns records that are probably duplicated into a note, because the topic has the expected number of records. That proves
-// nothing if others may be missing, or if one of them occurs nowhere else: it may stand for a record that was never sent.
-func (t *Topic) acceptEqual() {
-	if t.onlyCopies || t.givenUp+t.Totals[Missing]+t.Totals[FalselyAcknowledged]+t.Totals[NeverCommitted] > 0 {
-		return
-	}
-	t.accept("equal to others that a fault affected, but the topic has the expected number of records", ProbablyDuplicated)
-}
-
-// accept replaces the findings of some kinds by a note.
-func (t *Topic) accept(note string, kinds ...Kind) {
-	n := 0
-	for _, k := range kinds {
-		n += t.Totals[k]
-		delete(t.Totals, k)
-	}
-	t.note(n, "record is", "records are", note)
-	t.Findings = slices.DeleteFunc(t.Findings, func(f Finding) bool { return slices.Contains(kinds, f.Kind) })
-}
-
-// Truncated records that acknowledged records are not in the log any more, from one offset up to another.
-func (t *Tracked) Truncated(partition int32, first, end int64) {
-	t.truncated = slices.DeleteFunc(t.truncated, func(r Range) bool { // ranges that overlap become one
-		overlaps := r.Partition == partition && r.First < end && first <= r.Last
-		if overlaps {
-			first, end = min(first, r.First), max(end, r.Last+1)
-		}
-		return overlaps
-	})
-	t.truncated = append(t.truncated, Range{Partition: partition, First: first, Last: end - 1, Records: int(end - first)})
-}
-
-// checkTruncated adds findings for the records that a new leader did not have. It returns their number.
-func (t *Tracked) checkTruncated(r *Topic) (records int) {
-	for _, lost := range t.truncated {
-		n := lost.Records
-		records += n
-		r.Totals[FalselyAcknowledged] += n
-		r.Findings = append(r.Findings, Finding{
-			Kind: FalselyAcknowledged, Records: n, Copies: []Copy{},
-			Text: fmt.Sprintf("%s acknowledged and lost later: a new leader of partition %d did not have %s %s",
-				Plural(n, "record was", "records were"), lost.Partition, choose(n, "offset", "offsets"), span(lost.First, n)),
-			Advice: "use acks=all, and min.insync.replicas=2 for the topic",
-		})
-	}
-	return records
-}
-
-// merge sorts findings, and joins findings of the same kind about adjacent records.
-func merge(all []*problem) (merged []*problem) {
-	slices.SortFunc(all, compareProblems)
-	for _, f := range all {
-		if n := len(merged); n > 0 && merged[n-1].continuedBy(f) {
-			merged[n-1].records += f.records
-			merged[n-1].last = f.last
-			continue
-		}
-		merged = append(merged, f)
 	}
 	return merged
 }
 
-// compareProblems sorts the worst kind first, then by offset.
-func compareProblems(f, o *problem) int {
-	if f.kind != o.kind {
-		return slices.Index(Kinds, f.kind) - slices.Index(Kinds, o.kind)
+// compareFindings sorts the worst kind first, then by transaction or by offset.
+func compareFindings(f, o check.Finding) int {
+	if f.Kind != o.Kind {
+		return compareKinds(Kind(f.Kind), Kind(o.Kind))
 	}
-	if f.transaction != nil {
-		return strings.Compare(f.transaction.ID, o.transaction.ID)
+	a, b := attempt{Copy: f.Intent[0].Copies[0]}, attempt{Copy: o.Intent[0].Copies[0]}
+	if x, y := f.Transaction(), o.Transaction(); f.Kind == check.NeverCommitted {
+		return cmp.Or(cmp.Compare(x.ID, y.ID), x.Began.Compare(y.Began), a.Compare(&b.Exchange))
 	}
-	a, b := f.copies[0], o.copies[0]
-	return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.acknowledgedOffset(), b.acknowledgedOffset()),
-		a.Arrived.Compare(b.Arrived), cmp.Compare(a.sequence(), b.sequence()))
+	return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.returnedOffset(), b.returnedOffset()), a.Compare(&b.Exchange), cmp.Compare(a.Index, b.Index))
 }
 
-// continuedBy reports whether o follows f: the same happened to the next records.
-func (f *problem) continuedBy(o *problem) bool {
-	if f.kind != o.kind || f.transaction != nil || len(f.copies) != len(o.copies) {
+// continuedBy reports whether o follows p: the same happened to the next record.
+func (p *problem) continuedBy(o *problem) bool {
+	switch {
+	case p.kind != o.kind || p.guess != o.guess:
+		return false
+	case p.kind == NeverCommitted:
+		return p.txn == o.txn
+	case len(p.copies) != len(o.copies):
 		return false
 	}
-	for i, c := range f.copies {
-		next := o.copies[i]
-		if c.Partition != next.Partition || c.Connection != next.Connection && c.Client != next.Client || c.cause() != next.cause() ||
-			c.replaced != next.replaced ||
-			c.Response != next.Response || c.Code != next.Code || c.ProducerID != next.ProducerID || c.Epoch != next.Epoch {
+	for i := range p.copies {
+		c, next := &p.copies[i], &o.copies[i]
+		if c.Number != next.Number || c.Connection != next.Connection && c.Client != next.Client || c.cause() != next.cause() ||
+			c.stored() != next.stored() || c.Response != next.Response || c.Code != next.Code || c.Producer != next.Producer {
 			return false
 		}
-		if offset := c.acknowledgedOffset(); offset >= 0 && offset+int64(f.records) != next.acknowledgedOffset() || offset < 0 && next.acknowledgedOffset() >= 0 {
+		if offset := c.returnedOffset(); offset >= 0 && offset+int64(p.records) != next.returnedOffset() || offset < 0 && next.returnedOffset() >= 0 {
 			return false
 		}
-		if c.ProducerID >= 0 && producer.LastSequence(c.sequence(), int32(f.records)+1) != next.sequence() {
+		if c.ID >= 0 && producer.LastSequence(c.Sequence(), int32(p.records)+1) != next.Sequence() {
 			return false
 		}
 	}
 	return true
 }
 
-// stored returns the copies that are stored, each offset once: a retry that the broker
-// recognized has the offset of the first copy.
-func stored(copies []*recordCopy) (all []*recordCopy) {
-	for _, c := range copies {
-		same := func(o *recordCopy) bool { return o.offset() == c.offset() && o.Partition == c.Partition }
-		if c.offset() >= 0 && !slices.ContainsFunc(all, same) {
-			all = append(all, c)
+// stored returns the copies that are stored, each offset once: a retry that the broker recognized has the offset of the first copy.
+func (p *problem) stored() (all []*attempt) {
+	seen := map[position]bool{}
+	for i := range p.copies {
+		c := &p.copies[i]
+		if at := (position{c.Number, c.returnedOffset()}); c.stored() && !seen[at] {
+			seen[at], all = true, append(all, c)
 		}
 	}
 	return all
+}
+
+// listCopies returns at most MaxCopies copies, the stored ones first of all.
+func (p *problem) listCopies() (all []Copy) {
+	spare := MaxCopies - len(slices.DeleteFunc(slices.Clone(p.copies), func(a attempt) bool { return !a.stored() }))
+	for i := range p.copies {
+		a := &p.copies[i]
+		if !a.stored() {
+			if spare--; spare < 0 {
+				continue
+			}
+		}
+		c := Copy{
+			Time: a.Arrived, Client: a.Client, Connection: a.Connection, Partition: a.Number, Offset: -1,
+			ProducerID: a.ID, Epoch: a.Epoch, Sequence: -1, Response: responses[a.Response], Rule: a.Rule,
+		}
+		if a.stored() || a.There && p.kind == NeverCommitted {
+			c.Offset = a.returnedOffset()
+		}
+		if a.ID >= 0 {
+			c.Sequence = a.Sequence()
+		}
+		if a.Response == facts.Failure {
+			c.Response = wire.ErrorText(a.Code)
+		}
+		if all = append(all, c); len(all) == MaxCopies {
+			break
+		}
+	}
+	return all
+}
+
+// responses has the text for each Response but Failure.
+var responses = [...]string{facts.Success: "success", facts.Closed: "connection_closed", facts.Dropped: "dropped", facts.NotRequested: "not_requested"}
+
+// cause returns the fault rule that caused the finding. For a duplicate it is the first rule that made
+// the client send the record again. For other findings it is the last rule that fired on the record.
+func (p *problem) cause() (rule string) {
+	var onStored, derived string
+	for i := range p.copies {
+		c := &p.copies[i]
+		derived = cmp.Or(derived, c.send.Rule)
+		if rule = cmp.Or(c.cause(), rule); c.stored() {
+			onStored = cmp.Or(c.cause(), onStored)
+		}
+	}
+	if p.kind.duplicates() {
+		first, before := p.repeated(), ""
+		for i := first; i < len(p.copies)-1; i++ {
+			before = cmp.Or(before, p.copies[i].cause())
+		}
+		return cmp.Or(before, p.copies[first].send.Rule, p.copies[0].cause(), derived, rule)
+	}
+	if p.txn != nil && p.txn.Delayed != nil && p.kind != Missing && p.kind != NeverCommitted {
+		rule = cmp.Or(p.txn.Delayed.Rule, rule)
+	} else if p.kind == Unconfirmed {
+		rule = cmp.Or(onStored, rule)
+	}
+	if p.txn != nil {
+		derived = cmp.Or(derived, p.txn.Rule)
+	}
+	return cmp.Or(rule, derived)
+}
+
+// repeated returns the index of the copy after which the client wrote a duplicated record again: the first stored copy, or in a
+// transaction its last retry.
+func (p *problem) repeated() int {
+	first := slices.IndexFunc(p.copies, func(a attempt) bool { return a.stored() })
+	for i, c := range p.copies {
+		if c.send.Txn != nil && c.send == p.copies[first].send && c.stored() {
+			first = i
+		}
+	}
+	return first
 }

@@ -5,28 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/facts"
 	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
-
-// An Identity names the part of a record that occurs only once. Two records that are equal in it are duplicates, and
-// two that differ are none.
-type Identity identity.Identity
-
-const (
-	IdentityNone  = Identity(identity.None)
-	IdentityValue = Identity(identity.Value)
-	IdentityKey   = Identity(identity.Key)
-)
-
-// of returns the record's identity, nil if it has none.
-func (id Identity) of(r *recordbatch.Record) []byte {
-	found, _ := identity.Identity(id).Of(r.Key, r.Value, r.Headers)
-	return found
-}
-
-func (id Identity) name() string { return identity.Identity(id).Name() }
 
 // MaxIdentities is the number of records of a topic that are compared by identity.
 // Each takes about 50 bytes.
@@ -34,7 +17,7 @@ const MaxIdentities = 5_000_000
 
 // Identities finds the records of a topic that have the same identity.
 type Identities struct {
-	id              Identity
+	id              identity.Identity
 	first           map[uint64]position
 	repeats         map[uint64]*repeated
 	withoutIdentity int // records that do not have the identity
@@ -56,18 +39,18 @@ type repeated struct {
 }
 
 // NewIdentities returns an empty set of identities.
-func NewIdentities(id Identity) *Identities {
+func NewIdentities(id identity.Identity) *Identities {
 	return &Identities{id: id, first: make(map[uint64]position), repeats: make(map[uint64]*repeated)}
 }
 
 // Add adds a record that is stored. It never fails.
 func (s *Identities) Add(partition int32, b *kmsg.RecordBatch, r *recordbatch.Record) error {
-	identity := s.id.of(r)
-	if identity == nil {
+	found, ok := s.id.Of(r.Key, r.Value, r.Headers)
+	if !ok {
 		s.withoutIdentity++
 		return nil
 	}
-	hash := hashBytes(identity)
+	hash := facts.HashBytes(found)
 	first, known := s.first[hash]
 	if !known {
 		if len(s.first) < MaxIdentities {
@@ -79,7 +62,7 @@ func (s *Identities) Add(partition int32, b *kmsg.RecordBatch, r *recordbatch.Re
 	}
 	again := s.repeats[hash]
 	if again == nil {
-		again = &repeated{label: s.id.name() + " " + quote(identity), copies: []Copy{{Partition: first.partition, Offset: first.offset, ProducerID: -1, Epoch: -1, Sequence: -1}}}
+		again = &repeated{label: s.id.Name() + " " + facts.Quote(found), copies: []Copy{{Partition: first.partition, Offset: first.offset, ProducerID: -1, Epoch: -1, Sequence: -1}}}
 		s.repeats[hash] = again
 	}
 	if len(again.copies) == MaxCopies {
@@ -101,13 +84,20 @@ func (t *Topic) Apply(s *Identities) {
 		}
 	}
 	t.certainExtra = max(t.certainExtra, extra)
+	t.Findings = slices.DeleteFunc(t.Findings, func(f Finding) bool { // s names the identity, which says more
+		return f.Advice == adviceOnWork && len(f.identified(copies)) == f.Records
+	})
 	maps.DeleteFunc(t.Totals, func(k Kind, _ int) bool { return k.duplicates() })
 	for i := range t.Findings {
 		f := &t.Findings[i]
 		if !f.Kind.duplicates() {
 			continue
 		}
-		if without := f.Records - f.identified(copies); without == 0 {
+		same := f.identified(copies)
+		for _, again := range same {
+			again.known = true
+		}
+		if without := f.Records - len(same); without == 0 {
 			f.Kind = Duplicated
 		} else {
 			t.Totals[f.Kind] += without
@@ -124,9 +114,9 @@ func (t *Topic) Apply(s *Identities) {
 	}
 	slices.SortFunc(more, func(a, b Finding) int { return compareCopies(a.Copies[0], b.Copies[0]) })
 	t.Findings = append(t.Findings, more[:min(len(more), max(0, MaxFindings-len(t.Findings)))]...)
-	t.note(s.withoutIdentity, "record has", "records have", "no "+s.id.name())
+	t.note(s.withoutIdentity, "record has", "records have", "no "+s.id.Name())
 	if s.skipped > 0 {
-		t.Limits = append(t.Limits, fmt.Sprintf("%s beyond the first %d were not compared by %s", Plural(s.skipped, "record", "records"), MaxIdentities, s.id.name()))
+		t.Limits = append(t.Limits, fmt.Sprintf("%s beyond the first %d were not compared by %s", Plural(s.skipped, "record", "records"), MaxIdentities, s.id.Name()))
 	}
 	t.summarize()
 }
@@ -135,26 +125,24 @@ func (k Kind) duplicates() bool {
 	return k == Duplicated || k == ProbablyDuplicated || k == CommittedTwice
 }
 
-// identified returns the number of records of a finding whose identity is repeated, and notes that
-// there is a finding on them.
-func (f *Finding) identified(copies map[position]*repeated) (n int) {
+// identified returns the identities of the records of a finding that are repeated.
+func (f *Finding) identified(copies map[position]*repeated) (all []*repeated) {
 	for i := range int64(f.Records) {
 		for _, c := range f.Copies {
 			if again := copies[position{c.Partition, c.Offset + i}]; c.Offset >= 0 && again != nil {
-				again.known = true
-				n++
+				all = append(all, again)
 				break
 			}
 		}
 	}
-	return n
+	return all
 }
 
 func (r *repeated) finding(severalPartitions bool) Finding {
 	return Finding{
 		Kind: Duplicated, Records: 1, First: r.label, Copies: r.copies,
 		Text:   fmt.Sprintf("%s records with the same %s", offsetsHold(r.copies, 1, r.more, severalPartitions), r.label),
-		Advice: "look for a program that does its work twice, or that was started twice",
+		Advice: adviceOnWork,
 	}
 }
 
@@ -165,6 +153,8 @@ func (t *Topic) summarize() {
 		t.State = NotExactlyOnce
 	case t.Pending > 0 || t.undecided || t.Counts.Unknown > 0:
 		t.State = Pending
+	case t.strict && len(t.Doubts) > 0:
+		t.State = NotExactlyOnce
 	case len(t.Totals) > 0:
 		t.State = AtLeastOnce
 	default:
@@ -181,7 +171,8 @@ func (r *Report) Undecided() {
 // Summarize sets the state of the report by those of its topics.
 func (r *Report) Summarize() {
 	r.State = ExactlyOnce
-	if len(r.Topics) == 0 && !r.final || r.undecided {
+	caughtUp := OnlyConsumed(r) && !slices.ContainsFunc(r.Groups, func(g Group) bool { return g.Lag > 0 })
+	if len(r.Topics) == 0 && !r.final && !caughtUp || r.undecided {
 		r.State = Pending
 	}
 	for i := range r.Topics {

@@ -44,12 +44,13 @@ type Criteria struct {
 	Expect   Promise
 	Ignore   []string // patterns of topics that are not judged, see Ignores
 	Identity identity.Set
+	Strict   bool // see Query
 }
 
 // IdentityOf returns the identity of a topic.
-func (c Criteria) IdentityOf(topic string) Identity {
+func (c Criteria) IdentityOf(topic string) identity.Identity {
 	id, _ := c.Identity.For(topic)
-	return Identity(id)
+	return id
 }
 
 // AllIgnored explains a run in which only ignored topics have batches.

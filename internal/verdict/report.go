@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/check"
 )
 
 // A State reports whether every record was written exactly
@@ -32,30 +34,30 @@ type Kind string
 const (
 	// FalselyAcknowledged records were reported as stored and are not: other
 	// records are stored under their sequence numbers. No client notices.
-	FalselyAcknowledged Kind = "falsely_acknowledged"
+	FalselyAcknowledged Kind = check.FalselyAcknowledged
 	// Missing records arrived, were not stored, and were not sent again.
-	Missing Kind = "missing"
+	Missing Kind = check.Missing
 	// Skipped records were never sent to a consumer group that committed past them.
-	Skipped Kind = "skipped"
+	Skipped Kind = check.Skipped
 	// Duplicated records are stored more than once.
-	Duplicated Kind = "duplicated"
+	Duplicated Kind = check.Duplicated
 	// ProbablyDuplicated records are stored next to an equal record with another
 	// timestamp. The client may have sent one record again or written two.
-	ProbablyDuplicated Kind = "probably_duplicated"
+	ProbablyDuplicated Kind = check.ProbablyDuplicated
 	// CommittedTwice records are in two committed transactions, because the
 	// response to the first commit did not reach the client.
-	CommittedTwice Kind = "committed_twice"
+	CommittedTwice Kind = check.CommittedTwice
 	// NeverCommitted records are in a transaction that is still open.
-	NeverCommitted Kind = "never_committed"
+	NeverCommitted Kind = check.NeverCommitted
 	// Unconfirmed records are stored, and the client does not know.
-	Unconfirmed Kind = "unconfirmed"
+	Unconfirmed Kind = check.Unconfirmed
 	// CommitUnconfirmed records are committed, and the client does not know.
-	CommitUnconfirmed Kind = "commit_unconfirmed"
+	CommitUnconfirmed Kind = check.CommitUnconfirmed
 	// WrongCount means that the topic has more or fewer records than expected.
-	WrongCount Kind = "wrong_count"
+	WrongCount Kind = check.WrongCount
 	// Reordered records are after records that the client sent later. This is a
 	// finding only if the order was asked for, otherwise a note.
-	Reordered Kind = "reordered"
+	Reordered Kind = check.Reordered
 )
 
 // Kinds lists the kinds of findings, the worst first.
@@ -77,6 +79,8 @@ type Report struct {
 	Ignored []string `json:"ignored,omitempty"`
 	// Cluster counts what happened to the brokers.
 	Cluster ClusterCounts `json:"cluster,omitzero"`
+	// Notes has what is worth knowing about the run, and fails nothing.
+	Notes []string `json:"notes,omitempty"`
 	// Limits lists what could not be judged.
 	Limits []string `json:"limits,omitempty"`
 
@@ -107,6 +111,11 @@ func (r *Report) Stored() bool {
 	return slices.ContainsFunc(r.Topics, func(t Topic) bool { return t.Counts.Records > t.Counts.Aborted || t.Expected != nil })
 }
 
+// OnlyConsumed reports whether no batch arrived, and a consumer group was sent records. That is a valid run.
+func OnlyConsumed(r *Report) bool {
+	return !r.Produced() && len(r.Ignored) == 0 && slices.ContainsFunc(r.Groups, func(g Group) bool { return g.Consumed+g.Skipped > 0 })
+}
+
 // NothingStored explains a run in which Stored is false.
 const NothingStored = "every transaction was aborted; if that is right, expect 0 records (--records 0)"
 
@@ -119,7 +128,7 @@ type Topic struct {
 	// Pending is the number of records that a client may still send again, or that
 	// are in an open transaction.
 	Pending int `json:"pending"`
-	// Expected is the expected number of records if it is known, see Tracker.Expect.
+	// Expected is the expected number of records if it is known.
 	Expected *uint64 `json:"expected,omitempty"`
 	Counts   Counts  `json:"counts"`
 	// Totals is the number of records for each kind of finding.
@@ -134,17 +143,13 @@ type Topic struct {
 	ExactlyOnce bool `json:"exactly_once"`
 
 	severalPartitions bool   // the topic has several partitions
-	replaced          int    // records that failed, and that an equal one probably replaced
-	open              int    // records in open transactions
+	read              bool   // by a consumer group
 	extra             int    // stored copies beyond the first of each record
 	certainExtra      int    // of extra, those that are certainly duplicates
 	committed         uint64 // records that are compared with Expected
 	promise           Promise
-	final             bool              // see Query
-	doubts            map[string]*doubt // by the name of the record, see addDoubt
-	onlyCopies        bool              // a record is probably duplicated, and occurs nowhere else
-	givenUp           int               // records that failed in a transaction that was aborted, and were not written again
-	undecided         bool              // records in doubt could not be judged
+	final, strict     bool // see Query
+	undecided         bool // not all records could be judged
 }
 
 // Counts has the number of records and batches of a topic by their outcome.
@@ -174,8 +179,7 @@ type Finding struct {
 	First string `json:"first,omitempty"`
 	Last  string `json:"last,omitempty"`
 	// Copies lists the deliveries of the first record in the order in which the
-	// client sent them, at most MaxCopies. For NeverCommitted they are the first batches of the
-	// transaction in each partition.
+	// client sent them, at most MaxCopies.
 	Copies []Copy `json:"copies"`
 	Text   string `json:"text"`           // one sentence
 	Rule   string `json:"rule,omitempty"` // the fault rule that caused it
@@ -234,11 +238,11 @@ type Query struct {
 	// Ordered makes a changed order a finding instead of a note.
 	Ordered bool
 
-	// Strict makes a topic with a doubt NotExactlyOnce.
+	// Strict makes a topic with a doubt NotExactlyOnce, unless it is pending.
 	Strict bool
 
 	// Records has the expected number of records for topics. It overrides what
-	// Tracker.Expect stated.
+	// the broker expects.
 	Records map[string]uint64
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
@@ -30,7 +31,8 @@ type harness struct {
 	journal              *journal.Journal
 	faults               *fault.Injector
 	server               *Server
-	nonidempotentBatches int32 // by produceNonidempotent
+	disconnects          atomic.Int64 // the producer has a new connection after each
+	nonidempotentBatches int32        // by produceNonidempotent
 }
 
 const testSeed = 42
@@ -147,9 +149,12 @@ func (h *harness) produce(b batch) {
 	t := kmsg.NewProduceRequestTopic()
 	t.Topic, t.Partitions = b.topic, []kmsg.ProduceRequestTopicPartition{p}
 	req.Topics = []kmsg.ProduceRequestTopic{t}
-	h.journal.Handle(h.t.Context(), &wire.Request{
-		Conn: &wire.Conn{ID: 1}, Client: b.client, Body: req, Batches: wire.AppendBatches(nil, req),
+	reply := h.journal.Handle(h.t.Context(), &wire.Request{
+		Conn: &wire.Conn{ID: 1 + h.disconnects.Load()}, Client: b.client, Body: req, Batches: wire.AppendBatches(nil, req),
 	})
+	if reply.Action == wire.Disconnect {
+		h.disconnects.Add(1)
+	}
 }
 
 func (b *batch) encode() []byte {

@@ -38,6 +38,9 @@ func NewVerdict(r verdict.Report, unfired []fault.Status) Verdict {
 // unless the number of records was expected.
 func (s *Server) finalVerdict(r verdict.Report) Verdict {
 	v := NewVerdict(r, s.o.Faults.Unfired())
+	if verdict.OnlyConsumed(&r) {
+		return v
+	}
 	if len(r.Topics) == 0 && len(r.Ignored) > 0 {
 		v.OK = false
 		v.Text += verdict.AllIgnored + "\n"
@@ -91,7 +94,7 @@ func extendDeadline(w http.ResponseWriter, wait time.Duration) {
 	}
 }
 
-// parseQuery reads the parameters topic, wait, final, ordered, expect, ignore and records.
+// parseQuery reads the parameters topic, wait, final, ordered, strict, expect, ignore and records.
 func parseQuery(values url.Values) (q verdict.Query, err error) {
 	q.Topics, q.Expect, q.Ignore = values["topic"], verdict.Promise(values.Get("expect")), values["ignore"]
 	if err := q.Check(); err != nil {
@@ -101,7 +104,7 @@ func parseQuery(values url.Values) (q verdict.Query, err error) {
 	if q.Wait, err = parseDuration(values, "wait"); err != nil {
 		return q, err
 	}
-	for name, to := range map[string]*bool{"final": &q.Final, "ordered": &q.Ordered} {
+	for name, to := range map[string]*bool{"final": &q.Final, "ordered": &q.Ordered, "strict": &q.Strict} {
 		if *to, err = parseBool(values, name); err != nil {
 			return q, err
 		}

@@ -75,6 +75,10 @@ paths:
           in: query
           description: Report a changed order of records as a finding instead of a note.
           schema: {type: boolean, default: false}
+        - name: strict
+          in: query
+          description: A topic with a doubt is not_exactly_once.
+          schema: {type: boolean, default: false}
         - name: records
           in: query
           description: The expected number of records of a topic, as TOPIC=N. May be repeated.
@@ -836,7 +840,7 @@ paths:
               schema: {$ref: "#/components/schemas/Error"}
               examples:
                 misspelled:
-                  value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, unknown-producer or sweep; did you mean "topics"?'}
+                  value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer or sweep; did you mean "topics"?'}
         "413":
           description: The body is too large.
           content:
@@ -912,7 +916,7 @@ components:
           schema: {$ref: "#/components/schemas/Error"}
           examples:
             parameter:
-              value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, records, findings", suggestion: topic}
+              value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, strict, records, findings", suggestion: topic}
     Cluster:
       description: The brokers and the leaders of all partitions.
       content:
@@ -1024,6 +1028,7 @@ components:
         faults: {type: array, items: {type: string}}
         expect: {type: string}
         ignore: {type: [string, array], items: {type: string}, description: Patterns of topics that are not judged.}
+        strict: {type: boolean, description: A doubt fails the verdict.}
         identity: {type: [string, array], items: {type: string}, description: "key, value, header=NAME or field=PATH. After TOPIC: it applies to one topic."}
         unknown-producer: {type: string, enum: [reject, accept]}
     Topic:
@@ -1214,6 +1219,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/TopicVerdict"}
         ignored: {type: array, items: {type: string}, description: The topics with batches that were not judged.}
+        notes: {type: array, items: {type: string}, description: "What is worth knowing about the run, such as a declared topic that stayed empty."}
         groups:
           type: array
           description: What each consumer group did with each topic that it read.

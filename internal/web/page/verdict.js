@@ -32,8 +32,13 @@ const STATES = {
 let verdict = { topics: [] };
 const all = new Set(); // topics of which all findings are shown
 
-// headline is the verdict in one sentence.
-function headline(v) {
+const doubtsOf = (topics) => topics.flatMap((t) => t.doubts);
+const withDoubts = (topics) => (doubtsOf(topics).length > 0 ? `, with ${plural(doubtsOf(topics).length, "doubt")}` : "");
+
+// headline is the verdict in one sentence. It claims no success without the doubts about it.
+const headline = (v) => stateOf(v) + (STATES[v.state]?.[0] === "good" ? withDoubts(v.topics) : "");
+
+function stateOf(v) {
   if (v.topics.length === 0) return "Nothing was produced yet";
   const [, sign, words] = STATES[v.state];
   const n = v.topics.filter((t) => t.state === v.state).length;
@@ -44,7 +49,7 @@ function headline(v) {
 
 // KINDS says for each kind of finding what is wrong with a record.
 const KINDS = {
-  falsely_acknowledged: "acknowledged, but not stored", missing: "missing", duplicated: "stored more than once",
+  falsely_acknowledged: "acknowledged, but not stored", missing: "missing", skipped: "skipped by a consumer group", duplicated: "stored more than once",
   probably_duplicated: "probably stored more than once", committed_twice: "committed twice", never_committed: "in a transaction without a commit",
   unconfirmed: "stored, but the producer does not know it", commit_unconfirmed: "committed, but the producer does not know it",
   wrong_count: "more or fewer than expected", reordered: "in another order than they were sent",
@@ -56,6 +61,8 @@ const problems = (topics) => Object.keys(KINDS).map((kind) => [kind, topics.redu
 
 // meaning says what the state means.
 function meaning(v) {
+  const [doubt] = doubtsOf(v.topics);
+  if (doubt && v.state !== "pending" && problems(v.topics).length === 0) return `No finding, but a doubt: ${doubt.text}`;
   switch (v.topics.length > 0 && v.state) {
     case "not_exactly_once": return `${problems(v.topics).join(". ")}.`;
     case "at_least_once": return `No record is lost. ${problems(v.topics).join(". ")}.`;
@@ -101,9 +108,9 @@ function findings(t, first) {
 
 // fact is what matters most about a topic, in a few words.
 function fact(t) {
-  if (t.state === "not_exactly_once" || t.state === "at_least_once") return problems([t]).join(", ");
+  if (t.state !== "pending" && t.findings.length > 0) return problems([t]).join(", ");
   if (t.state === "pending") return `a client may still send ${plural(t.pending, "record")} again`;
-  return counts(t.counts, ["records", "duplicates"]);
+  return (counts(t.counts, ["records", "duplicates"]) || "no records") + withDoubts([t]);
 }
 
 function topicItem(t, i, topics) {
@@ -111,16 +118,20 @@ function topicItem(t, i, topics) {
   const name = t.topic + (t.deleted ? " (deleted)" : "");
   const key = `topic ${name} ${topics.slice(0, i).filter((o) => o.topic === t.topic).length}`;
   return el("li", { class: `topic ${color}`, "data-key": key },
-    details(key, { atFirst: t.state === "not_exactly_once" && i < OPEN_TOPICS },
+    details(key, { atFirst: (t.state === "not_exactly_once" || t.doubts.length > 0) && i < OPEN_TOPICS },
       [el("b", {}, el("span", { "aria-hidden": "true" }, `${sign} `), name, el("span", { class: "unseen" }, ` ${words}:`)), " ", el("span", { class: "fact" }, fact(t))],
       () => [
         el("p", { class: "hint" }, counts(t.counts)),
         t.findings.length > 0 && findings(t, i === 0),
+        t.doubts.map((d) => el("p", { class: "doubt" }, el("span", { class: "tag" }, "doubt"), ` ${d.text}`, el("br"), `decided by ${d.decided_by}`)),
         (t.notes || []).map((n) => el("p", { class: "hint" }, n)),
         (t.limits || []).map((l) => el("p", { class: "near" }, l)),
         !t.deleted && button("Read records", "show-partition", { partition: `${t.topic}-0` }, { "aria-label": `Read records of ${t.topic}` }),
       ]));
 }
+
+const groupLine = (g) => `Group ${g.group} consumed ${plural(g.consumed, "record")} of ${g.topic}: ` +
+  `${g.read_again} read again${g.why ? ` ${g.why}` : ""}, ${g.skipped} skipped, lag ${g.lag}`;
 
 function draw() {
   const v = verdict;
@@ -134,7 +145,10 @@ function draw() {
   const list = (from, to) => topics.slice(from, to).map((t, i) => topicItem(t, from + i, topics));
   patch($("open-topics"), list(0, topics.length - passed));
   patch($("passed-topics"), list(topics.length - passed));
-  patch($("limits"), (v.limits || []).map((l) => el("p", { class: "near" }, l)));
+  patch($("limits"), [
+    ...[...(v.groups || []).map(groupLine), ...(v.notes || [])].map((line) => el("p", { class: "hint" }, line)),
+    ...(v.limits || []).map((l) => el("p", { class: "near" }, l)),
+  ]);
   $("passed").hidden = passed === 0 || passed === topics.length;
   $("passed").textContent = `${plural(passed, "topic is", "topics are")} exactly once`;
   $("final").hidden = !v.topics.some((t) => t.pending > 0);

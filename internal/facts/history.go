@@ -1,0 +1,169 @@
+// Package facts has the types for what the journal saw on the wire, and for what the log holds.
+//
+// A fact is recorded once and never changed. What it means is decided in package check.
+package facts
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// A History has the facts from the wire. Its lists are in any order.
+type History struct {
+	Deliveries  []Delivery
+	TxnRequests []TxnRequest
+	GroupEvents []GroupEvent
+	// Reset has the connections that a fault or a reset ended, with the fault rule. Their last responses may be unread.
+	Reset   map[int64]string
+	Crashes []Crash
+
+	Began      time.Time
+	FirstFault time.Time // when a rule first fired, a broker crashed or a leader moved; zero for never
+	Incomplete bool      // later deliveries and requests are missing, because there were too many
+
+	Now   time.Time
+	Ended bool // no client sends anything any more
+	// Settled is the time before which a response is final: its client does not send the records again.
+	Settled time.Time
+	// Asked is when the verdict was asked for. Records that arrived later are not pending. Zero for none.
+	Asked time.Time
+}
+
+// A Crash is the end of a broker, with the fault rule or the command that caused it.
+type Crash struct {
+	At    time.Time
+	Cause string
+}
+
+// A Response is what was written to the client.
+type Response uint8
+
+// The responses.
+const (
+	InFlight     Response = iota // nothing yet
+	Success                      // or DUPLICATE_SEQUENCE_NUMBER
+	Failure                      // an error
+	Closed                       // the connection ended first
+	Dropped                      // nothing, and the connection stayed open
+	NotRequested                 // acks=0
+)
+
+// An Exchange is one request and its response.
+type Exchange struct {
+	Request    uint64 // counts the requests; the batches of one request have the same number
+	Client     string
+	Connection int64
+	Arrived    time.Time // when the request could first be read
+	Responded  time.Time // when the response was written, or would have been
+	Response   Response
+	Code       int16  // of a Failure
+	Rule       string // the fault rules that fired on it, or that held up its connection
+}
+
+// Compare orders two exchanges by their arrival.
+func (e *Exchange) Compare(o *Exchange) int {
+	return cmp.Or(e.Arrived.Compare(o.Arrived), cmp.Compare(e.Request, o.Request))
+}
+
+// Took returns how long the client had to wait.
+func (e *Exchange) Took() time.Duration { return e.Responded.Sub(e.Arrived) }
+
+// Lost reports whether the client waited for a response that never came.
+func (e *Exchange) Lost() bool { return e.Response == Closed || e.Response == Dropped }
+
+// Retriable reports whether the response is an error after which clients try again by themselves.
+func (e *Exchange) Retriable() bool {
+	return e.Response == Failure && (kerr.IsRetriable(kerr.ErrorForCode(e.Code)) || e.Code == kerr.ConcurrentTransactions.Code)
+}
+
+// A Topic names a topic. One that is deleted and created again has another Generation.
+type Topic struct {
+	Name       string
+	Generation int
+}
+
+// A Partition names a partition.
+type Partition struct {
+	Topic  Topic
+	Number int32
+}
+
+// A Producer is a producer id with its epoch. The id is -1 without idempotence.
+type Producer struct {
+	ID    int64
+	Epoch int16
+}
+
+// A Delivery is one batch in one Produce request, or several that were stored in a row and acknowledged at once.
+type Delivery struct {
+	Exchange
+	Partition
+	Producer
+	TxnID      string // "" outside a transaction
+	Sequence   int32  // of the first record
+	Count      int32  // of the records
+	Offset     int64  // that the broker returned, whatever the client got; -1 for none
+	Recognized bool   // the broker took it for a retry, and appended nothing
+	Records    []Record
+}
+
+// A TxnRequest is a request with a transactional id, other than Produce.
+type TxnRequest struct {
+	Exchange
+	Producer // for OpInit the one that the broker returned
+	TxnID    string
+	Op       TxnOp
+	Done     bool       // the broker did it, whatever the client got
+	Offsets  []Position // of OpOffsets
+}
+
+// A TxnOp is the kind of a TxnRequest.
+type TxnOp uint8
+
+// The kinds of transactional requests.
+const (
+	OpAddPartitions TxnOp = iota
+	OpAddOffsets
+	OpOffsets // TxnOffsetCommit
+	OpCommit
+	OpAbort
+	OpInit
+)
+
+// An Input is a partition as one consumer group reads it.
+type Input struct {
+	Group string
+	Partition
+}
+
+// A Position is an offset in an input.
+type Position struct {
+	Input
+	Offset int64
+}
+
+// A GroupEvent is something that a consumer did.
+type GroupEvent struct {
+	Input    // only Group for Joined
+	Kind     GroupEventKind
+	At       time.Time
+	From, To int64 // offsets, see the kinds
+	Stable   bool  // an OffsetRead waited for open transactions, as that of a consumer does
+	Rule     string
+}
+
+// A GroupEventKind is the kind of a GroupEvent.
+type GroupEventKind uint8
+
+// The kinds of group events.
+const (
+	Joined       GroupEventKind = iota // a member joined, or joined again in a rebalance
+	Sent                               // a Fetch at From returned everything before To, which may be nothing
+	OutOfRange                         // a Fetch at From got OFFSET_OUT_OF_RANGE; the log began at To
+	Committed                          // a consumer or a transaction committed To
+	CommitFailed                       // a commit was rejected, or its response was lost
+	Moved                              // somebody who is no member committed To, such as an admin tool
+	OffsetRead                         // OffsetFetch returned To
+)

@@ -1,0 +1,166 @@
+package journal
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// preload writes batches of one record that the journal does not see.
+func (p *peer) preload(topic string, n int) {
+	for i := range n {
+		req := p.request(produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: topic}: plain(fmt.Sprint(i)).raw()}))
+		req.Internal = true
+		p.journal.Handle(p.t.Context(), req)
+	}
+}
+
+// join sends what a consumer of the topic a sends first. The broker rejects the JoinGroup request, which the journal does not mind.
+func (p *peer) join(group string) {
+	p.handle(&kmsg.JoinGroupRequest{Version: 5, Group: group})
+	p.handle(&kmsg.OffsetFetchRequest{Version: 5, Group: group, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: "a", Partitions: []int32{0}}}})
+}
+
+// fetchInput reads the topic a from an offset to its end.
+func (p *peer) fetchInput(offset int64) { p.fetch("a", offset, 1<<20) }
+
+func (p *peer) fetch(topic string, offset int64, maxBytes int32) {
+	p.handle(&kmsg.FetchRequest{Version: 4, ReplicaID: -1, MaxBytes: maxBytes, SessionEpoch: -1, Topics: []kmsg.FetchRequestTopic{{
+		Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: offset, PartitionMaxBytes: maxBytes, CurrentLeaderEpoch: -1, LastFetchedEpoch: -1}},
+	}}})
+}
+
+func (p *peer) commitInput(group string, offset int64) {
+	p.handle(&kmsg.OffsetCommitRequest{Version: 7, Group: group, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
+		Topic: "a", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset}},
+	}}})
+}
+
+// wantReport compares the text of the final verdict on all topics.
+func (s *setup) wantReport(q verdict.Query, want string) {
+	s.t.Helper()
+	q.Final = true
+	r, err := s.journal.Verdict(s.t.Context(), q)
+	if got := strings.TrimSpace(r.String()); err != nil || got != strings.TrimSpace(want) {
+		s.t.Errorf("error %v, verdict:\n%s\nwant:\n%s", err, got, strings.TrimSpace(want))
+	}
+}
+
+// histories are played with every batch hashed at once, and with all but the first left to the log.
+var histories = map[string]Options{"hashed": {}, "in runs": {HistorySize: 199}}
+
+func TestGroups(t *testing.T) {
+	restart := func(s *setup, outputs ...string) {
+		for _, output := range outputs {
+			p := s.peer("service")
+			p.join("billing")
+			p.fetchInput(0)
+			<-time.After(time.Millisecond)
+			p.send(plain(output))
+			<-time.After(time.Millisecond)
+		}
+		s.peer("service").commitInput("billing", 10)
+	}
+	for _, tt := range []struct {
+		name, rule string
+		q          verdict.Query
+		play       func(s *setup, p *peer)
+		want       string
+	}{
+		{"a consumer stalls", "", verdict.Query{}, func(s *setup, p *peer) {
+			s.journal.Declare("a")
+			s.journal.Declare("audit")
+			p.join("billing")
+			p.fetch("a", 0, 1)
+			p.commitInput("billing", 1)
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 1 record of a: 0 read again, 0 skipped, lag 9
+note: topic audit was declared, and stayed empty`},
+		{"a restart writes its output again", "", verdict.Query{}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=v") }, `
+a is exactly once unless input was processed twice (decided by --identity or --records for its output): it was only read
+  doubt  10 records were sent to group "billing" twice, and may have been processed twice
+orders is not exactly once (seed 0)
+  probably duplicated  offsets 1 and 2 hold key "o-1": probably written again after a consumer group read its input again
+    to do: commit the offsets in one transaction with the output, or make the output safe to repeat; if the application writes equal records, --identity tells them apart
+group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
+		{"a doubt fails a strict verdict", "", verdict.Query{Strict: true, Topics: []string{"a"}}, func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, `
+a fails the strict check (seed 0): it is exactly once unless input was processed twice (decided by --identity or --records for its output)
+  doubt  10 records were sent to group "billing" twice, and may have been processed twice
+group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
+		{"at least once has no doubt about duplicates", "", verdict.Query{Strict: true, Expect: verdict.PromiseAtLeastOnce},
+			func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, `
+orders is exactly once: 3 records in 3 batches
+group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
+		{"a reset skips input", "error OFFSET_OUT_OF_RANGE before fetch nth=2", verdict.Query{}, func(_ *setup, p *peer) {
+			p.join("billing")
+			p.fetch("a", 0, 1)
+			p.fetchInput(1)
+			p.fetchInput(10)
+			p.commitInput("billing", 10)
+		}, `
+a is not exactly once (seed 0)
+  skipped  group "billing" committed 9 records that it was never sent, at offsets 1 to 9 of partition 0: it got OFFSET_OUT_OF_RANGE, and went on at a later offset
+    caused by "error OFFSET_OUT_OF_RANGE before fetch nth=2"
+    to do: set auto.offset.reset to earliest, or to none and handle the error
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
+		{"a lost response is not a read", "disconnect after fetch", verdict.Query{}, func(s *setup, p *peer) {
+			p.join("billing")
+			p.fetchInput(0)
+			s.peer("service").fetchInput(0)
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 10`},
+		{"three consumers with one client id", "", verdict.Query{}, func(s *setup, p *peer) {
+			other := s.peer("service")
+			p.join("billing")
+			other.join("audit")
+			p.fetchInput(0)
+			other.fetchInput(0)
+			p.commitInput("billing", 10)
+			other.commitInput("audit", 10)
+			s.peer("service").fetchInput(0) // without a group
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "audit" consumed 10 records of a: 0 read again, 0 skipped, lag 0
+group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 0`},
+	} {
+		for name, o := range histories {
+			t.Run(tt.name+", "+name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					s := newSetup(t, o)
+					if tt.rule != "" {
+						s = newSetup(t, o, tt.rule)
+					}
+					p := s.peer("service")
+					p.preload("a", 10)
+					p.send(plain("first"))
+					tt.play(s, p)
+					s.wantReport(tt.q, tt.want)
+				})
+			})
+		}
+	}
+}
+
+// A consumer commits after each record, far more often than the history has room for.
+func TestGroupEventsAreFolded(t *testing.T) {
+	s := newSetup(t, Options{HistorySize: 400})
+	p := s.peer("service")
+	p.preload("a", 300)
+	p.join("billing")
+	for offset := range int64(290) {
+		p.fetch("a", offset, 1)
+		p.commitInput("billing", offset+1)
+	}
+	s.wantReport(verdict.Query{}, `
+no batch was produced
+group "billing" consumed 290 records of a: 0 read again, 0 skipped, lag 10`)
+}

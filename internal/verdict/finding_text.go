@@ -1,0 +1,243 @@
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/check"
+	"github.com/fencepostmq/fencepost/internal/facts"
+	"github.com/fencepostmq/fencepost/internal/wire"
+)
+
+const (
+	// adviceOnCommit is what to do if a client does not know whether a commit succeeded.
+	adviceOnCommit = "after a commit without a response, find out whether it succeeded before you repeat the work"
+	// adviceOnPartitions is what to do if a client chooses another partition when it sends a record again, as kafkajs does.
+	adviceOnPartitions = "give each record a key or a partition, so that a retry goes to the same partition"
+	// adviceOnWork is what to do about records with the same identity that no fault explains.
+	adviceOnWork = "look for a program that does its work twice, or that was started twice"
+	// adviceOnDelay is what to do if a delayed EndTxn request ended the next transaction.
+	adviceOnDelay = "use a client with transaction version 2 (KIP-890)"
+)
+
+// finding writes the sentences of a finding. severalPartitions means that the texts have to name the partition.
+func (p *problem) finding(severalPartitions bool) Finding {
+	first, last := &p.copies[0], &p.copies[len(p.copies)-1]
+	f := Finding{Kind: p.kind, Records: p.records, Guess: p.guess, First: first.send.Name(), Copies: p.listCopies(), Rule: p.cause()}
+	if p.records > 1 {
+		f.Last = p.last.Name()
+	}
+	what := p.what(f.First, f.Last)
+	were := what + choose(p.records, " was", " were")
+	switch p.kind {
+	case Duplicated, CommittedTwice, ProbablyDuplicated:
+		f.Text, f.Advice = p.duplicated()
+		f.Text = fmt.Sprintf("%s %s: %s", p.whereStored(severalPartitions), what, f.Text)
+	case Missing:
+		f.Text, f.Advice = last.missing()
+		f.Text = fmt.Sprintf("%s %s and never stored", were, f.Text)
+	case NeverCommitted:
+		if strings.Contains(what, ", ") {
+			what += ","
+		}
+		f.Text, f.Advice = p.neverCommitted()
+		f.Text = fmt.Sprintf("%s of transaction %q, %s", what, p.txn.ID, f.Text)
+	case Unconfirmed, CommitUnconfirmed:
+		f.Advice = "find out what is stored before the application sends it again"
+		if stored := p.stored()[0]; stored.committedByMistake() {
+			last, f.Advice = stored, adviceOnDelay
+		} else if p.kind == CommitUnconfirmed {
+			f.Advice = adviceOnCommit
+		}
+		f.Text = fmt.Sprintf("%s %s, but the client does not know: %s", p.whereStored(severalPartitions), what, last.outcome())
+	case FalselyAcknowledged:
+		f.Text, f.Advice = p.falselyAcknowledged(last, severalPartitions)
+		f.Text = were + " acknowledged" + f.Text
+	case Reordered:
+		f.Text = fmt.Sprintf("%s %s, after records that the client sent later", p.whereStored(severalPartitions), what)
+		if f.Advice = "turn on idempotence, or allow one request in flight"; last.ID >= 0 {
+			f.Advice = "wait for the result of each record before the application sends the next one"
+		}
+	}
+	return f
+}
+
+func (p *problem) duplicated() (text, advice string) {
+	first, last := &p.copies[p.repeated()], &p.copies[len(p.copies)-1]
+	how, advice := last.again(first)
+	text = fmt.Sprintf("sent again %s after %s", how, first.outcome())
+	switch {
+	case first.send.Reason == check.ReasonReplay:
+		text, advice = "written again after a consumer group read its input again", "commit the offsets in one transaction with the output, or make the output safe to repeat"
+	case p.unprovoked():
+		text, advice = "sent again after it was acknowledged", adviceOnWork
+	}
+	if p.kind == ProbablyDuplicated || p.guess {
+		return "probably " + text, advice + "; if the application writes equal records, --identity tells them apart"
+	}
+	return text, advice
+}
+
+// unprovoked reports whether only their identity shows that records are duplicates: nothing went wrong with the first one.
+func (p *problem) unprovoked() bool {
+	first := &p.copies[p.repeated()]
+	d := first.decisive()
+	return first.send.Identified && d.Response == facts.Success && !check.Late(d) && !first.committedByMistake() && p.cause() == ""
+}
+
+func (a *attempt) missing() (why, advice string) {
+	advice = "check the result of each send, and send again what failed"
+	switch a.Response {
+	case facts.Failure:
+		if a.Retriable() {
+			advice += "; if no send failed, the client library lost the record"
+		}
+		return "rejected with " + wire.ErrorText(a.Code), advice
+	case facts.NotRequested:
+		return "sent with acks=0", "use acks=all: with acks=0 a client does not learn that a record is lost"
+	}
+	return "lost", advice
+}
+
+func (p *problem) neverCommitted() (state, advice string) {
+	advice = "commit or abort each transaction before the program ends, and before it times out"
+	open := slices.ContainsFunc(p.copies, func(a attempt) bool { return a.Fate == facts.Undecided })
+	switch {
+	case p.guess:
+		return "which was aborted after an error, and the consumer group probably went past its input", "after an abort, go back to the committed offsets"
+	case p.txn.State != check.Open && p.txn.State != check.CommitFailed && !open:
+		return "which was aborted after an error, and the consumer group went on", "after an abort, go back to the committed offsets"
+	case p.txn.State == check.CommitFailed:
+		return "whose commit failed", "write the records again in a new transaction; if the program did that with other headers or values, --identity key finds them"
+	case open:
+		return "which is still open", advice
+	}
+	return "which timed out", advice
+}
+
+// falselyAcknowledged says why records are not stored although the client got a success for their last copy.
+func (p *problem) falselyAcknowledged(last *attempt, severalPartitions bool) (how, advice string) {
+	at := choose(p.records, "offset ", "offsets ") + span(last.returnedOffset(), p.records)
+	switch {
+	case last.Offset < 0 && last.Rule == "":
+		return ", and never stored", "find out what responds in place of the broker: it returned a success without an offset"
+	case last.Offset < 0:
+		return ", and never stored", "nothing: the fault rule returned a success that no broker returns"
+	case last.Fate == facts.Aborted && last.send.First().Recognized:
+		return fmt.Sprintf(" as %s, which %s to an aborted transaction: the client used a sequence number again after the abort", at, choose(p.records, "belongs", "belong")),
+			"use a client and a cluster with transaction version 2 (KIP-890), or create a new producer after an abort"
+	case last.There && last.Fate == facts.Aborted && p.txn.Delayed != nil:
+		return " and aborted: a delayed EndTxn request ended the next transaction too early", adviceOnDelay
+	case last.There:
+		return ", and the commit too, but the log has no commit marker for " + at, "find out what responds in place of the broker"
+	}
+	advice = "wait for each send before the next one, and create a new producer after an error: this client uses a sequence number twice"
+	if severalPartitions && last.send.Key == 0 {
+		advice += "; also " + adviceOnPartitions
+	}
+	return fmt.Sprintf(" as %s, where %s stored under the same sequence number", at, choose(p.records, "another record is", "other records are")), advice
+}
+
+// what names the records.
+func (p *problem) what(first, last string) string {
+	switch {
+	case p.records == 1:
+		return cmp.Or(first, "a record without key and value")
+	case first == "" || last == "" || first == last:
+		return Plural(p.records, "record", "records")
+	}
+	return fmt.Sprintf("%d records, %s to %s", p.records, first, last)
+}
+
+// whereStored lists the offsets of all copies: "offsets 41 and 57 hold".
+func (p *problem) whereStored(severalPartitions bool) string {
+	var copies []Copy
+	for _, c := range p.stored() {
+		copies = append(copies, Copy{Partition: c.Number, Offset: c.returnedOffset()})
+	}
+	slices.SortStableFunc(copies, compareCopies)
+	more := max(0, len(copies)-MaxCopies)
+	return offsetsHold(copies[:len(copies)-more], p.records, more, severalPartitions)
+}
+
+// again says how the client sent a, a copy of first, and how to avoid a duplicate.
+func (a *attempt) again(first *attempt) (how, advice string) {
+	switch {
+	case first.committedByMistake():
+		return "in a new transaction", adviceOnDelay
+	case a.send.Txn != nil && first.send.Txn != nil && a.send.Txn != first.send.Txn:
+		return "in a new transaction", adviceOnCommit
+	case a.ID < 0:
+		how, advice = "without idempotence", "turn on idempotence (enable.idempotence=true)"
+		if a.send.Time != first.send.Time {
+			advice += ", and leave retries to the producer"
+		}
+	case a.ID != first.ID:
+		how, advice = "with a new producer id", "keep the producer while a send is in doubt, or use a transactional id"
+	case a.Epoch != first.Epoch:
+		how = "with a new epoch"
+	default:
+		how = "with a new sequence number"
+	}
+	switch {
+	case first.Response == facts.Failure && !first.Retriable():
+		advice = ""
+	case a.Number != first.Number && a.send.Key == 0 && a.ID == first.ID:
+		how = "to another partition"
+		if advice = "leave retries to the producer, and " + adviceOnPartitions; a.ID < 0 {
+			advice = "turn on idempotence, " + advice
+		}
+	}
+	return how, cmp.Or(advice, "send a record again only if the error says that it was not stored")
+}
+
+// committedByMistake reports whether the copy is committed although its client never asked for that.
+func (a *attempt) committedByMistake() bool {
+	x := a.send.Txn
+	return a.stored() && x != nil && x.Commit == nil
+}
+
+// outcome says what the client learned about a stored record, and so why it sent the record again.
+func (a *attempt) outcome() string {
+	d, response := a.decisive(), "its response"
+	commit := d != &a.Exchange
+	if commit {
+		response = "the response to the commit"
+	}
+	switch {
+	case a.committedByMistake():
+		return mistake(a.send.Txn)
+	case d.Response == facts.Failure && commit:
+		return "the commit was reported as failed"
+	case d.Response == facts.Failure:
+		return "it got the error " + wire.ErrorText(d.Code)
+	case d.Response == facts.NotRequested:
+		return "it was sent with acks=0"
+	case d.Response != facts.Success:
+		return response + " was lost"
+	case check.Late(d):
+		return fmt.Sprintf("%s took %s", response, d.Took().Round(time.Millisecond))
+	case a.send.Reason == check.ReasonWaited:
+		return "it had waited for long in its client"
+	case a.send.Reason == check.ReasonReset:
+		return response + " may have been lost"
+	case a.send.Reason == check.ReasonBehind:
+		return "another record failed"
+	}
+	return "an earlier attempt had failed"
+}
+
+// mistake says how a transaction was committed that its client never asked to commit.
+func mistake(x *check.Transaction) string {
+	const delayed = "a delayed commit of the transaction before ended this one"
+	switch {
+	case x.Abort == nil:
+		return delayed
+	case x.Abort.Response == facts.Failure:
+		return delayed + ", and its abort then failed with " + wire.ErrorText(x.Abort.Code)
+	}
+	return delayed + ", although the client wanted to abort it"
+}

@@ -1,0 +1,163 @@
+// Package verdict has the report that users read: states, findings, doubts, and their sentences.
+//
+// NewReport passes the facts that the journal has recorded to package check, and describes the result. The exported
+// fields of Report and Query, and their JSON, are part of the public API.
+//
+// The package imports neither the broker nor the journal.
+package verdict
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/check"
+	"github.com/fencepostmq/fencepost/internal/facts"
+	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// DefaultRetryTimeout is how long a client may take to send a record again, more than any
+// stock client's request timeout. After that an open question is a finding.
+const DefaultRetryTimeout = 65 * time.Second
+
+// A Run is all that a report is made of.
+type Run struct {
+	Seed     uint64
+	WasReset bool // after batches had arrived
+	History  facts.History
+	Log      facts.Log
+	Topics   []Observed // deleted ones first
+	Empty    []string   // declared topics without records
+	Cluster  ClusterCounts
+}
+
+// Observed is what the journal knows about a topic, besides the history and the log.
+type Observed struct {
+	facts.Topic
+	Counts            Counts
+	Produced          bool // a batch arrived for it
+	Deleted           bool
+	SeveralPartitions bool
+	InFlight          int     // records that the broker is handling
+	Expected          *uint64 // number of records, nil if unknown
+	Complete          bool    // it has the same records as in a run without faults
+	Uncompared        int     // acknowledged records that the history no longer has
+	Stuck             bool    // a partition had no leader, because its only replica was down
+	DirtyReader       string  // the client id of a consumer that was sent aborted records, "" for none
+	Hiding            []OpenTransaction
+}
+
+// An OpenTransaction keeps consumers with read_committed from reading later records.
+type OpenTransaction struct {
+	ID        string
+	Partition int32
+	Offset    int64 // of its first record
+	Hidden    int   // later records that are committed
+}
+
+// NewReport checks a run, and describes the topics that q names. A topic without batches is left out, unless there
+// is something to say about it.
+func NewReport(run *Run, q Query) Report {
+	truth := check.Truth{Records: map[facts.Topic]int{}, Complete: map[facts.Topic]bool{}, Ordered: q.Ordered}
+	for _, o := range run.Topics {
+		if o.Expected != nil {
+			truth.Records[o.Topic] = int(*o.Expected)
+		}
+		truth.Complete[o.Topic] = o.Complete
+	}
+	result := check.Check(&run.History, run.Log, truth)
+	groups := map[facts.Topic][]*check.Group{}
+	for _, g := range result.Groups {
+		groups[g.Topic] = append(groups[g.Topic], g)
+	}
+	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset}
+	ignored := func(name string) bool { return q.Topics == nil && Ignores(q.Ignore, name) }
+	for i := range run.Topics {
+		o := &run.Topics[i]
+		if ignored(o.Name) && (o.Produced || o.Expected != nil) {
+			r.Ignored = append(r.Ignored, o.Name)
+		}
+		if ignored(o.Name) || q.Topics != nil && !slices.Contains(q.Topics, o.Name) {
+			continue
+		}
+		for _, g := range groups[o.Topic] {
+			r.Groups = append(r.Groups, describeGroup(g))
+		}
+		t := newTopic(run, o, cmp.Or(result.Topics[o.Topic], &check.Topic{}), groups[o.Topic], q)
+		asked := q.Topics != nil && t.read
+		if o.Produced || o.Expected != nil || asked || len(t.Findings)+len(t.Doubts)+len(t.Notes) > 0 {
+			r.Topics = append(r.Topics, t)
+		}
+	}
+	for _, name := range run.Empty {
+		if q.Topics == nil && !ignored(name) && len(r.Topics)+len(r.Groups) > 0 {
+			r.Notes = append(r.Notes, fmt.Sprintf("topic %s was declared, and stayed empty", text.Printable(name)))
+		}
+	}
+	slices.SortStableFunc(r.Topics, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(r.Groups, func(a, b Group) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Topic, b.Topic)) })
+	r.Ignored = slices.Compact(slices.Sorted(slices.Values(r.Ignored)))
+	r.Summarize()
+	return r
+}
+
+func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, q Query) Topic {
+	t := Topic{
+		Name: o.Name, Deleted: o.Deleted, Seed: run.Seed, Counts: o.Counts, Expected: o.Expected, Pending: found.Pending + o.InFlight,
+		Totals: map[Kind]int{}, Findings: []Finding{}, Doubts: describeDoubts(found.Doubts, q.Expect),
+		severalPartitions: o.SeveralPartitions, promise: q.Expect, final: q.Final, strict: q.Strict,
+		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0,
+	}
+	t.addFindings(found, groups)
+	if !q.Ordered {
+		t.note(found.Reordered, "record is", "records are", "after records that the client sent later: a retry changed the order (--ordered makes this a finding)")
+	}
+	if o.Complete {
+		t.note(found.Overruled, "record is", "records are", "doubtful after a fault, but the topic has exactly the same records as without faults")
+	} else {
+		t.note(found.Overruled, "record is", "records are", "equal to others that a fault affected, but the topic has the expected number of records")
+	}
+	for _, x := range o.Hiding {
+		t.Notes = append(t.Notes, fmt.Sprintf("transaction %q is open since offset %d of partition %d, and hides %s from consumers with read_committed",
+			x.ID, x.Offset, x.Partition, Plural(x.Hidden, "later record", "later records")))
+	}
+	if o.DirtyReader != "" {
+		t.Notes = append(t.Notes, fmt.Sprintf("consumer %q may have read aborted records: it needs isolation.level=read_committed", o.DirtyReader))
+	}
+	if o.Stuck {
+		t.Notes = append(t.Notes, "no other broker could lead a partition while its broker was down, because it has one replica")
+	}
+	if o.Uncompared > 0 {
+		t.Limits = append(t.Limits, Plural(o.Uncompared, "acknowledged record was", "acknowledged records were")+" not compared with later ones, because there were too many: --identity compares them")
+	}
+	if found.Unreadable != "" {
+		t.undecided = true
+		t.Limits = append(t.Limits, fmt.Sprintf("transaction %q could not be judged, because its records cannot be read any more: keep the records until the verdict", found.Unreadable))
+	}
+	if run.History.Incomplete && o.Produced {
+		t.undecided = true
+		t.Limits = append(t.Limits, "later records could not be judged, because too many earlier ones had failed")
+	}
+	t.summarize()
+	return t
+}
+
+// note adds a note that begins with a number, unless that is 0.
+func (t *Topic) note(n int, one, many, text string) {
+	if n > 0 {
+		t.Notes = append(t.Notes, Plural(n, one, many)+" "+text)
+	}
+}
+
+// Contents sums up the records of a topic. Topics with the same records have the same sum, in any order and with any timestamps.
+type Contents struct{ Records, Sum uint64 }
+
+// Add adds a record. It never fails.
+func (c *Contents) Add(_ int32, _ *kmsg.RecordBatch, r *recordbatch.Record) error {
+	c.Records++
+	c.Sum += facts.HashContent(r)
+	return nil
+}
