@@ -158,8 +158,8 @@ func TestCommandUsageError(t *testing.T) {
 		{"serve", []string{"serve"}, `unknown command "serve": fencepost serves without a command`, tryHelp},
 		{"--ready for a program", []string{"--exit-on-eof", "--", "true"}, `--ready and --exit-on-eof are for a broker without a program`, tryHelp},
 		{"a program without --", []string{"true"}, `unknown command "true"; to run a program, put -- before it: fencepost -- true`, tryHelp},
-		{"an unknown expectation", []string{"--expect", "the best"}, `invalid --expect "the best": want exactly-once or nothing`, tryHelp},
-		{"an unknown identity", []string{"--identity", "name"}, `identity "name": want .*key, value or header=NAME`, tryHelp},
+		{"an unknown expectation", []string{"--expect", "the best"}, `invalid --expect "the best": want exactly-once, at-least-once or nothing`, tryHelp},
+		{"an unknown identity", []string{"--identity", "name"}, `identity "name": want .*key, value, header=NAME or field=PATH.*`, tryHelp},
 		{"a bad size", []string{"--memory", "much"}, `invalid --memory "much": want a size such as 512MiB or 2GB`, tryHelp},
 		{"an unknown level", []string{"--log-level", "all"}, `invalid --log-level "all": want debug, info, warn or error`, tryHelp},
 	} {
