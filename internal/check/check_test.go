@@ -152,6 +152,7 @@ var groupExamples = []example{
 	{"a restart writes other output", "doubt 10 read_again", func(s *story) { restart(s, "k=a", "k=b") }},
 	{"a restart, and the output has an identity", "", func(s *story) { s.identity = true; restart(s, "k=a", "l=b") }},
 	{"a restart, and the output has a count", "", func(s *story) { restart(s, "a", "b"); s.expect(2) }},
+	{"the same while the group has a lag", "doubt 10 read_again", func(s *story) { restart(s, "a", "b"); s.expect(2); s.in.End++ }},
 	{"a reset to the end", "80 skipped", func(s *story) { jump(s, facts.OutOfRange, 0) }},
 	{"a reset to what retention has left", "doubt 80 passed", func(s *story) { jump(s, facts.OutOfRange, 90) }},
 	{"a restart without a committed offset", "80 skipped", func(s *story) { jump(s, facts.OffsetRead, -1) }},
@@ -164,6 +165,7 @@ var groupExamples = []example{
 }
 
 func restart(s *story, outputs ...string) {
+	s.in.End = 10
 	for _, output := range outputs {
 		s.group(facts.Joined, 0, 0)
 		s.group(facts.Sent, 0, 10)

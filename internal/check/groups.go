@@ -182,7 +182,7 @@ func (c *checker) follow(r *reader, e, joined *facts.GroupEvent) {
 
 func (c *checker) sent(r *reader, e, joined *facts.GroupEvent) {
 	span := facts.Span{From: e.From, To: e.To}
-	if r.start < 0 {
+	if r.start < 0 || e.From < r.start && len(r.sent) == 0 {
 		r.start = e.From
 	}
 	r.jumpTo(e.From)

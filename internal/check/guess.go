@@ -65,8 +65,8 @@ func (c *topicChecker) reason(x Intent, b *Send) (Reason, string) {
 	if same { // the application sets the timestamps itself
 		apart = e.Arrived.Sub(x[0].First().Arrived)
 	}
-	resetBy, reset := c.Reset[d.Connection]
-	behind := a.Copies[len(a.Copies)-1].batch.behind
+	last := a.Copies[len(a.Copies)-1].batch
+	resetBy, reset := c.Reset[last.Connection]
 	switch {
 	case a.Txn != nil: // the commit was late, and the producer did not simply go on
 		if Late(outcome) && e.Arrived.After(outcome.Arrived) && e.Arrived.Sub(outcome.Responded) < 2*AppTimeout && (a.Txn.disowned || d.TxnID != e.TxnID) {
@@ -77,10 +77,10 @@ func (c *topicChecker) reason(x Intent, b *Send) (Reason, string) {
 	case d.Request == e.Request:
 	case Late(outcome) && d.ID < 0 && (elsewhere || e.Arrived.Sub(d.Arrived) >= ClientTimeout) && (same || elsewhere && e.Arrived.Before(outcome.Responded)):
 		return ReasonLate, outcome.Rule
-	case same && elsewhere && reset:
+	case same && reset && last.Connection != e.Connection:
 		return ReasonReset, resetBy
-	case behind != nil:
-		return ReasonBehind, behind.Rule
+	case last.behind != nil:
+		return ReasonBehind, last.behind.Rule
 	default:
 		if r := c.replayBetween(d, e); r != nil {
 			return ReasonReplay, r.rule

@@ -69,30 +69,40 @@ func (t *Topic) overrule(kinds ...string) {
 	})
 }
 
-// checkOutputs clears the doubts about input if the truth covers every other topic that was written.
+// checkOutputs clears the doubts about input if the truth covers every other topic that was written. While a group has a lag, the right
+// number does not clear a replay, because duplicates may take the place of the output that is still to come.
 func (c *checker) checkOutputs(counted map[facts.Topic]bool) {
-	var written, uncounted, unidentified int
+	var written, uncounted, unidentified, unknown int
 	tally := func(name facts.Topic, n int) {
-		if c.log.Visible[name] == 0 && !counted[name] {
+		if visible, produced := c.log.Visible[name]; !produced || visible == 0 && !counted[name] {
 			return
 		}
+		t := c.result.Topics[name]
+		identified := t != nil && t.identified && !t.anonymous
 		if written += n; !counted[name] {
 			uncounted += n
-			if t := c.result.Topics[name]; t == nil || !t.identified || t.anonymous {
-				unidentified += n
-			}
+		}
+		if !identified {
+			unidentified += n
+		}
+		if !identified && !counted[name] {
+			unknown += n
 		}
 	}
 	for name := range c.log.Visible {
 		tally(name, 1)
 	}
-	for name, t := range c.result.Topics {
+	lag := map[facts.Topic]int{}
+	for _, g := range c.result.Groups {
+		lag[g.Topic] += g.Lag
+	}
+	for name, n := range lag {
 		tally(name, -1)
-		if written > 0 && unidentified == 0 {
-			delete(t.Doubts, DoubtReadAgain)
+		if written > 0 && (unidentified == 0 || unknown == 0 && n == 0) {
+			delete(c.topic(name).Doubts, DoubtReadAgain)
 		}
 		if written > 0 && uncounted == 0 {
-			delete(t.Doubts, DoubtPassed)
+			delete(c.topic(name).Doubts, DoubtPassed)
 		}
 		tally(name, 1)
 	}

@@ -105,7 +105,7 @@ type fetched struct {
 	wire.TopicPartition
 	ledger   *ledger
 	reader   *reader // may be nil
-	response *kmsg.FetchResponseTopicPartition
+	response *kmsg.FetchResponseTopicPartition // nil if only the position is known
 	facts.Span
 }
 
@@ -118,8 +118,11 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 	}
 	var all []fetched
 	j.withLock(func() { all = j.findFetchedLocked(r, fetch, resp) })
-	if len(all) == 0 || r.responded.Sub(r.at) >= check.ClientTimeout && (ctx.Err() != nil || conn.HasClosed()) {
+	if len(all) == 0 {
 		return
+	}
+	if r.responded.Sub(r.at) >= check.ClientTimeout && (ctx.Err() != nil || conn.HasClosed()) {
+		all = slices.DeleteFunc(all, func(f fetched) bool { return f.response != nil })
 	}
 	for i := range all {
 		switch f := &all[i]; {
@@ -145,19 +148,6 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 // is nil if the client does not get it.
 func (j *Journal) findFetchedLocked(r *request, fetch *kmsg.FetchRequest, resp *kmsg.FetchResponse) (all []fetched) {
 	c, id := &j.consumers, r.req.Conn.ID
-	silent := map[wire.TopicPartition]bool{} // a fetch session leaves out partitions without news
-	for i := range fetch.Topics {
-		for k := range fetch.Topics[i].Partitions {
-			p := &fetch.Topics[i].Partitions[k]
-			tp := wire.TopicPartition{Topic: fetch.Topics[i].Topic, Partition: p.Partition}
-			if c.moved(r.req, tp, p.FetchOffset); fetch.SessionEpoch > 0 {
-				silent[tp] = true
-			}
-		}
-	}
-	if resp == nil {
-		return nil
-	}
 	add := func(tp wire.TopicPartition, response *kmsg.FetchResponseTopicPartition) {
 		at := c.positions[onConnection{id, tp}]
 		if at == nil || at.reader == nil && (j.logs[tp.Topic] == nil || fetch.IsolationLevel != 0) {
@@ -166,6 +156,22 @@ func (j *Journal) findFetchedLocked(r *request, fetch *kmsg.FetchRequest, resp *
 		if l := j.ledgerLocked(tp.Topic, tp.Partition); l != nil && (at.reader != nil || len(l.open)+len(l.Aborted) > 0) {
 			all = append(all, fetched{tp, l, at.reader, response, facts.Span{From: at.offset, To: at.offset}})
 		}
+	}
+	silent := map[wire.TopicPartition]bool{} // a fetch session leaves out partitions without news
+	for i := range fetch.Topics {
+		for k := range fetch.Topics[i].Partitions {
+			p := &fetch.Topics[i].Partitions[k]
+			tp := wire.TopicPartition{Topic: fetch.Topics[i].Topic, Partition: p.Partition}
+			if c.moved(r.req, tp, p.FetchOffset); fetch.SessionEpoch > 0 {
+				silent[tp] = true
+			}
+			if reader := c.positions[onConnection{id, tp}].reader; reader != nil && reader.next < 0 {
+				add(tp, nil) // the group begins here, whatever becomes of the request
+			}
+		}
+	}
+	if resp == nil {
+		return all
 	}
 	for i := range resp.Topics {
 		for k := range resp.Topics[i].Partitions {

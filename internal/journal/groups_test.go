@@ -118,6 +118,16 @@ group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
 		}, `
 orders is exactly once: 1 record in 1 batch
 group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 10`},
+		{"the first fetch is lost", "disconnect before fetch", verdict.Query{Topics: []string{"a"}}, func(s *setup, p *peer) {
+			p.join("billing")
+			p.fetchInput(0)
+			p = s.peer("service")
+			p.fetchInput(10)
+			p.commitInput("billing", 10)
+		}, `
+a is exactly once unless a consumer group skipped input by mistake (decided by --records for its output): it was only read
+  doubt  10 records were never sent to group "billing", which went past them: after a seek, or after retention had removed them
+group "billing" consumed 0 records of a: 0 read again, 10 skipped, lag 0`},
 		{"three consumers with one client id", "", verdict.Query{}, func(s *setup, p *peer) {
 			other := s.peer("service")
 			p.join("billing")
