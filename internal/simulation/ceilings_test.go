@@ -30,8 +30,8 @@ const fullRun = 20_000
 var ceilings = map[string]int{
 	silentPass: 20, falseFinding: 5, falseAlarm: 30, guessWithIdentity: 0, doubtWithIdentity: 0,
 
-	falseGuess: 100, wrongKind: 20, wrongKindOfEqual: 100, wrongOffset: 5, noCause: 20, incomplete: 100, staysPending: 20,
-	earlyPass: 20, earlyFinding: 5, spansEras: 100, leavesNoTrace: 200,
+	falseGuess: 10, wrongKind: 30, wrongKindOfEqual: 80, wrongOffset: 2, noCause: 30, incomplete: 200, staysPending: 2,
+	earlyPass: 5, earlyFinding: 5, spansEras: 15, leavesNoTrace: 1000,
 }
 
 // ceiling returns how many of so many histories may have a problem. A short run gets twice its share and

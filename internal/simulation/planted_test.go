@@ -30,6 +30,7 @@ type bug struct {
 	result   func(*world, kmsg.Response)            // changes what the broker returns
 	crash    func(*wire.Server, int32, wire.Firing) // replaces the crash of a broker
 	rule     func(*fault.Rule)                      // changes a rule before it is added
+	setUp    func(*world)                           // changes the brokers before clients start
 	keeps    bool                                   // requests that a rule holds are not released
 
 	replies sync.Map // by request, before they were changed
@@ -66,11 +67,17 @@ func TestPlantedBugs(t *testing.T) {
 			_, ok := r.Body.(*kmsg.ProduceRequest)
 			return ok && produced.Add(1)%5 == 0
 		}},
-		{name: "a commit is an abort", plans: drawTransactionPlan, reply: func(req *wire.Request, _ *wire.Reply) {
-			if end, ok := req.Body.(*kmsg.EndTxnRequest); ok {
-				end.Commit = false
+		{name: "a commit is an abort", plans: drawTransactionPlan, setUp: func(w *world) {
+			w.Broker.OnMarker(func(topic string, partition int32, offset, producerID int64, _ bool) {
+				w.Journal.Marker(topic, partition, offset, producerID, false)
+			})
+		}},
+		{name: "doubts are dropped", plans: drawTransactionPlan, report: func(r *verdict.Report) {
+			for i := range r.Topics {
+				r.Topics[i].Doubts = nil
 			}
 		}},
+		{name: "fetches are missed", plans: drawConsumerPlan, misses: func(r *wire.Request) bool { return r.Body.Key() == int16(kmsg.Fetch) }},
 		{name: "a finding is dropped", report: func(r *verdict.Report) {
 			for i := range r.Topics {
 				if f := r.Topics[i].Findings; len(f) > 1 {

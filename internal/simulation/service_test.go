@@ -39,7 +39,7 @@ func TestServices(t *testing.T) {
 		})
 	}
 	t.Logf("%d of %d programs with duplicates passed without a doubt", missed, duplicated)
-	if duplicated == 0 || *enforce && 100*missed > maxMissed*duplicated {
+	if duplicated == 0 || 100*missed > maxMissed*duplicated {
 		t.Errorf("want less than %d %%", maxMissed)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -21,9 +21,8 @@ import (
 )
 
 var (
-	show     = flag.String("show", "", "also print histories with the exceptions whose names contain this text")
+	show     = flag.String("show", "", "also print histories with the exceptions whose names match this regular expression")
 	examples = flag.Int("examples", 2, "number of histories that are printed for each problem")
-	enforce  = flag.Bool("ceilings", false, "fail if an exception exceeds its ceiling")
 )
 
 // usualHistories take some seconds.
@@ -81,10 +80,9 @@ func playAll(t *testing.T, histories int, draw func(seed uint64) plan) {
 	t.Log(total.table(histories))
 	for _, name := range slices.Sorted(maps.Keys(total.problems)) {
 		all := total.problems[name]
-		_, excepted := ceilings[name]
-		if limit := ceiling(name, histories); len(all) > limit && (*enforce || !excepted) {
+		if limit := ceiling(name, histories); len(all) > limit {
 			t.Errorf("%s: %d histories, want at most %d", name, len(all), limit)
-		} else if *show == "" || !strings.Contains(name, *show) {
+		} else if *show == "" || !regexp.MustCompile(*show).MatchString(name) {
 			continue
 		}
 		slices.SortFunc(all, func(a, b *result) int { return int(a.plan.seed - b.plan.seed) })

@@ -111,6 +111,9 @@ func newWorld(t *testing.T, p plan, b *bug) *world {
 		BeforeJournal: func(journal wire.Handler) wire.Handler { return w.truth.watchResponses(b.above(journal, sessions)) },
 	})
 	w.Faults.Cluster = w
+	if b != nil && b.setUp != nil {
+		b.setUp(w)
+	}
 	if err := errors.Join(w.createTopic(simtest.Topic), w.createTopic(inputTopic)); err != nil {
 		t.Fatal(err)
 	}
