@@ -32,6 +32,7 @@ var allowedImports = map[string][]string{
 	"internal/certificate": nil,
 	"internal/sasl":        nil,
 	"internal/log":         {"internal/recordbatch"},
+	"internal/compaction":  {"internal/recordbatch"},
 	"internal/identity":    {"internal/recordbatch"},
 	"internal/config":      {"internal/recordbatch"},
 
@@ -40,7 +41,7 @@ var allowedImports = map[string][]string{
 	"internal/wire": {"internal/recordbatch", "internal/sasl"},
 
 	// The broker does not know about faults or the journal.
-	"internal/broker": {"internal/cluster", "internal/wire", "internal/sasl", "internal/recordbatch", "internal/producer", "internal/log", "internal/txn", "internal/group", "internal/config"},
+	"internal/broker": {"internal/cluster", "internal/compaction", "internal/wire", "internal/sasl", "internal/recordbatch", "internal/producer", "internal/log", "internal/txn", "internal/group", "internal/config"},
 
 	// These packages see requests and responses, but no topics and partitions of the
 	// broker. So they would also work in front of another cluster. Of producer they use

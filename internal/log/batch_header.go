@@ -20,8 +20,12 @@ func (h batchHeader) lastOffsetDelta() int32 {
 	return int32(binary.BigEndian.Uint32(h[recordbatch.LastOffsetDeltaOffset:]))
 }
 
-func (h batchHeader) lastOffset() int64 {
-	return int64(binary.BigEndian.Uint64(h)) + int64(h.lastOffsetDelta())
+func (h batchHeader) baseOffset() int64 { return int64(binary.BigEndian.Uint64(h)) }
+
+func (h batchHeader) lastOffset() int64 { return h.baseOffset() + int64(h.lastOffsetDelta()) }
+
+func (h batchHeader) leaderEpoch() int32 {
+	return int32(binary.BigEndian.Uint32(h[recordbatch.PartitionLeaderEpochOffset:]))
 }
 
 func (h batchHeader) maxTimestamp() int64 {

@@ -1,7 +1,7 @@
 // Package log stores the record batches of one partition in memory.
 //
-// Every offset from Start up to, but not including, End is in exactly one batch. Start and End
-// never decrease. Bytes that a reader has received never change.
+// Every offset from Start up to, but not including, End is in exactly one batch, unless Replace has
+// left gaps. Only Truncate lowers Start and End. Bytes that a reader has received never change.
 //
 // The caller validates the batches and holds a lock during each call. The package reads only
 // batch headers, and knows neither producers nor time nor Kafka's error codes.
@@ -28,7 +28,7 @@ type Log struct {
 	memory        int64     // memory usage of segments
 
 	maxTimestamp       int64 // undefined while end is 0
-	maxTimestampOffset int64
+	maxTimestampOffset int64 // UnknownOffset after Truncate and Replace
 
 	recycling bool // see SetRecycling
 	pool      []segment
@@ -120,7 +120,8 @@ func (l *Log) MemoryUsage() int64 {
 
 // MaxTimestamp returns the greatest timestamp ever appended and the offset of the first record
 // that has it. As in Kafka, trimming does not change it, so the offset may be below Start. ok is
-// false if the log never had a record.
+// false if the log never had a record. After Truncate and Replace it is the greatest timestamp
+// that remains, and the offset may be UnknownOffset.
 func (l *Log) MaxTimestamp() (timestamp, offset int64, ok bool) {
 	return l.maxTimestamp, l.maxTimestampOffset, l.end > 0
 }
@@ -152,7 +153,7 @@ func (l *Log) trimTo(offset int64) {
 // removeSegments removes the segments that end before start.
 func (l *Log) removeSegments() {
 	n := 0
-	for n < len(l.segments) && l.segmentEnd(n) <= l.start {
+	for n < len(l.segments) && l.segments[n].end <= l.start {
 		l.stored -= int64(len(l.segments[n].buf))
 		l.memory -= l.segments[n].memoryUsage()
 		l.recycle(l.segments[n])
@@ -165,15 +166,8 @@ func (l *Log) removeSegments() {
 	l.segments = slices.Delete(l.segments, 0, n)
 }
 
-// segmentEnd returns the offset after the last record of segment i.
-func (l *Log) segmentEnd(i int) int64 {
-	if i+1 < len(l.segments) {
-		return l.segments[i+1].baseOffset()
-	}
-	return l.end
-}
-
-// Read returns up to maxBytes bytes, beginning with the batch that contains offset. As in Kafka,
+// Read returns up to maxBytes bytes, beginning with the batch that contains offset, or with the
+// next one if offset is in a gap. As in Kafka,
 // the first batch is complete even if it is larger, and the last one may be cut off. Read stops
 // at the end of a segment, so the caller has to read again from there. At End, it returns nil;
 // an offset below Start or above End is ErrOutOfRange.
@@ -192,7 +186,7 @@ func (l *Log) Read(offset int64, maxBytes int) ([]byte, error) {
 	return s.bytes(pos, max(first, min(maxBytes, len(s.buf)-pos))), nil
 }
 
-// Batch returns the batch that contains offset, or nil if offset is outside the log. The same
+// Batch returns the first batch that Read would return, or nil if offset is outside the log. The same
 // rules apply to the bytes as for Read.
 func (l *Log) Batch(offset int64) []byte {
 	if offset < l.start {
@@ -205,14 +199,19 @@ func (l *Log) Batch(offset int64) []byte {
 	return l.segments[i].batch(pos)
 }
 
-// locate returns the segment and the position of the batch that contains offset, which must not
-// be below start. The segment is -1 if offset is end or higher.
+// locate returns the segment and the position of the first batch that ends after offset. The
+// segment is -1 if there is none.
 func (l *Log) locate(offset int64) (segment, position int) {
-	if offset >= l.end {
+	i := l.segmentAt(offset)
+	if i == len(l.segments) {
 		return -1, 0
 	}
-	i := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].baseOffset() > offset }) - 1
 	return i, l.segments[i].find(offset)
+}
+
+// segmentAt returns the index of the first segment that ends after offset, or the number of segments.
+func (l *Log) segmentAt(offset int64) int {
+	return sort.Search(len(l.segments), func(i int) bool { return l.segments[i].end > offset })
 }
 
 // FirstBatchSince returns the first batch whose max timestamp is at least timestamp, in

@@ -1,10 +1,6 @@
 package log
 
-import (
-	"sort"
-
-	"github.com/fencepostmq/fencepost/internal/recordbatch"
-)
+import "github.com/fencepostmq/fencepost/internal/recordbatch"
 
 // maxCopied is how many bytes ReadRange takes from recycled segments, 1 MiB, because it has to
 // copy them. A single larger batch is still read.
@@ -64,7 +60,7 @@ func (l *Log) ReadRange(offset, end int64, maxBytes int) (c Chunks, err error) {
 		return c, err
 	}
 	left := maxBytes - len(c.First)
-	next := sort.Search(len(l.segments), func(i int) bool { return l.segments[i].baseOffset() > offset })
+	next := l.segmentAt(offset) + 1
 	c.RetainedBytes = l.segments[next-1].retainedBytes(len(c.First))
 	for ; next < len(l.segments) && left > 0; next++ {
 		s := &l.segments[next]

@@ -14,6 +14,7 @@ type segment struct {
 	buf          []byte
 	index        []indexEntry // ordered by offset and position
 	spacing      int          // minimum distance of two index entries in bytes
+	end          int64        // offset after the last batch
 	maxTimestamp int64        // of all batches
 	recyclable   bool         // buf may be reused after a trim
 	owned        bool         // buf is the memory of a single batch, see Log.AppendOwned
@@ -42,9 +43,6 @@ func newOwnedSegment(batch []byte) segment {
 	return segment{buf: batch[:0:len(batch)], index: make([]indexEntry, 0, 1), spacing: len(batch), maxTimestamp: math.MinInt64, owned: true}
 }
 
-// baseOffset returns the offset of the first record. The segment must not be empty.
-func (s *segment) baseOffset() int64 { return s.index[0].offset }
-
 // free returns how many more bytes fit.
 func (s *segment) free() int { return cap(s.buf) - len(s.buf) }
 
@@ -63,6 +61,7 @@ func (s *segment) append(batch []byte, baseOffset int64, leaderEpoch int32) {
 	}
 	h := batchHeader(s.buf[pos:])
 	h.setPosition(baseOffset, leaderEpoch)
+	s.end = h.lastOffset() + 1
 	if n := len(s.index); n == 0 || pos-s.index[n-1].position >= s.spacing {
 		s.index = append(s.index, indexEntry{offset: baseOffset, position: pos, maxTimestamp: math.MinInt64})
 	}
@@ -71,10 +70,10 @@ func (s *segment) append(batch []byte, baseOffset int64, leaderEpoch int32) {
 	s.maxTimestamp = max(s.maxTimestamp, last.maxTimestamp)
 }
 
-// find returns the position of the batch that contains offset. The segment must contain it.
+// find returns the position of the first batch that ends after offset. The segment must have one.
 func (s *segment) find(offset int64) int {
 	next := sort.Search(len(s.index), func(i int) bool { return s.index[i].offset > offset })
-	pos := s.index[next-1].position
+	pos := s.index[max(next-1, 0)].position
 	for h := batchHeader(s.buf[pos:]); h.lastOffset() < offset; h = batchHeader(s.buf[pos:]) {
 		pos += h.size()
 	}

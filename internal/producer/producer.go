@@ -70,6 +70,7 @@ type Table struct {
 	policy    Policy
 	producers map[int64]*state // by producer ID
 	positions Positions        // of producers that are not known yet
+	expired   map[int64]bool   // producers that Expire has removed
 }
 
 // Positions has the epoch and the next sequence of producers by their id.
@@ -111,7 +112,7 @@ func New(p Policy) *Table {
 // Check decides about a batch, by the first rule that applies:
 //
 //  1. An unknown producer begins at sequence 0 or at its position from Continue, else the batch is OutOfOrder.
-//     With Accept, it may begin at any sequence.
+//     With Accept, or after Expire, it may begin at any sequence.
 //  2. A batch with an older epoch is Fenced, even if it is a retry.
 //  3. A newer epoch begins at sequence 0, else the batch is OutOfOrder.
 //  4. In the same epoch, a batch is a Duplicate if a remembered batch has the same first and
@@ -122,7 +123,7 @@ func New(p Policy) *Table {
 func (t *Table) Check(b Batch) Outcome {
 	expected := int32(0)
 	switch s := t.producers[b.ProducerID]; {
-	case s == nil && t.policy == Accept: // rule 1
+	case s == nil && (t.policy == Accept || t.expired[b.ProducerID]): // rule 1
 		expected = b.FirstSequence
 	case s == nil: // rule 1
 		if at, ok := t.positions[b.ProducerID]; ok && b.FirstSequence == at.next && b.Epoch == at.epoch {
@@ -164,6 +165,25 @@ func (t *Table) EndTxn(producerID int64, epoch int16) {
 	if s := t.producers[producerID]; s == nil || s.epoch != epoch {
 		t.producers[producerID] = &state{epoch: epoch}
 	}
+}
+
+// Expire removes a producer, as Kafka does after producer.id.expiration.ms. Its next batch is accepted, even if it is a retry or
+// has an older epoch.
+func (t *Table) Expire(id int64) {
+	if t.expired == nil {
+		t.expired = map[int64]bool{}
+	}
+	t.expired[id] = true
+	delete(t.producers, id)
+}
+
+// Clone returns a table that does not change with t.
+func (t *Table) Clone() *Table {
+	c := &Table{policy: t.policy, producers: make(map[int64]*state, len(t.producers)), positions: t.positions, expired: maps.Clone(t.expired)}
+	for id, s := range t.producers {
+		c.producers[id] = new(*s)
+	}
+	return c
 }
 
 // Has reports whether the table has a producer.

@@ -39,6 +39,7 @@ const (
 	appendTimeBit    = 0x08 // message.timestamp.type=LogAppendTime: all records have the batch's max timestamp
 	transactionalBit = 0x10
 	controlBit       = 0x20
+	deleteHorizonBit = 0x40 // the base timestamp is the time from which compaction removes tombstones (KIP-534)
 )
 
 // IsTransactional reports whether a batch with these attributes belongs to a transaction.

@@ -89,16 +89,26 @@ func (it *recordIterator) next() bool {
 	if n <= 0 || length < 0 || int(length) > len(it.rest)-n {
 		return it.fail("its length %d goes beyond the batch", length)
 	}
-	end := n + int(length)
+	end, before := n+int(length), it.record.Offset
 	if err := it.read(it.rest[n:end]); err != nil {
 		return it.fail("%w", err)
 	}
-	if it.record.Offset != it.batch.FirstOffset+int64(it.count) {
+	if !it.offsetFollows(before) {
 		return it.fail("its offset delta is %d", it.record.Offset-it.batch.FirstOffset)
 	}
 	it.rest = it.rest[end:]
 	it.count++
 	return true
+}
+
+// offsetFollows reports whether the offset of the current record is valid after that of the record before. Only a batch with
+// fewer records than offsets has gaps. Validate rejects it, so it is the result of compaction.
+func (it *recordIterator) offsetFollows(before int64) bool {
+	delta := it.record.Offset - it.batch.FirstOffset
+	if it.batch.NumRecords > it.batch.LastOffsetDelta {
+		return delta == int64(it.count)
+	}
+	return delta >= 0 && delta <= int64(it.batch.LastOffsetDelta) && (it.count == 0 || it.record.Offset > before)
 }
 
 func (it *recordIterator) fail(format string, args ...any) bool {
