@@ -6,11 +6,14 @@
 //
 //	go run ./bench            prints the table of docs/performance.md
 //	go run ./bench -short     takes a few seconds, to see whether everything works
+//	go run ./bench -against kfake    compares with kfake in place of the baseline
+//	go run ./bench -against FILE     compares with another build of Fencepost
 package main
 
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -40,6 +43,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	rounds := flags.Int("rounds", 9, "how often to measure each workload")
 	gateway := flags.Bool("gateway", false, "measure a gateway against a plain TCP relay, with Fencepost behind both")
 	short := flags.Bool("short", false, "one round with a fiftieth of the requests")
+	against := flags.String("against", "", "compare with kfake, or with the Fencepost in this file, in place of the baseline")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -52,10 +56,17 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	defer remove()
+	other, name, err := peer(ctx, *against, fencepost)
+	if err != nil {
+		return err
+	}
 
 	fmt.Fprintf(out, "%d rounds on %d cores, %s %s/%s\n\n", *rounds, runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 	all, compare := workloads, func(w workload) (ours, baseline sample, err error) {
-		return measureBoth(ctx, w, direct(fencepost), baselineServer)
+		return measureBoth(ctx, w, direct(fencepost), other)
+	}
+	if *gateway && *against != "" {
+		return errors.New("-gateway and -against exclude each other")
 	}
 	if *gateway {
 		all, compare = gatewayWorkloads, func(w workload) (ours, baseline sample, err error) {
@@ -65,7 +76,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 			return measureBoth(ctx, w, viaGateway(fencepost), viaRelay(fencepost))
 		}
 	}
-	fmt.Fprintln(out, "| | Fencepost | baseline | ratio | goal |\n|---|---|---|---|---|")
+	fmt.Fprintf(out, "| | Fencepost | %s | ratio | goal |\n|---|---|---|---|---|\n", name)
 	for _, w := range all {
 		w.requests /= share
 		var ours, baseline []sample
@@ -77,6 +88,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 			ours, baseline = append(ours, s), append(baseline, b)
 		}
 		for _, m := range w.metrics {
+			if *against != "" {
+				m.goal = "" // the goals are about the baseline
+			}
 			m.print(out, w, ours, baseline)
 		}
 	}

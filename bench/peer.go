@@ -1,0 +1,50 @@
+//go:build unix
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// peer returns the server that Fencepost is compared with, and its name. against is the value of the flag.
+func peer(ctx context.Context, against string, fencepost []string) (start starter, name string, err error) {
+	switch against {
+	case "":
+		return baselineServer, "baseline", nil
+	case "kfake":
+		path := filepath.Join(filepath.Dir(fencepost[0]), "kfake")
+		return kfakeServer(path), against, buildKfake(ctx, path)
+	}
+	return direct(with([]string{against}, fencepost[1:]...)), filepath.Base(against), nil
+}
+
+func buildKfake(ctx context.Context, path string) error {
+	bench, err := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "github.com/fencepostmq/fencepost/bench").Output()
+	if err != nil {
+		return fmt.Errorf("go list: %w", err)
+	}
+	dir := filepath.Join(strings.TrimSpace(string(bench)), "kfake")
+	if out, err := exec.CommandContext(ctx, "go", "build", "-C", dir, "-o", path).CombinedOutput(); err != nil {
+		return fmt.Errorf("go build: %w\n%s", err, out)
+	}
+	return nil
+}
+
+// kfakeServer starts kfake with a topic.
+func kfakeServer(path string) starter {
+	return func(ctx context.Context, w workload) (*server, error) {
+		s, err := startProcess(ctx, path)
+		if err != nil {
+			return nil, err
+		}
+		if err := createTopic(ctx, s.address, w.retain); err != nil {
+			s.stop()
+			return nil, err
+		}
+		return s, nil
+	}
+}
