@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway"
@@ -60,6 +61,9 @@ func (b *Broker) crash(id int32, c Crash, cause wire.Firing) error {
 	}
 	b.journal.BrokerCrashed(cause.Rule)
 	b.server.CrashBroker(id, cause)
+	if m, ok := b.broker.(*broker.Broker); ok {
+		m.SetCrashed(id)
+	}
 	b.log.Info("broker crashed", zap.Int32("broker", id), zap.String("cause", cause.Rule))
 	o := b.beginOutageLocked(id)
 	if c.Detect > 0 {
@@ -90,7 +94,7 @@ func (b *Broker) StopBroker(id int) error {
 }
 
 // StartBroker starts a broker that was stopped or has crashed. It has the same address, and still knows
-// all records, groups, transactions and producers.
+// all records, groups, transactions and producers. Only a topic that sets unclean.leader.election.enable can lose records then.
 func (b *Broker) StartBroker(id int) error {
 	b.lifecycle.Lock()
 	defer b.lifecycle.Unlock()

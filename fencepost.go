@@ -117,6 +117,7 @@ func Run(options ...Option) (*Broker, error) {
 	b.journal = journal.New(handler, journal.Options{Seed: c.seed, Criteria: c.criteria, Ordered: c.ordered, Shared: b.gateway != nil, SeesMarkers: b.gateway == nil, RetryTimeout: c.settle, Finish: b.Finish})
 	if memory, ok := b.broker.(*broker.Broker); ok {
 		memory.OnMarker(b.journal.Marker)
+		memory.Observe(b.journal)
 	}
 	for topic, records := range c.expected {
 		b.journal.Expect(topic, records)
@@ -206,7 +207,7 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 		Journal: b.journal, Faults: b.faults, Seed: b.seed, Version: Version(), KafkaAddrs: b.Addrs(),
 		OnReset: b.Reset, OnScenario: b.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: b.passwordCheck(), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
-		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.Groups, Clients: b, Write: b.write, Log: log,
+		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: b.write, Log: log,
 	})
 	b.server.Observe = b.web.Observe
 	go func() {
@@ -446,6 +447,7 @@ func (b *Broker) Close() error {
 		b.server.Shutdown(ctx)
 		b.closePorts()
 		b.tls.close()
+		b.stopCompacting()
 		if b.gateway != nil {
 			b.journal.ReadLog(ctx)
 			b.gateway.Close()

@@ -45,8 +45,8 @@ func SweepSkip(patterns ...string) SweepOption {
 	return func(c *sweepConfig) { c.Skip = append(c.Skip, patterns...) }
 }
 
-// SweepAll adds the cells that the command has beyond SweepCells: an outage of three seconds, and faults on
-// OffsetCommit and EndTxn with one broker. They are not the default, because a test that gives up in them fails its t.
+// SweepAll adds the cells that the command has beyond SweepCells: an outage of three seconds, a batch that is lost with
+// its leader, and faults on OffsetCommit and EndTxn with one broker. They are not the default, because a test that gives up in them fails its t.
 func SweepAll() SweepOption {
 	return func(c *sweepConfig) { c.all = true }
 }

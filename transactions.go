@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
+	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,6 +23,9 @@ func (b *Broker) Transactions(ctx context.Context) (all []Transaction, err error
 // AbortTransaction aborts the open transaction of a transactional id, as if it had timed out. Its producer
 // cannot commit it any more. It returns an error if there is no such transaction.
 func (b *Broker) AbortTransaction(ctx context.Context, transactionalID string) error {
+	if m, ok := b.broker.(*broker.Broker); ok && m.ExpireTransaction(transactionalID) {
+		return nil
+	}
 	return b.withClient(ctx, func(ctx context.Context, client *kgo.Client) error {
 		return admin.AbortTransaction(ctx, client, transactionalID)
 	})

@@ -69,7 +69,8 @@ type sweepAccess = sweep.Access
 func (b *Broker) newSweepAccess() sweepAccess {
 	return sweep.NewAccess(sweep.Internals{
 		Upstream: b.gateway != nil, Trace: b.trace, Criteria: b.journal.Criteria, ReadBack: b.journal.ReadBack, Write: b.write, WithClient: b.withClient,
-		Attached: b.tests.inSweep,
+		Attached:          b.tests.inSweep,
+		DisableCompaction: b.disableCompaction,
 		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
 			err := b.broker.CreateTopic(name, partitions, configs)
 			if err != nil && slices.ContainsFunc(b.topics(), func(t web.Topic) bool { return t.Name == name }) {

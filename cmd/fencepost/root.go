@@ -72,7 +72,7 @@ If the report is good but the program fails, the exit code is the program's.`,
 	cmd.Version = fencepost.Version()
 	cmd.SetVersionTemplate(thisVersion().String())
 	cmd.AddCommand(newDemo(), newSweep(), newExplain(), newFaults(), newVerdict(), newEvents(), newRecords(), newBrokers(), newLeader(), newRebalance(),
-		newGroups(), newPositions(), newTransactions(), newWait(), newUsers(), newVersion())
+		newGroups(), newPositions(), newTransactions(), newWait(), newCompact(), newExpire(), newUsers(), newVersion())
 	addDeprecated(cmd)
 	return cmd
 }

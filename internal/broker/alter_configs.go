@@ -64,10 +64,10 @@ func (b *Broker) alterResource(node int32, r config.Resource, incremental bool, 
 	}
 	switch r.Type {
 	case kmsg.ConfigResourceTypeTopic:
-		b.topics[r.Name].settings.Store(b.configs.TopicSettings(values))
+		b.topics[r.Name].setSettings(b.configs.TopicSettings(values))
 	case kmsg.ConfigResourceTypeBroker: // it has the defaults of topics
 		for name, t := range b.topics {
-			t.settings.Store(b.configs.TopicSettings(b.configs.Values(config.Topic(name))))
+			t.setSettings(b.configs.TopicSettings(b.configs.Values(config.Topic(name))))
 		}
 	}
 	return nil

@@ -60,6 +60,7 @@ type Broker struct {
 	options        Options
 	clusterID      string
 	memory         memory
+	cleaners       *cleaners
 	txns           *transactions
 	groups         *group.Coordinator
 	quotas         quotas
@@ -72,6 +73,7 @@ type Broker struct {
 	// mu guards the fields below. Partitions may be locked while it is held.
 	mu             sync.RWMutex
 	alive          cluster.Set
+	crashed        cluster.Set   // alive for the cluster, but not reachable
 	leadersChanged chan struct{} // closed and replaced when leaders change
 	random         *rand.Rand
 	topics         map[string]*topic
@@ -104,6 +106,7 @@ func New(o Options) *Broker {
 	b.nextProducerID.Store(firstProducerID)
 	b.configs = config.NewStore(cluster.FirstNode, staticConfigs(o))
 	b.memory.reclaim = b.reclaim
+	b.cleaners = newCleaners(o.Log)
 	b.groups = group.New(newMemberIDs(o.Seed))
 	b.txns = newTransactions(b.newProducerID, b.groups, &b.memory, o.Log)
 	id := b.uuidLocked()

@@ -106,7 +106,11 @@ func (b *Broker) describeTopic(name string, first, limit int) (resp kmsg.Describ
 		p.Replicas, p.ISR, p.OfflineReplicas = lead.Replicas, lead.ISR, lead.Offline(alive)
 		p.EligibleLeaderReplicas, p.LastKnownELR = []int32{}, []int32{} // the Java client fails on null
 		if lead.Leader == cluster.NoLeader {
-			p.EligibleLeaderReplicas, p.LastKnownELR = lead.Replicas, lead.Replicas
+			eligible := lead.Replicas
+			if t.unclean() != cluster.UncleanUnset {
+				eligible = (^lead.Behind).Filter(eligible)
+			}
+			p.EligibleLeaderReplicas, p.LastKnownELR = eligible, eligible
 		}
 		resp.Partitions = append(resp.Partitions, p)
 	}

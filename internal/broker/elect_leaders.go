@@ -2,6 +2,7 @@ package broker
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -14,8 +15,8 @@ import (
 // Behavior:
 //   - A preferred election makes the first replica the leader. If it is down, the result is
 //     PREFERRED_LEADER_NOT_AVAILABLE.
-//   - An unclean election is never needed: every living replica is complete, and leads at once. If all
-//     replicas are down, the result is ELIGIBLE_LEADERS_NOT_AVAILABLE.
+//   - An unclean election makes the first living replica the leader of an offline partition, see
+//     unclean_election.go. If all replicas are down, the result is ELIGIBLE_LEADERS_NOT_AVAILABLE.
 //   - A null list of topics means all that need an election. As in Kafka, a topic that needs none is
 //     listed without partitions.
 //
@@ -75,11 +76,13 @@ func (b *Broker) elect(t *topic, n int32, kind int8) *apiError {
 	lead := p.lead.Load()
 	preferred := lead.Replicas[0]
 	switch {
+	case kind == uncleanElection && b.electUnclean(t, n):
+		return nil
 	case kind == uncleanElection && lead.Leader == cluster.NoLeader:
 		return errorf(kerr.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available.")
 	case kind == uncleanElection || lead.Leader == preferred:
 		return errElectionNotNeeded
-	case !b.living().Has(preferred):
+	case !slices.Contains(lead.ISR, preferred):
 		return errorf(kerr.PreferredLeaderNotAvailable, "The preferred leader was not available.")
 	}
 	if err := b.MoveLeader(t.name, n, preferred); err != nil {

@@ -67,7 +67,7 @@ func (f *fetchRead) readPartition(t *fetchTarget, resp *kmsg.FetchResponseTopicP
 	}
 	maxBytes := int(t.request.PartitionMaxBytes)
 	limit := min(maxBytes, f.left)
-	v := t.partition.read(t.request.FetchOffset, limit, f.request.IsolationLevel)
+	v := t.partition.read(f.node, t.request.FetchOffset, limit, f.request.IsolationLevel)
 	epoch, epochEnd, known := v.epochs.End(t.request.LastFetchedEpoch, v.start, v.end)
 	switch last := t.request.LastFetchedEpoch; {
 	case v.err == errDeleted && f.request.Version >= 13:

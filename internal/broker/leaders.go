@@ -27,19 +27,34 @@ func (b *Broker) living() cluster.Set {
 	return b.alive
 }
 
+// SetCrashed tells the cluster that a broker cannot be reached, before SetAlive lets the others take over.
+func (b *Broker) SetCrashed(id int32) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.crashed = b.crashed.With(id)
+}
+
+// isReachable reports whether other brokers can reach a broker. id may be cluster.NoLeader.
+func (b *Broker) isReachable(id int32) bool {
+	b.mu.RLock()
+	defer b.mu.RUnlock()
+	return (b.alive &^ b.crashed).Has(id)
+}
+
 // SetAlive tells the cluster that a broker went down or came back. moved is the number of partitions that
 // another broker leads now, without internal topics. stuck lists the topics with a partition that is offline,
-// because its only replica is down. The log and the state of groups, transactions and producers stay.
+// because its only replica is down. The log and the state of groups, transactions and producers stay, unless there
+// is an unclean election.
 func (b *Broker) SetAlive(id int32, alive bool) (moved int, stuck []string) {
 	b.changeLeaders(func() {
-		b.alive = b.alive.Without(id)
+		b.alive, b.crashed = b.alive.Without(id), b.crashed.Without(id)
 		if alive {
 			b.alive = b.alive.With(id)
 		}
 		for _, t := range b.topics {
 			isStuck := false
 			for _, p := range t.allPartitions() {
-				next := p.lead.Load().Update(b.alive)
+				next := p.lead.Load().Update(b.alive, t.unclean())
 				switch changed := p.setLead(next); {
 				case changed && next.Leader == cluster.NoLeader:
 					isStuck = isStuck || len(next.Replicas) == 1
@@ -52,7 +67,25 @@ func (b *Broker) SetAlive(id int32, alive bool) (moved int, stuck []string) {
 			}
 		}
 	})
+	for _, t := range b.sortedTopics() {
+		for n := range t.allPartitions() {
+			if t.unclean() == cluster.UncleanEnabled {
+				b.electUnclean(t, int32(n))
+			}
+		}
+	}
 	return moved, stuck
+}
+
+// unclean returns whether the topic allows unclean elections. Internal topics have no records to lose.
+func (t *topic) unclean() cluster.Unclean {
+	switch enable := t.settings.Load().UncleanElection; {
+	case enable == nil || isInternal(t.name):
+		return cluster.UncleanUnset
+	case *enable:
+		return cluster.UncleanEnabled
+	}
+	return cluster.UncleanDisabled
 }
 
 // MoveLeader makes a living replica the leader of a partition. If to is 0, it takes the next living
@@ -71,6 +104,8 @@ func (b *Broker) MoveLeader(topic string, number, to int32) (err error) {
 		switch living := b.alive.Filter(lead.Replicas); {
 		case len(living) == 0:
 			err = fmt.Errorf("%s-%d is offline, because its replicas %v are down", topic, number, lead.Replicas)
+		case lead.Leader == cluster.NoLeader:
+			err = fmt.Errorf("%s-%d is offline, because its living replicas %v are not in sync", topic, number, living)
 		case to == 0 && next == lead.Leader:
 			err = fmt.Errorf("%s-%d has no other living replica: it has %v", topic, number, living)
 		case !slices.Contains(living, next):
@@ -106,6 +141,10 @@ func (p *partition) setLead(next *cluster.Partition) (moved bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	before := p.lead.Swap(next)
+	p.setBehindLocked(next.Behind)
+	if next.Leader != cluster.NoLeader {
+		p.txns.late = nil
+	}
 	if next.Epoch == before.Epoch {
 		return false
 	}

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"github.com/fencepostmq/fencepost/internal/log"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -129,8 +130,11 @@ func (p *partition) listOffset(timestamp int64, isolation int8, result *kmsg.Lis
 func (p *partition) findTimestamp(timestamp int64) (ts, offset int64, ok bool) {
 	p.mu.Lock()
 	if timestamp == maxTimestampOffset {
-		defer p.mu.Unlock()
-		return p.log.MaxTimestamp()
+		if ts, offset, ok = p.log.MaxTimestamp(); offset != log.UnknownOffset {
+			p.mu.Unlock()
+			return ts, offset, ok
+		}
+		timestamp = ts
 	}
 	batch, start := p.log.FirstBatchSince(timestamp), p.log.Start()
 	p.mu.Unlock() // decompressing batches takes time
@@ -140,7 +144,7 @@ func (p *partition) findTimestamp(timestamp int64) (ts, offset int64, ok bool) {
 		if offset >= 0 {
 			return ts, offset, true
 		}
-		// The matching records were before the log start offset.
+		// The matching records were before the log start offset, or compaction has removed them.
 		p.mu.Lock()
 		batch = p.log.Batch(next)
 		p.mu.Unlock()
@@ -153,11 +157,11 @@ func (p *partition) findTimestamp(timestamp int64) (ts, offset int64, ok bool) {
 func findInBatch(batch []byte, timestamp, start int64) (ts, offset, next int64) {
 	ts, offset = -1, -1
 	recordbatch.Scan(batch, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the batch was valid when it was written
-		next = r.Offset + 1
 		if offset < 0 && r.Timestamp >= timestamp && r.Offset >= start {
 			ts, offset = r.Timestamp, r.Offset
 		}
 		return nil
 	})
-	return ts, offset, next
+	h, _ := recordbatch.ParseHeader(batch)
+	return ts, offset, h.FirstOffset + int64(h.LastOffsetDelta) + 1
 }

@@ -17,8 +17,9 @@ import (
 
 // A partition is a log and the state of the producers that wrote to it.
 type partition struct {
-	topic  *topic
-	memory *memory // of the whole broker
+	topic    *topic
+	memory   *memory // of the whole broker
+	cleaners *cleaners
 
 	// lead can be read without a lock. It is replaced while mu is held, see setLead.
 	lead atomic.Pointer[cluster.Partition]
@@ -32,6 +33,8 @@ type partition struct {
 	waiting   map[chan struct{}]struct{} // fetches that wait for records
 	deleted   bool                       // with its topic: nothing is written any more
 	epochs    cluster.Epochs
+	behind    map[int32]*checkpoint // of the replicas in lead.Behind
+	cleaner   cleaner
 }
 
 // newPartitionsLocked returns n more partitions for a topic. replicas returns the brokers that have
@@ -43,11 +46,12 @@ func (b *Broker) newPartitionsLocked(t *topic, n int, replicas func(number int) 
 	}
 	all := make([]*partition, n)
 	for i := range all {
-		all[i] = &partition{topic: t, memory: &b.memory, producers: producer.New(b.options.UnknownProducer)}
+		all[i] = &partition{topic: t, memory: &b.memory, cleaners: b.cleaners, producers: producer.New(b.options.UnknownProducer)}
 		if before := b.deletedTopics[t.name]; first+i < len(before) {
 			all[i].producers.Continue(before[first+i])
 		}
 		all[i].lead.Store(cluster.NewPartition(replicas(first+i), b.alive))
+		all[i].catchUpLocked()
 	}
 	return all
 }
@@ -82,7 +86,10 @@ func (p *partition) tryAppend(req *wire.Request, batch *recordbatch.Batch, resul
 	}
 	switch outcome.Kind {
 	case producer.Accepted:
-		if err = p.reserveLocked(batch); err == nil {
+		if err = p.reserveLocked(batch); err == nil && req.Unreplicated && len(p.lead.Load().ISR) > 1 {
+			p.memory.release(int64(len(batch.Raw)))
+			result.BaseOffset, err = p.log.End(), errUnreplicated
+		} else if err == nil {
 			p.writeLocked(req, batch, sequence, result)
 		}
 	case producer.Duplicate:
@@ -139,6 +146,7 @@ func (p *partition) writeLocked(req *wire.Request, batch *recordbatch.Batch, seq
 			p.beginTxnLocked(batch.ProducerID, offset)
 		}
 	}
+	p.scheduleCompactionLocked()
 	p.wakeLocked()
 }
 
@@ -176,8 +184,8 @@ type readResult struct {
 
 var errDeleted = errors.New("the topic was deleted")
 
-// read reads records from an offset on, as far as the isolation level allows.
-func (p *partition) read(offset int64, maxBytes int, isolation int8) readResult {
+// read reads records from an offset on, as far as the isolation level allows and the broker has them.
+func (p *partition) read(node int32, offset int64, maxBytes int, isolation int8) readResult {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.deleted {
@@ -185,7 +193,16 @@ func (p *partition) read(offset int64, maxBytes int, isolation int8) readResult 
 	}
 	p.applyRetentionLocked()
 	r := readResult{start: p.log.Start(), end: p.log.End(), stable: p.stableLocked(), epochs: p.epochs}
-	r.records, r.err = p.log.ReadRange(offset, p.visibleEndLocked(isolation), maxBytes)
+	if c := p.behind[node]; c != nil { // a follower of an offline partition
+		r.start, r.end, r.stable, r.epochs = min(r.start, c.end), c.end, c.stable, c.epochs
+	}
+	visible := r.end
+	if isolation == readCommitted {
+		visible = r.stable
+	}
+	if r.records, r.err = p.log.ReadRange(offset, visible, maxBytes); offset > r.end {
+		r.err = log.ErrOutOfRange
+	}
 	if isolation == readCommitted {
 		r.aborted, r.beyondStable = p.abortedLocked(offset, r.abortedUntil()), offset > r.stable && p.baseOffsetLocked(offset) > r.stable
 	}
@@ -227,6 +244,8 @@ func (p *partition) delete() (next producer.Positions) {
 		p.memory.release(p.log.Size())
 		p.memory.releaseProducers(p.producers.Len())
 		p.log, p.producers, p.txns = log.Log{}, producer.New(producer.Reject), partitionTxns{}
+		p.behind = nil
+		p.cancelCompactionLocked()
 	}
 	p.wakeLocked()
 	return next

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/compaction"
 	"github.com/fencepostmq/fencepost/internal/log"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
@@ -20,19 +21,16 @@ type partitionTxns struct {
 	open    map[int64]int64     // first offset of the open transaction
 	markers map[int64]txnMarker // newest marker
 	aborted []abortedTxn        // in the order of their markers
+	late    []lateMarker
 }
 
 type txnMarker struct{ offset, timestamp int64 }
 
-type abortedTxn struct {
-	producerID  int64
-	first, last int64 // offsets of its first record and of its marker
-}
+type abortedTxn = compaction.Aborted
 
 // endTxn writes the marker that ends a transaction. The marker may exceed the memory limit:
 // without it, committed readers would never get past the transaction.
 func (p *partition) endTxn(by txn.Producer, commit bool) (offset int64, written bool) {
-	defer p.memory.releaseTxnPartition()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.deleted {
@@ -44,12 +42,16 @@ func (p *partition) endTxn(by txn.Producer, commit bool) (offset int64, written 
 	before := p.producers.Len()
 	p.producers.EndTxn(by.ID, by.Epoch)
 	p.countProducersLocked(before)
+	if p.lead.Load().Leader == cluster.NoLeader {
+		p.txns.late = append(p.txns.late, lateMarker{by, commit})
+	}
+	p.scheduleCompactionLocked()
 	if p.txns.markers == nil {
 		p.txns.markers = map[int64]txnMarker{}
 	}
 	p.txns.markers[by.ID] = txnMarker{offset, m.MaxTimestamp}
 	if first, open := p.txns.open[by.ID]; open && !commit {
-		p.txns.aborted = append(p.txns.aborted, abortedTxn{by.ID, first, offset})
+		p.txns.aborted = append(p.txns.aborted, abortedTxn{ProducerID: by.ID, First: first, Last: offset})
 	}
 	delete(p.txns.open, by.ID)
 	p.wakeLocked()
@@ -120,8 +122,8 @@ func (p *partition) visibleEndLocked(isolation int8) int64 {
 func (p *partition) abortedLocked(from, to int64) []kmsg.FetchResponseTopicPartitionAbortedTransaction {
 	all := []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
 	for _, a := range p.txns.aborted {
-		if a.last >= from && a.first < to {
-			all = append(all, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: a.producerID, FirstOffset: a.first})
+		if a.Last >= from && a.First < to {
+			all = append(all, kmsg.FetchResponseTopicPartitionAbortedTransaction{ProducerID: a.ProducerID, FirstOffset: a.First})
 		}
 	}
 	return all
@@ -130,7 +132,7 @@ func (p *partition) abortedLocked(from, to int64) []kmsg.FetchResponseTopicParti
 // forgetAbortedLocked drops the aborted transactions that ended before the log start offset.
 func (p *partition) forgetAbortedLocked() {
 	start, n := p.log.Start(), 0
-	for n < len(p.txns.aborted) && p.txns.aborted[n].last < start {
+	for n < len(p.txns.aborted) && p.txns.aborted[n].Last < start {
 		n++
 	}
 	p.txns.aborted = p.txns.aborted[n:]

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
@@ -21,6 +22,7 @@ import (
 //   - A broker that does not lead a partition returns NOT_LEADER_OR_FOLLOWER and, from version 10 on,
 //     the leader with its address.
 //   - acks=all needs min.insync.replicas living replicas.
+//   - The first batch of a transaction in a partition gets NOT_ENOUGH_REPLICAS while its coordinator is down.
 //   - With acks=0 there is no response, and a rejected batch closes the connection.
 //   - A transactional batch in a request without a transactional id fails the whole request.
 //   - These topic configs apply: max.message.bytes, message.timestamp.type,
@@ -60,7 +62,34 @@ func (b *Broker) produce(req *wire.Request, r *kmsg.ProduceRequest) wire.Reply {
 	if failed {
 		b.nameLeaders(req, resp)
 	}
+	if req.Unreplicated {
+		return unreplicatedReply(r, resp)
+	}
 	return produceReply(r, resp, failed)
+}
+
+// errUnreplicated is the result of a batch that is lost with its leader, see wire.Request.Unreplicated. The batch is never appended,
+// because no consumer can read what the followers do not have.
+var errUnreplicated = errorf(kerr.NotLeaderForPartition, "the leader crashed before a follower had the batch")
+
+// unreplicatedReply acknowledges the batches that are lost, unless the client waits for the followers or for nothing.
+func unreplicatedReply(r *kmsg.ProduceRequest, result *kmsg.ProduceResponse) wire.Reply {
+	response := *result
+	response.Topics, response.Brokers = slices.Clone(result.Topics), nil
+	for i := range response.Topics {
+		partitions := slices.Clone(result.Topics[i].Partitions)
+		for j := range partitions {
+			if p := &partitions[j]; p.ErrorCode == errUnreplicated.code && p.BaseOffset >= 0 {
+				p.ErrorCode, p.ErrorMessage, result.Topics[i].Partitions[j].BaseOffset = 0, nil, -1
+			}
+			partitions[j].CurrentLeader.Default()
+		}
+		response.Topics[i].Partitions = partitions
+	}
+	if r.Acks != 1 {
+		return wire.Reply{Result: result, Action: wire.NoResponse}
+	}
+	return wire.Reply{Result: result, Response: &response}
 }
 
 // nameLeaders adds the leaders of the partitions that the client has to send elsewhere (KIP-951).
@@ -145,13 +174,14 @@ func (b *Broker) produceBatch(req *wire.Request, r *kmsg.ProduceRequest, p *part
 	batch, invalid := req.CheckBatch(records, options) // before any lock, because decompressing takes time
 	if r.TransactionID != nil {
 		if h, err := recordbatch.ParseHeader(records); err == nil && recordbatch.IsTransactional(h.Attributes) && h.ProducerID >= 0 {
+			reachable := func() bool { return b.isReachable(b.coordinatorOf(keyOfTxn(*r.TransactionID))) }
 			// The lock is held until the batch is in the log. Otherwise the transaction could
 			// end first, and the batch would stay open for ever (KIP-890).
 			b.txns.mu.Lock()
 			defer b.txns.mu.Unlock()
 			by := txn.Producer{ID: h.ProducerID, Epoch: h.ProducerEpoch}
 			// As in Kafka, an error of the transaction takes precedence over an invalid batch.
-			if err := b.txns.joinTxnLocked(*r.TransactionID, by, txnPartition{p.topic.name, options.Partition, p}, r.Version); err != nil {
+			if err := b.txns.joinTxnLocked(*r.TransactionID, by, txnPartition{p.topic.name, options.Partition, p}, r.Version, reachable); err != nil {
 				result.ErrorCode, result.ErrorMessage = err.codeAndMessage()
 				return
 			}

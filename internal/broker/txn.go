@@ -119,8 +119,8 @@ func (t *transactions) verify(id string, p txn.Producer, partitions []txnPartiti
 
 // joinTxnLocked returns an error unless the partition is part of the producer's open
 // transaction, so that a transactional batch may be written to it. From Produce version 12 on,
-// it adds the partition if necessary (KIP-890).
-func (t *transactions) joinTxnLocked(id string, by txn.Producer, p txnPartition, version int16) *apiError {
+// it adds the partition if necessary (KIP-890). The first batch needs a coordinator that the leader can reach.
+func (t *transactions) joinTxnLocked(id string, by txn.Producer, p txnPartition, version int16, reachable func() bool) *apiError {
 	switch open, outcome := p.partition.checkTxn(by); {
 	case open:
 		return nil // an earlier batch of the transaction was checked; partition.append checks the epoch
@@ -129,6 +129,9 @@ func (t *transactions) joinTxnLocked(id string, by txn.Producer, p txnPartition,
 	}
 	if id == "" {
 		return errorf(kerr.InvalidRequest, "the transactional id is empty")
+	}
+	if !reachable() {
+		return errorf(kerr.NotEnoughReplicas, "the partition cannot be verified as part of the transaction, because the transaction coordinator is down")
 	}
 	err := t.table.Verify(id, by, p)
 	if errors.Is(err, txn.ErrNotAdded) {
@@ -190,15 +193,19 @@ func (t *transactions) finishLocked(id string, end *txn.TxnEnd[txnPartition]) {
 	for _, p := range end.Partitions {
 		if p.partition == nil { // the offsets of a group
 			hasOffsets = true
-			t.memory.releaseTxnPartition()
-			continue
+		} else {
+			t.writeMarkerLocked(p, end.Producer, end.Commit)
 		}
-		if offset, written := p.partition.endTxn(end.Producer, end.Commit); written && t.onMarker != nil {
-			t.onMarker(p.topic, p.number, offset, end.Producer.ID, end.Commit)
-		}
+		t.memory.releaseTxnPartition()
 	}
 	if hasOffsets { // one call ends those of all groups
 		t.groups.EndTxnOffsets(end.Producer.ID, end.Commit)
+	}
+}
+
+func (t *transactions) writeMarkerLocked(p txnPartition, by txn.Producer, commit bool) {
+	if offset, written := p.partition.endTxn(by, commit); written && t.onMarker != nil {
+		t.onMarker(p.topic, p.number, offset, by.ID, commit)
 	}
 }
 

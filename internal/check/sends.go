@@ -58,6 +58,11 @@ func (s *Send) First() *facts.Delivery { return s.Copies[0].Delivery }
 // Stored reports whether readers see the record.
 func (s *Send) Stored() bool { return s.Fate == facts.Visible }
 
+// storedElsewhere reports whether a retry was appended again, because the broker had forgotten its producer.
+func (s *Send) storedElsewhere(retry *Copy) bool {
+	return s.Stored() && retry.There && s.slot != slot{retry.Number, retry.Offset + int64(retry.Index)}
+}
+
 func (s *Send) knows() bool { return s.belief == acked || s.belief == maybe }
 
 // findInLog sets what the log holds at the offset of each batch.
@@ -122,7 +127,7 @@ func (c *topicChecker) classes() (all [][]*Send) {
 			this.There = b.fate != facts.Absent && n < len(b.holds) && b.holds[n].Hash == r.Hash
 			key := numbered{b.Number, this.Sequence(), b.Producer, r.Hash}
 			s := bySequence[key]
-			if s == nil || s.Txn != b.txn && s.Txn != nil && s.Txn.State != Committed {
+			if s == nil || s.Txn != b.txn && s.Txn != nil && s.Txn.State != Committed || s.storedElsewhere(&this) {
 				if s = (&Send{Record: r, Txn: b.txn}); b.ID >= 0 && repeated[r.Hash] {
 					bySequence[key] = s
 				}

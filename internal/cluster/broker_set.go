@@ -15,6 +15,13 @@ type Set uint16
 // FirstBrokers returns the ids 1 to n.
 func FirstBrokers(n int) Set { return 1<<(n+FirstNode) - 1<<FirstNode }
 
+func setOf(ids []int32) (s Set) {
+	for _, id := range ids {
+		s = s.With(id)
+	}
+	return s
+}
+
 // Has reports whether the set contains a broker.
 func (s Set) Has(id int32) bool { return id >= FirstNode && id <= MaxBrokers && s&(1<<id) != 0 }
 

@@ -1,6 +1,6 @@
 // Package cluster has the rules by which Kafka's controller chooses the leaders of partitions.
 //
-// All brokers share one copy of the data, so every replica is complete: any living one can lead.
+// All brokers share one copy of the data, so a replica that comes back has caught up at once, if there is a leader.
 // The package has only values. It does not know topics, records or connections.
 package cluster
 
@@ -15,26 +15,52 @@ const NoLeader = -1
 // changed: a new one replaces it.
 type Partition struct {
 	Replicas []int32 // the first is the preferred leader
-	ISR      []int32 // the living replicas
+	ISR      []int32 // the living replicas; empty if the partition is offline
+	Behind   Set     // the replicas that went down while the partition had another leader, and have not caught up
 	Leader   int32   // NoLeader if the partition is offline
 	Epoch    int32   // counts the changes of the leader
 }
 
+// An Unclean is the value of unclean.leader.election.enable. It says whether a replica that is behind can lead.
+type Unclean uint8
+
+const (
+	UncleanUnset    Unclean = iota // it leads, and has all records
+	UncleanDisabled                // it leads only after ElectLeaders
+	UncleanEnabled                 // it leads, and the records that it does not have are lost
+)
+
 // NewPartition returns a partition that its first living replica leads.
 func NewPartition(replicas []int32, alive Set) *Partition {
-	p := (&Partition{Replicas: replicas, ISR: []int32{}, Leader: NoLeader}).Update(alive)
+	p := (&Partition{Replicas: replicas, ISR: []int32{}, Leader: NoLeader}).Update(alive, UncleanUnset)
 	p.Epoch = 0
 	return p
 }
 
 // Update returns the partition after a broker went down or came back. A leader that is alive
-// stays. If nothing changes, it returns p itself.
-func (p *Partition) Update(alive Set) *Partition {
+// stays. Update makes no unclean election. If nothing changes, it returns p itself.
+func (p *Partition) Update(alive Set, unclean Unclean) *Partition {
 	isr, leader := alive.Filter(p.Replicas), p.Leader
 	if !alive.Has(leader) {
-		leader = append(isr, NoLeader)[0]
+		eligible := alive
+		if unclean != UncleanUnset {
+			eligible &^= p.Behind
+		}
+		leader = append(eligible.Filter(isr), NoLeader)[0]
+	}
+	if leader == NoLeader {
+		isr = isr[:0]
 	}
 	return p.change(isr, leader)
+}
+
+// ElectUnclean returns an offline partition with its first living replica as the leader. It returns p itself if the partition has a
+// leader, or no living replica.
+func (p *Partition) ElectUnclean(alive Set) *Partition {
+	if p.Leader != NoLeader {
+		return p
+	}
+	return p.Update(alive, UncleanUnset)
 }
 
 // Move returns the partition with another leader, or p itself if that broker is not a living
@@ -60,7 +86,10 @@ func (p *Partition) change(isr []int32, leader int32) *Partition {
 	if leader == p.Leader && slices.Equal(isr, p.ISR) {
 		return p
 	}
-	changed := &Partition{Replicas: p.Replicas, ISR: isr, Leader: leader, Epoch: p.Epoch}
+	changed := &Partition{Replicas: p.Replicas, ISR: isr, Behind: p.Behind, Leader: leader, Epoch: p.Epoch}
+	if leader != NoLeader {
+		changed.Behind = setOf(p.Replicas) &^ setOf(isr)
+	}
 	if leader != p.Leader {
 		changed.Epoch++
 	}

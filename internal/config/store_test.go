@@ -131,6 +131,7 @@ func TestTopicSettings(t *testing.T) {
 	defaults := TopicSettings{
 		MaxMessageBytes: 1048588, Records: recordbatch.RecordOptions{Before: math.MaxInt64, After: 3_600_000},
 		RetentionBytes: -1, RetentionMillis: -1, Delete: true, MinInSync: 1,
+		DescribedRetention: 604_800_000, MaxCompactionLag: math.MaxInt64, DeleteRetention: 86_400_000,
 	}
 	with := func(change func(s *TopicSettings)) TopicSettings {
 		s := defaults
@@ -149,14 +150,16 @@ func TestTopicSettings(t *testing.T) {
 			topic: values{
 				"max.message.bytes": "1", "message.timestamp.type": "LogAppendTime", "message.timestamp.before.max.ms": "2",
 				"message.timestamp.after.max.ms": "3", "retention.bytes": "4", "retention.ms": " 5 ", "cleanup.policy": "compact",
+				"unclean.leader.election.enable": "false", "min.compaction.lag.ms": "6", "max.compaction.lag.ms": "7", "delete.retention.ms": "8",
 			},
 			want: TopicSettings{
 				MaxMessageBytes: 1, Records: recordbatch.RecordOptions{Before: 2, After: 3, AppendTime: true, RequireKeys: true},
 				RetentionBytes: 4, RetentionMillis: 5, MinInSync: 1,
+				DescribedRetention: 5, UncleanElection: new(false), Compact: true, MinCompactionLag: 6, MaxCompactionLag: 7, DeleteRetention: 8,
 			},
 		},
-		"retention.ms of the broker": {broker: values{"log.retention.ms": "9"}, want: with(func(s *TopicSettings) { s.RetentionMillis = 9 })},
-		"retention.ms of the topic":  {values{"retention.ms": "5"}, values{"log.retention.ms": "9"}, with(func(s *TopicSettings) { s.RetentionMillis = 5 })},
+		"retention.ms of the broker": {broker: values{"log.retention.ms": "9"}, want: with(func(s *TopicSettings) { s.RetentionMillis, s.DescribedRetention = 9, 9 })},
+		"retention.ms of the topic":  {values{"retention.ms": "5"}, values{"log.retention.ms": "9"}, with(func(s *TopicSettings) { s.RetentionMillis, s.DescribedRetention = 5, 5 })},
 		"uncompressed":               {topic: values{"compression.type": "uncompressed"}, want: compression(0, 0)},
 		"gzip":                       {topic: values{"compression.type": "gzip"}, want: compression(1, -1)},
 		"gzip level of the broker":   {values{"compression.type": "gzip"}, values{"compression.gzip.level": "4"}, compression(1, 4)},

@@ -4,8 +4,10 @@ package config
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +26,20 @@ type TopicSettings struct {
 	RetentionMillis int64                     // -1 for no limit
 	Delete          bool                      // cleanup.policy contains delete
 	MinInSync       int                       // min.insync.replicas
+
+	DescribedRetention int64 // retention.ms, also if it is the default
+	UncleanElection    *bool // unclean.leader.election.enable; nil if it is not set
+
+	Compact                                             bool  // cleanup.policy contains compact
+	MinCompactionLag, MaxCompactionLag, DeleteRetention int64 // in milliseconds
+}
+
+// CompactionDelay returns how long after a write the topic is compacted, or 0 if that happens only on command.
+func (s *TopicSettings) CompactionDelay() time.Duration {
+	if !s.Compact || s.MaxCompactionLag > int64(math.MaxInt64/time.Millisecond) {
+		return 0
+	}
+	return time.Duration(s.MaxCompactionLag) * time.Millisecond
 }
 
 // DeletesRecords reports whether retention may delete records.
@@ -44,20 +60,21 @@ func (s *Store) TopicSettings(values map[string]string) *TopicSettings {
 }
 
 // topicValues returns all configs of a topic. values are the configs that were set for it; the others have defaults.
-func (s *Store) topicValues(values map[string]string) map[string]string {
-	all := make(map[string]string, len(topicDefinitions))
+// isSet has those that the topic or the broker sets.
+func (s *Store) topicValues(values map[string]string) (all map[string]string, isSet map[string]bool) {
+	all, isSet = make(map[string]string, len(topicDefinitions)), map[string]bool{}
 	for _, c := range s.Describe(Topic(""), values) {
 		all[c.Name] = *c.Value
-		if c.Name == "retention.ms" && c.Source == kmsg.ConfigSourceDefaultConfig {
-			all[c.Name] = "-1"
+		if c.Source != kmsg.ConfigSourceDefaultConfig {
+			isSet[c.Name] = true
 		}
 	}
-	return all
+	return all, isSet
 }
 
 // validateTopic checks values that depend on each other.
 func (s *Store) validateTopic(values map[string]string) error {
-	all := s.topicValues(values)
+	all, _ := s.topicValues(values)
 	if low, high := toInt(all["min.compaction.lag.ms"]), toInt(all["max.compaction.lag.ms"]); low > high {
 		return fmt.Errorf("conflict topic config setting min.compaction.lag.ms (%d) > max.compaction.lag.ms (%d)", low, high)
 	}
@@ -67,7 +84,7 @@ func (s *Store) validateTopic(values map[string]string) error {
 	return nil
 }
 
-func parseTopicSettings(values map[string]string) *TopicSettings {
+func parseTopicSettings(values map[string]string, isSet map[string]bool) *TopicSettings {
 	policies := splitList(values["cleanup.policy"])
 	s := &TopicSettings{
 		MaxMessageBytes: int(toInt(values["max.message.bytes"])),
@@ -78,9 +95,21 @@ func parseTopicSettings(values map[string]string) *TopicSettings {
 			RequireKeys: slices.Contains(policies, "compact"),
 		},
 		RetentionBytes:  max(toInt(values["retention.bytes"]), -1),
-		RetentionMillis: max(toInt(values["retention.ms"]), -1),
+		RetentionMillis: -1,
 		Delete:          slices.Contains(policies, "delete"),
 		MinInSync:       int(toInt(values["min.insync.replicas"])),
+
+		DescribedRetention: max(toInt(values["retention.ms"]), -1),
+		Compact:            slices.Contains(policies, "compact"),
+		MinCompactionLag:   toInt(values["min.compaction.lag.ms"]),
+		MaxCompactionLag:   toInt(values["max.compaction.lag.ms"]),
+		DeleteRetention:    toInt(values["delete.retention.ms"]),
+	}
+	if isSet["retention.ms"] {
+		s.RetentionMillis = s.DescribedRetention
+	}
+	if isSet["unclean.leader.election.enable"] {
+		s.UncleanElection = new(values["unclean.leader.election.enable"] == "true")
 	}
 	name := values["compression.type"]
 	// The order is that of the codec numbers in record batches.

@@ -106,8 +106,20 @@ type Delivery struct {
 	Count      int32  // of the records
 	Offset     int64  // that the broker returned, whatever the client got; -1 for none
 	Recognized bool   // the broker took it for a retry, and appended nothing
+	Loss       Loss
 	Records    []Record
 }
+
+// A Loss is how a batch that a leader had accepted was lost. The batch then has no offset.
+type Loss uint8
+
+// The losses.
+const (
+	NoLoss          Loss = iota
+	Unreplicated         // its leader crashed before a follower had it
+	Truncated            // by an unclean election
+	MarkerTruncated      // only the marker of its transaction; the batch keeps its offset
+)
 
 // A TxnRequest is a request with a transactional id, other than Produce.
 type TxnRequest struct {

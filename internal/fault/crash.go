@@ -1,7 +1,12 @@
 package fault
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -10,27 +15,46 @@ import (
 // DefaultDown is how long a broker is down after the action crash without a duration.
 const DefaultDown = 3 * time.Second
 
-// parseCrash parses the rest of the action crash: an optional duration, and an optional detect=DURATION.
+// loseWord follows the action crash if the batches of the request are lost.
+const loseWord = "lose"
+
+// acknowledgeTime is how long a connection stays open after the acknowledgement of a lost batch. A client that notices the reset
+// first would discard the response.
+const acknowledgeTime = 200 * time.Millisecond
+
+// parseCrash parses the rest of the action crash: the word lose, a duration and detect=DURATION, each optional.
 func (p *parser) parseCrash() error {
 	p.rule.Crash.Down = DefaultDown
+	p.parseLose()
 	if t := p.peek(); t.kind == wordToken && t.text[0] >= '0' && t.text[0] <= '9' {
 		if err := p.duration(&p.rule.Crash.Down); err != nil {
 			return err
 		}
 	}
-	if !p.isKey() {
+	if p.parseLose(); !p.isKey() {
 		return nil
 	}
 	if t := p.next(); t.text != "detect" {
 		return p.fail(t, "unknown key "+strconv.Quote(t.text)+" of crash", "detect=DURATION, and other keys after the api", "detect")
 	}
 	p.next()
+	defer p.parseLose()
 	return p.duration(&p.rule.Crash.Detect)
+}
+
+func (p *parser) parseLose() {
+	if t := p.peek(); !p.rule.Lose && t.kind == wordToken && strings.EqualFold(t.text, loseWord) {
+		p.next()
+		p.rule.Lose = true
+	}
 }
 
 // crashText returns the action crash as a rule spells it.
 func (r *Rule) crashText() string {
 	text := Crash.String()
+	if r.Lose {
+		text += " " + loseWord
+	}
 	if r.Crash.Down != DefaultDown {
 		text += " " + durationText(r.Crash.Down)
 	}
@@ -52,4 +76,36 @@ func (r *Rule) describeCrash() string {
 // crash crashes the broker that handles the request.
 func (in *Injector) crash(req *wire.Request, f *firedRule) {
 	in.Cluster.CrashNode(req.Node(), f.rule.Crash, f.firing())
+}
+
+// crashUnreplicated lets the broker respond to a Produce request without storing its batches, and crashes it. The crash comes first, so
+// that it has happened when the client gets the response.
+func (in *Injector) crashUnreplicated(ctx context.Context, req *wire.Request, f *firedRule) wire.Reply {
+	req.Unreplicated = true
+	reply := in.next.Handle(ctx, req)
+	req.Unreplicated = false
+	in.crash(req, f)
+	reply.Reason = wire.ReasonCrash
+	if reply.Response == nil {
+		reply.Action = wire.Disconnect
+	} else {
+		reply.Mute = func() { req.Conn.Wait(context.WithoutCancel(ctx), acknowledgeTime) }
+	}
+	return reply
+}
+
+// firesAt returns the phase in which it is decided whether the rule fires. For a batch that is lost, that is before it is handled.
+func (r *Rule) firesAt() Phase {
+	if r.Lose {
+		return Before
+	}
+	return r.Phase
+}
+
+// loseError returns the error for a rule with the word lose, from that of Cluster.CheckMove.
+func loseError(err error) error {
+	if errors.Is(err, ErrOneBroker) {
+		return errors.New("crash lose needs a second broker, see --brokers")
+	}
+	return fmt.Errorf("crash lose is %w", cmp.Or(errors.Unwrap(err), err))
 }

@@ -68,6 +68,9 @@ func (r *Rule) describeAction() string {
 	if r.isPartial() {
 		returnCode += " for what matches"
 	}
+	if r.Lose {
+		return r.describeCrash() + ": no follower has the batch, so it is lost, although with acks=1 it was acknowledged"
+	}
 	if r.Phase == Before {
 		return map[Action]string{
 			DelayOnly:  "handle it",

@@ -56,6 +56,10 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 	case Error:
 		reply = in.reject(ctx, req, f)
 	case Crash:
+		if f.rule.Lose {
+			reply = in.crashUnreplicated(ctx, req, f)
+			break
+		}
 		in.crash(req, f)
 		reply.Action, reply.Reason = wire.Disconnect, wire.ReasonCrash
 	case Move:

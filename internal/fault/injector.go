@@ -94,10 +94,13 @@ func (in *Injector) Add(r Rule) (Rule, error) {
 	if r.Action == Kill && in.Kill == nil {
 		return Rule{}, fmt.Errorf("fault %q: %w", r, ErrNoProgram)
 	}
-	if r.Action == Move {
+	if r.Action == Move || r.Lose {
 		err := ErrOneBroker
 		if in.Cluster != nil {
 			err = in.Cluster.CheckMove()
+		}
+		if err != nil && r.Lose {
+			err = loseError(err)
 		}
 		if err != nil {
 			return Rule{}, fmt.Errorf("fault %q: %w", r, err)
@@ -279,7 +282,7 @@ func (in *Injector) updateIndexLocked() {
 	}
 	index := make(ruleIndex, len(in.requests))
 	for _, a := range in.rules {
-		rules := &index[a.rule.API][a.rule.Phase]
+		rules := &index[a.rule.API][a.rule.firesAt()]
 		*rules = append(*rules, a)
 	}
 	in.rulesByAPI.Store(&index)

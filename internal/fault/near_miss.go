@@ -131,7 +131,7 @@ func (a *activeRule) otherRequests(requests []uint64) string {
 func (a *activeRule) mismatchText(seen int) string {
 	text := "saw " + countRequests(seen, a.rule.api())
 	left := a.checked
-	if left < seen && a.rule.Phase == After {
+	if left < seen && a.rule.firesAt() == After {
 		text += fmt.Sprintf(", %d handled", left)
 	}
 	last := a.lastMismatch()

@@ -183,6 +183,8 @@ func (p *parser) phase() error {
 	switch {
 	case phase == int(Before) && p.rule.Action == Throttle:
 		return p.fail(t, "throttle before a request", "after, because a broker throttles a client with its response", After.String())
+	case phase == int(Before) && p.rule.Lose:
+		return p.fail(t, "crash lose before a request", "after produce, because the batch is acknowledged first", After.String())
 	case phase >= 0:
 		p.rule.Phase = Phase(phase)
 		return nil
@@ -210,6 +212,9 @@ func (p *parser) api() error {
 	}
 	if p.rule.API = api.Key; p.rule.Action == Move && !p.rule.canMove() {
 		return p.fail(t, "move has no effect on "+p.rule.api(), "an api with partitions, a group or a transaction", "")
+	}
+	if p.rule.Lose && !isProduce(p.rule.API) {
+		return p.fail(t, "crash lose has no effect on "+p.rule.api(), "produce", "")
 	}
 	return nil
 }

@@ -38,6 +38,9 @@ func anyRule() *rapid.Generator[Rule] {
 			r.Crash.Down = time.Duration(rapid.Int64Range(1, int64(MaxDelay)).Draw(t, "down"))
 			r.Crash.Detect = time.Duration(rapid.Int64Range(0, int64(MaxDelay)).Draw(t, "detect"))
 		}
+		if r.Action == Crash && r.Phase == After && isProduce(r.API) {
+			r.Lose = rapid.Bool().Draw(t, "lose")
+		}
 		if r.Action == Move && !r.canMove() {
 			r.API = int16(kmsg.Fetch)
 		}

@@ -108,6 +108,7 @@ type Rule struct {
 	Code     int16         // of a Kafka error, for the action Error
 	Throttle time.Duration // for the action Throttle
 	Crash    cluster.Crash // for the action Crash
+	Lose     bool          // for the action Crash after Produce: no follower has the batches
 	Phase    Phase
 	API      int16 // the key of a served API
 

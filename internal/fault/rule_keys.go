@@ -323,6 +323,8 @@ func needsBatches(r *Rule) string {
 
 func needsOffsets(r *Rule) string {
 	switch {
+	case r.Lose:
+		return "a crash without lose, since a lost batch is never appended"
 	case isProduce(r.API) && r.Phase == Before:
 		return "after produce, since a batch has no offset before it is appended"
 	case isProduce(r.API) || r.API == int16(kmsg.Fetch):

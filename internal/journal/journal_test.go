@@ -148,7 +148,9 @@ func TestDoubtOnRestartedProgram(t *testing.T) {
 			p.send(by(1000+run, 1, "o-1=v").at(1001 + run))
 		}
 		v := s.verdict()
-		doubted := slices.ContainsFunc(v.Doubts, func(d verdict.Doubt) bool { return d.Kind == verdict.DoubtEqual && strings.Contains(d.Text, `key "o-0"`) })
+		doubted := slices.ContainsFunc(v.Doubts, func(d verdict.Doubt) bool {
+			return d.Kind == verdict.DoubtEqual && strings.Contains(d.Text, `key "o-0"`)
+		})
 		if v.State != verdict.ExactlyOnce || !doubted {
 			t.Errorf("rules %q: %s", rules, v)
 		}

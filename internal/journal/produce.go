@@ -333,7 +333,7 @@ func (r *request) deliveryOf(p *partition, b *wire.Batch, e *Event) facts.Delive
 	return facts.Delivery{
 		Exchange: r.exchange(&e.Response, cmp.Or(e.rule(), r.slowRule)), Partition: p.ledger.Partition,
 		Producer: facts.Producer{ID: e.ProducerID, Epoch: e.Epoch}, TxnID: r.txnIDOf(b),
-		Sequence: e.FirstSequence, Count: e.Records, Offset: e.Result.BaseOffset, Recognized: e.Result.Outcome == Duplicate,
+		Sequence: e.FirstSequence, Count: e.Records, Offset: e.Result.BaseOffset, Recognized: e.Result.Outcome == Duplicate, Loss: lossOf(e),
 	}
 }
 

@@ -27,6 +27,7 @@ type topic struct {
 	uncompared int                // stored records that the history no longer has
 
 	severalPartitions, severalConnections, transactional bool
+	compacted                                            bool // by the brokers in memory
 }
 
 func (t *topic) countProducer(id int64) {

@@ -59,8 +59,11 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// Contents reads the committed records of a topic.
+// Contents reads the committed records of a topic. It fails if the topic was compacted, because that hides duplicates.
 func (j *Journal) Contents(ctx context.Context, topic string) (c verdict.Contents, err error) {
+	if j.wasCompacted(topic) {
+		return c, errCompacted
+	}
 	err = j.readCounted(topic, true).Each(ctx, c.Add)
 	return c, err
 }

@@ -42,6 +42,8 @@ type Internals struct {
 	Criteria func() verdict.Criteria
 	Attached func() bool // reports whether a test package has used the broker
 	ReadBack func(topic string, committed bool) *readback.Topic
+	// DisableCompaction lets the brokers in memory keep all records.
+	DisableCompaction func(reason error)
 	// CreateTopic succeeds if the topic exists.
 	CreateTopic func(name string, partitions int32, configs map[string]string) error
 	// Write and WithClient bypass the fault rules and the verdict.

@@ -106,6 +106,8 @@ func (r *run) causeOfLoss(f *compare.Finding, now *trace.State) (cause, advice s
 	case faultFatal, faultOutage, faultRetriable:
 		return missing + ", because the program went on after a request had failed",
 			"wait for the result of each send and do not commit past a failure; after an aborted transaction, seek back to the committed offsets"
+	case faultLose:
+		return missing + ", because the leader had acknowledged the output before a follower had it", "use acks=all"
 	case faultDisturb:
 		return missing + ", because the program went on after the work had failed", "retry the record or exit, and do not commit past it"
 	case faultRebalance:

@@ -36,6 +36,7 @@ const (
 	faultFatal      = "fatal"
 	faultDelay      = "delay"
 	faultCrash      = "crash"
+	faultLose       = "lose"
 	faultMove       = "move"
 	faultOutage     = "outage"
 	faultKill       = "kill"

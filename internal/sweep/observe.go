@@ -18,6 +18,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
+// errCompaction is why a run that reads its outputs back does not compact. The records that it removes would count as lost, and it would hide duplicates.
+var errCompaction = errors.New("a sweep compares all records that the program writes")
+
 // An observer is the part of a run that reads what the program has written.
 type observer struct {
 	effects        []compare.Record // of the last call of Effects that succeeded

@@ -48,6 +48,12 @@ var (
 // outageRule leaves the partitions without a leader for longer than the retries of many applications take.
 const outageRule = "error NOT_LEADER_OR_FOLLOWER before produce%s for=3s"
 
+// loseAction loses a batch that was acknowledged with acks=1.
+const loseAction = "crash lose 500ms"
+
+// canLose reports whether loseAction is possible.
+func (w Workload) canLose() bool { return w.Produces > 0 && w.Brokers > 1 && !w.Upstream }
+
 // clusterFaults returns the faults that need several brokers. In a real cluster no leader can be moved.
 func (w Workload) clusterFaults() (kinds []faultKind) {
 	if w.Brokers > 1 {
@@ -88,18 +94,21 @@ func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
 	return append(cells, w.commitCells(w.clusterFaults())...)
 }
 
-// LenientCells returns the cells that break only for a lost or duplicated record: an outage, and faults on OffsetCommit
-// and EndTxn that need no second broker.
+// LenientCells returns the cells that break only for a lost or duplicated record: an outage, a batch that is lost with its leader, and
+// faults on OffsetCommit and EndTxn that need no second broker.
 func LenientCells(w Workload) (cells []Cell) {
 	if w.Produces > 0 {
 		cells = append(cells, newCell("produce", before, faultOutage, first, fmt.Sprintf(outageRule, "")))
+	}
+	if w.canLose() {
+		cells = append(cells, newCell("produce", after, faultLose, first, loseAction+" after produce attempt=1"))
 	}
 	return append(cells, w.commitCells([]faultKind{disconnect, retriable})...)
 }
 
 // isLenient reports whether the cell is one of LenientCells.
 func (c Cell) isLenient() bool {
-	return c.Fault == faultOutage || (c.API == "offset_commit" || c.API == "end_txn") && (c.Fault == faultDisconnect || c.Fault == faultRetriable)
+	return c.Fault == faultOutage || c.Fault == faultLose || (c.API == "offset_commit" || c.API == "end_txn") && (c.Fault == faultDisconnect || c.Fault == faultRetriable)
 }
 
 func (w Workload) commitCells(kinds []faultKind) (cells []Cell) {

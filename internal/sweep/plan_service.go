@@ -58,6 +58,9 @@ func (l *serviceLoad) cells() (cells []Cell) {
 	if l.Produces > 0 {
 		cells = append(cells, newCell("produce", before, faultOutage, first, fmt.Sprintf(outageRule, topicCondition(l.outputs))))
 	}
+	if l.canLose() {
+		add("produce", after, faultLose, loseAction, produce, 1)
+	}
 	for _, f := range l.clusterFaults() {
 		add("produce", after, f.name, f.produce, produce, l.Produces)
 		for _, c := range commits {
@@ -113,6 +116,8 @@ func (c Cell) moment() string {
 		return "a delay " + request
 	case faultCrash:
 		return "a broker crashed " + request
+	case faultLose:
+		return "a leader crashed before its followers had a batch"
 	case faultMove:
 		return "a leader or coordinator moved " + request
 	}

@@ -69,6 +69,9 @@ func (s *sweep) newRun(ctx context.Context, cell Cell, start func(Launch) (Broke
 		return r
 	}
 	r.Internals, r.env = r.broker.internals(), Env(r.broker, r.name)
+	if s.Managed() || s.decides() || !r.Criteria().Identity.Empty() { // then the outputs are read back
+		r.DisableCompaction(errCompaction)
+	}
 	r.placeholders = strings.NewReplacer()
 	if s.Managed() {
 		r.fail(r.prepare())

@@ -119,9 +119,17 @@ func (p *problem) neverCommitted() (state, advice string) {
 }
 
 // falselyAcknowledged says why records are not stored although the client got a success for their last copy.
+const adviceOnElection = "set unclean.leader.election.enable=false, or use acks=all with min.insync.replicas=2"
+
 func (p *problem) falselyAcknowledged(last *attempt, severalPartitions bool) (how, advice string) {
 	at := choose(p.records, "offset ", "offsets ") + span(last.returnedOffset(), p.records)
 	switch {
+	case last.Loss == facts.Unreplicated:
+		return " with acks=1, and lost: the leader crashed before a follower had the batch", "use acks=all"
+	case last.Loss == facts.Truncated:
+		return fmt.Sprintf(", and lost in an unclean election: the new leader of partition %d was behind", last.Number), adviceOnElection
+	case last.Loss == facts.MarkerTruncated && last.There:
+		return ", and the commit too, but an unclean election lost the commit marker for " + at, adviceOnElection
 	case last.Offset < 0 && last.Rule == "":
 		return ", and never stored", "find out what responds in place of the broker: it returned a success without an offset"
 	case last.Offset < 0:
@@ -170,6 +178,8 @@ func (a *attempt) again(first *attempt) (how, advice string) {
 		return "in a new transaction", adviceOnDelay
 	case a.send.Txn != nil && first.send.Txn != nil && a.send.Txn != first.send.Txn:
 		return "in a new transaction", adviceOnCommit
+	case a.ID >= 0 && a.Producer == first.Producer && a.Number == first.Number && a.Sequence() == first.Sequence():
+		return "after the broker had forgotten the producer", "keep producer.id.expiration.ms of the brokers longer than the time in which the producer retries"
 	case a.ID < 0:
 		how, advice = "without idempotence", "turn on idempotence (enable.idempotence=true)"
 		if a.send.Time != first.send.Time {

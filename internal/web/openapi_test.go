@@ -106,6 +106,9 @@ func checkResponse(t testing.TB, r *http.Request, w *httptest.ResponseRecorder) 
 			path = prefix + template
 		}
 	}
+	if strings.HasPrefix(path, "/topics/") {
+		path = "/topics/{topic}" + path[strings.LastIndexByte(path, '/'):]
+	}
 	root, _ := openAPI()
 	response := root.get("paths", path, strings.ToLower(r.Method), "responses", fmt.Sprint(w.Code))
 	if response.fields == nil && slices.Contains([]int{400, 403, 404, 405}, w.Code) {

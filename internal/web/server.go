@@ -58,6 +58,7 @@ type Options struct {
 	Faults      *fault.Injector
 	Cluster     Cluster
 	Clients     Clients
+	Logs        Logs
 	Seed        uint64
 	Version     string
 	KafkaAddrs  []string                                    // HOST:PORT

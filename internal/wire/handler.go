@@ -61,6 +61,10 @@ type Request struct {
 	// for the verdict. No fault applies to it, and the journal does not record it.
 	Internal bool
 
+	// Unreplicated marks a Produce request whose broker crashes before a follower has its batches. The broker does not store a
+	// batch whose partition has a follower. With acks=1 it acknowledges the batch all the same.
+	Unreplicated bool
+
 	// Pipelined marks a request that does not wait for the earlier requests of its connection. No fault rule
 	// applies to it. Its Reply may have Later.
 	Pipelined bool

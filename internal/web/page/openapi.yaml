@@ -528,6 +528,41 @@ paths:
               examples:
                 one:
                   value: [{topic: orders, partitions: 3, records: 10}]
+  /topics/{topic}/compact:
+    post:
+      summary: Compact a topic now
+      description: The last record of each key remains, at its offset.
+      parameters:
+        - {name: topic, in: path, required: true, schema: {type: string}}
+      responses:
+        "204":
+          description: It is done.
+        "404": {$ref: "#/components/responses/Unknown"}
+        "409": {$ref: "#/components/responses/NotForTopic"}
+  /topics/{topic}/expire-records:
+    post:
+      summary: Apply the retention of a topic now
+      description: Without retention.ms, the default of seven days applies.
+      parameters:
+        - {name: topic, in: path, required: true, schema: {type: string}}
+        - {name: after, in: query, description: Act as if this much more time had passed., schema: {type: string, default: 0s}}
+      responses:
+        "204":
+          description: It is done.
+        "400": {$ref: "#/components/responses/Bad"}
+        "404": {$ref: "#/components/responses/Unknown"}
+        "409": {$ref: "#/components/responses/NotForTopic"}
+  /topics/{topic}/expire-producers:
+    post:
+      summary: Let the partitions of a topic forget their producers
+      description: A producer with an open transaction stays.
+      parameters:
+        - {name: topic, in: path, required: true, schema: {type: string}}
+      responses:
+        "204":
+          description: It is done.
+        "404": {$ref: "#/components/responses/Unknown"}
+        "409": {$ref: "#/components/responses/NotForTopic"}
   /records/{topic}:
     get:
       summary: The records of a topic
@@ -938,6 +973,14 @@ components:
           examples:
             down:
               value: {error: broker 2 is down}
+    NotForTopic:
+      description: The configs of the topic do not allow this, or the cluster is a real one.
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Error"}
+          examples:
+            policy:
+              value: {error: "topic orders cannot be compacted: its cleanup.policy does not include compact"}
     Unknown:
       description: There is no such topic or rule.
       content:
