@@ -132,6 +132,8 @@ export class Fencepost {
   /** Removes members from a consumer group, as if their sessions had ended. The default is all that are not static. */
   removeMembers(group: string, ...members: string[]): Promise<void>
   rebalance(group: string): Promise<void>
+  /** Compacts a topic whose cleanup.policy includes compact. The last record of each key remains. */
+  compact(topic: string): Promise<void>
   /** Crashes a broker. The first has the id 1. */
   crashBroker(id: number): Promise<void>
   startBroker(id: number): Promise<void>

@@ -143,6 +143,10 @@ class Fencepost {
     await this.request('POST', `/rebalance?${new URLSearchParams({ group })}`)
   }
 
+  async compact(topic) {
+    await this.request('POST', `/topics/${encodeURIComponent(topic)}/compact`)
+  }
+
   async crashBroker(id) {
     await this.request('POST', `/brokers/${id}/crash`)
   }

@@ -149,6 +149,10 @@ class Fencepost:
         """Makes a consumer group rebalance."""
         self.request("POST", f"/rebalance?{urlencode({'group': group})}")
 
+    def compact(self, topic: str) -> None:
+        """Compacts a topic whose cleanup.policy includes compact. The last record of each key remains."""
+        self.request("POST", f"/topics/{quote(topic, safe='')}/compact")
+
     def crash_broker(self, broker: int) -> None:
         """Crashes a broker. The first has the id 1."""
         self.request("POST", f"/brokers/{broker}/crash")

@@ -245,6 +245,11 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
     request("POST", "/rebalance?group=" + escape(group));
   }
 
+  /** Compacts a topic whose cleanup.policy includes compact. The last record of each key remains. */
+  public void compact(String topic) {
+    request("POST", "/topics/" + escape(topic) + "/compact");
+  }
+
   /** Crashes a broker. The first has the id 1. */
   public void crashBroker(int id) {
     request("POST", "/brokers/" + id + "/crash");
