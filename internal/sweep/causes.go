@@ -33,7 +33,7 @@ func (r *run) judgeService(c *CellResult) {
 	}
 	if r.stalled > 0 && r.err == nil && !compare.Has(r.findings, compare.Lost) { // else it had nothing left to do
 		end = append(end, Problem{
-			Outcome: Stalled, Advice: "let the program exit after a fatal error, or fail its health check",
+			Outcome: Stalled, Breaks: r.criteria.Strict, Advice: "let the program exit after a fatal error, or fail its health check",
 			Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.stalled.Round(time.Second)),
 		})
 	}
