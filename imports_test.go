@@ -26,6 +26,7 @@ var allowedImports = map[string][]string{
 	// These packages hold Kafka's rules. They know no connections.
 	"internal/producer":    nil,
 	"internal/group":       nil,
+	"internal/share":       nil,
 	"internal/txn":         nil,
 	"internal/cluster":     nil,
 	"internal/recordbatch": nil,
@@ -41,7 +42,7 @@ var allowedImports = map[string][]string{
 	"internal/wire": {"internal/recordbatch", "internal/sasl"},
 
 	// The broker does not know about faults or the journal.
-	"internal/broker": {"internal/cluster", "internal/compaction", "internal/wire", "internal/sasl", "internal/recordbatch", "internal/producer", "internal/log", "internal/txn", "internal/group", "internal/config"},
+	"internal/broker": {"internal/cluster", "internal/compaction", "internal/wire", "internal/sasl", "internal/recordbatch", "internal/producer", "internal/log", "internal/txn", "internal/group", "internal/share", "internal/config"},
 
 	// These packages see requests and responses, but no topics and partitions of the
 	// broker. So they would also work in front of another cluster. Of producer they use
@@ -70,7 +71,7 @@ var allowedImports = map[string][]string{
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
 	"internal/process":      nil,
-	"internal/trace":        {"internal/wire", "internal/recordbatch"},
+	"internal/trace":        {"internal/share", "internal/wire", "internal/recordbatch"},
 	"internal/compare":      {"internal/readback"},
 	"internal/sweep":        {"internal/compare", "internal/fault", "internal/identity", "internal/process", "internal/readback", "internal/recordfile", "internal/trace", "internal/verdict", "internal/wire"},
 	"internal/sweep/report": {"internal/compare", "internal/sweep", "internal/trace"},
@@ -80,6 +81,8 @@ var allowedImports = map[string][]string{
 
 	// Examples use only what users can import.
 	"examples/go/order-service": {""},
+
+	"integration/frameworks/share": nil,
 
 	"bench":               {"internal/kafkatest", "internal/producer", "internal/recordbatch"},
 	"docs":                nil,

@@ -67,6 +67,7 @@ func (b *Broker) ExpectWorkload(w Workload) {
 type sweepAccess = sweep.Access
 
 func (b *Broker) newSweepAccess() sweepAccess {
+	b.trace.TopicName = b.broker.TopicName
 	return sweep.NewAccess(sweep.Internals{
 		Upstream: b.gateway != nil, Trace: b.trace, Criteria: b.journal.Criteria, ReadBack: b.journal.ReadBack, Write: b.write, WithClient: b.withClient,
 		Attached:          b.tests.inSweep,

@@ -43,6 +43,8 @@ var recordedScripts = []struct {
 	{"txn", txnScripts},
 	{"txn_log", txnLogScripts},
 	{"admin", adminScripts},
+	{"share_groups", shareGroupScripts},
+	{"streams_groups", streamsGroupScripts},
 }
 
 // TestResponses plays every script on Fencepost, and compares the responses with Apache

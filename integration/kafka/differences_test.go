@@ -99,6 +99,7 @@ var differences = []difference{
 			{step: "Produce *", field: "*.ErrorMessage", kafka: `"Partition was not added *`, ours: `"the partition is not in an open transaction *`},
 			{step: "ConsumerGroupHeartbeat *", field: "ErrorMessage", kafka: `"Cannot upgrade classic group *`, ours: `"Group g is not a consumer group."`},
 			{step: "DescribeProducers *", field: "*.ErrorMessage", ours: `"*`},
+			{step: "ShareGroupHeartbeat *", field: "ErrorMessage", kafka: "-", ours: `"MemberId can't be empty."`},
 			{step: "AlterClientQuotas *", field: "*.ErrorMessage", kafka: `"*entity shouldnot *`, ours: `"*entity should not *`},
 			{step: "AlterClientQuotas *", field: "*.ErrorMessage", kafka: `"Ignoring duplicate entity *`, ours: `"Duplicate quota key *`},
 			{step: "FindCoordinator *", field: "*ErrorMessage", kafka: `"*`, ours: `"*`},
@@ -161,14 +162,39 @@ var differences = []difference{
 		where:     []occurrence{{script: "commits in __consumer_offsets", field: "*.Value.TopicID", ours: "-"}},
 	},
 	{
+		situation: "the first heartbeat in a share group",
+		kafka:     "gets no partitions; they come in the next epoch, when their state is initialized",
+		ours:      "gets the partitions",
+		reason:    "a test need not wait for a second heartbeat",
+		where:     []occurrence{{step: "ShareGroupHeartbeat *", field: "ErrorMessage", kafka: "*coordinator (3)*", ours: "*coordinator (2)*"}},
+	},
+	{
+		situation: "the lists in a ShareFetch response",
+		kafka:     "may split adjacent acquired records into several ranges, and has no partitions if MaxRecords is 0",
+		ours:      "one range for each delivery count, and all partitions in the first response of a session",
+		reason:    "the client gets the same records",
+		where: []occurrence{
+			{step: "ShareFetch * MaxRecords=2 ShareAcquireMode=1", field: "*.AcquiredRecords[*"},
+			{step: "ShareFetch * epoch 0 MaxRecords=0", field: "Topics[*]", kafka: "-", ours: "there"},
+		},
+	},
+	{
+		situation: "a member of a Streams group that waits for internal topics or for the next assignment",
+		kafka:     "gets the usual heartbeat interval; the first assignment of a group is delayed by 3 s",
+		ours:      "gets an interval of 500 ms, and there is no delay",
+		reason:    "an application in a test should start quickly",
+		where:     []occurrence{{step: "StreamsGroupHeartbeat *", field: "HeartbeatIntervalMillis", kafka: "5000", ours: "500"}},
+	},
+	{
 		situation: "the response to ApiVersions",
 		kafka:     "77 APIs and 7 features",
-		ours:      "the supported APIs, group.version and transaction.version",
+		ours:      "the supported APIs, and the features of groups and transactions; share.version is 1, because there are no dead-letter topics",
 		reason:    "clients use what is listed",
 		where: []occurrence{
 			{step: "ApiVersions *", field: "ApiKeys[*]", kafka: "there", ours: "-"},
 			{step: "ApiVersions *", field: "SupportedFeatures[*]", kafka: "there", ours: "-"},
 			{step: "ApiVersions *", field: "FinalizedFeatures[*]", kafka: "there", ours: "-"},
+			{step: "ApiVersions *", field: "*Features[share.version].*", kafka: "2", ours: "1"},
 		},
 	},
 	{

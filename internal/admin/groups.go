@@ -37,8 +37,10 @@ type Group struct {
 	Partitions []GroupPartition `json:"partitions"`
 	Members    []Member         `json:"members,omitempty"`
 
-	topics  []string         // that members subscribe to or are assigned
-	unknown []partitionError // left out of Partitions
+	kind        string           // the type of a group that is neither classic nor of the consumer protocol
+	coordinator int32            // of a Streams group
+	topics      []string         // that members subscribe to or are assigned
+	unknown     []partitionError // left out of Partitions
 }
 
 // A partitionError is why the offsets of a partition cannot be listed, for example because it has no leader.
@@ -70,7 +72,7 @@ type Member struct {
 // Groups returns all groups, sorted by name.
 func Groups(ctx context.Context, client *kgo.Client) ([]Group, error) {
 	admin := kadm.NewClient(client)
-	groups, err := describeGroups(ctx, admin)
+	groups, err := describeGroups(ctx, client)
 	if err != nil || len(groups) == 0 {
 		return nil, err
 	}
@@ -78,27 +80,33 @@ func Groups(ctx context.Context, client *kgo.Client) ([]Group, error) {
 }
 
 // describeGroups returns the groups with these names that exist, or all, without Group.Partitions. Each protocol has its own request.
-func describeGroups(ctx context.Context, admin *kadm.Client, names ...string) ([]Group, error) {
+func describeGroups(ctx context.Context, client *kgo.Client, names ...string) ([]Group, error) {
+	admin := kadm.NewClient(client)
 	listed, err := admin.ListGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var classic, consumer []string
+	var classic, consumer, share, streams []string
+	described := map[string]Group{}
 	for name, g := range listed {
 		switch {
 		case len(names) > 0 && !slices.Contains(names, name):
 		case g.GroupType == "consumer":
 			consumer = append(consumer, name)
+		case g.GroupType == shareType:
+			share = append(share, name)
+		case g.GroupType == streamsType:
+			streams, err = append(streams, name), errors.Join(err, describeStreams(ctx, client, g, described))
 		default:
 			classic = append(classic, name)
 		}
 	}
-	described := map[string]Group{}
-	if err := errors.Join(describeClassic(ctx, admin, classic, described), describeConsumer(ctx, admin, consumer, described)); err != nil {
+	if err := errors.Join(err, describeClassic(ctx, admin, classic, described), describeConsumer(ctx, admin, consumer, described),
+		describeShare(ctx, admin, share, described)); err != nil {
 		return nil, err
 	}
 	var all []Group
-	for _, name := range slices.Sorted(slices.Values(append(classic, consumer...))) {
+	for _, name := range slices.Sorted(slices.Values(slices.Concat(classic, consumer, share, streams))) {
 		g, ok := described[name]
 		if !ok { // it has another type, or has just changed its protocol
 			g = Group{Name: name, State: listed[name].State}
@@ -178,6 +186,9 @@ func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group, further
 	topics := make([][]string, len(groups))
 	for i := range groups {
 		g := &groups[i]
+		if g.kind == shareType {
+			committed[g.Name] = shareOffsets(ctx, admin, g.Name)
+		}
 		if err := committed[g.Name].Err; err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 			return fmt.Errorf("group %q: %w", g.Name, err)
 		}

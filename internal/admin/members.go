@@ -11,10 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// RemoveMembers removes members from a group with one LeaveGroup request. Each is given by its id or its instance id.
+// RemoveMembers removes members from a group. Each is given by its id or its instance id.
 // Without ids it removes all members that are not static.
 func RemoveMembers(ctx context.Context, client *kgo.Client, group string, ids ...string) error {
-	groups, err := describeGroups(ctx, kadm.NewClient(client), group)
+	groups, err := describeGroups(ctx, client, group)
 	if err != nil {
 		return err
 	}
@@ -36,6 +36,9 @@ func RemoveMembers(ctx context.Context, client *kgo.Client, group string, ids ..
 	}
 	if len(req.Members) == 0 {
 		return nil
+	}
+	if leaveByHeartbeat[groups[0].kind] != nil {
+		return removeByHeartbeat(ctx, client, &groups[0], req.Members)
 	}
 	resp, err := req.RequestWith(ctx, client)
 	if err != nil {

@@ -158,7 +158,7 @@ func HasRecords(log *readback.Topic, n int) Condition {
 // lookup returns a group. Its partitions include those of the topics.
 func lookup(ctx context.Context, client *kgo.Client, name string, topics ...string) (*Group, error) {
 	admin := kadm.NewClient(client)
-	groups, err := describeGroups(ctx, admin, name)
+	groups, err := describeGroups(ctx, client, name)
 	if err != nil {
 		return nil, err
 	}

@@ -27,6 +27,8 @@ var features = []struct {
 	version int16
 }{
 	{"group.version", 1},       // KIP-848
+	{"share.version", 1},       // KIP-932; version 2 has dead-letter topics
+	{"streams.version", 1},     // KIP-1071
 	{"transaction.version", 2}, // KIP-890
 }
 

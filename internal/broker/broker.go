@@ -25,6 +25,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/group"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/sasl"
+	"github.com/fencepostmq/fencepost/internal/share"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -64,6 +65,7 @@ type Broker struct {
 	txns           *transactions
 	groups         *group.Coordinator
 	quotas         quotas
+	shares         *share.Store
 	nextProducerID atomic.Int64
 
 	// coordinating is held for reading while a coordinator serves a request, and locked while
@@ -107,7 +109,7 @@ func New(o Options) *Broker {
 	b.configs = config.NewStore(cluster.FirstNode, staticConfigs(o))
 	b.memory.reclaim = b.reclaim
 	b.cleaners = newCleaners(o.Log)
-	b.groups = group.New(newMemberIDs(o.Seed))
+	b.groups, b.shares = group.New(newMemberIDs(o.Seed)), share.New()
 	b.txns = newTransactions(b.newProducerID, b.groups, &b.memory, o.Log)
 	id := b.uuidLocked()
 	b.clusterID = base64.RawURLEncoding.EncodeToString(id[:])
@@ -168,6 +170,8 @@ func (b *Broker) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 		return respond(b.fetch(ctx, req, r))
 	case *kmsg.ListOffsetsRequest:
 		b.noticeReader(r)
+	case *kmsg.ShareFetchRequest:
+		return respond(b.shareFetch(ctx, req, r))
 	case *kmsg.JoinGroupRequest:
 		return b.joinGroup(ctx, req, r)
 	case *kmsg.SyncGroupRequest:
@@ -251,6 +255,14 @@ var handlers = [...]func(*Broker, *wire.Request) kmsg.Response{
 	kmsg.DescribeClientQuotas:         handler((*Broker).describeClientQuotas),
 	kmsg.AlterClientQuotas:            handler((*Broker).alterClientQuotas),
 	kmsg.DescribeQuorum:               (*Broker).describeQuorum,
+	kmsg.ShareGroupHeartbeat:          (*Broker).shareGroupHeartbeat,
+	kmsg.StreamsGroupHeartbeat:        (*Broker).streamsGroupHeartbeat,
+	kmsg.StreamsGroupDescribe:         nodeHandler((*Broker).streamsGroupDescribe),
+	kmsg.ShareGroupDescribe:           nodeHandler((*Broker).shareGroupDescribe),
+	kmsg.ShareAcknowledge:             (*Broker).shareAcknowledge,
+	kmsg.DescribeShareGroupOffsets:    nodeHandler((*Broker).describeShareGroupOffsets),
+	kmsg.AlterShareGroupOffsets:       handler((*Broker).alterShareGroupOffsets),
+	kmsg.DeleteShareGroupOffsets:      handler((*Broker).deleteShareGroupOffsets),
 }
 
 // handler adapts a method for handlers.

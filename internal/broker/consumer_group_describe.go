@@ -1,8 +1,6 @@
 package broker
 
 import (
-	"fmt"
-
 	"github.com/fencepostmq/fencepost/internal/group"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -11,7 +9,7 @@ import (
 // ConsumerGroupDescribe, versions 0 and 1.
 //
 // Behavior:
-//   - A group that does not exist, or that uses the classic protocol, has the error
+//   - A group that does not exist, or that has another type, has the error
 //     GROUP_ID_NOT_FOUND.
 //   - The assignment of a member includes partitions that it still has to revoke.
 
@@ -26,10 +24,7 @@ func (b *Broker) consumerGroupDescribe(node int32, r *kmsg.ConsumerGroupDescribe
 			g = kmsg.NewConsumerGroupDescribeResponseGroup()
 			g.Group, g.ErrorCode = id, err.Code
 		case !ok:
-			g.ErrorCode, g.ErrorMessage = kerr.GroupIDNotFound.Code, kmsg.StringPtr(fmt.Sprintf("Group %s not found.", id))
-			if b.groups.DescribeClassic(id).State != group.Dead.String() {
-				g.ErrorMessage = kmsg.StringPtr(fmt.Sprintf("Group %s is not a consumer group.", id))
-			}
+			g.ErrorCode, g.ErrorMessage = kerr.GroupIDNotFound.Code, b.notFoundText(id, group.Consumer)
 		case r.IncludeAuthorizedOperations:
 			g.AuthorizedOperations = groupOperations
 		}

@@ -79,6 +79,14 @@ func coordinatorKeyOf(body kmsg.Request) (k coordinatorKey, ok bool) {
 		return keyOfGroup(r.Group), true
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		return keyOfGroup(r.Group), true
+	case *kmsg.StreamsGroupHeartbeatRequest:
+		return keyOfGroup(r.Group), true
+	case *kmsg.ShareGroupHeartbeatRequest:
+		return keyOfGroup(r.GroupID), true
+	case *kmsg.AlterShareGroupOffsetsRequest:
+		return keyOfGroup(r.GroupID), true
+	case *kmsg.DeleteShareGroupOffsetsRequest:
+		return keyOfGroup(r.GroupID), true
 	case *kmsg.AddPartitionsToTxnRequest:
 		return keyOfTxn(r.TransactionalID), r.Version < 4
 	case *kmsg.AddOffsetsToTxnRequest:

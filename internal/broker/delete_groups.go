@@ -24,5 +24,6 @@ func (b *Broker) deleteGroups(node int32, r *kmsg.DeleteGroupsRequest) kmsg.Resp
 		}
 		resp.Groups = append(resp.Groups, g)
 	}
+	b.forgetDeletedShareGroups()
 	return resp
 }

@@ -1,8 +1,6 @@
 package broker
 
 import (
-	"fmt"
-
 	"github.com/fencepostmq/fencepost/internal/group"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,7 +10,7 @@ import (
 //
 // Behavior:
 //   - The protocol and the metadata of members are included only if the group is Stable.
-//   - A group that does not exist, or that uses the consumer protocol, has the state Dead.
+//   - A group that does not exist, or that has another type, has the state Dead.
 //     From version 6 on it also has the error GROUP_ID_NOT_FOUND.
 
 const describeGroupNotFoundSince = 6
@@ -28,10 +26,7 @@ func (b *Broker) describeGroups(node int32, r *kmsg.DescribeGroupsRequest) kmsg.
 		}
 		g := b.groups.DescribeClassic(id)
 		if g.State == group.Dead.String() && r.Version >= describeGroupNotFoundSince {
-			g.ErrorCode, g.ErrorMessage = kerr.GroupIDNotFound.Code, kmsg.StringPtr(fmt.Sprintf("Group %s not found.", id))
-			if _, ok := b.groups.DescribeConsumer(id); ok {
-				g.ErrorMessage = kmsg.StringPtr(fmt.Sprintf("Group %s is not a classic group.", id))
-			}
+			g.ErrorCode, g.ErrorMessage = kerr.GroupIDNotFound.Code, b.notFoundText(id, group.Classic)
 		}
 		if r.IncludeAuthorizedOperations && g.ErrorCode == 0 {
 			g.AuthorizedOperations = groupOperations
@@ -39,4 +34,12 @@ func (b *Broker) describeGroups(node int32, r *kmsg.DescribeGroupsRequest) kmsg.
 		resp.Groups = append(resp.Groups, g)
 	}
 	return resp
+}
+
+// notFoundText says that a group does not exist, or has another type.
+func (b *Broker) notFoundText(id string, want group.Type) *string {
+	if err := b.groups.Check(id, want); err != nil {
+		return new(err.Error())
+	}
+	return nil // it has just been created
 }

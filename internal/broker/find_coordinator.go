@@ -12,8 +12,8 @@ import (
 // FindCoordinator, versions 0 to 6 (several keys from 4).
 //
 // A group or transactional id has a coordinator, whether it exists or not, see coordinators.go. If all
-// brokers that could be it are down, the error is COORDINATOR_NOT_AVAILABLE. Coordinators of share
-// groups (type 2 in version 6) are not served.
+// brokers that could be it are down, the error is COORDINATOR_NOT_AVAILABLE. Share
+// coordinators (type 2 in version 6) are not served, because only brokers talk to them.
 
 // The types of keys (CoordinatorType in Kafka).
 const (

@@ -11,11 +11,6 @@ import (
 //
 // A broker lists the groups that it coordinates, sorted by id. Filters ignore case; unknown names match nothing.
 
-const (
-	classicGroupType  = "classic"
-	consumerGroupType = "consumer"
-)
-
 func (b *Broker) listGroups(node int32, r *kmsg.ListGroupsRequest) kmsg.Response {
 	resp := r.ResponseKind().(*kmsg.ListGroupsResponse)
 	for _, l := range b.groups.List() {
@@ -23,10 +18,7 @@ func (b *Broker) listGroups(node int32, r *kmsg.ListGroupsRequest) kmsg.Response
 			continue
 		}
 		g := kmsg.NewListGroupsResponseGroup()
-		g.Group, g.ProtocolType, g.GroupState, g.GroupType = l.ID, l.ProtocolType, l.State.String(), classicGroupType
-		if l.Consumer {
-			g.GroupType = consumerGroupType
-		}
+		g.Group, g.ProtocolType, g.GroupState, g.GroupType = l.ID, l.ProtocolType, l.State.String(), l.Type.String()
 		if matchesFilter(r.StatesFilter, g.GroupState) && matchesFilter(r.TypesFilter, g.GroupType) {
 			resp.Groups = append(resp.Groups, g)
 		}

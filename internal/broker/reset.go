@@ -40,6 +40,7 @@ func (b *Broker) Reset(topics []Topic, policy producer.Policy) error {
 		}
 	}
 	b.groups.DeleteAll()
+	b.forgetDeletedShareGroups()
 	for _, t := range topics {
 		if _, missing := wanted[t.Name]; missing {
 			if err := b.replaceTopic(t); err != nil {

@@ -249,6 +249,7 @@ func (b *Broker) removeTopic(t *topic) bool {
 	b.mu.Unlock()
 	if exists {
 		b.groups.DeleteTopic(t.name)
+		b.forgetShared(t)
 	}
 	return exists
 }

@@ -130,6 +130,29 @@ var sampleRequests = map[kmsg.Key]func(c *client, version int16) kmsg.Request{
 	kmsg.AlterPartitionAssignments: func(*client, int16) kmsg.Request { return reassignRequest("orders", 1) },
 	kmsg.DescribeClientQuotas:      func(*client, int16) kmsg.Request { return kmsg.NewPtrDescribeClientQuotasRequest() },
 	kmsg.AlterClientQuotas:         func(*client, int16) kmsg.Request { return quotaRequest("app") },
+	kmsg.ShareGroupHeartbeat:       func(*client, int16) kmsg.Request { return shareJoinRequest("a") },
+	kmsg.ShareGroupDescribe: func(c *client, _ int16) kmsg.Request {
+		c.do(shareJoinRequest("a"))
+		return &kmsg.ShareGroupDescribeRequest{GroupIDs: []string{"g"}}
+	},
+	kmsg.ShareFetch: func(c *client, _ int16) kmsg.Request { return c.joinShare("a").fetchRequest(0) },
+	kmsg.ShareAcknowledge: func(c *client, _ int16) kmsg.Request {
+		c.joinShare("a").fetch(0)
+		return &kmsg.ShareAcknowledgeRequest{GroupID: new("g"), MemberID: new("a"), ShareSessionEpoch: 1}
+	},
+	kmsg.DescribeShareGroupOffsets: func(*client, int16) kmsg.Request {
+		return &kmsg.DescribeShareGroupOffsetsRequest{Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "g"}}}
+	},
+	kmsg.AlterShareGroupOffsets: func(*client, int16) kmsg.Request { return &kmsg.AlterShareGroupOffsetsRequest{GroupID: "g"} },
+	kmsg.DeleteShareGroupOffsets: func(c *client, _ int16) kmsg.Request {
+		c.do(&kmsg.AlterShareGroupOffsetsRequest{GroupID: "g"})
+		return &kmsg.DeleteShareGroupOffsetsRequest{GroupID: "g"}
+	},
+	kmsg.StreamsGroupHeartbeat: func(*client, int16) kmsg.Request { return streamsJoinRequest("a", "p") },
+	kmsg.StreamsGroupDescribe: func(c *client, _ int16) kmsg.Request {
+		c.do(streamsJoinRequest("a", "p"))
+		return &kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}}
+	},
 	kmsg.DescribeQuorum: func(*client, int16) kmsg.Request {
 		return &kmsg.DescribeQuorumRequest{Topics: []kmsg.DescribeQuorumRequestTopic{{Topic: clusterMetadata, Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}}
 	},

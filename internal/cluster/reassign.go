@@ -8,6 +8,9 @@ func (p *Partition) Reassign(replicas []int32, alive Set) *Partition {
 	if slices.Contains(next.ISR, p.Leader) {
 		next.Leader = p.Leader
 	}
+	if next.Leader != NoLeader {
+		next.Behind = setOf(replicas) &^ setOf(next.ISR)
+	}
 	if next.Epoch = p.Epoch; next.Leader != p.Leader {
 		next.Epoch++
 	}

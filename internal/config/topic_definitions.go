@@ -16,7 +16,7 @@ var topicDefinitions = []definition{
 	{name: "delete.retention.ms", kind: long, value: "86400000", brokerName: "log.cleaner.delete.retention.ms", check: atLeast(0),
 		doc: "How long a tombstone remains after its first compaction."},
 	{name: "errors.deadletterqueue.group.enable", kind: boolean, value: "false",
-		doc: "Has no effect, because there are no share groups."},
+		doc: "Has no effect, because share groups have no dead-letter topics."},
 	{name: "file.delete.delay.ms", kind: long, value: "60000", brokerName: "log.segment.delete.delay.ms", check: atLeast(0),
 		doc: "Has no effect, because logs are in memory."},
 	{name: "flush.messages", kind: long, value: maxLong, brokerName: "log.flush.interval.messages", check: atLeast(1),

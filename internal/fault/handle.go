@@ -137,7 +137,7 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	rules := in.rulesByAPI.Load().get(api, phase) // again, because they may have changed
+	rules := in.rulesByAPI.Load().rulesFor(req.Body, phase) // again, because they may have changed
 	targets := in.targetsLocked(rules, req, reply.Result)
 	var first *activeRule
 	for _, a := range rules {

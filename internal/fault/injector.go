@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // MaxRules is how many rules an Injector holds. Every request is compared with each rule
@@ -284,6 +285,10 @@ func (in *Injector) updateIndexLocked() {
 	for _, a := range in.rules {
 		rules := &index[a.rule.API][a.rule.firesAt()]
 		*rules = append(*rules, a)
+		if a.rule.API == int16(kmsg.ShareAcknowledge) { // see rulesFor
+			rules = &index[kmsg.ShareFetch][a.rule.Phase]
+			*rules = append(*rules, a)
+		}
 	}
 	in.rulesByAPI.Store(&index)
 }
@@ -297,6 +302,15 @@ func (x *ruleIndex) get(api int16, phase Phase) []*activeRule {
 		return nil
 	}
 	return (*x)[api][phase]
+}
+
+// rulesFor returns the rules for a request. Those for ShareAcknowledge also apply to a ShareFetch with acknowledgements.
+func (x *ruleIndex) rulesFor(body kmsg.Request, phase Phase) []*activeRule {
+	rules := x.get(body.Key(), phase)
+	if body.Key() != int16(kmsg.ShareFetch) || wire.Acknowledges(body) {
+		return rules
+	}
+	return slices.DeleteFunc(slices.Clone(rules), func(a *activeRule) bool { return a.rule.API != body.Key() })
 }
 
 // has reports whether there is any rule for the API.

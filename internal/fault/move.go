@@ -14,7 +14,8 @@ var ErrOneBroker = errors.New("move needs a second broker, see --brokers")
 
 // hasCoordinator reports whether requests of the rule's API go to a coordinator.
 func (r *Rule) hasCoordinator() bool {
-	return !isProduce(r.API) && (findKey("group").needs(r) == "" || findKey("txn").needs(r) == "")
+	toLeader := isProduce(r.API) || r.API == int16(kmsg.ShareFetch) || r.API == int16(kmsg.ShareAcknowledge)
+	return !toLeader && (findKey("group").needs(r) == "" || findKey("txn").needs(r) == "")
 }
 
 // canMove reports whether requests of the rule's API have a leader or a coordinator.

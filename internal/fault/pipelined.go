@@ -48,7 +48,7 @@ func (in *Injector) passPipelined(ctx context.Context, req *wire.Request) wire.R
 func (in *Injector) count(phase Phase, req *wire.Request, result kmsg.Response) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	rules := in.rulesByAPI.Load().get(req.Body.Key(), phase)
+	rules := in.rulesByAPI.Load().rulesFor(req.Body, phase)
 	if len(rules) == 0 {
 		return
 	}

@@ -301,7 +301,7 @@ func needsProducer(r *Rule) string {
 }
 
 func needsGroup(r *Rule) string {
-	if hasField(r.API, "Group", "Groups", "CoordinatorKeys") {
+	if hasField(r.API, "Group", "Groups", "GroupID", "GroupIDs", "CoordinatorKeys") {
 		return ""
 	}
 	return "an API whose requests name a consumer group"

@@ -202,6 +202,14 @@ func eachID(body kmsg.Request, f func(group, txn string, part any)) {
 		groups(r.Groups)
 	case *kmsg.ConsumerGroupDescribeRequest:
 		groups(r.Groups)
+	case *kmsg.StreamsGroupDescribeRequest:
+		groups(r.Groups)
+	case *kmsg.ShareGroupDescribeRequest:
+		groups(r.GroupIDs)
+	case *kmsg.DescribeShareGroupOffsetsRequest:
+		for i := range r.Groups {
+			f(r.Groups[i].GroupID, "", &r.Groups[i])
+		}
 	case *kmsg.DescribeTransactionsRequest:
 		txns(r.TransactionalIDs)
 	case *kmsg.OffsetFetchRequest:
@@ -219,7 +227,7 @@ func eachID(body kmsg.Request, f func(group, txn string, part any)) {
 			f("", r.Transactions[i].TransactionalID, &r.Transactions[i])
 		}
 	default:
-		f(stringField(body, "Group"), stringField(body, "TransactionalID"), body)
+		f(stringField(body, "Group")+stringField(body, "GroupID"), stringField(body, "TransactionalID"), body)
 	}
 }
 

@@ -91,7 +91,11 @@ func (c *Coordinator) joinableLocked(r *JoinRequest) (*group, error) {
 		return nil, errTooManyBytes
 	}
 	g, err := c.createLocked(r.Group)
+	if err == nil && g.kind() > Consumer && (g.kind() == Share || g.state() != Empty) {
+		return nil, kerr.InconsistentGroupProtocol
+	}
 	if err == nil && g.consumer != nil && len(g.consumer.members) == 0 {
+		g.consumer.release()
 		g.classic, g.consumer = &classicGroup{c: c, id: g.id}, nil
 	}
 	return g, err

@@ -41,11 +41,13 @@ const (
 type consumerGroup struct {
 	c           *Coordinator
 	group       *group
+	kind        Type
 	epoch       int32
 	targetEpoch int32
 	targetTime  time.Time // of the last target assignment; zero if the next one need not wait
 	assignor    string
 	members     []*consumerMember
+	streams     *streamsGroup // nil unless a member has joined a Streams group
 
 	sessionTimeout time.Duration // as of the last heartbeat; 0 for the default
 
@@ -81,6 +83,7 @@ type consumerMember struct {
 	revokesAll           bool         // it has to revoke everything before it gets its target, see Coordinator.ForceRebalance
 
 	classic *classicMetadata // of a member that uses the classic protocol, or nil
+	streams *streamsMember   // in a Streams group, else nil
 
 	bytes          int64 // its share of Coordinator.bytes
 	sessionTimer   timer
@@ -88,13 +91,16 @@ type consumerMember struct {
 }
 
 func newConsumerGroup(c *Coordinator, g *group) *consumerGroup {
-	return &consumerGroup{c: c, group: g, epoch: 1, targetEpoch: 1, assignor: uniformAssignor, topics: &Topics{}, regexes: map[string][]string{}}
+	return &consumerGroup{c: c, group: g, kind: Consumer, epoch: 1, targetEpoch: 1, assignor: uniformAssignor, topics: &Topics{}, regexes: map[string][]string{}}
 }
 
 func (m *consumerMember) size() int64 {
 	n := 2*overhead + len(m.id) + len(m.clientID) + len(m.clientHost) + len(m.regex) + topicNameBytes(m.topicNames)
 	if m.classic != nil {
 		n += protocolBytes(m.classic.protocols)
+	}
+	if m.streams != nil {
+		n += m.streams.size()
 	}
 	return int64(n)
 }
@@ -127,6 +133,8 @@ func (g *consumerGroup) state() State {
 	switch {
 	case len(g.members) == 0:
 		return Empty
+	case g.streams != nil && g.streams.layout.problem != nil:
+		return NotReady
 	case g.epoch > g.targetEpoch:
 		return Assigning
 	case slices.ContainsFunc(g.members, func(m *consumerMember) bool { return m.state != memberStable || m.epoch != g.targetEpoch }):
@@ -144,6 +152,9 @@ func (g *consumerGroup) fence(m *consumerMember) {
 	m.rebalanceTimer.stop()
 	g.updateSubscribedTopics()
 	g.removeUnusedRegexes()
+	if g.streams != nil {
+		g.streams.removed(m, len(g.members) == 0)
+	}
 	if m.classic == nil && g.allClassic() {
 		g.downgrade()
 		return
@@ -245,9 +256,23 @@ func (g *consumerGroup) preferredAssignor() string {
 // updateTarget computes the target assignment for the group epoch, unless the last
 // one is too recent.
 func (g *consumerGroup) updateTarget() {
-	now := time.Now()
-	if g.epoch <= g.targetEpoch || !g.targetTime.IsZero() && now.Sub(g.targetTime) < assignmentInterval {
+	now, interval := time.Now(), assignmentInterval
+	if g.streams != nil {
+		interval = g.streams.interval
+	}
+	if g.epoch <= g.targetEpoch || !g.targetTime.IsZero() && now.Sub(g.targetTime) < interval {
 		return
+	}
+	for i, target := range g.assign() {
+		g.members[i].target = target
+	}
+	g.targetEpoch, g.targetTime = g.epoch, now
+}
+
+// assign returns the target assignment of each member.
+func (g *consumerGroup) assign() []partitionSet {
+	if g.kind == Streams {
+		return g.assignTasks()
 	}
 	subscribers := make([]subscriber, len(g.members))
 	for i, m := range g.members {
@@ -256,10 +281,10 @@ func (g *consumerGroup) updateTarget() {
 			subscribers[i].id = *m.instanceID
 		}
 	}
-	for i, target := range assignors[g.assignor](subscribers) {
-		g.members[i].target = target
+	if g.kind == Share {
+		return assignShared(subscribers)
 	}
-	g.targetEpoch, g.targetTime = g.epoch, now
+	return assignors[g.assignor](subscribers)
 }
 
 // reconcile moves a member as close to its target assignment as possible (Kafka's
@@ -286,7 +311,7 @@ func (g *consumerGroup) reconcile(m *consumerMember, owned []TopicPartition) {
 	}
 	m.rebalanceTimer.stop()
 	m.assigned, m.revoking = keep, nil // so that usedPartitions leaves out what it revoked
-	missing, used := target.without(keep), g.usedPartitions()
+	missing, used := target.without(keep), g.usedPartitions(m)
 	state := memberStable
 	if len(missing.intersection(used)) > 0 {
 		state = unreleasedPartitions
@@ -305,6 +330,9 @@ func (g *consumerGroup) subscribedTarget(m *consumerMember) partitionSet {
 	if m.revokesAll {
 		return partitionSet{}
 	}
+	if g.kind == Streams {
+		return m.target
+	}
 	subscribed := map[[16]byte]bool{}
 	for _, t := range g.subscription(m) {
 		subscribed[t.ID] = true
@@ -314,9 +342,15 @@ func (g *consumerGroup) subscribedTarget(m *consumerMember) partitionSet {
 	return target
 }
 
-// usedPartitions returns the partitions that members may be reading.
-func (g *consumerGroup) usedPartitions() partitionSet {
+// usedPartitions returns the partitions that members may be reading, and that a member cannot get therefore.
+func (g *consumerGroup) usedPartitions(taker *consumerMember) partitionSet {
 	all := partitionSet{}
+	switch g.kind {
+	case Share:
+		return all
+	case Streams:
+		return g.blockedTasks(taker)
+	}
 	for _, m := range g.members {
 		maps.Copy(all, m.assigned)
 		maps.Copy(all, m.revoking)
@@ -338,7 +372,7 @@ func (c *Coordinator) DescribeConsumer(id string) (kmsg.ConsumerGroupDescribeRes
 	d := kmsg.NewConsumerGroupDescribeResponseGroup()
 	d.Group = id
 	g := c.groups[id]
-	if g == nil || g.consumer == nil {
+	if g == nil || g.kind() != Consumer {
 		return d, false
 	}
 	g.consumer.describe(&d)

@@ -55,11 +55,10 @@ func (c *Coordinator) ConsumerHeartbeat(r ConsumerHeartbeatRequest) (ConsumerHea
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	g, err := c.consumerGroupLocked(&r)
+	g, err := c.heartbeatGroupLocked(Consumer, &r)
 	if err != nil {
 		return ConsumerHeartbeatResponse{}, err
 	}
-	g.sessionTimeout = r.SessionTimeout
 	if r.Epoch < joinEpoch {
 		return g.leave(&r)
 	}
@@ -113,27 +112,6 @@ func (r *ConsumerHeartbeatRequest) validateRegex() error {
 		return errorf(kerr.InvalidRegularExpression, "SubscribedTopicRegex `%s` is not a valid regular expression: %v.", *r.Regex, invalid.Code)
 	}
 	return nil
-}
-
-// consumerGroupLocked returns the group of a heartbeat. If a member joins, it
-// creates the group, or upgrades a classic one.
-func (c *Coordinator) consumerGroupLocked(r *ConsumerHeartbeatRequest) (*consumerGroup, error) {
-	g := c.groups[r.Group]
-	switch {
-	case g == nil && r.Epoch < joinEpoch:
-		return nil, errorf(kerr.GroupIDNotFound, "Group %s not found.", r.Group)
-	case g == nil && r.Epoch != joinEpoch:
-		return nil, errorf(kerr.GroupIDNotFound, "Consumer group %s not found.", r.Group)
-	case g == nil:
-		var err error
-		if g, err = c.createLocked(r.Group); err != nil {
-			return nil, err
-		}
-	}
-	if g.consumer == nil && !(r.Epoch == joinEpoch && g.upgrade(r.Topics)) {
-		return nil, errorf(kerr.GroupIDNotFound, "Group %s is not a consumer group.", r.Group)
-	}
-	return g.consumer, nil
 }
 
 // leave removes a member, or marks a static one as temporarily away.
@@ -216,7 +194,7 @@ func (g *consumerGroup) lookupOrJoin(r *ConsumerHeartbeatRequest) (*consumerMemb
 	if r.Epoch != joinEpoch {
 		m, err := g.lookup(r)
 		if err == nil {
-			err = m.checkHeartbeat(r)
+			err = m.checkHeartbeat(g.kind, r)
 		}
 		return m, err
 	}
@@ -267,17 +245,17 @@ func (m *consumerMember) restart(id string) {
 // checkHeartbeat fails if a heartbeat has another epoch than its member. It may have
 // the previous epoch, because the last response may have been lost, if the member
 // reads no partition that it should not.
-func (m *consumerMember) checkHeartbeat(r *ConsumerHeartbeatRequest) error {
-	const text = "The consumer group member has a %s member epoch (%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and rejoin."
+func (m *consumerMember) checkHeartbeat(kind Type, r *ConsumerHeartbeatRequest) error {
+	const text = "The %s group member has a %s member epoch (%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and rejoin."
 	switch {
 	case r.Epoch > m.epoch:
-		return errorf(kerr.FencedMemberEpoch, text, "greater", r.Epoch, m.epoch)
+		return errorf(kerr.FencedMemberEpoch, text, kind, "greater", r.Epoch, m.epoch)
 	case r.Epoch == m.epoch:
 		return nil
 	case r.Epoch == m.previousEpoch && r.Owned != nil && !slices.ContainsFunc(r.Owned, func(p TopicPartition) bool { return !m.assigned[p] }):
 		return nil
 	}
-	return errorf(kerr.FencedMemberEpoch, text, "smaller", r.Epoch, m.epoch)
+	return errorf(kerr.FencedMemberEpoch, text, kind, "smaller", r.Epoch, m.epoch)
 }
 
 // update stores what a heartbeat says about its member. It reports whether the

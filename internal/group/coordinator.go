@@ -5,7 +5,8 @@
 // one of the members assigns the partitions; see type classicGroup. In the consumer
 // protocol (ConsumerGroupHeartbeat, KIP-848) the coordinator assigns them; see type
 // consumerGroup. A group changes its protocol while clients are upgraded or downgraded
-// one by one; see migration.go.
+// one by one; see migration.go. Share groups (share.go) and Streams groups (streams.go)
+// are variants of consumerGroup.
 //
 // One mutex guards all groups. It is never held while a client waits: requests
 // that may wait return a channel. All timeouts use package time, so that tests can
@@ -95,10 +96,11 @@ const (
 	Stable                           // every member has its assignment
 	Assigning                        // consumer: has no target assignment for the group epoch yet
 	Reconciling                      // consumer: members are on the way to their target assignment
+	NotReady                         // streams: topics are missing or have wrong numbers of partitions
 	Dead                             // there is no such group
 )
 
-var stateNames = [...]string{"Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Assigning", "Reconciling", "Dead"}
+var stateNames = [...]string{"Empty", "PreparingRebalance", "CompletingRebalance", "Stable", "Assigning", "Reconciling", "NotReady", "Dead"}
 
 // String returns the name that Kafka's responses use.
 func (s State) String() string { return stateNames[s] }
@@ -153,6 +155,8 @@ func (c *Coordinator) Delete(id string) error {
 func (c *Coordinator) deleteLocked(g *group) {
 	if g.classic != nil {
 		g.classic.removePendingIDs()
+	} else {
+		g.consumer.release()
 	}
 	c.deleteAllOffsetsLocked(g)
 	c.bytes -= int64(overhead + len(g.id))
@@ -180,7 +184,7 @@ type Listing struct {
 	ID           string
 	State        State
 	ProtocolType string // "" if the group never had members
-	Consumer     bool   // whether the group uses the consumer protocol
+	Type         Type
 }
 
 // List returns all groups, sorted by id.
@@ -189,8 +193,8 @@ func (c *Coordinator) List() []Listing {
 	defer c.mu.Unlock()
 	all := make([]Listing, 0, len(c.groups))
 	for id, g := range c.groups {
-		l := Listing{ID: id, State: g.state(), ProtocolType: consumerProtocolType, Consumer: g.consumer != nil}
-		if !l.Consumer {
+		l := Listing{ID: id, State: g.state(), ProtocolType: g.kind().String(), Type: g.kind()}
+		if l.Type == Classic {
 			l.ProtocolType = g.classic.protocolType
 		}
 		all = append(all, l)

@@ -284,7 +284,7 @@ func (g *consumerGroup) classicHeartbeat(ref MemberRef) error {
 func (g *consumerGroup) needsRejoin(m *consumerMember) bool {
 	if m.state == unreleasedPartitions && m.epoch >= g.targetEpoch {
 		missing := m.target.without(m.assigned)
-		return len(missing.intersection(g.usedPartitions())) == 0 // other members have revoked them
+		return len(missing.intersection(g.usedPartitions(m))) == 0 // other members have revoked them
 	}
 	return m.state == unrevokedPartitions || m.epoch < g.targetEpoch
 }
@@ -299,7 +299,7 @@ func (g *consumerGroup) leaveClassic(l LeavingMember) error {
 			return kerr.FencedInstanceID
 		}
 	}
-	if m == nil {
+	if m == nil || g.kind != Consumer {
 		return kerr.UnknownMemberID
 	}
 	g.fence(m)

@@ -52,7 +52,7 @@ type CommitRequest struct {
 func (c *Coordinator) Commit(r CommitRequest) ([]error, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	g, err := c.committableLocked(r.MemberRef, r.HasEpochs)
+	g, err := c.committableLocked(&r)
 	if err != nil {
 		return nil, err
 	}
@@ -67,10 +67,11 @@ func (c *Coordinator) Commit(r CommitRequest) ([]error, error) {
 }
 
 // committableLocked returns the group that a request may commit to.
-func (c *Coordinator) committableLocked(ref MemberRef, hasEpochs bool) (*group, error) {
+func (c *Coordinator) committableLocked(r *CommitRequest) (*group, error) {
+	ref := r.MemberRef
 	g := c.groups[ref.Group]
 	switch {
-	case g == nil && ref.Generation >= 0:
+	case g == nil && ref.Generation >= 0, g != nil && g.kind() == Share:
 		return nil, kerr.GroupIDNotFound
 	case g == nil:
 		return c.createLocked(ref.Group)
@@ -78,10 +79,10 @@ func (c *Coordinator) committableLocked(ref MemberRef, hasEpochs bool) (*group, 
 		return g, nil
 	case g.consumer != nil:
 		m := g.consumer.find(ref.MemberID)
-		if m != nil && m.classic == nil && !hasEpochs {
+		if m != nil && m.classic == nil && !r.HasEpochs {
 			return nil, kerr.UnsupportedVersion
 		}
-		return g, m.checkEpoch(ref.Generation)
+		return g, g.consumer.checkCommit(r)
 	}
 	return g, g.classic.checkCommit(ref)
 }
@@ -245,7 +246,7 @@ func (c *Coordinator) DeleteOffsets(id string, partitions []Partition) ([]error,
 	switch {
 	case id == "":
 		return nil, kerr.InvalidGroupID
-	case g == nil:
+	case g == nil, g.kind() == Share:
 		return nil, kerr.GroupIDNotFound
 	case g.classic != nil && g.classic.state != Empty && g.classic.protocolType != consumerProtocolType:
 		return nil, kerr.NonEmptyGroup

@@ -19,7 +19,7 @@ func (c *Coordinator) CommitTxnOffsets(r CommitRequest, producerID int64) ([]err
 	g, err := c.groups[r.Group], error(nil)
 	switch {
 	case g != nil:
-		err = g.checkTxnCommit(r.MemberRef)
+		err = g.checkTxnCommit(&r)
 	case r.Generation < 0:
 		g, err = c.createLocked(r.Group)
 	default:
@@ -36,12 +36,15 @@ func (c *Coordinator) CommitTxnOffsets(r CommitRequest, producerID int64) ([]err
 }
 
 // checkTxnCommit fails if the client may not commit offsets to the group in a transaction.
-func (g *group) checkTxnCommit(ref MemberRef) error {
+func (g *group) checkTxnCommit(r *CommitRequest) error {
+	ref := r.MemberRef
 	switch {
+	case g.kind() == Share:
+		return kerr.GroupIDNotFound
 	case ref.Generation < 0 && g.state() == Empty:
 		return nil
 	case g.consumer != nil:
-		err := g.consumer.find(ref.MemberID).checkEpoch(ref.Generation)
+		err := g.consumer.checkCommit(r)
 		if err == kerr.StaleMemberEpoch {
 			return kerr.IllegalGeneration // TxnOffsetCommit does not have the other error
 		}

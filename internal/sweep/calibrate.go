@@ -141,7 +141,7 @@ func (r *run) measureLoad() (l serviceLoad, skipped []string) {
 	state := r.Trace.State()
 	l = serviceLoad{
 		Workload: r.broker.Workload(), txnCommits: state.Requests[kmsg.TxnOffsetCommit].Arrived, inputs: r.inputTopics(),
-		records: r.input.Len(), hasGroup: len(state.Members) > 0, disturbs: r.Disturb != "",
+		acknowledges: state.Requests[kmsg.ShareAcknowledge].Arrived, records: r.input.Len(), hasGroup: len(state.Members) > 0, disturbs: r.Disturb != "",
 	}
 	produces := 0
 	for _, name := range slices.Sorted(maps.Keys(state.Topics)) {

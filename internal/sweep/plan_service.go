@@ -12,6 +12,7 @@ import (
 type serviceLoad struct {
 	Workload
 	txnCommits      int      // TxnOffsetCommit requests
+	acknowledges    int      // requests of a share consumer with acknowledgements
 	inputs, outputs []string // topics
 	records         int      // of the input
 	hasGroup        bool
@@ -44,14 +45,17 @@ func (l *serviceLoad) cells() (cells []Cell) {
 	commits := []struct {
 		api      string
 		requests int
-	}{{"offset_commit", l.Commits}, {"txn_offset_commit", l.txnCommits}, {"end_txn", l.TxnEnds}}
+	}{{"offset_commit", l.Commits}, {"txn_offset_commit", l.txnCommits}, {"end_txn", l.TxnEnds}, {"share_acknowledge", l.acknowledges}}
 	for _, c := range commits {
 		for _, phase := range phases {
 			add(c.api, phase, faultKill, "kill", c.api, c.requests)
 		}
 	}
-	if l.records > 0 { // not the first fetches, which are empty: the program has got records when it reads from a later offset
+	if l.records > 0 && l.acknowledges == 0 { // not the first fetches, which are empty: the program has got records when it reads from a later offset
 		add("fetch", after, faultKill, "kill", fmt.Sprintf("fetch%s offset=1..%d", topicCondition(l.inputs), l.records), 1)
+	}
+	for _, phase := range phases {
+		add("share_acknowledge", phase, faultDisconnect, "disconnect", "share_acknowledge", l.acknowledges)
 	}
 	add("produce", before, faultFatal, fatal.produce, produce, l.Produces)
 	add("produce", after, faultDisconnect, disconnect.produce, produce, l.Produces)
@@ -64,7 +68,9 @@ func (l *serviceLoad) cells() (cells []Cell) {
 	for _, f := range l.clusterFaults() {
 		add("produce", after, f.name, f.produce, produce, l.Produces)
 		for _, c := range commits {
-			add(c.api, after, f.name, f.coordinator, c.api, c.requests)
+			if c.api != "share_acknowledge" || f.name != faultMove { // it has no coordinator, and its rules name no partitions
+				add(c.api, after, f.name, f.coordinator, c.api, c.requests)
+			}
 		}
 	}
 	return append(cells, l.scriptedCells()...)
@@ -77,7 +83,7 @@ func (l *serviceLoad) scriptedCells() (cells []Cell) {
 			cells = append(cells, newCell(api, phase, fault, first, ""))
 		}
 	}
-	add(l.records > 0 && l.hasGroup && !l.Upstream, "fetch", after, faultRebalance)
+	add(l.records > 0 && l.hasGroup && l.acknowledges == 0 && !l.Upstream, "fetch", after, faultRebalance)
 	add(l.records > 0, "fetch", after, faultSigterm)
 	add(l.records == 0, "start", after, faultSigterm)
 	add(l.records > 0, "start", before, faultBacklog)
@@ -94,14 +100,17 @@ func (s Selection) includesService(c Cell) bool {
 
 func possibleServiceCells(brokers int, upstream bool) []Cell {
 	l := serviceLoad{Workload: Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, txnCommits: 3, records: 1, hasGroup: true, disturbs: true}
-	return slices.Concat(l.cells(), []Cell{newCell("start", after, faultSigterm, first, "")})
+	shared := l
+	shared.acknowledges = 3
+	ofShares := slices.DeleteFunc(shared.cells(), func(c Cell) bool { return c.API != "share_acknowledge" })
+	return slices.Concat(l.cells(), ofShares, []Cell{newCell("start", after, faultSigterm, first, "")})
 }
 
 // moment says in words what happens in a cell.
 func (c Cell) moment() string {
 	request := c.Phase + " " + map[string]string{
 		"produce": "a Produce", "init_producer_id": "an InitProducerId", "fetch": "a Fetch",
-		"offset_commit": "an OffsetCommit", "txn_offset_commit": "a TxnOffsetCommit", "end_txn": "an EndTxn",
+		"offset_commit": "an OffsetCommit", "txn_offset_commit": "a TxnOffsetCommit", "end_txn": "an EndTxn", "share_acknowledge": "an acknowledgement",
 	}[c.API]
 	switch c.Fault {
 	case faultKill:

@@ -161,6 +161,9 @@ func (r *run) rebalance() {
 	if v.Requests[kmsg.ConsumerGroupHeartbeat].Arrived > v.Requests[kmsg.JoinGroup].Arrived {
 		hold = "hold before consumer_group_heartbeat name=sweep-rebalance"
 	}
+	if v.Requests[kmsg.StreamsGroupHeartbeat].Arrived > 0 {
+		hold = "hold before streams_group_heartbeat name=sweep-rebalance"
+	}
 	if r.err != nil {
 		return
 	}

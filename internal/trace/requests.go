@@ -24,8 +24,8 @@ func (t *Trace) isCurrentLocked(req *wire.Request) bool { return req.Conn.ID > t
 
 // waitingLocked returns the counter of requests in flight that a request belongs to, or nil.
 func (t *Trace) waitingLocked(req *wire.Request) *int {
-	switch kmsg.Key(req.Body.Key()) {
-	case kmsg.Produce, kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.EndTxn, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn:
+	switch countedAs(req) {
+	case kmsg.ShareAcknowledge, kmsg.Produce, kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.EndTxn, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn:
 		return &t.state.InFlight
 	case kmsg.JoinGroup, kmsg.SyncGroup:
 		if t.isCurrentLocked(req) {
@@ -33,6 +33,17 @@ func (t *Trace) waitingLocked(req *wire.Request) *int {
 		}
 	}
 	return nil
+}
+
+func countedAs(req *wire.Request) kmsg.Key {
+	switch key := kmsg.Key(req.Body.Key()); {
+	case wire.Acknowledges(req.Body):
+		return kmsg.ShareAcknowledge
+	case key == kmsg.ShareAcknowledge: // it only closes a session
+		return kmsg.ShareFetch
+	default:
+		return key
+	}
 }
 
 // counts reports whether State.Requests counts a request.
@@ -44,7 +55,7 @@ func (t *Trace) beginLocked(req *wire.Request) {
 	if n := t.waitingLocked(req); n != nil {
 		*n++
 	}
-	if key := kmsg.Key(req.Body.Key()); counts(req) {
+	if key := countedAs(req); counts(req) {
 		c := t.state.Requests[key]
 		c.Arrived++
 		t.state.Requests[key] = c
@@ -62,7 +73,7 @@ func (t *Trace) endLocked(x *exchange) {
 	if n := t.waitingLocked(x.req); n != nil {
 		*n--
 	}
-	if key := kmsg.Key(x.req.Body.Key()); counts(x.req) && x.reply.Result != nil {
+	if key := countedAs(x.req); counts(x.req) && x.reply.Result != nil {
 		c := t.state.Requests[key]
 		c.Handled++
 		t.state.Requests[key] = c
@@ -73,6 +84,10 @@ func (t *Trace) endLocked(x *exchange) {
 		e = t.producedLocked(x, body)
 	case *kmsg.FetchRequest:
 		e, x.arrived = t.fetchedLocked(x, body), time.Now()
+	case *kmsg.ShareFetchRequest:
+		e = t.shareFetchedLocked(x)
+	case *kmsg.ShareAcknowledgeRequest:
+		e = t.acknowledgedLocked(x)
 	case *kmsg.OffsetCommitRequest:
 		e = t.committedLocked(x, body)
 	case *kmsg.TxnOffsetCommitRequest:
@@ -172,7 +187,7 @@ func (e *Event) setError(code int16) {
 	}
 }
 
-// groupRequestLocked records the requests of both group protocols.
+// groupRequestLocked records the requests of all group protocols.
 func (t *Trace) groupRequestLocked(x *exchange) Event {
 	switch resp := x.reply.Result.(type) {
 	case *kmsg.JoinGroupResponse:
@@ -182,6 +197,10 @@ func (t *Trace) groupRequestLocked(x *exchange) Event {
 		if t.state.Active = time.Now(); resp.ErrorCode == 0 {
 			return Event{Kind: Joined, Text: "joins group " + x.req.Body.(*kmsg.SyncGroupRequest).Group}
 		}
+	case *kmsg.ShareGroupHeartbeatResponse:
+		return t.shareHeartbeatLocked(x, x.req.Body.(*kmsg.ShareGroupHeartbeatRequest), resp)
+	case *kmsg.StreamsGroupHeartbeatResponse:
+		return t.streamsHeartbeatLocked(x, x.req.Body.(*kmsg.StreamsGroupHeartbeatRequest), resp)
 	case *kmsg.ConsumerGroupHeartbeatResponse:
 		req := x.req.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
 		if req.MemberEpoch == 0 && resp.MemberID != nil {
@@ -193,6 +212,19 @@ func (t *Trace) groupRequestLocked(x *exchange) Event {
 		}
 	}
 	return Event{}
+}
+
+func (t *Trace) streamsHeartbeatLocked(x *exchange, req *kmsg.StreamsGroupHeartbeatRequest, resp *kmsg.StreamsGroupHeartbeatResponse) Event {
+	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
+		t.addMemberLocked(x, req.Group, req.MemberID, req.InstanceID != nil)
+	}
+	if resp.ActiveTasks == nil {
+		return Event{}
+	}
+	if t.state.Active = time.Now(); len(resp.ActiveTasks) == 0 {
+		return Event{}
+	}
+	return Event{Kind: Joined, Text: "joins group " + req.Group}
 }
 
 func (t *Trace) addMemberLocked(x *exchange, group, id string, static bool) {

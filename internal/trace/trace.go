@@ -19,6 +19,9 @@ import (
 // A Trace is the handler before the fault rules. It only passes requests on until Enable is called. It is safe for
 // concurrent use.
 type Trace struct {
+	// TopicName returns the name of a topic id. It has to be set before the first request of a share consumer.
+	TopicName func(id [16]byte) string
+
 	next    wire.Handler
 	enabled atomic.Bool
 
@@ -26,12 +29,14 @@ type Trace struct {
 	state    State
 	lastConn int64                                    // the newest connection of a process that has ended
 	pending  map[string]map[wire.TopicPartition]int64 // offsets of open transactions, by transactional id
+	shares   map[wire.TopicPartition]*shareProgress
 	events   timeline
 }
 
 // State is what the program has done so far.
 type State struct {
 	// Requests counts the requests of each API. Of Produce it counts those with the first attempt of a batch.
+	// ShareAcknowledge stands for all requests with acknowledgements.
 	Requests map[kmsg.Key]Count
 	Topics   map[string]Topic
 	Inputs   map[wire.TopicPartition]Input
@@ -117,6 +122,7 @@ func (t *Trace) Reset() {
 		Requests: map[kmsg.Key]Count{}, Topics: map[string]Topic{}, Inputs: map[wire.TopicPartition]Input{},
 		Members: map[string][]string{}, Transactions: map[string]Transaction{}, Joining: t.state.Joining, InFlight: t.state.InFlight,
 	}
+	t.shares = map[wire.TopicPartition]*shareProgress{}
 	t.pending, t.events = map[string]map[wire.TopicPartition]int64{}, timeline{began: time.Now()}
 }
 

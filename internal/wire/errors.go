@@ -44,6 +44,10 @@ func ErrorResponse(req kmsg.Request, code int16, message string) kmsg.Response {
 	if message != "" {
 		e.message = &message
 	}
+	if usesShareSession(req.Key()) { // as in Kafka, only the response as a whole has the error
+		e.fill(structOf(resp), reflect.ValueOf(struct{ Version int16 }{req.GetVersion()}))
+		return resp
+	}
 	e.fill(structOf(resp), structOf(req))
 	return resp
 }
@@ -83,6 +87,7 @@ var successOnlyFields = map[string]bool{"UnknownTags": true, "ProtocolType": tru
 // response.
 var requestLists = map[string][]string{
 	"Topics":            {"Topics", "TopicNames"}, // DeleteTopics
+	"Groups":            {"Groups", "GroupIDs"},
 	"Coordinators":      {"CoordinatorKeys"},
 	"TransactionStates": {"TransactionalIDs"},
 	"Results":           {"Users", "Deletions", "Upsertions", "Creations", "Filters"}, // of SCRAM credentials and ACLs
@@ -154,7 +159,7 @@ func (e errorFiller) appendEntry(list, requested reflect.Value) {
 		e.fill(entry, requested)
 	} else {
 		e.fill(entry, reflect.ValueOf(struct{}{}))
-		for _, id := range []string{"Topic", "Partition", "Key", "Group", "TransactionalID"} {
+		for _, id := range []string{"Topic", "Partition", "Key", "Group", "GroupID", "TransactionalID"} {
 			if copyField(entry.FieldByName(id), requested) {
 				break
 			}

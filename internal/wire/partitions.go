@@ -43,6 +43,9 @@ func eachPartition(entry reflect.Value, yield func(TopicPartition) bool) bool {
 // HasTopics reports whether requests of an API name topics, and its responses have an error
 // code for each.
 func HasTopics(key int16) bool {
+	if usesShareSession(key) {
+		return false // they have only ids, and leave out the partitions of their session
+	}
 	req := kmsg.RequestForKey(key)
 	return req != nil && leadsToPartitions(structOf(req).Type()) && slices.ContainsFunc(partitionFields(structOf(req.ResponseKind()).Type()), func(f reflect.StructField) bool {
 		return hasErrorCode(f.Type.Elem())
@@ -170,7 +173,7 @@ type entryKey struct {
 
 func keyOf(entry reflect.Value) (key entryKey) {
 	key.name = topicName(entry)
-	for _, field := range []string{"Group", "TransactionalID"} {
+	for _, field := range []string{"Group", "GroupID", "TransactionalID"} {
 		if f := entry.FieldByName(field); f.IsValid() {
 			key.name = f.String()
 		}

@@ -236,12 +236,13 @@ func TestPartitionsBreak(t *testing.T) {
 }
 
 func TestHasTopicsAndPartitions(t *testing.T) {
-	onlyTopics := []string{"metadata", "create_topics", "delete_topics", "create_partitions", "describe_topic_partitions"}
+	onlyTopics := []string{"metadata", "create_topics", "delete_topics", "create_partitions", "describe_topic_partitions", "delete_share_group_offsets"}
 	// The responses of describe_log_dirs and list_partition_reassignments have no error code for
 	// each partition.
 	partitions := []string{
 		"produce", "fetch", "list_offsets", "delete_records", "describe_producers", "offset_for_leader_epoch", "elect_leaders",
 		"add_partitions_to_txn", "txn_offset_commit", "offset_commit", "offset_fetch", "offset_delete", "alter_partition_reassignments", "describe_quorum",
+		"describe_share_group_offsets", "alter_share_group_offsets",
 	}
 	for _, api := range APIs() {
 		wantPartitions := slices.Contains(partitions, api.SnakeName())

@@ -73,6 +73,15 @@ var apis = []API{
 	{Key: int16(kmsg.ConsumerGroupDescribe), Min: 0, Max: 1},
 	{Key: int16(kmsg.ListConfigResources), Min: 0, Max: 1},
 	{Key: int16(kmsg.DescribeTopicPartitions), Min: 0, Max: 0},
+	{Key: int16(kmsg.ShareGroupHeartbeat), Min: 1, Max: 1},
+	{Key: int16(kmsg.ShareGroupDescribe), Min: 1, Max: 1},
+	{Key: int16(kmsg.ShareFetch), Min: 1, Max: 2},
+	{Key: int16(kmsg.ShareAcknowledge), Min: 1, Max: 2},
+	{Key: int16(kmsg.StreamsGroupHeartbeat), Min: 0, Max: 1},
+	{Key: int16(kmsg.StreamsGroupDescribe), Min: 0, Max: 1},
+	{Key: int16(kmsg.DescribeShareGroupOffsets), Min: 0, Max: 1},
+	{Key: int16(kmsg.AlterShareGroupOffsets), Min: 0, Max: 0},
+	{Key: int16(kmsg.DeleteShareGroupOffsets), Min: 0, Max: 0},
 }
 
 func init() {

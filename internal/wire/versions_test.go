@@ -71,6 +71,15 @@ var wantAPIs = []struct {
 	{69, "ConsumerGroupDescribe", "consumer_group_describe", 0, 1},
 	{74, "ListConfigResources", "list_config_resources", 0, 1},
 	{75, "DescribeTopicPartitions", "describe_topic_partitions", 0, 0},
+	{76, "ShareGroupHeartbeat", "share_group_heartbeat", 1, 1},
+	{77, "ShareGroupDescribe", "share_group_describe", 1, 1},
+	{78, "ShareFetch", "share_fetch", 1, 2},
+	{79, "ShareAcknowledge", "share_acknowledge", 1, 2},
+	{88, "StreamsGroupHeartbeat", "streams_group_heartbeat", 0, 1},
+	{89, "StreamsGroupDescribe", "streams_group_describe", 0, 1},
+	{90, "DescribeShareGroupOffsets", "describe_share_group_offsets", 0, 1},
+	{91, "AlterShareGroupOffsets", "alter_share_group_offsets", 0, 0},
+	{92, "DeleteShareGroupOffsets", "delete_share_group_offsets", 0, 0},
 }
 
 func TestAPIs(t *testing.T) {
