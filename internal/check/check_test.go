@@ -3,7 +3,9 @@ package check
 import (
 	"fmt"
 	"reflect"
+	"runtime"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/facts"
@@ -196,6 +198,42 @@ func TestCheck(t *testing.T) {
 				t.Error("Check has changed its arguments")
 			}
 		})
+	}
+}
+
+// After OFFSET_OUT_OF_RANGE, kafkajs commits the offset -1 and reads it back. The error stays the cause.
+func TestCauseOfSkip(t *testing.T) {
+	s := newStory()
+	s.group(facts.Sent, 0, 10)
+	s.group(facts.OutOfRange, 10, 0)
+	s.group(facts.Committed, 0, -1)
+	s.group(facts.OffsetRead, 0, -1)
+	s.group(facts.Committed, 0, 100)
+	if skips := s.check().Groups[0].Skips; len(skips) != 1 || !skips[0].OutOfRange || skips[0].Records != 90 {
+		t.Errorf("got %+v", skips)
+	}
+}
+
+// The check allocates at most 800 bytes for each entry of the history, so the bound of the history bounds its memory, too.
+func TestMemory(t *testing.T) {
+	const records = 20_000
+	for _, size := range []int{1, 1000} {
+		s, entries := newStory(), 0
+		for i := 0; i < records; i += size {
+			var values []string
+			for n := range size {
+				values = append(values, fmt.Sprint(i+n))
+			}
+			s.retry(s.send(strings.Join(values, " "), lost))
+			entries += 2 * (2 + size)
+		}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		s.check()
+		runtime.ReadMemStats(&after)
+		if each := int(after.TotalAlloc-before.TotalAlloc) / entries; each > 800 {
+			t.Errorf("batches of %d: %d bytes for each entry", size, each)
+		}
 	}
 }
 

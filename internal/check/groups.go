@@ -161,7 +161,7 @@ func (c *checker) follow(r *reader, e, joined *facts.GroupEvent) {
 		if e.Stable {
 			c.offsetRead[facts.Position{Input: e.Input, Offset: e.To}] = e.At
 		}
-		if e.To < 0 && r.start >= 0 {
+		if e.To < 0 && r.start >= 0 && r.reset == nil {
 			r.reset = e
 		}
 	case facts.OutOfRange:

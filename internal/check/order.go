@@ -60,7 +60,7 @@ func (c *topicChecker) checkOrder(intents []Intent) {
 	if !slices.ContainsFunc(intents, func(x Intent) bool { return len(x) > 1 }) {
 		return
 	}
-	var all []candidate
+	all := make([]candidate, 0, len(c.lone)+2*len(intents))
 	for _, p := range c.lone {
 		all = append(all, candidate{placed: p})
 	}

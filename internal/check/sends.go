@@ -113,7 +113,8 @@ func (c *topicChecker) classes() (all [][]*Send) {
 		hash      uint64
 	}
 	repeated := c.repeatedHashes()
-	classOf, bySequence := map[uint64]int{}, map[numbered]*Send{}
+	classOf, bySequence := make(map[uint64]int, len(repeated)), make(map[numbered]*Send, len(repeated))
+	all = make([][]*Send, 0, len(repeated))
 	for _, b := range c.batches {
 		clean := Clean(b.Delivery) && b.fate == facts.Visible && (b.txn == nil || b.txn.State == Committed && !Late(b.txn.Commit))
 		for n := range b.Records {
@@ -148,7 +149,11 @@ func (c *topicChecker) classes() (all [][]*Send) {
 
 // repeatedHashes returns the hashes that arrived more than once.
 func (c *topicChecker) repeatedHashes() map[uint64]bool {
-	var all []uint64
+	n := 0
+	for _, b := range c.batches {
+		n += len(b.Records)
+	}
+	all := make([]uint64, 0, n)
 	for _, b := range c.batches {
 		for i := range b.Records {
 			all = append(all, b.Records[i].Hash)

@@ -26,7 +26,7 @@ type topicChecker struct {
 type class struct {
 	intents []Intent
 	exact   bool  // see maxOpen
-	newest  *Send // the last one that is stored, nil for none
+	newest  *Send // the last one that is stored; nil for none, or if there is only one intent
 
 	// A send that failed may be a repeat of one that is stored and acknowledged, if its client had a reason to write that again.
 	late   bool           // a stored one was acknowledged late
@@ -39,17 +39,20 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 	c := &topicChecker{checker: parent, Topic: t, batches: batches}
 	c.findInLog()
 	c.findTrouble()
-	var classes []class
-	var matched []Intent
-	for _, sends := range c.classes() {
+	all := c.classes()
+	classes, matched := make([]class, 0, len(all)), make([]Intent, 0, len(all))
+	for _, sends := range all {
 		var k class
 		for _, s := range sends {
-			if c.believe(s); s.Stored() {
-				c.addStored(&k, s)
-			}
+			c.believe(s)
 		}
 		if k.intents, k.exact = intents(sends); sends[0].Identified {
 			k.intents = []Intent{c.joinAll(k.intents)}
+		}
+		for _, s := range sends {
+			if len(k.intents) > 1 && s.Stored() {
+				c.addStored(&k, s)
+			}
 		}
 		classes, matched = append(classes, k), append(matched, k.intents...)
 		c.onPurpose = c.onPurpose || !c.oneRecord(k.intents)

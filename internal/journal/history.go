@@ -12,7 +12,7 @@ import (
 
 const (
 	// DefaultHistorySize bounds the history: a record counts 1, a batch 2 more, and a run or a transactional request requestSize.
-	// That takes up to 150 MB, and a check up to 600 MB more while it runs.
+	// That takes up to 150 MB, and a check up to 800 MB more while it runs.
 	DefaultHistorySize = 1_000_000
 	requestSize        = 8
 	batchSize          = 2

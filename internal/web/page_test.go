@@ -29,6 +29,7 @@ func TestPage(t *testing.T) {
 		{"nothing produced", testEmptyPage},
 		{"verdict", testVerdict},
 		{"pending verdict", testPending},
+		{"doubt", testDoubt},
 		{"100 topics", testManyTopics},
 		{"batches", testBatches},
 		{"1000 batches", testManyBatches},
@@ -142,6 +143,17 @@ func testPending(t *testing.T, b *browser) {
 	h.produce(batch{topic: "orders", producer: 1000, records: 10})
 	b.await(headline + ` === "✓ orders is exactly once"`)
 	b.await(`document.querySelector("#example h2").innerText === "A response was lost, and nothing was stored twice"`)
+	checkConsole(t, b)
+}
+
+func testDoubt(t *testing.T, b *browser) {
+	h := b.visit(t)
+	h.addRule("delay 1ms before produce")
+	for range 2 {
+		h.produce(batch{topic: "orders", records: 1})
+	}
+	b.await(headline + `.startsWith("✓ orders is exactly once, with ")`)
+	b.await(`[...document.querySelectorAll(".doubt")].some((p) => p.innerText.includes("equals an earlier one") && p.innerText.includes("decided by --identity"))`)
 	checkConsole(t, b)
 }
 
