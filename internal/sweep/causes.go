@@ -88,7 +88,11 @@ func (r *run) causeOfLoss(f *compare.Finding, now *trace.State) (cause, advice s
 		missing, done, commitLater = "no effect", "the effect was stored", "commit offsets only after the effect is stored"
 	}
 	skipped := missing + ", because the consumer began at a later offset"
-	const earliest = "set auto.offset.reset=earliest, because a group without a committed offset otherwise begins at the end"
+	earliest := "set auto.offset.reset=earliest, because a group without a committed offset otherwise begins at the end"
+	if now.Requests[kmsg.ShareFetch].Arrived > 0 {
+		earliest = "set the group config share.auto.offset.reset=earliest, because a new share group otherwise begins at the end"
+		commitLater = "acknowledge a record only after its work is done"
+	}
 	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return s.Input != compare.NoInput && s.Input < len(r.written) }); i >= 0 {
 		at := r.written[f.Subjects[i].Input]
 		in := now.Inputs[at.TopicPartition]
@@ -132,6 +136,8 @@ func (r *run) causeOfDuplicate(f *compare.Finding, now *trace.State) (cause, adv
 		repeated = repeated || now.Inputs[tp].Repeated
 	}
 	switch reread := again + ", because the input was read again"; {
+	case repeated && now.Requests[kmsg.ShareFetch].Arrived > 0:
+		return reread, "a share group cannot acknowledge in a transaction, so make the output idempotent" + allowed
 	case repeated && r.cell.Fault == faultRebalance:
 		return reread + " after a rebalance", "when partitions are revoked, commit what is done and drop the records that are still in memory" + allowed
 	case repeated && r.cell.Fault == faultSigterm:
