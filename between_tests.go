@@ -3,6 +3,7 @@ package fencepost
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"sync"
 
@@ -105,9 +106,21 @@ func (b *Broker) startInSweep(ctx context.Context, memory *broker.Broker, when s
 			b.RemoveFault(rule) //nolint:errcheck // a test may have removed it meanwhile
 		}
 	}
-	b.journal.AwaitInFlight(ctx)
-	if err := memory.Reset(ts.nextTopics(when, c.topics, memory.Layout()), memory.UnknownProducer()); err != nil {
+	if err := b.journal.BeforeTrim(ctx); err != nil {
 		return err
+	}
+	if when == web.AfterSuite {
+		when = web.AfterTest // a deleted topic cannot be compared with the run without faults
+	}
+	before := memory.Layout()
+	if err := memory.Reset(ts.nextTopics(when, c.topics, before), memory.UnknownProducer()); err != nil {
+		return err
+	}
+	after := memory.Layout()
+	for _, t := range before {
+		if !slices.ContainsFunc(after, func(now broker.Topic) bool { return reflect.DeepEqual(now, t) }) {
+			b.journal.DeleteTopic(t.Name)
+		}
 	}
 	b.positions.Reset()
 	return b.addRules(slices.DeleteFunc(c.rules, func(r fault.Rule) bool { return ts.sweepRules[r.String()] }))

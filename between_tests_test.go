@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -138,5 +139,15 @@ func TestScenarioInSweep(t *testing.T) {
 	}
 	if first := s.b.Events()[0]; first.Number != 1 {
 		t.Errorf("the events of the first test are gone: %v", first)
+	}
+}
+
+func TestScenarioInSweepKeepsFindings(t *testing.T) {
+	s := startSeries(t, fencepost.Fault("disconnect after produce"))
+	s.step("?when=in-sweep", "topics: [orders]", "orders:1")
+	produce(t, newClient(t, s.b, kgo.DisableIdempotentWrite()), 0, 1)
+	s.step("?when=in-sweep", "topics: [orders]", "orders:1")
+	if got := s.request("GET", "/verdict?final=true", ""); !strings.Contains(got, `"kind":"duplicated"`) {
+		t.Errorf("the duplicate of the first test is not reported: %s", got)
 	}
 }

@@ -76,3 +76,13 @@ func TestSweepCommand(t *testing.T) {
 		fencepost.SweepCommand(t, service, fencepost.SweepOnly(cell), fencepost.SweepBroker(fencepost.Expect("at-least-once")))
 	})
 }
+
+func TestCheckLogsDoubts(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	produce(t, newClient(t, b), 0, 1)
+	produce(t, newClient(t, b), 0, 1)
+	var doubtful fakeT
+	if b.CheckExactlyOnce(&doubtful); doubtful.Failed() || !strings.Contains(strings.Join(doubtful.logs, ""), "doubt  1 record equals") {
+		t.Errorf("got errors %q and logs %q, want only the doubt", doubtful.errors, doubtful.logs)
+	}
+}

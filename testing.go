@@ -46,7 +46,7 @@ func RunT(t TB, options ...Option) *Broker {
 
 // CheckExactlyOnce fails the test unless every record of the topics is stored exactly once and
 // its producer got a response that says so. Without topics it checks all topics. It waits for
-// records that a client may still send again, see VerdictWait.
+// records that a client may still send again, see VerdictWait. It logs doubts, see Strict.
 func (b *Broker) CheckExactlyOnce(t TB, topics ...string) {
 	t.Helper()
 	b.check(t, verdict.PromiseExactlyOnce, topics)
@@ -76,7 +76,7 @@ func (b *Broker) check(t TB, expect verdict.Promise, topics []string) {
 	produced := map[string]bool{}
 	for _, topic := range v.Topics {
 		produced[topic.Name] = true
-		if topic.State == AtLeastOnce {
+		if topic.State == AtLeastOnce || topic.State == ExactlyOnce && len(topic.Doubts) > 0 {
 			t.Logf("%s", strings.TrimSuffix(topic.String(), "\n"))
 		} else if topic.State != ExactlyOnce {
 			t.Errorf("%s", strings.TrimSuffix(topic.String(), "\n"))

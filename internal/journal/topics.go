@@ -27,7 +27,8 @@ type topic struct {
 	uncompared int                // stored records that the history no longer has
 
 	severalPartitions, severalConnections, transactional bool
-	compacted                                            bool // by the brokers in memory
+	compacted                                            bool             // by the brokers in memory
+	trimmed                                              verdict.Contents // see BeforeTrim
 }
 
 func (t *topic) countProducer(id int64) {

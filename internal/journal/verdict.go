@@ -64,6 +64,11 @@ func (j *Journal) Contents(ctx context.Context, topic string) (c verdict.Content
 	if j.wasCompacted(topic) {
 		return c, errCompacted
 	}
+	j.withLock(func() {
+		if t := j.state.topics[topic]; t != nil {
+			c = t.trimmed
+		}
+	})
 	err = j.readCounted(topic, true).Each(ctx, c.Add)
 	return c, err
 }

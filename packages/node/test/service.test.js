@@ -62,6 +62,14 @@ test('at least once', withFencepost({ topics: ['orders'], identity: 'key', expec
   await produce(kafka)
 }))
 
+test('a doubt', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  const twice = (kafka) => produce(kafka).then(() => produce(kafka))
+  await withFencepost({ topics: ['orders'] }, twice)()
+  assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /orders: 1 record equals an earlier one.*decided by/)
+  await assert.rejects(withFencepost({ topics: ['orders'], strict: true }, twice)(), /strict/)
+})
+
 test('a sweep that cannot run', () => assert.rejects(
   sweep(['sh', '-c', 'echo no such table; exit 3'], { input: { orders: [{ id: 'o-1' }] }, inputKey: 'id', topics: ['orders:2'] }),
   /no such table/,

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import java.time.Duration;
 import java.util.Arrays;
@@ -14,8 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.platform.testkit.engine.EngineTestKit;
 
 /** The calls for the test of a service. */
 @Scenario(topics = "orders", expect = "nothing")
@@ -115,6 +118,31 @@ class ServiceTest {
   void ignore() throws Exception {
     Orders.place(kafka, true);
     assertFails(AssertionError.class, "ignored", kafka::check);
+  }
+
+  @Test
+  void doubt() {
+    var events = EngineTestKit.engine("junit-jupiter").selectors(selectClass(Doubtful.class)).execute().testEvents();
+    events.assertStatistics(s -> s.succeeded(1).reportingEntryPublished(1));
+    String entry = events.reportingEntryPublished().list().get(0).getPayload().toString();
+    assertTrue(entry.contains("orders: 1 record equals an earlier one"), entry);
+  }
+
+  @ExtendWith(Fencepost.class)
+  static class Doubtful {
+    @Test
+    void test(Fencepost broker) throws Exception {
+      Orders.place(broker, true);
+      Orders.place(broker, true);
+    }
+  }
+
+  @Test
+  @Scenario(topics = "orders", strict = true)
+  void strict() throws Exception {
+    Orders.place(kafka, true);
+    Orders.place(kafka, true);
+    assertFails(AssertionError.class, "strict", kafka::check);
   }
 
   @Test
