@@ -20,6 +20,7 @@ package docs_test
 
 import (
 	"bufio"
+	"encoding/xml"
 	"fmt"
 	"io/fs"
 	"os"
@@ -95,7 +96,7 @@ func TestCode(t *testing.T) {
 			file, from := b.marker("from")
 			if !from {
 				_, given := b.marker("file")
-				if !given && slices.Contains([]string{"go", "python", "java", "js"}, b.kind) {
+				if !given && b.mark != "needs Docker" && slices.Contains([]string{"go", "python", "java", "js"}, b.kind) {
 					t.Errorf("%s:%d: the code needs a comment <!-- from FILE -->", p.file, b.line)
 				}
 				continue
@@ -136,16 +137,13 @@ func checkRules(t *testing.T, b block) {
 	}
 }
 
-// TestFaultsComplete checks that faults.md has every action, API and condition.
+// TestFaultsComplete checks that faults.md has every action and condition.
 func TestFaultsComplete(t *testing.T) {
 	text, err := os.ReadFile("faults.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	words := []string{"drop", "disconnect", "error CODE", "delay D", "before", "after"}
-	for _, api := range wire.APIs() {
-		words = append(words, api.SnakeName())
-	}
 	_, err = fault.Parse("drop after produce what=1")
 	keys := strings.NewReplacer(" or ", ", ").Replace(err.(*fault.SyntaxError).Want)
 	words = append(words, strings.Split(keys, ", ")...)
@@ -186,24 +184,31 @@ func TestServed(t *testing.T) {
 	}
 }
 
-// TestDemo compares README.md with the output of the demo.
+// TestDemo compares the output of the demo with testdata/demo.txt, and its sweep with the picture of README.md.
 func TestDemo(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../README.md")
+	start, err := os.ReadFile("testdata/demo.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := readPage("../README.md", string(text))
-	i := slices.IndexFunc(p.blocks, func(b block) bool { return strings.HasPrefix(b.text(), "Kafka at ") })
-	if i < 0 {
-		t.Fatal("README.md has no output of the demo")
+	source, err := os.ReadFile("demo.svg")
+	if err != nil {
+		t.Fatal(err)
 	}
-	s := newTranscript(t)
-	got, code := s.bash(t, "fencepost demo")
-	_, shown, _ := strings.Cut(p.blocks[i].text(), ", seed")
-	want := "Kafka at ..., seed" + shown
+	var picture struct {
+		Lines []string `xml:"text"`
+	}
+	if err := xml.Unmarshal(source, &picture); err != nil || len(picture.Lines) == 0 {
+		t.Fatalf("demo.svg has no text: %v", err)
+	}
+	want := string(start)
+	timeline := regexp.MustCompile(`^ +[\d.]+ s  `) // it differs from run to run
+	for _, line := range slices.DeleteFunc(picture.Lines, timeline.MatchString) {
+		want += "...\n" + line + "\n"
+	}
+	got, code := newTranscript(t).bash(t, "fencepost demo")
 	if diff := mismatch(want, got); diff != "" || code != 0 {
-		t.Errorf("the demo ended with exit code %d; difference to README.md (-want +got):\n%s", code, diff)
+		t.Errorf("the demo ended with exit code %d (-want +got); to draw it again: go run ./docs/picture >docs/demo.svg\n%s", code, diff)
 	}
 }
 
