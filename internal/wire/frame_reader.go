@@ -207,6 +207,9 @@ func (r *frameReader) grow(buf []byte, capacity int) ([]byte, bool) {
 		r.user.stall()
 	}
 	grown := make([]byte, len(buf), capacity)
+	if r.detachedSize > 0 { // the log keeps the buffers of this client, so each is new memory
+		prefault(grown)
+	}
 	copy(grown, buf)
 	r.frameMemory.shrinkTo(counted)
 	return grown, true
