@@ -24,6 +24,7 @@ func (c *config) apply(s *scenario.Scenario) error {
 		}
 	}
 	c.rules = append(c.rules, s.Faults...)
+	c.scenarioRules = append(c.scenarioRules, s.Faults...)
 	var options []Option
 	if s.Expect != "" && s.Expect != scenario.ExpectNothing {
 		options = append(options, Expect(s.Expect))

@@ -204,7 +204,7 @@ func (b *Broker) listen(c *config) error {
 func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 	b.httpListener = l
 	b.web = web.New(web.Options{
-		Journal: b.journal, Faults: b.faults, Seed: b.seed, Version: Version(), KafkaAddrs: b.Addrs(),
+		Journal: b.journal, Faults: b.faults, Seed: b.seed, Version: Version(), KafkaAddrs: b.Addrs(), Command: b.commandLine,
 		OnReset: b.Reset, OnScenario: b.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: b.passwordCheck(), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
 		Advertise: b.Advertise, Topics: b.topics, Producers: b.broker.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: b.write, Log: log,

@@ -47,6 +47,9 @@ type config struct {
 	upstream    *upstream.Config // of a real cluster, nil for brokers in memory
 	limits      wire.Limits
 	log         *zap.Logger
+
+	flags         []string     // see CommandFlags; nil without it
+	scenarioRules []fault.Rule // those of rules that a scenario has added
 }
 
 type listenAddress struct {

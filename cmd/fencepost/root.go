@@ -117,6 +117,7 @@ func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fenc
 			return nil, err
 		}
 	}
+	options = append(options, fencepost.CommandFlags(pageFlags(cmd.Flags())...))
 	b, err := fencepost.Run(append(options, more...)...)
 	if err != nil {
 		return nil, err

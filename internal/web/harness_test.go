@@ -99,6 +99,7 @@ func newHarnessWith(t testing.TB, o journal.Options) *harness {
 			b.EachTopic(func(name string, partitions int, records int64) { all = append(all, Topic{name, partitions, records}) })
 			return all
 		},
+		Command:   func() []string { return []string{"fencepost", "--seed", "42"} },
 		Producers: b.Producers,
 		Groups: func(context.Context) ([]Group, error) {
 			return []Group{{Name: "billing", State: "Stable", Partitions: []GroupPartition{{Topic: "orders", Committed: 4, Lag: 2}}}}, nil

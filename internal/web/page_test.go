@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -16,7 +15,7 @@ import (
 
 // screenshots is for looking at the page:
 //
-//	go test ./internal/web -run TestPage/layout -screenshots DIR
+//	go test ./internal/web -run TestPage -screenshots DIR
 var screenshots = flag.String("screenshots", "", "save screenshots of the page in this `directory`")
 
 // TestPage tests the page in one browser. Each subtest has its own broker.
@@ -115,7 +114,9 @@ func testEmptyPage(t *testing.T, b *browser) {
 
 func testVerdict(t *testing.T, b *browser) {
 	h := b.visit(t)
-	h.produceExamples()
+	h.addRule("error NOT_LEADER_OR_FOLLOWER before produce topic=orders")
+	h.produce(batch{topic: "orders", producer: 1000, records: 2})
+	h.produce(batch{topic: "audit", records: 2})
 	b.await(headline + ` === "… 1 of 2 topics is pending"`)
 	b.await(`document.querySelector("#passed-topics .good summary").textContent === "✓ audit exactly once: 2 records"`)
 	run[any](b, `document.getElementById("final").click()`)
@@ -271,13 +272,17 @@ func testRetryPicture(t *testing.T, b *browser) {
 	checkConsole(t, b)
 }
 
+func (b *browser) choosePartition(n int) {
+	run[any](b, `const s = document.getElementById("partition"); s.value = arguments[0]; s.dispatchEvent(new Event("change"))`, n)
+}
+
 func testProducers(t *testing.T, b *browser) {
 	h := b.visit(t)
 	for first := int32(0); first < 70; first += 10 {
 		h.produce(batch{topic: "orders", partition: 1, producer: 1000, first: first, records: 10})
 	}
-	b.await(`document.querySelectorAll("#partition option").length === 4`)
-	run[any](b, `const s = document.getElementById("partition"); s.value = "orders-1"; s.dispatchEvent(new Event("change"))`)
+	b.await(`document.getElementById("topic-name").innerText === "orders"`)
+	b.choosePartition(1)
 	producers := `document.getElementById("producers").innerText.replace(/\s+/g, " ")`
 	b.await(producers + ` === "Producer 1000 epoch 0, next sequence 70 20–29 30–39 40–49 50–59 60–69"`)
 	h.produce(batch{topic: "orders", partition: 1, producer: 1000, epoch: 1, records: 10})
@@ -294,9 +299,11 @@ func testReadAndWrite(t *testing.T, b *browser) {
 	offsets := func(in string) string {
 		return `[...document.querySelectorAll("` + in + ` tbody td:first-child")].map((c) => c.innerText).join(" ")`
 	}
-	b.await(offsets("#records") + `.startsWith("30 31") && document.querySelectorAll("#records tbody tr").length === 20`)
+	b.await(`document.getElementById("topic-name").innerText === "orders"`)
+	b.choosePartition(0)
+	b.await(offsets("#records") + `.startsWith("49 48") && document.querySelectorAll("#records tbody tr").length === 20`)
 	run[any](b, `document.querySelector("#records [data-do=read-from]").click()`) // earlier
-	b.await(offsets("#records") + `.startsWith("10 11")`)
+	b.await(offsets("#records") + `.startsWith("29 28")`)
 	run[any](b, `document.getElementById("contains").value = "o-4"; document.querySelector("#read button").click()`)
 	b.await(offsets("#records") + ` === "4 40 41 42 43 44 45 46 47 48 49"`)
 	run[any](b, `document.getElementById("from").value = "47"; document.querySelector("#read button").click()`)
@@ -312,7 +319,8 @@ func testReadAndWrite(t *testing.T, b *browser) {
 
 func testBrokersAndGroups(t *testing.T, b *browser) {
 	b.visit(t)
-	b.await(`document.getElementById("groups").innerText.replace(/\s+/g, " ").includes("billing Stable Rebalance orders-0: 2 records behind (offset 4)")`)
+	b.await(`document.getElementById("groups").innerText.replace(/\s+/g, " ").includes("billing Stable total lag 2 Rebalance")`)
+	b.choosePartition(0)
 	press := func(label string) {
 		t.Helper()
 		b.await(`document.querySelector('#brokers [aria-label="` + label + ` broker 1"]') !== null`)
@@ -343,8 +351,8 @@ func testEscaping(t *testing.T, b *browser) {
 		t.Errorf("the page has %d images from the client id", n)
 	}
 	h.produce(batch{topic: "orders", first: 1, records: 1, client: "a\u202eb"})
-	b.await(rows + ` === 2`)
-	run[any](b, `document.querySelector("#batches details:not([open]) summary").click()`)
+	b.await(`!document.getElementById("more").hidden`)
+	run[any](b, `document.getElementById("more").click(); document.querySelector("#batches > li > details:not([open]) summary").click()`)
 	b.await(`document.body.textContent.includes("a\\u202eb") && !document.body.textContent.includes("\u202e")`)
 	checkConsole(t, b)
 }
@@ -378,7 +386,6 @@ func testRules(t *testing.T, b *browser) {
 	if got := h.faults.Status(); len(got) != 1 || got[0].Rule.String() != loseEveryAck {
 		t.Errorf("the broker has the rules %v", got)
 	}
-	b.await(`document.querySelector("#repeat button").dataset.text === "fencepost --seed 42 --topic audit:2 --topic orders:2 --fault '` + loseEveryAck + `' -- YOUR-PROGRAM"`)
 	run[any](b, remove)
 	b.await(`document.activeElement.id === "rule"`)
 	checkConsole(t, b, "400 (Bad Request)")
@@ -448,24 +455,7 @@ func testLayout(t *testing.T, b *browser) {
 	b.await(`document.querySelectorAll("#batches .picture").length > 5`)
 	run[any](b, `document.getElementById("rule").value = "disconect after produce"; document.querySelector("#add button[type=submit]").click()`)
 	b.await(`document.querySelector("#error button") !== null`)
-	for _, c := range []struct {
-		name   string
-		scheme string
-		width  int
-	}{{"light", "light", 1280}, {"dark", "dark", 1280}, {"narrow", "light", 380}, {"narrow-dark", "dark", 380}} {
-		b.devtools("Emulation.setEmulatedMedia", map[string]any{"features": []map[string]any{{"name": "prefers-color-scheme", "value": c.scheme}}})
-		b.resize(c.width, 900)
-		if over := run[int](b, `return document.documentElement.scrollWidth - innerWidth`); over > 0 {
-			t.Errorf("%s: the page is %d pixels wider than the window", c.name, over)
-		}
-		for _, e := range run[[]string](b, `return `+tooWide) {
-			t.Errorf("%s: the content does not fit into %s", c.name, e)
-		}
-		if *screenshots != "" {
-			b.resize(c.width, run[int](b, `return document.documentElement.scrollHeight`))
-			b.screenshot(filepath.Join(*screenshots, c.name+".png"))
-		}
-	}
+	checkLayout(b, "findings")
 	checkConsole(t, b, "400 (Bad Request)")
 }
 

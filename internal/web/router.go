@@ -59,6 +59,7 @@ func (s *Server) routes() []route {
 		{"POST", "/scenario", []string{"when"}, s.startScenario},
 		{"POST", "/reset", nil, s.reset},
 		{"GET", "/metrics", nil, s.metrics.serve},
+		{"GET", "/command", nil, s.command},
 		{"GET", "/healthz", nil, s.healthz},
 		{"GET", "/openapi.yaml", nil, asset("openapi.yaml")},
 	}

@@ -62,6 +62,7 @@ type Options struct {
 	Seed        uint64
 	Version     string
 	KafkaAddrs  []string                                    // HOST:PORT
+	Command     func() []string                             // returns the words of the command that repeats the run
 	OnReset     func()                                      // resets events and counters
 	OnScenario  func(context.Context, string, []byte) error // serves POST /scenario, with its parameter when and its body
 	Finish      func(context.Context)                       // waits for the last requests of clients that have ended; may be nil

@@ -1,25 +1,19 @@
-// The page shows the verdict, the fault rules, the batches and the brokers. It uses only the HTTP API, see openapi.yaml.
+// The page shows the verdict, the fault rules, the batches, the brokers, the groups and the topics. It uses only the HTTP API, see openapi.yaml.
 import { addEvent, addMissed, clearBatches, startBatches } from "./batch_list.js";
-import { brokerFlags, refreshBrokers, refreshGroups, startBrokers } from "./brokers.js";
+import { refreshBrokers, startBrokers } from "./brokers.js";
+import { refreshCommand } from "./command.js";
 import { $, button, el, onAction, onRedraw, parse, patch, redraw, request } from "./dom.js";
 import { explain } from "./examples.js";
-import { activeRules, refreshRules, startFaults } from "./faults.js";
-import { forgetRecords, refreshPartition, startPartition, topicFlags } from "./partition.js";
+import { refreshRules, startFaults } from "./faults.js";
+import { refreshGroups, startGroups } from "./groups.js";
+import { forgetRecords, refreshPartition } from "./partition.js";
+import { refreshRecords, showChosen, startRecords } from "./records.js";
+import { refreshTopics, startTopics } from "./topics.js";
 import { eventArrived, hasFindings, hasTopics, refreshVerdict, startVerdict } from "./verdict.js";
 
 const REFRESH_DELAY = 400; // ms from an event to the next refresh, and between two refreshes at least twice as long as one takes
 const REFRESH_INTERVAL = 5000; // ms without events
 const RETRY_INTERVAL = 1000; // ms, while the server does not respond
-
-let seed = "";
-
-const quote = (text) => `'${text.replaceAll("'", `'\\''`)}'`;
-
-// showCommand lets the user copy the command that repeats the run: with the same seed, brokers, topics and rules.
-function showCommand() {
-  const text = ["fencepost", "--seed", seed, ...brokerFlags(), ...topicFlags(), ...activeRules().flatMap((r) => ["--fault", quote(r)]), "--", "YOUR-PROGRAM"].join(" ");
-  patch($("repeat"), button("Copy command", "copy", { text }, { title: text, "aria-label": "Copy command that repeats this run" }));
-}
 
 const drawExample = () => patch($("example"), explain(hasTopics(), hasFindings()));
 
@@ -39,10 +33,9 @@ async function refresh() {
   refreshing = true;
   const began = performance.now();
   try {
-    await Promise.all([refreshVerdict(), refreshRules(), refreshBrokers()]);
-    await refreshPartition();
-    showCommand();
+    await Promise.all([refreshVerdict(), refreshRules(), refreshBrokers(), refreshTopics(), refreshCommand()]);
     drawExample();
+    await Promise.all([refreshRecords(), refreshPartition()]);
   } catch {
     // The event stream notices that the server is gone.
   } finally {
@@ -59,10 +52,9 @@ function scheduleRefresh(delay = 0) {
 async function connect() {
   try {
     const health = await request("GET", "/healthz");
-    seed = `${health.seed}`;
     patch($("kafka"), health.kafka.join(" ") || "no address");
     patch($("copy-kafka"), button("Copy", "copy", { text: health.kafka.join(",") }, { "aria-label": "Copy the address for Kafka clients" }));
-    patch($("seed"), seed);
+    patch($("seed"), `${health.seed}`);
     patch($("version"), health.version);
   } catch {
     setGone(true);
@@ -71,7 +63,7 @@ async function connect() {
   }
   clear();
   await refresh();
-  refreshGroups().catch(() => {});
+  refreshGroups();
   const source = new EventSource("/events?since=0");
   source.onopen = () => setGone(false);
   source.onerror = () => {
@@ -103,7 +95,9 @@ function setGone(gone) {
 startVerdict();
 startFaults();
 startBatches();
-startPartition();
+startTopics(() => { showChosen(); refreshPartition().catch(() => {}); });
+startRecords();
+startGroups();
 startBrokers();
 onRedraw(drawExample);
 onAction("reset", async () => {
@@ -116,5 +110,5 @@ connect();
 setInterval(() => { // the counters of rules and the groups change without events
   if (document.hidden || document.body.classList.contains("gone")) return;
   refresh();
-  refreshGroups().catch(() => {});
+  refreshGroups();
 }, REFRESH_INTERVAL);

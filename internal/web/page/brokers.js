@@ -1,14 +1,9 @@
-// The brokers, which can be stopped, crashed and started, and the consumer groups.
+// The brokers, which can be stopped, crashed and started.
 import { partitionOf } from "./batch.js";
 import { $, button, details, el, onAction, onRedraw, patch, plural, request, table } from "./dom.js";
 import { setPartitions } from "./partition.js";
 
-const MAX_PARTITIONS = 20; // shown of each group
-
 let cluster = { brokers: [], partitions: [] };
-
-// brokerFlags returns the flags of the command that starts so many brokers.
-export const brokerFlags = () => (cluster.brokers.length > 1 ? ["--brokers", `${cluster.brokers.length}`] : []);
 
 function draw() {
   patch($("brokers"), cluster.brokers.map((b) => el("li", { "data-key": `${b.id}` },
@@ -24,23 +19,11 @@ function draw() {
 
 function setCluster(c) {
   cluster = { ...c, partitions: c.partitions.filter((p) => !p.topic.startsWith("__")) }; // without internal topics
-  setPartitions(cluster.partitions);
+  setPartitions(c.partitions);
   draw();
 }
 
 export const refreshBrokers = async () => setCluster(await request("GET", "/brokers"));
-
-// refreshGroups loads the consumer groups.
-export async function refreshGroups() {
-  const groups = await request("GET", "/groups");
-  patch($("groups"), groups.map((g) => el("li", { "data-key": g.group },
-    el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state)),
-    g.state === "Stable" && button("Rebalance", "broker", { path: `/rebalance?${new URLSearchParams({ group: g.group })}` }, { "aria-label": `Rebalance ${g.group}` }),
-    el("ul", {}, g.partitions.slice(0, MAX_PARTITIONS).map((p) => el("li", {}, `${p.topic}-${p.partition}: `,
-      p.lag === 0 ? "has read everything" : `${plural(p.lag, "record")} behind`, p.committed < 0 ? " (no commit)" : ` (offset ${p.committed})`)),
-    g.partitions.length > MAX_PARTITIONS && el("li", {}, `and ${g.partitions.length - MAX_PARTITIONS} more partitions`)))),
-  groups.length === 0 && el("li", { class: "hint" }, "None."));
-}
 
 async function control(path) {
   try {

@@ -16,7 +16,7 @@ const present = (children) => children.flat(Infinity).filter((c) => c !== undefi
   .map((c) => (typeof c === "string" ? printable(c) : c));
 
 // printable shows the characters that change the direction of text as escapes, because a name with one would reverse the words after it.
-const printable = (text) => text.replace(/\p{Bidi_Control}/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+export const printable = (text) => text.replace(/\p{Bidi_Control}/gu, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
 
 // patch gives an element other children and changes as little as possible. What stays keeps the focus, and screen
 // readers do not read it again. The attribute data-key identifies an element that may move.

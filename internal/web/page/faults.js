@@ -12,8 +12,6 @@ const EXAMPLES = [
 
 let rules = [];
 
-export const activeRules = () => rules.map((r) => r.rule);
-
 function ruleItem(r, i) {
   const same = rules.slice(0, i).some((o) => o.rule === r.rule);
   const id = r.name || r.rule;

@@ -19,16 +19,12 @@ paths:
       responses:
         "200":
           description: HTML.
-          content:
-            text/html: {}
+          content: {text/html: {}}
   /page/{file}:
     get:
       summary: The scripts, the style and the icon of the page
       parameters:
-        - name: file
-          in: path
-          required: true
-          schema: {type: string}
+        - {name: file, in: path, required: true, schema: {type: string}}
       responses:
         "200":
           description: The file.
@@ -38,25 +34,14 @@ paths:
             image/svg+xml: {}
         "404":
           description: There is no such file.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                none:
-                  value: {error: 'the page has no file "a.js"'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {none: {value: {error: 'the page has no file "a.js"'}}}}}
   /verdict:
     get:
       summary: Whether every record was written exactly once
       description: The status is 200 for every verdict. With Accept text/plain, the response is the report that the command prints.
       parameters:
-        - name: topic
-          in: query
-          description: Report only this topic. May be repeated.
-          schema: {type: string}
-        - name: wait
-          in: query
-          description: How long to wait for pending records, such as 5s.
-          schema: {type: string, default: 0s}
+        - {name: topic, in: query, description: Report only this topic. May be repeated., schema: {type: string}}
+        - {name: wait, in: query, description: "How long to wait for pending records, such as 5s.", schema: {type: string, default: 0s}}
         - name: final
           in: query
           description: |
@@ -67,26 +52,11 @@ paths:
           in: query
           description: With at-least-once, duplicates are reported and do not fail. The default is that of the broker or its scenario.
           schema: {type: string, enum: [exactly-once, at-least-once]}
-        - name: ignore
-          in: query
-          description: Do not judge the topics that match this pattern, such as *-changelog. May be repeated.
-          schema: {type: string}
-        - name: ordered
-          in: query
-          description: Report a changed order of records as a finding instead of a note.
-          schema: {type: boolean, default: false}
-        - name: strict
-          in: query
-          description: A topic with a doubt is not_exactly_once.
-          schema: {type: boolean, default: false}
-        - name: records
-          in: query
-          description: The expected number of records of a topic, as TOPIC=N. May be repeated.
-          schema: {type: string}
-        - name: findings
-          in: query
-          description: The maximum number of findings of each topic. The text is not affected.
-          schema: {type: integer, minimum: 0, default: 1000}
+        - {name: ignore, in: query, description: "Do not judge the topics that match this pattern, such as *-changelog. May be repeated.", schema: {type: string}}
+        - {name: ordered, in: query, description: Report a changed order of records as a finding instead of a note., schema: {type: boolean, default: false}}
+        - {name: strict, in: query, description: A topic with a doubt is not_exactly_once., schema: {type: boolean, default: false}}
+        - {name: records, in: query, description: "The expected number of records of a topic, as TOPIC=N. May be repeated.", schema: {type: string}}
+        - {name: findings, in: query, description: The maximum number of findings of each topic. The text is not affected., schema: {type: integer, minimum: 0, default: 1000}}
       responses:
         "200":
           description: The verdict.
@@ -170,30 +140,12 @@ paths:
           in: query
           description: Only events with a higher number. If there is no such event yet, there was a reset, and all events are returned.
           schema: {type: integer, minimum: 0, default: 0}
-        - name: Last-Event-ID
-          in: header
-          description: Overrides since. Browsers send it when they reconnect.
-          schema: {type: integer, minimum: 0}
-        - name: follow
-          in: query
-          description: Whether to stream new events.
-          schema: {type: boolean}
-        - name: limit
-          in: query
-          description: Of the stored events, only the newest ones, so many at most.
-          schema: {type: integer, minimum: 1}
-        - name: topic
-          in: query
-          description: Only batches for this topic.
-          schema: {type: string}
-        - name: client
-          in: query
-          description: Only events of clients with this id.
-          schema: {type: string}
-        - name: faults-only
-          in: query
-          description: Only events on which a fault rule fired.
-          schema: {type: boolean, default: false}
+        - {name: Last-Event-ID, in: header, description: Overrides since. Browsers send it when they reconnect., schema: {type: integer, minimum: 0}}
+        - {name: follow, in: query, description: Whether to stream new events., schema: {type: boolean}}
+        - {name: limit, in: query, description: "Of the stored events, only the newest ones, so many at most.", schema: {type: integer, minimum: 1}}
+        - {name: topic, in: query, description: Only batches for this topic., schema: {type: string}}
+        - {name: client, in: query, description: Only events of clients with this id., schema: {type: string}}
+        - {name: faults-only, in: query, description: Only events on which a fault rule fired., schema: {type: boolean, default: false}}
       responses:
         "200":
           description: Events.
@@ -206,9 +158,7 @@ paths:
                 data: {"number":1,"time":"2026-01-02T03:04:05Z","kind":"batch","api":"Produce"}
 
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Event"}
+              schema: {type: array, items: {$ref: "#/components/schemas/Event"}}
               examples:
                 lost response:
                   value:
@@ -234,12 +184,7 @@ paths:
         "400": {$ref: "#/components/responses/Bad"}
         "503":
           description: There are too many event streams.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                full:
-                  value: {error: "too many event streams: 64 are open", want: "GET /events?follow=false"}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {full: {value: {error: "too many event streams: 64 are open", want: "GET /events?follow=false"}}}}}
   /faults:
     get:
       summary: All fault rules
@@ -248,9 +193,7 @@ paths:
           description: In the order in which they were added and are applied.
           content:
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Rule"}
+              schema: {type: array, items: {$ref: "#/components/schemas/Rule"}}
               examples:
                 near miss:
                   value:
@@ -269,9 +212,7 @@ paths:
         required: true
         description: One fault rule, as text or as JSON. The Content-Type does not matter.
         content:
-          text/plain:
-            schema: {type: string}
-            example: disconnect after produce attempt=1 times=all
+          text/plain: {schema: {type: string}, example: disconnect after produce attempt=1 times=all}
           application/json:
             schema: {$ref: "#/components/schemas/NewRule"}
             examples:
@@ -316,35 +257,19 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                name:
-                  value: {error: 'fault "drop after produce name=a": that name is taken by "drop after fetch name=a"', want: "another name, or none"}
-        "413":
-          description: The body is too large.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                large:
-                  value: {error: the body is larger than 1048576 bytes}
+              examples: {name: {value: {error: 'fault "drop after produce name=a": that name is taken by "drop after fetch name=a"', want: "another name, or none"}}}
+        "413": {$ref: "#/components/responses/TooLarge"}
     delete:
       summary: Remove all fault rules
       responses:
-        "204":
-          description: There are no rules any more.
+        "204": {description: There are no rules any more.}
   /faults/{name}:
     get:
       summary: One fault rule, also when it has fired
       parameters:
         - {$ref: "#/components/parameters/Rule"}
-        - name: fired
-          in: query
-          description: Wait until the rule has fired so often since it was added or reset.
-          schema: {type: integer, minimum: 1}
-        - name: wait
-          in: query
-          description: How long to wait for that, such as 30s. The default is 0s.
-          schema: {type: string}
+        - {name: fired, in: query, description: Wait until the rule has fired so often since it was added or reset., schema: {type: integer, minimum: 1}}
+        - {name: wait, in: query, description: "How long to wait for that, such as 30s. The default is 0s.", schema: {type: string}}
       responses:
         "200":
           description: The rule. It has fired as often as requested.
@@ -366,28 +291,20 @@ paths:
         "404": {$ref: "#/components/responses/Unknown"}
         "409":
           description: The rule cannot fire so often.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                once:
-                  value: {error: 'fault "late": it cannot fire 2 times: want times=2 or times=all'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {once: {value: {error: 'fault "late": it cannot fire 2 times: want times=2 or times=all'}}}}}
         "504":
           description: The rule has not fired so often in this time. The error says what it saw instead.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                never:
-                  value: {error: 'fault "late" has not fired in time, only 0 of 1 times; saw no produce request, nor any other'}
+              examples: {never: {value: {error: 'fault "late" has not fired in time, only 0 of 1 times; saw no produce request, nor any other'}}}
     delete:
       summary: Remove a fault rule
       description: Requests that it holds go on.
       parameters:
         - {$ref: "#/components/parameters/Rule"}
       responses:
-        "204":
-          description: The rule was removed. If several have the same text, the first of them was removed.
+        "204": {description: "The rule was removed. If several have the same text, the first of them was removed."}
         "404": {$ref: "#/components/responses/Unknown"}
   /faults/{name}/release:
     post:
@@ -395,38 +312,28 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/Rule"}
       responses:
-        "204":
-          description: They go on. The rule holds later ones if it fires again.
+        "204": {description: They go on. The rule holds later ones if it fires again.}
         "404": {$ref: "#/components/responses/Unknown"}
         "409":
           description: The rule holds no request now.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                nothing:
-                  value: {error: 'fault "hold before produce name=late": it holds no request now', want: "GET /faults/NAME?fired=1&wait=30s first"}
+              examples: {nothing: {value: {error: 'fault "hold before produce name=late": it holds no request now', want: "GET /faults/NAME?fired=1&wait=30s first"}}}
   /rebalance:
     post:
       summary: Make a consumer group rebalance
       description: As when a member joins or leaves. The members notice it with their next heartbeat.
       parameters:
-        - name: group
-          in: query
-          description: The id of the group.
-          required: true
-          schema: {type: string}
+        - {name: group, in: query, description: The id of the group., required: true, schema: {type: string}}
       responses:
-        "204":
-          description: The rebalance has begun.
+        "204": {description: The rebalance has begun.}
         "404":
           description: The group has no members.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                none:
-                  value: {error: 'there is no consumer group "billing" with members; there are shipping', want: "/rebalance?group=NAME"}
+              examples: {none: {value: {error: 'there is no consumer group "billing" with members; there are shipping', want: "/rebalance?group=NAME"}}}
   /users/{name}:
     post:
       summary: Change the password of a Kafka user, or add a user
@@ -434,28 +341,18 @@ paths:
       parameters: [{$ref: "#/components/parameters/User"}]
       requestBody:
         description: The password. A user without one authenticates with an OAUTHBEARER token.
-        content:
-          text/plain:
-            schema: {type: string}
-            example: secret
+        content: {text/plain: {schema: {type: string}, example: secret}}
       responses:
-        "204":
-          description: The password is valid from now on.
+        "204": {description: The password is valid from now on.}
     delete:
       summary: Remove a Kafka user
       description: Clients that are connected stay authenticated until their session expires.
       parameters: [{$ref: "#/components/parameters/User"}]
       responses:
-        "204":
-          description: The credentials are not valid any more.
+        "204": {description: The credentials are not valid any more.}
         "404":
           description: There is no such user.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                unknown:
-                  value: {error: 'there is no user "app"', text: 'there is no user "app"'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {unknown: {value: {error: 'there is no user "app"', text: 'there is no user "app"'}}}}}
   /brokers:
     get:
       summary: The brokers and the leaders of all partitions
@@ -485,14 +382,8 @@ paths:
       description: Its connections are reset and its port refuses. Current requests get no response.
       parameters:
         - $ref: "#/components/parameters/Broker"
-        - name: detect
-          in: query
-          description: How long the other brokers still take it for alive, such as 2s. The default is 0.
-          schema: {type: string}
-        - name: down
-          in: query
-          description: When it starts again, such as 10s. The default is never.
-          schema: {type: string}
+        - {name: detect, in: query, description: "How long the other brokers still take it for alive, such as 2s. The default is 0.", schema: {type: string}}
+        - {name: down, in: query, description: "When it starts again, such as 10s. The default is never.", schema: {type: string}}
       responses:
         "200": {$ref: "#/components/responses/Cluster"}
         "400": {$ref: "#/components/responses/Bad"}
@@ -501,15 +392,8 @@ paths:
     post:
       summary: Let another broker lead a partition
       parameters:
-        - name: partition
-          in: path
-          required: true
-          description: The topic and the number, such as orders-0.
-          schema: {type: string}
-        - name: to
-          in: query
-          description: The id of a living broker that has a replica. The default is the next one.
-          schema: {type: integer}
+        - {name: partition, in: path, required: true, description: "The topic and the number, such as orders-0.", schema: {type: string}}
+        - {name: to, in: query, description: The id of a living broker that has a replica. The default is the next one., schema: {type: integer}}
       responses:
         "200": {$ref: "#/components/responses/Cluster"}
         "400": {$ref: "#/components/responses/Bad"}
@@ -520,14 +404,7 @@ paths:
       responses:
         "200":
           description: In the order of their names, without internal topics.
-          content:
-            application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Topic"}
-              examples:
-                one:
-                  value: [{topic: orders, partitions: 3, records: 10}]
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Topic"}}, examples: {one: {value: [{topic: orders, partitions: 3, records: 10}]}}}}
   /topics/{topic}/compact:
     post:
       summary: Compact a topic now
@@ -535,8 +412,7 @@ paths:
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}}
       responses:
-        "204":
-          description: It is done.
+        "204": {description: It is done.}
         "404": {$ref: "#/components/responses/Unknown"}
         "409": {$ref: "#/components/responses/NotForTopic"}
   /topics/{topic}/expire-records:
@@ -547,8 +423,7 @@ paths:
         - {name: topic, in: path, required: true, schema: {type: string}}
         - {name: after, in: query, description: Act as if this much more time had passed., schema: {type: string, default: 0s}}
       responses:
-        "204":
-          description: It is done.
+        "204": {description: It is done.}
         "400": {$ref: "#/components/responses/Bad"}
         "404": {$ref: "#/components/responses/Unknown"}
         "409": {$ref: "#/components/responses/NotForTopic"}
@@ -559,8 +434,7 @@ paths:
       parameters:
         - {name: topic, in: path, required: true, schema: {type: string}}
       responses:
-        "204":
-          description: It is done.
+        "204": {description: It is done.}
         "404": {$ref: "#/components/responses/Unknown"}
         "409": {$ref: "#/components/responses/NotForTopic"}
   /records/{topic}:
@@ -569,37 +443,18 @@ paths:
       description: No fault rule applies.
       parameters:
         - {$ref: "#/components/parameters/Topic"}
-        - name: committed
-          in: query
-          description: Leave out the records of aborted and open transactions.
-          schema: {type: boolean, default: false}
-        - name: partition
-          in: query
-          description: Only the records of this partition.
-          schema: {type: integer, minimum: 0}
-        - name: offset
-          in: query
-          description: The first offset in each partition. A negative one counts from the end, so -10 begins at the last ten offsets.
-          schema: {type: integer, default: 0}
-        - name: limit
-          in: query
-          description: The maximum number of records.
-          schema: {type: integer, minimum: 0}
-        - name: contains
-          in: query
-          description: Only records with this text in the key, the value or a header.
-          schema: {type: string}
+        - {name: committed, in: query, description: Leave out the records of aborted and open transactions., schema: {type: boolean, default: false}}
+        - {name: partition, in: query, description: Only the records of this partition., schema: {type: integer, minimum: 0}}
+        - {name: offset, in: query, description: "The first offset in each partition. A negative one counts from the end, so -10 begins at the last ten offsets.", schema: {type: integer, default: 0}}
+        - {name: limit, in: query, description: The maximum number of records., schema: {type: integer, minimum: 0}}
+        - {name: contains, in: query, description: "Only records with this text in the key, the value or a header.", schema: {type: string}}
       responses:
         "200":
           description: Sorted by partition and offset.
           content:
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Record"}
-              examples:
-                one:
-                  value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]
+              schema: {type: array, items: {$ref: "#/components/schemas/Record"}}
+              examples: {one: {value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]}}
         "400": {$ref: "#/components/responses/Bad"}
         "404": {$ref: "#/components/responses/Unknown"}
     post:
@@ -612,42 +467,22 @@ paths:
       requestBody:
         required: true
         description: The Content-Type does not matter. The response to GET has this format, too.
-        content:
-          application/json:
-            schema:
-              type: array
-              items: {$ref: "#/components/schemas/NewRecord"}
-            examples:
-              one:
-                value: [{key: o-1, value: an order}]
+        content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/NewRecord"}}, examples: {one: {value: [{key: o-1, value: an order}]}}}}
       responses:
         "201":
           description: The records with their partitions and offsets.
           content:
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Record"}
-              examples:
-                one:
-                  value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]
+              schema: {type: array, items: {$ref: "#/components/schemas/Record"}}
+              examples: {one: {value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]}}
         "400": {$ref: "#/components/responses/Bad"}
         "409":
           description: The broker rejects the records.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                partition:
-                  value: {error: "the records cannot be written: invalid record partitioning choice of 7 from 3 available"}
-        "413":
-          description: The body is too large.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                large:
-                  value: {error: the body is larger than 1048576 bytes}
+              examples: {partition: {value: {error: "the records cannot be written: invalid record partitioning choice of 7 from 3 available"}}}
+        "413": {$ref: "#/components/responses/TooLarge"}
   /groups:
     get:
       summary: All consumer groups, with their members and their committed offsets
@@ -656,33 +491,20 @@ paths:
           description: In the order of their names.
           content:
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Group"}
-              examples:
-                one:
-                  value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3, position: 10}]}]
+              schema: {type: array, items: {$ref: "#/components/schemas/Group"}}
+              examples: {one: {value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3, position: 10}]}]}}
   /groups/{group}/members:
     delete:
       summary: Remove members from a consumer group
       description: As if their sessions had ended. Their partitions are free at once. A member that is still alive joins again.
       parameters:
         - {name: group, in: path, required: true, schema: {type: string}}
-        - name: member
-          in: query
-          description: The id or the instance id of a member. May be repeated. Without it, all members that are not static.
-          schema: {type: string}
+        - {name: member, in: query, description: "The id or the instance id of a member. May be repeated. Without it, all members that are not static.", schema: {type: string}}
       responses:
-        "204":
-          description: They are removed.
+        "204": {description: They are removed.}
         "404":
           description: There is no such group or member. Nothing was removed.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                one:
-                  value: {error: 'there is no group "biling", only "billing"'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'there is no group "biling", only "billing"'}}}}}
   /positions:
     get:
       summary: The offset that each client id has last asked for in each partition
@@ -691,12 +513,8 @@ paths:
           description: In the order of client id, topic and partition.
           content:
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Position"}
-              examples:
-                one:
-                  value: [{client_id: billing-1, topic: orders, partition: 0, offset: 10, time: "2026-01-02T15:04:05Z"}]
+              schema: {type: array, items: {$ref: "#/components/schemas/Position"}}
+              examples: {one: {value: [{client_id: billing-1, topic: orders, partition: 0, offset: 10, time: "2026-01-02T15:04:05Z"}]}}
   /transactions:
     get:
       summary: All open transactions
@@ -705,28 +523,18 @@ paths:
           description: In the order of their ids.
           content:
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Transaction"}
-              examples:
-                one:
-                  value: [{transactional_id: billing-1, producer_id: 1000, epoch: 2, started: "2026-01-02T15:04:05Z", deadline: "2026-01-02T15:05:05Z", partitions: {invoices: [0]}}]
+              schema: {type: array, items: {$ref: "#/components/schemas/Transaction"}}
+              examples: {one: {value: [{transactional_id: billing-1, producer_id: 1000, epoch: 2, started: "2026-01-02T15:04:05Z", deadline: "2026-01-02T15:05:05Z", partitions: {invoices: [0]}}]}}
   /transactions/{id}/abort:
     post:
       summary: Abort an open transaction, as if it had timed out
       parameters:
         - {name: id, in: path, required: true, description: The transactional id., schema: {type: string}}
       responses:
-        "204":
-          description: It has ended.
+        "204": {description: It has ended.}
         "404":
           description: There is no such transaction.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                one:
-                  value: {error: 'the transactional id "billing-1" has no open transaction'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'the transactional id "billing-1" has no open transaction'}}}}}
   /wait/assigned:
     get:
       summary: Wait until a consumer group has its partitions
@@ -736,17 +544,11 @@ paths:
         - {name: members, in: query, schema: {type: integer, minimum: 1, default: 1}}
         - {name: timeout, in: query, description: With 0s it checks once., schema: {type: string, default: 30s}}
       responses:
-        "204":
-          description: That is the case.
+        "204": {description: That is the case.}
         "400": {$ref: "#/components/responses/Bad"}
         "504":
           description: The time is over. The error says what is missing.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                one:
-                  value: {error: 'gave up waiting: group "billing" has 1 of 2 members'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'gave up waiting: group "billing" has 1 of 2 members'}}}}}
   /wait/consumed:
     get:
       summary: Wait until a consumer group has committed the end of a topic
@@ -756,17 +558,14 @@ paths:
         - {name: topic, in: query, required: true, schema: {type: string}}
         - {name: timeout, in: query, description: With 0s it checks once., schema: {type: string, default: 30s}}
       responses:
-        "204":
-          description: That is the case.
+        "204": {description: That is the case.}
         "400": {$ref: "#/components/responses/Bad"}
         "504":
           description: The time is over. The error says what is missing.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                one:
-                  value: {error: 'gave up waiting: group "billing" in state Stable has not committed the end of orders-1 (lag 3)'}
+              examples: {one: {value: {error: 'gave up waiting: group "billing" in state Stable has not committed the end of orders-1 (lag 3)'}}}
   /wait/records:
     get:
       summary: Wait until a topic has at least so many records
@@ -776,47 +575,28 @@ paths:
         - {name: count, in: query, required: true, schema: {type: integer, minimum: 0}}
         - {name: timeout, in: query, description: With 0s it checks once., schema: {type: string, default: 30s}}
       responses:
-        "204":
-          description: That is the case.
+        "204": {description: That is the case.}
         "400": {$ref: "#/components/responses/Bad"}
         "504":
           description: The time is over. The error says what is missing.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                one:
-                  value: {error: 'gave up waiting: topic "invoices" has 7 of 10 records'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'gave up waiting: topic "invoices" has 7 of 10 records'}}}}}
   /producers/{partition}:
     get:
       summary: What a partition remembers of its producers
       description: The broker uses this to recognize retries. It lists only idempotent producers.
       parameters:
-        - name: partition
-          in: path
-          required: true
-          description: The topic and the number, such as orders-0.
-          schema: {type: string}
+        - {name: partition, in: path, required: true, description: "The topic and the number, such as orders-0.", schema: {type: string}}
       responses:
         "200":
           description: In the order of their ids.
           content:
             application/json:
-              schema:
-                type: array
-                items: {$ref: "#/components/schemas/Producer"}
-              examples:
-                one:
-                  value: [{producer_id: 1000, epoch: 0, next_sequence: 10, batches: [{first_sequence: 0, last_sequence: 9, base_offset: 0}]}]
+              schema: {type: array, items: {$ref: "#/components/schemas/Producer"}}
+              examples: {one: {value: [{producer_id: 1000, epoch: 0, next_sequence: 10, batches: [{first_sequence: 0, last_sequence: 9, base_offset: 0}]}]}}
         "400": {$ref: "#/components/responses/Bad"}
         "404":
           description: There is no such partition.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                none:
-                  value: {error: 'there is no partition "orders-7"'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {none: {value: {error: 'there is no partition "orders-7"'}}}}}
   /advertise:
     post:
       summary: Change the address that Kafka clients get
@@ -824,22 +604,12 @@ paths:
         For a container whose port is known only after the start. It applies to the first listener and to clients that
         connect from now on. The addresses of several brokers follow each other.
       parameters:
-        - name: address
-          in: query
-          description: HOST:PORT
-          required: true
-          schema: {type: string}
+        - {name: address, in: query, description: HOST:PORT, required: true, schema: {type: string}}
       responses:
-        "204":
-          description: Done.
+        "204": {description: Done.}
         "400":
           description: The address is invalid.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                port:
-                  value: {error: 'invalid address "localhost": want HOST:PORT, such as 127.0.0.1:9092'}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {port: {value: {error: 'invalid address "localhost": want HOST:PORT, such as 127.0.0.1:9092'}}}}}
   /scenario:
     post:
       summary: Give the next test a fresh state
@@ -862,96 +632,70 @@ paths:
             schema: {$ref: "#/components/schemas/Scenario"}
             examples:
               lost responses:
-                value:
-                  topics: ["audit", "orders:3", {name: invoices, partitions: 1, records: 10}]
-                  faults: [disconnect after produce attempt=1 times=all]
+                value: {topics: ["audit", "orders:3", {name: invoices, partitions: 1, records: 10}], faults: [disconnect after produce attempt=1 times=all]}
       responses:
-        "204":
-          description: The broker has this state.
+        "204": {description: The broker has this state.}
         "400":
           description: The scenario is invalid. If only a topic is, a part of the scenario may be set up.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                misspelled:
-                  value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer or sweep; did you mean "topics"?'}
-        "413":
-          description: The body is too large.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples:
-                large:
-                  value: {error: the body is larger than 1048576 bytes}
+              examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer or sweep; did you mean "topics"?'}}}
+        "413": {$ref: "#/components/responses/TooLarge"}
   /reset:
     post:
       summary: Delete all events and counters
       description: For use between two tests. Topics, records and fault rules stay.
       responses:
-        "204":
-          description: Done.
+        "204": {description: Done.}
   /metrics:
     get:
       summary: Metrics for Prometheus
       responses:
         "200":
           description: The text format of Prometheus.
+          content: {text/plain: {}}
+  /command:
+    get:
+      summary: The command that repeats this run
+      description: PASSWORD, YOUR-COMMAND and YOUR-PROGRAM stand for what may be secret.
+      responses:
+        "200":
+          description: The words of the command, without quotes.
           content:
-            text/plain: {}
+            application/json:
+              schema: {type: array, items: {type: string}}
+              examples: {command: {value: [fencepost, --seed, "42", --topic, "orders:3", --fault, drop after produce, "--", YOUR-PROGRAM]}}
   /healthz:
     get:
       summary: Version and addresses of the broker
       responses:
         "200":
           description: The broker is running.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Health"}
-              examples:
-                up:
-                  value: {status: ok, version: v1.0.0, kafka: ["127.0.0.1:9092"], seed: 42}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Health"}, examples: {up: {value: {status: ok, version: v1.0.0, kafka: ["127.0.0.1:9092"], seed: 42}}}}}
   /openapi.yaml:
     get:
       summary: This description
       responses:
         "200":
           description: OpenAPI 3.1.
-          content:
-            application/yaml: {}
+          content: {application/yaml: {}}
 components:
   parameters:
-    Topic:
-      name: topic
-      in: path
-      required: true
-      schema: {type: string}
-    Rule:
-      name: name
-      in: path
-      required: true
-      description: The name or the text of the rule, percent-encoded.
-      schema: {type: string}
-    User:
-      name: name
-      in: path
-      required: true
-      schema: {type: string}
-    Broker:
-      name: id
-      in: path
-      required: true
-      description: The id of the broker, from 1 on.
-      schema: {type: integer}
+    Topic: {name: topic, in: path, required: true, schema: {type: string}}
+    Rule: {name: name, in: path, required: true, description: "The name or the text of the rule, percent-encoded.", schema: {type: string}}
+    User: {name: name, in: path, required: true, schema: {type: string}}
+    Broker: {name: id, in: path, required: true, description: "The id of the broker, from 1 on.", schema: {type: integer}}
   responses:
+    TooLarge:
+      description: The body is too large.
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {large: {value: {error: the body is larger than 1048576 bytes}}}}}
     Bad:
       description: A parameter is unknown, or its value is wrong.
       content:
         application/json:
           schema: {$ref: "#/components/schemas/Error"}
-          examples:
-            parameter:
-              value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, strict, records, findings", suggestion: topic}
+          examples: {parameter: {value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, strict, records, findings", suggestion: topic}}}
     Cluster:
       description: The brokers and the leaders of all partitions.
       content:
@@ -967,28 +711,13 @@ components:
                   - {topic: orders, partition: 0, leader: 1, leader_epoch: 0, replicas: [1, 2], isr: [1]}
     Unchanged:
       description: Nothing has changed, because the broker does not exist, is down already, is running already, or cannot lead.
-      content:
-        application/json:
-          schema: {$ref: "#/components/schemas/Error"}
-          examples:
-            down:
-              value: {error: broker 2 is down}
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {down: {value: {error: broker 2 is down}}}}}
     NotForTopic:
       description: The configs of the topic do not allow this, or the cluster is a real one.
-      content:
-        application/json:
-          schema: {$ref: "#/components/schemas/Error"}
-          examples:
-            policy:
-              value: {error: "topic orders cannot be compacted: its cleanup.policy does not include compact"}
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {policy: {value: {error: "topic orders cannot be compacted: its cleanup.policy does not include compact"}}}}}
     Unknown:
       description: There is no such topic or rule.
-      content:
-        application/json:
-          schema: {$ref: "#/components/schemas/Error"}
-          examples:
-            topic:
-              value: {error: nothing was produced to topic "order", want: one of "orders", suggestion: orders}
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {topic: {value: {error: nothing was produced to topic "order", want: one of "orders", suggestion: orders}}}}}
   schemas:
     Cluster:
       type: object
@@ -1001,10 +730,7 @@ components:
             required: [id, addresses, running, leads]
             properties:
               id: {type: integer}
-              addresses:
-                type: array
-                description: The addresses for Kafka clients. They stay the same when the broker restarts.
-                items: {type: string}
+              addresses: {type: array, description: The addresses for Kafka clients. They stay the same when the broker restarts., items: {type: string}}
               running: {type: boolean}
               leads: {type: integer, description: The number of partitions that it leads.}
         partitions:
@@ -1045,10 +771,7 @@ components:
       properties:
         status: {type: string, enum: [ok]}
         version: {type: string}
-        kafka:
-          type: array
-          description: The addresses for Kafka clients.
-          items: {type: string}
+        kafka: {type: array, description: The addresses for Kafka clients., items: {type: string}}
         seed: {type: integer, minimum: 0, description: The seed of all random choices.}
     Scenario:
       type: object
@@ -1063,11 +786,7 @@ components:
               - {type: string, description: "NAME or NAME:PARTITIONS."}
               - type: object
                 required: [name]
-                properties:
-                  name: {type: string}
-                  partitions: {type: integer, minimum: 1}
-                  configs: {type: object}
-                  records: {type: integer, minimum: 0, description: The expected number of records.}
+                properties: {name: {type: string}, partitions: {type: integer, minimum: 1}, configs: {type: object}, records: {type: integer, minimum: 0, description: The expected number of records.}}
         faults: {type: array, items: {type: string}}
         expect: {type: string}
         ignore: {type: [string, array], items: {type: string}, description: Patterns of topics that are not judged.}
@@ -1077,10 +796,7 @@ components:
     Topic:
       type: object
       required: [topic, partitions, records]
-      properties:
-        topic: {type: string}
-        partitions: {type: integer, minimum: 1}
-        records: {type: integer, minimum: 0, description: "Offsets in use, including those of transaction markers."}
+      properties: {topic: {type: string}, partitions: {type: integer, minimum: 1}, records: {type: integer, minimum: 0, description: "Offsets in use, including those of transaction markers."}}
     Group:
       type: object
       required: [group, state, partitions]
@@ -1105,23 +821,12 @@ components:
           items:
             type: object
             required: [id, client_id, partitions]
-            properties:
-              id: {type: string}
-              client_id: {type: string}
-              instance_id: {type: string, description: Of a static member.}
-              partitions: {$ref: "#/components/schemas/PartitionsByTopic"}
-    PartitionsByTopic:
-      type: object
-      additionalProperties: {type: array, items: {type: integer}}
+            properties: {id: {type: string}, client_id: {type: string}, instance_id: {type: string, description: Of a static member.}, partitions: {$ref: "#/components/schemas/PartitionsByTopic"}}
+    PartitionsByTopic: {type: object, additionalProperties: {type: array, items: {type: integer}}}
     Position:
       type: object
       required: [client_id, topic, partition, offset, time]
-      properties:
-        client_id: {type: string}
-        topic: {type: string}
-        partition: {type: integer}
-        offset: {type: integer}
-        time: {type: string, format: date-time, description: Of the Fetch request.}
+      properties: {client_id: {type: string}, topic: {type: string}, partition: {type: integer}, offset: {type: integer}, time: {type: string, format: date-time, description: Of the Fetch request.}}
     Transaction:
       type: object
       required: [transactional_id, producer_id, epoch, started, deadline, partitions]
@@ -1142,13 +847,7 @@ components:
         batches:
           type: array
           description: Its last five batches, the newest last. If it sends one of them again, nothing is stored.
-          items:
-            type: object
-            required: [first_sequence, last_sequence, base_offset]
-            properties:
-              first_sequence: {type: integer}
-              last_sequence: {type: integer}
-              base_offset: {type: integer}
+          items: {type: object, required: [first_sequence, last_sequence, base_offset], properties: {first_sequence: {type: integer}, last_sequence: {type: integer}, base_offset: {type: integer}}}
     Record:
       allOf:
         - {$ref: "#/components/schemas/NewRecord"}
@@ -1161,25 +860,13 @@ components:
         time: {type: string, format: date-time}
         key: {$ref: "#/components/schemas/Bytes"}
         value: {$ref: "#/components/schemas/Bytes"}
-        headers:
-          type: array
-          items:
-            type: object
-            required: [key, value]
-            properties:
-              key: {type: string}
-              value: {$ref: "#/components/schemas/Bytes"}
+        headers: {type: array, items: {type: object, required: [key, value], properties: {key: {type: string}, value: {$ref: "#/components/schemas/Bytes"}}}}
     Bytes:
       description: Text, or an object with the bytes in Base64 if they are not UTF-8.
       anyOf:
         - {type: [string, "null"]}
         - {type: object, required: [base64], properties: {base64: {type: string}}}
-    NewRule:
-      type: object
-      oneOf: [{required: [rule]}, {required: [sentence]}]
-      properties:
-        rule: {type: string}
-        sentence: {type: string, deprecated: true, description: Use rule.}
+    NewRule: {type: object, oneOf: [{required: [rule]}, {required: [sentence]}], properties: {rule: {type: string}, sentence: {type: string, deprecated: true, description: Use rule.}}}
     Rule:
       type: object
       required: [rule, description, seen, matched, fired, no_effect, held]
@@ -1220,10 +907,7 @@ components:
         attempt: {type: integer, description: "1 for the first attempt to write the batch."}
         result: {$ref: "#/components/schemas/Result"}
         response: {$ref: "#/components/schemas/Response"}
-        rules:
-          type: array
-          description: The fault rules that fired, in canonical form.
-          items: {type: string}
+        rules: {type: array, description: "The fault rules that fired, in canonical form.", items: {type: string}}
     Result:
       type: object
       description: What the broker did.
@@ -1250,30 +934,20 @@ components:
           description: |
             Whether the state is exactly_once or at_least_once. With final=true also whether every fault rule fired, and whether anything
             was produced, unless the number of records was expected.
-        unfired:
-          type: array
-          description: With final=true, the fault rules that never fired.
-          items: {$ref: "#/components/schemas/Rule"}
+        unfired: {type: array, description: "With final=true, the fault rules that never fired.", items: {$ref: "#/components/schemas/Rule"}}
         text: {type: string, description: "All of this as the command prints it, for people."}
         seed: {type: integer, minimum: 0, description: The seed of the fault rules.}
         state: {$ref: "#/components/schemas/State"}
         exactly_once: {type: boolean, deprecated: true, description: Use state.}
-        topics:
-          type: array
-          items: {$ref: "#/components/schemas/TopicVerdict"}
+        topics: {type: array, items: {$ref: "#/components/schemas/TopicVerdict"}}
         ignored: {type: array, items: {type: string}, description: The topics with batches that were not judged.}
         notes: {type: array, items: {type: string}, description: "What is worth knowing about the run, such as a declared topic that stayed empty."}
-        groups:
-          type: array
-          description: What each consumer group did with each topic that it read.
-          items: {$ref: "#/components/schemas/GroupVerdict"}
+        groups: {type: array, description: What each consumer group did with each topic that it read., items: {$ref: "#/components/schemas/GroupVerdict"}}
         cluster:
           type: object
           description: What happened to the brokers. Missing if none crashed and no leader moved.
           required: [crashes, leaders_moved]
-          properties:
-            crashes: {type: integer}
-            leaders_moved: {type: integer, description: "Partitions that another broker took over, counted each time."}
+          properties: {crashes: {type: integer}, leaders_moved: {type: integer, description: "Partitions that another broker took over, counted each time."}}
         limits: {$ref: "#/components/schemas/Limits"}
     State:
       type: string
@@ -1295,26 +969,15 @@ components:
         expected: {type: integer, minimum: 0, description: The expected number of records.}
         counts: {$ref: "#/components/schemas/Counts"}
         totals: {$ref: "#/components/schemas/Totals"}
-        findings:
-          type: array
-          description: The first 1000, the worst kind first.
-          items: {$ref: "#/components/schemas/Finding"}
-        doubts:
-          type: array
-          description: What would make exactly_once untrue. A doubt fails only a strict verdict.
-          items: {$ref: "#/components/schemas/Doubt"}
-        notes:
-          type: array
-          description: Observations that are not findings.
-          items: {type: string}
+        findings: {type: array, description: "The first 1000, the worst kind first.", items: {$ref: "#/components/schemas/Finding"}}
+        doubts: {type: array, description: What would make exactly_once untrue. A doubt fails only a strict verdict., items: {$ref: "#/components/schemas/Doubt"}}
+        notes: {type: array, description: Observations that are not findings., items: {type: string}}
         limits: {$ref: "#/components/schemas/Limits"}
     Doubt:
       type: object
       required: [kind, records, text, decided_by]
       properties:
-        kind:
-          type: string
-          enum: [equal_records, replaced, aborted, waited, unheard, read_again, passed, acks_0]
+        kind: {type: string, enum: [equal_records, replaced, aborted, waited, unheard, read_again, passed, acks_0]}
         records: {type: integer, minimum: 0}
         text: {type: string, description: What would make exactly_once untrue.}
         decided_by: {type: string, description: What would answer the question.}
@@ -1329,10 +992,7 @@ components:
         why: {type: string, description: Why it read them again.}
         skipped: {type: integer, minimum: 0, description: Records that it went past and was never sent.}
         lag: {type: integer, minimum: 0, description: Records after its committed offsets.}
-    Limits:
-      type: array
-      description: What the verdict does not cover.
-      items: {type: string}
+    Limits: {type: array, description: What the verdict does not cover., items: {type: string}}
     Counts:
       type: object
       required: [records, batches, aborted, duplicates, out_of_order, fenced, rejected, not_received, responses_lost, false_errors, not_requested, producers]
@@ -1369,16 +1029,11 @@ components:
       type: object
       required: [kind, records, copies, text, advice]
       properties:
-        kind:
-          type: string
-          enum: [falsely_acknowledged, missing, skipped, duplicated, probably_duplicated, committed_twice, never_committed, unconfirmed, commit_unconfirmed, wrong_count, reordered]
+        kind: {type: string, enum: [falsely_acknowledged, missing, skipped, duplicated, probably_duplicated, committed_twice, never_committed, unconfirmed, commit_unconfirmed, wrong_count, reordered]}
         records: {type: integer, minimum: 1, description: The number of records. Adjacent records with the same finding are merged.}
         first: {type: string, description: "The first record by key, or by value where there is no key, such as key \"o-41\"."}
         last: {type: string, description: The last one if there are several.}
-        copies:
-          type: array
-          description: The attempts to write the first record, in the order in which the client sent them. At most 8.
-          items: {$ref: "#/components/schemas/Copy"}
+        copies: {type: array, description: "The attempts to write the first record, in the order in which the client sent them. At most 8.", items: {$ref: "#/components/schemas/Copy"}}
         text: {type: string}
         rule: {type: string, description: The fault rule that caused it.}
         advice: {type: string, description: What to do.}

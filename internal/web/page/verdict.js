@@ -1,6 +1,7 @@
 // The verdict: a sentence on all topics, and then each topic, those with findings first.
 import { attemptsOf } from "./batch.js";
 import { $, button, details, el, onAction, onRedraw, patch, plural, redraw, request } from "./dom.js";
+import { setReadings } from "./groups.js";
 import { recordsOf } from "./partition.js";
 import { picture } from "./batch_picture.js";
 
@@ -35,12 +36,15 @@ const all = new Set(); // topics of which all findings are shown
 const doubtsOf = (topics) => topics.flatMap((t) => t.doubts);
 const withDoubts = (topics) => (doubtsOf(topics).length > 0 ? `, with ${plural(doubtsOf(topics).length, "doubt")}` : "");
 
+// lookOf returns the entry of STATES for a state. A success with doubts is not green.
+const lookOf = (state, topics) => (STATES[state][0] === "good" && doubtsOf(topics).length > 0 ? ["warn", "?", STATES[state][2]] : STATES[state]);
+
 // headline is the verdict in one sentence. It claims no success without the doubts about it.
 const headline = (v) => stateOf(v) + (STATES[v.state]?.[0] === "good" ? withDoubts(v.topics) : "");
 
 function stateOf(v) {
   if (v.topics.length === 0) return "Nothing was produced yet";
-  const [, sign, words] = STATES[v.state];
+  const [, sign, words] = lookOf(v.state, v.topics);
   const n = v.topics.filter((t) => t.state === v.state).length;
   if (v.topics.length === 1) return `${sign} ${v.topics[0].topic} is ${words}`;
   if (v.state === "exactly_once") return `${sign} All ${n} topics are exactly once`;
@@ -61,8 +65,9 @@ const problems = (topics) => Object.keys(KINDS).map((kind) => [kind, topics.redu
 
 // meaning says what the state means.
 function meaning(v) {
-  const [doubt] = doubtsOf(v.topics);
-  if (doubt && v.state !== "pending" && problems(v.topics).length === 0) return `No finding, but a doubt: ${doubt.text}`;
+  if (doubtsOf(v.topics).length > 0 && v.state !== "pending" && problems(v.topics).length === 0) {
+    return "Nothing is proven wrong. A doubt is a question that the requests leave open; it fails a run only with --strict.";
+  }
   switch (v.topics.length > 0 && v.state) {
     case "not_exactly_once": return `${problems(v.topics).join(". ")}.`;
     case "at_least_once": return `No record is lost. ${problems(v.topics).join(". ")}.`;
@@ -106,6 +111,9 @@ function findings(t, first) {
   ];
 }
 
+const doubt = (d) => el("div", { class: "doubt" },
+  el("p", {}, el("span", { class: "tag warn" }, "doubt"), " ", d.text), el("p", { class: "hint" }, `decided by ${d.decided_by}`));
+
 // fact is what matters most about a topic, in a few words.
 function fact(t) {
   if (t.state !== "pending" && t.findings.length > 0) return problems([t]).join(", ");
@@ -114,7 +122,7 @@ function fact(t) {
 }
 
 function topicItem(t, i, topics) {
-  const [color, sign, words] = STATES[t.state];
+  const [color, sign, words] = lookOf(t.state, [t]);
   const name = t.topic + (t.deleted ? " (deleted)" : "");
   const key = `topic ${name} ${topics.slice(0, i).filter((o) => o.topic === t.topic).length}`;
   return el("li", { class: `topic ${color}`, "data-key": key },
@@ -123,22 +131,21 @@ function topicItem(t, i, topics) {
       () => [
         el("p", { class: "hint" }, counts(t.counts)),
         t.findings.length > 0 && findings(t, i === 0),
-        t.doubts.map((d) => el("p", { class: "doubt" }, el("span", { class: "tag" }, "doubt"), ` ${d.text}`, el("br"), `decided by ${d.decided_by}`)),
+        t.doubts.map(doubt),
         (t.notes || []).map((n) => el("p", { class: "hint" }, n)),
         (t.limits || []).map((l) => el("p", { class: "near" }, l)),
-        !t.deleted && button("Read records", "show-partition", { partition: `${t.topic}-0` }, { "aria-label": `Read records of ${t.topic}` }),
+        !t.deleted && button("Read records", "show-topic", { topic: t.topic }, { "aria-label": `Read records of ${t.topic}` }),
       ]));
 }
 
-const groupLine = (g) => `Group ${g.group} consumed ${plural(g.consumed, "record")} of ${g.topic}: ` +
-  `${g.read_again} read again${g.why ? ` ${g.why}` : ""}, ${g.skipped} skipped, lag ${g.lag}`;
+const isPassed = (t) => t.state === "exactly_once" && t.doubts.length === 0;
 
 function draw() {
   const v = verdict;
   const order = Object.keys(STATES);
-  const topics = v.topics.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state));
-  const passed = topics.filter((t) => t.state === "exactly_once").length;
-  const [color] = v.topics.length > 0 ? STATES[v.state] : [""];
+  const topics = v.topics.toSorted((a, b) => order.indexOf(a.state) - order.indexOf(b.state) || isPassed(a) - isPassed(b));
+  const passed = topics.filter(isPassed).length;
+  const [color] = v.topics.length > 0 ? lookOf(v.state, v.topics) : [""];
   $("verdict").className = color;
   patch($("headline"), headline(v));
   patch($("meaning"), meaning(v));
@@ -146,7 +153,7 @@ function draw() {
   patch($("open-topics"), list(0, topics.length - passed));
   patch($("passed-topics"), list(topics.length - passed));
   patch($("limits"), [
-    ...[...(v.groups || []).map(groupLine), ...(v.notes || [])].map((line) => el("p", { class: "hint" }, line)),
+    ...(v.notes || []).map((line) => el("p", { class: "hint" }, line)),
     ...(v.limits || []).map((l) => el("p", { class: "near" }, l)),
   ]);
   $("passed").hidden = passed === 0 || passed === topics.length;
@@ -170,6 +177,7 @@ export async function refreshVerdict() {
   const v = await request("GET", `/verdict?${isFinal ? "final=true" : "wait=500ms"}&findings=${findings}`);
   if (isFinal !== finalAt > 0) return; // the other one was asked for meanwhile
   verdict = v;
+  setReadings(v.groups || []);
   draw();
 }
 

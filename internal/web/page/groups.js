@@ -1,0 +1,82 @@
+// The consumer groups: their members, how far they have come, and what they have read again or skipped.
+import { partitionOf } from "./batch.js";
+import { $, button, details, el, number, onRedraw, patch, plural, request, table } from "./dom.js";
+
+/** @typedef {{id: string, client_id: string, instance_id?: string, partitions: Record<string, number[]> | null}} Member */
+/** @typedef {{topic: string, partition: number, committed: number, lag: number, position: number}} Partition */
+/** @typedef {{group: string, state: string, partitions: Partition[] | null, members?: Member[]}} Group */
+/** @typedef {{group: string, topic: string, consumed: number, read_again: number, why?: string, skipped: number}} Reading of the verdict */
+
+const OPEN_GROUPS = 2; // with more groups, their members are closed at first
+const MAX_PARTITIONS = 500; // shown of each group
+
+/** @type {Group[]} */
+let groups = [];
+/** @type {Reading[]} */
+let readings = [];
+
+/** @param {Reading} r */
+const reading = (r) => el("p", { class: "reading" }, `Consumed ${plural(r.consumed, "record")} of ${r.topic}`,
+  r.read_again === 0 && r.skipped === 0 ? ", none again, none skipped" : ": ",
+  r.read_again > 0 && [el("span", { class: "tag warn" }, `${number(r.read_again)} read again`), ` ${r.why ?? ""}`, r.skipped > 0 && ", "],
+  r.skipped > 0 && el("span", { class: "tag warn" }, `${number(r.skipped)} skipped`));
+
+/** @param {Member} m */
+function member(m) {
+  const assigned = Object.entries(m.partitions ?? {}).filter(([, numbers]) => numbers.length > 0);
+  return { key: m.id, cells: [
+    [el("div", {}, m.client_id), m.instance_id && el("div", {}, `static: ${m.instance_id}`), el("small", {}, m.id)],
+    assigned.length === 0 ? el("small", {}, "none") : assigned.map(([topic, numbers]) => el("div", {}, `${topic}: ${numbers.toSorted((a, b) => a - b).join(", ")}`)),
+  ] };
+}
+
+/** @param {Partition} p */
+const partition = (p) => ({ key: partitionOf(p), cells: [
+  button(partitionOf(p), "show-topic", { topic: p.topic, partition: p.partition }, { class: "link", "aria-label": `Read records of ${partitionOf(p)}` }),
+  p.committed < 0 ? el("small", {}, "none") : `${p.committed}`, p.position < 0 ? el("small", {}, "unknown") : `${p.position}`, number(p.lag),
+] });
+
+/** @param {Group} g */
+function item(g) {
+  const [members, partitions] = [g.members ?? [], g.partitions ?? []];
+  const lag = partitions.reduce((sum, p) => sum + p.lag, 0);
+  return el("li", { "data-key": g.group },
+    el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state), " ",
+      partitions.length > 0 && el("span", { class: `tag ${lag === 0 ? "good" : "retry"}` }, `total lag ${number(lag)}`)),
+    g.state === "Stable" && button("Rebalance", "broker", { path: `/rebalance?${new URLSearchParams({ group: g.group })}` }, { "aria-label": `Rebalance ${g.group}` }),
+    el("div", { class: "group" },
+      readings.filter((r) => r.group === g.group).map(reading),
+      members.length === 0 ? el("p", { class: "hint" }, "No members.") : details(`members ${g.group}`, { atFirst: groups.length <= OPEN_GROUPS }, plural(members.length, "member"),
+        () => table(`Members of ${g.group}`, ["Member", "Partitions"], members.map(member))),
+      partitions.length > 0 && details(`offsets ${g.group}`, {}, `Offsets of ${plural(partitions.length, "partition")}`, () => [
+        table(`Offsets of ${g.group}`, ["Partition", "Committed", "Position", "Lag"], partitions.slice(0, MAX_PARTITIONS).map(partition)),
+        partitions.length > MAX_PARTITIONS && el("p", { class: "hint" }, `and ${number(partitions.length - MAX_PARTITIONS)} more`),
+        el("p", { class: "hint" }, "The position is that of the last Fetch. The lag includes transaction markers."),
+      ])));
+}
+
+function draw() {
+  const unlisted = new Set(readings.map((r) => r.group)); // such as deleted ones
+  for (const g of groups) unlisted.delete(g.group);
+  const all = [...groups, ...[...unlisted].map((group) => ({ group, state: "", partitions: [] }))];
+  patch($("groups"), all.map(item), all.length === 0 && el("li", { class: "hint" }, "None."));
+}
+
+let loading = false;
+
+// refreshGroups loads the consumer groups. Nothing waits for it, because it takes long while a coordinator is down.
+export async function refreshGroups() {
+  if (loading) return;
+  loading = true;
+  groups = await request("GET", "/groups").catch(() => groups);
+  loading = false;
+  draw();
+}
+
+/** @param {Reading[]} all */
+export function setReadings(all) {
+  readings = all;
+  draw();
+}
+
+export const startGroups = () => onRedraw(draw);
