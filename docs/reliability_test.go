@@ -20,10 +20,12 @@ func TestReliability(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	written, guarantees := writtenTests(t), 0
+	written, guarantees, inTable := writtenTests(t), 0, false
 	for n, line := range strings.Split(string(text), "\n") {
 		named := namedTest.FindAllStringSubmatch(line, -1)
-		if row := strings.HasPrefix(line, "| ") && !strings.HasPrefix(line, "| guarantee "); row {
+		header := strings.HasPrefix(line, "| guarantee ")
+		inTable = header || inTable && strings.HasPrefix(line, "|")
+		if inTable && !header && strings.HasPrefix(line, "| ") {
 			guarantees++
 			if len(named) == 0 {
 				t.Errorf("reliability.md:%d: this guarantee names no test: %s", n+1, line)

@@ -26,7 +26,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// A malformedRequest is a row of the table in docs/robustness.md.
+// A malformedRequest is a row of the table in docs/reliability.md.
 type malformedRequest struct {
 	name       string
 	bytes      []byte
@@ -207,11 +207,11 @@ func gzipBomb() []byte {
 	return kafkatest.NewRawBatch(1, make([]byte, 300<<20), kafkatest.WithCodec(kafkatest.Gzip))
 }
 
-var update = flag.Bool("update", false, "write the table of malformed requests in docs/robustness.md")
+var update = flag.Bool("update", false, "write the table of malformed requests in docs/reliability.md")
 
-// TestMalformedRequestPage compares the table in docs/robustness.md with malformedRequests.
+// TestMalformedRequestPage compares the table in docs/reliability.md with malformedRequests.
 func TestMalformedRequestPage(t *testing.T) {
-	const file, start, end = "../docs/robustness.md", "<!-- malformed requests -->\n", "<!-- end -->"
+	const file, start, end = "../docs/reliability.md", "<!-- malformed requests -->\n", "<!-- end -->"
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
