@@ -462,11 +462,12 @@ paths:
       description: |
         For the records that a test needs before it begins. No fault rule applies, and the verdict does not count them. A
         record without a partition goes to the one that Kafka's clients choose for its key, or to partition 0 without a key.
+        If the topic would reject one record, none is stored.
       parameters:
         - {$ref: "#/components/parameters/Topic"}
       requestBody:
         required: true
-        description: The Content-Type does not matter. The response to GET has this format, too.
+        description: The Content-Type does not matter. The response to GET has this format, too. docs/records.md has further forms, such as JSON lines.
         content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/NewRecord"}}, examples: {one: {value: [{key: o-1, value: an order}]}}}}
       responses:
         "201":
