@@ -84,6 +84,7 @@ type state struct {
 	nonidempotent recentMap[sentBatch]
 	cluster       cluster
 	history       history
+	unserved      []string // sorted, see NoteUnserved
 	topics        map[string]*topic
 	deleted       []deletedTopic
 	openLedgers   map[*ledger]struct{}   // that have had open transactions

@@ -48,6 +48,7 @@ func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report,
 		if err != nil {
 			return verdict.Report{}, err
 		}
+		r.Notes = append(r.Notes, j.unservedNotes()...)
 		return r, j.judgeIdentity(ctx, &r)
 	}
 }

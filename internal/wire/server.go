@@ -47,14 +47,15 @@ type Server struct {
 	topicName func(id [16]byte) string
 	log       *zap.Logger
 
-	ctx       context.Context // ends when Shutdown begins
-	cancel    context.CancelFunc
-	nextID    atomic.Int64
-	requests  *budget       // memory for large requests
-	responses *budget       // memory for large responses
-	queues    *budget       // memory for requests that wait for a delayed one
-	slots     chan struct{} // holds an entry for each expensive request that is being handled
-	work      sync.WaitGroup
+	ctx        context.Context // ends when Shutdown begins
+	cancel     context.CancelFunc
+	nextID     atomic.Int64
+	requests   *budget       // memory for large requests
+	responses  *budget       // memory for large responses
+	queues     *budget       // memory for requests that wait for a delayed one
+	slots      chan struct{} // holds an entry for each expensive request that is being handled
+	work       sync.WaitGroup
+	warnedAPIs sync.Map // by key, see noteUnserved
 
 	mu         sync.Mutex // guards the fields below
 	closed     bool
@@ -62,7 +63,6 @@ type Server struct {
 	down       map[int32]bool // brokers by id
 	conns      map[*Conn]struct{}
 	resetConns [256]resetConn // the newest first, see Conn.WasReset
-	unserved   []string       // see Unserved
 	ended      chan struct{}  // closed and replaced when a connection ends
 }
 

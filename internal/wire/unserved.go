@@ -1,10 +1,6 @@
 package wire
 
-import (
-	"slices"
-
-	"go.uber.org/zap"
-)
+import "go.uber.org/zap"
 
 // unservedFailure returns why a request with an API key that is not served ends its connection.
 func unservedFailure(key int16) *failure {
@@ -14,33 +10,19 @@ func unservedFailure(key int16) *failure {
 	return closeWith(ReasonUnknownAPI, "API key %d is not served", key)
 }
 
-// noteUnserved warns of the first request for an API that Kafka has and this server lacks.
+// An UnservedObserver is a Handler that learns of each request for an API that Kafka has and the server lacks.
+type UnservedObserver interface{ NoteUnserved(api string) }
+
+// noteUnserved tells the handler of such a request, and warns of the first one for each API.
 func (s *Server) noteUnserved(h header) {
 	api, known := LookupKnown(h.key)
 	if !known {
 		return
 	}
-	s.mu.Lock()
-	at, noted := slices.BinarySearch(s.unserved, api.Name)
-	if !noted {
-		s.unserved = slices.Insert(s.unserved, at, api.Name)
+	if observer, ok := s.handler.(UnservedObserver); ok {
+		observer.NoteUnserved(api.Name)
 	}
-	s.mu.Unlock()
-	if !noted {
+	if _, warned := s.warnedAPIs.LoadOrStore(h.key, true); !warned {
 		s.log.Warn("a client needs an API that is not served, see docs/apis.md", zap.String("api", api.Name))
 	}
-}
-
-// Unserved returns the names of Kafka's APIs that clients have requested and that are not served, sorted.
-func (s *Server) Unserved() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.unserved)
-}
-
-// ForgetUnserved empties the list of Unserved.
-func (s *Server) ForgetUnserved() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unserved = nil
 }

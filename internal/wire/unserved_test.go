@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"slices"
 	"testing"
 
 	"go.uber.org/zap"
@@ -17,10 +16,7 @@ func TestUnserved(t *testing.T) {
 			t.Fatalf("API key %d was decoded", key)
 		}
 	}
-	if got := s.Unserved(); !slices.Equal(got, []string{"AddRaftVoter", "RemoveRaftVoter"}) || logs.Len() != 2 {
-		t.Errorf("Unserved() = %q after the warnings %v, want each API once", got, logs.All())
-	}
-	if s.ForgetUnserved(); s.Unserved() != nil {
-		t.Errorf("Unserved() = %q after ForgetUnserved", s.Unserved())
+	if all := logs.All(); len(all) != 2 || all[0].ContextMap()["api"] != "RemoveRaftVoter" || all[1].ContextMap()["api"] != "AddRaftVoter" {
+		t.Errorf("got the warnings %v, want one for each of Kafka's APIs", all)
 	}
 }

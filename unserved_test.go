@@ -1,0 +1,31 @@
+package fencepost_test
+
+import (
+	"io"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func TestUnservedInReport(t *testing.T) {
+	b := fencepost.RunT(t)
+	conn, err := net.Dial("tcp", b.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, kmsg.NewPtrUpdateFeaturesRequest(), 1)); err != nil {
+		t.Fatal(err)
+	}
+	io.Copy(io.Discard, conn) //nolint:errcheck // until the broker closes it
+	for _, named := range []bool{true, false} {
+		v, err := b.Verdict(t.Context())
+		if err != nil || strings.Contains(v.String(), "note: a client sent UpdateFeatures, which is not served") != named {
+			t.Errorf("got %v and the report %q; want the API named until a reset", err, v)
+		}
+		b.Reset()
+	}
+}
