@@ -86,6 +86,7 @@ var allowedImports = map[string][]string{
 
 	"bench":               {"internal/kafkatest", "internal/producer", "internal/recordbatch"},
 	"docs":                nil,
+	"docs/picture":        nil,
 	"integration":         {"", anyInternal},
 	"integration/service": nil,
 	"bench/sweep":         {"internal/compare", "internal/sweep"},
