@@ -104,7 +104,7 @@ func (c *consumers) moved(req *wire.Request, tp wire.TopicPartition, offset int6
 type fetched struct {
 	wire.TopicPartition
 	ledger   *ledger
-	reader   *reader // may be nil
+	reader   *reader                           // may be nil
 	response *kmsg.FetchResponseTopicPartition // nil if only the position is known
 	facts.Span
 }

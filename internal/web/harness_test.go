@@ -31,7 +31,7 @@ type harness struct {
 	journal              *journal.Journal
 	faults               *fault.Injector
 	server               *Server
-	disconnects          atomic.Int64 // the producer has a new connection after each
+	disconnects          atomic.Int64 // of the producer without idempotence, which has a new connection after each
 	nonidempotentBatches int32        // by produceNonidempotent
 }
 
@@ -153,7 +153,7 @@ func (h *harness) produce(b batch) {
 	reply := h.journal.Handle(h.t.Context(), &wire.Request{
 		Conn: &wire.Conn{ID: 1 + h.disconnects.Load()}, Client: b.client, Body: req, Batches: wire.AppendBatches(nil, req),
 	})
-	if reply.Action == wire.Disconnect {
+	if reply.Action == wire.Disconnect && b.producer == 0 {
 		h.disconnects.Add(1)
 	}
 }
