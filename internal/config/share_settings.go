@@ -5,6 +5,7 @@ import (
 	"math"
 	"regexp"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -31,7 +32,9 @@ func (s *Store) ShareSettings(group string) ShareSettings {
 	}
 }
 
-var byDuration = regexp.MustCompile(`^by_duration:(?i:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d*)?)S)?)?)$`)
+var byDuration = sync.OnceValue(func() *regexp.Regexp { // not at the start, because few need it
+	return regexp.MustCompile(`^by_duration:(?i:P(?:(\d+)D)?(?:T(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d*)?)S)?)?)$`)
+})
 
 func parseOffsetReset(value string) (age time.Duration, ok bool) {
 	switch value {
@@ -40,7 +43,7 @@ func parseOffsetReset(value string) (age time.Duration, ok bool) {
 	case "earliest":
 		return math.MaxInt64, true
 	}
-	parts := byDuration.FindStringSubmatch(value)
+	parts := byDuration().FindStringSubmatch(value)
 	if parts == nil || strings.Join(parts[1:], "") == "" {
 		return 0, false
 	}

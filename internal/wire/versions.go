@@ -90,10 +90,12 @@ func init() {
 	}
 }
 
+var protocolWords = strings.NewReplacer("SASL", "Sasl", "SCRAM", "Scram", "ACL", "Acl", "PartitionAssignments", "PartitionReassignments")
+
 // protocolName returns the name on Kafka's protocol page for a name in kmsg, such as
 // InitProducerId for InitProducerID.
 func protocolName(name string) string {
-	name = strings.NewReplacer("SASL", "Sasl", "SCRAM", "Scram", "ACL", "Acl", "PartitionAssignments", "PartitionReassignments").Replace(name)
+	name = protocolWords.Replace(name)
 	if base, ok := strings.CutSuffix(name, "ID"); ok {
 		return base + "Id"
 	}
