@@ -27,6 +27,7 @@ func TestPageWithClients(t *testing.T) {
 		{"search", testSearch},
 		{"times and JSON", testTimesAndJSON},
 		{"groups and doubts", testGroupsAndDoubts},
+		{"group that skips", testSkipped},
 		{"command", testCommand},
 	} {
 		t.Run(c.name, func(t *testing.T) { c.test(&page{Browser: browser, t: t}) })
@@ -227,6 +228,19 @@ func testGroupsAndDoubts(p *page) {
 
 	p.click(`#groups [data-partition="1"]`)
 	p.shows("#records td:nth-child(3)", "o-7", "o-4", "o-1")
+}
+
+// testSkipped lets a consumer commit past two records that it was never sent.
+func testSkipped(p *page) {
+	p.start(fencepost.Topic("orders", 1))
+	order := func(key string) *kgo.Record { return &kgo.Record{Topic: "orders", Key: []byte(key)} }
+	p.produce(order("o-0"))
+	consumer := p.consume("billing-1", 1)
+	p.check(consumer.CommitRecords(p.t.Context(), &kgo.Record{Topic: "orders", Offset: 2, LeaderEpoch: -1}))
+	consumer.Close()
+	p.produce(order("o-1"), order("o-2"), order("o-3"))
+	p.check(p.consume("billing-2", 1).CommitUncommittedOffsets(p.t.Context()))
+	p.shows("#groups .reading", "Consumed 2 records of orders: 2 skipped")
 }
 
 // testCommand lets a shell split the command.
