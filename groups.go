@@ -2,9 +2,9 @@ package fencepost
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
-	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -18,14 +18,7 @@ type GroupPartition = admin.GroupPartition
 type Member = admin.Member
 
 // Groups returns all consumer groups, sorted by name.
-func (b *Broker) Groups(ctx context.Context) (all []Group, err error) {
-	err = b.withClient(ctx, func(ctx context.Context, client *kgo.Client) error {
-		all, err = admin.Groups(ctx, client)
-		return err
-	})
-	b.positions.AddTo(all)
-	return all, err
-}
+func (b *Broker) Groups(ctx context.Context) ([]Group, error) { return b.inside.Groups(ctx) }
 
 // A Position is the offset that a client asked for in its last Fetch request for a partition.
 type Position = admin.Position
@@ -39,14 +32,39 @@ func (b *Broker) Positions() []Position { return b.positions.All() }
 // Without members it removes all that are not static. The brokers in memory then also forget the clients that
 // have got a member id and have not joined with it, because a rebalance would wait for them.
 func (b *Broker) RemoveMembers(ctx context.Context, group string, members ...string) error {
-	if memory, ok := b.broker.(*broker.Broker); ok && len(members) == 0 {
-		memory.RemovePendingMembers(group)
-	}
-	return b.withClient(ctx, func(ctx context.Context, client *kgo.Client) error {
-		return admin.RemoveMembers(ctx, client, group, members...)
-	})
+	return b.inside.RemoveMembers(ctx, group, members...)
 }
 
 // Rebalance makes a consumer group rebalance, as when a member joins or leaves. The members notice it
 // with their next heartbeat. It returns an error if the group has no members.
-func (b *Broker) Rebalance(group string) error { return b.broker.Rebalance(group) }
+func (b *Broker) Rebalance(group string) error { return b.backend.Rebalance(group) }
+
+// WaitAssigned waits until a consumer group is stable with at least so many members, and they have all partitions of their topics.
+// If ctx ends first, the error says what is missing.
+func (b *Broker) WaitAssigned(ctx context.Context, group string, members int) error {
+	if members < 1 {
+		return fmt.Errorf("invalid number of members %d: want 1 or more", members)
+	}
+	return b.inside.Wait(ctx, func(client *kgo.Client) admin.Condition { return admin.Assigned(client, group, members) })
+}
+
+// WaitConsumed waits until a consumer group has committed its offsets past the last record in each partition of a topic. Records
+// of aborted and open transactions do not count. If ctx ends first, the error names the partitions that are behind.
+func (b *Broker) WaitConsumed(ctx context.Context, group, topic string) error {
+	log := b.journal.ReadBack(topic, true)
+	return b.inside.Wait(ctx, func(client *kgo.Client) admin.Condition { return admin.Consumed(client, group, log) })
+}
+
+// A Transaction is an open transaction.
+type Transaction = admin.Transaction
+
+// Transactions returns the open transactions, sorted by transactional id.
+func (b *Broker) Transactions(ctx context.Context) ([]Transaction, error) {
+	return b.inside.Transactions(ctx)
+}
+
+// AbortTransaction aborts the open transaction of a transactional id, as if it had timed out. Its producer
+// cannot commit it any more. It returns an error if there is no such transaction.
+func (b *Broker) AbortTransaction(ctx context.Context, transactionalID string) error {
+	return b.inside.AbortTransaction(ctx, transactionalID)
+}

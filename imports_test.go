@@ -76,6 +76,11 @@ var allowedImports = map[string][]string{
 	"internal/sweep":        {"internal/compare", "internal/fault", "internal/identity", "internal/process", "internal/readback", "internal/recordfile", "internal/trace", "internal/verdict", "internal/wire"},
 	"internal/sweep/report": {"internal/compare", "internal/sweep", "internal/trace"},
 
+	// The parts of a running broker that the root package connects.
+	"internal/backend": {"internal/broker", "internal/cluster", "internal/fault", "internal/gateway", "internal/journal", "internal/producer", "internal/wire"},
+	"internal/host":    {"internal/backend", "internal/certificate", "internal/cluster", "internal/fault", "internal/journal", "internal/sasl", "internal/wire"},
+	"internal/inside":  {"internal/admin", "internal/backend", "internal/config", "internal/readback", "internal/recordbatch"},
+
 	"":              {anyInternal},
 	"cmd/fencepost": {"", anyInternal},
 
@@ -88,6 +93,7 @@ var allowedImports = map[string][]string{
 	"docs":                nil,
 	"docs/picture":        nil,
 	"integration":         {"", anyInternal},
+	"integration/api":     nil,
 	"integration/service": nil,
 	"bench/sweep":         {"internal/compare", "internal/sweep"},
 	"integration/clients": nil,

@@ -15,7 +15,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/sasl"
-	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/upstream"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -158,18 +157,6 @@ func TopicSpec(spec string) Option {
 			}
 		}
 		return Topic(name, partitions, configs...)(c)
-	}
-}
-
-// Fault adds a fault rule, such as "disconnect after produce attempt=1 times=all".
-func Fault(rule string) Option {
-	return func(c *config) error {
-		r, err := fault.Parse(rule)
-		if err != nil {
-			return err
-		}
-		c.rules = append(c.rules, r)
-		return nil
 	}
 }
 
@@ -376,18 +363,6 @@ func IdleTimeout(d time.Duration) Option {
 		}
 		c.limits.IdleTimeout = d
 		return nil
-	}
-}
-
-// Scenario reads options from a YAML file: the seed, the number of brokers, topics, fault rules, what is expected, the
-// ignored topics, identities and the policy for unknown producers. "expect: nothing" has no effect here.
-func Scenario(path string) Option {
-	return func(c *config) error {
-		s, err := scenario.Read(path)
-		if err != nil {
-			return err
-		}
-		return c.apply(s)
 	}
 }
 

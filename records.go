@@ -2,18 +2,22 @@ package fencepost
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"errors"
+	"encoding/json"
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/admin"
+	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/web"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 )
+
+// CreateTopic creates a topic.
+func (b *Broker) CreateTopic(name string, partitions int) error {
+	return b.backend.CreateTopic(name, int32(partitions), nil)
+}
 
 // A Record is a stored record.
 type Record = readback.Record
@@ -38,81 +42,82 @@ func (b *Broker) Records(topic string) (all []Record, err error) {
 // topics returns all topics except internal ones.
 func (b *Broker) topics() []web.Topic {
 	all := []web.Topic{}
-	b.broker.EachTopic(func(name string, partitions int, records int64) {
+	b.backend.EachTopic(func(name string, partitions int, records int64) {
 		all = append(all, web.Topic{Name: name, Partitions: partitions, Records: records})
 	})
 	return all
 }
 
-// write writes records that a test needs, and returns them with their offsets. No fault rule applies to them,
-// and the verdict does not count them, see withClient. Partition -1 means any, see partitionerFor. If the topic
-// would reject one of them, it writes none.
-func (b *Broker) write(ctx context.Context, topic string, records []Record) ([]Record, error) {
-	if len(records) == 0 {
-		return records, nil
+// AnyPartition as the partition of a Record lets its key decide.
+const AnyPartition = recordfile.AnyPartition
+
+// Write writes one record for each value. A []byte or a string stays as it is, nil is null, a Record is written with its key,
+// headers and partition, and everything else becomes JSON. No fault rule applies to the records, and the verdict does not
+// count them.
+func (b *Broker) Write(ctx context.Context, topic string, values ...any) error {
+	records, err := recordsOf(values)
+	if err == nil {
+		_, err = b.inside.Write(ctx, topic, records)
 	}
-	var t *target
-	if err := b.withClient(ctx, func(ctx context.Context, client *kgo.Client) (err error) {
-		t, err = describeTarget(ctx, client, topic)
-		return err
-	}); err != nil {
-		return nil, err
-	}
-	written, partitionOf, now := make([]*kgo.Record, len(records)), partitionerFor(topic), time.Now()
-	for i, r := range records {
-		w := &kgo.Record{Topic: topic, Partition: r.Partition, Timestamp: cmp.Or(r.Timestamp, now), Key: r.Key, Value: r.Value}
-		for _, h := range r.Headers {
-			w.Headers = append(w.Headers, kgo.RecordHeader{Key: h.Key, Value: h.Value})
+	return err
+}
+
+func recordsOf(values []any) (records []Record, err error) {
+	for i, value := range values {
+		r := Record{Partition: AnyPartition}
+		switch v := value.(type) {
+		case nil:
+		case Record:
+			r = v
+		case *Record:
+			r = *v
+		case []byte:
+			r.Value = v
+		case string:
+			r.Value = []byte(v)
+		default:
+			if r.Value, err = json.Marshal(v); err != nil {
+				return nil, fmt.Errorf("record %d: %w", i+1, err)
+			}
 		}
-		w.Partition = int32(partitionOf(w, len(t.partitions)))
-		if err := t.check(w); err != nil {
-			return nil, fmt.Errorf("record %d: %w", i+1, err)
-		}
-		written[i] = w
-	}
-	for part := range slices.Chunk(written, recordsPerClient) {
-		if err := b.produce(context.WithoutCancel(ctx), t, part); errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.InvalidTopicException) {
-			return nil, err // for all records alike
-		} else if err != nil {
-			return nil, fmt.Errorf("the cluster failed meanwhile, so some may be stored: %w", err)
-		}
-	}
-	for i, r := range written {
-		records[i].Partition, records[i].Offset, records[i].Timestamp = r.Partition, r.Offset, r.Timestamp
+		records = append(records, r)
 	}
 	return records, nil
 }
 
-// recordsPerClient are few enough to be written within clientTimeout.
-const recordsPerClient = 20_000
-
-// produce sends records that have a partition.
-func (b *Broker) produce(ctx context.Context, t *target, records []*kgo.Record) error {
-	const minBatchBytes = 512 // that franz-go accepts
-	options := []kgo.Opt{
-		kgo.ProducerBatchCompression(kgo.NoCompression()), // kafkajs cannot read Snappy, the default
-		kgo.ProducerBatchMaxBytes(int32(max(t.maxBatchBytes(), minBatchBytes))), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(10 * time.Millisecond),
+// WaitRecords waits until a topic has at least n records. Those of aborted and open transactions do not count. If ctx
+// ends first, the error says how many there are.
+func (b *Broker) WaitRecords(ctx context.Context, topic string, n int) error {
+	if n < 0 {
+		return fmt.Errorf("invalid number of records %d: want 0 or more", n)
 	}
-	if t.maxBatchBytes() < minBatchBytes {
-		options = append(options, kgo.MaxBufferedRecords(1))
-	}
-	return b.withClient(ctx, func(ctx context.Context, client *kgo.Client) error {
-		return client.ProduceSync(ctx, records...).FirstErr()
-	}, options...)
+	return admin.Wait(ctx, admin.HasRecords(b.journal.ReadBack(topic, true), n))
 }
 
-// partitionerFor returns a partitioner that uses the partition of a record. If that is -1, the key decides, as in
-// Kafka's clients. A record without a key then goes to partition 0, so that a test knows where it is.
-func partitionerFor(topic string) func(*kgo.Record, int) int {
-	byKey := kgo.StickyKeyPartitioner(nil).ForTopic(topic)
-	return func(r *kgo.Record, partitions int) int {
-		switch {
-		case r.Partition >= 0:
-			return int(r.Partition)
-		case r.Key == nil:
-			return 0
-		}
-		return byKey.Partition(r, partitions)
+// Compact compacts a topic whose cleanup.policy includes compact, and returns when that is done. The last record of each key
+// remains, at its offset. A tombstone is removed by a later call, delete.retention.ms after the first. Compaction stops at an
+// open transaction, and at a record that is younger than min.compaction.lag.ms.
+func (b *Broker) Compact(topic string) error {
+	return b.withMemory("compaction on command", func(m *broker.Broker) error { return m.Compact(topic) })
+}
+
+// ExpireRecords deletes the records of a topic that would be older than its retention.ms after some more time. If the topic does not
+// set retention.ms, Kafka's default of seven days applies.
+func (b *Broker) ExpireRecords(topic string, after time.Duration) error {
+	return b.withMemory("retention on command", func(m *broker.Broker) error { return m.ExpireRecords(topic, after) })
+}
+
+// ExpireProducers lets the partitions of a topic forget their producers, as Kafka does with those that have been idle for a
+// day. The next batch of each is stored, even if it is a retry. A producer with an open transaction in a partition stays.
+func (b *Broker) ExpireProducers(topic string) error {
+	return b.withMemory("forgetting producers", func(m *broker.Broker) error { return m.ExpireProducers(topic) })
+}
+
+// withMemory calls do unless the cluster is a real one.
+func (b *Broker) withMemory(what string, do func(*broker.Broker) error) error {
+	m, err := b.backend.Memory(what)
+	if err != nil {
+		return err
 	}
+	return do(m)
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Cell is one case of a sweep: one fault on one of the program's requests. Its fields API, Phase, Fault and Position
@@ -121,4 +123,48 @@ func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, cell Cell, test func(
 		}
 	}
 	b.Check(t)
+}
+
+// A Workload counts what a program sends without faults: its Produces, Inits (InitProducerId), Commits (OffsetCommit)
+// and TxnEnds (EndTxn), and the Records of each topic.
+type Workload = sweep.Workload
+
+// CountWorkload lets Broker.Workload count what a program sends.
+func CountWorkload() Option {
+	return func(c *config) error { c.traced = true; return nil }
+}
+
+// Workload returns what the program has sent so far. It needs the option CountWorkload.
+func (b *Broker) Workload() (w Workload) {
+	requests := b.trace.State().Requests
+	w.Produces, w.HandledProduces = requests[kmsg.Produce].Arrived, requests[kmsg.Produce].Handled
+	w.Inits, w.HandledInits = requests[kmsg.InitProducerID].Arrived, requests[kmsg.InitProducerID].Handled
+	w.Commits, w.TxnEnds = requests[kmsg.OffsetCommit].Arrived, requests[kmsg.EndTxn].Arrived
+	if n := len(b.backend.Nodes()); n > 1 {
+		w.Brokers = n
+	}
+	retried := b.backend.RetriedInits() // in other runs, a real cluster may not make the client try again
+	w.Upstream, w.Inits, w.HandledInits = b.backend.IsReal(), w.Inits-retried, w.HandledInits-retried
+	w.Records, w.Contents = make(map[string]uint64), make(map[string]verdict.Contents)
+	for topic, c := range b.journal.Counts() {
+		w.Records[topic] = c.Records - c.Aborted
+		if contents, err := b.journal.Contents(context.Background(), topic); err == nil {
+			w.Contents[topic] = contents
+		}
+	}
+	return w
+}
+
+// ExpectWorkload expects the records of the workload in each topic, or as many as it has if their contents differ. The program must have
+// ended. It expects nothing if there are other topics, because some programs use new names in each run.
+func (b *Broker) ExpectWorkload(w Workload) {
+	for _, topic := range b.journal.Topics() {
+		if _, known := w.Records[topic]; !known {
+			return
+		}
+	}
+	for topic, n := range w.Records {
+		b.Expect(topic, n)
+		b.journal.CompareContents(context.Background(), topic, w.Contents[topic])
+	}
 }

@@ -1,0 +1,73 @@
+package fencepost
+
+import (
+	"context"
+
+	"github.com/fencepostmq/fencepost/internal/fault"
+)
+
+// Fault adds a fault rule, such as "disconnect after produce attempt=1 times=all".
+func Fault(rule string) Option {
+	return func(c *config) error {
+		r, err := fault.Parse(rule)
+		if err != nil {
+			return err
+		}
+		c.rules = append(c.rules, r)
+		return nil
+	}
+}
+
+// OnKill sets what the fault action kill does: kill ends the client at once. The request of the rule waits until it returns,
+// and then gets no response. Without this option, a rule with that action is an error.
+func OnKill(kill func()) Option {
+	return func(c *config) error { c.kill = kill; return nil }
+}
+
+// FaultStatus is a fault rule with its counters.
+type FaultStatus = fault.Status
+
+// Fault adds a fault rule, see the option Fault.
+func (b *Broker) Fault(rule string) error {
+	r, err := fault.Parse(rule)
+	if err != nil {
+		return err
+	}
+	_, err = b.faults.Add(r)
+	return err
+}
+
+func (b *Broker) addRules(rules []fault.Rule) error {
+	for _, r := range rules {
+		if _, err := b.faults.Add(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// RemoveFault removes a fault rule, given by its name or its text.
+func (b *Broker) RemoveFault(rule string) error { return b.faults.Remove(rule) }
+
+// ClearFaults removes all fault rules.
+func (b *Broker) ClearFaults() { b.faults.Clear() }
+
+// Faults returns all fault rules with their counters.
+func (b *Broker) Faults() []FaultStatus { return b.faults.Status() }
+
+// Fired returns how often a fault rule has fired. The rule is given by its name or its text; ""
+// counts all rules. Fired returns an error if there is no such rule.
+func (b *Broker) Fired(rule string) (int, error) { return b.faults.Fired(rule) }
+
+// WaitFired waits until a fault rule has fired n times since it was added or reset, see Fired. It returns an
+// error if there is no such rule, if the rule cannot fire n times, or if ctx ends first. The error says why.
+func (b *Broker) WaitFired(ctx context.Context, rule string, n int) error {
+	return b.faults.WaitFired(ctx, rule, n)
+}
+
+// Release lets the requests and responses continue that wait because of a fault rule with the action
+// hold. The rule is given by its name or its text. Release returns an error if nothing waits.
+func (b *Broker) Release(rule string) error { return b.faults.Release(rule) }
+
+// Unfired returns the fault rules that never fired.
+func (b *Broker) Unfired() []FaultStatus { return b.faults.Unfired() }

@@ -1,0 +1,82 @@
+package api
+
+import (
+	"io"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fencepostmq/fencepost"
+)
+
+// TestClose checks that Close takes at most a second, whatever clients and fault rules do.
+func TestClose(t *testing.T) {
+	for _, tt := range []struct {
+		name, rule string
+		sent       []byte
+		reads      bool
+	}{
+		{"while a Fetch waits", "", fetchRequest(), true},
+		{"while a response is delayed", "delay 1h after produce", produceRequest(0, 1), true},
+		{"while a request is delayed", "delay 1h before produce", produceRequest(0, 1), true},
+		{"while a client does not read", "", produceRequest(0, 1), false},
+		{"while a request is incomplete", "", produceRequest(0, 1)[:20], true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				options := []fencepost.Option{fencepost.InMemory(), fencepost.Topic("orders", 1)}
+				if tt.rule != "" {
+					options = append(options, fencepost.Fault(tt.rule))
+				}
+				closeWithin(t, options, tt.sent, tt.reads)
+			})
+		})
+	}
+}
+
+// TestFinish sends requests that a fault rule delays and closes the connection.
+func TestFinish(t *testing.T) {
+	for _, rule := range []string{"delay 1h before produce", "delay 1h after produce"} {
+		t.Run(rule, func(t *testing.T) {
+			b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(rule))
+			c, err := net.Dial("tcp", b.Addr())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := c.Write(append(produceRequest(0, 1), produceRequest(1, 1)...)); err != nil {
+				t.Fatal(err)
+			}
+			c.Close()
+			b.Finish(t.Context())
+			events := b.Events()
+			if open, _ := b.Connections(); open != 0 || len(events) != 2 {
+				t.Errorf("got %d open connections and events %v, want no connection and 2 events", open, events)
+			}
+		})
+	}
+}
+
+func closeWithin(t *testing.T, options []fencepost.Option, sent []byte, reads bool) {
+	b, err := fencepost.Run(options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var c net.Conn
+	if c, err = b.Dial(t.Context(), "", ""); err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if _, err := c.Write(sent); err != nil {
+		t.Fatal(err)
+	}
+	if reads {
+		go io.Copy(io.Discard, c) //nolint:errcheck // ends with the connection
+	}
+	synctest.Wait()
+	start := time.Now()
+	b.Close()
+	if took := time.Since(start); took > time.Second {
+		t.Errorf("Close took %v", took)
+	}
+}

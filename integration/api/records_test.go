@@ -1,0 +1,130 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// call sends an HTTP request to a broker and returns the body of the response.
+func call(t *testing.T, b *fencepost.Broker, method, path, body string) string {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, "http://"+b.HTTPAddr()+path, strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer http.DefaultClient.CloseIdleConnections()
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestRecordsOverHTTP writes records without a producer and reads them back.
+func TestRecordsOverHTTP(t *testing.T) {
+	for _, brokers := range []int{1, 3} {
+		b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Brokers(brokers), fencepost.Topic("orders", 3))
+		if err := b.Fault("error NOT_LEADER_OR_FOLLOWER before produce times=all name=later"); err != nil {
+			t.Fatal(err)
+		}
+		call(t, b, "POST", "/records/orders", `[
+			{"key": "o-1", "value": "first"}, {"key": "o-3", "value": null, "headers": [{"key": "h", "value": "x"}]},
+			{"value": "without a key"}, {"partition": 2, "value": {"base64": "/w=="}, "time": "2026-01-02T03:04:05Z"}]`)
+		var got []fencepost.Record
+		if err := json.Unmarshal([]byte(call(t, b, "GET", "/records/orders?committed=true", "")), &got); err != nil {
+			t.Fatal(err)
+		}
+		var lines []string
+		for _, r := range got {
+			lines = append(lines, fmt.Sprintf("%d %s=%s", r.Partition, r.Key, r.Value))
+			if r.Partition == 2 && r.Timestamp.Unix() != 1767323045 {
+				t.Errorf("got %+v", r)
+			}
+		}
+		if diff := cmp.Diff([]string{"0 o-1=first", "0 =without a key", "1 o-3=", "2 =\xff"}, lines); diff != "" {
+			t.Errorf("the records differ (-want +got):\n%s", diff)
+		}
+		if v, err := b.Verdict(t.Context(), fencepost.Query{}); err != nil || len(v.Topics) != 0 {
+			t.Errorf("the verdict counts the records: %s (%v)", v, err)
+		}
+		if got := call(t, b, "GET", "/topics", ""); got != `[{"topic":"orders","partitions":3,"records":4}]`+"\n" {
+			t.Errorf("got topics %s", got)
+		}
+		if err := b.RemoveFault("later"); err != nil { // it must not fire
+			t.Fatal(err)
+		}
+	}
+}
+
+// Some clients need a plugin for each codec, so records that are written over HTTP are not compressed.
+func TestRecordsOverHTTPAreNotCompressed(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1))
+	call(t, b, "POST", "/records/orders", fmt.Sprintf(`[{"value": %q}]`, strings.Repeat("order ", 100)))
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.ConsumeTopics("orders"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	if got := client.PollFetches(t.Context()).Records(); len(got) != 1 || got[0].Attrs.CompressionType() != 0 {
+		t.Errorf("got %d records, want one without compression", len(got))
+	}
+}
+
+func TestRejectedRecordsAreNotStored(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Brokers(2))
+	call(t, b, "POST", "/scenario", `topics:
+  - {name: orders, partitions: 2, configs: {cleanup.policy: compact, max.message.bytes: 1000}}
+  - {name: single, partitions: 2, configs: {max.message.bytes: 100}}`)
+	stored := func(topic string) int {
+		records, err := b.Records(topic)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(records)
+	}
+	const good = `{"key": "a", "partition": 0}`
+	for bad, want := range map[string]string{
+		`{"key": "b", "partition": 9}`: "record 2: the topic has no partition 9",
+		`{"partition": 1}`:             "record 2: Compacted topic cannot accept message without key",
+		`{"key": "b", "partition": 1, "time": "2999-01-01T00:00:00Z"}`:               "record 2: Timestamp 32472144000000 of message",
+		`{"key": "b", "partition": 1, "value": "` + strings.Repeat("x", 1000) + `"}`: "record 2: it is too large for the topic's max.message.bytes of 1000",
+	} {
+		if got := call(t, b, "POST", "/records/orders", "["+good+","+bad+"]"); !strings.Contains(got, want) || stored("orders") != 0 {
+			t.Fatalf("%d records are stored, and the response is %s; want none, and %s", stored("orders"), got, want)
+		}
+	}
+	t.Run("around the size limit", func(t *testing.T) {
+		for topic, sizes := range map[string][2]int{"orders": {920, 934}, "single": {22, 36}} {
+			seen := map[int]bool{}
+			for size := sizes[0]; size < sizes[1]; size++ {
+				before := stored(topic)
+				got := call(t, b, "POST", "/records/"+topic, fmt.Sprintf(`%s %[1]s {"key": "b", "partition": 0, "value": %q}`, good, strings.Repeat("x", size)))
+				added := stored(topic) - before
+				if seen[added] = true; added != map[bool]int{false: 3, true: 0}[strings.Contains(got, `"error"`)] {
+					t.Errorf("a value of %d bytes: %d records are stored, and the response is %.200s", size, added, got)
+				}
+			}
+			if !seen[0] || !seen[3] {
+				t.Errorf("the sizes are not around the limit of %s", topic)
+			}
+		}
+	})
+	t.Run("a new topic", func(t *testing.T) {
+		if got := call(t, b, "POST", "/records/new", good); stored("new") != 1 {
+			t.Error(got)
+		}
+	})
+}

@@ -1,0 +1,88 @@
+package api
+
+import (
+	"fmt"
+	"os"
+	"reflect"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestWrite(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.Topic("orders", 2))
+	whole := fencepost.Record{Partition: 1, Key: []byte("o-1"), Value: []byte("whole")}
+	if err := b.Write(t.Context(), "orders", "text", []byte{0xff}, map[string]int{"cents": 5}, nil, whole); err != nil {
+		t.Fatal(err)
+	}
+	if err := b.Write(t.Context(), "orders", "text", func() {}); err == nil || !strings.HasPrefix(err.Error(), "record 2: ") {
+		t.Errorf("got error %v, want one about record 2", err)
+	}
+	records, err := b.Records("orders")
+	var got []string
+	for _, r := range records {
+		got = append(got, fmt.Sprintf("%d %s %q %t", r.Partition, r.Key, []byte(r.Value), r.Value == nil))
+	}
+	want := []string{`0  "text" false`, `0  "\xff" false`, `0  "{\"cents\":5}" false`, `0  "" true`, `1 o-1 "whole" false`}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q (%v), want %q", got, err, want)
+	}
+}
+
+// TestLedgerService is the program of TestSweepCommand. It appends each order to a file, and then commits it.
+func TestLedgerService(t *testing.T) {
+	dir := os.Getenv("FENCEPOST_DIR")
+	if dir == "" {
+		t.Skip("it runs in a sweep")
+	}
+	ledger, err := os.OpenFile(dir+"/ledger", os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		t.Fatal(err)
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(os.Getenv("KAFKA_BOOTSTRAP_SERVERS")), kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"))
+	for err == nil {
+		client.PollFetches(t.Context()).EachRecord(func(r *kgo.Record) { fmt.Fprintf(ledger, "%s %s\n", r.Key, r.Value) })
+		err = client.CommitUncommittedOffsets(t.Context())
+	}
+	t.Fatal(err)
+}
+
+func TestSweepCommand(t *testing.T) {
+	if testing.Short() || runtime.GOOS == "windows" {
+		t.Skip("it takes seconds, and kills a process group")
+	}
+	const cell = "offset_commit/before/kill/first"
+	service := fencepost.Program{
+		Command:  []string{os.Args[0], "-test.run=^TestLedgerService$"},
+		Input:    map[string][]any{"orders": {map[string]string{"id": "o-11"}, `{"id": "o-12"}`, []byte(`{"id": "o-13"}`)}},
+		InputKey: "id",
+		Effects:  "cat {dir}/ledger",
+	}
+	t.Run("exactly once", func(t *testing.T) {
+		t.Parallel()
+		var failing fakeT
+		fencepost.SweepCommand(&failing, service, fencepost.SweepOnly(cell))
+		for _, want := range []string{"duplicated", `"o-11"`, `fencepost.SweepOnly("` + cell + `")`} {
+			if got := strings.Join(failing.errors, "\n"); !strings.Contains(got, want) {
+				t.Errorf("the report lacks %s:\n%s", want, got)
+			}
+		}
+	})
+	t.Run("at least once", func(t *testing.T) {
+		t.Parallel()
+		fencepost.SweepCommand(t, service, fencepost.SweepOnly(cell), fencepost.SweepBroker(fencepost.Expect("at-least-once")))
+	})
+}
+
+func TestCheckLogsDoubts(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	produce(t, newClient(t, b), 0, 1)
+	produce(t, newClient(t, b), 0, 1)
+	var doubtful fakeT
+	if b.CheckExactlyOnce(&doubtful); doubtful.Failed() || !strings.Contains(strings.Join(doubtful.logs, ""), "doubt  1 record equals") {
+		t.Errorf("got errors %q and logs %q, want only the doubt", doubtful.errors, doubtful.logs)
+	}
+}

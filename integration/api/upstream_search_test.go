@@ -1,0 +1,142 @@
+package api
+
+import (
+	"context"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// TestUpstreamLargeLog loses responses in front of a large log. The gateway searches the log for the batches, but must not read all of
+// it for each.
+func TestUpstreamLargeLog(t *testing.T) {
+	const records, size, lost = 30, 500_000, 10
+	for _, tt := range []struct {
+		name      string
+		byGateway bool // the log was written through the gateway
+		limit     int64
+	}{
+		{"written through the gateway", true, size},
+		{"written by other programs", false, 2 * records * size},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			var read atomic.Int64
+			cluster := fencepost.RunT(t, fencepost.Topic("orders", 1))
+			gateway := fencepost.RunT(t, countingUpstream(cluster, &read))
+			written := cluster
+			if tt.byGateway {
+				written = gateway
+			}
+			writer := newClient(t, written, kgo.ProducerBatchCompression(kgo.NoCompression()))
+			for range records {
+				if err := writer.ProduceSync(t.Context(), kgo.StringRecord(strings.Repeat("x", size))).FirstErr(); err != nil {
+					t.Fatal(err)
+				}
+			}
+			writer.Close()
+			if err := cluster.Fault("disconnect after produce attempt=1 times=all"); err != nil {
+				t.Fatal(err)
+			}
+			read.Store(0)
+			client := newClient(t, gateway)
+			produce(t, client, 0, lost)
+			client.Close()
+			gateway.Finish(t.Context())
+			if n := read.Load(); n > tt.limit {
+				t.Errorf("the gateway has read %d bytes after %d lost responses, want at most %d", n, lost, tt.limit)
+			}
+			gateway.CheckExactlyOnce(t, "orders")
+		})
+	}
+}
+
+// TestUpstreamLateRetry loses the responses to a batch and to its retry. Meanwhile another producer writes, so the batch is stored before
+// offsets that the gateway knew when it sent the retry.
+func TestUpstreamLateRetry(t *testing.T) {
+	cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce client=late times=2"))
+	gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()), fencepost.Fault("hold before produce client=late attempt=2 name=retry"))
+	late := newClient(t, gateway, kgo.ClientID("late"))
+	late.Produce(t.Context(), kgo.StringRecord("late"), nil)
+	if err := gateway.WaitFired(t.Context(), "retry", 1); err != nil {
+		t.Fatal(err)
+	}
+	produce(t, newClient(t, gateway), 0, 3)
+	if err := gateway.Release("retry"); err != nil {
+		t.Fatal(err)
+	}
+	if err := late.Flush(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	gateway.CheckExactlyOnce(t, "orders")
+	for _, e := range gateway.Events() {
+		if e.Client == "late" && e.Result.BaseOffset != 0 {
+			t.Errorf("got the event %v, want offset 0", e)
+		}
+	}
+}
+
+// TestUpstreamLateResult loses a Produce request, and finds the retry in the log when the client has long gone on. The batch must not
+// count twice.
+func TestUpstreamLateResult(t *testing.T) {
+	const records = 50
+	cluster := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault("disconnect before produce"), fencepost.Fault("hold before fetch name=search"))
+	gateway := fencepost.RunT(t, fencepost.Upstream(cluster.Addr()))
+	client := newClient(t, gateway)
+	produce(t, client, 0, records)
+	if err := cluster.WaitFired(t.Context(), "search", 1); err != nil {
+		t.Fatal(err)
+	}
+	if err := cluster.Release("search"); err != nil {
+		t.Fatal(err)
+	}
+	client.Close()
+	gateway.Finish(t.Context())
+	v, err := gateway.Verdict(t.Context(), fencepost.Query{Final: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := v.Topics[0].Counts.Records; n != records {
+		t.Errorf("got %d records, want %d", n, records)
+	}
+}
+
+// TestUpstreamFinishAndClose checks that Close does not read the log again after Finish.
+func TestUpstreamFinishAndClose(t *testing.T) {
+	var read atomic.Int64
+	gateway := fencepost.RunT(t, countingUpstream(fencepost.RunT(t, fencepost.Topic("orders", 1)), &read))
+	client := newClient(t, gateway)
+	produce(t, client, 0, 1)
+	client.Close()
+	gateway.Finish(t.Context())
+	read.Store(0)
+	gateway.Close()
+	if n := read.Load(); n > 0 {
+		t.Errorf("Close has read %d bytes from the cluster, want 0", n)
+	}
+}
+
+// countingUpstream returns the option Upstream, and counts the bytes that are read from the cluster.
+func countingUpstream(cluster *fencepost.Broker, read *atomic.Int64) fencepost.Option {
+	return upstreamWithDialer(cluster, func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := new(net.Dialer).DialContext(ctx, network, address)
+		return countingConn{c, read}, err
+	})
+}
+
+// A countingConn counts the bytes that are read from a connection.
+type countingConn struct {
+	net.Conn
+	read *atomic.Int64
+}
+
+func (c countingConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.read.Add(int64(n))
+	return n, err
+}

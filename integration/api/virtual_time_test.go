@@ -1,0 +1,55 @@
+package api
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// TestInMemoryCompression runs several synctest bubbles, because pooled decoders must not belong
+// to the bubble that created them.
+func TestInMemoryCompression(t *testing.T) {
+	for name, codec := range map[string]kgo.CompressionCodec{
+		"gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
+	} {
+		for range 3 {
+			t.Run(name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1))
+					cl := newClient(t, b, kgo.Dialer(b.Dial), kgo.ProducerBatchCompression(codec))
+					for range 3 {
+						if err := cl.ProduceSync(t.Context(), &kgo.Record{Value: make([]byte, 2000)}).FirstErr(); err != nil {
+							t.Error(err)
+						}
+					}
+					cl.Close()
+				})
+			})
+		}
+	}
+}
+
+func TestVerdictWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const wait = 20 * time.Second
+		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1),
+			fencepost.VerdictWait(wait), fencepost.Fault("disconnect after produce times=all"))
+		cl := newClient(t, b, kgo.Dialer(b.Dial), kgo.DisableIdempotentWrite(), kgo.RecordRetries(0))
+		if err := cl.ProduceSync(t.Context(), &kgo.Record{Value: []byte("v")}).FirstErr(); err == nil {
+			t.Error("the client got a response")
+		}
+		cl.Close()
+		start, f := time.Now(), fakeT{}
+		b.CheckExactlyOnce(&f, "orders")
+		if took := time.Since(start); took != wait {
+			t.Errorf("CheckExactlyOnce took %s in the bubble, want %s", took, wait)
+		}
+		f.wantError(t, "unconfirmed")
+		if len(f.errors) != 1 {
+			t.Errorf("got errors %q, want one", f.errors)
+		}
+	})
+}

@@ -1,0 +1,73 @@
+package fencepost
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// Verdict reports for each topic whether its records were written exactly once. String
+// formats it as text.
+type Verdict = verdict.Report
+
+// Query selects what Broker.Verdict reports. The zero value asks for all topics, without
+// waiting.
+type Query = verdict.Query
+
+// States of a Verdict and of each topic in it.
+const (
+	ExactlyOnce    = verdict.ExactlyOnce
+	AtLeastOnce    = verdict.AtLeastOnce // only with Expect("at-least-once"): there are duplicates, and nothing is lost
+	Pending        = verdict.Pending     // a client may still send a record again
+	NotExactlyOnce = verdict.NotExactlyOnce
+)
+
+// Verdict reports whether every record was written exactly once. It takes at most one query, and
+// otherwise returns an error only if the query is invalid or ctx ends. After Close no record is pending.
+func (b *Broker) Verdict(ctx context.Context, query ...Query) (Verdict, error) {
+	if len(query) > 1 {
+		return Verdict{}, fmt.Errorf("%d queries for one verdict: want at most 1", len(query))
+	}
+	var q Query
+	if len(query) == 1 {
+		q = query[0]
+	}
+	return b.journal.Verdict(ctx, q)
+}
+
+// Expect sets the number of records that a topic should have, see the option ExpectRecords.
+func (b *Broker) Expect(topic string, records uint64) { b.journal.Expect(topic, records) }
+
+// Event is one attempt to write a batch, or a request that a fault rule applied to. It has the
+// result, the response, and the rules that fired.
+type Event = journal.Event
+
+// Events returns the most recent events, and older events that were not routine, such as retries and errors.
+func (b *Broker) Events() []Event { return b.journal.Events() }
+
+// finishTimeout is how long Finish waits for clients to close their connections.
+const finishTimeout = 2 * time.Second
+
+// Finish waits until all requests of a program that has ended are handled. Requests that a
+// fault rule delays are handled at once. If connections stay open, Finish returns after two
+// seconds. It may take longer in front of a real cluster that did not respond to a batch.
+func (b *Broker) Finish(ctx context.Context) {
+	resume := b.faults.SuspendDelays()
+	defer resume()
+	defer b.backend.Settle(ctx)
+	ctx, cancel := context.WithTimeout(ctx, finishTimeout)
+	defer cancel()
+	b.host.AwaitAccepted(ctx)
+	b.backend.Drain(ctx)
+}
+
+// Reset deletes all events and sets the counters of the fault rules to 0. Topics, records
+// and rules stay.
+func (b *Broker) Reset() {
+	b.faults.Reset()
+	b.trace.Reset()
+	b.journal.Reset()
+}
