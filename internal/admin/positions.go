@@ -53,7 +53,7 @@ func NewPositions(next wire.Handler, topicName func(id [16]byte) string) *Positi
 
 // Handle passes a request on.
 func (p *Positions) Handle(ctx context.Context, req *wire.Request) wire.Reply {
-	if fetch, ok := req.Body.(*kmsg.FetchRequest); ok && !req.Internal {
+	if fetch, ok := req.Body.(*kmsg.FetchRequest); ok && req.Mode != wire.Internal {
 		for i := range fetch.Topics {
 			p.add(req.Client, &fetch.Topics[i])
 		}

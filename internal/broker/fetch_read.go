@@ -164,7 +164,7 @@ func recordBytes(req *wire.Request, records *log.Chunks) []byte {
 	switch {
 	case len(records.First) == 0:
 		return []byte{}
-	case req.Internal, records.Size() >= records.RetainedBytes/maxRetained && req.Conn.AttachRecords(records.First, records.Rest):
+	case req.Mode == wire.Internal, records.Size() >= records.RetainedBytes/maxRetained && req.Conn.AttachRecords(records.First, records.Rest):
 		return records.First
 	}
 	return records.Bytes()

@@ -16,7 +16,7 @@ const maxKeptTargets = 1024
 // fires.
 func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	rules := in.rulesByAPI.Load()
-	if rules == nil || req.Internal {
+	if rules == nil || req.Mode == wire.Internal {
 		return in.next.Handle(ctx, req)
 	}
 	api := req.Body.Key()
@@ -26,7 +26,7 @@ func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	switch {
 	case !rules.has(api):
 		return in.next.Handle(ctx, req)
-	case req.Pipelined:
+	case req.Mode == wire.Pipelined:
 		return in.passPipelined(ctx, req)
 	}
 	return in.injectBefore(ctx, req)

@@ -333,7 +333,7 @@ func TestInternalRequest(t *testing.T) {
 	broker := newBroker()
 	s := newInjector(t, broker, "disconnect before fetch times=all")
 	req := fetch("orders", 0)
-	req.Internal = true
+	req.Mode = wire.Internal
 	check(t, "internal", handle(s, broker, req), outcome{[]string{"Fetch orders-0"}, "orders-0:0", "orders-0:0", "respond", nil})
 	if st := s.Status()[0]; st.Seen != 0 {
 		t.Errorf("it was counted: %+v", st)

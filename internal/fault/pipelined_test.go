@@ -39,7 +39,7 @@ func TestPipelinedRequests(t *testing.T) {
 		add(t, in, "disconnect "+phase+" produce times=2")
 		for range 3 {
 			req := produce(batchOf("orders", 0))
-			req.Pipelined = true
+			req.Mode = wire.Pipelined
 			if reply := in.Handle(t.Context(), req); reply.Action != wire.Respond || len(reply.Fired) > 0 {
 				t.Errorf("a rule fired on a pipelined request: %v", reply.Fired)
 			}

@@ -23,7 +23,7 @@ type client struct {
 	id, epoch int32 // of the next request
 	forget    []int32
 
-	pipelined bool // the next requests do not wait for responses
+	mode wire.Mode // of the next requests
 	// fault handles the next request instead of the broker.
 	fault func(broker wire.Handler, req *wire.Request) wire.Reply
 	// forwarded is the last request that the Handler passed on: "SESSION EPOCH", and its partitions.
@@ -107,7 +107,7 @@ func (c *client) fetch(positions ...position) wire.Reply {
 		}
 		c.forget = nil
 	}
-	reply := c.handler.Handle(c.t.Context(), &wire.Request{Conn: &wire.Conn{}, Body: req, Pipelined: c.pipelined})
+	reply := c.handler.Handle(c.t.Context(), &wire.Request{Conn: &wire.Conn{}, Body: req, Mode: c.mode})
 	if resp, ok := reply.Response.(*kmsg.FetchResponse); ok && resp.ErrorCode == 0 {
 		if c.id = resp.SessionID; c.id != 0 {
 			c.epoch++

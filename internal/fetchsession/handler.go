@@ -57,7 +57,7 @@ func (h *Handler) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 // names, and with epoch 0 it begins a new one. The response has session id 0 if there is no
 // space for the new session.
 func (h *Handler) full(ctx context.Context, req *wire.Request, r *kmsg.FetchRequest) wire.Reply {
-	if req.Pipelined {
+	if req.Mode == wire.Pipelined {
 		h.cache.remove(r.SessionID) // the next request may come before the response
 	}
 	return h.forward(ctx, req, r, r.Topics).Then(func(reply wire.Reply) wire.Reply {
@@ -90,7 +90,7 @@ func (h *Handler) incremental(ctx context.Context, req *wire.Request, r *kmsg.Fe
 		}
 		// After an error for the whole request the client begins a new session.
 		if resp, ok := reply.Response.(*kmsg.FetchResponse); ok && resp.ErrorCode == 0 {
-			short := h.cache.removeUnchanged(s, r, resp, req.Pipelined)
+			short := h.cache.removeUnchanged(s, r, resp, req.Mode == wire.Pipelined)
 			if reply.Result == reply.Response {
 				reply.Result = short
 			}

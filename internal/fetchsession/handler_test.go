@@ -219,7 +219,7 @@ func TestPipelinedRequests(t *testing.T) {
 	c := newClient(t, 12)
 	c.produce("a", 0)
 	c.fetch(position{"a", 0, 0})
-	c.pipelined = true
+	c.mode = wire.Pipelined
 	send := func(positions ...position) wire.Reply {
 		c.fault = func(broker wire.Handler, req *wire.Request) wire.Reply {
 			return wire.Reply{Later: func() wire.Reply { return broker.Handle(t.Context(), req) }}

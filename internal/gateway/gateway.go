@@ -209,7 +209,7 @@ func (g *Gateway) address(node int32) string {
 
 // Handle passes a request on and returns the response.
 func (g *Gateway) Handle(ctx context.Context, req *wire.Request) wire.Reply {
-	if req.Internal {
+	if req.Mode == wire.Internal {
 		resp := g.ask(ctx, req.Body)
 		return wire.Reply{Result: resp, Response: resp}
 	}
@@ -247,7 +247,7 @@ func (g *Gateway) relay(ctx context.Context, req *wire.Request, body kmsg.Reques
 	if err != nil {
 		return finish(nil, err)
 	}
-	if !req.Pipelined {
+	if req.Mode != wire.Pipelined {
 		return finish(c.roundTrip(req, body))
 	}
 	response, err := c.sendPipelined(req, body)

@@ -69,7 +69,7 @@ func everyNth(n int, bug func(wire.Handler, *wire.Request) wire.Reply) seededBug
 		var mu sync.Mutex
 		count := 0
 		return wire.HandlerFunc(func(ctx context.Context, req *wire.Request) wire.Reply {
-			if req.Body.Key() != int16(kmsg.Produce) || req.Internal || req.Dropped {
+			if req.Body.Key() != int16(kmsg.Produce) || req.Mode == wire.Internal || req.Mode.IsDropped() {
 				return next.Handle(ctx, req)
 			}
 			mu.Lock()
@@ -153,7 +153,7 @@ func renumberRetries(next wire.Handler) wire.Handler {
 			again := seen[key]
 			seen[key] = true
 			mu.Unlock()
-			if p := kafkatest.PartitionResponse(reply.Result, b.Partition); again && p != nil && p.ErrorCode == 0 && b.Header.ProducerID >= 0 && !req.Internal {
+			if p := kafkatest.PartitionResponse(reply.Result, b.Partition); again && p != nil && p.ErrorCode == 0 && b.Header.ProducerID >= 0 && req.Mode != wire.Internal {
 				end := next.Handle(ctx, &wire.Request{Conn: req.Conn, Body: listOffsetsRequest(b.Partition, simtest.Latest)}).Result
 				p.BaseOffset = offsetOf(end)
 			}
@@ -172,7 +172,7 @@ func returnOldEnds(next wire.Handler) wire.Handler {
 		defer mu.Unlock()
 		responses++
 		stale := func(n int32, end *int64) {
-			if old, ok := before[n]; ok && responses%3 == 0 && !req.Internal {
+			if old, ok := before[n]; ok && responses%3 == 0 && req.Mode != wire.Internal {
 				*end = old
 			}
 			before[n] = *end

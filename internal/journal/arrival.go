@@ -41,7 +41,7 @@ func (j *Journal) arrivalOf(req *wire.Request) arrival {
 	if a.at.IsZero() {
 		a.at = time.Now()
 	}
-	if !req.Pipelined { // else it is not known yet whether the earlier responses are slow
+	if req.Mode != wire.Pipelined { // else it is not known yet whether the earlier responses are slow
 		a.waitsForEarlier(req.Conn)
 	}
 	return a
@@ -66,7 +66,7 @@ func (r *request) setResponse(ctx context.Context, acks int16, reply *wire.Reply
 	closed := !conn.ClosedDuringWait().IsZero()
 	r.undisturbed = conn.Memo == nil && len(reply.Fired) == 0
 	r.late = closed || took >= r.patience && !r.responded.Before(r.giveUp())
-	if r.status == Returned && (r.late || ctx.Err() != nil) && (closed || !r.req.Pipelined && conn.ProbeClosed()) {
+	if r.status == Returned && (r.late || ctx.Err() != nil) && (closed || r.req.Mode != wire.Pipelined && conn.ProbeClosed()) {
 		r.status = Closed // the connection of a pipelined request is read all the time, so it need not be probed
 	}
 	if !r.late && r.status != Dropped {

@@ -216,7 +216,7 @@ func TestEventsOfOtherAPIs(t *testing.T) {
 func TestEventsOfInternalRequests(t *testing.T) {
 	s := newSetup(t, Options{}, "drop before produce")
 	body := produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: "a"}: by(1000, 0, "v").raw()})
-	s.journal.Handle(t.Context(), &wire.Request{Conn: &wire.Conn{}, Body: body, Batches: wire.AppendBatches(nil, body), Internal: true})
+	s.journal.Handle(t.Context(), &wire.Request{Conn: &wire.Conn{}, Body: body, Batches: wire.AppendBatches(nil, body), Mode: wire.Internal})
 	s.wantEvents()
 	records := 0
 	if err := s.journal.ReadBack("a", false).Records(t.Context(), func(*readback.Record) error { records++; return nil }); err != nil || records != 1 {

@@ -16,7 +16,7 @@ import (
 func (p *peer) preload(topic string, n int) {
 	for i := range n {
 		req := p.request(produceRequest(-1, map[wire.TopicPartition][]byte{{Topic: topic}: plain(fmt.Sprint(i)).raw()}))
-		req.Internal = true
+		req.Mode = wire.Internal
 		p.journal.Handle(p.t.Context(), req)
 	}
 }

@@ -84,7 +84,7 @@ func TestRemovedRun(t *testing.T) {
 	p.send(plain("first"))
 	commit := p.writeOutput("tx", "o-0", "", 0)
 	all := p.request(&kmsg.DeleteRecordsRequest{Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}})
-	all.Internal = true
+	all.Mode = wire.Internal
 	s.journal.Handle(t.Context(), all)
 	p.handle(commit)
 	s.wantVerdict(`

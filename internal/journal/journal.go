@@ -192,7 +192,7 @@ func (j *Journal) Declare(topic string) {
 // Handle passes a request on and records the result. In a Produce request it first counts how often
 // each batch was delivered, because fault rules match on that number.
 func (j *Journal) Handle(ctx context.Context, req *wire.Request) (reply wire.Reply) {
-	if req.Internal {
+	if req.Mode == wire.Internal {
 		return j.next.Handle(ctx, req)
 	}
 	if r, ok := req.Body.(*kmsg.ProduceRequest); ok {
@@ -224,7 +224,7 @@ func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply
 		j.beforeDeletion(ctx, body)
 	}
 	return j.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
-		if req.Pipelined {
+		if req.Mode == wire.Pipelined {
 			r.waitsForEarlier(req.Conn)
 		}
 		j.finishOther(ctx, &r, &reply)

@@ -112,7 +112,7 @@ func TestUnreadBatchOfTransaction(t *testing.T) {
 	p := s.peer("c")
 	initialize, lost := p.beginTransaction("billing")
 	req := p.request(lost)
-	req.Unread = true
+	req.Mode = wire.Unread
 	s.journal.Handle(t.Context(), req)
 	p.handle(initialize)
 	if v := s.verdict(); v.State != verdict.ExactlyOnce {

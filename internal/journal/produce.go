@@ -19,14 +19,14 @@ import (
 var duplicateSequence = kerr.DuplicateSequenceNumber.Code
 
 func (j *Journal) produce(ctx context.Context, req *wire.Request, produce *kmsg.ProduceRequest) (reply wire.Reply) {
-	if req.Unread {
+	if req.Mode == wire.Unread {
 		j.recordUnread(req, produce)
 		return dropped(req)
 	}
 	d := deliveries{journal: j, request: j.arrive(req, j.arrivalOf(req))}
 	defer d.leave()
 	d.setProduce(produce)
-	if req.Dropped {
+	if req.Mode.IsDropped() {
 		reply = dropped(req)
 	} else {
 		reply = j.next.Handle(ctx, req)

@@ -185,7 +185,7 @@ func (a *abortedTxns) has(b *kmsg.RecordBatch) bool {
 }
 
 func (t *Topic) ask(ctx context.Context, body kmsg.Request) kmsg.Response {
-	return t.Handler.Handle(ctx, &wire.Request{Conn: &wire.Conn{}, Client: "fencepost", Body: body, Internal: true}).Result
+	return t.Handler.Handle(ctx, &wire.Request{Conn: &wire.Conn{}, Client: "fencepost", Body: body, Mode: wire.Internal}).Result
 }
 
 // partitions lists the partitions of the topic.

@@ -71,7 +71,7 @@ func NewWorld(o Options) *World {
 
 // Ask sends a request directly to a handler, on behalf of the broker that is responsible.
 func Ask(h wire.Handler, req kmsg.Request) kmsg.Response {
-	r := &wire.Request{Conn: &wire.Conn{}, Client: "checker", Body: req, Internal: true}
+	r := &wire.Request{Conn: &wire.Conn{}, Client: "checker", Body: req, Mode: wire.Internal}
 	if produce, ok := req.(*kmsg.ProduceRequest); ok {
 		r.Batches = wire.AppendBatches(nil, produce)
 	}

@@ -38,7 +38,7 @@ func (t *truth) checkAppend(d *delivery, l *link) string {
 func (w *world) watchCluster(next wire.Handler) wire.Handler {
 	return wire.HandlerFunc(func(ctx context.Context, req *wire.Request) wire.Reply {
 		reply := next.Handle(ctx, req)
-		if req.Internal {
+		if req.Mode == wire.Internal {
 			return reply
 		}
 		for _, broken := range []string{w.checkCoordinator(req, reply.Result), w.checkBrokers(req, reply.Result), w.truth.checkState(req, reply.Result)} {

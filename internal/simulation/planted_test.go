@@ -175,7 +175,7 @@ func (b *bug) below(next wire.Handler) wire.Handler {
 	}
 	return wire.HandlerFunc(func(ctx context.Context, req *wire.Request) wire.Reply {
 		reply := next.Handle(ctx, req)
-		if !req.Internal {
+		if req.Mode != wire.Internal {
 			b.replies.Store(req, reply)
 			reply.Result, reply.Response = changed(reply.Result, b.done), changed(reply.Response, b.response)
 			if b.reply != nil {

@@ -74,7 +74,7 @@ func (w *world) addRules() error {
 // watchRules checks when rules fire, and that a client that is throttled has to wait.
 func (w *world) watchRules(next wire.Handler) wire.Handler {
 	return wire.HandlerFunc(func(ctx context.Context, req *wire.Request) wire.Reply {
-		if req.Internal {
+		if req.Mode == wire.Internal {
 			return next.Handle(ctx, req)
 		}
 		var l *link

@@ -159,7 +159,7 @@ func (t *truth) in(req *wire.Request) []*delivery {
 // watchBroker records what the broker really does.
 func (t *truth) watchBroker(next wire.Handler) wire.Handler {
 	return wire.HandlerFunc(func(ctx context.Context, req *wire.Request) wire.Reply {
-		if req.Internal {
+		if req.Mode == wire.Internal {
 			return next.Handle(ctx, req)
 		}
 		// The lock keeps the order of appends. The broker never waits in these requests.

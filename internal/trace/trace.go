@@ -158,7 +158,7 @@ func (t *Trace) NewProcess(lastConn int64) {
 
 // Handle passes a request on and records it.
 func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
-	if !t.enabled.Load() || req.Internal {
+	if !t.enabled.Load() || req.Mode == wire.Internal {
 		return t.next.Handle(ctx, req)
 	}
 	x := exchange{req: req, arrived: time.Now()}

@@ -181,7 +181,7 @@ func TestDroppedProduce(t *testing.T) {
 		fired := []Firing{{Rule: "drop before produce"}}
 		var dropped []string
 		s := newTestServer(t, func(_ context.Context, req *Request) Reply {
-			if !req.Dropped {
+			if !req.Mode.IsDropped() {
 				return Reply{Action: DropAll, Fired: fired}
 			}
 			if diff := cmp.Diff(fired, req.Conn.DroppedBy()); diff != "" {

@@ -86,7 +86,7 @@ func DropAfterCrash(next Handler) Handler {
 		if reply.Later != nil {
 			return reply.Then(req.Conn.dropAfterCrash)
 		}
-		if req.Pipelined {
+		if req.Mode == Pipelined {
 			req.Conn.awaitInFlight() // so that the journal gets this reply after the earlier ones
 		}
 		return req.Conn.dropAfterCrash(reply)

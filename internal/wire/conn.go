@@ -242,7 +242,7 @@ func (c *Conn) writeResponses(requestSize int) *failure {
 // handle decodes a request, lets the handler process it, and encodes the response.
 func (c *Conn) handle(frame []byte) (f *failure) {
 	if c.dropRequests {
-		c.recordDropped(frame, false)
+		c.recordDropped(frame, Dropped)
 		return nil
 	}
 	h, body, f := c.decode(frame)

@@ -9,9 +9,9 @@ import (
 )
 
 // recordDropped shows the journal a request that no broker handles: it came after a fault rule
-// began to drop the connection's requests, or (unread) it had arrived when the connection was
+// began to drop the connection's requests, or (Unread) it had arrived when the connection was
 // closed. Only Produce requests matter: no other request changes what the verdict expects.
-func (c *Conn) recordDropped(frame []byte, unread bool) {
+func (c *Conn) recordDropped(frame []byte, mode Mode) {
 	h, body, f := c.decoder.decode(frame, c.in.reserveRequest)
 	produce, ok := body.(*kmsg.ProduceRequest)
 	if f != nil || !ok {
@@ -20,7 +20,7 @@ func (c *Conn) recordDropped(frame []byte, unread bool) {
 	FillTopicNames(produce, c.server.topicName)
 	defer c.recoverPanic(h, &f)
 	c.server.handler.Handle(c.ctx, &Request{
-		Conn: c, Client: h.client, Body: produce, Batches: c.batchesOf(produce), Dropped: true, Unread: unread, Arrived: c.in.arrived, Estimated: c.in.estimated,
+		Conn: c, Client: h.client, Body: produce, Batches: c.batchesOf(produce), Mode: mode, Arrived: c.in.arrived, Estimated: c.in.estimated,
 	})
 }
 
@@ -50,7 +50,7 @@ func (c *Conn) recordUnread() {
 			return
 		}
 		c.in.arrived, c.in.estimated = c.in.arrival(offset)
-		c.recordDropped(data[:size], true)
+		c.recordDropped(data[:size], Unread)
 		c.releaseRequest()
 		data, offset = data[size:], offset+int64(lengthBytes+size)
 	}

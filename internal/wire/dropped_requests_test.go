@@ -11,7 +11,7 @@ import (
 func TestUnreadRequests(t *testing.T) {
 	var sizes []int
 	s := newTestServer(t, func(_ context.Context, req *Request) Reply {
-		if !req.Unread {
+		if req.Mode != Unread {
 			t.Error("the broker handled a request")
 		}
 		sizes = append(sizes, len(req.Batches[0].Raw))

@@ -41,14 +41,7 @@ type Request struct {
 	// It is empty for other APIs.
 	Batches []Batch
 
-	// Dropped marks a Produce request that no broker handles, because a fault rule drops all requests
-	// of the connection or because the connection was closed; see Conn.DroppedBy. The journal records
-	// it and does not pass it on.
-	Dropped bool
-
-	// Unread marks a dropped Produce request that had arrived when the connection was closed. It does
-	// not count as an attempt, because no broker has read it.
-	Unread bool
+	Mode Mode
 
 	// Arrived is when the request arrived, even if it then waited for an earlier
 	// request that a handler delayed with Conn.Wait.
@@ -57,23 +50,39 @@ type Request struct {
 	// Estimated means that the request may have arrived after Arrived, because too many others were waiting.
 	Estimated bool
 
-	// Internal marks a request that this process makes itself, for example to read the log
-	// for the verdict. No fault applies to it, and the journal does not record it.
-	Internal bool
-
 	// Unreplicated marks a Produce request whose broker crashes before a follower has its batches. The broker does not store a
 	// batch whose partition has a follower. With acks=1 it acknowledges the batch all the same.
 	Unreplicated bool
 
-	// Pipelined marks a request that does not wait for the earlier requests of its connection. No fault rule
-	// applies to it. Its Reply may have Later.
-	Pipelined bool
 	// Frame is a pipelined request as it was sent, without its length. It is nil if a handler has changed the Body.
 	Frame []byte
 
 	checked         recordbatch.Batch // the result of CheckBatch
 	produceResponse *produceResponse  // memory for NewProduceResponse; nil to allocate it
 }
+
+// A Mode is how a request has to be handled.
+type Mode uint8
+
+const (
+	// Ordinary requests are handled one after the other.
+	Ordinary Mode = iota
+	// Pipelined marks a request that does not wait for the earlier requests of its connection. No fault rule
+	// applies to it. Its Reply may have Later.
+	Pipelined
+	// Internal marks a request that this process makes itself, for example to read the log
+	// for the verdict. No fault applies to it, and the journal does not record it.
+	Internal
+	// Dropped marks a Produce request that no broker handles, because a fault rule drops all requests
+	// of the connection; see Conn.DroppedBy. The journal records it and does not pass it on.
+	Dropped
+	// Unread marks a dropped Produce request that had arrived when the connection was closed. It does
+	// not count as an attempt, because no broker has read it.
+	Unread
+)
+
+// IsDropped reports whether no broker handles the request.
+func (m Mode) IsDropped() bool { return m == Dropped || m == Unread }
 
 // Node returns the id of the broker that the client sent the request to. It is 0 for a request of
 // this process, which any broker serves.

@@ -100,7 +100,7 @@ func (c *Conn) pipeline(h header, body kmsg.Request, frame []byte) (f *failure) 
 		return &failure{ReasonRequestMemory, errRequestMemory}
 	}
 	p.request = Request{
-		Conn: c, Client: h.client, Software: c.software, Body: body, Batches: p.request.Batches, Arrived: c.arrived(p.started), Estimated: c.in.estimated, Pipelined: true,
+		Conn: c, Client: h.client, Software: c.software, Body: body, Batches: p.request.Batches, Arrived: c.arrived(p.started), Estimated: c.in.estimated, Mode: Pipelined,
 		Frame: frame,
 	}
 	if produce, ok := body.(*kmsg.ProduceRequest); ok {

@@ -36,14 +36,14 @@ func newPipelinedServer(t *testing.T) *pipelinedServer {
 				}
 				return replyWith(resp)
 			}
-			if req.Pipelined {
+			if req.Mode == Pipelined {
 				return Reply{Later: reply}
 			}
 			return reply()
 		}
 		id := produce.TimeoutMillis
 		s.handled = append(s.handled, id)
-		if !req.Pipelined || !slices.Equal(frameOf(produce, produce.Version, id)[lengthBytes:], req.Frame) {
+		if req.Mode != Pipelined || !slices.Equal(frameOf(produce, produce.Version, id)[lengthBytes:], req.Frame) {
 			t.Errorf("request %d is not pipelined, or its frame has changed", id)
 		}
 		return Reply{Later: func() Reply {

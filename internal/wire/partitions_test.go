@@ -50,7 +50,7 @@ func TestSplitPartitions(t *testing.T) {
 		if len(all) == 0 && hasPartitions(structOf(body).Type()) {
 			t.Skip("the latest version names partitions in other fields")
 		}
-		req := &Request{Client: "c", Body: body, Internal: true}
+		req := &Request{Client: "c", Body: body, Mode: Internal}
 		in, out := SplitPartitions(req, odd)
 		for _, part := range []struct {
 			name string
@@ -66,7 +66,7 @@ func TestSplitPartitions(t *testing.T) {
 			if got := partitionsIn(part.req.Body); !slices.Equal(got, part.want) {
 				t.Errorf("%s has %v, want %v", part.name, got, part.want)
 			}
-			if part.req.Client != "c" || !part.req.Internal || part.req.Body.GetVersion() != body.GetVersion() {
+			if part.req.Client != "c" || part.req.Mode != Internal || part.req.Body.GetVersion() != body.GetVersion() {
 				t.Errorf("%s has lost other fields: %+v", part.name, part.req)
 			}
 			if again := roundTrip(t, part.req.Body); !slices.Equal(partitionsIn(again), part.want) {

@@ -16,7 +16,7 @@ import (
 func RequireSASL(next Handler) Handler {
 	return HandlerFunc(func(ctx context.Context, req *Request) Reply {
 		s := req.Conn.SASL
-		if s == nil || req.Internal {
+		if s == nil || req.Mode == Internal {
 			return next.Handle(ctx, req)
 		}
 		err := s.Check(req.Body.Key(), time.Now())

@@ -123,7 +123,7 @@ func TestTLSUnread(t *testing.T) {
 	const sent = 10
 	arrived, unread := make(chan struct{}), make(chan int, sent)
 	s := newTestServer(t, func(_ context.Context, req *Request) Reply {
-		if req.Unread {
+		if req.Mode == Unread {
 			unread <- len(req.Batches)
 			return Reply{}
 		}
