@@ -120,9 +120,6 @@ func (e *Event) isRoutine() bool {
 	return e.Result.Outcome == Accepted && e.Attempt <= 1 && e.Response.succeeded() && len(e.Rules) == 0
 }
 
-// needsNoRetry reports whether the batch is stored and the client knows it.
-func (e *Event) needsNoRetry() bool { return e.Result.Outcome.Stored() && e.Response.succeeded() }
-
 // begin makes e an event of a request, without a batch.
 func (e *Event) begin(kind Kind, req *wire.Request, api string, responded time.Time) {
 	*e = Event{}
