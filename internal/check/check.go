@@ -152,11 +152,12 @@ func newChecker(h *facts.History, log facts.Log, truth Truth) *checker {
 // A batch is a delivery with what follows from the other facts.
 type batch struct {
 	*facts.Delivery
-	txn    *Transaction   // nil for none
-	fate   facts.Fate     // of the records at its offset
-	holds  []facts.Record // the records at its offset
-	rule   string         // that fired on an earlier delivery with its offset
-	behind *batch         // that failed while this one was on its way, see findBehind
+	txn      *Transaction   // nil for none
+	fate     facts.Fate     // of the records at its offset
+	holds    []facts.Record // the records at its offset
+	rule     string         // that fired on an earlier delivery with its offset
+	overtook *batch         // of the same client without idempotence, whose connection was closed and which was not sent again yet
+	behind   *batch         // that failed while this one was on its way, see findBehind
 }
 
 // batchesOf returns the deliveries in the order of their arrival.

@@ -82,6 +82,12 @@ var producerExamples = []example{
 		s.send("k=a", took(200))
 		s.send("k=a", before, lost)
 	}},
+	{"a batch overtakes a lost one, and is sent again with it", "1 duplicated?", func(s *story) {
+		first := s.send("k=a", before, lost)
+		second := s.send("l=b")
+		s.retry(first)
+		s.retry(second)
+	}},
 	{"a retry overtakes", "1 reordered", func(s *story) {
 		d := s.send("a", before, failed(notLeader))
 		s.send("b")

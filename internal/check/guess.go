@@ -81,6 +81,8 @@ func (c *topicChecker) reason(x Intent, b *Send) (Reason, string) {
 		return ReasonReset, resetBy
 	case last.behind != nil:
 		return ReasonBehind, last.behind.Rule
+	case same && a.Key != 0 && last.overtook != nil:
+		return ReasonBehind, last.overtook.Rule
 	default:
 		if r := c.replayBetween(d, e); r != nil {
 			return ReasonReplay, r.rule
@@ -125,6 +127,7 @@ func findBehind(all []*batch) {
 	failed := map[int64][]*batch{}   // by connection
 	awaited := map[uint64][]*batch{} // by the hash of their first record
 	retried := map[*batch]bool{}
+	lost := map[string][]*batch{} // by client id, without idempotence
 	for len(all) > 0 {
 		n := 1
 		for n < len(all) && all[n].Request == all[0].Request {
@@ -139,6 +142,22 @@ func findBehind(all []*batch) {
 				}
 				delete(awaited, b.Records[0].Hash)
 			}
+		}
+		for _, b := range request {
+			if b.ID >= 0 || len(b.Records) == 0 {
+				continue
+			}
+			open := lost[b.Client]
+			for len(open) > 0 && (retried[open[len(open)-1]] || b.Arrived.Sub(open[len(open)-1].Responded) >= AppTimeout) {
+				open = open[:len(open)-1]
+			}
+			if len(open) > 0 {
+				b.overtook = open[len(open)-1]
+			}
+			if b.Response == facts.Closed {
+				open, awaited[b.Records[0].Hash] = append(open, b), append(awaited[b.Records[0].Hash], b)
+			}
+			lost[b.Client] = open
 		}
 		stack := failed[request[0].Connection]
 		for _, b := range request {
