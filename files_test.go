@@ -20,10 +20,10 @@ func TestFilesHaveNoCycles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for id := range file.Scope.Objects { //lint:ignore SA1019 the names at the top level need no types
+		for id := range file.Scope.Objects {
 			declared[id] = name
 		}
-		for _, id := range file.Unresolved { //lint:ignore SA1019 the same
+		for _, id := range file.Unresolved {
 			used[name] = append(used[name], id.Name)
 		}
 		ast.Inspect(file, func(n ast.Node) bool { // methods, by the name of their receiver

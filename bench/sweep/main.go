@@ -1,7 +1,7 @@
 // Command sweep measures how much a sweep gains from running cells at the same time, and how the comparison grows
 // with the input. Run it in the root of the repository, after examples/install python.
 //
-//	go run ./bench/sweep                  prints the table of docs/services.md
+//	go run ./bench/sweep                  prints the table of docs/performance.md
 //	go run ./bench/sweep -earlier FILE    also compares with the binary of an earlier release
 package main
 

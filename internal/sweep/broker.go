@@ -57,6 +57,7 @@ type Access struct{ in *Internals }
 // NewAccess returns the Access to the parts of a broker.
 func NewAccess(in Internals) Access { return Access{&in} }
 
+//lint:ignore U1000 the root package embeds Access, and so implements Broker
 func (a Access) internals() *Internals { return a.in }
 
 // A Launch says how the broker of one run has to start. It has to count its workload, too.
