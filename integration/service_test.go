@@ -101,6 +101,8 @@ func TestServiceBugs(t *testing.T) {
 		record, advice    string
 	}{
 		{"ledger", "commits-first", "offset_commit/after/kill/first", nil, sweeps.Lost, "o-01", "only after the effect is stored"},
+		{"ledger", "filters-and-commits-first", "offset_commit/after/kill/first", nil, sweeps.Lost, "o-03", "only after the effect is stored"},
+		{"relay", "forgets-audit", "produce/before/fatal/first-in-audit", nil, sweeps.Lost, "o-01", "do not commit past a failure"},
 		{"ledger", "not-idempotent", "offset_commit/before/kill/first", nil, sweeps.Duplicated, "o-01", "make the effect idempotent"},
 		{"ledger", "pool", "fetch/after/kill/first", nil, sweeps.Lost, "o-04", "only after the effect is stored"},
 		{"position", "stores-first", "fetch/after/kill/first", nil, sweeps.Lost, "o-04", "before the work is done"},
@@ -250,6 +252,7 @@ func TestKillInSingleRun(t *testing.T) {
 		{"a right service", "txn", "", "kill after end_txn", 0, "each of the 12 input records has its output"},
 		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "each of the 12 input records has its output"},
 		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02": committed before the effect was stored`},
+		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02": not in "audit"`},
 		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, `lost  orders "o-03"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -34,6 +34,11 @@ func ledger() {
 				check(client.CommitRecords(ctx, r))
 				check(bill(r))
 				continue
+			case "filters-and-commits-first":
+				if check(client.CommitRecords(ctx, r)); orderOf(r).Cents > 2 {
+					check(bill(r))
+				}
+				continue
 			case "pool":
 				pool <- r
 			case "skips-failures":

@@ -30,6 +30,9 @@ func relay() {
 			if bug != "does-not-wait" {
 				reject(client, r, <-sent)
 			}
+			if bug == "forgets-audit" {
+				client.ProduceSync(ctx, &kgo.Record{Topic: name("audit"), Value: r.Value})
+			}
 			check(client.CommitRecords(ctx, r))
 		}
 	}

@@ -162,7 +162,7 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 // expect chooses the method for a sink. If the runs disagree, problem says how.
 func (r *Rules) expect(sink string, a, b []Record) (m Method, e expectation, problem string) {
 	if part := partOf(r.Last, sink); part != nil {
-		e, problem = expectLast(part, sink == Effects, a, b)
+		e, problem = expectLast(part, sink == Effects, r.Input, a, b)
 		return ByLast, e, problem
 	}
 	if part := partOf(r.Identity, sink); part != nil && hasPart(part, a) {
@@ -240,22 +240,24 @@ func (r *Reference) CompareAborted(run Run, input int) []Finding {
 	return []Finding{{Kind: Unexpected, Sink: sink, Records: 1, Subjects: []Subject{{Name: r.rules.Input.Name(input), Input: input}}}}
 }
 
-// Effective returns an input record that has an output, as near to the middle as possible. If no output can be
-// traced to its input, it is the middle one.
-func (r *Reference) Effective() int {
-	var inputs []int
+// Effective returns the input records that have outputs in most sinks, in their order. If no output can be traced to
+// its input, these are all.
+func (r *Reference) Effective() (inputs []int) {
+	sinks := make([]int, r.rules.Input.Len())
 	for _, f := range r.Compare(nil) {
 		for _, s := range f.Subjects {
 			if s.Input != NoInput {
-				inputs = append(inputs, s.Input)
+				sinks[s.Input]++
 			}
 		}
 	}
-	if len(inputs) == 0 {
-		return r.rules.Input.Len() / 2
+	most := slices.Max(append(sinks, 0))
+	for i, n := range sinks {
+		if n == most {
+			inputs = append(inputs, i)
+		}
 	}
-	slices.Sort(inputs)
-	return inputs[len(inputs)/2]
+	return inputs
 }
 
 // Has reports whether there is a finding of a kind.

@@ -191,6 +191,7 @@ func TestLast(t *testing.T) {
 		{"numbers", updates("a", "10", "b", "9", "c", "1"), updates("a", "9", "b", "10"), "lost out a,c; duplicated out b"},
 		{"longs", updates("a", long(256), "b", long(2)), updates("a", long(255), "b", long(3)), "lost out a; duplicated out b"},
 		{"debits", updates("a", `{"sum": -20}`), updates("a", `{"sum": -30}`), "duplicated out a"},
+		{"a balance that goes up and down", updates("a", "9", "a", "4"), updates("a", "9"), "not expected out a"},
 		{"text", updates("a", "paid"), updates("a", "new"), "not expected out a"},
 		{"a tombstone", updates("a", "1", "b", "1", "a", "null"), updates("a", "1", "b", "1"), "not expected out a"},
 		{"rows", Run{Effects: records("ana|5", "bob|7")}, Run{Effects: records("bob|9", "ana|5")}, "duplicated (effects) bob"},
@@ -204,6 +205,19 @@ func TestLast(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+// A sum that is too great may have lost a refund.
+func TestLastWithRefunds(t *testing.T) {
+	rules := Rules{Input: index(`{"id": "o-1", "cents": 70}`, `{"id": "o-2", "cents": -50}`), Last: func(string) Part { return func(r *Record) ([]byte, bool) { return r.Value, true } }}
+	good := Run{Effects: records("ana|20")}
+	reference, err := NewReference(rules, good, good)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := summary(reference.Compare(Run{Effects: records("ana|70")})); got != "not expected (effects) ana" {
+		t.Errorf("got %q", got)
 	}
 }
 
@@ -233,7 +247,10 @@ func TestAborted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	aborted := reference.Effective()
+	const aborted = 1
+	if got := reference.Effective(); !slices.Equal(got, []int{0, 1}) {
+		t.Errorf("the effective records are %v", got)
+	}
 	if got := summary(reference.CompareAborted(good, aborted)); got != "not expected out o-2" {
 		t.Errorf("a program that reads the record: %q", got)
 	}
@@ -243,8 +260,8 @@ func TestAborted(t *testing.T) {
 }
 
 func TestTrace(t *testing.T) {
-	got := index("o-1", "o-2", "o-3").Trace(Run{"a": records("o-1", "o-1"), "b": records("o-1", "o-2")})
-	if want := (Traces{None: 1, One: 1, Several: 1}); got != want {
+	got := index("o-1", "o-2", "o-3", "o-4").Trace(Run{"a": records("o-1", "o-1", "o-2", "o-3"), "b": records("o-1", "o-2"), "empty": nil})
+	if want := (Traces{None: 1, One: 1}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -132,12 +132,15 @@ func (x *Index) find(id []byte) int {
 	return NoInput
 }
 
-// Traces counts the input records by their number of outputs in the sink that has most of them.
-type Traces struct{ None, One, Several int }
+// Traces counts the input records by their outputs.
+type Traces struct {
+	None int // in no sink
+	One  int // once in each sink that has outputs
+}
 
 // Trace follows each input record into the outputs of a run, without a reference.
 func (x *Index) Trace(run Run) (t Traces) {
-	most := make([]int32, len(x.input))
+	sinks, found, once := 0, make([]bool, len(x.input)), make([]int, len(x.input))
 	for _, outputs := range run {
 		counts := make([]int32, len(x.input))
 		tally := x.tally(outputs)
@@ -148,18 +151,18 @@ func (x *Index) Trace(run Run) (t Traces) {
 				counts[w.input] = n
 			}
 		}
+		sinks += min(1, len(outputs))
 		for i, n := range counts {
-			most[i] = max(most[i], n)
+			if found[i] = found[i] || n > 0; n == 1 {
+				once[i]++
+			}
 		}
 	}
-	for _, n := range most {
-		switch n {
-		case 0:
+	for i := range found {
+		if !found[i] {
 			t.None++
-		case 1:
+		} else if once[i] == sinks {
 			t.One++
-		default:
-			t.Several++
 		}
 	}
 	return t

@@ -11,12 +11,13 @@ import (
 )
 
 // last expects the last value of each key to be as without faults. A smaller number means that input was lost, and a
-// greater one that input was counted twice.
+// greater one that input was counted twice, unless the numbers go both ways.
 type last struct {
 	part   Part
 	lines  bool     // the key is the first column of the value
 	keys   []string // in the order of their first output
 	values map[string][]byte
+	swings bool // a value has shrunk, or the input has a negative number
 }
 
 func lastValues(part Part, lines bool, outputs []Record) *last {
@@ -32,6 +33,9 @@ func lastValues(part Part, lines bool, outputs []Record) *last {
 			seen[string(r.Key)], l.keys = true, append(l.keys, string(r.Key))
 		}
 		if value, ok := part(&r); ok && r.Value != nil {
+			if old, ok := l.values[string(r.Key)]; ok && !l.swings {
+				l.swings = kindOfValue(old, value) == Lost
+			}
 			l.values[string(r.Key)] = value
 		} else {
 			delete(l.values, string(r.Key))
@@ -40,8 +44,11 @@ func lastValues(part Part, lines bool, outputs []Record) *last {
 	return l
 }
 
-func expectLast(part Part, lines bool, a, b []Record) (l *last, problem string) {
+var negative = regexp.MustCompile(`(^|[\s:,=|"\[(])-[0-9]`)
+
+func expectLast(part Part, lines bool, x *Index, a, b []Record) (l *last, problem string) {
 	l = lastValues(part, lines, a)
+	l.swings = l.swings || slices.ContainsFunc(x.input, func(in Input) bool { return negative.Match(in.Value) })
 	if len(l.values) == 0 && slices.ContainsFunc(a, func(r Record) bool { return r.Value != nil }) && !hasPart(part, a) {
 		return l, "no record has the field of --last"
 	}
@@ -62,7 +69,11 @@ func (l *last) compare(outputs []Record, d differences) {
 		if got, ok := run.values[key]; wanted && !ok {
 			d.name(Lost, Subject{key, NoInput, "none instead of " + readable(want)})
 		} else if wanted && !bytes.Equal(got, want) {
-			d.name(kindOfValue(want, got), Subject{key, NoInput, readable(got) + " instead of " + readable(want)})
+			kind := Unexpected
+			if !l.swings {
+				kind = kindOfValue(want, got)
+			}
+			d.name(kind, Subject{key, NoInput, readable(got) + " instead of " + readable(want)})
 		}
 	}
 	for _, key := range run.keys {

@@ -22,6 +22,7 @@ type Broker interface {
 	Fault(rule string) error
 	RemoveFault(rule string) error
 	Faults() []fault.Status
+	Fired(rule string) (int, error)
 	Rebalance(group string) error
 	RemoveMembers(ctx context.Context, group string, members ...string) error
 	AbortTransaction(ctx context.Context, id string) error

@@ -187,7 +187,10 @@ func (s *sweep) setReference(a, b baseline) error {
 	if s.Effects != "" && len(a.effects) == 0 {
 		return a.withOutput("--effects prints nothing after a run without faults; does it look where the program writes?")
 	}
-	s.reference, s.aborted = reference, reference.Effective()
+	if effective := reference.Effective(); len(effective) > 0 {
+		s.prelude, s.aborted = effective[0], effective[len(effective)/2]
+	}
+	s.reference = reference
 	s.result.Compared, s.result.NotCompared = sinks, a.skipped
 	return nil
 }

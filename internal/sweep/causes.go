@@ -71,6 +71,10 @@ func (r *run) problems() (all []Problem) {
 			p.Cause = fmt.Sprintf("in %s instead of %s", quote(f.MovedTo), sinkName(f.Sink))
 		default:
 			p.Cause, p.Advice = "in "+sinkName(f.Sink)+" only with the fault", "look for state in memory that a restart or a rebalance loses"
+			if _, isAggregate := r.aggregates[p.Sink]; isAggregate {
+				p.Cause = "another last value in " + sinkName(f.Sink) + ", which does not show whether input was lost or repeated"
+				p.Advice = "to tell the two apart, use input with which the values only grow"
+			}
 			if r.cell.Fault == faultAborted {
 				p.Cause, p.Advice = "in "+sinkName(f.Sink)+", although the transaction was aborted", "set isolation.level=read_committed"
 			}

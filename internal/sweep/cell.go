@@ -53,7 +53,11 @@ const (
 	middle = "middle"
 	last   = "last"
 	each   = "each"
+
+	firstIn = "first-in-" // before the name of a topic
 )
+
+func (c Cell) isFirst() bool { return strings.HasPrefix(c.Position, first) }
 
 func newCell(api, phase, fault, position, rule string) Cell {
 	return Cell{API: api, Phase: phase, Fault: fault, Position: position, Rule: rule}.withDeprecated()
@@ -65,11 +69,11 @@ func (c Cell) Name() string {
 	return c.API + "/" + c.Phase + "/" + c.Fault + "/" + c.Position
 }
 
-// Matches reports whether a pattern matches the name of the cell, such as produce/after/*/*, or
-// one part of the name, such as disconnect. Patterns are those of path.Match.
+// Matches reports whether a pattern matches the name of the cell, such as produce/after/*/*, the name without its
+// position, or one part of the name, such as disconnect. Patterns are those of path.Match.
 func (c Cell) Matches(pattern string) bool {
 	name := c.Name()
-	return slices.ContainsFunc(append(strings.Split(name, "/"), name), func(part string) bool {
+	return slices.ContainsFunc(append(strings.Split(name, "/"), name, path.Dir(name)), func(part string) bool {
 		ok, _ := path.Match(pattern, part)
 		return ok
 	})
@@ -151,7 +155,8 @@ func ParseShard(text string) (Shard, error) {
 
 // CheckPattern returns an error if a pattern matches no cell of any sweep.
 func CheckPattern(pattern string) error {
-	matches := func(c Cell) bool { return c.Matches(pattern) }
+	anyTopic, _, hasTopic := strings.Cut(pattern, firstIn)
+	matches := func(c Cell) bool { return c.Matches(pattern) || hasTopic && c.Matches(anyTopic+first) }
 	if !slices.ContainsFunc(slices.Concat(possibleCells(2, false), possibleServiceCells(2, false)), matches) {
 		return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as produce/after/disconnect/first, with * for any, or one part such as kill; "+
 			"see docs/sweep.md and docs/services.md", pattern)

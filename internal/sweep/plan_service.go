@@ -23,6 +23,9 @@ type serviceLoad struct {
 // acknowledgement has the time to commit.
 const killDelay = "delay 500ms, "
 
+// maxOwnCells is the number of output topics that get cells of their own.
+const maxOwnCells = 10
+
 // topicCondition returns the condition of a fault rule for topics. It is "" if the rule would become too long.
 func topicCondition(topics []string) string {
 	list := strings.ReplaceAll(strings.Join(topics, ","), placeholderRun, "*")
@@ -58,6 +61,13 @@ func (l *serviceLoad) cells() (cells []Cell) {
 		add("share_acknowledge", phase, faultDisconnect, "disconnect", "share_acknowledge", l.acknowledges)
 	}
 	add("produce", before, faultFatal, fatal.produce, produce, l.Produces)
+	if len(l.outputs) > 1 { // a program may wait for the result in one topic, and not in another
+		for _, topic := range l.outputs[:min(len(l.outputs), maxOwnCells)] {
+			target := " before produce" + topicCondition([]string{topic}) + " attempt=1"
+			cells = append(cells, newCell("produce", before, faultKill, firstIn+topic, killDelay+"kill"+target),
+				newCell("produce", before, faultFatal, firstIn+topic, fatal.produce+target))
+		}
+	}
 	add("produce", after, faultDisconnect, disconnect.produce, produce, l.Produces)
 	if l.Produces > 0 {
 		cells = append(cells, newCell("produce", before, faultOutage, first, fmt.Sprintf(outageRule, topicCondition(l.outputs))))
@@ -95,7 +105,7 @@ func (l *serviceLoad) scriptedCells() (cells []Cell) {
 // includesService reports whether a cell of a service runs. Later requests than the first have not found more bugs, and
 // Java's consumer reads aborted records by default, so these cells run only if a pattern names them.
 func (s Selection) includesService(c Cell) bool {
-	return s.Includes(c) && (c.Position == first || s.requests(c, c.Position)) && (c.Fault != faultAborted || s.requests(c, faultAborted))
+	return s.Includes(c) && (c.isFirst() || s.requests(c, c.Position)) && (c.Fault != faultAborted || s.requests(c, faultAborted))
 }
 
 func possibleServiceCells(brokers int, upstream bool) []Cell {

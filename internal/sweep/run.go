@@ -60,7 +60,10 @@ func (s *sweep) newRun(ctx context.Context, cell Cell, start func(Launch) (Broke
 	r := &run{sweep: s, cell: cell, name: NewRunName()}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	r.stdout, r.stderr = &r.output, &r.output
-	l := Launch{Run: r.name, Rule: cell.Rule}
+	l := Launch{Run: r.name}
+	if !r.hasPrelude() {
+		l.Rule = cell.Rule
+	}
 	if process.ErrCannotSupervise == nil {
 		l.Kill = r.killByRule
 	}

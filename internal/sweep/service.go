@@ -118,8 +118,14 @@ func (r *run) serveCell() {
 	case r.cell.Fault == faultAborted:
 		r.feed(r.aborted)
 		r.feedAborted()
-	case r.cell.Position != first:
+	case !r.cell.isFirst():
 		r.feedWaves(3)
+	case r.hasPrelude():
+		r.feed(r.prelude)
+		r.awaitFetched(wavePause)
+		r.fail(r.broker.Fault(r.cell.Rule))
+		r.feed(r.prelude + 1)
+		r.awaitFault()
 	case r.cell.Rule != "":
 		r.awaitFault()
 	}
@@ -127,13 +133,19 @@ func (r *run) serveCell() {
 	r.finish()
 }
 
+// hasPrelude reports whether the rule of the cell is added only after the program has got the records that it filters out.
+// A fault at their commit would show nothing.
+func (r *run) hasPrelude() bool {
+	return r.serves && r.prelude > 0 && r.cell.Rule != "" && r.cell.isFirst() && r.cell.API != "produce" && r.cell.API != "fetch"
+}
+
 // reached reports whether the fault of the cell has happened.
 func (r *run) reached() bool {
 	if r.cell.Rule == "" {
 		return r.disturbed || r.cell.Fault == faultBacklog || r.cell.Fault == faultAborted
 	}
-	faults := r.broker.Faults()
-	return len(faults) > 0 && faults[0].Fired > 0
+	fired, _ := r.broker.Fired(r.cell.Rule) // 0 while the rule is not there
+	return fired > 0
 }
 
 // holdsBack reports whether the program keeps its outputs for a long time, and probably writes them when it is stopped.

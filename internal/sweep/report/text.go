@@ -96,6 +96,9 @@ func introduction(r *sweep.Result) (lines []string) {
 	default:
 		lines = append(lines, fmt.Sprintf("%s sends %d produce requests and %d init_producer_id requests", command, r.Workload.Produces, r.Workload.Inits))
 	}
+	if r.Input > 0 && !r.Service {
+		lines = append(lines, "  it ends by itself, so no cell kills it: --service sweeps it as a service")
+	}
 	for _, s := range r.Compared {
 		name, unit := s.Name, "record"
 		if name == compare.Effects {
