@@ -31,8 +31,28 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return s.startFailed(err)
 	}
-	b.Finish(context.WithoutCancel(cmd.Context())) // signals went to the program, which decided when to end
-	return s.judge(cmd, b, code)
+	used := &usedBroker{Broker: b}
+	used.Finish(context.WithoutCancel(cmd.Context())) // signals went to the program, which decided when to end
+	return s.judge(cmd, used, code)
+}
+
+// A usedBroker tells the connections of a program from those that Finish opens itself.
+type usedBroker struct {
+	*fencepost.Broker
+	own int64 // connections that were opened during Finish
+}
+
+func (b *usedBroker) Finish(ctx context.Context) {
+	_, before := b.Connections()
+	b.Broker.Finish(ctx)
+	_, after := b.Connections()
+	b.own += after - before
+}
+
+// connected reports whether the program has opened a connection.
+func (b *usedBroker) connected() bool {
+	_, opened := b.Connections()
+	return opened > b.own
 }
 
 // startFailed ends with the exit code of a shell if the program cannot be started.
@@ -60,11 +80,11 @@ func (s session) supervise(cmd *cobra.Command) error {
 		}
 		return b, err
 	}
-	var b *fencepost.Broker
+	b := new(usedBroker)
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()
 	result, err := sweep.Single(ctx, o, func(l sweep.Launch) (_ sweep.Broker, err error) {
-		b, err = s.start(cmd, s.err, l.Run, fencepost.CountWorkload(), fencepost.OnKill(l.Kill))
+		b.Broker, err = s.start(cmd, s.err, l.Run, fencepost.CountWorkload(), fencepost.OnKill(l.Kill))
 		return b, err
 	}, s.out, s.err)
 	if err != nil {
@@ -75,15 +95,15 @@ func (s session) supervise(cmd *cobra.Command) error {
 }
 
 // judge prints the report after the program has ended, and returns the exit code.
-func (s session) judge(cmd *cobra.Command, b *fencepost.Broker, programCode int) error {
-	_, connections := b.Connections()
+func (s session) judge(cmd *cobra.Command, b *usedBroker, programCode int) error {
+	connected := b.connected()
 	b.Close()
-	v, code, err := s.report(s.err, b)
+	v, code, err := s.report(s.err, b.Broker)
 	if err != nil {
 		return err
 	}
-	hasEffects := s.flags.program.Effects != "" && connections > 0
-	if hint := nothingStoredHint(v, code, connections > 0, b.Faults()); hint != "" && !s.flags.records.none && !hasEffects {
+	hasEffects := s.flags.program.Effects != "" && connected
+	if hint := nothingStoredHint(v, code, connected, b.Faults()); hint != "" && !s.flags.records.none && !hasEffects {
 		if err := b.UpstreamError(); err != nil {
 			hint = describe(err, cmd)
 		}
