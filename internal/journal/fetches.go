@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"slices"
+	"time"
 
-	"github.com/fencepostmq/fencepost/internal/check"
 	"github.com/fencepostmq/fencepost/internal/facts"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -15,6 +15,9 @@ import (
 
 // maxReaders is the number of entries in each map of consumers. If one is full, it begins again.
 const maxReaders = 100_000
+
+// fetchWaited is after how long a consumer may have closed the connection of a Fetch request. To look for that costs a system call.
+const fetchWaited = time.Millisecond
 
 // consumers finds the group that a Fetch request belongs to, because the request names none. It is a group whose offsets the same client id
 // has read or committed. Consumers go on after a Reset, so Reset keeps this.
@@ -121,7 +124,7 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 	if len(all) == 0 {
 		return
 	}
-	if r.responded.Sub(r.at) >= check.ClientTimeout && (ctx.Err() != nil || conn.HasClosed()) {
+	if r.responded.Sub(r.at) >= fetchWaited && (ctx.Err() != nil || conn.HasClosed()) {
 		all = slices.DeleteFunc(all, func(f fetched) bool { return f.response != nil })
 	}
 	for i := range all {
