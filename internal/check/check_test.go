@@ -94,6 +94,14 @@ var producerExamples = []example{
 		s.retry(d)
 		s.truth.Ordered = true
 	}},
+	{"the right count refutes a guess", "", func(s *story) { slowTwice(s); s.expect(2) }},
+	{"another count does not", "1 probably_duplicated?", func(s *story) { slowTwice(s); s.expect(1) }},
+	{"nor the right one if a record is missing", "1 missing, 1 probably_duplicated?", func(s *story) {
+		slowTwice(s)
+		s.send("b", before, failed(invalidRecord))
+		s.expect(2)
+	}},
+	{"nor if the first copy was never acknowledged", "1 probably_duplicated", func(s *story) { s.send("a", lost); s.send("a"); s.expect(2) }},
 	{"too few records", "-1 wrong_count", func(s *story) { s.send("a"); s.expect(2) }},
 	{"many equal records are rejected and retried", "doubt 999 equal_records, doubt 1000 replaced", func(s *story) {
 		for range 5 * maxOpen {
@@ -305,4 +313,12 @@ func BenchmarkCheck(b *testing.B) {
 			})
 		}
 	}
+}
+
+// slowTwice writes a record again after a slow success.
+func slowTwice(s *story) {
+	s.idempotent()
+	s.send("a", took(600))
+	s.wait(500)
+	s.send("a")
 }

@@ -28,6 +28,9 @@ func (c *checker) checkTruth() {
 		switch {
 		case have == want:
 			counted[name] = true
+			if c.onlyGuessed(t) {
+				t.overrule(ProbablyDuplicated)
+			}
 			t.acceptCount()
 		case have-t.extra == want: // the findings explain it
 		case have < want && !c.Ended:
@@ -44,6 +47,13 @@ func (c *checker) checkTruth() {
 		}
 	}
 	c.checkOutputs(counted)
+}
+
+// onlyGuessed reports whether a topic has nothing but guessed duplicates, and nothing shows a record whose place they may have taken.
+func (c *checker) onlyGuessed(t *Topic) bool {
+	return t.Pending == 0 && len(t.Lost) == 0 && t.Doubts[DoubtReplaced] == nil && t.Doubts[DoubtAborted] == nil && t.Doubts[DoubtUnacknowledged] == nil &&
+		!slices.ContainsFunc(t.Findings, func(f Finding) bool { return f.Kind != ProbablyDuplicated || !f.Guess }) &&
+		!slices.ContainsFunc(c.result.Groups, func(g *Group) bool { return g.Lag+g.Passed+len(g.Skips) > 0 })
 }
 
 // acceptCount clears what the right number of records decides.
