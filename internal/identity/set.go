@@ -70,3 +70,14 @@ func (s Set) For(topic string) (Identity, bool) {
 func (s Set) Empty() bool {
 	return s.all == None && !slices.ContainsFunc(s.topics, func(t topicIdentity) bool { return t.id != None })
 }
+
+// Unmatched returns the topics and patterns of the set that match none of some topics.
+func (s Set) Unmatched(topics []string) (patterns []string) {
+	for _, t := range s.topics {
+		matches := func(topic string) bool { match, _ := path.Match(t.pattern, topic); return match }
+		if !slices.ContainsFunc(topics, matches) && !slices.Contains(patterns, t.pattern) {
+			patterns = append(patterns, t.pattern)
+		}
+	}
+	return patterns
+}

@@ -128,6 +128,14 @@ group "billing" consumed 10 records of a: 0 read again, 0 skipped, lag 10`},
 a is exactly once unless a consumer group skipped input by mistake (decided by --records for its output): it was only read
   doubt  10 records were never sent to group "billing", which went past them: after a seek, or after retention had removed them
 group "billing" consumed 0 records of a: 0 read again, 10 skipped, lag 0`},
+		{"a consumer that asks for no offset counts from its first commit", "", verdict.Query{}, func(_ *setup, p *peer) {
+			p.fetch("a", 5, 1)
+			p.commitInput("billing", 6)
+			p.fetchInput(6)
+			p.commitInput("billing", 10)
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 0`},
 		{"three consumers with one client id", "", verdict.Query{}, func(s *setup, p *peer) {
 			other := s.peer("service")
 			p.join("billing")

@@ -49,6 +49,9 @@ func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report,
 			return verdict.Report{}, err
 		}
 		r.Notes = append(r.Notes, j.unservedNotes()...)
+		if q.Topics == nil {
+			r.Notes = append(r.Notes, j.unusedIdentityNotes(q.Final)...)
+		}
 		return r, j.judgeIdentity(ctx, &r)
 	}
 }
@@ -170,6 +173,27 @@ func (l *ledger) describe(o *verdict.Observed, log *facts.PartitionLog, final bo
 			o.Hiding = append(o.Hiding, verdict.OpenTransaction{ID: x.id, Partition: l.Number, Offset: first, Hidden: hidden})
 		}
 	}
+}
+
+// unusedIdentityNotes names, at the end of a run, the topics of identities that got no records. They may be misspelt.
+func (j *Journal) unusedIdentityNotes(final bool) (notes []string) {
+	var written []string
+	j.withLock(func() {
+		if final || j.closed {
+			j.eachTopicLocked(func(l *topicLog, t *topic) {
+				if t != nil {
+					written = append(written, l.Name)
+				}
+			})
+		}
+	})
+	if len(written) == 0 {
+		return nil
+	}
+	for _, pattern := range j.Criteria().Identity.Unmatched(written) {
+		notes = append(notes, fmt.Sprintf("the identity for %q was not used: it matches no topic with records", pattern))
+	}
+	return notes
 }
 
 // judgeIdentity looks in the log for records that have the same identity. That needs less memory than the history, and covers all records.
