@@ -73,7 +73,7 @@ const (
 )
 
 var removals = []edit{
-	{"go", "*.go", "func (b *Broker) ClearFaults(", "func (b *Broker) DeleteFaults(", "Broker.ClearFaults: func()"},
+	{"go", "*.go", "func (b *Broker) Release(", "func (b *Broker) Resume(", "Broker.Release: func(string) (error)"},
 	{"command", "cmd/fencepost/*.go", `"rebalance GROUP"`, `"shuffle GROUP"`, "fencepost rebalance"},
 	{"command", "cmd/fencepost/*.go", `"idle-timeout"`, `"idle"`, "fencepost --idle-timeout VALUE"},
 	{"command", "cmd/fencepost/*.go", "`console|json`", "`console`", "fencepost --log-format json"},
