@@ -130,6 +130,7 @@ func Check(h *facts.History, log facts.Log, truth Truth) Result {
 	c := newChecker(h, log, truth)
 	all := batchesOf(h.Deliveries)
 	findBehind(all)
+	findReconnected(all)
 	c.findTransactions(all)
 	c.checkGroups()
 	c.findReadBack()
@@ -158,6 +159,8 @@ type batch struct {
 	rule     string         // that fired on an earlier delivery with its offset
 	overtook *batch         // of the same client without idempotence, whose connection was closed and which was not sent again yet
 	behind   *batch         // that failed while this one was on its way, see findBehind
+
+	reconnected bool // it was lost soon after a batch on an earlier connection of its client
 }
 
 // batchesOf returns the deliveries in the order of their arrival.

@@ -88,6 +88,11 @@ var producerExamples = []example{
 		s.retry(first)
 		s.retry(second)
 	}},
+	{"a batch is lost twice on the connection after a closed one", "doubt 1 replaced", func(s *story) {
+		s.retry(s.send("k=a", before, lost))
+		lostTwice(s)
+	}},
+	{"the same without a reason to repeat it", "1 missing, doubt 1 replaced", lostTwice},
 	{"a retry overtakes", "1 reordered", func(s *story) {
 		d := s.send("a", before, failed(notLeader))
 		s.send("b")
@@ -321,4 +326,12 @@ func slowTwice(s *story) {
 	s.send("a", took(600))
 	s.wait(500)
 	s.send("a")
+}
+
+// lostTwice loses two equal batches on one connection, and stores one on the next.
+func lostTwice(s *story) {
+	d := s.send("l=b", before, lost)
+	s.connection = d.Connection
+	s.retry(d, before, lost)
+	s.retry(d)
 }

@@ -74,10 +74,35 @@ func mayRepeat(a, b *Send) bool {
 		return false // nothing had gone wrong yet
 	case x.Compare(&y.Exchange) > 0: // a was read from an old connection after its retry
 		return x.Lost() && x.Connection < y.Connection && b.belief == acked && a.Time == b.Time
-	case x.Connection != y.Connection || a.Txn != b.Txn:
+	case x.Connection != y.Connection || a.Txn != b.Txn, rewound(a, b):
 		return true
 	}
 	return x.Response == facts.Failure && !y.Arrived.Before(x.Responded) || y.Arrived.Sub(x.Arrived) >= ClientTimeout
+}
+
+// findReconnected finds the batches without idempotence whose client has just lost a batch on an earlier connection.
+func findReconnected(all []*batch) {
+	type losses struct{ last, earlier *batch } // on two connections
+	byClient := map[string]losses{}
+	for _, b := range all {
+		if b.ID >= 0 || b.Response != facts.Closed {
+			continue
+		}
+		l := byClient[b.Client]
+		if l.last == nil || l.last.Connection < b.Connection {
+			l = losses{b, l.last}
+		}
+		b.reconnected = l.earlier != nil && l.earlier.Connection < b.Connection && b.Arrived.Sub(l.earlier.Responded) < AppTimeout
+		byClient[b.Client] = l
+	}
+}
+
+// rewound reports whether b can be a again, although both were lost on one connection. A client without idempotence that learns
+// of the end of its previous connection goes back to its oldest batch, and repeats those that it has sent on the new one, too.
+func rewound(a, b *Send) bool {
+	x, y := a.First(), b.First()
+	return x.Connection == y.Connection && x.Response == facts.Closed && b.Copies[0].batch.reconnected && !a.Stored() && !b.Stored() &&
+		a.Key != 0 && sameStamp(a, b)
 }
 
 func sameStamp(a, b *Send) bool { return a.Time == b.Time && a.First().Client == b.First().Client }

@@ -136,7 +136,8 @@ func (c *topicChecker) judge(x Intent, stored []*Send, k *class) {
 		c.doubt(doubt, 1, last.Record)
 	}
 	otherStamp := func(s *Send) bool { return !sameStamp(s, last) }
-	if f.Kind == "" && len(x) > 1 && !last.Identified && (len(k.intents) > 1 || slices.ContainsFunc(x, otherStamp)) {
+	repeatedUnasked := func(s *Send) bool { return s.next != nil && rewound(s, s.next) }
+	if f.Kind == "" && len(x) > 1 && !last.Identified && (len(k.intents) > 1 || slices.ContainsFunc(x, otherStamp) || slices.ContainsFunc(x, repeatedUnasked)) {
 		c.doubt(DoubtReplaced, 1, last.Record)
 	}
 }
