@@ -9,8 +9,11 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // call sends an HTTP request to a broker and returns the body of the response.
@@ -127,4 +130,19 @@ func TestRejectedRecordsAreNotStored(t *testing.T) {
 			t.Error(got)
 		}
 	})
+}
+
+// TestRecordWithTimeInMicroseconds has a producer that sends microseconds for milliseconds.
+func TestRecordWithTimeInMicroseconds(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1, "message.timestamp.after.max.ms=9223372036854775807"))
+	batch := kafkatest.NewBatch([]kmsg.Record{{Value: []byte("late")}}, kafkatest.WithTimestamp(1766700000000000))
+	req := kmsg.NewPtrProduceRequest()
+	req.Acks, req.Topics = -1, []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch}}}}
+	if _, err := req.RequestWith(t.Context(), newClient(t, b, kgo.MaxVersions(kversion.V3_0_0())).Broker(1)); err != nil {
+		t.Fatal(err)
+	}
+	var got []fencepost.Record
+	if err := json.Unmarshal([]byte(call(t, b, "GET", "/records/orders", "")), &got); err != nil || len(got) != 1 || string(got[0].Value) != "late" {
+		t.Errorf("got %v: %v", got, err)
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
@@ -84,6 +85,7 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 		if !q.matches(record) {
 			return nil
 		}
+		record.Timestamp = time.UnixMilli(min(max(record.Timestamp.UnixMilli(), firstTime), lastTime))
 		line, err := json.Marshal(record)
 		if err == nil {
 			_, err = io.WriteString(w, separator+string(line))
@@ -150,3 +152,10 @@ func wantedRecords(err error) string {
 	}
 	return wantRecords
 }
+
+// RFC 3339 has only the years up to 9999, and a producer that sends microseconds for milliseconds is far beyond. These
+// times, in ms, are in that range in every time zone.
+var (
+	firstTime = time.Date(1, 1, 2, 0, 0, 0, 0, time.UTC).UnixMilli()
+	lastTime  = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC).UnixMilli()
+)
