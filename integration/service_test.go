@@ -249,10 +249,11 @@ func TestKillInSingleRun(t *testing.T) {
 		code                    int
 		want                    string
 	}{
-		{"a right service", "txn", "", "kill after end_txn", 0, "each of the 12 input records has its output"},
-		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "each of the 12 input records has its output"},
+		{"a right service", "txn", "", "kill after end_txn", 0, "each input record has its output (12)"},
+		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "each input record has its output (12)"},
 		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02": committed before the effect was stored`},
 		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02": not in "audit"`},
+		{"a consumer that begins at the end", "ledger", "latest", "kill after offset_commit", 2, "use --service"},
 		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, `lost  orders "o-03"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -263,4 +264,25 @@ func TestKillInSingleRun(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestSingleRunInput wants all input to be there for a program that reads to the end, and to arrive later with --service.
+func TestSingleRunInput(t *testing.T) {
+	t.Parallel()
+	const whole = "each input record has its output (12)"
+	t.Run("a program that ends", func(t *testing.T) {
+		t.Parallel()
+		copyTopic := fmt.Sprintf("%[1]s -C -b {brokers} -t orders -e -q | %[1]s -P -b {brokers} -t out", kcatCommand(t))
+		code, p := runCommand(t, "--input", "orders="+ordersFile(t), "--", "sh", "-c", copyTopic)
+		if code != 0 || !strings.Contains(p.errors.String(), whole) {
+			t.Errorf("exit code %d", code)
+		}
+	})
+	t.Run("a service that begins at the end", func(t *testing.T) {
+		t.Parallel()
+		code, p := runCommand(t, slices.Concat(flagsOf(t, "ledger"), []string{"--service"}, service(t, "ledger", "latest"))...)
+		if code != 0 || !strings.Contains(p.errors.String(), whole) {
+			t.Errorf("exit code %d", code)
+		}
+	})
 }

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -65,22 +66,25 @@ func (r *run) runOnce() {
 	if r.err != nil {
 		return
 	}
-	if r.serves {
+	switch {
+	case r.Service:
 		r.begin()
 		r.feedWaves(2)
 		r.awaitFetched(r.Timers.Quiet)
 		r.feedRest()
 		r.finishAlone()
-	} else {
+	case r.serves: // it may end as soon as it has read what is there
+		r.setUp()
+		r.feedRest()
+		r.begin()
+		r.checkBeginning()
+		r.finishAlone()
+	default:
 		r.runToEnd()
 	}
 	switch {
 	case r.err == nil && r.serves:
 		r.exitCode = 0 // of a process that was started again
-	case r.err == errEnded && r.exitCode == 0 && !r.fedAll() && !r.Service: // it did not wait for its input
-		r.err = nil
-		r.release()
-		r.runToEnd()
 	case r.err == errEnded:
 		r.err = nil
 		r.broker.Finish(r.ctx)
@@ -96,5 +100,18 @@ func (r *run) runOnce() {
 		r.err = fmt.Errorf("%w, last with exit code %d", r.err, r.exitCode)
 	case r.err == errTimeout:
 		r.err = fmt.Errorf("the program was not done within --timeout %s; %s", r.timeout(), r.busyWith())
+	}
+}
+
+// checkBeginning fails the run if the program has begun to read after all of its input.
+func (r *run) checkBeginning() {
+	inputs := r.Trace.State().Inputs
+	for tp, end := range r.ends {
+		if inputs[tp].First < end {
+			return
+		}
+	}
+	if r.restarts == 0 {
+		r.fail(errors.New("the program began to read after its input: set auto.offset.reset=earliest, or use --service to feed it once it reads"))
 	}
 }

@@ -275,7 +275,7 @@ func SingleText(r *sweep.SingleResult) string {
 	case r.Whole && r.Compared:
 		s.WriteString("the outputs are as without faults\n")
 	case r.Whole:
-		fmt.Fprintf(&s, "each of the %s has its output\n", trace.Plural(r.Input, "input record"))
+		fmt.Fprintf(&s, "each input record has its output (%d)\n", r.Input)
 	case r.Compared:
 		s.WriteString("the outputs are not as without faults\n")
 	}
