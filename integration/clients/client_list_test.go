@@ -18,6 +18,7 @@ type client struct {
 	argv      []string // command line; a leading @ stands for .cache
 	env       []string // additional environment variables; a leading @ stands for .cache
 
+	compiles         bool // librdkafka, for minutes, so integration/install --quick leaves it out
 	codecs           []string
 	missing          string   // "idempotence", "plain" if it is always idempotent, or ""
 	isTool           bool     // uses another client of the list, so errors are not tested again
@@ -51,8 +52,8 @@ var stockClients = []*client{
 	{name: "kafka-python", installed: "python/stamp", argv: python("kafka_python"), codecs: allCodecs, groups: classicProtocol},
 	{name: "@platformatic/kafka", installed: "clients/node/stamp", argv: []string{"node", "node/platformatic.js"}, env: []string{"NODE_PATH=@clients/node/node_modules"}, codecs: []string{"none", "gzip", "snappy", "lz4"}, groups: bothProtocols, readsAgain: true, failsOnNewLeader: true, endsOnRebalance: true},
 	{name: "confluent-kafka-go", installed: "clients/bin/confluent-kafka-go", argv: []string{"@clients/bin/confluent-kafka-go"}, codecs: allCodecs, groups: bothProtocols},
-	{name: "rust-rdkafka", installed: "clients/rust/debug/client", argv: []string{"@clients/rust/debug/client"}, codecs: allCodecs, groups: bothProtocols},
-	{name: "@confluentinc/kafka-javascript", installed: "clients/node-confluent/stamp", argv: []string{"node", "node-confluent/confluent.js"}, env: []string{"NODE_PATH=@clients/node-confluent/node_modules"}, codecs: allCodecs[:4], groups: bothProtocols},
+	{name: "rust-rdkafka", compiles: true, installed: "clients/rust/debug/client", argv: []string{"@clients/rust/debug/client"}, codecs: allCodecs, groups: bothProtocols},
+	{name: "@confluentinc/kafka-javascript", compiles: true, installed: "clients/node-confluent/stamp", argv: []string{"node", "node-confluent/confluent.js"}, env: []string{"NODE_PATH=@clients/node-confluent/node_modules"}, codecs: allCodecs[:4], groups: bothProtocols},
 }
 
 func python(name string) []string {
@@ -77,6 +78,9 @@ func (c *client) require(t *testing.T) {
 	if c.path != "" {
 		_, err := exec.LookPath(c.path)
 		installed = installed && err == nil
+	}
+	if c.compiles && !installed && os.Getenv("FENCEPOST_ALL_CLIENTS") == "" {
+		t.Skip(c.name + " is not installed: .ci/full clients installs and runs it")
 	}
 	Require(t, c.name, installed, "integration/install")
 	if err := kafkatest.DependOn("."); err != nil { // the programs of the clients
