@@ -20,13 +20,29 @@ const deathTimeout = 5 * time.Second
 
 func killAll(leader *os.Process) {
 	signalGroup(leader, syscall.SIGSTOP) // not SIGKILL yet, because a child in another session is found only by its parent
-	all := members(leader.Pid)
+	all := stopAll(leader)
 	signalGroup(leader, syscall.SIGKILL)
 	for deadline := time.Now().Add(deathTimeout); len(all) > 0 && time.Now().Before(deadline); all = members(leader.Pid) {
 		for _, m := range all {
 			syscall.Kill(m.pid, syscall.SIGKILL) //nolint:errcheck // it may have ended
 		}
 		time.Sleep(2 * time.Millisecond)
+	}
+}
+
+// stopAll stops all members, also those that another one starts meanwhile, and returns them.
+func stopAll(leader *os.Process) []member {
+	stopped := make(map[int]bool)
+	for {
+		all, known := members(leader.Pid), len(stopped)
+		for _, m := range all {
+			if !stopped[m.pid] && syscall.Kill(m.pid, syscall.SIGSTOP) == nil {
+				stopped[m.pid] = true
+			}
+		}
+		if len(stopped) == known {
+			return all
+		}
 	}
 }
 

@@ -42,7 +42,7 @@ func startScript(t *testing.T, script string) (*Group, *Tail, io.Reader) {
 }
 
 func TestKill(t *testing.T) {
-	const child = `sh -c 'echo >&3; sleep 60; echo survived >&3'`
+	const child = `sh -c 'echo >&3; (sleep 20; echo survived >&3); true'`
 	for name, wrapper := range map[string]string{"a child": "env", "a child in another group": "timeout 100", "a child in another session": "setsid"} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := exec.LookPath("setsid"); wrapper != "env" && (runtime.GOOS != "linux" || err != nil) {
