@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode/utf16"
 
+	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -97,7 +98,8 @@ func TestLimits(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %.300v, want %s", err, c.want)
 			}
-			if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 50e6 {
+			// The race detector makes sync.Pool drop its items, so then the number is not that of the product.
+			if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 50e6 && !kafkatest.RaceEnabled() {
 				t.Errorf("allocated %d bytes", allocated)
 			}
 		})
