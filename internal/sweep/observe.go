@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -41,14 +42,14 @@ func (r *run) plainName(topic string) string {
 
 func (r *run) ignores(topic string) bool {
 	patterns := r.Criteria().Ignore
-	return matchesAny(patterns, topic) || matchesAny(patterns, r.plainName(topic))
+	return verdict.Ignores(patterns, topic) || verdict.Ignores(patterns, r.plainName(topic))
 }
 
 // judges reports whether the records that the program writes to a topic are compared.
 func (r *run) judges(topic string) bool {
 	_, isInput := r.partitions[topic]
 	_, isAggregate := r.aggregates[r.plainName(topic)]
-	return !isInput && !r.ignores(topic) && (isAggregate || !matchesAny(frameworkTopics, topic))
+	return !isInput && !r.ignores(topic) && (isAggregate || !verdict.Ignores(frameworkTopics, topic))
 }
 
 // look reads all outputs, and compares them if there is a reference.

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -155,10 +154,3 @@ func partOf(id identity.Identity) compare.Part {
 // frameworkTopics match the topics that Kafka Streams, quixstreams, Connect, MirrorMaker and faust keep for themselves. Their
 // records differ from run to run.
 var frameworkTopics = []string{"*-changelog", "*-repartition", "changelog__*", "repartition__*", "connect-*", "mm2-*", "*-__assignor-*", "_*"}
-
-func matchesAny(patterns []string, topic string) bool {
-	return slices.ContainsFunc(patterns, func(p string) bool {
-		ok, _ := path.Match(p, topic)
-		return ok
-	})
-}
