@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"net"
 	"strings"
@@ -62,17 +63,8 @@ func TestUpstreamPortTaken(t *testing.T) {
 		}
 		return nil
 	}))
-	gateway := fencepost.RunT(t, clusterOf(7, 9), fencepost.Log(log))
-	next, err := net.ResolveTCPAddr("tcp", gateway.Addr())
-	if err != nil {
-		t.Fatal(err)
-	}
-	next.Port++
-	other, err := net.ListenTCP("tcp", next)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer other.Close()
+	gateway, other := gatewayBefore(t, clusterOf(7, 9), fencepost.Log(log))
+	next := other.Addr()
 	client := newClient(t, gateway)
 	if _, err := client.SeedBrokers()[0].Request(t.Context(), &kmsg.FindCoordinatorRequest{CoordinatorKeys: []string{"billing"}}); err != nil {
 		t.Fatal(err)
@@ -92,6 +84,29 @@ func TestUpstreamPortTaken(t *testing.T) {
 	other.Close()
 	<-started
 	advertised(t, gateway, next.String())
+}
+
+// gatewayBefore starts a gateway, and listens on the port after its first one. The ports are below those that systems give
+// to connections, because any connection on the machine can have the port after one that the system has chosen.
+func gatewayBefore(t *testing.T, options ...fencepost.Option) (*fencepost.Broker, *net.TCPListener) {
+	t.Helper()
+	for port := 10_000; port < 15_000; port += 10 {
+		other, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port + 1})
+		if err != nil {
+			continue
+		}
+		t.Cleanup(func() { other.Close() })
+		gateway, err := fencepost.Run(append(options, fencepost.Listen(fmt.Sprintf("127.0.0.1:%d", port)))...)
+		if _, taken := errors.AsType[*fencepost.ListenError](err); taken {
+			continue
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { gateway.Close() })
+		return gateway, other
+	}
+	t.Fatal("there are no free ports")
+	return nil, nil
 }
 
 // clusterOf returns the option for a cluster with these brokers. The coordinator of all groups is the broker after the first one.
