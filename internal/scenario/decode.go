@@ -201,7 +201,8 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		field{"seed", func(n ast.Node) { s.Seed = new(d.integer(n, 0, math.MaxUint64)) }},
 		field{"brokers", func(n ast.Node) { s.Brokers = int(d.integer(n, cluster.FirstNode, cluster.MaxBrokers)) }},
 		field{"topics", func(n ast.Node) {
-			d.list(n, func(n ast.Node) { s.Topics = append(s.Topics, d.topic(n, s.Topics)) })
+			names := make(map[string]bool)
+			d.list(n, func(n ast.Node) { s.Topics = append(s.Topics, d.topic(n, names)) })
 		}},
 		field{"faults", func(n ast.Node) {
 			d.list(n, func(n ast.Node) { s.Faults = append(s.Faults, d.rule(n, s.Faults)) })
@@ -220,8 +221,8 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 	return s
 }
 
-// topic decodes NAME, NAME:PARTITIONS or a mapping.
-func (d *decoder) topic(n ast.Node, others []Topic) (t Topic) {
+// topic decodes NAME, NAME:PARTITIONS or a mapping, and adds the name to names.
+func (d *decoder) topic(n ast.Node, names map[string]bool) (t Topic) {
 	if text, ok := scalar(n); ok {
 		name, partitions, found := strings.Cut(text, ":")
 		t.Name = name
@@ -245,9 +246,10 @@ func (d *decoder) topic(n ast.Node, others []Topic) (t Topic) {
 	}
 	if t.Name == "" {
 		d.errorAt(start(n), "a topic without a name")
-	} else if slices.ContainsFunc(others, func(o Topic) bool { return o.Name == t.Name }) {
+	} else if names[t.Name] {
 		d.errorAt(start(n), fmt.Sprintf("a second topic %q", t.Name))
 	}
+	names[t.Name] = true
 	return t
 }
 

@@ -29,7 +29,12 @@ func (d *decoder) documents(data []byte) []*ast.DocumentNode {
 		d.add(err)
 		return nil
 	}
-	file, err := parser.Parse(joinColons(withoutEmptyDocuments(tokens)), 0)
+	tokens = withoutEmptyDocuments(tokens)
+	if err := checkNesting(tokens); err != nil {
+		d.add(err)
+		return nil
+	}
+	file, err := parser.Parse(joinColons(tokens), 0)
 	if syntax := yaml.Error(nil); errors.As(err, &syntax) && syntax.GetToken() != nil {
 		d.errorAt(syntax.GetToken(), syntax.GetMessage())
 		return nil
@@ -93,9 +98,9 @@ func (d *decoder) add(err error) {
 // allow this character.
 const notText = "\uffff"
 
-// tokenize returns the tokens of a file that is within the limits, and is text outside of its comments.
+// tokenize returns the tokens of a file that is text outside of its comments.
 func tokenize(source string) (token.Tokens, error) {
-	if err := checkSize(source); err != nil {
+	if err := checkHead(source); err != nil {
 		return nil, err
 	}
 	source = strings.ReplaceAll(strings.ToValidUTF8(source, notText), "\x00", notText)
@@ -109,7 +114,7 @@ func tokenize(source string) (token.Tokens, error) {
 			}
 		}
 	}
-	return tokens, checkNesting(tokens)
+	return tokens, nil
 }
 
 // oddSpace matches a character that looks like a space, where YAML needs a real one. Web pages and chats have them.

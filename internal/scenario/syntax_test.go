@@ -1,7 +1,6 @@
 package scenario
 
 import (
-	"encoding/json"
 	"fmt"
 	"runtime"
 	"strings"
@@ -84,11 +83,12 @@ func TestLimits(t *testing.T) {
 		"dashes":           {repeat("- ", 49_000), "nested more than 32 deep"},
 		"question marks":   {repeat("? ", 49_000), "nested more than 32 deep"},
 		"colons":           {repeat("a: ", 49_000), "nested more than 32 deep"},
-		"the largest file": {repeat("[", MaxFileSize), "more than 50000 lines and punctuation marks"},
-		"keys":             {numbered("k%d:\n", 20_000), "more than 500 keys"},
-		"documents":        {repeat("---\na\n", 20_000), "more than 500 documents"},
-		"a long key":       {repeat("k", 100_000) + ": [" + repeat("a,", 20_000) + "]", "a key has more than 1024 bytes"},
-		"repeated errors":  {"topics:\n- &a {" + numbered("k%d: 1,", 400) + "}\n" + repeat("- *a\n", 10_000), "there are more errors"},
+		"the largest file": {repeat("[", MaxFileSize), "nested more than 32 deep"},
+		"keys":             {numbered("k%d:\n", 20_000), "more than 100 keys"},
+		"documents":        {repeat("---\na\n", 20_000), "more than 100 documents"},
+		"a long key":       {repeat("k", 10_000) + ": [" + repeat("a,", 20_000) + "]", "a key has more than 256 bytes"},
+		"empty entries":    {"topics:\n" + repeat("-\n", 500_000), "more than 20000 keys and dashes have no value"},
+		"repeated errors":  {"topics:\n- &a {" + numbered("k%d: 1,", 90) + "}\n" + repeat("- *a\n", 10_000), "there are more errors"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var before, after runtime.MemStats
@@ -104,17 +104,33 @@ func TestLimits(t *testing.T) {
 			}
 		})
 	}
-	t.Run("a large scenario", func(t *testing.T) {
-		file := "topics:\n" + numbered("- name: t%d\n  partitions: 3\n", 2000) + "faults:\n" + numbered("- drop after produce topic=t%d\n", 1000)
-		s, err := Parse("", []byte(file))
-		if err != nil {
-			t.Fatal(err)
+	for rest, want := range map[string]string{
+		"- " + repeat("[", 30_000):          "nested more than 32 deep",
+		"- [" + repeat("{a, b:}, ", 10_001): "have no value",
+		repeat("- ? a\n", 20_001):           "have no value",
+		repeat("- a:\n  b:\n", 10_001):      "have no value",
+	} {
+		if _, err := Parse("", []byte("topics:\n"+numbered("- t%d\n", 10_000)+rest)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.20q after many topics: got %.300v, want %s", rest, err, want)
 		}
-		asJSON, _ := json.Marshal(s)
-		if s, err = Parse("", asJSON); err != nil || len(s.Topics) != 2000 || len(s.Faults) != 1000 {
-			t.Errorf("as JSON: %v", err)
+	}
+}
+
+// The size of a file is the only limit of its topics and comments.
+func TestLargeScenario(t *testing.T) {
+	const topics = 12_000
+	rules := "faults:\n" + numbered("- drop after produce topic=t%d\n", 1000)
+	list := "topics:\n" + numbered("- name: t%d\n  partitions: 3\n", topics) + rules
+	for name, file := range map[string]string{
+		"a list":          list,
+		"JSON":            `{"topics": [` + strings.TrimSuffix(numbered(`{"name": "t%d", "partitions": 3},`, topics), ",") + `], "faults": [` + strings.Repeat(`"drop after produce",`, 999) + `"drop after fetch"]}`,
+		"comments":        strings.Repeat("# - [{a: b, 'c': [\n", 10_000) + list,
+		"empty documents": strings.Repeat("---\n", 1000) + list,
+	} {
+		if s, err := Parse("", []byte(file)); err != nil || len(s.Topics) != topics || len(s.Faults) != 1000 {
+			t.Errorf("%s: %.300v", name, err)
 		}
-	})
+	}
 }
 
 func TestMayHaveLostLines(t *testing.T) {

@@ -37,7 +37,6 @@ func (f *properties) errorAt(line int, format string, args ...any) {
 // Limits of a properties file, which has no nesting.
 const (
 	maxFileSize = 1 << 20
-	maxLines    = 20_000
 	maxErrors   = 100
 )
 
@@ -47,10 +46,6 @@ func (f *properties) parse(data []byte) {
 	source, err := text.Normalize(data)
 	if at, ok := errors.AsType[*text.Error](err); ok {
 		f.errorAt(at.Line, "%s", at.Problem)
-		return
-	}
-	if strings.Count(source, "\n") > maxLines {
-		f.errorAt(maxLines+1, "the file has more than %d lines", maxLines)
 		return
 	}
 	lines := strings.Split(source, "\n")

@@ -100,13 +100,12 @@ func TestSecretsInDamagedFiles(t *testing.T) {
 }
 
 func TestLimitsOfFile(t *testing.T) {
-	for properties, want := range map[string]string{
-		strings.Repeat("a\\\n", 30_000): "the file has more than 20000 lines",
-		strings.Repeat("a", 1<<20+1):    "the file has more than 1048576 bytes",
-	} {
-		if _, err := upstream.Read(write(t, "f", properties), "a:1"); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %s", err, want)
-		}
+	const want = "the file has more than 1048576 bytes"
+	if _, err := upstream.Read(write(t, "f", strings.Repeat("a", 1<<20+1)), "a:1"); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %s", err, want)
+	}
+	if _, err := upstream.Read(write(t, "f", strings.Repeat("a=1\n", 100_000)+"bootstrap.servers=a:1"), ""); err != nil {
+		t.Errorf("many lines: %v", err)
 	}
 }
 
