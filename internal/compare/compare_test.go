@@ -55,10 +55,11 @@ func avro(id string, n int) string {
 // and a restart alone must not be.
 func TestWords(t *testing.T) {
 	ids := map[string]func(r *rand.Rand, i int) string{
-		"text":     func(_ *rand.Rand, i int) string { return fmt.Sprint("o-", i+1) },
-		"number":   func(_ *rand.Rand, i int) string { return fmt.Sprint(1000 + i) },
-		"uuid":     func(r *rand.Rand, _ int) string { return uuid(r) },
-		"cyrillic": func(_ *rand.Rand, i int) string { return fmt.Sprint("заказ", i) },
+		"text":         func(_ *rand.Rand, i int) string { return fmt.Sprint("o-", i+1) },
+		"number":       func(_ *rand.Rand, i int) string { return fmt.Sprint(1000 + i) },
+		"small number": func(_ *rand.Rand, i int) string { return fmt.Sprint(1 + i) }, // like the cents of other records
+		"uuid":         func(r *rand.Rand, _ int) string { return uuid(r) },
+		"cyrillic":     func(_ *rand.Rand, i int) string { return fmt.Sprint("заказ", i) },
 	}
 	outputs := map[string]func(r *rand.Rand, id string, counter int) Record{
 		"json": func(r *rand.Rand, id string, n int) Record {
@@ -81,6 +82,10 @@ func TestWords(t *testing.T) {
 			if idName == "cyrillic" && (outputName == "avro" || outputName == "protobuf") {
 				continue // in binary data only ASCII counts
 			}
+			firstCount := 1
+			if idName == "small number" {
+				firstCount = 10 // a counter that equals the ids is a case of TestCompare
+			}
 			t.Run(idName+" in "+outputName, func(t *testing.T) {
 				for seed := range uint64(20) {
 					r := rand.New(rand.NewPCG(seed, 1))
@@ -92,7 +97,7 @@ func TestWords(t *testing.T) {
 					run := func(restartAt int, ids []string) Run {
 						var out []Record
 						for i, id := range ids {
-							out = append(out, output(r, id, 1+i%restartAt))
+							out = append(out, output(r, id, firstCount+i%restartAt))
 						}
 						return Run{"out": out}
 					}
@@ -142,6 +147,14 @@ func TestCompare(t *testing.T) {
 		{"a counter hides the name, but not the loss", Rules{Input: index("1", "2", "3")}, out("1|1", "2|2", "3|3"), out("1|2", "2|3"), ByWords, "lost out 1"},
 		{"two events of each order", Rules{Input: index("o-1 new", "o-2 new", "o-3 new", "o-1 paid", "o-2 paid", "o-3 paid")},
 			out("o-1", "o-2", "o-1", "o-2"), out("o-1", "o-2", "o-1"), ByWords, "lost out o-2"},
+		{"ids that are quantities, too", Rules{Input: index("id=1 n=2", "id=2 n=1", "id=3 n=2")}, out("1|2", "2|1", "3|2"), out("2|1", "2|1", "3|2"), ByWords,
+			"lost out 1; duplicated out 2"},
+		{"two events of each numbered order", Rules{Input: index("1 new", "2 new", "3 new", "1 paid", "2 paid", "3 paid")},
+			out("1", "2", "3", "1", "2", "3"), out("1", "3", "1", "2", "3"), ByWords, "lost out 2"},
+		{"two topics with the same numbers", Rules{Input: NewIndex([]Input{{"a", records("id=1")[0]}, {"b", records("order=1")[0]}, {"a", records("id=2")[0]}, {"b", records("order=2")[0]}})},
+			out("1", "1", "2", "2"), out("1", "1", "2"), ByWords, "lost out 2"},
+		{"amounts are no ids beside words", Rules{Input: index("o-1 5", "o-2 7", "o-3 5", "o-1 7", "o-2 5", "o-3 7")},
+			out("o-1 5", "o-2 7", "o-3 5"), out("o-1 5", "o-3 5"), ByWords, "lost out o-2"},
 		{"a record at each start", Rules{Input: orders, Early: map[string]int{"out": 1}}, out("up", "o-1"), out("up", "up", "o-1"), ByWords, ""},
 		{"only a record at each start", Rules{Input: orders, Early: map[string]int{"out": 1}}, out("up"), out("up", "up"), NotAtAll, ""},
 		{"no word of the input", Rules{Input: orders}, out("x", "y"), out("z"), ByCount, "lost out 1"},

@@ -11,7 +11,7 @@ const (
 	unused tier = iota
 	// distinct words are in one input record only, and are unlikely to be in an output by chance.
 	distinct
-	// numeric words are in one input record only, but a counter, a time or a uuid may have them by chance.
+	// numeric words are in one input record only, or are its id, but a counter, a time or a uuid may have them by chance.
 	numeric
 	// shared words are the rarest ones of a record that are in other records, too: the id of an order with two events.
 	shared
@@ -57,6 +57,7 @@ func NewIndex(input []Input) *Index {
 		x.names[i] = x.rank(all[start:end])
 		start = end
 	}
+	x.findNumberedIDs()
 	for text, id := range x.ids {
 		if x.words[id].tier == unused {
 			delete(x.ids, text)

@@ -168,7 +168,11 @@ func (s *scanner) scan(n int, field []byte) {
 
 // matchPrefixed returns the word at start whose length the byte before it announces. The length is 0 if there is none.
 func (s *scanner) matchPrefixed(start int, prefix byte) (id int32, length int) {
-	for _, n := range prefixedLengths(prefix) {
+	lengths := prefixedLengths(prefix)
+	if start < 2 || s.folded[start-2]&7 != 2 { // no Protobuf tag, so 1 and the next byte are not 12
+		lengths[0], lengths[1] = lengths[1], lengths[0]
+	}
+	for _, n := range lengths {
 		if n > 0 && start+n <= len(s.folded) {
 			if id, ok := s.index.ids[string(s.folded[start:start+n])]; ok {
 				return id, n
