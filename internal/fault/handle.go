@@ -72,7 +72,7 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 
 // injectAfter calls the next handler and applies the rules with Phase After.
 func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Reply {
-	reply := in.next.Handle(ctx, req)
+	reply := in.next.Handle(ctx, in.withoutLongPoll(req))
 	f := in.fire(After, req, reply)
 	if f == nil {
 		return reply
@@ -100,6 +100,24 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 	}
 	reply.Fired = append(reply.Fired, f.firing())
 	return reply
+}
+
+// withoutLongPoll keeps a ShareFetch from waiting for records if a rule may fire after its acknowledgements. They take effect
+// at once, so the rule would fire late.
+func (in *Injector) withoutLongPoll(req *wire.Request) *wire.Request {
+	fetch, ok := req.Body.(*kmsg.ShareFetchRequest)
+	if !ok || !wire.Acknowledges(fetch) {
+		return req
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	sender := target{node: int64(req.Node()), client: req.Client}
+	if !slices.ContainsFunc(in.rulesByAPI.Load().get(int16(kmsg.ShareAcknowledge), After), func(a *activeRule) bool { return a.canFireOn(&sender) }) {
+		return req
+	}
+	changed, body := *req, *fetch
+	body.MaxWaitMillis, changed.Body, changed.Frame = 0, &body, nil
+	return &changed
 }
 
 // delay delays a request or its response.
