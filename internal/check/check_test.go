@@ -141,6 +141,13 @@ var transactionExamples = []example{
 	}},
 	{"a commit is rejected", "1 never_committed", func(s *story) { s.begin(); s.send("k=a"); s.commit(0, before, failed(-1)) }},
 	{"an abort on purpose", "", func(s *story) { s.begin(); s.send("k=a"); s.abort() }},
+	{"an abort on purpose, and some group reads again", "doubt 1 read_again", func(s *story) {
+		s.begin()
+		s.send("k=a")
+		s.abort()
+		s.group(facts.Sent, 0, 1)
+		s.group(facts.Sent, 0, 1)
+	}},
 	{"an abort after an error", "doubt 1 aborted", func(s *story) { s.begin(); s.send("k=a", failed(invalidRecord)); s.abort() }},
 	{"no seek after an abort", "1 never_committed?", func(s *story) { abortAndGoOn(s, 1, "l=b") }},
 	{"no seek after an abort, with an identity", "1 never_committed", func(s *story) { s.identity = true; abortAndGoOn(s, 1, "l=b") }},

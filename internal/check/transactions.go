@@ -212,7 +212,7 @@ func (c *topicChecker) uncommitted(s *Send) (kind string, guess bool, doubt stri
 	x := s.Txn
 	groups, wentOn, keyAgain := c.groupsOf[x.ID], c.wentOn(x), c.keyAgain(s, x.Began)
 	switch {
-	case (wentOn || groups == nil) && c.readAgain(x.Began, groups) || x.redone:
+	case (wentOn || groups == nil && (x.troubled() || s.belief != withdrawn)) && c.readAgain(x.Began, groups) || x.redone:
 		if keyAgain && !s.Identified {
 			return "", false, ""
 		}
