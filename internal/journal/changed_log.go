@@ -12,7 +12,7 @@ import (
 
 // The brokers in memory report when they compact or truncate a log. For a real cluster, see leaders.go.
 
-var errCompacted = errors.New("the topic was compacted")
+var errThinned = errors.New("records of the topic were removed")
 
 // lossOf returns whether a batch was acknowledged although its leader did not keep it.
 func lossOf(e *Event) facts.Loss {
@@ -24,19 +24,23 @@ func lossOf(e *Event) facts.Loss {
 
 // BeforeCompaction reads what a later verdict needs of a topic.
 func (j *Journal) BeforeCompaction(topic string) {
-	j.withLock(func() {
-		if t := j.state.topics[topic]; t != nil {
-			t.compacted = true
-		}
-	})
+	j.setThinned(topic)
 	j.readBeforeRemoval(topic)
 }
 
-func (j *Journal) wasCompacted(topic string) bool {
+func (j *Journal) setThinned(topic string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if t := j.state.topics[topic]; t != nil {
+		t.thinned = true
+	}
+}
+
+func (j *Journal) wasThinned(topic string) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	t := j.state.topics[topic]
-	return t != nil && t.compacted
+	return t != nil && t.thinned
 }
 
 // BeforeTruncation waits for the last requests of the old leader, and reads the records that may be lost.

@@ -57,7 +57,7 @@ func foldEvents(all []facts.GroupEvent) (kept []facts.GroupEvent) {
 	return slices.Concat(kept, all[half:])
 }
 
-// joined records that a member joins a group, or that its partitions change (KIP-848).
+// joined records that a member joins a group, or that its partitions change (KIP-848, KIP-1071).
 func (j *Journal) joined(r *request, group string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -98,6 +98,15 @@ group "billing" consumed 10 records of a: 10 read again after a restart or a reb
 			func(s *setup, _ *peer) { restart(s, "o-1=v", "o-1=w") }, `
 orders is exactly once: 3 records in 3 batches
 group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 0`},
+		{"a member of a Streams group takes over", "", verdict.Query{Expect: verdict.PromiseAtLeastOnce}, func(_ *setup, p *peer) {
+			p.join("billing")
+			p.fetchInput(0)
+			<-time.After(time.Millisecond)
+			p.handle(&kmsg.StreamsGroupHeartbeatRequest{Group: "billing"})
+			p.fetchInput(0)
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 10 records of a: 10 read again after a restart or a rebalance, 0 skipped, lag 10`},
 		{"a reset skips input", "error OFFSET_OUT_OF_RANGE before fetch nth=2", verdict.Query{}, func(_ *setup, p *peer) {
 			p.join("billing")
 			p.fetch("a", 0, 1)

@@ -134,3 +134,17 @@ func TestHistoryIsFull(t *testing.T) {
 		t.Error(v)
 	}
 }
+
+// The rest of a topic may equal that of a run without faults although a record was stored twice.
+func TestContentsAfterDeleteRecords(t *testing.T) {
+	s := newSetup(t, Options{})
+	p := s.peer("service")
+	p.send(plain("o-1=v"))
+	if _, err := s.journal.Contents(t.Context(), "orders"); err != nil {
+		t.Fatal(err)
+	}
+	p.handle(&kmsg.DeleteRecordsRequest{Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders", Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 1}}}}})
+	if _, err := s.journal.Contents(t.Context(), "orders"); err != errThinned {
+		t.Errorf("got %v, want %v", err, errThinned)
+	}
+}

@@ -220,6 +220,10 @@ func (j *Journal) handleOther(ctx context.Context, req *wire.Request) wire.Reply
 		if body.MemberEpoch == 0 || body.Topics != nil {
 			j.joined(&r, body.Group)
 		}
+	case *kmsg.StreamsGroupHeartbeatRequest:
+		if body.MemberEpoch == 0 || body.ActiveTasks != nil {
+			j.joined(&r, body.Group)
+		}
 	case *kmsg.DeleteTopicsRequest, *kmsg.DeleteRecordsRequest:
 		j.beforeDeletion(ctx, body)
 	}
@@ -254,6 +258,11 @@ func (j *Journal) finishOther(ctx context.Context, r *request, reply *wire.Reply
 		}
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		if resp, ok := reply.Response.(*kmsg.ConsumerGroupHeartbeatResponse); ok && resp.Assignment != nil {
+			r.at = r.responded
+			j.joined(r, body.Group)
+		}
+	case *kmsg.StreamsGroupHeartbeatRequest:
+		if resp, ok := reply.Response.(*kmsg.StreamsGroupHeartbeatResponse); ok && resp.ActiveTasks != nil {
 			r.at = r.responded
 			j.joined(r, body.Group)
 		}

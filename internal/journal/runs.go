@@ -141,6 +141,7 @@ func (j *Journal) beforeDeletion(ctx context.Context, body kmsg.Request) {
 	case *kmsg.DeleteRecordsRequest:
 		for _, t := range r.Topics {
 			names = append(names, t.Topic)
+			j.setThinned(t.Topic)
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, inFlightTime)

@@ -27,7 +27,7 @@ type topic struct {
 	uncompared int                // stored records that the history no longer has
 
 	severalPartitions, severalConnections, transactional bool
-	compacted                                            bool             // by the brokers in memory
+	thinned                                              bool             // by a DeleteRecords request, or by compaction in the brokers in memory
 	trimmed                                              verdict.Contents // see BeforeTrim
 }
 

@@ -63,10 +63,10 @@ func wait(ctx context.Context, d time.Duration) {
 	}
 }
 
-// Contents reads the committed records of a topic. It fails if the topic was compacted, because that hides duplicates.
+// Contents reads the committed records of a topic. It fails if records were deleted or compacted, because that hides duplicates.
 func (j *Journal) Contents(ctx context.Context, topic string) (c verdict.Contents, err error) {
-	if j.wasCompacted(topic) {
-		return c, errCompacted
+	if j.wasThinned(topic) {
+		return c, errThinned
 	}
 	j.withLock(func() {
 		if t := j.state.topics[topic]; t != nil {
