@@ -64,7 +64,7 @@ func flagsOf(t *testing.T, design string) []string {
 	}
 	flags := []string{"--input", "orders=" + ordersFile(t)}
 	switch design {
-	case "ledger", "position", "buffer", "job":
+	case "ledger", "position", "buffer", "job", "queue":
 		return append(flags, "--effects", "cat {dir}/ledger")
 	case "totals":
 		return append(flags, "--last", "totals")
@@ -113,6 +113,8 @@ func TestServiceBugs(t *testing.T) {
 		{"txn", "output-outside", "txn_offset_commit/after/kill/first", nil, sweeps.Duplicated, "o-01", "in the transaction"},
 		{"txn", "output-outside", "end_txn/before/kill/first", nil, sweeps.Duplicated, "o-01", "in the transaction"},
 		{"txn", "offsets-outside", "end_txn/after/kill/first", nil, sweeps.Duplicated, "o-01", "in the transaction"},
+		{"queue", "pool", "share_acknowledge/after/kill/first", nil, sweeps.Lost, "o-01", "only after its work is done"},
+		{"queue", "rejects-retries", "share_acknowledge/before/kill/first", nil, sweeps.Lost, "o-04", "reject only"},
 		{"totals", "forgets", "produce/before/kill/first", nil, sweeps.Lost, "bob", "no state only in memory"},
 
 		{"relay", "logs-errors", "produce/before/fatal/first", nil, sweeps.Lost, "o-01", "do not commit past a failure"},
@@ -163,6 +165,7 @@ func TestRightServices(t *testing.T) {
 		{"a position in a file", "position", nil, 3, nil},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
 		{"transactions", "txn", []string{"--topic", "orders:3"}, 13, nil},
+		{"a share group", "queue", nil, 5, nil},
 		{"an aggregate", "totals", nil, 8, nil},
 		{"idempotence and a dead letter topic", "relay", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 7,
 			map[string]sweeps.Outcome{"produce/before/fatal/first": sweeps.Moved}},
@@ -254,6 +257,8 @@ func TestKillInSingleRun(t *testing.T) {
 		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02": committed before the effect was stored`},
 		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02": not in "audit"`},
 		{"a consumer that begins at the end", "ledger", "latest", "kill after offset_commit", 2, "use --service"},
+		{"a share group that begins at the end", "queue", "", "kill after share_acknowledge", 2, "share.auto.offset.reset=earliest"},
+		{"records without an output", "ledger", "filters-and-commits-first", "kill after end_txn", 1, `no output names 2 of the 12 input records (orders "o-01", "o-02")`},
 		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, `lost  orders "o-03"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -252,6 +252,9 @@ func (s session) write(w io.Writer, r fencepost.Verdict, unfired []fencepost.Fau
 		Program *sweep.SingleResult `json:"program,omitempty"`
 	}{web.NewVerdict(r, unfired), s.program}
 	if v.OK = ok; s.program != nil {
+		if s.flags.program.Effects != "" { // then a program need not produce
+			v.Text = strings.TrimPrefix(v.Text, verdict.NothingProduced)
+		}
 		v.Text += report.SingleText(s.program)
 	}
 	if s.flags.output == outputJSON {

@@ -133,10 +133,10 @@ func (x *Index) find(id []byte) int {
 	return NoInput
 }
 
-// Traces counts the input records by their outputs.
+// Traces sorts the input records by their outputs.
 type Traces struct {
-	None int // in no sink
-	One  int // once in each sink that has outputs
+	None []Subject // in no sink
+	One  int       // how many are once in each sink that has outputs
 }
 
 // Trace follows each input record into the outputs of a run, without a reference.
@@ -161,7 +161,7 @@ func (x *Index) Trace(run Run) (t Traces) {
 	}
 	for i := range found {
 		if !found[i] {
-			t.None++
+			t.None = append(t.None, Subject{Name: x.Name(i), Input: i})
 		} else if once[i] == sinks {
 			t.One++
 		}

@@ -85,6 +85,8 @@ func (r *run) problems() (all []Problem) {
 	return all
 }
 
+const shareEarliest = "set the group config share.auto.offset.reset=earliest, because a new share group otherwise begins at the end"
+
 // A cause names no number of records, because findings are grouped by it.
 func (r *run) causeOfLoss(f *compare.Finding, now *trace.State) (cause, advice string) {
 	missing, done, commitLater := "not in "+quote(f.Sink), quote(f.Sink)+" had the output", "commit offsets only after the output is acknowledged"
@@ -93,27 +95,29 @@ func (r *run) causeOfLoss(f *compare.Finding, now *trace.State) (cause, advice s
 	}
 	skipped := missing + ", because the consumer began at a later offset"
 	earliest := "set auto.offset.reset=earliest, because a group without a committed offset otherwise begins at the end"
-	if now.Requests[kmsg.ShareFetch].Arrived > 0 {
-		earliest = "set the group config share.auto.offset.reset=earliest, because a new share group otherwise begins at the end"
-		commitLater = "acknowledge a record only after its work is done"
+	confirmed, awaitSends := "committed", "wait for the result of each send and do not commit past a failure; after an aborted transaction, seek back to the committed offsets"
+	if now.IsShareConsumer() {
+		earliest, commitLater = shareEarliest, "acknowledge a record only after its work is done"
+		confirmed, awaitSends = "acknowledged", "wait for the result of each send, and release the record if it fails"
 	}
 	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return s.Input != compare.NoInput && s.Input < len(r.written) }); i >= 0 {
 		at := r.written[f.Subjects[i].Input]
 		in := now.Inputs[at.TopicPartition]
 		committed := r.firstLife != nil && r.firstLife.Inputs[at.TopicPartition].Committed > at.offset
 		switch {
+		case in.WasRejected(at.offset):
+			return missing + ", because the program rejected the input", "reject only what can never be processed: a restart raises the delivery count of every record that was in memory"
 		case !committed && in.WasDelivered(at.offset) && len(now.Members) == 0 && now.Requests[kmsg.OffsetFetch].Arrived == 0 && r.restarts > 0:
 			return skipped + " after the restart", "do not store the position before the work is done"
 		case !committed && (!in.WasDelivered(at.offset) || r.restarts == 1 && in.First > at.offset):
 			return skipped, earliest
 		case committed && (r.cell.Fault == faultKill || r.cell.Fault == faultSigterm || r.cell.Fault == ""):
-			return "committed before " + done, commitLater
+			return confirmed + " before " + done, commitLater
 		}
 	}
 	switch r.cell.Fault {
 	case faultFatal, faultOutage, faultRetriable:
-		return missing + ", because the program went on after a request had failed",
-			"wait for the result of each send and do not commit past a failure; after an aborted transaction, seek back to the committed offsets"
+		return missing + ", because the program went on after a request had failed", awaitSends
 	case faultLose:
 		return missing + ", because the leader had acknowledged the output before a follower had it", "use acks=all"
 	case faultDisturb:
@@ -140,7 +144,7 @@ func (r *run) causeOfDuplicate(f *compare.Finding, now *trace.State) (cause, adv
 		repeated = repeated || now.Inputs[tp].Repeated
 	}
 	switch reread := again + ", because the input was read again"; {
-	case repeated && now.Requests[kmsg.ShareFetch].Arrived > 0:
+	case repeated && now.IsShareConsumer():
 		return reread, "a share group cannot acknowledge in a transaction, so make the output idempotent" + allowed
 	case repeated && r.cell.Fault == faultRebalance:
 		return reread + " after a rebalance", "when partitions are revoked, commit what is done and drop the records that are still in memory" + allowed

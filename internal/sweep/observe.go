@@ -68,7 +68,7 @@ func (r *run) look() {
 	}
 	switch {
 	case r.reference == nil:
-		r.covered = r.input.Trace(r.outputs).None == 0
+		r.covered = len(r.input.Trace(r.outputs).None) == 0
 	case r.cell.Fault == faultAborted:
 		r.findings = r.reference.CompareAborted(r.outputs, r.aborted)
 	default:

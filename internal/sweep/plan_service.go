@@ -102,6 +102,10 @@ func (l *serviceLoad) scriptedCells() (cells []Cell) {
 	return cells
 }
 
+// isOnRequest reports whether a cell shows a setting that the service cannot make itself: where a share group begins is a config of
+// the user's cluster.
+func (l *serviceLoad) isOnRequest(c Cell) bool { return l.acknowledges > 0 && c.Fault == faultBacklog }
+
 // includesService reports whether a cell of a service runs. Later requests than the first have not found more bugs, and
 // Java's consumer reads aborted records by default, so these cells run only if a pattern names them.
 func (s Selection) includesService(c Cell) bool {

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/compare"
 	"github.com/fencepostmq/fencepost/internal/trace"
 )
 
@@ -46,8 +48,9 @@ func Single(ctx context.Context, o Options, start func(Launch) (Broker, error), 
 		return result, nil
 	}
 	if r.fired() == 0 {
-		if t.None > 0 && len(s.aggregates) == 0 {
-			result.Note = fmt.Sprintf("no output names %d of the %s; no fault fired, so the program probably filters them out", t.None, trace.Plural(result.Input, "input record"))
+		if len(t.None) > 0 && len(s.aggregates) == 0 {
+			result.Note = fmt.Sprintf("no output names %d of the %s (%s); no fault fired, so the program probably filters them out or rejects them",
+				len(t.None), trace.Plural(result.Input, "input record"), r.recordsText(&compare.Finding{Records: len(t.None), Subjects: t.None}))
 		}
 		return result, nil
 	}
@@ -105,9 +108,18 @@ func (r *run) runOnce() {
 
 // checkBeginning fails the run if the program has begun to read after all of its input.
 func (r *run) checkBeginning() {
-	inputs := r.Trace.State().Inputs
+	state := r.Trace.State()
+	if state.IsShareConsumer() { // its requests have no offsets
+		got := func(v *view) bool {
+			return slices.ContainsFunc(r.written, func(at location) bool { return v.Inputs[at.TopicPartition].Delivered != nil })
+		}
+		if v := r.awaitFor(r.Timers.Lost, got); r.err == nil && !got(v) {
+			r.fail(errors.New("the program began to read after its input: use --service to feed it once it reads, or " + shareEarliest))
+		}
+		return
+	}
 	for tp, end := range r.ends {
-		if inputs[tp].First < end {
+		if state.Inputs[tp].First < end {
 			return
 		}
 	}

@@ -139,6 +139,7 @@ func (s *sweep) plan() ([]Cell, error) {
 	all, possible, includes := append(StrictCells(w, s.Delay), LenientCells(w)...), possibleCells(w.Brokers, w.Upstream), s.Includes
 	if s.serves {
 		all, possible, includes = s.load.cells(), possibleServiceCells(w.Brokers, w.Upstream), s.includesService
+		all = slices.DeleteFunc(all, func(c Cell) bool { return s.load.isOnRequest(c) && !s.requests(c, c.Fault) })
 	}
 	if slices.ContainsFunc(all, includes) {
 		return s.choose(all, possible, includes), nil

@@ -93,10 +93,10 @@ func (t *Trace) acknowledgedLocked(x *exchange) Event {
 	e, changed := Event{Kind: Committed}, map[wire.TopicPartition]*shareProgress{}
 	for _, a := range all {
 		tp := t.partition(a.TopicID, a.Partition)
-		texts = append(texts, fmt.Sprintf("%s %s", tp, Range{a.First, a.Last + 1}))
+		texts = append(texts, fmt.Sprintf("%s %s%s", tp, Range{a.First, a.Last + 1}, typesText(a.Types)))
 		e.setError(acknowledgeError(x.reply.Response, a))
 		if progress := t.shares[tp]; progress != nil && x.reply.Result != nil && acknowledgeError(x.reply.Result, a) == 0 {
-			progress.acknowledge(a)
+			t.rejectedLocked(tp, progress.acknowledge(a))
 			changed[tp] = progress
 		}
 	}
@@ -107,13 +107,49 @@ func (t *Trace) acknowledgedLocked(x *exchange) Event {
 	return e
 }
 
-func (p *shareProgress) acknowledge(a wire.Acknowledgement) {
+// typesText names the acknowledgements that do not accept their records.
+func typesText(types []int8) (text string) {
+	if slices.Contains(types, share.Release) {
+		text = " with release"
+	}
+	if slices.Contains(types, share.Reject) {
+		text += " with reject"
+	}
+	return text
+}
+
+// acknowledge returns the offsets that are rejected.
+func (p *shareProgress) acknowledge(a wire.Acknowledgement) (rejected []int64) {
 	for offset := max(a.First, a.Last-maxUnacknowledged); offset <= min(a.Last, p.end) && len(a.Types) > 0; offset++ {
-		if kind := a.Types[min(offset-a.First, int64(len(a.Types)-1))]; kind != share.Release && kind != share.Renew {
+		kind := a.Types[min(offset-a.First, int64(len(a.Types)-1))]
+		if kind != share.Release && kind != share.Renew {
 			delete(p.open, offset)
 		}
+		if kind == share.Reject {
+			rejected = append(rejected, offset)
+		}
 	}
+	return rejected
 }
+
+func (t *Trace) rejectedLocked(tp wire.TopicPartition, offsets []int64) {
+	in := t.state.Inputs[tp]
+	if len(offsets) == 0 || len(in.Rejected) >= maxTracked {
+		return
+	}
+	in.Rejected = slices.Clone(in.Rejected)
+	for _, offset := range offsets {
+		if n := len(in.Rejected); n > 0 && in.Rejected[n-1].End == offset {
+			in.Rejected[n-1].End++
+		} else {
+			in.Rejected = append(in.Rejected, Range{offset, offset + 1})
+		}
+	}
+	put(t.state.Inputs, tp, in)
+}
+
+// IsShareConsumer reports whether the program reads as a member of a share group.
+func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arrived > 0 }
 
 func acknowledgeError(resp kmsg.Response, a wire.Acknowledgement) int16 {
 	switch resp := resp.(type) {

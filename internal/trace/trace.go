@@ -74,14 +74,20 @@ type Input struct {
 
 	Delivered []Range // to any process; never changed
 	Repeated  bool    // a record was delivered twice
+	Rejected  []Range // by a share consumer; never changed
 }
 
 // A Range is the offsets from First up to End, which is not included.
 type Range struct{ First, End int64 }
 
 // WasDelivered reports whether any process has got the record at an offset.
-func (in *Input) WasDelivered(offset int64) bool {
-	return slices.ContainsFunc(in.Delivered, func(r Range) bool { return r.First <= offset && offset < r.End })
+func (in *Input) WasDelivered(offset int64) bool { return covers(in.Delivered, offset) }
+
+// WasRejected reports whether a share consumer has rejected the record at an offset.
+func (in *Input) WasRejected(offset int64) bool { return covers(in.Rejected, offset) }
+
+func covers(all []Range, offset int64) bool {
+	return slices.ContainsFunc(all, func(r Range) bool { return r.First <= offset && offset < r.End })
 }
 
 // A Transaction is the state of a transactional id as its client knows it. The broker may have aborted it since.

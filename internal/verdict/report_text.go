@@ -53,6 +53,9 @@ func choose[N int | int32 | uint64](n N, one, many string) string {
 	return many
 }
 
+// NothingProduced is the first line of a report without topics.
+const NothingProduced = "no batch was produced\n"
+
 // String is the verdict on each topic, and what it does not cover.
 func (r Report) String() string {
 	var b strings.Builder
@@ -64,7 +67,7 @@ func (r Report) String() string {
 	} else if len(r.Topics) == 0 && r.wasReset {
 		b.WriteString("no batch was produced since the last reset\n")
 	} else if len(r.Topics) == 0 {
-		b.WriteString("no batch was produced\n")
+		b.WriteString(NothingProduced)
 	}
 	for _, g := range r.Groups {
 		fmt.Fprintln(&b, g)
