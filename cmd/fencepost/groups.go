@@ -51,7 +51,10 @@ func newGroups() *cobra.Command {
 
 func formatGroup(g fencepost.Group) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s\n", text.Printable(g.Name), g.State)
+	if fmt.Fprintf(&b, "%s %s", text.Printable(g.Name), g.State); g.Type != "" {
+		fmt.Fprintf(&b, ", a %s group", g.Type)
+	}
+	b.WriteString("\n")
 	for _, m := range g.Members {
 		fmt.Fprintf(&b, "  member %s, client %q", text.Printable(m.ID), m.ClientID)
 		if m.InstanceID != "" {

@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -83,6 +84,27 @@ func TestRecordsOverHTTPAreNotCompressed(t *testing.T) {
 	defer client.Close()
 	if got := client.PollFetches(t.Context()).Records(); len(got) != 1 || got[0].Attrs.CompressionType() != 0 {
 		t.Errorf("got %d records, want one without compression", len(got))
+	}
+}
+
+func TestRecordsGetTheTimeOfTheBroker(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"))
+	call(t, b, "POST", "/scenario", "topics: [{name: orders, configs: {message.timestamp.type: LogAppendTime}}]")
+	written := call(t, b, "POST", "/records/orders", `[{"value": "a", "time": "2020-01-02T03:04:05Z"}]`)
+	if read := call(t, b, "GET", "/records/orders", ""); written != read || strings.Contains(read, "2020-01-02") {
+		t.Errorf("written as %s, read as %s", written, read)
+	}
+}
+
+func TestRecordsOfConsumerOffsets(t *testing.T) {
+	b := fencepost.RunT(t, fencepost.HTTP("127.0.0.1:0"), fencepost.Topic("orders", 1))
+	var offsets kadm.Offsets
+	offsets.AddOffset("orders", 0, 0, -1)
+	if err := kadm.NewClient(newClient(t, b)).CommitAllOffsets(t.Context(), "billing", offsets); err != nil {
+		t.Fatal(err)
+	}
+	if got := call(t, b, "GET", "/records/__consumer_offsets?contains=billing", ""); !strings.Contains(got, `"offset":`) {
+		t.Errorf("got %s, want the commit", got)
 	}
 }
 

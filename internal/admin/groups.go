@@ -32,12 +32,12 @@ const NoOffset = -1
 // A Group is a consumer group.
 type Group struct {
 	Name  string `json:"group"`
-	State string `json:"state"` // as Kafka names it, such as Stable
+	State string `json:"state"`          // as Kafka names it, such as Stable
+	Type  string `json:"type,omitempty"` // share or streams; "" for the classic and the consumer protocol
 	// Partitions has all partitions of the topics that the group reads or has committed offsets for.
 	Partitions []GroupPartition `json:"partitions"`
 	Members    []Member         `json:"members,omitempty"`
 
-	kind        string           // the type of a group that is neither classic nor of the consumer protocol
 	coordinator int32            // of a Streams group
 	topics      []string         // that members subscribe to or are assigned
 	unknown     []partitionError // left out of Partitions
@@ -186,7 +186,7 @@ func addOffsets(ctx context.Context, admin *kadm.Client, groups []Group, further
 	topics := make([][]string, len(groups))
 	for i := range groups {
 		g := &groups[i]
-		if g.kind == shareType {
+		if g.Type == shareType {
 			committed[g.Name] = shareOffsets(ctx, admin, g.Name)
 		}
 		if err := committed[g.Name].Err; err != nil && !errors.Is(err, kerr.GroupIDNotFound) {

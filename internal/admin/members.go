@@ -37,7 +37,7 @@ func RemoveMembers(ctx context.Context, client *kgo.Client, group string, ids ..
 	if len(req.Members) == 0 {
 		return nil
 	}
-	if leaveByHeartbeat[groups[0].kind] != nil {
+	if leaveByHeartbeat[groups[0].Type] != nil {
 		return removeByHeartbeat(ctx, client, &groups[0], req.Members)
 	}
 	resp, err := req.RequestWith(ctx, client)

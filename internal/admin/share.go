@@ -24,7 +24,7 @@ func describeShare(ctx context.Context, admin *kadm.Client, names []string, into
 		} else if d.Err != nil {
 			return fmt.Errorf("group %q: %w", name, d.Err)
 		}
-		g := Group{Name: name, State: d.GroupState, kind: shareType}
+		g := Group{Name: name, State: d.GroupState, Type: shareType}
 		for _, m := range d.Members {
 			g.topics = append(g.topics, m.SubscribedTopicNames...)
 			g.addMember(m.MemberID, m.ClientID, nil, m.Assignment)
@@ -65,7 +65,7 @@ var leaveByHeartbeat = map[string]func(context.Context, *kgo.Client, *Group, kms
 
 func removeByHeartbeat(ctx context.Context, client *kgo.Client, g *Group, members []kmsg.LeaveGroupRequestMember) (all error) {
 	for _, m := range members {
-		code, err := leaveByHeartbeat[g.kind](ctx, client, g, m)
+		code, err := leaveByHeartbeat[g.Type](ctx, client, g, m)
 		if code != kerr.UnknownMemberID.Code { // else it has just left
 			all = errors.Join(all, err, kerr.ErrorForCode(code))
 		}

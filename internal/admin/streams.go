@@ -26,7 +26,7 @@ func describeStreams(ctx context.Context, client *kgo.Client, listed kadm.Listed
 		} else if err != nil {
 			return fmt.Errorf("group %q: %w", d.Group, err)
 		}
-		g := Group{Name: d.Group, State: d.State, kind: streamsType, coordinator: listed.Coordinator}
+		g := Group{Name: d.Group, State: d.State, Type: streamsType, coordinator: listed.Coordinator}
 		sources := sourceTopics(d.Topology)
 		for _, m := range d.Members {
 			assigned := kadm.TopicsSet{}

@@ -49,7 +49,32 @@ func (c *Client) Write(ctx context.Context, topic string, records []readback.Rec
 	for i, r := range written {
 		records[i].Partition, records[i].Offset, records[i].Timestamp = r.Partition, r.Offset, r.Timestamp
 	}
+	if t.settings.Records.AppendTime {
+		c.readTimes(ctx, topic, records)
+	}
 	return records, nil
+}
+
+// readTimes gives records the times that the broker has set. Those that cannot be read keep their own.
+func (c *Client) readTimes(ctx context.Context, topic string, records []readback.Record) {
+	type position struct {
+		partition int32
+		offset    int64
+	}
+	log, at := c.ReadBack(topic, false), make(map[position]*readback.Record, len(records))
+	log.Starts = make(map[int32]int64)
+	for i := range records {
+		r := &records[i]
+		if at[position{r.Partition, r.Offset}] = r; !slices.Contains(log.Partitions, r.Partition) {
+			log.Partitions, log.Starts[r.Partition] = append(log.Partitions, r.Partition), r.Offset
+		}
+	}
+	log.Records(ctx, func(stored *readback.Record) error { //nolint:errcheck // the records are stored all the same
+		if r := at[position{stored.Partition, stored.Offset}]; r != nil {
+			r.Timestamp = stored.Timestamp
+		}
+		return nil
+	})
 }
 
 // recordsPerClient are few enough to be written within clientTimeout.

@@ -5,6 +5,7 @@ package readback
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -86,7 +87,7 @@ func (t *Topic) eachPartition(ctx context.Context, do func(partition int32, from
 	partitions := t.Partitions
 	if partitions == nil {
 		var err error
-		if partitions, err = t.partitions(ctx); err != nil {
+		if partitions, err = t.ListPartitions(ctx); err != nil {
 			return err
 		}
 	}
@@ -188,8 +189,11 @@ func (t *Topic) ask(ctx context.Context, body kmsg.Request) kmsg.Response {
 	return t.Handler.Handle(ctx, &wire.Request{Conn: &wire.Conn{}, Client: "fencepost", Body: body, Mode: wire.Internal}).Result
 }
 
-// partitions lists the partitions of the topic.
-func (t *Topic) partitions(ctx context.Context) (all []int32, err error) {
+// ErrNoTopic is wrapped by the error about a topic that does not exist.
+var ErrNoTopic = errors.New("there is no topic")
+
+// ListPartitions lists the partitions of the topic.
+func (t *Topic) ListPartitions(ctx context.Context) (all []int32, err error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.Version, req.AllowAutoTopicCreation = metadataVersion, false
 	req.Topics = []kmsg.MetadataRequestTopic{{Topic: &t.Name}}
@@ -203,8 +207,8 @@ func (t *Topic) partitions(ctx context.Context) (all []int32, err error) {
 			all = append(all, found.Partitions[i].Partition)
 		}
 		return all, nil
-	case kerr.UnknownTopicOrPartition.Code:
-		return nil, fmt.Errorf("there is no topic %s", t.Name)
+	case kerr.UnknownTopicOrPartition.Code, kerr.InvalidTopicException.Code:
+		return nil, fmt.Errorf("%w %s", ErrNoTopic, t.Name)
 	default:
 		return nil, fmt.Errorf("topic %s cannot be read: %s", t.Name, wire.ErrorText(found.ErrorCode))
 	}

@@ -1,9 +1,11 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
 	"go.uber.org/zap"
@@ -39,7 +41,7 @@ func (s *Server) removeMembers(w http.ResponseWriter, r *http.Request) error {
 	if err := s.o.Clients.RemoveMembers(r.Context(), group, members...); err != nil {
 		return adminError("the members cannot be removed", err)
 	}
-	s.o.Log.Info("members removed", zap.String("group", group), zap.Strings("members", members))
+	s.o.Log.Info("members removed", zap.String("group", group), zap.String("members", cmp.Or(strings.Join(members, ","), "all but static ones")))
 	w.WriteHeader(http.StatusNoContent)
 	return nil
 }

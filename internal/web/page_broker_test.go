@@ -25,6 +25,7 @@ func TestPageWithClients(t *testing.T) {
 	}{
 		{"topics", testTopics},
 		{"search", testSearch},
+		{"aborted records", testAborted},
 		{"times and JSON", testTimesAndJSON},
 		{"groups and doubts", testGroupsAndDoubts},
 		{"group that skips", testSkipped},
@@ -154,6 +155,20 @@ func testSearch(p *page) {
 	p.enter("new-key", "by hand")
 	p.click("#write button")
 	p.shows("#records tr:first-child td:nth-child(4)", "by hand")
+}
+
+func testAborted(p *page) {
+	const keys = "#records td:has(time) + td"
+	p.start(fencepost.Topic("orders", 1))
+	client := p.client(kgo.TransactionalID("t"), kgo.DefaultProduceTopic("orders"))
+	for i, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
+		p.check(client.BeginTransaction())
+		p.check(client.ProduceSync(p.t.Context(), kgo.KeyStringRecord(fmt.Sprint("o-", i), "v")).FirstErr())
+		p.check(client.EndTransaction(p.t.Context(), end))
+	}
+	p.shows(keys, "o-1", "o-0")
+	p.click("#committed")
+	p.shows(keys, "o-1")
 }
 
 func testTimesAndJSON(p *page) {

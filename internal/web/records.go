@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -73,7 +74,7 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 	}
 	log := s.o.Journal.ReadBack(topic, q.committed)
 	log.From = int64(q.offset)
-	if err := s.checkPartition(topic, q.partition); err != nil {
+	if err := s.checkPartition(r.Context(), log, q.partition); err != nil {
 		return err
 	}
 	if q.partition >= 0 {
@@ -113,18 +114,20 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 }
 
 // checkPartition returns an error if there is no such topic or partition. The partition -1 means all.
-func (s *Server) checkPartition(topic string, partition int) error {
-	var names []string
-	for _, t := range s.o.Topics() {
-		names = append(names, t.Name)
-		if t.Name == topic && partition < t.Partitions {
-			return nil
+func (s *Server) checkPartition(ctx context.Context, log *readback.Topic, partition int) error {
+	switch all, err := log.ListPartitions(ctx); {
+	case errors.Is(err, readback.ErrNoTopic):
+		var names []string
+		for _, t := range s.o.Topics() {
+			names = append(names, t.Name)
 		}
+		return &Error{Status: http.StatusNotFound, Message: "there is no topic " + strconv.Quote(log.Name), Suggestion: fault.Suggest(log.Name, names)}
+	case err != nil:
+		return &Error{Status: http.StatusInternalServerError, Message: err.Error()}
+	case partition >= len(all):
+		return &Error{Status: http.StatusNotFound, Message: fmt.Sprintf("there is no partition %s-%d", log.Name, partition)}
 	}
-	if slices.Contains(names, topic) {
-		return &Error{Status: http.StatusNotFound, Message: fmt.Sprintf("there is no partition %s-%d", topic, partition)}
-	}
-	return &Error{Status: http.StatusNotFound, Message: "there is no topic " + strconv.Quote(topic), Suggestion: fault.Suggest(topic, names)}
+	return nil
 }
 
 const wantRecords = `[{"key": "o-1", "value": "an order"}]`

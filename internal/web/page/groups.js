@@ -4,7 +4,7 @@ import { $, button, details, el, number, onRedraw, patch, plural, request, table
 
 /** @typedef {{id: string, client_id: string, instance_id?: string, partitions: Record<string, number[]> | null}} Member */
 /** @typedef {{topic: string, partition: number, committed: number, lag: number, position: number}} Partition */
-/** @typedef {{group: string, state: string, partitions: Partition[] | null, members?: Member[]}} Group */
+/** @typedef {{group: string, state: string, type?: string, partitions: Partition[] | null, members?: Member[]}} Group */
 /** @typedef {{group: string, topic: string, consumed: number, read_again: number, why?: string, skipped: number}} Reading of the verdict */
 
 const OPEN_GROUPS = 2; // with more groups, their members are closed at first
@@ -41,7 +41,7 @@ function item(g) {
   const [members, partitions] = [g.members ?? [], g.partitions ?? []];
   const lag = partitions.reduce((sum, p) => sum + p.lag, 0);
   return el("li", { "data-key": g.group },
-    el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state), " ",
+    el("p", {}, el("b", {}, g.group), " ", el("small", {}, g.state, g.type && `, a ${g.type} group`), " ",
       partitions.length > 0 && el("span", { class: `tag ${lag === 0 ? "good" : "retry"}` }, `total lag ${number(lag)}`)),
     g.state === "Stable" && button("Rebalance", "broker", { path: `/rebalance?${new URLSearchParams({ group: g.group })}` }, { "aria-label": `Rebalance ${g.group}` }),
     el("div", { class: "group" },

@@ -254,10 +254,7 @@ paths:
                       suggestion: disconnect
         "409":
           description: Another rule has this name, or there are too many rules.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples: {name: {value: {error: 'fault "drop after produce name=a": that name is taken by "drop after fetch name=a"', want: "another name, or none"}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {name: {value: {error: 'fault "drop after produce name=a": that name is taken by "drop after fetch name=a"', want: "another name, or none"}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
     delete:
       summary: Remove all fault rules
@@ -294,10 +291,7 @@ paths:
           content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {once: {value: {error: 'fault "late": it cannot fire 2 times: want times=2 or times=all'}}}}}
         "504":
           description: The rule has not fired so often in this time. The error says what it saw instead.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples: {never: {value: {error: 'fault "late" has not fired in time, only 0 of 1 times; saw no produce request, nor any other'}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {never: {value: {error: 'fault "late" has not fired in time, only 0 of 1 times; saw no produce request, nor any other'}}}}}
     delete:
       summary: Remove a fault rule
       description: Requests that it holds go on.
@@ -316,10 +310,7 @@ paths:
         "404": {$ref: "#/components/responses/Unknown"}
         "409":
           description: The rule holds no request now.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples: {nothing: {value: {error: 'fault "hold before produce name=late": it holds no request now', want: "GET /faults/NAME?fired=1&wait=30s first"}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {nothing: {value: {error: 'fault "hold before produce name=late": it holds no request now', want: "GET /faults/NAME?fired=1&wait=30s first"}}}}}
   /rebalance:
     post:
       summary: Make a consumer group rebalance
@@ -330,10 +321,7 @@ paths:
         "204": {description: The rebalance has begun.}
         "404":
           description: The group has no members.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples: {none: {value: {error: 'there is no consumer group "billing" with members; there are shipping', want: "/rebalance?group=NAME"}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {none: {value: {error: 'there is no consumer group "billing" with members; there are shipping', want: "/rebalance?group=NAME"}}}}}
   /users/{name}:
     post:
       summary: Change the password of a Kafka user, or add a user
@@ -410,7 +398,7 @@ paths:
       summary: Compact a topic now
       description: The last record of each key remains, at its offset.
       parameters:
-        - {name: topic, in: path, required: true, schema: {type: string}}
+        - $ref: "#/components/parameters/Topic"
       responses:
         "204": {description: It is done.}
         "404": {$ref: "#/components/responses/Unknown"}
@@ -420,7 +408,7 @@ paths:
       summary: Apply the retention of a topic now
       description: Without retention.ms, the default of seven days applies.
       parameters:
-        - {name: topic, in: path, required: true, schema: {type: string}}
+        - $ref: "#/components/parameters/Topic"
         - {name: after, in: query, description: Act as if this much more time had passed., schema: {type: string, default: 0s}}
       responses:
         "204": {description: It is done.}
@@ -432,7 +420,7 @@ paths:
       summary: Let the partitions of a topic forget their producers
       description: A producer with an open transaction stays.
       parameters:
-        - {name: topic, in: path, required: true, schema: {type: string}}
+        - $ref: "#/components/parameters/Topic"
       responses:
         "204": {description: It is done.}
         "404": {$ref: "#/components/responses/Unknown"}
@@ -451,10 +439,7 @@ paths:
       responses:
         "200":
           description: Sorted by partition and offset.
-          content:
-            application/json:
-              schema: {type: array, items: {$ref: "#/components/schemas/Record"}}
-              examples: {one: {value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Record"}}, examples: {one: {value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]}}}}
         "400": {$ref: "#/components/responses/Bad"}
         "404": {$ref: "#/components/responses/Unknown"}
     post:
@@ -472,17 +457,11 @@ paths:
       responses:
         "201":
           description: The records with their partitions and offsets.
-          content:
-            application/json:
-              schema: {type: array, items: {$ref: "#/components/schemas/Record"}}
-              examples: {one: {value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Record"}}, examples: {one: {value: [{partition: 0, offset: 0, time: "2026-01-02T03:04:05.123Z", key: o-1, value: an order}]}}}}
         "400": {$ref: "#/components/responses/Bad"}
         "409":
           description: The broker rejects the records.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples: {partition: {value: {error: "the records cannot be written: invalid record partitioning choice of 7 from 3 available"}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {partition: {value: {error: "the records cannot be written: invalid record partitioning choice of 7 from 3 available"}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
   /groups:
     get:
@@ -490,10 +469,7 @@ paths:
       responses:
         "200":
           description: In the order of their names.
-          content:
-            application/json:
-              schema: {type: array, items: {$ref: "#/components/schemas/Group"}}
-              examples: {one: {value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3, position: 10}]}]}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Group"}}, examples: {one: {value: [{group: billing, state: Stable, partitions: [{topic: orders, partition: 0, committed: 7, lag: 3, position: 10}]}]}}}}
   /groups/{group}/members:
     delete:
       summary: Remove members from a consumer group
@@ -512,20 +488,14 @@ paths:
       responses:
         "200":
           description: In the order of client id, topic and partition.
-          content:
-            application/json:
-              schema: {type: array, items: {$ref: "#/components/schemas/Position"}}
-              examples: {one: {value: [{client_id: billing-1, topic: orders, partition: 0, offset: 10, time: "2026-01-02T15:04:05Z"}]}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Position"}}, examples: {one: {value: [{client_id: billing-1, topic: orders, partition: 0, offset: 10, time: "2026-01-02T15:04:05Z"}]}}}}
   /transactions:
     get:
       summary: All open transactions
       responses:
         "200":
           description: In the order of their ids.
-          content:
-            application/json:
-              schema: {type: array, items: {$ref: "#/components/schemas/Transaction"}}
-              examples: {one: {value: [{transactional_id: billing-1, producer_id: 1000, epoch: 2, started: "2026-01-02T15:04:05Z", deadline: "2026-01-02T15:05:05Z", partitions: {invoices: [0]}}]}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Transaction"}}, examples: {one: {value: [{transactional_id: billing-1, producer_id: 1000, epoch: 2, started: "2026-01-02T15:04:05Z", deadline: "2026-01-02T15:05:05Z", partitions: {invoices: [0]}}]}}}}
   /transactions/{id}/abort:
     post:
       summary: Abort an open transaction, as if it had timed out
@@ -563,10 +533,7 @@ paths:
         "400": {$ref: "#/components/responses/Bad"}
         "504":
           description: The time is over. The error says what is missing.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples: {one: {value: {error: 'gave up waiting: group "billing" in state Stable has not committed the end of orders-1 (lag 3)'}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {one: {value: {error: 'gave up waiting: group "billing" in state Stable has not committed the end of orders-1 (lag 3)'}}}}}
   /wait/records:
     get:
       summary: Wait until a topic has at least so many records
@@ -590,10 +557,7 @@ paths:
       responses:
         "200":
           description: In the order of their ids.
-          content:
-            application/json:
-              schema: {type: array, items: {$ref: "#/components/schemas/Producer"}}
-              examples: {one: {value: [{producer_id: 1000, epoch: 0, next_sequence: 10, batches: [{first_sequence: 0, last_sequence: 9, base_offset: 0}]}]}}
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Producer"}}, examples: {one: {value: [{producer_id: 1000, epoch: 0, next_sequence: 10, batches: [{first_sequence: 0, last_sequence: 9, base_offset: 0}]}]}}}}
         "400": {$ref: "#/components/responses/Bad"}
         "404":
           description: There is no such partition.
@@ -638,10 +602,7 @@ paths:
         "204": {description: The broker has this state.}
         "400":
           description: The scenario is invalid. If only a topic is, a part of the scenario may be set up.
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Error"}
-              examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer or sweep; did you mean "topics"?'}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer or sweep; did you mean "topics"?'}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
   /reset:
     post:
@@ -663,10 +624,7 @@ paths:
       responses:
         "200":
           description: The words of the command, without quotes.
-          content:
-            application/json:
-              schema: {type: array, items: {type: string}}
-              examples: {command: {value: [fencepost, --seed, "42", --topic, "orders:3", --fault, drop after produce, "--", YOUR-PROGRAM]}}
+          content: {application/json: {schema: {type: array, items: {type: string}}, examples: {command: {value: [fencepost, --seed, "42", --topic, "orders:3", --fault, drop after produce, "--", YOUR-PROGRAM]}}}}
   /healthz:
     get:
       summary: Version and addresses of the broker
@@ -693,10 +651,7 @@ components:
       content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {large: {value: {error: the body is larger than 1048576 bytes}}}}}
     Bad:
       description: A parameter is unknown, or its value is wrong.
-      content:
-        application/json:
-          schema: {$ref: "#/components/schemas/Error"}
-          examples: {parameter: {value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, strict, records, findings", suggestion: topic}}}
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {parameter: {value: {error: unknown parameter "topics", want: "topic, wait, final, expect, ignore, ordered, strict, records, findings", suggestion: topic}}}}}
     Cluster:
       description: The brokers and the leaders of all partitions.
       content:
@@ -804,6 +759,7 @@ components:
       properties:
         group: {type: string}
         state: {type: string, description: "As Kafka names it, such as Stable or Empty."}
+        type: {enum: [share, streams], description: Missing for other groups.}
         partitions:
           type: array
           description: All of the topics that the group reads or has committed offsets for.

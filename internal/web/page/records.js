@@ -45,6 +45,7 @@ export const recordsPath = (topic) => `/records/${encodeURIComponent(topic)}`;
 function load(c, v) {
   const query = new URLSearchParams({ offset: `${v.offset}` });
   if (c.partition !== ALL) query.set("partition", `${c.partition}`);
+  if (input("committed").checked) query.set("committed", "true");
   if (v.contains) query.set("contains", v.contains);
   if (v.limit) query.set("limit", `${v.limit + 1}`); // one more shows whether there are more
   else if (c.partition !== ALL) query.set("limit", `${PAGE}`);
@@ -63,7 +64,7 @@ function found(c, v, records) {
   const what = `${v.contains && ` with “${v.contains}”`} in ${where}${v.offset === 0 ? "" : ` from offset ${v.offset}`}.`;
   return [
     status(shown.length === 0 ? "No records" : `${more ? "The first " : ""}${plural(shown.length, "record")}`, what,
-      shown.length === 0 && v.contains && " The text must be exactly as it is stored, with its case and spaces.",
+      shown.length === 0 && (c.records === 0 ? " The topic is empty." : v.contains && " The text must be exactly as it is stored, with its case and spaces."),
       more && shown.length === MAX_RECORDS && " The page shows no more: choose a partition or an offset."),
     shown.length > 0 && recordTable(c.topic, shown, "Records that were found", c.partition === ALL),
     el("p", {},
@@ -147,6 +148,7 @@ async function write() {
 export function startRecords() {
   onRedraw(draw);
   $("format")?.addEventListener("change", redraw);
+  $("committed")?.addEventListener("change", read);
   $("read")?.addEventListener("submit", (event) => { event.preventDefault(); search(); });
   $("write")?.addEventListener("submit", (event) => { event.preventDefault(); write(); });
   onAction("read-from", (/** @type {{offset: string}} */ { offset }) => show({ offset: Number(offset), contains: "" }));
