@@ -3,11 +3,13 @@ package api
 import (
 	"io"
 	"net"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // TestClose checks that Close takes at most a second, whatever clients and fault rules do.
@@ -54,6 +56,28 @@ func TestFinish(t *testing.T) {
 				t.Errorf("got %d open connections and events %v, want no connection and 2 events", open, events)
 			}
 		})
+	}
+}
+
+func TestFinishDoesNotWaitForRecords(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("only a read shows that a client is gone")
+	}
+	b := fencepost.RunT(t, fencepost.Topic("orders", 1))
+	c, err := net.Dial("tcp", b.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	fetch := &kmsg.FetchRequest{Version: 4, ReplicaID: -1, MaxWaitMillis: 3_600_000, MinBytes: 1, MaxBytes: 1000, Topics: []kmsg.FetchRequestTopic{
+		{Topic: "orders", Partitions: []kmsg.FetchRequestTopicPartition{{PartitionMaxBytes: 1000}}},
+	}}
+	if _, err := c.Write(kmsg.NewRequestFormatter().AppendRequest(nil, fetch, 1)); err != nil {
+		t.Fatal(err)
+	}
+	c.Close()
+	b.Finish(t.Context())
+	if open, _ := b.Connections(); open != 0 {
+		t.Errorf("%d connections are open", open)
 	}
 }
 

@@ -34,10 +34,21 @@ func (m *memory) Memory(string) (*broker.Broker, error) { return m.Broker, nil }
 func (m *memory) PortOrder() PortOrder                  { return nil }
 func (m *memory) Unreachable() error                    { return nil }
 func (m *memory) RetriedInits() int                     { return 0 }
-func (m *memory) Drain(ctx context.Context)             { m.server.Drain(ctx) } //nolint:errcheck // a client may stay connected
 func (m *memory) Settle(ctx context.Context)            { m.journal.AwaitResults(ctx) }
 func (m *memory) StopWaiting()                          {}
 func (m *memory) Close(context.Context)                 { m.Broker.Close() }
+
+// pollInterval is how often Drain looks for Fetch requests whose clients are gone.
+const pollInterval = 50 * time.Millisecond
+
+func (m *memory) Drain(ctx context.Context) {
+	for drained := false; !drained && ctx.Err() == nil; { // a client may stay connected
+		m.PollClients()
+		round, cancel := context.WithTimeout(ctx, pollInterval)
+		drained = m.server.Drain(round) == nil
+		cancel()
+	}
+}
 
 // closeTimeout is how long the requests of a client of OpenClient may take after it is closed.
 const closeTimeout = 800 * time.Millisecond

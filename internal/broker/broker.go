@@ -67,6 +67,7 @@ type Broker struct {
 	quotas         quotas
 	shares         *share.Store
 	nextProducerID atomic.Int64
+	polled         atomic.Pointer[chan struct{}] // closed and replaced by PollClients
 
 	// coordinating is held for reading while a coordinator serves a request, and locked while
 	// leaders change. It is taken before all other locks.
@@ -106,6 +107,7 @@ func New(o Options) *Broker {
 		deletedTopics: map[string][]producer.Positions{},
 	}
 	b.nextProducerID.Store(firstProducerID)
+	b.polled.Store(new(make(chan struct{})))
 	b.configs = config.NewStore(cluster.FirstNode, staticConfigs(o))
 	b.memory.reclaim = b.reclaim
 	b.cleaners = newCleaners(o.Log)

@@ -47,6 +47,7 @@ func (b *Broker) fetch(ctx context.Context, req *wire.Request, r *kmsg.FetchRequ
 		return f.response(req)
 	}
 	req.Conn.Flush()
+	polled := *b.polled.Load()
 	timer := time.NewTimer(time.Duration(r.MaxWaitMillis) * time.Millisecond)
 	defer timer.Stop()
 	appended := make(chan struct{}, 1)
@@ -64,6 +65,10 @@ func (b *Broker) fetch(ctx context.Context, req *wire.Request, r *kmsg.FetchRequ
 		}
 		select {
 		case <-appended:
+		case <-polled:
+			if polled = *b.polled.Load(); req.Conn.HasClosed() {
+				return f.response(req)
+			}
 		case <-timer.C:
 			return f.response(req)
 		case <-ctx.Done():
@@ -71,6 +76,9 @@ func (b *Broker) fetch(ctx context.Context, req *wire.Request, r *kmsg.FetchRequ
 		}
 	}
 }
+
+// PollClients ends the wait for records of the clients that have closed their connections.
+func (b *Broker) PollClients() { close(*b.polled.Swap(new(make(chan struct{})))) }
 
 // complete reports whether the response can be sent without waiting for more records.
 func (f *fetchRead) complete() bool {

@@ -126,7 +126,7 @@ func (f *shareFetch) await(ctx context.Context, conn *wire.Conn, keys []share.Ke
 		}
 	}
 	for {
-		changed := f.b.shares.Changed(f.member.Group)
+		changed, polled := f.b.shares.Changed(f.member.Group), *f.b.polled.Load()
 		complete, untilUnlocked := f.acquire(keys)
 		wait := time.Until(deadline)
 		if complete || wait <= 0 {
@@ -139,6 +139,7 @@ func (f *shareFetch) await(ctx context.Context, conn *wire.Conn, keys []share.Ke
 		select {
 		case <-appended:
 		case <-changed:
+		case <-polled:
 		case <-time.After(wait):
 		case <-ctx.Done():
 			return

@@ -162,13 +162,13 @@ func (s *sweep) runCells(ctx context.Context, cells []Cell) {
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	done := 0
-	for i, c := range cells {
+	for n, i := range startOrder(cells) {
 		if running <- struct{}{}; ctx.Err() != nil {
 			break
 		}
 		wg.Go(func() {
 			defer func() { <-running }()
-			if r := s.runCell(ctx, c); ctx.Err() == nil { // otherwise the program was killed
+			if r := s.runCell(ctx, cells[i]); ctx.Err() == nil { // otherwise the program was killed
 				mu.Lock()
 				defer mu.Unlock()
 				results[i] = r
@@ -176,7 +176,7 @@ func (s *sweep) runCells(ctx context.Context, cells []Cell) {
 				s.Progress(Progress{Done: done, Planned: len(cells), Cell: &results[i]})
 			}
 		})
-		if i+1 < len(cells) {
+		if n+1 < len(cells) {
 			select {
 			case <-time.After(gap):
 			case <-ctx.Done():
@@ -185,6 +185,19 @@ func (s *sweep) runCells(ctx context.Context, cells []Cell) {
 	}
 	wg.Wait()
 	s.result.Cells = slices.DeleteFunc(results, func(r CellResult) bool { return r.Outcome == "" })
+}
+
+// startOrder returns the indexes of the cells, first those that wait for a heartbeat or for a leader.
+func startOrder(cells []Cell) []int {
+	var slow, others []int
+	for i, c := range cells {
+		if c.Fault == faultRebalance || c.Fault == faultOutage {
+			slow = append(slow, i)
+		} else {
+			others = append(others, i)
+		}
+	}
+	return append(slow, others...)
 }
 
 // Limits of the number of runs at a time. A real cluster serves them all.

@@ -164,7 +164,7 @@ func (r *run) follow(v *view) {
 		}
 		r.lastActive = v.active
 	}
-	if r.fedAll() && v.idle >= wavePause && time.Since(r.effectsRead) >= r.Timers.Quiet+tick {
+	if r.fedAll() && v.idle >= wavePause && (r.effectsRead.Before(r.fedAt) || time.Since(r.effectsRead) >= r.Timers.Quiet+tick) {
 		r.readEffects()
 	}
 }
