@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -120,6 +121,7 @@ func (s site) joinClassic(cl *kgo.Client, memberID string, instanceID *string) (
 // deadMember adds a member that sends nothing after it has joined. A classic one dies before SyncGroup.
 func (s site) deadMember(protocol string, instanceID *string) {
 	s.t.Helper()
+	defer s.awaitMember("dead")
 	cl := s.client(kgo.ClientID("dead"))
 	if protocol == "classic" {
 		resp, err := s.joinClassic(cl, "", instanceID)
@@ -136,6 +138,14 @@ func (s site) deadMember(protocol string, instanceID *string) {
 	resp, err := req.RequestWith(s.ctx, cl)
 	s.must(err)
 	s.must(kerr.ErrorForCode(resp.ErrorCode))
+}
+
+// awaitMember waits until the group lists a client. Apache Kafka lists a new group only after its first record is replicated.
+func (s site) awaitMember(clientID string) {
+	s.t.Helper()
+	s.until(func(g fencepost.Group) bool {
+		return s.t.Failed() || slices.ContainsFunc(g.Members, func(m fencepost.Member) bool { return m.ClientID == clientID })
+	})
 }
 
 func (s site) consumer(protocol string, options ...kgo.Opt) *kgo.Client {
