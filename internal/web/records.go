@@ -74,11 +74,8 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 	}
 	log := s.o.Journal.ReadBack(topic, q.committed)
 	log.From = int64(q.offset)
-	if err := s.checkPartition(r.Context(), log, q.partition); err != nil {
+	if log.Partitions, err = s.partitionsToRead(r.Context(), log, q.partition); err != nil {
 		return err
-	}
-	if q.partition >= 0 {
-		log.Partitions = []int32{int32(q.partition)}
 	}
 	w.Header().Set("Content-Type", typeJSON)
 	separator, written := "[", 0
@@ -113,21 +110,23 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 	return err
 }
 
-// checkPartition returns an error if there is no such topic or partition. The partition -1 means all.
-func (s *Server) checkPartition(ctx context.Context, log *readback.Topic, partition int) error {
+// partitionsToRead returns a partition of a topic, or all for -1. It fails if there is no such topic or partition.
+func (s *Server) partitionsToRead(ctx context.Context, log *readback.Topic, partition int) ([]int32, error) {
 	switch all, err := log.ListPartitions(ctx); {
 	case errors.Is(err, readback.ErrNoTopic):
 		var names []string
 		for _, t := range s.o.Topics() {
 			names = append(names, t.Name)
 		}
-		return &Error{Status: http.StatusNotFound, Message: "there is no topic " + strconv.Quote(log.Name), Suggestion: fault.Suggest(log.Name, names)}
+		return nil, &Error{Status: http.StatusNotFound, Message: "there is no topic " + strconv.Quote(log.Name), Suggestion: fault.Suggest(log.Name, names)}
 	case err != nil:
-		return &Error{Status: http.StatusInternalServerError, Message: err.Error()}
+		return nil, &Error{Status: http.StatusInternalServerError, Message: err.Error()}
 	case partition >= len(all):
-		return &Error{Status: http.StatusNotFound, Message: fmt.Sprintf("there is no partition %s-%d", log.Name, partition)}
+		return nil, &Error{Status: http.StatusNotFound, Message: fmt.Sprintf("there is no partition %s-%d", log.Name, partition)}
+	case partition < 0:
+		return all, nil
 	}
-	return nil
+	return []int32{int32(partition)}, nil
 }
 
 const wantRecords = `[{"key": "o-1", "value": "an order"}]`
