@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// TestFilesHaveNoCycles checks that no file of this package uses one that uses it, apart from the type Broker and its fields.
+// TestFilesHaveNoCycles checks that the files of this package do not depend on each other in a circle, apart from the type Broker and its fields.
 func TestFilesHaveNoCycles(t *testing.T) {
 	declared, used := map[string]string{}, map[string][]string{} // the file of each name, and the names in each file
 	names, _ := filepath.Glob("*.go")

@@ -86,8 +86,8 @@ func TestUpstreamPortTaken(t *testing.T) {
 	advertised(t, gateway, next.String())
 }
 
-// gatewayBefore starts a gateway, and listens on the port after its first one. The ports are below those that systems give
-// to connections, because any connection on the machine can have the port after one that the system has chosen.
+// gatewayBefore starts a gateway, and listens on the port after its first one. Both ports are below the ephemeral range,
+// because any connection on the machine can take an ephemeral port.
 func gatewayBefore(t *testing.T, options ...fencepost.Option) (*fencepost.Broker, *net.TCPListener) {
 	t.Helper()
 	for port := 10_000; port < 15_000; port += 10 {

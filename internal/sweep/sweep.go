@@ -62,7 +62,7 @@ type sweep struct {
 
 	reference *compare.Reference // nil if outputs are not compared
 	pace      pace
-	prelude   int // the input records before the first one that has all effects
+	prelude   int // how many input records precede the first record with all effects
 	aborted   int // the input record of the fault aborted
 	load      serviceLoad
 	criteria  verdict.Criteria
