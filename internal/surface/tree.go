@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -51,11 +52,37 @@ func checkOut(repository, revision, scenarios string) (*tree, string, error) {
 		return nil, "", err
 	}
 	t.dir = filepath.Join(t.temp, "source")
-	if err := os.CopyFS(t.dir, files); err != nil {
+	if err := extract(files, t.dir); err != nil {
 		t.close()
 		return nil, "", err
 	}
 	return t, commit, nil
+}
+
+// extract writes the files of an archive to a directory. os.CopyFS cannot read the symbolic links of a zip file.
+func extract(archive *zip.Reader, dir string) error {
+	for _, f := range archive.File {
+		if f.Mode().IsDir() {
+			continue
+		}
+		path := filepath.Join(dir, f.Name)
+		content, err := fs.ReadFile(archive, f.Name)
+		if err == nil {
+			err = os.MkdirAll(filepath.Dir(path), 0o755)
+		}
+		if err != nil {
+			return err
+		}
+		if f.Mode()&fs.ModeSymlink != 0 {
+			err = os.Symlink(string(content), path)
+		} else {
+			err = os.WriteFile(path, content, f.Mode().Perm())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (t *tree) close() { os.RemoveAll(t.temp) }

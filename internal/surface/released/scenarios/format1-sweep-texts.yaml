@@ -1,0 +1,6 @@
+sweep:
+  command: npm start -- --port {port}
+  input: orders=orders.jsonl
+  last: totals
+  only: "*/kill"
+  allow: "*/outage"
