@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/host"
-	"github.com/fencepostmq/fencepost/internal/upstream"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -64,7 +64,7 @@ func (b *Broker) HTTPAddr() string {
 	if b.httpListener == nil {
 		return ""
 	}
-	return host.ReachableAddr(b.httpListener.Addr())
+	return listener.ReachableAddr(b.httpListener.Addr())
 }
 
 // Advertise changes the address, HOST:PORT, that the first listener gives to clients that connect from now

@@ -20,17 +20,17 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
-	"github.com/fencepostmq/fencepost/internal/backend"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/fetchsession"
 	"github.com/fencepostmq/fencepost/internal/gateway"
-	"github.com/fencepostmq/fencepost/internal/host"
-	"github.com/fencepostmq/fencepost/internal/inside"
-	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/server/backend"
+	"github.com/fencepostmq/fencepost/internal/server/client"
+	"github.com/fencepostmq/fencepost/internal/server/listener"
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/internal/wire/fetchsession"
 	"go.uber.org/zap"
 )
 
@@ -44,8 +44,8 @@ type Broker struct {
 	log          *zap.Logger
 	restoreUsers func() // restores the credentials of the start
 	backend      backend.Backend
-	host         *host.Host
-	inside       *inside.Client
+	host         *listener.Host
+	inside       *client.Client
 	faults       *fault.Injector
 	positions    *admin.Positions
 	trace        *trace.Trace
@@ -65,7 +65,7 @@ func Run(options ...Option) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Broker{config: c, seed: c.seed, log: c.log, verdictWait: c.verdictWait, host: host.New(c.log)}
+	b := &Broker{config: c, seed: c.seed, log: c.log, verdictWait: c.verdictWait, host: listener.New(c.log)}
 	if c.upstream == nil {
 		b.backend = backend.NewMemory(c.broker)
 	} else if b.backend, err = backend.NewReal(gateway.Options{
@@ -92,7 +92,7 @@ func Run(options ...Option) (*Broker, error) {
 	b.server.Limits = c.limits
 	b.backend.Attach(b.journal, b.server, b.faults)
 	b.host.Attach(b.backend, b.server, b.journal)
-	b.inside = &inside.Client{Backend: b.backend, Positions: b.positions, ReadBack: b.journal.ReadBack}
+	b.inside = &client.Client{Backend: b.backend, Positions: b.positions, ReadBack: b.journal.ReadBack}
 	b.restoreUsers, b.sweepAccess = c.users.Snapshot(), b.newSweepAccess()
 	if err := b.start(c); err != nil {
 		b.Close()
@@ -123,12 +123,12 @@ func (b *Broker) listen(c *config) error {
 			return err
 		}
 	}
-	var addresses []host.Address
+	var addresses []listener.Address
 	for _, l := range c.listen {
 		if l.uses(protocolSASL) {
 			l.advertised.Users = c.users
 		}
-		addresses = append(addresses, host.Address{Address: l.address, Advertised: l.advertised, TLS: l.uses(protocolSSL)})
+		addresses = append(addresses, listener.Address{Address: l.address, Advertised: l.advertised, TLS: l.uses(protocolSSL)})
 	}
 	if err := b.host.Listen(addresses); err != nil {
 		return err
@@ -161,7 +161,7 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 }
 
 // A ListenError is returned by Run if it cannot listen on an Address. HTTP is set if that is the one of the option HTTP.
-type ListenError = host.ListenError
+type ListenError = listener.ListenError
 
 // sweepAccess makes a Broker a sweep.Broker. The alias keeps the embedded field private.
 type sweepAccess = sweep.Access

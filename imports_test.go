@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
 const module = "github.com/fencepostmq/fencepost"
@@ -24,62 +24,62 @@ const forAll = "internal/text"
 // module it may import. "" is the root package. Tests may import anything.
 var allowedImports = map[string][]string{
 	// These packages hold Kafka's rules. They know no connections.
-	"internal/producer":    nil,
-	"internal/group":       nil,
-	"internal/share":       nil,
-	"internal/txn":         nil,
-	"internal/cluster":     nil,
-	"internal/recordbatch": nil,
-	"internal/certificate": nil,
-	"internal/sasl":        nil,
-	"internal/log":         {"internal/recordbatch"},
-	"internal/compaction":  {"internal/recordbatch"},
-	"internal/identity":    {"internal/recordbatch"},
-	"internal/config":      {"internal/recordbatch"},
+	"internal/producer":                    nil,
+	"internal/broker/group":                nil,
+	"internal/broker/share":                nil,
+	"internal/broker/txn":                  nil,
+	"internal/cluster":                     nil,
+	"internal/recordbatch":                 nil,
+	"internal/server/listener/certificate": nil,
+	"internal/wire/sasl":                   nil,
+	"internal/log":                         {"internal/recordbatch"},
+	"internal/broker/compaction":           {"internal/recordbatch"},
+	"internal/verdict/identity":            {"internal/recordbatch"},
+	"internal/broker/config":               {"internal/recordbatch"},
 
 	forAll: nil,
 
-	"internal/wire": {"internal/recordbatch", "internal/sasl"},
+	"internal/wire": {"internal/recordbatch", "internal/wire/sasl"},
 
 	// The broker does not know about faults or the journal.
-	"internal/broker": {"internal/cluster", "internal/compaction", "internal/wire", "internal/sasl", "internal/recordbatch", "internal/producer", "internal/log", "internal/txn", "internal/group", "internal/share", "internal/config"},
+	"internal/broker": {"internal/cluster", "internal/broker/compaction", "internal/wire", "internal/wire/sasl", "internal/recordbatch", "internal/producer", "internal/log", "internal/broker/txn", "internal/broker/group", "internal/broker/share", "internal/broker/config"},
 
 	// These packages see requests and responses, but no topics and partitions of the
 	// broker. So they would also work in front of another cluster. Of producer they use
 	// the sequence arithmetic.
-	"internal/fault":        {"internal/cluster", "internal/wire", "internal/producer", "internal/recordbatch", "internal/readback", "internal/upstream"},
-	"internal/fetchsession": {"internal/wire"},
-	"internal/gateway":      {"internal/cluster", "internal/wire", "internal/producer", "internal/recordbatch", "internal/readback", "internal/upstream"},
-	"internal/readback":     {"internal/wire", "internal/recordbatch"},
-	"internal/journal":      {"internal/wire", "internal/recordbatch", "internal/producer", "internal/readback", "internal/identity", "internal/facts", "internal/check", "internal/verdict"},
+	"internal/fault":             {"internal/cluster", "internal/wire", "internal/producer", "internal/recordbatch", "internal/readback", "internal/gateway/upstream"},
+	"internal/wire/fetchsession": {"internal/wire"},
+	"internal/gateway":           {"internal/cluster", "internal/wire", "internal/producer", "internal/recordbatch", "internal/readback", "internal/gateway/upstream"},
+	"internal/readback":          {"internal/wire", "internal/recordbatch"},
+	"internal/verdict/journal":   {"internal/wire", "internal/recordbatch", "internal/producer", "internal/readback", "internal/verdict/identity", "internal/verdict/facts", "internal/verdict/check", "internal/verdict"},
 
 	// The check is a pure function of the facts.
-	"internal/facts":   {"internal/identity", "internal/recordbatch"},
-	"internal/check":   {"internal/facts", "internal/producer"},
-	"internal/verdict": {"internal/check", "internal/facts", "internal/identity", "internal/wire", "internal/recordbatch", "internal/producer"},
+	"internal/verdict/facts": {"internal/verdict/identity", "internal/recordbatch"},
+	"internal/verdict/check": {"internal/verdict/facts", "internal/producer"},
+	"internal/verdict":       {"internal/verdict/check", "internal/verdict/facts", "internal/verdict/identity", "internal/wire", "internal/recordbatch", "internal/producer"},
 
 	// The connections of the gateway to a real cluster.
-	"internal/upstream": {"internal/fault", "internal/wire"},
+	"internal/gateway/upstream": {"internal/wire"},
 
 	"internal/recordfile": {"internal/readback"},
 
 	// It has a Kafka client, and sees requests.
 	"internal/admin": {"internal/wire", "internal/readback", "internal/recordbatch"},
 
-	"internal/scenario": {"internal/identity", "internal/fault", "internal/cluster", "internal/config"},
-	"internal/web":      {"internal/admin", "internal/cluster", "internal/fault", "internal/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
+	"internal/scenario": {"internal/verdict/identity", "internal/fault", "internal/cluster", "internal/broker/config"},
+	"internal/web":      {"internal/admin", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
-	"internal/process":      nil,
-	"internal/trace":        {"internal/share", "internal/wire", "internal/recordbatch"},
-	"internal/compare":      {"internal/readback"},
-	"internal/sweep":        {"internal/compare", "internal/fault", "internal/identity", "internal/process", "internal/readback", "internal/recordfile", "internal/trace", "internal/verdict", "internal/wire"},
-	"internal/sweep/report": {"internal/compare", "internal/sweep", "internal/trace"},
+	"internal/sweep/process": nil,
+	"internal/sweep/trace":   {"internal/broker/share", "internal/wire", "internal/recordbatch"},
+	"internal/sweep/compare": {"internal/readback"},
+	"internal/sweep":         {"internal/sweep/compare", "internal/fault", "internal/verdict/identity", "internal/sweep/process", "internal/readback", "internal/recordfile", "internal/sweep/trace", "internal/verdict", "internal/wire"},
+	"internal/sweep/report":  {"internal/sweep/compare", "internal/sweep", "internal/sweep/trace"},
 
 	// The parts of a running broker that the root package connects.
-	"internal/backend": {"internal/broker", "internal/cluster", "internal/fault", "internal/gateway", "internal/journal", "internal/producer", "internal/wire"},
-	"internal/host":    {"internal/backend", "internal/certificate", "internal/cluster", "internal/fault", "internal/journal", "internal/sasl", "internal/wire"},
-	"internal/inside":  {"internal/admin", "internal/backend", "internal/config", "internal/readback", "internal/recordbatch"},
+	"internal/server/backend":  {"internal/broker", "internal/cluster", "internal/fault", "internal/gateway", "internal/verdict/journal", "internal/producer", "internal/wire"},
+	"internal/server/listener": {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},
+	"internal/server/client":   {"internal/admin", "internal/server/backend", "internal/broker/config", "internal/readback", "internal/recordbatch"},
 
 	"":              {anyInternal},
 	"cmd/fencepost": {"", anyInternal},
@@ -89,20 +89,20 @@ var allowedImports = map[string][]string{
 
 	"integration/frameworks/share": nil,
 
-	"bench":               {"internal/kafkatest", "internal/producer", "internal/recordbatch"},
-	"docs":                nil,
-	"docs/picture":        nil,
-	"integration":         {"", anyInternal},
-	"integration/api":     nil,
-	"integration/service": nil,
-	"bench/sweep":         {"internal/compare", "internal/sweep"},
-	"integration/clients": nil,
-	"integration/kafka":   {""},
-	"internal/histories":  nil,
-	"internal/kafkatest":  nil,
-	"internal/surface":    nil,
-	"internal/simtest":    {anyInternal},
-	"internal/simulation": nil,
+	"bench":                       {"internal/testkit/kafkatest", "internal/producer", "internal/recordbatch"},
+	"docs":                        nil,
+	"docs/picture":                nil,
+	"integration":                 {"", anyInternal},
+	"integration/api":             nil,
+	"integration/service":         nil,
+	"bench/sweep":                 {"internal/sweep/compare", "internal/sweep"},
+	"integration/clients":         nil,
+	"integration/kafka":           {""},
+	"internal/testkit/histories":  nil,
+	"internal/testkit/kafkatest":  nil,
+	"internal/testkit/surface":    nil,
+	"internal/testkit/simtest":    {anyInternal},
+	"internal/testkit/simulation": nil,
 }
 
 func TestImports(t *testing.T) {

@@ -13,11 +13,12 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/broker"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/sasl"
-	"github.com/fencepostmq/fencepost/internal/upstream"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"go.uber.org/zap"
 )
 
@@ -174,7 +175,7 @@ func Listen(address string) Option {
 		if protocol = strings.ToUpper(protocol); !hasProtocol {
 			protocol, rest = "", address
 		} else if !slices.Contains(protocols, protocol) {
-			return fmt.Errorf("invalid protocol in %q: want %s", address, strings.ToLower(fault.JoinOr(protocols)))
+			return fmt.Errorf("invalid protocol in %q: want %s", address, strings.ToLower(text.JoinOr(protocols)))
 		}
 		listen, advertised, hasAdvertised := strings.Cut(rest, "=")
 		l := listenAddress{protocol: protocol, address: listen}

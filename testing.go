@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -91,7 +90,7 @@ func (b *Broker) check(t TB, expect verdict.Promise, topics []string) {
 
 // suggestTopic suggests a topic with a similar name, for a topic that nothing was produced to.
 func suggestTopic(topic string, written []string) string {
-	if similar := fault.Suggest(topic, written); similar != "" {
+	if similar := text.Suggest(topic, written); similar != "" {
 		return fmt.Sprintf("; did you mean %q?", similar)
 	}
 	return ""

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/journal"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 )
 
 // Verdict reports for each topic whether its records were written exactly once. String

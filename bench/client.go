@@ -12,9 +12,9 @@ import (
 	"net"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"

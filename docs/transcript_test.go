@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
 const (

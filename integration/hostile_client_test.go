@@ -22,7 +22,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

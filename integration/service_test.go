@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
 var buildService = sync.OnceValues(func() (string, error) {

@@ -18,8 +18,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 )
 
 const python = ".cache/examples/python/bin/python3"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/process"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"

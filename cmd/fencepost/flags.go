@@ -14,7 +14,6 @@ import (
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/dustin/go-humanize"
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -47,7 +46,7 @@ func checkChoice(flag, value string, choices ...string) error {
 	if slices.Contains(choices, value) {
 		return nil
 	}
-	return fmt.Errorf("invalid %s %q: want %s", flag, value, fault.JoinOr(choices))
+	return fmt.Errorf("invalid %s %q: want %s", flag, value, text.JoinOr(choices))
 }
 
 // commonFlags are the flags that the root command and sweep have in common.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/fencepostmq/fencepost/internal/upstream"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
 )

@@ -8,7 +8,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/fencepostmq/fencepost/internal/trace"
 	"golang.org/x/term"
 )
 
@@ -29,7 +28,7 @@ func (p *progress) show(step sweep.Progress) {
 	case step.Cell == nil && step.Planned == 0:
 		p.line("running without faults")
 	case step.Cell == nil:
-		p.line(fmt.Sprintf("running %s, %d at a time", trace.Plural(step.Planned, "cell"), step.Parallel))
+		p.line(fmt.Sprintf("running %s, %d at a time", text.Plural(step.Planned, "cell"), step.Parallel))
 	case isTerminal(p.w):
 		p.line(fmt.Sprintf("%s, %d broken", report.CellLine(step, hasColor(p.w)), p.broken))
 	default:

@@ -8,8 +8,8 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/process"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/spf13/cobra"
 )
 

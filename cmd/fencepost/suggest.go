@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -50,7 +50,7 @@ func suggestCommand(cmd *cobra.Command, word string) string {
 // names.
 func suggest(word string, names []string, others map[string]string) string {
 	candidates := slices.Concat(names, slices.Sorted(maps.Keys(others)))
-	found := fault.Suggest(word, candidates)
+	found := text.Suggest(word, candidates)
 	if name, ok := others[found]; ok {
 		found = name
 	}

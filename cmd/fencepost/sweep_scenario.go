@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/process"
 	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 )
 
 // applyScenario sets the flags that were not given to the values in the section sweep of the scenario file. Its paths are

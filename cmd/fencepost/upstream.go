@@ -3,7 +3,7 @@ package main
 import (
 	"errors"
 
-	"github.com/fencepostmq/fencepost/internal/upstream"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/spf13/cobra"
 )
 

@@ -3,7 +3,7 @@ package api
 
 import (
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/upstream"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 )
 
 // upstreamWith is the option Upstream with a configuration that no file can have.

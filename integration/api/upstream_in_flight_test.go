@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"

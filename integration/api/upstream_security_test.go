@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/upstream"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/journal"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 )
 
 // TestMatrix runs every client, and compares the results with docs/clients.md. With -update

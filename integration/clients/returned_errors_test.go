@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/journal"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 

@@ -3,7 +3,7 @@ package broker
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/txn"
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/config"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -3,7 +3,7 @@ package broker
 import (
 	"errors"
 
-	"github.com/fencepostmq/fencepost/internal/sasl"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

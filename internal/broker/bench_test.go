@@ -9,8 +9,8 @@ import (
 	"net"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 

@@ -20,13 +20,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
+	"github.com/fencepostmq/fencepost/internal/broker/share"
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/config"
-	"github.com/fencepostmq/fencepost/internal/group"
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/sasl"
-	"github.com/fencepostmq/fencepost/internal/share"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 )

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/broker/compaction"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/compaction"
-	"github.com/fencepostmq/fencepost/internal/config"
 	"github.com/fencepostmq/fencepost/internal/log"
 	"go.uber.org/zap"
 )

@@ -1,8 +1,8 @@
 package broker
 
 import (
-	"github.com/fencepostmq/fencepost/internal/config"
-	"github.com/fencepostmq/fencepost/internal/group"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

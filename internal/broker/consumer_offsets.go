@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/group"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
 	"github.com/fencepostmq/fencepost/internal/log"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -3,7 +3,7 @@ package broker
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/config"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

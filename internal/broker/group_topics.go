@@ -1,6 +1,6 @@
 package broker
 
-import "github.com/fencepostmq/fencepost/internal/group"
+import "github.com/fencepostmq/fencepost/internal/broker/group"
 
 // A topicsCache has the snapshot of the topics for the group coordinator.
 type topicsCache struct {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/fetchsession"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/internal/wire/fetchsession"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/twmb/franz-go/pkg/kerr"

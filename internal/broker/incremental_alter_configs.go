@@ -1,7 +1,7 @@
 package broker
 
 import (
-	"github.com/fencepostmq/fencepost/internal/config"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/txn"
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -3,7 +3,7 @@ package broker
 import (
 	"errors"
 
-	"github.com/fencepostmq/fencepost/internal/group"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -3,7 +3,7 @@ package broker
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/group"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/broker/compaction"
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/compaction"
 	"github.com/fencepostmq/fencepost/internal/log"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/txn"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

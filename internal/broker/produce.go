@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/txn"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

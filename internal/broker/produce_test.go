@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"maps"
 
-	"github.com/fencepostmq/fencepost/internal/config"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/twmb/franz-go/pkg/kerr"
 )

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/config"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/producer"
 )
 

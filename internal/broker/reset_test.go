@@ -3,8 +3,8 @@ package broker
 import (
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
 func TestReset(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sasl"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sasl"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/share"
+	"github.com/fencepostmq/fencepost/internal/broker/share"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

@@ -1,8 +1,8 @@
 package broker
 
 import (
-	"github.com/fencepostmq/fencepost/internal/group"
-	"github.com/fencepostmq/fencepost/internal/share"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
+	"github.com/fencepostmq/fencepost/internal/broker/share"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

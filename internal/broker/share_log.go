@@ -5,9 +5,9 @@ import (
 	"math"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/config"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/broker/share"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/share"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/config"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

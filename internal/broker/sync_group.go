@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"context"
 
-	"github.com/fencepostmq/fencepost/internal/group"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

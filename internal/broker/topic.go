@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/config"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/twmb/franz-go/pkg/kerr"
 )

@@ -5,9 +5,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/group"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/txn"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"go.uber.org/zap"
 )

@@ -3,8 +3,8 @@ package broker
 import (
 	"errors"
 
-	"github.com/fencepostmq/fencepost/internal/group"
-	"github.com/fencepostmq/fencepost/internal/txn"
+	"github.com/fencepostmq/fencepost/internal/broker/group"
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/txn"
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

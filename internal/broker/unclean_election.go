@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/txn"
 )
 
 // There is one copy of each log. A replica that goes down is a checkpoint in it. If that replica becomes the leader before it has caught up, the

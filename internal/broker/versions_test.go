@@ -5,8 +5,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/config"
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

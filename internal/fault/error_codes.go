@@ -3,6 +3,7 @@ package fault
 import (
 	"strconv"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -22,8 +23,8 @@ func errorCodes() (map[string]int16, []string) {
 		if !ok || code == 0 {
 			continue
 		}
-		codes[fold(name)] = code
-		codes[fold(kerr.TypedErrorForCode(code).Message)] = code
+		codes[text.Fold(name)] = code
+		codes[text.Fold(kerr.TypedErrorForCode(code).Message)] = code
 		names = append(names, name)
 	}
 	return codes, names
@@ -43,6 +44,6 @@ func codeOf(word string) (code int16, ok bool) {
 		_, ok = wire.ErrorName(int16(n))
 		return int16(n), ok && n != 0
 	}
-	code, ok = codes[fold(word)]
+	code, ok = codes[text.Fold(word)]
 	return code, ok
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A matcher is one of the conditions that a rule can have, such as topic=orders.
@@ -129,7 +131,7 @@ func (m *matcher) describeRule(r *Rule) string {
 	for _, name := range m.names(r) {
 		quoted = append(quoted, strconv.Quote(name))
 	}
-	return m.phraseFor(r.API) + " " + JoinOr(quoted)
+	return m.phraseFor(r.API) + " " + text.JoinOr(quoted)
 }
 
 // describeValue says what a target has, such as: with attempt 2.

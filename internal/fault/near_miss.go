@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -178,7 +179,7 @@ func (a *activeRule) closestName() string {
 		seen = append(seen, c.name)
 	}
 	for _, name := range m.names(&a.rule) {
-		if closest := Suggest(name, seen); closest != "" && !strings.ContainsAny(name, "*?") {
+		if closest := text.Suggest(name, seen); closest != "" && !strings.ContainsAny(name, "*?") {
 			return m.key + "=" + quoteIfNeeded(closest)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -165,7 +166,7 @@ func (p *parser) errorCode() error {
 	}
 	code, ok := codeOf(t.text)
 	if !ok {
-		return p.fail(t, "unknown error "+strconv.Quote(t.text), want, Suggest(t.text, codeNames))
+		return p.fail(t, "unknown error "+strconv.Quote(t.text), want, text.Suggest(t.text, codeNames))
 	}
 	p.rule.Code = code
 	return nil
@@ -191,20 +192,20 @@ func (p *parser) phase() error {
 	case slices.Contains(allActions, word):
 		return p.fail(t, "no comma before "+strconv.Quote(t.text), "delay DURATION, ACTION", "")
 	}
-	return p.fail(t, "unexpected "+strconv.Quote(t.text), want, Suggest(t.text, phaseWords))
+	return p.fail(t, "unexpected "+strconv.Quote(t.text), want, text.Suggest(t.text, phaseWords))
 }
 
 // api parses the API, such as produce.
 func (p *parser) api() error {
 	names := apiNames()
-	want := "one of " + JoinOr(names)
+	want := "one of " + text.JoinOr(names)
 	t, err := p.word(want)
 	if err != nil {
 		return err
 	}
-	api, ok := wire.LookupName(fold(t.text))
+	api, ok := wire.LookupName(text.Fold(t.text))
 	if !ok {
-		suggestion := Suggest(t.text, names)
+		suggestion := text.Suggest(t.text, names)
 		if suggestion != "" {
 			want = "" // the long list would hide the suggestion
 		}
@@ -272,7 +273,7 @@ func (p *parser) unknownKey(t token) error {
 	if name, value, ok := strings.Cut(t.text, ":"); ok && findKey(name) != nil && value != "" {
 		return p.fail(t, "a colon in "+strconv.Quote(t.text), "KEY=VALUE", name+"="+value)
 	}
-	return p.fail(t, "unknown key "+strconv.Quote(t.text), JoinOr(keyNames), suggest(t.text, keyNames))
+	return p.fail(t, "unknown key "+strconv.Quote(t.text), text.JoinOr(keyNames), suggest(t.text, keyNames))
 }
 
 // values returns the tokens of =VALUE[,VALUE...].
@@ -329,14 +330,5 @@ func suggest(word string, candidates []string) string {
 	if other := synonyms[strings.ToLower(word)]; slices.Contains(candidates, other) {
 		return other
 	}
-	return Suggest(word, candidates)
-}
-
-// JoinOr joins words, such as: a, b or c.
-func JoinOr(words []string) string {
-	if len(words) < 2 {
-		return strings.Join(words, "")
-	}
-	last := len(words) - 1
-	return strings.Join(words[:last], ", ") + " or " + words[last]
+	return text.Suggest(word, candidates)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -64,10 +65,10 @@ func ruleOf(t testing.TB, line string) (string, bool) {
 
 // parsed returns what the golden file has for a rule. It leaves out the list of served
 // APIs, because that grows.
-func parsed(text string) string {
-	rule, err := Parse(text)
+func parsed(s string) string {
+	rule, err := Parse(s)
 	if err != nil {
-		return "! " + strings.ReplaceAll(err.Error(), JoinOr(apiNames()), "{served}") + "\n"
+		return "! " + strings.ReplaceAll(err.Error(), text.JoinOr(apiNames()), "{served}") + "\n"
 	}
 	return fmt.Sprintf("= %s\n. %s\n", rule, rule.Describe())
 }

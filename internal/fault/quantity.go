@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // unitWords maps the units of a duration, as people write them, to those of time.ParseDuration.
@@ -53,7 +55,7 @@ func (p *parser) withUnit(t token) token {
 	if t.kind != wordToken || !strings.ContainsAny(t.text[len(t.text)-1:], "0123456789") || next.kind != wordToken || p.isKey() {
 		return t
 	}
-	if word := strings.ToLower(next.text); slices.Contains(allActions, word) || Suggest(word, phaseWords) != "" || findKey(word) != nil {
+	if word := strings.ToLower(next.text); slices.Contains(allActions, word) || text.Suggest(word, phaseWords) != "" || findKey(word) != nil {
 		return t
 	}
 	t.text = p.text[t.offset : p.next().offset+len(next.text)]
@@ -111,7 +113,7 @@ func durationError(word, defaultUnit string) error {
 // similarUnit returns the unit of a word with one typing error, or "". Short words are too close to each other for that.
 func similarUnit(word string) string {
 	for _, name := range slices.Sorted(maps.Keys(unitWords)) {
-		if len(name) > len("millis") && edits(word, name, 2) < 2 {
+		if len(name) > len("millis") && text.Edits(word, name, 2) < 2 {
 			return unitWords[name]
 		}
 	}

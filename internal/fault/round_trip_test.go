@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
@@ -29,7 +30,7 @@ func anyRule() *rapid.Generator[Rule] {
 			r.Delay = rapid.OneOf(rapid.Just(UntilReleased), rapid.Map(rapid.Int64Range(1, int64(MaxDelay)), func(n int64) time.Duration { return time.Duration(n) })).Draw(t, "delay")
 		}
 		if r.Action == Error {
-			r.Code = codes[fold(rapid.SampledFrom(codeNames).Draw(t, "code"))]
+			r.Code = codes[text.Fold(rapid.SampledFrom(codeNames).Draw(t, "code"))]
 		}
 		if r.Action == Throttle {
 			r.Phase, r.Throttle = After, time.Duration(rapid.Int64Range(1, int64(MaxDelay)).Draw(t, "throttle"))

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/producer"
-	"github.com/fencepostmq/fencepost/internal/upstream"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

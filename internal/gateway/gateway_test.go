@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/upstream"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"

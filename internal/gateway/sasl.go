@@ -3,7 +3,7 @@ package gateway
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/upstream"
+	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

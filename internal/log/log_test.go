@@ -11,7 +11,7 @@ import (
 	"testing"
 	"weak"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
 func TestEmptyLog(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
 // BenchmarkValidateRelativeToChecksum compares the time of Validate with that of the checksum

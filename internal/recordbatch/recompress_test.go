@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/gzip"
 	"github.com/twmb/franz-go/pkg/kerr"

@@ -9,11 +9,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/cluster"
-	"github.com/fencepostmq/fencepost/internal/config"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/token"
 )
@@ -138,14 +138,14 @@ func (d *decoder) mapping(n ast.Node, fields ...field) {
 	}
 	m, ok := n.(*ast.MappingNode)
 	if !ok {
-		d.unexpected(n, "the keys "+fault.JoinOr(keys), "")
+		d.unexpected(n, "the keys "+text.JoinOr(keys), "")
 		return
 	}
 	for _, pair := range m.Values {
 		t := pair.Key.GetToken()
 		i := slices.Index(keys, t.Value)
 		if i < 0 {
-			d.errorAt(t, fmt.Sprintf("unknown key %q: want %s%s", t.Value, fault.JoinOr(keys), didYouMean(fault.Suggest(t.Value, keys))))
+			d.errorAt(t, fmt.Sprintf("unknown key %q: want %s%s", t.Value, text.JoinOr(keys), didYouMean(text.Suggest(t.Value, keys))))
 		} else if value := d.resolve(pair.Value); value != nil {
 			fields[i].decode(value)
 		}
@@ -185,11 +185,11 @@ func (d *decoder) integer(n ast.Node, low, high uint64) uint64 {
 }
 
 func (d *decoder) oneOf(n ast.Node, words ...string) string {
-	text, _ := scalar(n)
-	if !slices.Contains(words, text) {
-		d.unexpected(n, fault.JoinOr(words), fault.Suggest(text, words))
+	s, _ := scalar(n)
+	if !slices.Contains(words, s) {
+		d.unexpected(n, text.JoinOr(words), text.Suggest(s, words))
 	}
-	return text
+	return s
 }
 
 func (d *decoder) scenario(n ast.Node) *Scenario {
@@ -296,7 +296,7 @@ func (d *decoder) checkConfigs(n *ast.MappingNode, configs map[string]string) {
 	at, suggestion := start(n), ""
 	for _, pair := range n.Values {
 		if t := pair.Key.GetToken(); strings.HasSuffix(err.Error(), ": "+t.Value) { // the name is unknown
-			at, suggestion = t, fault.Suggest(t.Value, store.TopicConfigNames())
+			at, suggestion = t, text.Suggest(t.Value, store.TopicConfigNames())
 		} else if strings.Contains(err.Error(), t.Value) {
 			at = t
 		}
@@ -321,11 +321,11 @@ func (d *decoder) rule(n ast.Node, others []fault.Rule) fault.Rule {
 
 // identity decodes [TOPIC:]IDENTITY. Only a topic can have none, as an exception to the identity of all topics.
 func (d *decoder) identity(n ast.Node) string {
-	text, _ := scalar(n)
-	if _, err := (identity.Set{}).With(text); err != nil || text == "" || text == "none" {
-		d.unexpected(n, identity.Want, fault.Suggest(text, []string{string(identity.Key), string(identity.Value)}))
+	s, _ := scalar(n)
+	if _, err := (identity.Set{}).With(s); err != nil || s == "" || s == "none" {
+		d.unexpected(n, identity.Want, text.Suggest(s, []string{string(identity.Key), string(identity.Value)}))
 	}
-	return text
+	return s
 }
 
 // pattern decodes a pattern of topics.

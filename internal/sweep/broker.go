@@ -5,7 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 )

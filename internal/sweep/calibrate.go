@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -7,8 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -170,7 +171,7 @@ const maxRuns = 4
 // recordsText names the records of a finding, such as: orders "o-05" to "o-08".
 func (r *run) recordsText(f *compare.Finding) string {
 	if len(f.Subjects) == 0 {
-		return trace.Plural(f.Records, "record") + " that only their number shows"
+		return text.Plural(f.Records, "record") + " that only their number shows"
 	}
 	var texts []string
 	named := 0

@@ -7,9 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -54,7 +55,7 @@ func (r *run) createInputTopics() error {
 			return fmt.Errorf("--input: topic %q: %w", topic, err)
 		}
 		if n > r.partitions[topic] {
-			return fmt.Errorf("--input: a record names partition %d, but topic %q has %s", n-1, topic, trace.Plural(int(r.partitions[topic]), "partition"))
+			return fmt.Errorf("--input: a record names partition %d, but topic %q has %s", n-1, topic, text.Plural(int(r.partitions[topic]), "partition"))
 		}
 	}
 	return nil

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
-	"github.com/fencepostmq/fencepost/internal/process"
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/fencepostmq/fencepost/internal/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -164,7 +164,7 @@ func (r *run) setEffects(output string) {
 	_, isAggregate := r.aggregates[effectsName]
 	if len(lines) != len(r.effects) || isAggregate && !slices.Equal(sortedValues(lines), sortedValues(r.effects)) {
 		r.effectsChanged = time.Now()
-		r.note(trace.Effects, "", "--effects prints %s", trace.Plural(len(lines), "line"))
+		r.note(trace.Effects, "", "--effects prints %s", text.Plural(len(lines), "line"))
 	}
 	r.effects = lines
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
-	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -102,11 +102,11 @@ type Allowance struct {
 }
 
 // ParseAllowance reads PATTERN[=OUTCOME].
-func ParseAllowance(text string) (Allowance, error) {
-	pattern, name, _ := strings.Cut(text, "=")
+func ParseAllowance(s string) (Allowance, error) {
+	pattern, name, _ := strings.Cut(s, "=")
 	o := strings.ReplaceAll(name, "-", " ")
 	if o != "" && !slices.Contains(outcomeNames(), o) {
-		return Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", text, name, fault.JoinOr(outcomeNames()))
+		return Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", s, name, text.JoinOr(outcomeNames()))
 	}
 	return Allowance{pattern, Outcome(o)}, CheckPattern(pattern)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 )
 
 func names(cells []Cell) (all []string) {

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
-	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 )
 
 // A Program is what a sweep runs, and what the user has said about it.

@@ -15,9 +15,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/fencepostmq/fencepost/internal/trace"
 )
 
 // A run is one run of the program, with a broker and a directory of its own. One goroutine uses it.

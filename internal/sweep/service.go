@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

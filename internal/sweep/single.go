@@ -7,8 +7,8 @@ import (
 	"io"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A SingleResult is the result of a single run.
@@ -50,7 +50,7 @@ func Single(ctx context.Context, o Options, start func(Launch) (Broker, error), 
 	if r.fired() == 0 {
 		if len(t.None) > 0 && len(s.aggregates) == 0 {
 			result.Note = fmt.Sprintf("no output names %d of the %s (%s); no fault fired, so the program probably filters them out or rejects them",
-				len(t.None), trace.Plural(result.Input, "input record"), r.recordsText(&compare.Finding{Records: len(t.None), Subjects: t.None}))
+				len(t.None), text.Plural(result.Input, "input record"), r.recordsText(&compare.Finding{Records: len(t.None), Subjects: t.None}))
 		}
 		return result, nil
 	}

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/process"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // A supervisor is the part of a run that starts and ends the program.

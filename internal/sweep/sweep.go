@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
-	"github.com/fencepostmq/fencepost/internal/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // Timers say how long a program has to be quiet before a sweep draws a conclusion.

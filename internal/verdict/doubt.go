@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/check"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/check"
 )
 
 // A DoubtKind is a kind of doubt.
@@ -92,7 +92,7 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise) []Doubt {
 			sentence = fmt.Sprintf(sentence, d.Group)
 		}
 		if d.Records > 0 {
-			sentence = Plural(d.Records, t.one, t.many) + " " + sentence
+			sentence = text.Plural(d.Records, t.one, t.many) + " " + sentence
 		} else if t.kind == DoubtAborted {
 			sentence = "a transaction failed before its first record, and its consumer group went on"
 		}
@@ -140,5 +140,5 @@ func describeGroup(g *check.Group) Group {
 // String is one line, such as: group "billing" consumed 100 records of orders: 20 read again after a failed commit, 0 skipped, lag 0.
 func (g Group) String() string {
 	return fmt.Sprintf("group %q consumed %s of %s: %s, %d skipped, lag %d",
-		g.Name, Plural(g.Consumed, "record", "records"), text.Printable(g.Topic), strings.TrimSpace(fmt.Sprintf("%d read again %s", g.ReadAgain, g.Why)), g.Skipped, g.Lag)
+		g.Name, text.Plural(g.Consumed, "record", "records"), text.Printable(g.Topic), strings.TrimSpace(fmt.Sprintf("%d read again %s", g.ReadAgain, g.Why)), g.Skipped, g.Lag)
 }

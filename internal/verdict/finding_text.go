@@ -7,8 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/check"
-	"github.com/fencepostmq/fencepost/internal/facts"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/check"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -155,7 +156,7 @@ func (p *problem) what(first, last string) string {
 	case p.records == 1:
 		return cmp.Or(first, "a record without key and value")
 	case first == "" || last == "" || first == last:
-		return Plural(p.records, "record", "records")
+		return text.Plural(p.records, "record", "records")
 	}
 	return fmt.Sprintf("%d records, %s to %s", p.records, first, last)
 }

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/check"
-	"github.com/fencepostmq/fencepost/internal/facts"
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/check"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
@@ -107,7 +108,7 @@ func lostFinding(lost check.Lost) Finding {
 	return Finding{
 		Kind: FalselyAcknowledged, Records: n, Advice: "use acks=all, and min.insync.replicas=2 for the topic",
 		Text: fmt.Sprintf("%s acknowledged and lost later: a new leader of partition %d did not have %s %s",
-			Plural(n, "record was", "records were"), lost.Partition, choose(n, "offset", "offsets"), span(lost.From, n)),
+			text.Plural(n, "record was", "records were"), lost.Partition, choose(n, "offset", "offsets"), span(lost.From, n)),
 	}
 }
 
@@ -119,7 +120,7 @@ func skipFinding(group string, s check.Skip) Finding {
 	return Finding{
 		Kind: Skipped, Records: s.Records, First: fmt.Sprintf("group %q", group), Rule: s.Rule,
 		Text: fmt.Sprintf("group %q committed %s that it was never sent, at %s %s of partition %d: %s",
-			group, Plural(s.Records, "record", "records"), choose(s.Len(), "offset", "offsets"), span(s.From, s.Len()), s.Partition, why),
+			group, text.Plural(s.Records, "record", "records"), choose(s.Len(), "offset", "offsets"), span(s.From, s.Len()), s.Partition, why),
 		Advice: "set auto.offset.reset to earliest, or to none and handle the error",
 	}
 }
@@ -127,14 +128,14 @@ func skipFinding(group string, s check.Skip) Finding {
 func countFinding(c *check.Count) Finding {
 	f := Finding{
 		Kind: WrongCount, Records: max(c.Want-c.Have, c.Have-c.Want),
-		Text:   fmt.Sprintf("%s expected, and %d stored", Plural(c.Want, "record was", "records were"), c.Have),
+		Text:   fmt.Sprintf("%s expected, and %d stored", text.Plural(c.Want, "record was", "records were"), c.Have),
 		Advice: "look for a send that was not awaited: call flush() or close the producer before the program ends; or for records that the program gave up after an error",
 	}
 	if c.Have > c.Want {
 		f.Advice = "look for records that the application writes twice, or for another program that writes to the topic"
 	}
 	if c.Extra > 0 {
-		f.Text += ", of which " + Plural(c.Extra, "is a copy", "are copies")
+		f.Text += ", of which " + text.Plural(c.Extra, "is a copy", "are copies")
 	}
 	return f
 }

@@ -5,9 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/facts"
-	"github.com/fencepostmq/fencepost/internal/identity"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -116,7 +117,7 @@ func (t *Topic) Apply(s *Identities) {
 	t.Findings = append(t.Findings, more[:min(len(more), max(0, MaxFindings-len(t.Findings)))]...)
 	t.note(s.withoutIdentity, "record has", "records have", "no "+s.id.Name())
 	if s.skipped > 0 {
-		t.Limits = append(t.Limits, fmt.Sprintf("%s beyond the first %d were not compared by %s", Plural(s.skipped, "record", "records"), MaxIdentities, s.id.Name()))
+		t.Limits = append(t.Limits, fmt.Sprintf("%s beyond the first %d were not compared by %s", text.Plural(s.skipped, "record", "records"), MaxIdentities, s.id.Name()))
 	}
 	t.summarize()
 }

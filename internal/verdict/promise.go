@@ -6,7 +6,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/identity"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 )
 
 // A Promise is the delivery guarantee that a program claims. The empty one is the default.
@@ -128,6 +129,6 @@ func (t *Topic) checkDistinct() {
 	t.Totals[WrongCount] = n
 	t.Findings = append(t.Findings, Finding{
 		Kind: WrongCount, Records: n, Copies: []Copy{}, Advice: "look for records that the program gave up after an error, or that it never sent",
-		Text: fmt.Sprintf("%s expected, and %d stored without the duplicates", Plural(*t.Expected, "record was", "records were"), max(0, int(*t.Expected)-n)),
+		Text: fmt.Sprintf("%s expected, and %d stored without the duplicates", text.Plural(*t.Expected, "record was", "records were"), max(0, int(*t.Expected)-n)),
 	})
 }

@@ -41,11 +41,6 @@ func span(first int64, records int) string {
 	return choose(records, fmt.Sprint(first), fmt.Sprintf("%d to %d", first, first+int64(records)-1))
 }
 
-// Plural returns a number and its noun.
-func Plural[N int | int32 | uint64](n N, one, many string) string {
-	return fmt.Sprintf("%d %s", n, choose(n, one, many))
-}
-
 func choose[N int | int32 | uint64](n N, one, many string) string {
 	if n == 1 {
 		return one
@@ -76,7 +71,7 @@ func (r Report) String() string {
 		fmt.Fprintf(&b, "note: %s\n", n)
 	}
 	if c := r.Cluster; c != (ClusterCounts{}) {
-		fmt.Fprintf(&b, "brokers: %s, %s\n", Plural(c.Crashes, "crash", "crashes"), Plural(c.LeadersMoved, "leader moved", "leaders moved"))
+		fmt.Fprintf(&b, "brokers: %s, %s\n", text.Plural(c.Crashes, "crash", "crashes"), text.Plural(c.LeadersMoved, "leader moved", "leaders moved"))
 	}
 	for _, l := range r.Limits {
 		fmt.Fprintf(&b, "limit: %s\n", l)
@@ -106,7 +101,7 @@ func (t Topic) String() string {
 		fmt.Fprintf(&b, "  note  %s\n", n)
 	}
 	if n := t.Counts.Unknown; n > 0 {
-		fmt.Fprintf(&b, "  limit  the cluster did not respond to %s, and its log could not be read\n", Plural(n, "batch", "batches"))
+		fmt.Fprintf(&b, "  limit  the cluster did not respond to %s, and its log could not be read\n", text.Plural(n, "batch", "batches"))
 	}
 	for _, l := range t.Limits {
 		fmt.Fprintf(&b, "  limit  %s\n", l)
@@ -128,7 +123,7 @@ func (t *Topic) headline() string {
 	case t.State == Pending && t.Pending == 0:
 		return "is pending: not everything could be judged"
 	case t.State == Pending:
-		return "is pending: a client may still send " + Plural(t.Pending, "record", "records")
+		return "is pending: a client may still send " + text.Plural(t.Pending, "record", "records")
 	case t.Counts.Batches == 0 && t.read:
 		return "is " + promise + doubts + ": it was only read"
 	case t.Counts.Batches == 0:
@@ -153,7 +148,7 @@ func (t *Topic) write(b *strings.Builder, kind Kind) {
 		fmt.Fprintf(b, "  %s  %s\n", strings.ReplaceAll(string(kind), "_", " "), f.Text)
 		last := i+1 == len(shown)
 		if more := len(all) - len(shown); last && more > 0 {
-			fmt.Fprintf(b, "    and %d more, %s in all\n", more, Plural(t.Totals[kind], "record", "records"))
+			fmt.Fprintf(b, "    and %d more, %s in all\n", more, text.Plural(t.Totals[kind], "record", "records"))
 		}
 		if f.Rule != "" && (last || shown[i+1].Rule != f.Rule) {
 			fmt.Fprintf(b, "    caused by %q\n", f.Rule)
@@ -165,10 +160,10 @@ func (t *Topic) write(b *strings.Builder, kind Kind) {
 }
 
 func (c *Counts) summary() string {
-	parts := []string{fmt.Sprintf("%s in %s", Plural(c.Records, "record", "records"), Plural(c.Batches, "batch", "batches"))}
+	parts := []string{fmt.Sprintf("%s in %s", text.Plural(c.Records, "record", "records"), text.Plural(c.Batches, "batch", "batches"))}
 	add := func(n uint64, one, many string) {
 		if n > 0 {
-			parts = append(parts, Plural(n, one, many))
+			parts = append(parts, text.Plural(n, one, many))
 		}
 	}
 	add(c.Aborted, "record aborted", "records aborted")

@@ -12,10 +12,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/check"
-	"github.com/fencepostmq/fencepost/internal/facts"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/check"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -122,7 +122,7 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 	}
 	for _, x := range o.Hiding {
 		t.Notes = append(t.Notes, fmt.Sprintf("transaction %q is open since offset %d of partition %d, and hides %s from consumers with read_committed",
-			x.ID, x.Offset, x.Partition, Plural(x.Hidden, "later record", "later records")))
+			x.ID, x.Offset, x.Partition, text.Plural(x.Hidden, "later record", "later records")))
 	}
 	if o.DirtyReader != "" {
 		t.Notes = append(t.Notes, fmt.Sprintf("consumer %q may have read aborted records: it needs isolation.level=read_committed", o.DirtyReader))
@@ -131,7 +131,7 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		t.Notes = append(t.Notes, "no other broker could lead a partition while its broker was down, because it has one replica")
 	}
 	if o.Uncompared > 0 {
-		t.Limits = append(t.Limits, Plural(o.Uncompared, "acknowledged record was", "acknowledged records were")+" not compared with later ones, because there were too many: --identity compares them")
+		t.Limits = append(t.Limits, text.Plural(o.Uncompared, "acknowledged record was", "acknowledged records were")+" not compared with later ones, because there were too many: --identity compares them")
 	}
 	if found.Unreadable != "" {
 		t.undecided = true
@@ -146,9 +146,9 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 }
 
 // note adds a note that begins with a number, unless that is 0.
-func (t *Topic) note(n int, one, many, text string) {
+func (t *Topic) note(n int, one, many, s string) {
 	if n > 0 {
-		t.Notes = append(t.Notes, Plural(n, one, many)+" "+text)
+		t.Notes = append(t.Notes, text.Plural(n, one, many)+" "+s)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"sort"
 	"strconv"
 
-	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 )
 
 // An eventsQuery has the parameters of GET /events.

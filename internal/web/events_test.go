@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/google/go-cmp/cmp"
 )
 

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/recordfile"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Topic is a topic in the response of GET /topics.
@@ -118,7 +118,7 @@ func (s *Server) partitionsToRead(ctx context.Context, log *readback.Topic, part
 		for _, t := range s.o.Topics() {
 			names = append(names, t.Name)
 		}
-		return nil, &Error{Status: http.StatusNotFound, Message: "there is no topic " + strconv.Quote(log.Name), Suggestion: fault.Suggest(log.Name, names)}
+		return nil, &Error{Status: http.StatusNotFound, Message: "there is no topic " + strconv.Quote(log.Name), Suggestion: text.Suggest(log.Name, names)}
 	case err != nil:
 		return nil, &Error{Status: http.StatusInternalServerError, Message: err.Error()}
 	case partition >= len(all):

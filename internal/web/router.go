@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A route is one method of one path. page/openapi.yaml describes all routes.
@@ -94,7 +94,7 @@ func newRouter(routes []route) http.Handler {
 		}
 		(&Error{
 			Status: http.StatusNotFound, Message: fmt.Sprintf("there is nothing at %s", r.URL.Path),
-			Want: "a path that /openapi.yaml lists", Suggestion: fault.Suggest(r.URL.Path, paths),
+			Want: "a path that /openapi.yaml lists", Suggestion: text.Suggest(r.URL.Path, paths),
 		}).write(w)
 	})
 }
@@ -127,7 +127,7 @@ func (o *route) checkParams(r *http.Request) error {
 		if len(o.params) > 0 {
 			want = strings.Join(o.params, ", ")
 		}
-		return badRequest(fmt.Sprintf("unknown parameter %q", name), want, fault.Suggest(name, o.params))
+		return badRequest(fmt.Sprintf("unknown parameter %q", name), want, text.Suggest(name, o.params))
 	}
 	return nil
 }

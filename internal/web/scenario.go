@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Values of the parameter when of POST /scenario. Without it the broker does not know whether a test runs.
@@ -20,7 +20,7 @@ const (
 func (s *Server) startScenario(w http.ResponseWriter, r *http.Request) error {
 	when, known := r.URL.Query().Get("when"), []string{BeforeTest, AfterTest, AfterSuite, InSweep}
 	if r.URL.Query().Has("when") && !slices.Contains(known, when) {
-		return badRequest(fmt.Sprintf("invalid when %q", when), "one of "+shortList(known), fault.Suggest(when, known))
+		return badRequest(fmt.Sprintf("invalid when %q", when), "one of "+shortList(known), text.Suggest(when, known))
 	}
 	body, err := readBody(w, r)
 	if err != nil {

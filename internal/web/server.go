@@ -15,9 +15,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
-	"github.com/fencepostmq/fencepost/internal/journal"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"go.uber.org/zap"
 	"golang.org/x/net/netutil"
 )

@@ -9,7 +9,7 @@ import (
 	"sort"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/journal"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -145,7 +146,7 @@ func unknownTopic(name string, known []string) *Error {
 	}
 	return &Error{
 		Status: http.StatusNotFound, Message: fmt.Sprintf("nothing was produced to topic %q", name),
-		Want: want, Suggestion: fault.Suggest(name, known),
+		Want: want, Suggestion: text.Suggest(name, known),
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/sasl"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 )

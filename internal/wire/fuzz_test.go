@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
-	"github.com/fencepostmq/fencepost/internal/sasl"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
 )

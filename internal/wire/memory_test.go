@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )

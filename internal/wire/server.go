@@ -21,7 +21,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sasl"
+	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"go.uber.org/zap"
 )
 

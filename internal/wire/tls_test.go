@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/certificate"
+	"github.com/fencepostmq/fencepost/internal/server/listener/certificate"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 

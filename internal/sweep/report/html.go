@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/fencepostmq/fencepost/internal/trace"
 )
 
 //go:embed report.html

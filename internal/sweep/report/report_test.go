@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/trace"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // sample returns a result in which the program has chosen the text name.

@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/fencepostmq/fencepost/internal/trace"
 )
 
 // A palette writes text for a terminal with colours, or without.
@@ -90,7 +90,7 @@ func introduction(r *sweep.Result) (lines []string) {
 	command := text.Printable(ShellQuote(r.Command...))
 	switch {
 	case r.Input > 0:
-		lines = append(lines, fmt.Sprintf("%s gets %s of %s", command, trace.Plural(r.Input, "record"), strings.Join(r.InputTopics, ", ")))
+		lines = append(lines, fmt.Sprintf("%s gets %s of %s", command, text.Plural(r.Input, "record"), strings.Join(r.InputTopics, ", ")))
 	case r.Service:
 		lines = append(lines, command+" runs without input")
 	default:
@@ -104,7 +104,7 @@ func introduction(r *sweep.Result) (lines []string) {
 		if name == compare.Effects {
 			name, unit = "--effects", "line"
 		}
-		lines = append(lines, fmt.Sprintf("  %s: %s without faults, %s", name, trace.Plural(s.Records, unit), methods[s.Method]))
+		lines = append(lines, fmt.Sprintf("  %s: %s without faults, %s", name, text.Plural(s.Records, unit), methods[s.Method]))
 	}
 	if len(r.NotCompared) > 0 {
 		lines = append(lines, "  not compared: "+strings.Join(r.NotCompared, ", "))
@@ -153,7 +153,7 @@ func where(r *sweep.Result, f *sweep.Finding) string {
 	default:
 		moments += " (not in a second run, so it depends on timing)"
 	}
-	return fmt.Sprintf("in %s: %s", trace.Plural(len(f.Cells), "cell"), moments)
+	return fmt.Sprintf("in %s: %s", text.Plural(len(f.Cells), "cell"), moments)
 }
 
 // The text of a finding has this many events before the fault, this many from it on, and this many lines of output.
@@ -269,7 +269,7 @@ func eventText(e trace.Event) string {
 func SingleText(r *sweep.SingleResult) string {
 	var s strings.Builder
 	if r.Restarts > 0 {
-		fmt.Fprintf(&s, "the program was started again %s\n", trace.Plural(r.Restarts, "time"))
+		fmt.Fprintf(&s, "the program was started again %s\n", text.Plural(r.Restarts, "time"))
 	}
 	switch {
 	case r.Whole && r.Compared:

@@ -1,0 +1,37 @@
+// Package client writes records, and reads and changes groups and transactions, on behalf of a test, the page or a sweep.
+//
+// Its requests bypass the journal and the fault rules, so they do not change what a test sees.
+package client
+
+import (
+	"context"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/admin"
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/server/backend"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// A Client makes the broker's own requests.
+type Client struct {
+	Backend   backend.Backend
+	Positions *admin.Positions
+	ReadBack  func(topic string, committed bool) *readback.Topic
+}
+
+// clientTimeout is how long With may take.
+const clientTimeout = 5 * time.Second
+
+// With calls use with a client for the broker's own requests, such as reading the groups for the web page or writing
+// records that a test needs. They bypass the journal and the fault rules, so they do not change what a test sees.
+func (c *Client) With(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error {
+	ctx, cancel := context.WithTimeout(ctx, clientTimeout)
+	defer cancel()
+	client, closeClient, err := c.Backend.OpenClient(options...)
+	if err != nil {
+		return err
+	}
+	defer closeClient()
+	return use(ctx, client)
+}

@@ -1,0 +1,187 @@
+package trace
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/broker/share"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A share group has no committed offsets. Input.Committed is the first offset that was delivered and is not acknowledged yet, or the one after all.
+
+// maxUnacknowledged is the number of such records that a Trace follows in each partition. Kafka allows 4000 by default.
+const maxUnacknowledged = 100_000
+
+// shareProgress is how far a share group has come in a partition.
+type shareProgress struct {
+	end  int64          // after the last record that was acquired
+	open map[int64]bool // acquired, and not acknowledged for good
+}
+
+func (t *Trace) partition(id [16]byte, n int32) wire.TopicPartition {
+	return wire.TopicPartition{Topic: t.TopicName(id), Partition: n}
+}
+
+// shareFetchedLocked records the acknowledgements of a ShareFetch, and then its records.
+func (t *Trace) shareFetchedLocked(x *exchange) Event {
+	e := t.acknowledgedLocked(x)
+	resp, ok := x.reply.Result.(*kmsg.ShareFetchResponse)
+	if !ok || !t.isCurrentLocked(x.req) {
+		return e
+	}
+	var texts []string
+	for _, topic := range resp.Topics {
+		for i := range topic.Partitions {
+			p := &topic.Partitions[i]
+			if tp := t.partition(topic.TopicID, p.Partition); p.ErrorCode == 0 {
+				texts = append(texts, t.acquiredLocked(x, tp, p.AcquiredRecords)...)
+			}
+		}
+	}
+	if texts == nil {
+		return e
+	}
+	fetched := Event{Kind: Fetched, Text: "ShareFetch " + list(texts)}
+	if e.Kind == "" {
+		x.arrived = time.Now()
+		return fetched
+	}
+	if response(x) == Delivered {
+		fetched.Request, fetched.Response = Delivered, Delivered
+		t.addLocked(time.Now(), fetched)
+	}
+	return e
+}
+
+func (t *Trace) acquiredLocked(x *exchange, tp wire.TopicPartition, all []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord) (texts []string) {
+	if in := t.state.Inputs[tp]; !in.Fetching { // only now, because the first fetch decides where a new group begins
+		in.Fetching = true
+		put(t.state.Inputs, tp, in)
+		t.touchLocked(tp.Topic)
+	}
+	if t.shares[tp] == nil {
+		put(t.shares, tp, &shareProgress{open: map[int64]bool{}})
+	}
+	progress := t.shares[tp]
+	if progress == nil {
+		return nil
+	}
+	for _, a := range all {
+		r := Range{a.FirstOffset, a.LastOffset + 1}
+		for offset := r.First; offset < r.End && len(progress.open) < maxUnacknowledged; offset++ {
+			progress.open[offset] = true
+		}
+		if progress.end = max(progress.end, r.End); response(x) == Delivered {
+			t.deliveredLocked(tp, r)
+		}
+		texts = append(texts, fmt.Sprintf("%s %s", tp, r))
+	}
+	return texts
+}
+
+// acknowledgedLocked records the acknowledgements of a ShareFetch or a ShareAcknowledge.
+func (t *Trace) acknowledgedLocked(x *exchange) Event {
+	all := wire.Acknowledgements(x.req.Body)
+	if all == nil {
+		return Event{}
+	}
+	var texts []string
+	e, changed := Event{Kind: Committed}, map[wire.TopicPartition]*shareProgress{}
+	for _, a := range all {
+		tp := t.partition(a.TopicID, a.Partition)
+		texts = append(texts, fmt.Sprintf("%s %s%s", tp, Range{a.First, a.Last + 1}, typesText(a.Types)))
+		e.setError(acknowledgeError(x.reply.Response, a))
+		if progress := t.shares[tp]; progress != nil && x.reply.Result != nil && acknowledgeError(x.reply.Result, a) == 0 {
+			t.rejectedLocked(tp, progress.acknowledge(a))
+			changed[tp] = progress
+		}
+	}
+	for tp, progress := range changed {
+		t.commitLocked(map[wire.TopicPartition]int64{tp: slices.Min(append(slices.Collect(maps.Keys(progress.open)), progress.end))})
+	}
+	e.Text = "acknowledges " + list(texts)
+	return e
+}
+
+// typesText names the acknowledgements that do not accept their records.
+func typesText(types []int8) (text string) {
+	if slices.Contains(types, share.Release) {
+		text = " with release"
+	}
+	if slices.Contains(types, share.Reject) {
+		text += " with reject"
+	}
+	return text
+}
+
+// acknowledge returns the offsets that are rejected.
+func (p *shareProgress) acknowledge(a wire.Acknowledgement) (rejected []int64) {
+	for offset := max(a.First, a.Last-maxUnacknowledged); offset <= min(a.Last, p.end) && len(a.Types) > 0; offset++ {
+		kind := a.Types[min(offset-a.First, int64(len(a.Types)-1))]
+		if kind != share.Release && kind != share.Renew {
+			delete(p.open, offset)
+		}
+		if kind == share.Reject {
+			rejected = append(rejected, offset)
+		}
+	}
+	return rejected
+}
+
+func (t *Trace) rejectedLocked(tp wire.TopicPartition, offsets []int64) {
+	in := t.state.Inputs[tp]
+	if len(offsets) == 0 || len(in.Rejected) >= maxTracked {
+		return
+	}
+	in.Rejected = slices.Clone(in.Rejected)
+	for _, offset := range offsets {
+		if n := len(in.Rejected); n > 0 && in.Rejected[n-1].End == offset {
+			in.Rejected[n-1].End++
+		} else {
+			in.Rejected = append(in.Rejected, Range{offset, offset + 1})
+		}
+	}
+	put(t.state.Inputs, tp, in)
+}
+
+// IsShareConsumer reports whether the program reads as a member of a share group.
+func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arrived > 0 }
+
+func acknowledgeError(resp kmsg.Response, a wire.Acknowledgement) int16 {
+	switch resp := resp.(type) {
+	case *kmsg.ShareFetchResponse:
+		for _, topic := range resp.Topics {
+			for i := range topic.Partitions {
+				if p := &topic.Partitions[i]; topic.TopicID == a.TopicID && p.Partition == a.Partition && resp.ErrorCode == 0 {
+					return p.AcknowledgeErrorCode
+				}
+			}
+		}
+		return resp.ErrorCode
+	case *kmsg.ShareAcknowledgeResponse:
+		for _, topic := range resp.Topics {
+			for _, p := range topic.Partitions {
+				if topic.TopicID == a.TopicID && p.Partition == a.Partition {
+					return p.ErrorCode
+				}
+			}
+		}
+		return resp.ErrorCode
+	}
+	return 0
+}
+
+func (t *Trace) shareHeartbeatLocked(x *exchange, req *kmsg.ShareGroupHeartbeatRequest, resp *kmsg.ShareGroupHeartbeatResponse) Event {
+	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
+		t.addMemberLocked(x, req.GroupID, req.MemberID, false)
+	}
+	if resp.Assignment == nil || len(resp.Assignment.TopicPartitions) == 0 || resp.MemberEpoch == req.MemberEpoch {
+		return Event{}
+	}
+	t.state.Active = time.Now()
+	return Event{Kind: Joined, Text: "joins share group " + req.GroupID}
+}

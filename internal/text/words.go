@@ -1,0 +1,31 @@
+package text
+
+import (
+	"fmt"
+	"strings"
+)
+
+// JoinOr joins words, such as: a, b or c.
+func JoinOr(words []string) string { return join(words, " or ") }
+
+// JoinAnd joins words, such as: a, b and c.
+func JoinAnd(words []string) string { return join(words, " and ") }
+
+func join(words []string, conjunction string) string {
+	if len(words) < 2 {
+		return strings.Join(words, "")
+	}
+	last := len(words) - 1
+	return strings.Join(words[:last], ", ") + conjunction + words[last]
+}
+
+// Plural returns a number with its noun, such as: 2 records. A noun whose plural is not formed with s is followed by that plural.
+func Plural[N int | int32 | int64 | uint64](n N, one string, many ...string) string {
+	switch {
+	case n == 1:
+		return "1 " + one
+	case len(many) > 0:
+		return fmt.Sprintf("%d %s", n, many[0])
+	}
+	return fmt.Sprintf("%d %ss", n, one)
+}

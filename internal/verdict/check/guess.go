@@ -1,0 +1,255 @@
+package check
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+)
+
+// This file has the guess "one record": the only way to accuse a client that got a success for every copy. It may be narrowed, never widened.
+
+// maxCopies is how often an application writes one record again, at most.
+const maxCopies = 10
+
+// A Reason is why a program may write a record again that was acknowledged.
+type Reason uint8
+
+// The reasons.
+const (
+	NoReason     Reason = iota
+	ReasonWaited        // the application waited for long under a fault
+	ReasonLate          // the response, or that to the commit, was late
+	ReasonReset         // the connection was reset, so the response may be unread
+	ReasonBehind        // the batch was on its way when another one failed
+	ReasonReplay        // its consumer group read the input again
+)
+
+// wanted returns the intents that the program did not give up, in the order of arrival.
+func wanted(class []Intent) []Intent { return slices.DeleteFunc(slices.Clone(class), Intent.givenUp) }
+
+// oneRecord reports whether all intents of a class can be one record, which was written again after a success.
+// If they cannot, the application writes equal records on purpose.
+func (c *topicChecker) oneRecord(class []Intent) bool {
+	if len(class) == 1 {
+		return true
+	}
+	if class = wanted(class); len(class) > maxCopies {
+		return false
+	}
+	slices.SortStableFunc(class, func(x, y Intent) int { return c.writtenAt(x[0]).Compare(c.writtenAt(y[0])) })
+	for i := 1; i < len(class); i++ {
+		x, b := class[i-1], class[i][0]
+		reason, rule := c.reason(x, b)
+		if reason == NoReason && b.Time == class[0][0].Time {
+			x = class[0]
+			reason, rule = c.reason(x, b)
+		}
+		if reason == NoReason {
+			return false
+		}
+		x.Last().Reason, x.Last().Rule = reason, rule
+	}
+	return true
+}
+
+// reason returns why the program may have written x again as b, and the fault rule behind that.
+func (c *topicChecker) reason(x Intent, b *Send) (Reason, string) {
+	a := x.Last()
+	d, e, outcome := a.First(), b.First(), a.Outcome
+	same, elsewhere := a.Time == b.Time, d.Connection != e.Connection
+	began, again := c.writtenAt(x[0]), c.writtenAt(b)
+	apart := again.Sub(began)
+	if same { // the application sets the timestamps itself
+		apart = e.Arrived.Sub(x[0].First().Arrived)
+	}
+	last := a.Copies[len(a.Copies)-1].batch
+	resetBy, reset := c.Reset[last.Connection]
+	switch {
+	case a.Txn != nil: // the commit was late, and the producer did not simply go on
+		if Late(outcome) && e.Arrived.After(outcome.Arrived) && e.Arrived.Sub(outcome.Responded) < 2*AppTimeout && (a.Txn.disowned || d.TxnID != e.TxnID) {
+			return ReasonLate, outcome.Rule
+		}
+	case c.faultBefore(outcome.Responded) && outcome.Responded.Sub(began) >= AppTimeout && apart >= AppTimeout && again.Sub(outcome.Responded) < 2*AppTimeout:
+		return ReasonWaited, ""
+	case d.Request == e.Request:
+	case Late(outcome) && d.ID < 0 && (elsewhere || e.Arrived.Sub(d.Arrived) >= ClientTimeout) && (same || elsewhere && e.Arrived.Before(outcome.Responded)):
+		return ReasonLate, outcome.Rule
+	case same && reset && last.Connection != e.Connection:
+		return ReasonReset, resetBy
+	case last.behind != nil:
+		return ReasonBehind, last.behind.Rule
+	case same && a.Key != 0 && last.overtook != nil:
+		return ReasonBehind, last.overtook.Rule
+	default:
+		if r := c.replayBetween(d, e); r != nil {
+			return ReasonReplay, r.rule
+		}
+	}
+	return NoReason, ""
+}
+
+// explain finds fault rules that did not fire on an intent itself: one on the batch that has its offset, or the last one while it waited.
+func (c *topicChecker) explain(x Intent) {
+	s := x[0]
+	x.Last().Rule = cmp.Or(x.Last().Rule, x.Last().Copies[0].batch.rule)
+	if s.Rule != "" || !c.waited(s.Record, s.First(), s.Outcome.Responded) {
+		return
+	}
+	at := s.Outcome.Responded
+	var last time.Time
+	if i := sort.Search(len(c.ruled), func(i int) bool { return c.ruled[i].Arrived.After(at) }); i > 0 {
+		s.Rule, last = c.ruled[i-1].Rule, c.ruled[i-1].Arrived
+	}
+	for _, crash := range c.Crashes {
+		if crash.At.After(last) && !crash.At.After(at) {
+			s.Rule = cmp.Or(crash.Cause, s.Rule)
+		}
+	}
+}
+
+// findTrouble sets stalled and ruled.
+func (c *topicChecker) findTrouble() {
+	c.stalled = len(c.Crashes) > 0
+	for _, b := range c.batches {
+		c.stalled = c.stalled || b.Response == facts.Dropped || b.Took() >= AppTimeout || b.Response != facts.Closed && Late(&b.Exchange)
+		if b.Rule != "" {
+			c.ruled = append(c.ruled, b)
+		}
+	}
+}
+
+// findBehind finds the batches that were on their way when one on their connection failed. Some clients then fail or repeat all that is in flight.
+// A client that has sent the failed batch again has read the error.
+func findBehind(all []*batch) {
+	failed := map[int64][]*batch{}   // by connection
+	awaited := map[uint64][]*batch{} // by the hash of their first record
+	retried := map[*batch]bool{}
+	lost := map[string][]*batch{} // by client id, without idempotence
+	for len(all) > 0 {
+		n := 1
+		for n < len(all) && all[n].Request == all[0].Request {
+			n++
+		}
+		request := all[:n]
+		all = all[n:]
+		for _, b := range request {
+			if len(b.Records) > 0 && len(awaited) > 0 {
+				for _, f := range awaited[b.Records[0].Hash] {
+					retried[f] = true
+				}
+				delete(awaited, b.Records[0].Hash)
+			}
+		}
+		for _, b := range request {
+			if b.ID >= 0 || len(b.Records) == 0 {
+				continue
+			}
+			open := lost[b.Client]
+			for len(open) > 0 && (retried[open[len(open)-1]] || b.Arrived.Sub(open[len(open)-1].Responded) >= AppTimeout) {
+				open = open[:len(open)-1]
+			}
+			if len(open) > 0 {
+				b.overtook = open[len(open)-1]
+			}
+			if b.Response == facts.Closed {
+				open, awaited[b.Records[0].Hash] = append(open, b), append(awaited[b.Records[0].Hash], b)
+			}
+			lost[b.Client] = open
+		}
+		stack := failed[request[0].Connection]
+		for _, b := range request {
+			if b.Response == facts.Failure && len(b.Records) > 0 && (b.ID < 0 || !b.Retriable()) {
+				stack, awaited[b.Records[0].Hash] = append(stack, b), append(awaited[b.Records[0].Hash], b)
+			}
+		}
+		if len(stack) == 0 {
+			continue
+		}
+		for top := len(stack) - 1; top >= 0 && (retried[stack[top]] || request[0].Arrived.Sub(stack[top].Responded) >= ClientTimeout); top-- {
+			stack = stack[:top]
+		}
+		failed[request[0].Connection] = stack
+		for i := 0; len(stack) > 0 && i < n; i++ {
+			request[i].behind = stack[len(stack)-1]
+		}
+	}
+}
+
+// waited reports whether an application had waited for a record under a fault for so long that it may have given up.
+func (c *checker) waited(r *facts.Record, first *facts.Delivery, until time.Time) bool {
+	return c.faultBefore(until) && until.Sub(c.written(r, first)) >= AppTimeout
+}
+
+// wroteWhileWaiting reports whether a client wrote another record when x had been waiting for AppTimeout. That may be x again, with
+// a new id or time in its value. If connections were only closed, the time is the client's own backoff, and only a record with the same key counts.
+func (c *topicChecker) wroteWhileWaiting(x Intent) bool {
+	s, until := x[0], x.Last().Outcome.Responded
+	if s.Identified || s.Txn != nil || !c.waited(s.Record, s.First(), until) {
+		return false
+	}
+	if c.timelines == nil {
+		c.buildTimelines()
+	}
+	from, to := c.writtenAt(s).Add(AppTimeout).UnixMilli(), until.UnixMilli()-1 // timestamps are rounded down
+	if c.stalled {
+		return c.timelines[s.First().Client].hasOther(0, from, to, s.Hash)
+	}
+	return s.Key != 0 && c.timelines[s.First().Client].hasOther(s.Key, from, to, s.Hash)
+}
+
+// timelines has the records of a client, sorted by key and timestamp.
+type timelines []moment
+
+type moment struct {
+	key, hash uint64
+	time      int64
+	other     int // index of the next moment with another hash
+}
+
+func (m moment) compare(o moment) int {
+	return cmp.Or(cmp.Compare(m.key, o.key), cmp.Compare(m.time, o.time))
+}
+
+func (c *topicChecker) buildTimelines() {
+	c.timelines = map[string]timelines{}
+	for _, b := range c.batches {
+		all := c.timelines[b.Client]
+		for _, r := range b.Records {
+			if c.stalled {
+				r.Key = 0
+			}
+			all = append(all, moment{key: r.Key, hash: r.Hash, time: r.Time})
+		}
+		c.timelines[b.Client] = all
+	}
+	for _, all := range c.timelines {
+		slices.SortFunc(all, moment.compare)
+		for i := len(all) - 1; i >= 0; i-- {
+			if all[i].other = i + 1; i+1 < len(all) && all[i+1].hash == all[i].hash {
+				all[i].other = all[i+1].other
+			}
+		}
+	}
+}
+
+// hasOther reports whether a record with a key and without a hash was written after from and no later than to.
+func (all timelines) hasOther(key uint64, from, to int64, hash uint64) bool {
+	i, _ := slices.BinarySearchFunc(all, moment{key: key, time: from + 1}, moment.compare)
+	if i < len(all) && all[i].hash == hash {
+		i = all[i].other
+	}
+	return i < len(all) && all[i].key == key && all[i].time <= to
+}
+
+// written is when the application wrote a record: its timestamp, if that can be true.
+func (c *checker) written(r *facts.Record, first *facts.Delivery) time.Time {
+	if at := time.UnixMilli(r.Time); r.Time >= c.Began.UnixMilli() && at.Before(first.Arrived) {
+		return at
+	}
+	return first.Arrived
+}
+
+func (c *checker) writtenAt(s *Send) time.Time { return c.written(s.Record, s.First()) }

@@ -1,0 +1,119 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+)
+
+// Truth is what the user knows. The identity is part of it too, and is already in the hash of each record.
+type Truth struct {
+	Records  map[facts.Topic]int  // the expected number
+	Complete map[facts.Topic]bool // the topic has the same records as in a run without faults
+	Ordered  bool
+}
+
+// checkTruth compares each topic with what the user knows. That decides doubts, and overrules guesses.
+func (c *checker) checkTruth() {
+	lost := map[facts.Topic]int{}
+	for p, log := range c.log.Partitions {
+		for _, s := range log.Lost {
+			t := c.topic(p.Topic)
+			t.Lost, lost[p.Topic] = append(t.Lost, Lost{p.Number, s}), lost[p.Topic]+s.Len()
+		}
+	}
+	counted := map[facts.Topic]bool{}
+	for name, want := range c.truth.Records {
+		t, have := c.topic(name), max(c.log.Visible[name]-lost[name], 0)
+		switch {
+		case have == want:
+			counted[name] = true
+			if c.onlyGuessed(t) {
+				t.overrule(ProbablyDuplicated)
+			}
+			t.acceptCount()
+		case have-t.extra == want: // the findings explain it
+		case have < want && !c.Ended:
+			t.Pending += want - have
+		default:
+			t.Count = &Count{Want: want, Have: have, Extra: t.extra}
+		}
+	}
+	for name, complete := range c.truth.Complete {
+		if t := c.topic(name); complete {
+			counted[name] = true
+			t.acceptCount()
+			t.overrule(Duplicated, ProbablyDuplicated, CommittedTwice, Missing, NeverCommitted, FalselyAcknowledged)
+		}
+	}
+	c.checkOutputs(counted)
+}
+
+// onlyGuessed reports whether a topic has nothing but guessed duplicates, and nothing shows a record whose place they may have taken.
+func (c *checker) onlyGuessed(t *Topic) bool {
+	return t.Pending == 0 && len(t.Lost) == 0 && t.Doubts[DoubtReplaced] == nil && t.Doubts[DoubtAborted] == nil && t.Doubts[DoubtUnacknowledged] == nil &&
+		!slices.ContainsFunc(t.Findings, func(f Finding) bool { return f.Kind != ProbablyDuplicated || !f.Guess }) &&
+		!slices.ContainsFunc(c.result.Groups, func(g *Group) bool { return g.Lag+g.Passed+len(g.Skips) > 0 })
+}
+
+// acceptCount clears what the right number of records decides.
+func (t *Topic) acceptCount() {
+	for _, kind := range []string{DoubtEqual, DoubtReplaced, DoubtAborted, DoubtWaited, DoubtUnacknowledged} {
+		delete(t.Doubts, kind)
+	}
+	if t.onPurpose {
+		t.overrule(ProbablyDuplicated)
+	}
+}
+
+// overrule removes the findings of some kinds. If two copies are two records after all, the client may not know of the first one.
+func (t *Topic) overrule(kinds ...string) {
+	t.Findings = slices.DeleteFunc(t.Findings, func(f Finding) bool {
+		if !slices.Contains(kinds, f.Kind) {
+			return false
+		}
+		if t.Overruled++; slices.ContainsFunc(f.Intent.Stored(), (*Send).needsRepeat) {
+			t.doubt(DoubtUnheard, 1, f.Intent[0].Record)
+		}
+		return true
+	})
+}
+
+// checkOutputs clears the doubts about input if the truth covers every other topic that was written. While a group has a lag, the right
+// number does not clear a replay, because duplicates may take the place of the output that is still to come.
+func (c *checker) checkOutputs(counted map[facts.Topic]bool) {
+	var written, uncounted, unidentified, unknown int
+	tally := func(name facts.Topic, n int) {
+		if visible, produced := c.log.Visible[name]; !produced || visible == 0 && !counted[name] {
+			return
+		}
+		t := c.result.Topics[name]
+		identified := t != nil && t.identified && !t.anonymous
+		if written += n; !counted[name] {
+			uncounted += n
+		}
+		if !identified {
+			unidentified += n
+		}
+		if !identified && !counted[name] {
+			unknown += n
+		}
+	}
+	for name := range c.log.Visible {
+		tally(name, 1)
+	}
+	lag := map[facts.Topic]int{}
+	for _, g := range c.result.Groups {
+		lag[g.Topic] += g.Lag
+	}
+	for name, n := range lag {
+		tally(name, -1)
+		if written > 0 && (unidentified == 0 || unknown == 0 && n == 0) {
+			delete(c.topic(name).Doubts, DoubtReadAgain)
+		}
+		if written > 0 && uncounted == 0 {
+			delete(c.topic(name).Doubts, DoubtPassed)
+		}
+		tally(name, 1)
+	}
+}

@@ -1,0 +1,230 @@
+package journal
+
+import (
+	"context"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// maxReaders is the number of entries in each map of consumers. If one is full, it begins again.
+const maxReaders = 100_000
+
+// fetchWaited is after how long a consumer may have closed the connection of a Fetch request. To look for that costs a system call.
+const fetchWaited = time.Millisecond
+
+// consumers finds the group that a Fetch request belongs to, because the request names none. It is a group whose offsets the same client id
+// has read or committed. Consumers go on after a Reset, so Reset keeps this.
+type consumers struct {
+	readers   map[named]*reader   // by group
+	known     map[named][]*reader // by client id, the newest last
+	positions map[onConnection]*position
+}
+
+// named is a partition with the name of a group or a client id.
+type named struct {
+	name string
+	wire.TopicPartition
+}
+
+type onConnection struct {
+	connection int64
+	wire.TopicPartition
+}
+
+// A reader is a group in one partition.
+type reader struct {
+	group     string
+	committed int64 // -1 for none
+	next      int64 // after what it was sent last, -1 for nothing
+	starting  int   // OffsetFetch requests that no Fetch has followed yet
+}
+
+// A position is where a connection reads a partition. A request in a fetch session (KIP-227) names it only if it has changed.
+type position struct {
+	offset int64
+	reader *reader // nil for a consumer without a group
+	bound  bool
+}
+
+func put[K comparable, V any](m *map[K]V, key K, value V) {
+	if *m == nil || len(*m) >= maxReaders {
+		*m = map[K]V{}
+	}
+	(*m)[key] = value
+}
+
+// asked records that a client has read or committed an offset of a group.
+func (c *consumers) asked(client, group string, tp wire.TopicPartition) *reader {
+	r := c.readers[named{group, tp}]
+	if r == nil {
+		r = &reader{group: group, committed: -1, next: -1}
+		put(&c.readers, named{group, tp}, r)
+	}
+	if all := c.known[named{client, tp}]; len(all) == 0 || all[len(all)-1] != r {
+		const most = 16 // groups of one client id
+		all = slices.DeleteFunc(all, func(o *reader) bool { return o == r })
+		put(&c.known, named{client, tp}, append(all[max(0, len(all)+1-most):], r))
+	}
+	return r
+}
+
+// moved records that a Fetch request names a partition, and decides which group reads it on that connection.
+func (c *consumers) moved(req *wire.Request, tp wire.TopicPartition, offset int64) {
+	p := c.positions[onConnection{req.Conn.ID, tp}]
+	if p == nil {
+		p = &position{}
+		put(&c.positions, onConnection{req.Conn.ID, tp}, p)
+	}
+	if p.offset = offset; p.reader != nil && p.reader.next == offset {
+		p.reader.starting = 0
+		return
+	}
+	known := c.known[named{req.Client, tp}]
+	for _, fits := range []func(*reader) bool{
+		func(r *reader) bool { return r.starting > 0 && (r.committed == offset || r.committed < 0) },
+		func(r *reader) bool { return r == p.reader },
+		func(r *reader) bool { return r.starting > 0 || !p.bound && r.next == offset },
+		func(r *reader) bool { return !p.bound && offset >= r.committed }, // a consumer that begins before it is another program
+	} {
+		for _, r := range slices.Backward(known) {
+			if fits(r) {
+				p.reader, p.bound, r.starting = r, true, 0
+				return
+			}
+		}
+	}
+	p.bound = len(known) > 0
+}
+
+// A fetched partition is one that matters for the verdict.
+type fetched struct {
+	wire.TopicPartition
+	ledger   *ledger
+	reader   *reader                           // may be nil
+	response *kmsg.FetchResponseTopicPartition // nil if only the position is known
+	facts.Span
+}
+
+// fetched records what a Fetch response has sent to a consumer.
+func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequest, reply *wire.Reply) {
+	conn := r.req.Conn
+	resp, _ := reply.Response.(*kmsg.FetchResponse)
+	if resp != nil && (resp.ErrorCode != 0 && resp.ErrorCode != kerr.OffsetOutOfRange.Code || r.status != Returned) {
+		resp = nil
+	}
+	var all []fetched
+	j.withLock(func() { all = j.findFetchedLocked(r, fetch, resp) })
+	if len(all) == 0 {
+		return
+	}
+	if r.responded.Sub(r.at) >= fetchWaited && (ctx.Err() != nil || conn.HasClosed()) {
+		all = slices.DeleteFunc(all, func(f fetched) bool { return f.response != nil })
+	}
+	for i := range all {
+		switch f := &all[i]; {
+		case f.response == nil:
+		case f.response.ErrorCode == 0:
+			chunk := f.response.RecordBatches
+			if rest := conn.AttachedRecords(chunk); len(rest) > 0 {
+				chunk = rest[len(rest)-1]
+			}
+			f.To = max(f.To, endOfBatches(chunk))
+		default:
+			f.To, _, _ = j.ReadBack(f.Topic, false).Bounds(ctx, f.Partition)
+		}
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for i := 0; i < len(all) && r.state == j.state; i++ {
+		j.addFetchedLocked(r, &all[i], fetch.IsolationLevel == 0, reply.Fired)
+	}
+}
+
+// findFetchedLocked updates the positions of a connection. It returns the partitions that a group reads or that have transactions. resp
+// is nil if the client does not get it.
+func (j *Journal) findFetchedLocked(r *request, fetch *kmsg.FetchRequest, resp *kmsg.FetchResponse) (all []fetched) {
+	c, id := &j.consumers, r.req.Conn.ID
+	add := func(tp wire.TopicPartition, response *kmsg.FetchResponseTopicPartition) {
+		at := c.positions[onConnection{id, tp}]
+		if at == nil || at.reader == nil && (j.logs[tp.Topic] == nil || fetch.IsolationLevel != 0) {
+			return
+		}
+		if l := j.ledgerLocked(tp.Topic, tp.Partition); l != nil && (at.reader != nil || len(l.open)+len(l.Aborted) > 0) {
+			all = append(all, fetched{tp, l, at.reader, response, facts.Span{From: at.offset, To: at.offset}})
+		}
+	}
+	silent := map[wire.TopicPartition]bool{} // a fetch session leaves out partitions without news
+	for i := range fetch.Topics {
+		for k := range fetch.Topics[i].Partitions {
+			p := &fetch.Topics[i].Partitions[k]
+			tp := wire.TopicPartition{Topic: fetch.Topics[i].Topic, Partition: p.Partition}
+			if c.moved(r.req, tp, p.FetchOffset); fetch.SessionEpoch > 0 {
+				silent[tp] = true
+			}
+			if reader := c.positions[onConnection{id, tp}].reader; reader != nil && reader.next < 0 {
+				add(tp, nil) // the group begins here, whatever becomes of the request
+			}
+		}
+	}
+	if resp == nil {
+		return all
+	}
+	for i := range resp.Topics {
+		for k := range resp.Topics[i].Partitions {
+			p := &resp.Topics[i].Partitions[k]
+			tp := wire.TopicPartition{Topic: resp.Topics[i].Topic, Partition: p.Partition}
+			if delete(silent, tp); p.ErrorCode == 0 || p.ErrorCode == kerr.OffsetOutOfRange.Code {
+				add(tp, p)
+			}
+		}
+	}
+	for tp := range silent {
+		add(tp, nil)
+	}
+	return all
+}
+
+func (j *Journal) addFetchedLocked(r *request, f *fetched, uncommitted bool, fired []wire.Firing) {
+	l, e := f.ledger, facts.GroupEvent{Kind: facts.Sent, At: r.responded, From: f.From, To: f.To}
+	switch {
+	case f.response == nil:
+	case f.response.ErrorCode != 0:
+		e.Kind, e.Rule = facts.OutOfRange, firedRules(fired)
+	default:
+		if l.End = max(l.End, f.response.HighWatermark); uncommitted && f.Len() > 0 {
+			if l.dirtyReader == "" {
+				l.dirty = f.Span
+			}
+			l.dirtyReader, l.dirty = r.req.Client, facts.Span{From: min(l.dirty.From, f.From), To: max(l.dirty.To, f.To)}
+		}
+	}
+	if f.reader == nil || e.Kind == facts.Sent && f.Len() == 0 && f.From == f.reader.next && l.read {
+		return
+	}
+	if e.Kind == facts.Sent {
+		h := &j.state.history
+		h.disturbed, f.reader.next, l.read = h.disturbed || f.From < f.reader.next, f.To, true
+	}
+	e.Input = facts.Input{Group: f.reader.group, Partition: l.Partition}
+	j.addGroupEventLocked(e)
+}
+
+// endOfBatches returns the offset after the last complete batch, 0 if there is none.
+func endOfBatches(raw []byte) (end int64) {
+	for len(raw) >= recordbatch.HeaderSize {
+		size := recordbatch.PrefixSize + int64(binary.BigEndian.Uint32(raw[recordbatch.LengthOffset:]))
+		if size < recordbatch.HeaderSize || size > int64(len(raw)) {
+			break
+		}
+		end = int64(binary.BigEndian.Uint64(raw)) + int64(binary.BigEndian.Uint32(raw[recordbatch.LastOffsetDeltaOffset:])) + 1
+		raw = raw[size:]
+	}
+	return end
+}

@@ -1,0 +1,169 @@
+package journal
+
+import (
+	"context"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// eventShare is the number of group events that are kept, as a part of the size of the history: one tenth.
+const eventShare = 10
+
+// inputLocked names a partition that a group reads. It fails if there are too many partitions.
+func (j *Journal) inputLocked(group, topic string, partition int32) (facts.Input, bool) {
+	if l := j.ledgerLocked(topic, partition); l != nil {
+		return facts.Input{Group: group, Partition: l.Partition}, true
+	}
+	return facts.Input{}, false
+}
+
+func (j *Journal) addGroupEventLocked(e facts.GroupEvent) {
+	h := &j.state.history
+	if h.Incomplete {
+		return
+	}
+	h.GroupEvents, j.changed = append(h.GroupEvents, e), true
+	if limit := h.limit / eventShare; len(h.GroupEvents) > limit {
+		h.GroupEvents = foldEvents(h.GroupEvents)
+		h.Incomplete = len(h.GroupEvents) > limit/8*7
+	}
+}
+
+// foldEvents joins, in the older half of the events, the fetches that follow each other. It keeps only the last of several commits and of several offsets
+// that were read.
+func foldEvents(all []facts.GroupEvent) (kept []facts.GroupEvent) {
+	type key struct {
+		facts.Input
+		kind facts.GroupEventKind
+	}
+	last, half := map[key]int{}, len(all)/2
+	for _, e := range all[:half] {
+		i, known := last[key{e.Input, e.Kind}]
+		switch {
+		case known && e.Kind == facts.Sent && kept[i].To == e.From:
+			kept[i].To = e.To
+		case known && (e.Kind == facts.Committed || e.Kind == facts.CommitFailed || e.Kind == facts.OffsetRead && e.To >= 0 && kept[i].To >= 0):
+			kept[i] = e
+		default:
+			if e.Kind == facts.OutOfRange {
+				delete(last, key{e.Input, facts.Sent})
+			}
+			last[key{e.Input, e.Kind}], kept = len(kept), append(kept, e)
+		}
+	}
+	return slices.Concat(kept, all[half:])
+}
+
+// joined records that a member joins a group, or that its partitions change (KIP-848, KIP-1071).
+func (j *Journal) joined(r *request, group string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if r.state == j.state {
+		j.addGroupEventLocked(facts.GroupEvent{Input: facts.Input{Group: group}, Kind: facts.Joined, At: r.at})
+	}
+}
+
+// offsetsRead records the response to OffsetFetch. Since version 8 a request can name several groups.
+func (j *Journal) offsetsRead(r *request, fetch *kmsg.OffsetFetchRequest, resp *kmsg.OffsetFetchResponse) {
+	stable := fetch.RequireStable || fetch.Version < 7 // since version 7, requests without it may only look at the lag
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	add := func(group, topic string, partition int32, offset int64, code int16) {
+		if code != 0 {
+			return
+		}
+		if in, ok := j.inputLocked(group, topic, partition); ok {
+			reader := j.consumers.asked(r.req.Client, group, wire.TopicPartition{Topic: topic, Partition: partition})
+			reader.committed, reader.starting = offset, reader.starting+1
+			j.addGroupEventLocked(facts.GroupEvent{Input: in, Kind: facts.OffsetRead, At: r.responded, To: offset, Stable: stable})
+		}
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			add(fetch.Group, t.Topic, p.Partition, p.Offset, resp.ErrorCode|p.ErrorCode)
+		}
+	}
+	for _, g := range resp.Groups {
+		for _, t := range g.Topics {
+			for _, p := range t.Partitions {
+				add(g.Group, t.Topic, p.Partition, p.Offset, g.ErrorCode|p.ErrorCode)
+			}
+		}
+	}
+}
+
+// committed records an OffsetCommit request.
+func (j *Journal) committed(r *request, commit *kmsg.OffsetCommitRequest, reply *wire.Reply) {
+	type key struct {
+		topic     string
+		id        [16]byte
+		partition int32
+	}
+	keyOf := func(topic string, id [16]byte, partition int32) key {
+		if id != [16]byte{} {
+			topic = ""
+		}
+		return key{topic, id, partition}
+	}
+	succeeded := func(response kmsg.Response) map[key]bool {
+		all := map[key]bool{}
+		if resp, ok := response.(*kmsg.OffsetCommitResponse); ok {
+			for _, t := range resp.Topics {
+				for _, p := range t.Partitions {
+					all[keyOf(t.Topic, t.TopicID, p.Partition)] = p.ErrorCode == 0
+				}
+			}
+		}
+		return all
+	}
+	done, confirmed := succeeded(reply.Result), succeeded(reply.Response)
+	e := facts.GroupEvent{At: r.responded, Rule: firedRules(reply.Fired)}
+	if len(reply.Fired) > 0 && reply.Fired[0].After {
+		e.At = r.at
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, t := range commit.Topics {
+		for _, p := range t.Partitions {
+			in, ok := j.inputLocked(commit.Group, t.Topic, p.Partition)
+			if !ok || r.state != j.state {
+				continue
+			}
+			e.Input, e.To = in, p.Offset
+			k := keyOf(t.Topic, t.TopicID, p.Partition)
+			if done[k] {
+				reader := j.consumers.asked(r.req.Client, commit.Group, wire.TopicPartition{Topic: t.Topic, Partition: p.Partition})
+				own := p.Offset >= reader.committed && p.Offset <= reader.next // of a consumer that assigns its partitions itself
+				if e.Kind, reader.committed = facts.Committed, p.Offset; commit.Generation < 0 && !own {
+					e.Kind = facts.Moved
+				}
+				j.addGroupEventLocked(e)
+			}
+			if e.Kind = facts.CommitFailed; !confirmed[k] || r.status != Returned {
+				j.addGroupEventLocked(e)
+			}
+		}
+	}
+}
+
+// readEnds gets the end of each partition that a group reads, because records that no client wrote count for its lag, too.
+func (j *Journal) readEnds(ctx context.Context) {
+	var all []*ledger
+	j.withLock(func() {
+		for _, t := range j.logs {
+			for _, l := range t.ledgers {
+				if l.read && !j.options.Shared {
+					all = append(all, l)
+				}
+			}
+		}
+	})
+	for _, l := range all {
+		if _, end, err := j.ReadBack(l.Topic.Name, false).Bounds(ctx, l.Number); err == nil {
+			j.withLock(func() { l.End = max(l.End, end) })
+		}
+	}
+}

@@ -1,0 +1,254 @@
+package journal
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+	"github.com/fencepostmq/fencepost/internal/verdict/identity"
+)
+
+// waitStep is how often a verdict that waits looks again.
+const waitStep = 20 * time.Millisecond
+
+// maxScans is the number of verdicts that are drawn at a time, because each may take some hundred MB. Further ones wait.
+const maxScans = 2
+
+// Verdict draws the verdict on the topics that q names. Before, it waits up to a second
+// for the Produce requests that are being handled. The error is that of ctx, or says what is invalid in q.
+func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report, error) {
+	if err := q.Check(); err != nil {
+		return verdict.Report{}, err
+	}
+	began := time.Now()
+	if q.Wait > 0 && len(j.Topics()) > 0 {
+		q.Asked = began // else it waits for the first records
+	}
+	for {
+		drawn := time.Now()
+		waits := q.Wait > drawn.Sub(began)
+		r, err := j.report(ctx, q, q.Final && q.Wait == 0)
+		if err == nil && r.State == verdict.Pending && waits {
+			wait(ctx, min(q.Wait-time.Since(began), max(waitStep, time.Since(drawn)/2)))
+			continue
+		}
+		if err == nil && q.Final && q.Wait > 0 {
+			if r.State == verdict.Pending && j.options.Finish != nil {
+				j.options.Finish(ctx)
+			}
+			r, err = j.report(ctx, q, true)
+		}
+		if err != nil {
+			return verdict.Report{}, err
+		}
+		r.Notes = append(r.Notes, j.unservedNotes()...)
+		if q.Topics == nil {
+			r.Notes = append(r.Notes, j.unusedIdentityNotes(q.Final)...)
+		}
+		return r, j.judgeIdentity(ctx, &r)
+	}
+}
+
+func wait(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// Contents reads the committed records of a topic. It fails if records were deleted or compacted, because that hides duplicates.
+func (j *Journal) Contents(ctx context.Context, topic string) (c verdict.Contents, err error) {
+	if j.wasThinned(topic) {
+		return c, errThinned
+	}
+	j.withLock(func() {
+		if t := j.state.topics[topic]; t != nil {
+			c = t.trimmed
+		}
+	})
+	err = j.readCounted(topic, true).Each(ctx, c.Add)
+	return c, err
+}
+
+// CompareContents compares a topic with its contents without faults. If they are the same, nothing is duplicated or missing, whatever the
+// clients did. Errors of the log are ignored: then the verdict relies on what the clients did.
+func (j *Journal) CompareContents(ctx context.Context, topic string, want verdict.Contents) {
+	if have, err := j.Contents(ctx, topic); err != nil || have != want {
+		return
+	}
+	j.withLock(func() {
+		if t := j.state.topics[topic]; t != nil {
+			t.complete = t.counts.Records
+		}
+	})
+}
+
+// report draws the verdict now. Requests that are still being handled keep a topic pending.
+func (j *Journal) report(ctx context.Context, q verdict.Query, final bool) (verdict.Report, error) {
+	upTo := j.AwaitInFlight(ctx)
+	if err := j.beginScan(ctx); err != nil {
+		return verdict.Report{}, err
+	}
+	defer j.endScan()
+	if err := j.beginRead(ctx); err != nil {
+		return verdict.Report{}, err
+	}
+	j.withLock(func() { q.Final = final || j.closed })
+	j.readFacts(ctx, func(string) bool { return q.Final })
+	j.readEnds(ctx)
+	j.mu.Lock()
+	c := j.state.criteria
+	q.Expect, q.Ignore = cmp.Or(q.Expect, c.Expect), slices.Concat(q.Ignore, c.Ignore)
+	q.Ordered, q.Strict = q.Ordered || j.options.Ordered, q.Strict || c.Strict
+	run, limits, undecided := j.runLocked(q, upTo), j.state.describeLimits(), j.state.untrackedBatches > 0
+	j.mu.Unlock()
+	j.endRead()
+	run.Empty = slices.DeleteFunc(run.Empty, func(topic string) bool { return !j.ReadBack(topic, false).NeverWritten(ctx) })
+	r := verdict.NewReport(run, q)
+	if r.Limits = limits; undecided {
+		r.Undecided()
+	}
+	return r, ctx.Err()
+}
+
+// runLocked returns all that is known now. Later requests do not change it.
+func (j *Journal) runLocked(q verdict.Query, upTo uint64) *verdict.Run {
+	s, now := j.state, time.Now()
+	run := &verdict.Run{Seed: j.options.Seed, WasReset: j.wasReset, History: s.history.snapshot(), Log: j.logLocked(), Cluster: s.cluster.ClusterCounts}
+	h := &run.History
+	h.Now, h.Ended, h.Settled, h.Asked = now, q.Final, now.Add(-j.options.RetryTimeout), q.Asked
+	h.TxnRequests = append(h.TxnRequests, j.inFlight.txnRequests(s, now)...)
+	expected, inFlight := maps.Clone(j.expected), j.inFlight.topics(upTo)
+	maps.Copy(expected, q.Records)
+	j.eachTopicLocked(func(l *topicLog, t *topic) {
+		o := verdict.Observed{Topic: l.Topic, Deleted: j.logs[l.Name] != l, Produced: t != nil, Stuck: t != nil && slices.Contains(s.cluster.stuck, l.Name)}
+		if t != nil {
+			o.Counts, o.SeveralPartitions, o.Complete = t.counts, t.severalPartitions, t.complete > 0 && t.complete == t.counts.Records
+			if s.history.disturbed {
+				o.Uncompared = t.uncompared
+			}
+		}
+		if n, ok := expected[l.Name]; ok && !o.Deleted {
+			o.Expected = &n
+			delete(expected, l.Name)
+		}
+		for _, number := range slices.Sorted(maps.Keys(l.ledgers)) {
+			l.ledgers[number].describe(&o, run.Log.Partitions[l.ledgers[number].Partition], q.Final)
+		}
+		if !o.Deleted {
+			o.InFlight = inFlight[l.Name]
+		}
+		run.Topics = append(run.Topics, o)
+	})
+	for name, n := range expected {
+		run.Topics = append(run.Topics, verdict.Observed{Topic: facts.Topic{Name: name}, Expected: &n})
+	}
+	for _, name := range j.declared {
+		_, expected := j.expected[name]
+		if q.Final && !expected && s.topics[name] == nil && !slices.Contains(run.Empty, name) {
+			run.Empty = append(run.Empty, name)
+		}
+	}
+	return run
+}
+
+// describe adds what consumers of the partition may have missed, or should not have seen.
+func (l *ledger) describe(o *verdict.Observed, log *facts.PartitionLog, final bool) {
+	if len(log.Aborted.Within(l.dirty)) > 0 {
+		o.DirtyReader = l.dirtyReader
+	}
+	if !final || l.Deleted || len(log.Open) == 0 {
+		return
+	}
+	first := log.Open[0].From
+	for _, x := range l.open {
+		if hidden := log.Count(facts.Span{From: first, To: log.End}); x.spans[0].From == first && hidden > 0 {
+			o.Hiding = append(o.Hiding, verdict.OpenTransaction{ID: x.id, Partition: l.Number, Offset: first, Hidden: hidden})
+		}
+	}
+}
+
+// unusedIdentityNotes names, at the end of a run, the topics of identities that got no records. They may be misspelt.
+func (j *Journal) unusedIdentityNotes(final bool) (notes []string) {
+	var written []string
+	j.withLock(func() {
+		if final || j.closed {
+			j.eachTopicLocked(func(l *topicLog, t *topic) {
+				if t != nil {
+					written = append(written, l.Name)
+				}
+			})
+		}
+	})
+	if len(written) == 0 {
+		return nil
+	}
+	for _, pattern := range j.Criteria().Identity.Unmatched(written) {
+		notes = append(notes, fmt.Sprintf("the identity for %q was not used: it matches no topic with records", pattern))
+	}
+	return notes
+}
+
+// judgeIdentity looks in the log for records that have the same identity. That needs less memory than the history, and covers all records.
+func (j *Journal) judgeIdentity(ctx context.Context, r *verdict.Report) error {
+	criteria := j.Criteria()
+	if criteria.Identity.Empty() {
+		return nil
+	}
+	if err := j.beginScan(ctx); err != nil {
+		return err
+	}
+	defer j.endScan()
+	for i := range r.Topics {
+		t := &r.Topics[i]
+		id := criteria.IdentityOf(t.Name)
+		if id == identity.None || t.Counts.Batches == 0 {
+			continue
+		}
+		if t.Deleted {
+			t.Limits = append(t.Limits, "the records of a deleted topic are not compared by "+string(id))
+			continue
+		}
+		found := verdict.NewIdentities(id)
+		err := j.readCounted(t.Name, true).Each(ctx, found.Add)
+		if unread := (*readback.Error)(nil); errors.As(err, &unread) {
+			t.Limits = append(t.Limits, err.Error())
+		} else if err != nil {
+			return err
+		}
+		t.Apply(found)
+	}
+	r.Summarize()
+	return ctx.Err()
+}
+
+// beginScan waits until fewer than maxScans verdicts are being drawn.
+func (j *Journal) beginScan(ctx context.Context) error {
+	select {
+	case j.scans <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (j *Journal) endScan() { <-j.scans }
+
+func (s *state) describeLimits() (all []string) {
+	add := func(n uint64, format string, args ...any) {
+		if n > 0 {
+			all = append(all, fmt.Sprintf(format, args...))
+		}
+	}
+	add(s.producers.forgotten, "%d producers were forgotten because there were more than %d: their retries may count as new batches", s.producers.forgotten, maxProducers)
+	add(s.untrackedBatches, "%d batches for partitions beyond the first %d were not judged", s.untrackedBatches, maxPartitions)
+	add(s.unknownTopic, "%d batches for unknown topic ids were not judged", s.unknownTopic)
+	return all
+}
