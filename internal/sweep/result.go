@@ -26,6 +26,16 @@ type Result struct {
 	Compared    []compare.Sink `json:"compared,omitempty"`
 	NotCompared []string       `json:"not_compared,omitempty"` // topics that the program writes
 
+	Tried    []string  `json:"tried"` // each a phrase, such as: kills at 3 requests
+	NotTried []Untried `json:"not_tried"`
+	Notes    []Note    `json:"notes"`
+
+	CouldNotRun int      `json:"could_not_run,omitempty"` // cells; Broken counts them, too
+	NotRun      []string `json:"not_run,omitempty"`       // the planned cells that have no result
+	Interrupted bool     `json:"interrupted,omitempty"`
+	FailedFast  bool     `json:"failed_fast,omitempty"` // --fail-fast has ended the sweep
+	Error       string   `json:"error,omitempty"`       // why the sweep has no result, such as a failure without faults
+
 	RunName  string `json:"-"` // of the run that Workload is from
 	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
 
@@ -34,9 +44,29 @@ type Result struct {
 	BaselineSeconds float64 `json:"seconds_without_faults"` // of one run
 }
 
+// Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.
+func (r *Result) Passed() bool {
+	return r.Broken == 0 && !r.Interrupted && r.Error == "" && !slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Forbidden })
+}
+
+// An Untried is something that a sweep has left out.
+type Untried struct {
+	What string `json:"what"`
+	Why  string `json:"why,omitempty"`  // if it does not apply to the program
+	Flag string `json:"flag,omitempty"` // that tries it
+}
+
+// A Note is something that the user wants to know, and that may be on purpose.
+type Note struct {
+	Name      string `json:"name"` // for --forbid
+	Text      string `json:"text"`
+	Forbidden bool   `json:"forbidden,omitempty"`
+}
+
 // A CellResult is the result of one cell.
 type CellResult struct {
 	Cell
+	Call        string        `json:"call,omitempty"` // the statement or request that a fault at a dependency hits
 	Outcome     Outcome       `json:"outcome"`
 	Breaks      bool          `json:"breaks"`
 	BrokeAgain  *bool         `json:"broke_again,omitempty"` // nil unless the cell ran once more
@@ -62,7 +92,8 @@ type Problem struct {
 	Names   []string `json:"names,omitempty"` // of the first records
 	Text    string   `json:"text,omitempty"`  // the records and the cause
 	Cause   string   `json:"cause,omitempty"`
-	Advice  string   `json:"advice,omitempty"`
+	Because string   `json:"because,omitempty"` // what the program did at a dependency, if the recording shows it
+	Advice  string   `json:"advice,omitempty"`  // "" if the cause is unknown
 	Verdict string   `json:"verdict,omitempty"` // its text, if the verdict has found the problem
 }
 

@@ -24,11 +24,8 @@ type Input struct {
 	Record
 }
 
-// A Run has the outputs of one run, by sink. A sink is a topic, or Effects.
+// A Run has the outputs of one run, by sink. See SinkKind for their names.
 type Run map[string][]Record
-
-// Effects is the sink of the effects outside Kafka. No topic can have this name.
-const Effects = "(effects)"
 
 // A Part returns a part of a record, and reports whether the record has it.
 type Part func(*Record) ([]byte, bool)
@@ -84,6 +81,7 @@ const (
 	ByIdentity Method = "identity" // each identity is counted
 	ByLast     Method = "last"     // the last value of each key is compared
 	ByCount    Method = "count"    // only the outputs are counted, so a duplicate can hide a loss
+	ByValues   Method = "values"   // a table without words of the input: only Sink.Values are compared
 	NotAtAll   Method = "none"     // the outputs do not depend on the input
 )
 
@@ -92,6 +90,10 @@ type Sink struct {
 	Name    string `json:"name"`
 	Method  Method `json:"method"`
 	Records int    `json:"records"` // without faults
+	// Values has the columns of a table whose values are compared, too.
+	Values []string `json:"values,omitempty"`
+	// Ordered is the number of keys whose order is compared.
+	Ordered int `json:"ordered,omitempty"`
 }
 
 // An expectation is what one sink holds without faults.
@@ -154,7 +156,7 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 		if problem != "" {
 			return nil, &Disagreement{sink, problem}
 		}
-		r.sinks, r.expectations[sink] = append(r.sinks, Sink{sink, method, len(a[sink])}), e
+		r.sinks, r.expectations[sink] = append(r.sinks, Sink{Name: sink, Method: method, Records: len(a[sink])}), e
 	}
 	return r, nil
 }

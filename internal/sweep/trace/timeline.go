@@ -27,6 +27,9 @@ const (
 	Exited    Kind = "exited"
 	Disturbed Kind = "disturbed"
 	Effects   Kind = "effects"
+	Paused    Kind = "paused"
+	Resumed   Kind = "resumed"
+	Called    Kind = "called" // a dependency
 )
 
 // A Delivery is what became of a request or a response. It is "" if there was none.
@@ -47,6 +50,10 @@ type Event struct {
 	Response Delivery `json:"response,omitempty"`
 	Error    string   `json:"error,omitempty"` // Kafka's name for the error in the response
 	Fault    string   `json:"fault,omitempty"` // the rule that fired, or what else disturbed the program
+
+	Instance   int    `json:"instance,omitempty"`   // 1 or 2; 0 if the event belongs to none
+	Dependency string `json:"dependency,omitempty"` // that was called
+	Mark       string `json:"mark,omitempty"`       // why the event is the cause of a problem, such as: too early
 }
 
 // A timeline has this many events before the first fault, and this many from it on.
