@@ -80,11 +80,15 @@ func TestAssets(t *testing.T) {
 	}
 }
 
-// TestPageSize checks that the page loads fast over a slow connection, and that nobody embeds a library.
+// TestPageSize checks that the page loads fast over a slow connection, and that nobody embeds a library. The page only links
+// to openapi.yaml, and does not load it.
 func TestPageSize(t *testing.T) {
 	size := 0
 	files, err := page.ReadDir("page")
 	for _, f := range files {
+		if f.Name() == "openapi.yaml" {
+			continue
+		}
 		info, infoErr := f.Info()
 		err = errors.Join(err, infoErr)
 		size += int(info.Size())
