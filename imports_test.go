@@ -76,6 +76,11 @@ var allowedImports = map[string][]string{
 	"internal/sweep":         {"internal/sweep/compare", "internal/fault", "internal/verdict/identity", "internal/sweep/process", "internal/readback", "internal/recordfile", "internal/sweep/trace", "internal/verdict", "internal/wire"},
 	"internal/sweep/report":  {"internal/sweep/compare", "internal/sweep", "internal/sweep/trace"},
 
+	// The proxies in front of a service's databases and APIs know nothing of Kafka.
+	"internal/sweep/dependency":          {"internal/sweep/dependency/postgres"},
+	"internal/sweep/dependency/postgres": nil,
+	"internal/testkit/servertest":        nil,
+
 	// The parts of a running broker that the root package connects.
 	"internal/server/backend":  {"internal/broker", "internal/cluster", "internal/fault", "internal/gateway", "internal/verdict/journal", "internal/producer", "internal/wire"},
 	"internal/server/listener": {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},
