@@ -78,7 +78,7 @@ func Run(options ...Option) (*Broker, error) {
 	if b.trace = trace.New(b.faults); c.traced {
 		b.trace.Enable()
 	}
-	b.positions = admin.NewPositions(b.trace, b.backend.TopicName)
+	b.positions = admin.NewPositions(b.trace)
 	var handler wire.Handler = fetchsession.New(b.positions, b.backend.TopicName)
 	if c.sasl {
 		handler = wire.RequireSASL(handler)

@@ -38,47 +38,42 @@ type reader struct {
 // Positions is a wire.Handler that remembers the positions in Fetch requests, because Kafka has no request for them. It
 // must come after the fetch sessions, which leave out partitions.
 type Positions struct {
-	next      wire.Handler
-	topicName func(id [16]byte) string
+	next wire.Handler
 
 	mu    sync.Mutex // guards the fields below; no other lock is taken while it is held
 	all   map[reader]Position
 	bytes int
 }
 
-// NewPositions returns a handler in front of next. topicName returns "" for an unknown topic id.
-func NewPositions(next wire.Handler, topicName func(id [16]byte) string) *Positions {
-	return &Positions{next: next, topicName: topicName, all: map[reader]Position{}}
+// NewPositions returns a handler in front of next.
+func NewPositions(next wire.Handler) *Positions {
+	return &Positions{next: next, all: map[reader]Position{}}
 }
 
 // Handle passes a request on.
 func (p *Positions) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	if fetch, ok := req.Body.(*kmsg.FetchRequest); ok && req.Mode != wire.Internal {
-		for i := range fetch.Topics {
-			p.add(req.Client, &fetch.Topics[i])
-		}
+		p.add(req.Client, fetch)
 	}
 	return p.next.Handle(ctx, req)
 }
 
-func (p *Positions) add(client string, t *kmsg.FetchRequestTopic) {
-	topic, now := t.Topic, time.Now()
-	if topic == "" {
-		if topic = p.topicName(t.TopicID); topic == "" {
-			return
-		}
-	}
+func (p *Positions) add(client string, fetch *kmsg.FetchRequest) {
+	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i := range t.Partitions {
-		key := reader{client, topic, t.Partitions[i].Partition}
+	for tp, offset := range wire.FetchOffsets(fetch) {
+		if tp.Topic == "" {
+			continue
+		}
+		key := reader{client, tp.Topic, tp.Partition}
 		if _, known := p.all[key]; !known {
 			if p.bytes >= maxPositionBytes {
 				p.all, p.bytes = map[reader]Position{}, 0
 			}
-			p.bytes += positionOverhead + len(client) + len(topic)
+			p.bytes += positionOverhead + len(client) + len(tp.Topic)
 		}
-		p.all[key] = Position{client, topic, key.partition, t.Partitions[i].FetchOffset, now}
+		p.all[key] = Position{client, tp.Topic, tp.Partition, offset, now}
 	}
 }
 

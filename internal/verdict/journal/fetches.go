@@ -2,11 +2,9 @@ package journal
 
 import (
 	"context"
-	"encoding/binary"
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/recordbatch"
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -131,11 +129,7 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 		switch f := &all[i]; {
 		case f.response == nil:
 		case f.response.ErrorCode == 0:
-			chunk := f.response.RecordBatches
-			if rest := conn.AttachedRecords(chunk); len(rest) > 0 {
-				chunk = rest[len(rest)-1]
-			}
-			f.To = max(f.To, endOfBatches(chunk))
+			f.To = max(f.To, conn.FetchedEnd(f.response))
 		default:
 			f.To, _, _ = j.ReadBack(f.Topic, false).Bounds(ctx, f.Partition)
 		}
@@ -161,28 +155,22 @@ func (j *Journal) findFetchedLocked(r *request, fetch *kmsg.FetchRequest, resp *
 		}
 	}
 	silent := map[wire.TopicPartition]bool{} // a fetch session leaves out partitions without news
-	for i := range fetch.Topics {
-		for k := range fetch.Topics[i].Partitions {
-			p := &fetch.Topics[i].Partitions[k]
-			tp := wire.TopicPartition{Topic: fetch.Topics[i].Topic, Partition: p.Partition}
-			if c.moved(r.req, tp, p.FetchOffset); fetch.SessionEpoch > 0 {
-				silent[tp] = true
-			}
-			if reader := c.positions[onConnection{id, tp}].reader; reader != nil && reader.next < 0 {
-				add(tp, nil) // the group begins here, whatever becomes of the request
-			}
+	for tp, offset := range wire.FetchOffsets(fetch) {
+		c.moved(r.req, tp, offset)
+		if fetch.SessionEpoch > 0 {
+			silent[tp] = true
+		}
+		if reader := c.positions[onConnection{id, tp}].reader; reader != nil && reader.next < 0 {
+			add(tp, nil) // the group begins here, whatever becomes of the request
 		}
 	}
 	if resp == nil {
 		return all
 	}
-	for i := range resp.Topics {
-		for k := range resp.Topics[i].Partitions {
-			p := &resp.Topics[i].Partitions[k]
-			tp := wire.TopicPartition{Topic: resp.Topics[i].Topic, Partition: p.Partition}
-			if delete(silent, tp); p.ErrorCode == 0 || p.ErrorCode == kerr.OffsetOutOfRange.Code {
-				add(tp, p)
-			}
+	for tp, p := range wire.FetchResults(resp) {
+		delete(silent, tp)
+		if p.ErrorCode == 0 || p.ErrorCode == kerr.OffsetOutOfRange.Code {
+			add(tp, p)
 		}
 	}
 	for tp := range silent {
@@ -214,17 +202,4 @@ func (j *Journal) addFetchedLocked(r *request, f *fetched, uncommitted bool, fir
 	}
 	e.Input = facts.Input{Group: f.reader.group, Partition: l.Partition}
 	j.addGroupEventLocked(e)
-}
-
-// endOfBatches returns the offset after the last complete batch, 0 if there is none.
-func endOfBatches(raw []byte) (end int64) {
-	for len(raw) >= recordbatch.HeaderSize {
-		size := recordbatch.PrefixSize + int64(binary.BigEndian.Uint32(raw[recordbatch.LengthOffset:]))
-		if size < recordbatch.HeaderSize || size > int64(len(raw)) {
-			break
-		}
-		end = int64(binary.BigEndian.Uint64(raw)) + int64(binary.BigEndian.Uint32(raw[recordbatch.LastOffsetDeltaOffset:])) + 1
-		raw = raw[size:]
-	}
-	return end
 }
