@@ -78,9 +78,10 @@ type consumerMember struct {
 	epoch, previousEpoch int32 // epoch is leaveStaticEpoch while a static member is away
 	state                memberState
 	target               partitionSet
-	assigned             partitionSet // what it may read
-	revoking             partitionSet // what it has to revoke, and may still be reading
-	revokesAll           bool         // it has to revoke everything before it gets its target, see Coordinator.ForceRebalance
+	assigned             partitionSet             // what it may read
+	revoking             partitionSet             // what it has to revoke, and may still be reading
+	assignedAt           map[TopicPartition]int32 // the epoch in which it got each partition of assigned and revoking
+	revokesAll           bool                     // it has to revoke everything before it gets its target, see Coordinator.ForceRebalance
 
 	classic *classicMetadata // of a member that uses the classic protocol, or nil
 	streams *streamsMember   // in a Streams group, else nil
@@ -322,6 +323,7 @@ func (g *consumerGroup) reconcile(m *consumerMember, owned []TopicPartition) {
 func (m *consumerMember) set(state memberState, epoch int32, assigned, revoking partitionSet) {
 	m.state, m.assigned, m.revoking = state, assigned, revoking
 	m.previousEpoch, m.epoch = m.epoch, epoch
+	m.recordAssignedAt()
 }
 
 // subscribedTarget returns a member's target without the topics that it has

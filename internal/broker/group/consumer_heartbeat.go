@@ -240,6 +240,7 @@ func (g *consumerGroup) rejoinStatic(m *consumerMember, r *ConsumerHeartbeatRequ
 // restart gives a static member a new id. It keeps its assignment.
 func (m *consumerMember) restart(id string) {
 	m.id, m.epoch, m.previousEpoch, m.state = id, joinEpoch, joinEpoch, memberStable
+	m.recordAssignedAt()
 }
 
 // checkHeartbeat fails if a heartbeat has another epoch than its member. It may have

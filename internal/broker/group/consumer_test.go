@@ -323,3 +323,40 @@ func checkFetch(memberID string, epoch int32) func(*harness) string {
 		return errorName(h.CheckFetch("g", &memberID, epoch))
 	}
 }
+
+func TestCommitWithEarlierEpoch(t *testing.T) {
+	in := func(epoch int32) func(*MemberRef) { return func(r *MemberRef) { r.Generation = epoch } }
+	plain := func(name string, epoch int32, offsets ...string) func(*harness) string {
+		return func(h *harness) string {
+			r := h.ref(name)
+			r.Generation = epoch
+			return errorNames(h.Commit(CommitRequest{MemberRef: r, Offsets: parseOffsets(offsets...), HasEpochs: true}))
+		}
+	}
+	revoking := slices.Concat(oneConsumer, []step{
+		{consumerJoin("B"), "B: epoch 2 []"},
+		sleep(assignmentInterval),
+		{consumerHeartbeat("A"), "A: epoch 2 [t-0 t-1]"},
+	})
+	revoked := append(slices.Clone(revoking), step{consumerHeartbeat("A", owning("t-0 t-1")), "A: epoch 3"})
+	cases{
+		"partitions that the member has kept": slices.Concat(revoked, []step{
+			{plain("A", 2, "t-0=1", "t-1=1"), "ok ok"},
+			{txnCommitAs(7, "A", in(2), "t-0=2"), "ok"},
+			{plain("A", 1, "t-0=3"), "STALE_MEMBER_EPOCH"},
+			{plain("A", 4, "t-0=3"), "STALE_MEMBER_EPOCH"},
+		}),
+		"a revoked partition rejects the whole request": slices.Concat(revoked, []step{
+			{plain("A", 2, "t-0=1", "t-2=1"), "STALE_MEMBER_EPOCH"},
+			{txnCommitAs(7, "A", in(2), "t-2=1"), "ILLEGAL_GENERATION"},
+			{committed("g"), ""},
+		}),
+		"a partition that has left and come back": slices.Concat(revoked, []step{
+			{consumerHeartbeat("B", atEpoch(leaveEpoch)), "B: epoch -1, left"},
+			sleep(assignmentInterval),
+			{consumerHeartbeat("A"), "A: epoch 4 [t-0 t-1 t-2]"},
+			{plain("A", 3, "t-2=1"), "STALE_MEMBER_EPOCH"},
+			{plain("A", 2, "t-0=1"), "ok"},
+		}),
+	}.run(t)
+}

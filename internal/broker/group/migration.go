@@ -51,6 +51,7 @@ func (g *group) upgrade(topics *Topics) bool {
 	from.close()
 	g.classic, g.consumer = nil, to
 	for _, m := range to.members {
+		m.recordAssignedAt()
 		to.updateBytes(m)
 		to.restartSession(m)
 	}

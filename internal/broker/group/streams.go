@@ -1,11 +1,9 @@
 package group
 
 import (
-	"maps"
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -30,7 +28,6 @@ type streamsMember struct {
 	endpoint            *kmsg.StreamsGroupHeartbeatRequestUserEndpoint // for interactive queries
 	tags                []kmsg.StreamsGroupHeartbeatRequestClientTag
 	offsets, endOffsets []kmsg.TaskOffset
-	assignedAt          map[TopicPartition]int32 // the member epoch in which it got each task
 }
 
 func (m *streamsMember) size() (n int) {
@@ -71,23 +68,6 @@ func (g *consumerGroup) blockedTasks(m *consumerMember) partitionSet {
 		}
 	}
 	return all
-}
-
-// checkCommit fails unless a member may commit offsets with an epoch. In a Streams group an older epoch will do if the
-// member has had the tasks since then (KIP-1251), because its heartbeats run beside its commits.
-func (g *consumerGroup) checkCommit(r *CommitRequest) error {
-	m := g.find(r.MemberID)
-	err := m.checkEpoch(r.Generation)
-	if err != kerr.StaleMemberEpoch || g.streams == nil || r.Generation > m.epoch {
-		return err
-	}
-	for _, o := range r.Offsets {
-		i := slices.IndexFunc(g.streams.topology.Subtopologies, func(s subtopology) bool { return slices.Contains(sources(&s), o.Topic) })
-		if since, has := m.streams.assignedAt[task(active, i, o.Number)]; !has || since > r.Generation {
-			return err
-		}
-	}
-	return nil
 }
 
 // endpoints lists the partitions whose state each member with an endpoint has.
@@ -165,14 +145,4 @@ func (s *streamsGroup) describe() *kmsg.StreamsGroupDescribeResponseGroupTopolog
 		})
 	}
 	return d
-}
-
-// noteAssigned must be called after a member was reconciled.
-func (m *streamsMember) noteAssigned(tasks partitionSet, epoch int32) {
-	maps.DeleteFunc(m.assignedAt, func(t TopicPartition, _ int32) bool { return !tasks[t] })
-	for t := range tasks {
-		if _, had := m.assignedAt[t]; !had {
-			m.assignedAt[t] = epoch
-		}
-	}
 }

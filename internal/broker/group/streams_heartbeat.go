@@ -158,9 +158,6 @@ func (r *StreamsHeartbeatRequest) apply(m streamsMember) *streamsMember {
 	if r.TaskEndOffsets != nil {
 		m.endOffsets = r.TaskEndOffsets
 	}
-	if m.assignedAt == nil {
-		m.assignedAt = map[TopicPartition]int32{}
-	}
 	return &m
 }
 
@@ -176,7 +173,6 @@ func (g *consumerGroup) streamsHeartbeat(m *consumerMember, r *StreamsHeartbeatR
 	g.updateEpochs(r.Topics, changed)
 	g.reconcile(m, common.Owned)
 	g.restartSession(m)
-	m.streams.noteAssigned(m.assigned.union(m.revoking), m.epoch)
 
 	joins, moved := r.MemberEpoch == joinEpoch, !maps.Equal(tasksBefore, m.assigned)
 	if joins || moved || common.Owned != nil && !maps.Equal(setOf(common.Owned), m.assigned) { // or it has missed a response

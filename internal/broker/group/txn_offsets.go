@@ -41,7 +41,7 @@ func (g *group) checkTxnCommit(r *CommitRequest) error {
 	switch {
 	case g.kind() == Share:
 		return kerr.GroupIDNotFound
-	case ref.Generation < 0 && g.state() == Empty:
+	case ref.Generation < 0 && (g.state() == Empty || ref.MemberID == "" && ref.InstanceID == nil):
 		return nil
 	case g.consumer != nil:
 		err := g.consumer.checkCommit(r)
@@ -49,8 +49,6 @@ func (g *group) checkTxnCommit(r *CommitRequest) error {
 			return kerr.IllegalGeneration // TxnOffsetCommit does not have the other error
 		}
 		return err
-	case ref.Generation < 0 && ref.MemberID == "" && ref.InstanceID == nil:
-		return nil
 	}
 	_, err := g.classic.lookup(ref.MemberID, ref.InstanceID)
 	if err == nil && ref.Generation != g.classic.generation {

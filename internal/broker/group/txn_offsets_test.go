@@ -78,7 +78,8 @@ func TestTxnOffsets(t *testing.T) {
 		"who can commit to a consumer group": slices.Concat(oneConsumer, []step{
 			{txnCommit(7, "A", "t-0=5"), "ok"},
 			{txnCommitAs(7, "A", func(r *MemberRef) { r.Generation = 7 }, "t-0=5"), "ILLEGAL_GENERATION"},
-			{txnCommit(7, "ghost", "t-0=5"), "UNKNOWN_MEMBER_ID"},
+			{txnCommitAs(7, "ghost", func(r *MemberRef) { r.MemberID = "ghost" }, "t-0=5"), "UNKNOWN_MEMBER_ID"},
+			{txnCommit(7, "", "t-0=5"), "ok"},
 		}),
 	}.run(t)
 }
