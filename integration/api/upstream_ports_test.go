@@ -129,7 +129,7 @@ func listBrokers(c net.Conn, ids ...int32) {
 		resp := responseTo(frame)
 		switch r := resp.(type) {
 		case *kmsg.ApiVersionsResponse:
-			r.ApiKeys = wire.APIVersions()
+			r.ApiKeys = wire.Kafka44.APIVersions()
 		case *kmsg.MetadataResponse:
 			for _, id := range ids {
 				r.Brokers = append(r.Brokers, kmsg.MetadataResponseBroker{NodeID: id, Host: "kafka", Port: 9092})

@@ -32,13 +32,16 @@ var features = []struct {
 	{"transaction.version", 2}, // KIP-890
 }
 
-func (b *Broker) apiVersions(node int32, r *kmsg.ApiVersionsRequest) kmsg.Response {
+func (b *Broker) apiVersions(node int32, release wire.Release, r *kmsg.ApiVersionsRequest) kmsg.Response {
 	if err := b.checkClient(node, r); err != nil {
 		return wire.ErrorResponse(r, err.Code, "")
 	}
 	resp := r.ResponseKind().(*kmsg.ApiVersionsResponse)
-	resp.ApiKeys = wire.APIVersions()
+	resp.ApiKeys = release.APIVersions()
 	resp.FinalizedFeaturesEpoch = 1 // with -1, clients ignore the features
+	if release == wire.Kafka39 {    // it has none of them
+		return resp
+	}
 	for _, f := range features {
 		if r.Version > 3 { // older clients cannot read a feature with the lowest version 0
 			resp.SupportedFeatures = append(resp.SupportedFeatures, kmsg.ApiVersionsResponseSupportedFeature{Name: f.name, MaxVersion: f.version})

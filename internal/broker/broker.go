@@ -178,6 +178,8 @@ func (b *Broker) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 		return b.joinGroup(ctx, req, r)
 	case *kmsg.SyncGroupRequest:
 		return b.syncGroup(ctx, req, r)
+	case *kmsg.ApiVersionsRequest:
+		return respond(b.apiVersions(req.Node(), req.Conn.Release(), r))
 	case *kmsg.MetadataRequest:
 		return respond(b.metadata(req.Conn, r))
 	case *kmsg.FindCoordinatorRequest:
@@ -216,7 +218,6 @@ var handlers = [...]func(*Broker, *wire.Request) kmsg.Response{
 	kmsg.LeaveGroup:                 handler((*Broker).leaveGroup),
 	kmsg.DescribeGroups:             nodeHandler((*Broker).describeGroups),
 	kmsg.ListGroups:                 nodeHandler((*Broker).listGroups),
-	kmsg.ApiVersions:                nodeHandler((*Broker).apiVersions),
 	kmsg.CreateTopics:               handler((*Broker).createTopics),
 	kmsg.DeleteTopics:               handler((*Broker).deleteTopics),
 	kmsg.DeleteRecords:              nodeHandler((*Broker).deleteRecords),

@@ -40,7 +40,7 @@ func TestVersionsForLibrdkafka(t *testing.T) {
 		{ApiKey: int16(kmsg.Produce), MaxVersion: 99},
 		{ApiKey: int16(kmsg.SASLHandshake), MaxVersion: 99},
 	}
-	limitVersions(resp)
+	limitVersions(wire.Kafka44, resp)
 	for _, k := range resp.ApiKeys {
 		if k.MinVersion != 0 || k.MaxVersion == 99 {
 			t.Errorf("%s has versions %d to %d, want 0 to what the gateway can read", kmsg.NameForKey(k.ApiKey), k.MinVersion, k.MaxVersion)

@@ -56,7 +56,7 @@ func (g *Gateway) translate(req *wire.Request, response kmsg.Response) {
 	}
 	switch r := response.(type) {
 	case *kmsg.ApiVersionsResponse:
-		limitVersions(r)
+		limitVersions(req.Conn.Release(), r)
 	case *kmsg.SASLHandshakeResponse:
 		withoutHostMechanisms(req.Body.(*kmsg.SASLHandshakeRequest), r)
 	case *kmsg.MetadataResponse:
@@ -132,14 +132,13 @@ func (g *Gateway) name(topic *string, id [16]byte) {
 }
 
 // limitVersions removes the APIs and versions that the gateway cannot read.
-func limitVersions(resp *kmsg.ApiVersionsResponse) {
+func limitVersions(release wire.Release, resp *kmsg.ApiVersionsResponse) {
 	common := resp.ApiKeys[:0]
 	for _, k := range resp.ApiKeys {
-		api, ok := wire.LookupKnown(k.ApiKey)
-		if k.MinVersion = max(k.MinVersion, api.Min); k.ApiKey == int16(kmsg.Produce) {
-			k.MinVersion = 0 // for librdkafka, see wire.APIVersions
-		}
-		if k.MaxVersion = min(k.MaxVersion, api.Max); ok && k.MinVersion <= k.MaxVersion {
+		api, ok := release.LookupKnown(k.ApiKey)
+		ours := release.Entry(api)
+		k.MinVersion, k.MaxVersion = max(k.MinVersion, ours.MinVersion), min(k.MaxVersion, ours.MaxVersion)
+		if ok && k.MinVersion <= k.MaxVersion {
 			common = append(common, k)
 		}
 	}

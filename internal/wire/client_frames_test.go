@@ -36,7 +36,7 @@ func (b *fakeBroker) Handle(_ context.Context, req *Request) Reply {
 	resp := req.Body.ResponseKind()
 	switch resp := resp.(type) {
 	case *kmsg.ApiVersionsResponse:
-		resp.ApiKeys = APIVersions()
+		resp.ApiKeys = Kafka44.APIVersions()
 	case *kmsg.MetadataResponse:
 		b.metadata(req, resp)
 	case *kmsg.InitProducerIDResponse:

@@ -108,8 +108,8 @@ func newConn(s *Server, conn net.Conn, at AdvertisedAddr) *Conn {
 		cancel()
 		c.socket.Close() // tls.Conn.Close may block
 	}
-	if s.PassUnserved {
-		c.decoder.lookup = LookupKnown
+	if c.decoder.lookup = s.Release.Lookup; s.PassUnserved {
+		c.decoder.lookup = s.Release.LookupKnown
 	}
 	if s.MayPipeline != nil {
 		c.inFlight.init()
@@ -254,7 +254,7 @@ func (c *Conn) handle(frame []byte) (f *failure) {
 		return f
 	}
 	if body == nil {
-		return c.respond(h, unsupportedApiVersions())
+		return c.respond(h, c.Release().unsupportedApiVersions())
 	}
 	if r, ok := body.(*kmsg.ApiVersionsRequest); ok && r.Version >= 3 {
 		c.software = r.ClientSoftwareName + " " + r.ClientSoftwareVersion
@@ -304,8 +304,10 @@ func (c *Conn) decode(frame []byte) (header, kmsg.Request, *failure) {
 		return c.tokenRequest(frame)
 	}
 	h, body, f := c.decoder.decode(frame, c.in.reserveRequest)
-	if f != nil && f.reason == ReasonUnknownAPI {
-		c.server.noteUnserved(h)
+	if f != nil {
+		if u, ok := f.err.(unserved); ok {
+			c.server.recordUnserved(h, u)
+		}
 	}
 	return h, body, f
 }

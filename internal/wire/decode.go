@@ -72,7 +72,7 @@ func (d *decoder) decode(frame []byte, reserve func(cost int64) bool) (header, k
 	}
 	api, ok := lookup(h.key)
 	if !ok {
-		return h, nil, unservedFailure(h.key)
+		return h, nil, unservedAPI(h)
 	}
 	h.client = d.clientID(&r)
 	if !r.Ok() {
@@ -82,7 +82,7 @@ func (d *decoder) decode(frame []byte, reserve func(cost int64) bool) (header, k
 		if h.key == int16(kmsg.ApiVersions) {
 			return h, nil, nil
 		}
-		return h, nil, closeWith(ReasonUnknownVersion, "version %d of %s is not served, only %d to %d", h.version, api.Name, api.Min, api.Max)
+		return h, nil, unservedVersion(h, api)
 	}
 	d.reset()
 	var req kmsg.Request = &d.produce

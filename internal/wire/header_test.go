@@ -150,24 +150,23 @@ func TestUnsupportedVersion(t *testing.T) {
 	type test struct {
 		key, version int16
 		want         CloseReason
-		detail       string
+		detail       string // its beginning; TestUnserved has the remedies
 	}
 	tests := []test{
-		{0, 0, ReasonUnknownVersion, "version 0 of Produce is not served, only 3 to 13"},
-		{0, 1, ReasonUnknownVersion, "version 1 of Produce is not served, only 3 to 13"},
-		{0, 2, ReasonUnknownVersion, "version 2 of Produce is not served, only 3 to 13"},
+		{0, 0, ReasonUnknownVersion, "Produce v0 is not served (record formats before Kafka 0.11 "},
+		{0, 1, ReasonUnknownVersion, "Produce v1 is not served (record formats before Kafka 0.11 "},
+		{0, 2, ReasonUnknownVersion, "Produce v2 is not served (record formats before Kafka 0.11 "},
 		{999, 0, ReasonUnknownAPI, "API key 999 is not served"},
 		{-1, 0, ReasonUnknownAPI, "API key -1 is not served"},
-		{80, 1, ReasonUnknownAPI, "AddRaftVoter (API key 80) is not served"},
-		{7, 0, ReasonUnknownAPI, "ControlledShutdown (API key 7) is not served"},
+		{80, 1, ReasonUnknownAPI, "AddRaftVoter is not served"},
+		{7, 0, ReasonUnknownAPI, "ControlledShutdown is not served"},
 	}
 	for _, w := range wantAPIs {
 		if w.name == "ApiVersions" {
 			continue
 		}
 		for _, v := range []int16{w.max + 1, w.min - 1, -1, math.MaxInt16, math.MinInt16} {
-			tests = append(tests, test{w.key, v, ReasonUnknownVersion,
-				fmt.Sprintf("version %d of %s is not served, only %d to %d", v, w.name, w.min, w.max)})
+			tests = append(tests, test{w.key, v, ReasonUnknownVersion, fmt.Sprintf("%s v%d is not served (", w.name, v)})
 		}
 	}
 	for _, tt := range tests {
@@ -179,7 +178,7 @@ func TestUnsupportedVersion(t *testing.T) {
 			c := s.connect()
 			c.send(rawFrame(rawHeader(tt.key, tt.version, 3), make([]byte, 40)))
 			c.wantEOF()
-			if got := s.closeEntry().ContextMap(); got["reason"] != tt.want.String() || got["detail"] != tt.detail {
+			if got := s.closeEntry().ContextMap(); got["reason"] != tt.want.String() || !strings.HasPrefix(got["detail"].(string), tt.detail) {
 				t.Errorf("logged %v, want reason %q and detail %q", got, tt.want, tt.detail)
 			}
 		})

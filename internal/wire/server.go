@@ -35,6 +35,9 @@ type Server struct {
 	// Limits has to be set before the first connection.
 	Limits Limits
 
+	// Release has to be set before the first connection.
+	Release Release
+
 	// PassUnserved also passes requests of known APIs to the handler that are not in the table of served ones. It has to
 	// be set before the first connection.
 	PassUnserved bool
@@ -47,15 +50,14 @@ type Server struct {
 	topicName func(id [16]byte) string
 	log       *zap.Logger
 
-	ctx        context.Context // ends when Shutdown begins
-	cancel     context.CancelFunc
-	nextID     atomic.Int64
-	requests   *budget       // memory for large requests
-	responses  *budget       // memory for large responses
-	queues     *budget       // memory for requests that wait for a delayed one
-	slots      chan struct{} // holds an entry for each expensive request that is being handled
-	work       sync.WaitGroup
-	warnedAPIs sync.Map // by key, see noteUnserved
+	ctx       context.Context // ends when Shutdown begins
+	cancel    context.CancelFunc
+	nextID    atomic.Int64
+	requests  *budget       // memory for large requests
+	responses *budget       // memory for large responses
+	queues    *budget       // memory for requests that wait for a delayed one
+	slots     chan struct{} // holds an entry for each expensive request that is being handled
+	work      sync.WaitGroup
 
 	mu         sync.Mutex // guards the fields below
 	closed     bool
@@ -63,7 +65,8 @@ type Server struct {
 	down       map[int32]bool // brokers by id
 	conns      map[*Conn]struct{}
 	resetConns [256]resetConn // the newest first, see Conn.WasReset
-	ended      chan struct{}  // closed and replaced when a connection ends
+	unserved   []unserved
+	ended      chan struct{} // closed and replaced when a connection ends
 }
 
 // NewServer returns a server. topicName returns the name of a topic ID, or "" if there is

@@ -16,7 +16,7 @@ type API struct {
 	Max  int16  // highest served version
 }
 
-// apis is the only table of the served APIs and versions.
+// apis is the table of the served APIs and versions. release.go has how those of Kafka 3.9 differ.
 var apis = []API{
 	{Key: int16(kmsg.Produce), Min: 3, Max: 13},
 	{Key: int16(kmsg.Fetch), Min: 4, Max: 18},
@@ -151,33 +151,13 @@ func (a API) SnakeName() string {
 	return strings.ToLower(b.String())
 }
 
-// APIVersions returns the entries of an ApiVersions response.
-func APIVersions() []kmsg.ApiVersionsResponseApiKey {
-	entries := make([]kmsg.ApiVersionsResponseApiKey, len(apis))
-	for i, a := range apis {
-		entries[i] = a.entry()
-	}
-	return entries
-}
-
-func (a API) entry() kmsg.ApiVersionsResponseApiKey {
-	k := kmsg.NewApiVersionsResponseApiKey()
-	k.ApiKey, k.MinVersion, k.MaxVersion = a.Key, a.Min, a.Max
-	if a.Key == int16(kmsg.Produce) {
-		// librdkafka before 2.11.1 compresses with gzip, snappy and lz4 only if version 0
-		// is advertised (KAFKA-18659).
-		k.MinVersion = 0
-	}
-	return k
-}
-
 // unsupportedApiVersions returns the response to an ApiVersions request of a version that
 // is not served. As KIP-511 demands, it has version 0 and lists the served versions of
 // ApiVersions.
-func unsupportedApiVersions() kmsg.Response {
+func (r Release) unsupportedApiVersions() kmsg.Response {
 	resp := kmsg.NewPtrApiVersionsResponse()
 	resp.ErrorCode = kerr.UnsupportedVersion.Code
-	api, _ := Lookup(int16(kmsg.ApiVersions))
-	resp.ApiKeys = append(resp.ApiKeys, api.entry())
+	api, _ := r.Lookup(int16(kmsg.ApiVersions))
+	resp.ApiKeys = append(resp.ApiKeys, r.Entry(api))
 	return resp
 }

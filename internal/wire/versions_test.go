@@ -93,7 +93,7 @@ func TestAPIs(t *testing.T) {
 	if diff := cmp.Diff(want, APIs()); diff != "" {
 		t.Errorf("APIs() (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff(wantEntries, APIVersions(), cmpopts.IgnoreUnexported(kmsg.Tags{})); diff != "" {
+	if diff := cmp.Diff(wantEntries, Kafka44.APIVersions(), cmpopts.IgnoreUnexported(kmsg.Tags{})); diff != "" {
 		t.Errorf("APIVersions() (-want +got):\n%s", diff)
 	}
 	for _, api := range APIs() {

@@ -1,21 +1,21 @@
 package journal
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
-// NoteUnserved makes the journal a wire.UnservedObserver. Reports name the API until the next reset.
-func (j *Journal) NoteUnserved(api string) {
+// NoteUnserved makes the journal a wire.UnservedObserver. Reports name the request until the next reset.
+func (j *Journal) NoteUnserved(request, remedy string) {
+	note := "a client sent " + request + ", which is not served; " + cmp.Or(remedy, "docs/apis.md lists what is")
 	j.withLock(func() {
-		if at, noted := slices.BinarySearch(j.state.unserved, api); !noted {
-			j.state.unserved = slices.Insert(j.state.unserved, at, api)
+		if at, noted := slices.BinarySearch(j.state.unserved, note); !noted {
+			j.state.unserved = slices.Insert(j.state.unserved, at, note)
 		}
 	})
 }
 
 func (j *Journal) unservedNotes() (notes []string) {
-	j.withLock(func() {
-		for _, api := range j.state.unserved {
-			notes = append(notes, "a client sent "+api+", which is not served; docs/apis.md lists what is")
-		}
-	})
+	j.withLock(func() { notes = slices.Clone(j.state.unserved) })
 	return notes
 }
