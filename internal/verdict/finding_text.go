@@ -22,6 +22,8 @@ const (
 	adviceOnWork = "look for a program that does its work twice, or that was started twice"
 	// adviceOnDelay is what to do if a delayed EndTxn request ended the next transaction.
 	adviceOnDelay = "use a client with transaction version 2 (KIP-890)"
+	// adviceOnElection is what to do if an unclean election lost records.
+	adviceOnElection = "set unclean.leader.election.enable=false, or use acks=all with min.insync.replicas=2"
 )
 
 // finding writes the sentences of a finding. severalPartitions means that the texts have to name the partition.
@@ -86,7 +88,8 @@ func (p *problem) duplicated() (text, advice string) {
 func (p *problem) unprovoked() bool {
 	first := &p.copies[p.repeated()]
 	d := first.decisive()
-	return first.send.Identified && d.Response == facts.Success && !check.Late(d) && !first.committedByMistake() && p.cause() == ""
+	acknowledged := d.Response == facts.Success && !check.Late(d) && !first.committedByMistake()
+	return first.send.Identified && acknowledged && first.send.Reason != check.ReasonReplay && p.cause() == ""
 }
 
 func (a *attempt) missing() (why, advice string) {
@@ -120,8 +123,6 @@ func (p *problem) neverCommitted() (state, advice string) {
 }
 
 // falselyAcknowledged says why records are not stored although the client got a success for their last copy.
-const adviceOnElection = "set unclean.leader.election.enable=false, or use acks=all with min.insync.replicas=2"
-
 func (p *problem) falselyAcknowledged(last *attempt, severalPartitions bool) (how, advice string) {
 	at := choose(p.records, "offset ", "offsets ") + span(last.returnedOffset(), p.records)
 	switch {

@@ -62,19 +62,27 @@ func newProblem(f *check.Finding) *problem {
 
 // addFindings counts all findings, and describes the first MaxFindings.
 func (t *Topic) addFindings(found *check.Topic, groups []*check.Group) {
-	for i := range found.Findings {
-		f := &found.Findings[i]
-		t.Totals[Kind(f.Kind)]++
-		if kind := Kind(f.Kind); kind.duplicates() {
+	var explained []check.Finding
+	repeats := found.Repeats
+	for _, f := range found.Findings {
+		kind := Kind(f.Kind)
+		if kind.duplicates() {
 			copies := len(f.Intent.Stored()) - 1
 			if t.extra += copies; kind != ProbablyDuplicated {
 				t.certainExtra += copies
 			}
 		}
+		if f.Repeat != nil && newProblem(&f).unprovoked() { // the repeat names the identity, which says more
+			repeats = append(repeats, f.Repeat)
+			continue
+		}
+		t.Totals[kind]++
+		explained = append(explained, f)
 	}
-	for _, p := range merge(found.Findings) {
+	for _, p := range merge(explained) {
 		t.Findings = append(t.Findings, p.finding(t.severalPartitions))
 	}
+	t.addRepeats(repeats)
 	add := func(f Finding) {
 		f.Copies = []Copy{}
 		t.Totals[f.Kind] += f.Records
@@ -193,6 +201,12 @@ func (p *problem) continuedBy(o *problem) bool {
 		}
 	}
 	return true
+}
+
+// A position is where a record is stored.
+type position struct {
+	partition int32
+	offset    int64
 }
 
 // stored returns the copies that are stored, each offset once: a retry that the broker recognized has the offset of the first copy.

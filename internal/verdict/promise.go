@@ -115,7 +115,7 @@ func (t *Topic) hidden() int {
 	return max(0, copies-int(t.committed-*t.Expected))
 }
 
-// checkDistinct reports the records that duplicates hide, as pending or as a finding. It may be called again.
+// checkDistinct reports the records that duplicates hide, as pending or as a finding.
 func (t *Topic) checkDistinct() {
 	n := t.hidden()
 	if n == 0 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/verdict/check"
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 )
 
 // A State reports whether every record was written exactly
@@ -64,6 +65,10 @@ const (
 var Kinds = []Kind{
 	FalselyAcknowledged, Missing, Skipped, Duplicated, ProbablyDuplicated, CommittedTwice,
 	NeverCommitted, Unconfirmed, CommitUnconfirmed, WrongCount, Reordered,
+}
+
+func (k Kind) duplicates() bool {
+	return k == Duplicated || k == ProbablyDuplicated || k == CommittedTwice
 }
 
 // A Report is the verdict on all topics that were asked for.
@@ -208,7 +213,7 @@ const (
 	// MaxFindings is the number of findings that the verdict on a topic lists.
 	MaxFindings = 1000
 	// MaxCopies is the number of copies that a finding lists.
-	MaxCopies = 8
+	MaxCopies = facts.MaxCopies
 )
 
 // A Query says what a verdict is asked for. The zero value asks about all topics

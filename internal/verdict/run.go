@@ -48,6 +48,7 @@ type Observed struct {
 	Stuck             bool    // a partition had no leader, because its only replica was down
 	DirtyReader       string  // the client id of a consumer that was sent aborted records, "" for none
 	Hiding            []OpenTransaction
+	Unscanned         string // why not all records were compared by their identity, "" if they were
 }
 
 // An OpenTransaction keeps consumers with read_committed from reading later records.
@@ -80,7 +81,7 @@ func NewReport(run *Run, q Query) Report {
 		if ignored(o.Name) && (o.Produced || o.Expected != nil) {
 			r.Ignored = append(r.Ignored, o.Name)
 		}
-		if ignored(o.Name) || q.Topics != nil && !slices.Contains(q.Topics, o.Name) {
+		if !Judges(q, o.Name) {
 			continue
 		}
 		for _, g := range groups[o.Topic] {
@@ -102,6 +103,14 @@ func NewReport(run *Run, q Query) Report {
 	r.Ignored = slices.Compact(slices.Sorted(slices.Values(r.Ignored)))
 	r.Summarize()
 	return r
+}
+
+// Judges reports whether a query asks for the verdict on a topic.
+func Judges(q Query, topic string) bool {
+	if q.Topics != nil {
+		return slices.Contains(q.Topics, topic)
+	}
+	return !Ignores(q.Ignore, topic)
 }
 
 func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, q Query) Topic {
@@ -141,6 +150,10 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		t.undecided = true
 		t.Limits = append(t.Limits, "later records could not be judged, because too many earlier ones had failed")
 	}
+	if o.Unscanned != "" {
+		t.Limits = append(t.Limits, o.Unscanned)
+	}
+	t.describeScan(run.Log.Scans[o.Topic])
 	t.summarize()
 	return t
 }

@@ -63,9 +63,10 @@ type Result struct {
 	Groups []*Group
 }
 
-// A Topic is the result for one topic. It fails if it has findings, lost records, a wrong count or a group that skipped records.
+// A Topic is the result for one topic. It fails if it has findings, repeats, lost records, a wrong count or a group that skipped records.
 type Topic struct {
 	Findings   []Finding
+	Repeats    []*facts.Repeat // that the scan has and no finding, in any order
 	Lost       []Lost
 	Count      *Count // nil unless it is wrong
 	Doubts     map[string]*Doubt
@@ -84,7 +85,8 @@ type Topic struct {
 type Finding struct {
 	Kind   string
 	Intent Intent
-	Guess  bool // the run may be right, because the finding rests on rule 4 or 5
+	Guess  bool          // the run may be right, because the finding rests on rule 4 or 5
+	Repeat *facts.Repeat // the scan has found these duplicates, too; nil otherwise
 }
 
 // Transaction returns the transaction that the finding is about, nil for none.
@@ -143,6 +145,7 @@ func Check(h *facts.History, log facts.Log, truth Truth) Result {
 	}
 	c.checkTransactions()
 	c.checkTruth()
+	c.checkScans()
 	return c.result
 }
 

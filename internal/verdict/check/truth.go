@@ -49,6 +49,24 @@ func (c *checker) checkTruth() {
 	c.checkOutputs(counted)
 }
 
+// checkScans adds the identities that the log has more than once. They are duplicates, whatever the history has kept of them.
+func (c *checker) checkScans() {
+	for name, scan := range c.log.Scans {
+		t, known := c.topic(name), map[*facts.Repeat]bool{}
+		for i := range t.Findings {
+			if f := &t.Findings[i]; f.Kind == Duplicated && f.Intent[0].Identified {
+				f.Repeat = scan.Repeats[f.Intent[0].Hash]
+				known[f.Repeat] = true
+			}
+		}
+		for _, r := range scan.Repeats {
+			if !known[r] {
+				t.Repeats = append(t.Repeats, r)
+			}
+		}
+	}
+}
+
 // onlyGuessed reports whether a topic has nothing but guessed duplicates, and nothing shows a record whose place they may have taken.
 func (c *checker) onlyGuessed(t *Topic) bool {
 	return t.Pending == 0 && len(t.Lost) == 0 && t.Doubts[DoubtReplaced] == nil && t.Doubts[DoubtAborted] == nil && t.Doubts[DoubtUnacknowledged] == nil &&

@@ -10,6 +10,8 @@ type Log struct {
 	Partitions map[Partition]*PartitionLog
 	// Visible is the number of records that were appended since the history began, and are neither aborted nor in an open transaction.
 	Visible map[Topic]int
+	// Scans has the topics whose records were read back and compared by their identity.
+	Scans map[Topic]*Scan
 }
 
 // A PartitionLog lists the offsets of a partition that readers do not see. All others before End are visible records.

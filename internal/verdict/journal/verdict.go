@@ -34,7 +34,13 @@ func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report,
 	for {
 		drawn := time.Now()
 		waits := q.Wait > drawn.Sub(began)
-		r, err := j.report(ctx, q, q.Final && q.Wait == 0)
+		scan := scanAlways
+		if q.Final && q.Wait > 0 {
+			scan = scanNever // the final verdict follows
+		} else if waits {
+			scan = scanUnlessPending
+		}
+		r, err := j.report(ctx, q, q.Final && q.Wait == 0, scan)
 		if err == nil && r.State == verdict.Pending && waits {
 			wait(ctx, min(q.Wait-time.Since(began), max(waitStep, time.Since(drawn)/2)))
 			continue
@@ -43,7 +49,7 @@ func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report,
 			if r.State == verdict.Pending && j.options.Finish != nil {
 				j.options.Finish(ctx)
 			}
-			r, err = j.report(ctx, q, true)
+			r, err = j.report(ctx, q, true, scanAlways)
 		}
 		if err != nil {
 			return verdict.Report{}, err
@@ -52,7 +58,7 @@ func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report,
 		if q.Topics == nil {
 			r.Notes = append(r.Notes, j.unusedIdentityNotes(q.Final)...)
 		}
-		return r, j.judgeIdentity(ctx, &r)
+		return r, nil
 	}
 }
 
@@ -90,8 +96,17 @@ func (j *Journal) CompareContents(ctx context.Context, topic string, want verdic
 	})
 }
 
+// A scanning says when a verdict reads the topics that have an identity. That takes too long for each step of a wait.
+type scanning uint8
+
+const (
+	scanAlways scanning = iota
+	scanUnlessPending
+	scanNever
+)
+
 // report draws the verdict now. Requests that are still being handled keep a topic pending.
-func (j *Journal) report(ctx context.Context, q verdict.Query, final bool) (verdict.Report, error) {
+func (j *Journal) report(ctx context.Context, q verdict.Query, final bool, scan scanning) (verdict.Report, error) {
 	upTo := j.AwaitInFlight(ctx)
 	if err := j.beginScan(ctx); err != nil {
 		return verdict.Report{}, err
@@ -111,11 +126,25 @@ func (j *Journal) report(ctx context.Context, q verdict.Query, final bool) (verd
 	j.mu.Unlock()
 	j.endRead()
 	run.Empty = slices.DeleteFunc(run.Empty, func(topic string) bool { return !j.ReadBack(topic, false).NeverWritten(ctx) })
-	r := verdict.NewReport(run, q)
-	if r.Limits = limits; undecided {
-		r.Undecided()
+	draw := func() verdict.Report {
+		r := verdict.NewReport(run, q)
+		if r.Limits = limits; undecided {
+			r.Undecided()
+		}
+		return r
 	}
-	return r, ctx.Err()
+	if scan == scanNever || c.Identity.Empty() {
+		return draw(), ctx.Err()
+	}
+	if scan == scanUnlessPending {
+		if r := draw(); r.State == verdict.Pending {
+			return r, ctx.Err()
+		}
+	}
+	if err := j.scanIdentities(ctx, run, q, c); err != nil {
+		return verdict.Report{}, err
+	}
+	return draw(), ctx.Err()
 }
 
 // runLocked returns all that is known now. Later requests do not change it.
@@ -196,37 +225,30 @@ func (j *Journal) unusedIdentityNotes(final bool) (notes []string) {
 	return notes
 }
 
-// judgeIdentity looks in the log for records that have the same identity. That needs less memory than the history, and covers all records.
-func (j *Journal) judgeIdentity(ctx context.Context, r *verdict.Report) error {
-	criteria := j.Criteria()
-	if criteria.Identity.Empty() {
-		return nil
-	}
-	if err := j.beginScan(ctx); err != nil {
-		return err
-	}
-	defer j.endScan()
-	for i := range r.Topics {
-		t := &r.Topics[i]
-		id := criteria.IdentityOf(t.Name)
-		if id == identity.None || t.Counts.Batches == 0 {
+// scanIdentities adds to the facts of a run which records in the log have the same identity.
+func (j *Journal) scanIdentities(ctx context.Context, run *verdict.Run, q verdict.Query, c verdict.Criteria) error {
+	run.Log.Scans = map[facts.Topic]*facts.Scan{}
+	for i := range run.Topics {
+		o := &run.Topics[i]
+		id := c.IdentityOf(o.Name)
+		if id == identity.None || o.Counts.Batches == 0 || !verdict.Judges(q, o.Name) {
 			continue
 		}
-		if t.Deleted {
-			t.Limits = append(t.Limits, "the records of a deleted topic are not compared by "+string(id))
+		if o.Deleted {
+			o.Unscanned = "the records of a deleted topic are not compared by " + string(id)
 			continue
 		}
-		found := verdict.NewIdentities(id)
-		err := j.readCounted(t.Name, true).Each(ctx, found.Add)
+		scan := facts.NewScan(id)
+		err := j.readCounted(o.Name, true).Each(ctx, scan.Add)
 		if unread := (*readback.Error)(nil); errors.As(err, &unread) {
-			t.Limits = append(t.Limits, err.Error())
+			o.Unscanned = err.Error()
 		} else if err != nil {
 			return err
 		}
-		t.Apply(found)
+		scan.Finish()
+		run.Log.Scans[o.Topic] = scan
 	}
-	r.Summarize()
-	return ctx.Err()
+	return nil
 }
 
 // beginScan waits until fewer than maxScans verdicts are being drawn.
