@@ -6,7 +6,7 @@
 //  1. Sends: sends.go
 //  2. Match: match.go
 //  3. Count: topic.go
-//  4. One record, a guess: guess.go
+//  4. One record, a guess: guess.go and behind.go
 //  5. Same key, a guess: transactions.go
 //  6. Skipped: groups.go
 //  7. Truth: truth.go

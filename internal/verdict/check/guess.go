@@ -58,37 +58,68 @@ func (c *topicChecker) oneRecord(class []Intent) bool {
 // reason returns why the program may have written x again as b, and the fault rule behind that.
 func (c *topicChecker) reason(x Intent, b *Send) (Reason, string) {
 	a := x.Last()
-	d, e, outcome := a.First(), b.First(), a.Outcome
-	same, elsewhere := a.Time == b.Time, d.Connection != e.Connection
-	began, again := c.writtenAt(x[0]), c.writtenAt(b)
-	apart := again.Sub(began)
-	if same { // the application sets the timestamps itself
-		apart = e.Arrived.Sub(x[0].First().Arrived)
+	if a.Txn != nil {
+		return reasonInTransaction(a, b)
 	}
-	last := a.Copies[len(a.Copies)-1].batch
-	resetBy, reset := c.Reset[last.Connection]
-	switch {
-	case a.Txn != nil: // the commit was late, and the producer did not simply go on
-		if Late(outcome) && e.Arrived.After(outcome.Arrived) && e.Arrived.Sub(outcome.Responded) < 2*AppTimeout && (a.Txn.disowned || d.TxnID != e.TxnID) {
-			return ReasonLate, outcome.Rule
-		}
-	case c.faultBefore(outcome.Responded) && outcome.Responded.Sub(began) >= AppTimeout && apart >= AppTimeout && again.Sub(outcome.Responded) < 2*AppTimeout:
+	if c.gaveUpWaiting(x, b) {
 		return ReasonWaited, ""
-	case d.Request == e.Request:
-	case Late(outcome) && d.ID < 0 && (elsewhere || e.Arrived.Sub(d.Arrived) >= ClientTimeout) && (same || elsewhere && e.Arrived.Before(outcome.Responded)):
-		return ReasonLate, outcome.Rule
-	case same && reset && last.Connection != e.Connection:
+	}
+	d, e, last := a.First(), b.First(), a.Copies[len(a.Copies)-1].batch
+	if d.Request == e.Request {
+		return NoReason, ""
+	}
+	sameTime := a.Time == b.Time // as in a retry of the client library
+	resetBy, wasReset := c.Reset[last.Connection]
+	switch {
+	case timedOut(a, b):
+		return ReasonLate, a.Outcome.Rule
+	case sameTime && wasReset && last.Connection != e.Connection:
 		return ReasonReset, resetBy
 	case last.behind != nil:
 		return ReasonBehind, last.behind.Rule
-	case same && a.Key != 0 && last.overtook != nil:
+	case sameTime && a.Key != 0 && last.overtook != nil:
 		return ReasonBehind, last.overtook.Rule
-	default:
-		if r := c.replayBetween(d, e); r != nil {
-			return ReasonReplay, r.rule
-		}
+	}
+	if r := c.replayBetween(d, e); r != nil {
+		return ReasonReplay, r.rule
 	}
 	return NoReason, ""
+}
+
+// reasonInTransaction is reason for a send in a transaction: its commit was late, and the producer did not simply go on.
+func reasonInTransaction(a, b *Send) (Reason, string) {
+	commit, again := a.Outcome, b.First()
+	soonAfter := again.Arrived.After(commit.Arrived) && again.Arrived.Sub(commit.Responded) < 2*AppTimeout
+	startedOver := a.Txn.disowned || a.First().TxnID != again.TxnID
+	if Late(commit) && soonAfter && startedOver {
+		return ReasonLate, commit.Rule
+	}
+	return NoReason, ""
+}
+
+// gaveUpWaiting reports whether the application may have stopped waiting for x, and written it again as b.
+func (c *topicChecker) gaveUpWaiting(x Intent, b *Send) bool {
+	responded := x.Last().Outcome.Responded
+	began, again := c.writtenAt(x[0]), c.writtenAt(b)
+	apart := again.Sub(began)
+	if x.Last().Time == b.Time { // the application sets the timestamps itself
+		apart = b.First().Arrived.Sub(x[0].First().Arrived)
+	}
+	waitedUnderFault := c.faultBefore(responded) && responded.Sub(began) >= AppTimeout
+	soonAfter := again.Sub(responded) < 2*AppTimeout
+	return waitedUnderFault && apart >= AppTimeout && soonAfter
+}
+
+// timedOut reports whether a client without idempotence may have given up on the late response to a, and sent it again as b.
+func timedOut(a, b *Send) bool {
+	d, e := a.First(), b.First()
+	if idempotent := d.ID >= 0; idempotent || !Late(a.Outcome) {
+		return false
+	}
+	reconnected := d.Connection != e.Connection
+	hadTimeToGiveUp := reconnected || e.Arrived.Sub(d.Arrived) >= ClientTimeout
+	didNotWait := reconnected && e.Arrived.Before(a.Outcome.Responded)
+	return hadTimeToGiveUp && (a.Time == b.Time || didNotWait)
 }
 
 // explain finds fault rules that did not fire on an intent itself: one on the batch that has its offset, or the last one while it waited.
@@ -117,63 +148,6 @@ func (c *topicChecker) findTrouble() {
 		c.stalled = c.stalled || b.Response == facts.Dropped || b.Took() >= AppTimeout || b.Response != facts.Closed && Late(&b.Exchange)
 		if b.Rule != "" {
 			c.ruled = append(c.ruled, b)
-		}
-	}
-}
-
-// findBehind finds the batches that were on their way when one on their connection failed. Some clients then fail or repeat all that is in flight.
-// A client that has sent the failed batch again has read the error.
-func findBehind(all []*batch) {
-	failed := map[int64][]*batch{}   // by connection
-	awaited := map[uint64][]*batch{} // by the hash of their first record
-	retried := map[*batch]bool{}
-	lost := map[string][]*batch{} // by client id, without idempotence
-	for len(all) > 0 {
-		n := 1
-		for n < len(all) && all[n].Request == all[0].Request {
-			n++
-		}
-		request := all[:n]
-		all = all[n:]
-		for _, b := range request {
-			if len(b.Records) > 0 && len(awaited) > 0 {
-				for _, f := range awaited[b.Records[0].Hash] {
-					retried[f] = true
-				}
-				delete(awaited, b.Records[0].Hash)
-			}
-		}
-		for _, b := range request {
-			if b.ID >= 0 || len(b.Records) == 0 {
-				continue
-			}
-			open := lost[b.Client]
-			for len(open) > 0 && (retried[open[len(open)-1]] || b.Arrived.Sub(open[len(open)-1].Responded) >= AppTimeout) {
-				open = open[:len(open)-1]
-			}
-			if len(open) > 0 {
-				b.overtook = open[len(open)-1]
-			}
-			if b.Response == facts.Closed {
-				open, awaited[b.Records[0].Hash] = append(open, b), append(awaited[b.Records[0].Hash], b)
-			}
-			lost[b.Client] = open
-		}
-		stack := failed[request[0].Connection]
-		for _, b := range request {
-			if b.Response == facts.Failure && len(b.Records) > 0 && (b.ID < 0 || !b.Retriable()) {
-				stack, awaited[b.Records[0].Hash] = append(stack, b), append(awaited[b.Records[0].Hash], b)
-			}
-		}
-		if len(stack) == 0 {
-			continue
-		}
-		for top := len(stack) - 1; top >= 0 && (retried[stack[top]] || request[0].Arrived.Sub(stack[top].Responded) >= ClientTimeout); top-- {
-			stack = stack[:top]
-		}
-		failed[request[0].Connection] = stack
-		for i := 0; len(stack) > 0 && i < n; i++ {
-			request[i].behind = stack[len(stack)-1]
 		}
 	}
 }

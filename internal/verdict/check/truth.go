@@ -100,38 +100,56 @@ func (t *Topic) overrule(kinds ...string) {
 // checkOutputs clears the doubts about input if the truth covers every other topic that was written. While a group has a lag, the right
 // number does not clear a replay, because duplicates may take the place of the output that is still to come.
 func (c *checker) checkOutputs(counted map[facts.Topic]bool) {
-	var written, uncounted, unidentified, unknown int
-	tally := func(name facts.Topic, n int) {
-		if visible, produced := c.log.Visible[name]; !produced || visible == 0 && !counted[name] {
-			return
-		}
-		t := c.result.Topics[name]
-		identified := t != nil && t.identified && !t.anonymous
-		if written += n; !counted[name] {
-			uncounted += n
-		}
-		if !identified {
-			unidentified += n
-		}
-		if !identified && !counted[name] {
-			unknown += n
-		}
-	}
+	var all outputs
 	for name := range c.log.Visible {
-		tally(name, 1)
+		all.add(c.output(name, counted[name]), 1)
 	}
 	lag := map[facts.Topic]int{}
 	for _, g := range c.result.Groups {
 		lag[g.Topic] += g.Lag
 	}
-	for name, n := range lag {
-		tally(name, -1)
-		if written > 0 && (unidentified == 0 || unknown == 0 && n == 0) {
-			delete(c.topic(name).Doubts, DoubtReadAgain)
+	for input, n := range lag {
+		others := all
+		others.add(c.output(input, counted[input]), -1)
+		if others.written == 0 {
+			continue
 		}
-		if written > 0 && uncounted == 0 {
-			delete(c.topic(name).Doubts, DoubtPassed)
+		allIdentified, allCounted, allKnown := others.identified == others.written, others.counted == others.written, others.known == others.written
+		if caughtUp := n == 0; allIdentified || allKnown && caughtUp {
+			delete(c.topic(input).Doubts, DoubtReadAgain)
 		}
-		tally(name, 1)
+		if allCounted {
+			delete(c.topic(input).Doubts, DoubtPassed)
+		}
 	}
+}
+
+// outputs counts the topics that were written, and those of them that the truth covers.
+type outputs struct {
+	written    int
+	counted    int // they have the right number of records
+	identified int // all their records have an identity
+	known      int // counted or identified
+}
+
+func (all *outputs) add(o outputs, times int) {
+	all.written += times * o.written
+	all.counted += times * o.counted
+	all.identified += times * o.identified
+	all.known += times * o.known
+}
+
+// output counts one topic.
+func (c *checker) output(name facts.Topic, counted bool) (o outputs) {
+	if visible, produced := c.log.Visible[name]; !produced || visible == 0 && !counted {
+		return o
+	}
+	o.written = 1
+	if counted {
+		o.counted, o.known = 1, 1
+	}
+	if t := c.result.Topics[name]; t != nil && t.identified && !t.anonymous {
+		o.identified, o.known = 1, 1
+	}
+	return o
 }
