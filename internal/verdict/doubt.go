@@ -88,6 +88,9 @@ func describeDoubts(found map[string]*check.Doubt, promise Promise) []Doubt {
 			continue
 		}
 		sentence := t.rest
+		if d.Ambiguous {
+			sentence = "never sent to group %q, which went past them, unless they were counted for another group with the same client id"
+		}
 		if strings.Contains(sentence, "%q") {
 			sentence = fmt.Sprintf(sentence, d.Group)
 		}

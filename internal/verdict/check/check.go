@@ -110,9 +110,10 @@ type Count struct{ Want, Have, Extra int }
 
 // A Doubt is a question that the facts leave open.
 type Doubt struct {
-	Records int
-	Example *facts.Record // nil for none
-	Group   string        // for DoubtReadAgain and DoubtPassed
+	Records   int
+	Example   *facts.Record // nil for none
+	Group     string        // for DoubtReadAgain and DoubtPassed
+	Ambiguous bool          // see Group
 }
 
 // A checker has the arguments of Check, and what it has derived from them.

@@ -19,6 +19,8 @@ type Group struct {
 	Passed    int // it went past them, and they were never sent to it
 	Lag       int
 	Skips     []Skip
+	// Ambiguous means that another group may have been sent what counts for this one, or the reverse. Its skips then count as Passed.
+	Ambiguous bool
 
 	doubted bool
 }
@@ -134,6 +136,9 @@ func (c *checker) checkGroups() {
 			byTopic[key] = &Group{Name: in.Group, Topic: in.Topic}
 			c.result.Groups = append(c.result.Groups, byTopic[key])
 		}
+		if c.Ambiguous[in] {
+			r.jumps, byTopic[key].Ambiguous = nil, true
+		}
 		r.addTo(byTopic[key], in.Number)
 	}
 	for _, g := range c.result.Groups {
@@ -141,7 +146,8 @@ func (c *checker) checkGroups() {
 			c.doubtReadAgain(g)
 		}
 		if t := c.topic(g.Topic); g.Passed > 0 {
-			t.doubt(DoubtPassed, g.Passed, nil).Group = g.Name
+			d := t.doubt(DoubtPassed, g.Passed, nil)
+			d.Group, d.Ambiguous = g.Name, g.Ambiguous
 		}
 	}
 }

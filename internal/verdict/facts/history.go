@@ -18,6 +18,8 @@ type History struct {
 	// Reset has the connections that a fault or a reset ended, with the fault rule. Their last responses may be unread.
 	Reset   map[int64]string
 	Crashes []Crash
+	// Ambiguous has the inputs for which a Fetch fitted more than one group. Their events of the kinds Sent and OutOfRange may be another group's.
+	Ambiguous map[Input]bool
 
 	Began      time.Time
 	FirstFault time.Time // when a rule first fired, a broker crashed or a leader moved; zero for never

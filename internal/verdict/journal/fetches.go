@@ -14,6 +14,9 @@ import (
 // maxReaders is the number of entries in each map of consumers. If one is full, it begins again.
 const maxReaders = 100_000
 
+// maxGroupsOfClient is the number of groups that are kept for one client id in one partition.
+const maxGroupsOfClient = 16
+
 // fetchWaited is after how long a consumer may have closed the connection of a Fetch request. To look for that costs a system call.
 const fetchWaited = time.Millisecond
 
@@ -47,7 +50,8 @@ type reader struct {
 // A position is where a connection reads a partition. A request in a fetch session (KIP-227) names it only if it has changed.
 type position struct {
 	offset int64
-	reader *reader // nil for a consumer without a group
+	reader *reader   // nil for a consumer without a group
+	rivals []*reader // other groups that fit as well
 	bound  bool
 }
 
@@ -66,9 +70,8 @@ func (c *consumers) asked(client, group string, tp wire.TopicPartition) *reader 
 		put(&c.readers, named{group, tp}, r)
 	}
 	if all := c.known[named{client, tp}]; len(all) == 0 || all[len(all)-1] != r {
-		const most = 16 // groups of one client id
 		all = slices.DeleteFunc(all, func(o *reader) bool { return o == r })
-		put(&c.known, named{client, tp}, append(all[max(0, len(all)+1-most):], r))
+		put(&c.known, named{client, tp}, append(all[max(0, len(all)+1-maxGroupsOfClient):], r))
 	}
 	return r
 }
@@ -91,14 +94,23 @@ func (c *consumers) moved(req *wire.Request, tp wire.TopicPartition, offset int6
 		func(r *reader) bool { return r.starting > 0 || !p.bound && r.next == offset },
 		func(r *reader) bool { return !p.bound && offset >= r.committed }, // a consumer that begins before it is another program
 	} {
-		for _, r := range slices.Backward(known) {
-			if fits(r) {
-				p.reader, p.bound, r.starting = r, true, 0
-				return
-			}
+		if slices.ContainsFunc(known, fits) {
+			p.bind(slices.DeleteFunc(slices.Clone(known), func(r *reader) bool { return !fits(r) }))
+			return
 		}
 	}
 	p.bound = len(known) > 0
+}
+
+// bind chooses the newest of the groups that fit. The others are its rivals, and so is the group that the connection had before.
+func (p *position) bind(fitting []*reader) {
+	chosen := fitting[len(fitting)-1]
+	for _, r := range append(fitting, p.reader) {
+		if r != nil && r != chosen && !slices.Contains(p.rivals, r) && len(p.rivals) < maxGroupsOfClient {
+			p.rivals = append(p.rivals, r)
+		}
+	}
+	p.reader, p.bound, chosen.starting = chosen, true, 0
 }
 
 // A fetched partition is one that matters for the verdict.
@@ -106,6 +118,7 @@ type fetched struct {
 	wire.TopicPartition
 	ledger   *ledger
 	reader   *reader                           // may be nil
+	rivals   []*reader                         // see position
 	response *kmsg.FetchResponseTopicPartition // nil if only the position is known
 	facts.Span
 }
@@ -151,7 +164,7 @@ func (j *Journal) findFetchedLocked(r *request, fetch *kmsg.FetchRequest, resp *
 			return
 		}
 		if l := j.ledgerLocked(tp.Topic, tp.Partition); l != nil && (at.reader != nil || len(l.open)+len(l.Aborted) > 0) {
-			all = append(all, fetched{tp, l, at.reader, response, facts.Span{From: at.offset, To: at.offset}})
+			all = append(all, fetched{tp, l, at.reader, at.rivals, response, facts.Span{From: at.offset, To: at.offset}})
 		}
 	}
 	silent := map[wire.TopicPartition]bool{} // a fetch session leaves out partitions without news
@@ -192,6 +205,10 @@ func (j *Journal) addFetchedLocked(r *request, f *fetched, uncommitted bool, fir
 			}
 			l.dirtyReader, l.dirty = r.req.Client, facts.Span{From: min(l.dirty.From, f.From), To: max(l.dirty.To, f.To)}
 		}
+	}
+	if len(f.rivals) > 0 {
+		j.state.history.ambiguous(l.Partition, f.reader)
+		j.state.history.ambiguous(l.Partition, f.rivals...)
 	}
 	if f.reader == nil || e.Kind == facts.Sent && f.Len() == 0 && f.From == f.reader.next && l.read {
 		return

@@ -120,6 +120,38 @@ a is not exactly once (seed 0)
     to do: set auto.offset.reset to earliest, or to none and handle the error
 orders is exactly once: 1 record in 1 batch
 group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
+		{"a reset in one of two groups with one client id", "error OFFSET_OUT_OF_RANGE before fetch nth=3", verdict.Query{Topics: []string{"a"}}, func(s *setup, p *peer) {
+			other := s.peer("service")
+			p.join("billing")
+			other.join("audit")
+			p.fetch("a", 0, 1) // counts for audit, and the other connection for billing
+			other.fetch("a", 0, 1)
+			other.fetchInput(1)
+			other.fetchInput(10)
+			p.fetchInput(1)
+			p.commitInput("billing", 10)
+		}, `
+a is exactly once unless a consumer group skipped input by mistake (decided by --records for its output): it was only read
+  doubt  9 records were never sent to group "billing", which went past them, unless they were counted for another group with the same client id
+group "audit" consumed 10 records of a: 0 read again, 0 skipped, lag 10
+group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
+		{"a reset after another group with the client id has ended", "error OFFSET_OUT_OF_RANGE before fetch nth=3", verdict.Query{Topics: []string{"a"}}, func(s *setup, p *peer) {
+			p.join("audit")
+			p.fetchInput(0)
+			p.commitInput("audit", 10)
+			p = s.peer("service")
+			p.join("billing")
+			p.fetch("a", 0, 1)
+			p.fetchInput(1)
+			p.fetchInput(10)
+			p.commitInput("billing", 10)
+		}, `
+a is not exactly once (seed 0)
+  skipped  group "billing" committed 9 records that it was never sent, at offsets 1 to 9 of partition 0: it got OFFSET_OUT_OF_RANGE, and went on at a later offset
+    caused by "error OFFSET_OUT_OF_RANGE before fetch nth=3"
+    to do: set auto.offset.reset to earliest, or to none and handle the error
+group "audit" consumed 10 records of a: 0 read again, 0 skipped, lag 0
+group "billing" consumed 1 record of a: 0 read again, 9 skipped, lag 0`},
 		{"a lost response is not a read", "disconnect after fetch", verdict.Query{}, func(s *setup, p *peer) {
 			p.join("billing")
 			p.fetchInput(0)

@@ -62,6 +62,15 @@ func (h *history) reset(connection int64, rule string) {
 	}
 }
 
+// ambiguous records that a Fetch fits each of some groups.
+func (h *history) ambiguous(p facts.Partition, groups ...*reader) {
+	for _, r := range groups {
+		if !h.Incomplete { // then there are no events, which limit the number of groups
+			h.Ambiguous[facts.Input{Group: r.group, Partition: p}] = true
+		}
+	}
+}
+
 // lazy reports whether a batch that is stored and acknowledged may become part of a run.
 func (h *history) lazy() bool { return !h.disturbed && h.hashed >= h.limit/eagerShare }
 
@@ -171,6 +180,6 @@ func (j *Journal) foldLocked() {
 func (h *history) snapshot() facts.History {
 	c := h.History
 	c.Deliveries, c.TxnRequests = slices.Clip(c.Deliveries), slices.Clip(c.TxnRequests)
-	c.GroupEvents, c.Reset = slices.Clip(c.GroupEvents), maps.Clone(c.Reset)
+	c.GroupEvents, c.Reset, c.Ambiguous = slices.Clip(c.GroupEvents), maps.Clone(c.Reset), maps.Clone(c.Ambiguous)
 	return c
 }

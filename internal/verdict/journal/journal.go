@@ -134,7 +134,7 @@ func New(next wire.Handler, o Options) *Journal {
 func newState(o Options, c verdict.Criteria) *state {
 	return &state{
 		criteria: c, events: eventLog{ring: make([]Event, o.RecentEvents), maxNotable: maxNotable},
-		history:    history{History: facts.History{Began: time.Now(), Reset: map[int64]string{}}, limit: o.HistorySize},
+		history:    history{History: facts.History{Began: time.Now(), Reset: map[int64]string{}, Ambiguous: map[facts.Input]bool{}}, limit: o.HistorySize},
 		partitions: map[wire.TopicPartition]*partition{}, topics: map[string]*topic{}, openLedgers: map[*ledger]struct{}{}, txnOffsets: map[string]*txnOffsets{},
 	}
 }
