@@ -1,0 +1,32 @@
+package text
+
+import "testing"
+
+func TestRedact(t *testing.T) {
+	r := NewRedactor("s3cret", "", "it's", "s3cret-2", "a b&c")
+	for in, want := range map[string]string{
+		"DATABASE_URL=postgres://app:hunter2@localhost/db":         "DATABASE_URL=postgres://app:***@localhost/db",
+		"redis://:p@ss:w%2F#?@127.0.0.1:6379 and amqp://a:b@c":     "redis://:***@127.0.0.1:6379 and amqp://a:***@c",
+		"postgres://me@corp:it'sme@host/db":                        "postgres://me@corp:***@host/db",
+		"http://localhost:80/a@b postgres://app@host:5432/db":      "http://localhost:80/a@b postgres://app@host:5432/db",
+		`{"url":"http://host:80","mail":"a@b"}`:                    `{"url":"http://host:80","mail":"a@b"}`,
+		"'jdbc:postgresql://h/db?user=a&password=x%20y&ssl=false'": "'jdbc:postgresql://h/db?user=a&password=***&ssl=false'",
+		"jdbc:sqlserver://h;Password=x;a=b;PWD=y PWD=/home":        "jdbc:sqlserver://h;Password=***;a=b;PWD=*** PWD=/home",
+		`host=h password='a b\'c' dbname=d`:                        `host=h password='***' dbname=d`,
+		`'host=h password='\''a b'\'' dbname=d' -- x`:              `'host=h password='\''***'\'' dbname=d' -- x`,
+		`--setup 'PGPASSWORD=x'\''y psql' 'password=z' 'b'`:        `--setup 'PGPASSWORD=*** psql' 'password=***' 'b'`,
+		`'postgres://a:x'\''y@h/db' 'password=' 'b'`:               `'postgres://a:***@h/db' 'password=' 'b'`,
+		`username="a" password="b c"; "password=\"d e\""`:          `username="a" password="***"; "password=\"***\""`,
+		`{"dsn":"password=x","a":"password=","b":1}`:               `{"dsn":"password=***","a":"password=","b":1}`,
+		"--sasl alice:s3cret s3crets mys3cret s3cret-2 s3cret":     "--sasl alice:*** s3crets mys3cret *** ***",
+		`--sasl 'alice:it'\''s' key=a+b%26c`:                       `--sasl 'alice:***' key=***`,
+		"the password is wrong":                                    "the password is wrong",
+	} {
+		if got := r.Redact(in); got != want || r.Redact(got) != got {
+			t.Errorf("%s\nbecame %s\nand    %s\nwant   %s", in, got, r.Redact(got), want)
+		}
+	}
+	if got := (*Redactor)(nil).Redact("s3cret mysql://a:b@c?password=d"); got != "s3cret mysql://a:***@c?password=***" {
+		t.Errorf("nil: got %s", got)
+	}
+}
