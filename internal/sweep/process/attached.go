@@ -4,8 +4,6 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-
-	"golang.org/x/term"
 )
 
 // RunAttached runs the program as a shell does, and returns its exit code: it has this process's standard input and
@@ -32,7 +30,7 @@ func forwardSignals(signals <-chan os.Signal, to *os.Process, done <-chan struct
 	for {
 		select {
 		case s := <-signals:
-			if s == syscall.SIGINT && term.IsTerminal(int(os.Stdin.Fd())) {
+			if s == syscall.SIGINT && inForeground() {
 				continue // the terminal sends Ctrl-C to the program, too
 			}
 			to.Signal(s) //nolint:errcheck // it may have ended

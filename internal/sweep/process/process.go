@@ -1,4 +1,5 @@
 // Package process runs a program together with all processes that it starts, so that they can be killed at once.
+// None of them outlives this process, however it ends.
 //
 // It knows nothing of Kafka.
 package process
@@ -9,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/netip"
 	"os"
 	"os/exec"
 	"sync"
@@ -28,6 +30,10 @@ type Command struct {
 	Dir            string    // "" for the current directory
 	Env            []string  // added to the environment of this process
 	Stdout, Stderr io.Writer // may be the same
+
+	// Tag is an entry such as NAME=value that Start adds to the environment, or "". All processes that have it are killed
+	// if this process dies before it calls EndTagged.
+	Tag string
 }
 
 // A StartError reports that a program cannot be started.
@@ -52,6 +58,7 @@ func (c Command) cmd() *exec.Cmd {
 	cmd := exec.Command(c.Args[0], c.Args[1:]...)
 	cmd.Dir = c.Dir
 	cmd.Env = append(cmd.Environ(), c.Env...)
+	setCommandLine(cmd)
 	return cmd
 }
 
@@ -61,23 +68,32 @@ type Usage struct {
 	Memory int64 // in bytes
 }
 
+func (u Usage) max(o Usage) Usage { return Usage{max(u.CPU, o.CPU), max(u.Memory, o.Memory)} }
+
 // A Group is a program that was started without standard input, and the processes that it starts. Its methods are
 // safe for concurrent use.
 type Group struct {
-	leader *os.Process
-	exited chan struct{}
-	code   int   // valid after exited
-	usage  Usage // valid after exited
+	tree    tree
+	sockets sockets
+	exited  chan struct{}
+	code    int   // valid after exited
+	usage   Usage // valid after exited
 
-	pipes   []*os.File // from the program's output
-	copying sync.WaitGroup
-	killing sync.Once
+	pipes       []*os.File // from the program's output
+	copying     sync.WaitGroup
+	killing     sync.Once
+	terminating sync.Once
+	ended       context.Context // done once Kill has returned
+	end         context.CancelFunc
 }
 
 // Start starts the program. The caller has to call Kill in the end, also if the program has exited. The error is a *StartError.
 func (c Command) Start() (*Group, error) {
 	cmd, g := c.cmd(), &Group{exited: make(chan struct{})}
-	isolate(cmd)
+	if c.Tag != "" {
+		cmd.Env = append(cmd.Env, c.Tag)
+		watchTag(c.Tag)
+	}
 	// The pipes are not those of exec.Cmd, because its Wait would also wait for the children of the program.
 	stdout, err := g.pipeTo(c.Stdout)
 	stderr := stdout
@@ -86,7 +102,7 @@ func (c Command) Start() (*Group, error) {
 	}
 	if err == nil {
 		cmd.Stdout, cmd.Stderr = stdout, stderr
-		err = cmd.Start()
+		err = g.tree.start(cmd)
 	}
 	stdout.Close()
 	stderr.Close()
@@ -94,13 +110,34 @@ func (c Command) Start() (*Group, error) {
 		g.endOutput()
 		return nil, &StartError{c.Args[0], err}
 	}
-	g.leader = cmd.Process
-	go func() {
-		cmd.Wait() //nolint:errcheck // the state has the exit code
-		g.code, g.usage = exitCodeOf(cmd.ProcessState), usageOf(cmd.ProcessState)
-		close(g.exited)
-	}()
+	g.ended, g.end = context.WithCancel(context.Background())
+	go g.wait(cmd)
 	return g, nil
+}
+
+// forgetInterval is how often a group whose program has exited is checked for children. It is far shorter than the time
+// until a system uses a pid again.
+const forgetInterval = 100 * time.Millisecond
+
+func (g *Group) wait(cmd *exec.Cmd) {
+	cmd.Wait() //nolint:errcheck // the state has the exit code
+	g.code, g.usage = exitCodeOf(cmd.ProcessState), usageOf(cmd.ProcessState)
+	close(g.exited)
+	poll(g.ended, forgetInterval, g.tree.forgetIfEmpty)
+}
+
+// poll reports whether done returns true before ctx ends.
+func poll(ctx context.Context, interval time.Duration, done func() bool) bool {
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for !done() {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
 }
 
 func (g *Group) pipeTo(to io.Writer) (*os.File, error) {
@@ -144,44 +181,63 @@ func (g *Group) ExitCode() (code int, exited bool) {
 // Kill kills the program and its children, and returns when they are dead and their output is complete.
 func (g *Group) Kill() {
 	g.killing.Do(func() {
-		killAll(g.leader)
+		g.tree.kill()
 		<-g.exited
 		g.endOutput()
+		g.end()
 	})
 }
 
-// pollInterval is how often Terminate looks for children that still run.
-const pollInterval = 20 * time.Millisecond
+// Pause stops the program and its children with SIGSTOP, and returns when they have stopped.
+func (g *Group) Pause() { g.tree.pause() }
 
-// Terminate sends SIGTERM to the program and its children, and kills those that still run when ctx ends. It reports
-// whether all ended by themselves.
+// Resume lets a paused group continue. Otherwise it does nothing.
+func (g *Group) Resume() { g.tree.resume() }
+
+const (
+	// pollInterval is how often processes are looked for that still run after SIGTERM.
+	pollInterval = 20 * time.Millisecond
+	// forwardTimeout is how long the program has to end its children itself. A shell may not pass SIGTERM on.
+	forwardTimeout = 2 * time.Second
+)
+
+// Terminate resumes the group, and sends SIGTERM to the program, as a deployment does. Its children get the signal once
+// it has exited, or after forwardTimeout. Terminate kills what still runs when ctx ends, and reports whether all ended
+// by themselves.
 func (g *Group) Terminate(ctx context.Context) bool {
 	defer g.Kill()
-	terminateAll(g.leader)
+	g.terminating.Do(func() {
+		g.Resume()
+		g.tree.terminateLeader()
+		select {
+		case <-g.exited:
+			g.tree.terminateRest(true)
+		case <-time.After(forwardTimeout):
+			g.tree.terminateRest(false)
+		case <-ctx.Done():
+		}
+	})
 	select {
 	case <-g.exited:
 	case <-ctx.Done():
 		return false
 	}
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for anyAlive(g.leader) { // a shell exits at once, and its child shuts down
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return false
-		}
-	}
-	return true
+	return poll(ctx, pollInterval, func() bool { return !g.tree.alive() })
 }
 
-// Usage returns what was used so far, and reports whether that is known. Only Linux knows it while the program runs.
+// Usage returns the most that was used so far, and reports whether that is known. Only Linux knows it while the program runs.
 func (g *Group) Usage() (u Usage, known bool) {
+	u, known = g.tree.usage()
 	if _, exited := g.ExitCode(); exited {
-		return g.usage, true
+		return u.max(g.usage), true
 	}
-	return usageNow(g.leader)
+	return u, known
 }
+
+// Peers returns the sorted remote addresses of the TCP connections that the program and its children had opened, or were
+// trying to open, at this call or an earlier one. It leaves out connections that they accepted, and those among
+// themselves. Only Linux knows them.
+func (g *Group) Peers() []netip.AddrPort { return g.sockets.peers(&g.tree) }
 
 // Run runs the program until it exits or ctx ends, then kills its children, and returns its exit code.
 func (c Command) Run(ctx context.Context) (int, error) {

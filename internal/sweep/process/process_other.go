@@ -3,30 +3,47 @@
 package process
 
 import (
+	"context"
 	"errors"
 	"os"
 	"os/exec"
 )
 
 // ErrCannotSupervise is why a program cannot be killed with its children and be sent SIGTERM, nil if it can.
-var ErrCannotSupervise = errors.New("services and the fault kill need process groups and SIGTERM, which this system lacks: use WSL or a container")
+var ErrCannotSupervise = errors.New("services and the faults kill and pause need process groups and SIGTERM, which this system lacks: use WSL or a container")
 
 var forwardedSignals = []os.Signal{os.Interrupt}
 
 // Shell returns the arguments that run a command line.
 func Shell(line string) []string { return []string{"cmd", "/C", line} }
 
-func isolate(*exec.Cmd) {}
+// inForeground is true, because a console sends Ctrl-C to all its processes.
+func inForeground() bool { return true }
 
-// killAll kills only the program.
-func killAll(p *os.Process) { p.Kill() } //nolint:errcheck // it may have ended
+// A tree is only the program, which can only be killed.
+type tree struct{ leader *os.Process }
 
-func terminateAll(p *os.Process) { killAll(p) }
+func (t *tree) start(cmd *exec.Cmd) error {
+	err := cmd.Start()
+	t.leader = cmd.Process
+	return err
+}
 
-func anyAlive(*os.Process) bool { return false }
+func (t *tree) kill() { t.leader.Kill() } //nolint:errcheck // it may have ended
+
+func (t *tree) terminateLeader()   { t.kill() }
+func (*tree) terminateRest(bool)   {}
+func (*tree) pause()               {}
+func (*tree) resume()              {}
+func (*tree) alive() bool          { return false }
+func (*tree) forgetIfEmpty() bool  { return true }
+func (*tree) usage() (Usage, bool) { return Usage{}, false }
+
+func watchTag(string) {}
+
+// EndTagged does nothing, because only Linux finds processes by their environment.
+func EndTagged(context.Context, string) {}
 
 func exitCodeOf(state *os.ProcessState) int { return state.ExitCode() }
 
 func usageOf(state *os.ProcessState) Usage { return Usage{CPU: state.UserTime() + state.SystemTime()} }
-
-func usageNow(*os.Process) (Usage, bool) { return Usage{}, false }

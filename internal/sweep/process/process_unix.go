@@ -6,6 +6,8 @@ import (
 	"os"
 	"runtime"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // ErrCannotSupervise is why a program cannot be killed with its children and be sent SIGTERM, nil if it can.
@@ -17,8 +19,16 @@ var forwardedSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGH
 // Shell returns the arguments that run a command line.
 func Shell(line string) []string { return []string{"sh", "-c", line} }
 
-func signalGroup(leader *os.Process, s syscall.Signal) bool {
-	return syscall.Kill(-leader.Pid, s) == nil
+// inForeground reports whether a terminal sends Ctrl-C to the process group of this process. Its standard input may be a file.
+func inForeground() bool {
+	tty, err := os.Open("/dev/tty")
+	if err != nil {
+		return false
+	}
+	defer tty.Close()
+	foreground, err := unix.IoctlGetInt(int(tty.Fd()), unix.TIOCGPGRP)
+	own, _ := unix.Getpgid(0)
+	return err == nil && foreground == own
 }
 
 func exitCodeOf(state *os.ProcessState) int {

@@ -3,6 +3,8 @@ package process
 import (
 	"strings"
 	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // tailSize is how much of a program's output a Tail keeps, in bytes.
@@ -24,8 +26,9 @@ func (t *Tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// String returns the text without colour codes.
 func (t *Tail) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return strings.ToValidUTF8(string(t.tail), "?")
+	return text.StripEscapes(strings.ToValidUTF8(string(t.tail), "?"))
 }

@@ -16,3 +16,13 @@ func TestTail(t *testing.T) {
 		t.Errorf("got %d bytes that end with %q", len(s), s[max(0, len(s)-10):])
 	}
 }
+
+func TestTailWithoutColours(t *testing.T) {
+	var out Tail
+	for _, part := range []string{"\x1b[3", "1mERROR\x1b[0m no table\n"} {
+		out.Write([]byte(part)) //nolint:errcheck // it cannot fail
+	}
+	if s := out.String(); s != "ERROR no table\n" {
+		t.Errorf("got %q", s)
+	}
+}

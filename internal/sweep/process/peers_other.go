@@ -1,0 +1,9 @@
+//go:build !linux || portable
+
+package process
+
+import "net/netip"
+
+type sockets struct{}
+
+func (*sockets) peers(*tree) []netip.AddrPort { return nil }

@@ -1,0 +1,52 @@
+//go:build unix
+
+package process
+
+import (
+	"context"
+	"os"
+	"sync"
+	"syscall"
+)
+
+// tagWatchers has a watcher for each Command.Tag until EndTagged, because a daemon outlives its Group.
+var tagWatchers = struct {
+	sync.Mutex
+	byTag map[string]*watcher
+}{byTag: make(map[string]*watcher)}
+
+func watchTag(tag string) {
+	tagWatchers.Lock()
+	defer tagWatchers.Unlock()
+	if tagWatchers.byTag[tag] == nil {
+		tagWatchers.byTag[tag] = watch(tag)
+	}
+}
+
+func releaseTag(tag string) {
+	tagWatchers.Lock()
+	defer tagWatchers.Unlock()
+	tagWatchers.byTag[tag].release()
+	delete(tagWatchers.byTag, tag)
+}
+
+// EndTagged sends SIGTERM to all processes that have an entry such as NAME=value in their environment. It returns
+// when they and their children have ended, and kills them when ctx ends.
+//
+// Only Linux finds such processes. It misses one that overwrites its environment to set its title, as Redis does.
+func EndTagged(ctx context.Context, tag string) {
+	defer releaseTag(tag)
+	if tag == "" || !cheapScan {
+		return
+	}
+	f := &family{selects: func(m member) bool { return m.pid != os.Getpid() && hasEntry(m.pid, tag) }}
+	for _, m := range f.keep() {
+		if f.selects(m) {
+			m.signal(syscall.SIGTERM)
+		}
+		m.signal(syscall.SIGCONT)
+	}
+	if !poll(ctx, pollInterval, f.empty) {
+		f.kill()
+	}
+}
