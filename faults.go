@@ -2,6 +2,7 @@ package fencepost
 
 import (
 	"context"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 )
@@ -22,6 +23,12 @@ func Fault(rule string) Option {
 // and then gets no response. Without this option, a rule with that action is an error.
 func OnKill(kill func()) Option {
 	return func(c *config) error { c.kill = kill; return nil }
+}
+
+// OnPause sets what the fault action pause does: pause stops the client, returns, and lets the client continue after the
+// duration. The request of the rule waits until it returns, and then goes on. Without this option, a rule with that action is an error.
+func OnPause(pause func(time.Duration)) Option {
+	return func(c *config) error { c.pause = pause; return nil }
 }
 
 // FaultStatus is a fault rule with its counters.

@@ -74,7 +74,7 @@ func Run(options ...Option) (*Broker, error) {
 		return nil, err
 	}
 	b.faults = fault.New(c.seed, b.backend)
-	b.faults.Cluster, b.faults.Kill = b.host, c.kill
+	b.faults.Cluster, b.faults.Kill, b.faults.Pause = b.host, c.kill, c.pause
 	if b.trace = trace.New(b.faults); c.traced {
 		b.trace.Enable()
 	}

@@ -38,9 +38,10 @@ type config struct {
 	seed        uint64
 	criteria    verdict.Criteria
 	ordered     bool
-	traced      bool              // see CountWorkload
-	kill        func()            // see OnKill
-	expected    map[string]uint64 // number of records by topic
+	traced      bool                // see CountWorkload
+	kill        func()              // see OnKill
+	pause       func(time.Duration) // see OnPause
+	expected    map[string]uint64   // number of records by topic
 	verdictWait time.Duration
 	settle      time.Duration
 	broker      broker.Options

@@ -4,6 +4,7 @@ package integration
 
 import (
 	"net"
+	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,6 +21,9 @@ func TestCommandForwardsSignals(t *testing.T) {
 	} {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
+			if tty, err := os.Open("/dev/tty"); err == nil && tty.Close() == nil && s.signal == syscall.SIGINT {
+				t.Skip("a terminal sends Ctrl-C to the program itself")
+			}
 			// Without a signal the shell ends after some seconds.
 			script := `trap 'echo got ` + s.name + `; exit 7' ` + s.name + `; echo ready; for i in 1 2 3 4 5 6 7 8 9; do sleep 1; done`
 			p := start(t, nil, "", fencepostCommand(t), "--http", "off", "--", "sh", "-c", script)

@@ -21,6 +21,7 @@ type activeRule struct {
 	preempted  int // matching requests on which an earlier rule fired
 	fired      int
 	noResponse int // times that the rule should have fired, but there was no response to change
+	noRecords  int // matching fetches that the rule ignored, see Rule.needsRecords
 
 	hold *hold     // the requests that the rule holds now, if Rule.Delay is UntilReleased
 	ends time.Time // for a rule with Rule.For that has fired

@@ -22,6 +22,9 @@ func (r Rule) Describe() string {
 			b.WriteString(" " + matchers[i].describeRule(&r))
 		}
 	}
+	if r.needsRecords() {
+		b.WriteString(" that returns records")
+	}
 	b.WriteString(", " + r.describeSchedule() + ", ")
 	if r.Delay == UntilReleased {
 		b.WriteString("wait until the rule is released and then ")
@@ -79,6 +82,7 @@ func (r *Rule) describeAction() string {
 			Error:      returnCode + " " + without,
 			Crash:      r.describeCrash() + ": " + notHandled,
 			Kill:       "kill the program and start it again: " + notHandled,
+			Pause:      "pause the program for " + durationText(r.Pause) + ", and handle the request meanwhile",
 			Move:       r.describeMove() + ", and return an error that names it",
 		}[r.Action]
 	}
@@ -89,6 +93,7 @@ func (r *Rule) describeAction() string {
 		Error:      returnCode + " although " + handled,
 		Crash:      r.describeCrash() + ": the client does not know that " + handled,
 		Kill:       "kill the program and start it again: it does not know that " + handled,
+		Pause:      "pause the program for " + durationText(r.Pause) + ": it reads the response when it continues",
 		Move:       r.describeMove(),
 		Throttle:   "send the response with throttle_time_ms=" + strconv.Itoa(int(throttleMillis(r.Throttle))) + " and handle no other request of the connection for " + durationText(r.Throttle),
 	}[r.Action]

@@ -65,6 +65,9 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 	case Move:
 		in.move(f)
 		reply = in.injectAfter(ctx, req)
+	case Pause:
+		in.Pause(f.rule.Pause)
+		reply = in.injectAfter(ctx, req)
 	}
 	reply.Fired = slices.Concat([]wire.Firing{f.firing()}, reply.Fired)
 	return reply
@@ -88,6 +91,8 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 		reply.Response, reply.Action, reply.Reason = nil, wire.Disconnect, wire.ReasonFault
 	case Error:
 		reply.Response = f.falseErrors(req, reply.Response)
+	case Pause:
+		in.Pause(f.rule.Pause)
 	case Throttle:
 		in.throttle(ctx, req.Conn, f.rule.Throttle, &reply)
 	case Crash:
@@ -161,6 +166,8 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 	for _, a := range rules {
 		switch {
 		case !a.check(targets):
+		case a.rule.needsRecords() && !returnsRecords(reply.Result):
+			a.noRecords++
 		case first != nil:
 			a.preempted++
 		case !a.shouldFire():

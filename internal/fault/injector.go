@@ -41,6 +41,9 @@ type Injector struct {
 	Cluster Cluster
 	// Kill is needed for the action kill, and has to be set like Cluster. It returns when the program is dead.
 	Kill func()
+	// Pause is needed for the action pause, and has to be set like Cluster. It returns when the program is stopped, and
+	// lets it continue after the duration.
+	Pause func(time.Duration)
 
 	seed uint64
 	next wire.Handler
@@ -92,8 +95,8 @@ func (in *Injector) Add(r Rule) (Rule, error) {
 	if err != nil {
 		return Rule{}, err
 	}
-	if r.Action == Kill && in.Kill == nil {
-		return Rule{}, fmt.Errorf("fault %q: %w", r, ErrNoProgram)
+	if err := in.checkProgram(r.Action); err != nil {
+		return Rule{}, fmt.Errorf("fault %q: %w", r, err)
 	}
 	if r.Action == Move || r.Lose {
 		err := ErrOneBroker

@@ -84,6 +84,8 @@ func (a *activeRule) nearMiss(seen int, requests []uint64) string {
 		return "matched " + countRequests(a.noResponse, api) + " without a response to change, because of acks=0 or an earlier drop"
 	case a.matched == 0 && a.preempted > 0:
 		return fmt.Sprintf("%d matched, but another rule fired first", a.preempted)
+	case a.matched == 0 && a.noRecords > 0:
+		return "matched " + countRequests(a.noRecords, api) + ", but none returned records"
 	case a.matched == 0:
 		return a.mismatchText(max(seen, a.checked))
 	}

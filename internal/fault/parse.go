@@ -23,7 +23,7 @@ var synonyms = map[string]string{
 	"sigkill": "kill", "stop": "crash", "restart": "crash", "elect": "move", "failover": "move",
 	"lose": "drop", "loss": "drop", "mute": "drop", "blackhole": "drop", "timeout": "drop",
 	"quota": "throttle", "limit-rate": "throttle",
-	"pause": holdWord, "block": holdWord, "suspend": holdWord, "freeze": holdWord,
+	"block": holdWord, "suspend": "pause", "freeze": "pause", "sigstop": "pause",
 	"wait": delayWord, "sleep": delayWord, "slow": delayWord, "latency": delayWord,
 	"fail": "error", "refuse": "error", "reject": "error", "err": "error",
 	"client_id": "client", "clientid": "client", "client-id": "client",
@@ -97,12 +97,12 @@ func (p *parser) fail(t token, problem, want, suggestion string) error {
 
 // actions parses everything before the phase.
 func (p *parser) actions() error {
-	if err := p.action("drop, disconnect, error CODE, crash, move, kill, throttle DURATION, delay DURATION or hold"); err != nil {
+	if err := p.action("drop, disconnect, error CODE, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold"); err != nil {
 		return err
 	}
 	for p.peek().kind == commaToken {
 		p.next()
-		if err := p.action("drop, disconnect, error CODE, crash, move, kill or throttle DURATION after the comma"); err != nil {
+		if err := p.action("drop, disconnect, error CODE, crash, move, kill, pause DURATION or throttle DURATION after the comma"); err != nil {
 			return err
 		}
 	}
@@ -134,6 +134,8 @@ func (p *parser) action(want string) error {
 		return p.errorCode()
 	case Throttle:
 		return p.duration(&p.rule.Throttle)
+	case Pause:
+		return p.duration(&p.rule.Pause)
 	case Crash:
 		return p.parseCrash()
 	}

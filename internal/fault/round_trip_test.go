@@ -21,7 +21,7 @@ import (
 func anyRule() *rapid.Generator[Rule] {
 	return rapid.Custom(func(t *rapid.T) Rule {
 		r := Rule{
-			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill}).Draw(t, "action"),
+			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill, Pause}).Draw(t, "action"),
 			Phase:  rapid.SampledFrom([]Phase{Before, After}).Draw(t, "phase"),
 			API:    rapid.SampledFrom(wire.APIs()).Draw(t, "api").Key,
 			Nth:    1, Every: 1, Chance: 1,
@@ -34,6 +34,9 @@ func anyRule() *rapid.Generator[Rule] {
 		}
 		if r.Action == Throttle {
 			r.Phase, r.Throttle = After, time.Duration(rapid.Int64Range(1, int64(MaxDelay)).Draw(t, "throttle"))
+		}
+		if r.Action == Pause {
+			r.Pause = time.Duration(rapid.Int64Range(1, int64(MaxDelay)).Draw(t, "pause"))
 		}
 		if r.Action == Crash {
 			r.Crash.Down = time.Duration(rapid.Int64Range(1, int64(MaxDelay)).Draw(t, "down"))

@@ -64,6 +64,8 @@ const (
 	Move
 	// Kill kills the program, see Injector.Kill.
 	Kill
+	// Pause stops the program for Rule.Pause, see Injector.Pause.
+	Pause
 )
 
 // These actions can come before another one.
@@ -72,7 +74,7 @@ const (
 	holdWord  = "hold"
 )
 
-var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill"}
+var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause"}
 
 // String returns the action as a rule spells it, "" for DelayOnly.
 func (a Action) String() string { return wordOrNumber(actionWords, int(a)) }
@@ -107,6 +109,7 @@ type Rule struct {
 	Action   Action
 	Code     int16         // of a Kafka error, for the action Error
 	Throttle time.Duration // for the action Throttle
+	Pause    time.Duration // for the action Pause
 	Crash    cluster.Crash // for the action Crash
 	Lose     bool          // for the action Crash after Produce: no follower has the batches
 	Phase    Phase
@@ -175,6 +178,8 @@ func (r *Rule) actionText() string {
 		words = append(words, r.Action.String()+" "+codeName(r.Code))
 	case Throttle:
 		words = append(words, r.Action.String()+" "+durationText(r.Throttle))
+	case Pause:
+		words = append(words, r.Action.String()+" "+durationText(r.Pause))
 	case Crash:
 		words = append(words, r.crashText())
 	default:
