@@ -61,19 +61,20 @@ var allowedImports = map[string][]string{
 	// The connections of the gateway to a real cluster.
 	"internal/gateway/upstream": {"internal/wire"},
 
-	"internal/recordfile": {"internal/readback"},
+	"internal/schema":     {"internal/readback"},
+	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.
 	"internal/admin": {"internal/wire", "internal/readback", "internal/recordbatch"},
 
 	"internal/scenario": {"internal/verdict/identity", "internal/fault", "internal/cluster", "internal/broker/config"},
-	"internal/web":      {"internal/admin", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
+	"internal/web":      {"internal/schema", "internal/admin", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
 	"internal/sweep/process": nil,
 	"internal/sweep/trace":   {"internal/broker/share", "internal/wire", "internal/recordbatch"},
 	"internal/sweep/compare": {"internal/readback"},
-	"internal/sweep":         {"internal/sweep/compare", "internal/fault", "internal/verdict/identity", "internal/sweep/process", "internal/readback", "internal/recordfile", "internal/sweep/trace", "internal/verdict", "internal/wire"},
+	"internal/sweep":         {"internal/schema", "internal/sweep/compare", "internal/fault", "internal/verdict/identity", "internal/sweep/process", "internal/readback", "internal/recordfile", "internal/sweep/trace", "internal/verdict", "internal/wire"},
 	"internal/sweep/report":  {"internal/sweep/compare", "internal/sweep", "internal/sweep/trace"},
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.

@@ -1,4 +1,4 @@
-// Package recordfile reads records that users give in a file or a request body. It knows no topics.
+// Package recordfile reads records that users give in a file or a request body.
 //
 // A file has values or whole records. Its first entry decides:
 //
@@ -8,16 +8,19 @@
 //     because that is the format of POST /records.
 //   - Everything else is a value, and is kept byte for byte. So a line {"key": "a", "value": 1} is a value.
 //
-// If the user may have meant the other kind, File.Note says so. A file with both kinds is an error.
+// The exports of other tools are whole records only with Options.Format. If the user may have meant the other kind, File.Note says so.
+// A file with both kinds is an error.
 package recordfile
 
 import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -34,19 +37,42 @@ const (
 type File struct {
 	// Records are in the order of the file. A record without a time has the zero time. Offsets are 0.
 	Records []readback.Record
+	// Plain are the same records with JSON in place of what a schema has encoded, as schema.Registry decodes it.
+	Plain []readback.Record
+	// Lines has the line at which each record begins, from 1.
+	Lines []int
 	// Whole reports whether the file has whole records, and not only their values.
 	Whole bool
 	// Note is a sentence that the user must see, or "". It says how a file with two possible meanings was read.
 	Note string
+
+	isExport bool // the values look like the export of a tool, and Note says so
 }
 
-// Read reads the file at path. Errors and the note begin with the path. See Parse for keyField.
-func Read(path, keyField string) (*File, error) {
+// Options say how a file is read.
+type Options struct {
+	// Key is the field of each value that becomes the key of its record, or "". Dots separate the names of nested fields.
+	Key string
+	// Format is the tool that has exported the file, or "". See Formats.
+	Format string
+	// Schemas encodes the keys and values, if it has a schema for Topic.
+	Schemas *schema.Set
+	Topic   string
+}
+
+// Read is ReadWith with only Options.Key.
+func Read(path, keyField string) (*File, error) { return ReadWith(path, Options{Key: keyField}) }
+
+// ReadWith reads the file at path. Errors about the file, and the note, begin with the path.
+func ReadWith(path string, o Options) (*File, error) {
+	if err := CheckFormat(o.Format); err != nil {
+		return nil, err
+	}
 	data, err := text.ReadFile(path, MaxFileSize)
 	if err != nil {
 		return nil, err
 	}
-	f, err := Parse(data, keyField)
+	f, err := Parse(data, o)
 	if at := (*text.Error)(nil); errors.As(err, &at) {
 		return nil, fmt.Errorf("%s:%d: %s", path, at.Line, at.Problem)
 	} else if err != nil {
@@ -58,39 +84,74 @@ func Read(path, keyField string) (*File, error) {
 	return f, nil
 }
 
-// Parse parses the content of a file. Unless keyField is "", each value must be a JSON object, and this field of it
-// is the key of the record. Dots separate the names of nested fields. A file without records is no error.
-func Parse(data []byte, keyField string) (*File, error) {
+// Parse parses the content of a file. A file without records is no error.
+func Parse(data []byte, o Options) (*File, error) {
 	s, err := text.Normalize(data)
 	if err != nil {
 		return nil, err
 	}
-	entries, isList, err := splitFile(s)
+	f := new(File)
+	entries, read, err := f.split(s, o.Format)
 	if err != nil {
 		return nil, err
 	}
-	f := &File{Records: make([]readback.Record, len(entries))}
-	if len(entries) > 0 {
-		f.Whole, f.Note = classify(entries[0].text, isList)
-	}
-	if f.Note == "" && !f.Whole {
-		f.Note = noteOnBrokenJSON(entries)
+	f.Records, f.Lines = make([]readback.Record, len(entries)), make([]int, len(entries))
+	if f.Plain = f.Records; o.Schemas.Has(o.Topic, false) || o.Schemas.Has(o.Topic, true) {
+		f.Plain = make([]readback.Record, len(entries))
 	}
 	for i, e := range entries {
-		r := &f.Records[i]
-		if f.Whole {
-			*r, err = e.recordOfFile()
-		} else {
-			*r, err = e.value()
+		r, err := read(e)
+		if err == nil {
+			f.Records[i], f.Plain[i], err = o.encode(r)
 		}
-		if err == nil && keyField != "" {
-			r.Key, err = fieldOf(r.Value, keyField)
+		if err != nil && f.isExport {
+			err = fmt.Errorf("%w; %s", err, f.Note)
 		}
 		if err != nil {
 			return nil, e.wrap(err)
 		}
+		f.Lines[i] = e.line
 	}
 	return f, nil
+}
+
+// split returns the entries of a file and the function that reads one, and sets Whole and Note.
+func (f *File) split(s, format string) (entries []entry, read func(entry) (readback.Record, error), err error) {
+	if f.Whole = format != ""; format == formatConsole {
+		entries, err = splitLines(s)
+		return slices.DeleteFunc(entries, isConsoleSummary), entry.consoleRecord, err
+	}
+	entries, isList, err := splitFile(s)
+	if err != nil || f.Whole || len(entries) == 0 {
+		return entries, entry.exportedRecord, err
+	}
+	if f.Whole, f.Note = classify(entries[0].text, isList); f.Whole {
+		return entries, entry.recordOfFile, nil
+	}
+	if note := noteOnExport(entries[0].text); note != "" {
+		f.Note, f.isExport = note, true
+	} else if f.Note == "" {
+		f.Note = noteOnBrokenJSON(entries)
+	}
+	return entries, entry.value, nil
+}
+
+// encode gives a record its key, and returns it as it is sent and as JSON.
+func (o Options) encode(r readback.Record) (encoded, plain readback.Record, err error) {
+	encoded, plain = r, r
+	if encoded.Value, plain.Value, err = o.Schemas.Encode(o.Topic, false, r.Value); err != nil {
+		return encoded, plain, err
+	}
+	if o.Key != "" {
+		// The plain value has defaults and no tags of unions. The given one may spell the name as Protobuf's JSON does.
+		if r.Key, err = fieldOf(plain.Value, o.Key); err != nil {
+			r.Key, err = fieldOf(r.Value, o.Key)
+		}
+	}
+	if err == nil {
+		encoded.Key, plain.Key, err = o.Schemas.Encode(o.Topic, true, r.Key)
+	}
+	return encoded, plain, err
 }
 
 // ParseBody parses whole records: a JSON list of them, or one after the other. Each field may be missing.

@@ -64,7 +64,7 @@ func TestParse(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for _, file := range savedAs(c.file) {
-				f, err := Parse([]byte(file), "")
+				f, err := Parse([]byte(file), Options{})
 				if err != nil {
 					t.Fatalf("%q: %v", file, err)
 				}
@@ -106,14 +106,14 @@ func TestParseErrors(t *testing.T) {
 		kcat[:len(kcat)-1] + `,"key_schema_id":1}`: "line 1: kcat has turned this record from Avro into JSON: print the topic without -s, to keep its bytes",
 		strings.Repeat("a\n", MaxRecords+1):        "more than 5000000 records",
 	} {
-		if _, err := Parse([]byte(file), ""); err == nil || err.Error() != want {
+		if _, err := Parse([]byte(file), Options{}); err == nil || err.Error() != want {
 			t.Errorf("%.80q: got %v, want %s", file, err, want)
 		}
 	}
 }
 
 func TestKeyField(t *testing.T) {
-	f, err := Parse([]byte(`{"order":{"id":"o-1"}}`+"\n"+`{"order.id":12345678901234567890}`), "order.id")
+	f, err := Parse([]byte(`{"order":{"id":"o-1"}}`+"\n"+`{"order.id":12345678901234567890}`), Options{Key: "order.id"})
 	if err != nil || string(f.Records[0].Key) != "o-1" || string(f.Records[1].Key) != "12345678901234567890" {
 		t.Errorf("got %+v, %v", f, err)
 	}
@@ -121,7 +121,7 @@ func TestKeyField(t *testing.T) {
 		`{"id":1}` + "\n" + `{"ID":2}`: `line 2: the value has no field "id" for the key`,
 		"an order":                     `line 1: the value is not a JSON object, so it has no field "id" for the key`,
 	} {
-		if _, err := Parse([]byte(file), "id"); err == nil || err.Error() != want {
+		if _, err := Parse([]byte(file), Options{Key: "id"}); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v", file, err)
 		}
 	}
@@ -199,7 +199,7 @@ func TestPrintedRecordsAreReadBack(t *testing.T) {
 			Headers: []readback.Header{{Key: rapid.String().Draw(t, "name"), Value: bytes.Draw(t, "header")}},
 		}
 		line, _ := json.Marshal(want)
-		if f, err := Parse(line, ""); err != nil || !reflect.DeepEqual(f.Records, []readback.Record{want}) {
+		if f, err := Parse(line, Options{}); err != nil || !reflect.DeepEqual(f.Records, []readback.Record{want}) {
 			t.Fatalf("%s: got %+v, %v", line, f, err)
 		}
 	})
@@ -210,8 +210,8 @@ func FuzzParse(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, data string) {
-		_, _ = Parse([]byte(data), "a.b")
-		_, _ = Parse([]byte(data), "")
+		_, _ = Parse([]byte(data), Options{Key: "a.b"})
+		_, _ = Parse([]byte(data), Options{})
 		records, _ := ParseBody([]byte(data))
 		for _, r := range records {
 			all := fmt.Sprintf("%s %s %s", r.Key, r.Value, r.Headers)

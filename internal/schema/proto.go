@@ -1,0 +1,140 @@
+package schema
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
+)
+
+type protoCodec struct {
+	message protoreflect.MessageDescriptor
+	types   *dynamicpb.Types // for Any and extensions
+}
+
+func (c protoCodec) encode(plain []byte) ([]byte, error) {
+	m := dynamicpb.NewMessage(c.message)
+	if err := (protojson.UnmarshalOptions{Resolver: c.types}).Unmarshal(plain, m); err != nil {
+		return nil, protoError(err, plain)
+	}
+	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
+}
+
+func (c protoCodec) decode(data []byte) ([]byte, error) {
+	m := dynamicpb.NewMessage(c.message)
+	if err := (proto.UnmarshalOptions{Resolver: c.types, RecursionLimit: MaxDepth}).Unmarshal(data, m); err != nil {
+		return nil, protoError(err, nil)
+	}
+	// JSON would leave such fields out, and two different records would look the same.
+	if hasUnknownFields(m) {
+		return nil, errors.New("there are fields that the schema does not have")
+	}
+	plain, err := protojson.MarshalOptions{Resolver: c.types, UseProtoNames: true, EmitDefaultValues: true}.Marshal(m)
+	if err != nil {
+		return nil, protoError(err, nil)
+	}
+	return compact(plain) // the library adds spaces at random
+}
+
+func hasUnknownFields(m protoreflect.Message) bool {
+	found := len(m.GetUnknown()) > 0
+	check := func(v protoreflect.Value) {
+		if inner, ok := v.Interface().(protoreflect.Message); ok && hasUnknownFields(inner) {
+			found = true
+		}
+	}
+	for field, v := range m.Range {
+		switch {
+		case field.IsMap():
+			for _, element := range v.Map().Range {
+				check(element)
+			}
+		case field.IsList():
+			for i := range v.List().Len() {
+				check(v.List().Get(i))
+			}
+		default:
+			check(v)
+		}
+	}
+	return found
+}
+
+var protoPrefix = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^proto:[ \x{a0}](?:syntax error )?(?:\(line 1:(\d+)\): )?`)
+})
+
+// protoError returns an error of the library without its prefix, and with the field that the column in it points to.
+func protoError(err error, plain []byte) error {
+	match := protoPrefix().FindStringSubmatch(err.Error())
+	if match == nil {
+		return err
+	}
+	problem := err.Error()[len(match[0]):]
+	column, runes := 0, []rune(string(plain))
+	if _, err := fmt.Sscan(match[1], &column); err == nil && column <= len(runes) {
+		if path := pathAt(string(runes[:column-1])); path != "" {
+			return fmt.Errorf("field %s: %s", path, problem)
+		}
+	}
+	return errors.New(problem)
+}
+
+// messageAt returns the message of a file that the index in the registry's framing names, or nil.
+func messageAt(file protoreflect.FileDescriptor, index []int) (m protoreflect.MessageDescriptor) {
+	for messages := file.Messages(); len(index) > 0; messages, index = m.Messages(), index[1:] {
+		declared := declaredMessages(messages)
+		if index[0] >= len(declared) {
+			return nil
+		}
+		m = declared[index[0]]
+	}
+	return m
+}
+
+// declaredMessages leaves out the entries of maps, because the registry's index does not count them.
+func declaredMessages(messages protoreflect.MessageDescriptors) (declared []protoreflect.MessageDescriptor) {
+	for i := range messages.Len() {
+		if m := messages.Get(i); !m.IsMapEntry() {
+			declared = append(declared, m)
+		}
+	}
+	return declared
+}
+
+// findMessage returns the index of a message. The name may be without its package, and empty if the file has only one message.
+func findMessage(file protoreflect.FileDescriptor, name string) ([]int, error) {
+	if name == "" && file.Messages().Len() == 1 {
+		return []int{0}, nil
+	}
+	var names []string
+	var found []int
+	var visit func(protoreflect.MessageDescriptors, []int)
+	visit = func(messages protoreflect.MessageDescriptors, outer []int) {
+		for i, m := range declaredMessages(messages) {
+			full, index := string(m.FullName()), append(slices.Clone(outer), i)
+			if names = append(names, full); full == strings.TrimPrefix(name, ".") || full == string(file.Package())+"."+name {
+				found = index
+			}
+			visit(m.Messages(), index)
+		}
+	}
+	visit(file.Messages(), nil)
+	switch want := strings.Join(names[:min(len(names), 20)], ", "); {
+	case found != nil:
+		return found, nil
+	case len(names) == 0:
+		return nil, errors.New("the file has no message")
+	case name == "":
+		return nil, fmt.Errorf("the file has several messages: want FILE:MESSAGE, with one of %s", want)
+	default:
+		return nil, fmt.Errorf("there is no message %q: want one of %s", name, want)
+	}
+}

@@ -1,0 +1,197 @@
+package schema
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"sync"
+	"sync/atomic"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/twmb/franz-go/pkg/sr"
+	"github.com/twmb/franz-go/pkg/sr/srfake"
+)
+
+// A Registry is a schema registry in memory. It is safe for concurrent use.
+type Registry struct {
+	set   *Set
+	store atomic.Pointer[store]
+}
+
+// A store has the subjects of a registry, from its start or from a reset.
+type store struct {
+	subjects *srfake.Registry
+	decoders sync.Map // a decoder for each id, which never gets another schema
+
+	spelling sync.Map // the first text of each Avro schema, by its fingerprint
+
+	mu   sync.Mutex
+	size int               // of all requests in seen
+	seen map[[32]byte]bool // the hashes of the requests that may have stored something
+}
+
+// NewRegistry returns a registry in which the schemas of s have the ids that Load gave them.
+func NewRegistry(s *Set) *Registry {
+	r := &Registry{set: s}
+	r.Reset()
+	return r
+}
+
+// Reset removes what clients have registered.
+func (r *Registry) Reset() {
+	s := newStore()
+	_, _ = r.set.Register(s.register) // Load has done the same without an error
+	r.store.Store(s)
+}
+
+func newStore() *store {
+	return &store{subjects: srfake.NewRegistry(), seen: make(map[[32]byte]bool)}
+}
+
+func (s *store) register(subject string, stored sr.Schema) (id, version int, err error) {
+	stored.Schema = s.canonical(stored)
+	return s.subjects.RegisterSchema(subject, stored)
+}
+
+// Decode returns a key or a value as JSON in one line, if its schema is known and it fits.
+func (r *Registry) Decode(topic string, isKey bool, data []byte) (plain []byte, ok bool) {
+	if r == nil || data == nil {
+		return nil, false
+	}
+	decode := r.store.Load().decode
+	if b := r.set.find(topic, isKey); b != nil && b.source == nil {
+		decode = b.codec.decode
+	}
+	plain, err := decode(data)
+	if err != nil {
+		return nil, false
+	}
+	return plain, true
+}
+
+// DecodeRecord returns a record with its key and its value as JSON, as far as Decode knows them.
+func (r *Registry) DecodeRecord(topic string, record readback.Record) readback.Record {
+	if key, ok := r.Decode(topic, true, record.Key); ok {
+		record.Key = key
+	}
+	if value, ok := r.Decode(topic, false, record.Value); ok {
+		record.Value = value
+	}
+	return record
+}
+
+// A decoder decodes what follows the id.
+type decoder func(data []byte) ([]byte, error)
+
+func (s *store) decode(data []byte) ([]byte, error) {
+	id, body, err := header.DecodeID(data)
+	if err != nil {
+		return nil, err
+	}
+	d, known := s.decoders.Load(id)
+	if !known {
+		var stored sr.Schema
+		if err := s.get(fmt.Sprint("/schemas/ids/", id), &stored); err != nil {
+			return nil, err
+		}
+		d, _ = s.decoders.LoadOrStore(id, s.newDecoder(stored))
+	}
+	return d.(decoder)(body)
+}
+
+func (s *store) newDecoder(stored sr.Schema) decoder {
+	var err error
+	switch stored.Type {
+	case sr.TypeJSON:
+		return jsonCodec{}.decode
+	case sr.TypeProtobuf:
+		var file *protoFile
+		if file, err = s.compile(stored); err == nil {
+			return file.decode
+		}
+	default:
+		var c *avroCodec
+		if c, err = s.parse(stored); err == nil {
+			return c.decode
+		}
+	}
+	return func([]byte) ([]byte, error) { return nil, err }
+}
+
+// decode decodes a message that follows its index.
+func (f *protoFile) decode(data []byte) ([]byte, error) {
+	index, body, err := header.DecodeIndex(data, MaxDepth)
+	if err != nil {
+		return nil, err
+	}
+	m := messageAt(f, index)
+	if m == nil {
+		return nil, fmt.Errorf("there is no message %v", index)
+	}
+	return protoCodec{m, f.types}.decode(body)
+}
+
+func (s *store) parse(stored sr.Schema) (*avroCodec, error) {
+	src, err := s.resolve("", stored, make(map[sr.SchemaReference]*source))
+	if err != nil {
+		return nil, err
+	}
+	return parseAvro(src)
+}
+
+func (s *store) compile(stored sr.Schema) (*protoFile, error) {
+	src, err := s.resolve(rootName, stored, make(map[sr.SchemaReference]*source))
+	if err != nil {
+		return nil, err
+	}
+	all := src.withImports()
+	return compileProto(rootName, func(name string) (string, error) {
+		for _, src := range all {
+			if src.name == name && !isStandardImport(name) {
+				return src.text, nil
+			}
+		}
+		return "", fmt.Errorf("there is no reference for the import %q", name)
+	})
+}
+
+// resolve returns a schema with all that it refers to.
+func (s *store) resolve(name string, stored sr.Schema, resolved map[sr.SchemaReference]*source) (*source, error) {
+	src := &source{name: name, kind: stored.Type, text: stored.Schema}
+	for _, ref := range stored.References {
+		imported, begun := resolved[ref]
+		if begun && imported == nil || len(resolved) > MaxImports {
+			return nil, errImports
+		}
+		if !begun {
+			resolved[ref] = nil
+			var referenced sr.Schema
+			err := s.get(fmt.Sprintf("/subjects/%s/versions/%d?deleted=true", url.PathEscape(ref.Subject), ref.Version), &referenced)
+			if err == nil {
+				imported, err = s.resolve(ref.Name, referenced, resolved)
+			}
+			if err != nil {
+				return nil, err
+			}
+			resolved[ref] = imported
+		}
+		src.imports = append(src.imports, imported)
+	}
+	return src, nil
+}
+
+// get reads from the subjects, which have no other way to a schema by its id.
+func (s *store) get(path string, v any) error {
+	req, err := http.NewRequest(http.MethodGet, path, bytes.NewReader(nil))
+	if err != nil {
+		return err
+	}
+	response := httptest.NewRecorder()
+	if s.subjects.Handler().ServeHTTP(response, req); response.Code != http.StatusOK {
+		return fmt.Errorf("GET %s: status %d", path, response.Code)
+	}
+	return json.Unmarshal(response.Body.Bytes(), v)
+}
