@@ -93,6 +93,7 @@ func Run(options ...Option) (*Broker, error) {
 	b.backend.Attach(b.journal, b.server, b.faults)
 	b.host.Attach(b.backend, b.server, b.journal)
 	b.inside = &client.Client{Backend: b.backend, Positions: b.positions, ReadBack: b.journal.ReadBack}
+	b.suitClients(c)
 	b.restoreUsers, b.sweepAccess = c.users.Snapshot(), b.newSweepAccess()
 	if err := b.start(c); err != nil {
 		b.Close()

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/server/client"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -46,6 +47,8 @@ type config struct {
 	settle      time.Duration
 	broker      broker.Options
 	upstream    *upstream.Config // of a real cluster, nil for brokers in memory
+	release     wire.Release     // see KafkaVersion
+	partitioner client.Partitioner
 	limits      wire.Limits
 	log         *zap.Logger
 

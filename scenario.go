@@ -16,7 +16,8 @@ import (
 )
 
 // Scenario reads options from a YAML file: the seed, the number of brokers, topics, fault rules, what is expected, the
-// ignored topics, identities and the policy for unknown producers. "expect: nothing" has no effect here.
+// ignored topics, identities, the policy for unknown producers, the Kafka version and the partitioner.
+// "expect: nothing" has no effect here.
 func Scenario(path string) Option {
 	return func(c *config) error {
 		s, err := scenario.Read(path)
@@ -62,6 +63,12 @@ func (c *config) apply(s *scenario.Scenario) error {
 	}
 	if s.UnknownProducer != "" {
 		options = append(options, UnknownProducer(s.UnknownProducer))
+	}
+	if s.KafkaVersion != "" {
+		options = append(options, KafkaVersion(s.KafkaVersion))
+	}
+	if s.Partitioner != "" {
+		options = append(options, Partitioner(s.Partitioner))
 	}
 	for _, o := range options {
 		if err := o(c); err != nil {
@@ -123,6 +130,7 @@ func (b *Broker) startScenario(ctx context.Context, when string, text []byte) er
 	if err := memory.Reset(ts.nextTopics(when, c.topics, memory.Layout()), c.broker.UnknownProducer); err != nil {
 		return err
 	}
+	b.suitClients(&c)
 	b.positions.Reset()
 	b.journal.ResetAll(ctx, c.criteria)
 	for _, t := range c.topics {
@@ -179,6 +187,7 @@ func (b *Broker) startInSweep(ctx context.Context, memory *broker.Broker, when s
 			b.journal.DeleteTopic(t.Name)
 		}
 	}
+	b.suitClients(c)
 	b.positions.Reset()
 	return b.addRules(slices.DeleteFunc(c.rules, func(r fault.Rule) bool { return ts.sweepRules[r.String()] }))
 }

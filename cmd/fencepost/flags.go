@@ -58,6 +58,8 @@ type commonFlags struct {
 	topics          []string
 	seed            uint64
 	unknownProducer string
+	kafkaVersion    string
+	partitioner     string
 	expect          string // each command registers it, because only the root command knows nothing
 	ignore          []string
 	identity        []string
@@ -82,6 +84,8 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	flags.BoolVar(&f.strict, "strict", false, "fail if the verdict has a doubt")
 	flags.BoolVar(&f.ordered, "ordered", false, "report records that are not in the order in which the client sent them")
 	flags.StringVar(&f.unknownProducer, "unknown-producer", "reject", "`reject|accept` the first batch of a producer if it does not begin at sequence 0; Apache Kafka accepts it")
+	flags.StringVar(&f.kafkaVersion, "kafka-version", "4.4", "serve the request versions of Apache Kafka `4.4|3.9`; old clients need 3.9")
+	flags.StringVar(&f.partitioner, "partitioner", "murmur2", "hash the keys of input and of POST /records with `murmur2|crc32`, as Java or as librdkafka")
 	flags.Uint64Var(&f.seed, "seed", defaultSeed, seedUsage)
 	flags.StringVar(&f.tls, "tls", "", "encrypt Kafka connections with the certificate `auto|CERT,KEY`; auto makes one and prints the file of its CA")
 	flags.StringArrayVar(&f.users, "sasl", nil, "let only this `USER[:PASSWORD]` connect; repeatable; a user without a password needs an OAUTHBEARER token")
@@ -108,6 +112,12 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 	}
 	if changed("unknown-producer") {
 		o = append(o, fencepost.UnknownProducer(f.unknownProducer))
+	}
+	if changed("kafka-version") {
+		o = append(o, fencepost.KafkaVersion(f.kafkaVersion))
+	}
+	if changed("partitioner") {
+		o = append(o, fencepost.Partitioner(f.partitioner))
 	}
 	if changed("expect") && f.expect != expectNothing {
 		o = append(o, fencepost.Expect(f.expect))

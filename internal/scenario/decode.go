@@ -216,6 +216,8 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		}},
 		field{"strict", func(n ast.Node) { s.Strict = d.oneOf(n, "true", "false") == "true" }},
 		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
+		field{"kafka-version", func(n ast.Node) { s.KafkaVersion = d.oneOf(n, "4.4", "3.9") }},
+		field{"partitioner", func(n ast.Node) { s.Partitioner = d.oneOf(n, "murmur2", "crc32") }},
 		field{"sweep", func(n ast.Node) { s.Sweep = d.sweep(n) }},
 	)
 	return s

@@ -52,6 +52,12 @@ func (s *Scenario) Describe() string {
 	if s.Strict {
 		section("strict", "a doubt fails the verdict")
 	}
+	if s.KafkaVersion != "" {
+		section("requests", "in the versions of Apache Kafka "+s.KafkaVersion)
+	}
+	if s.Partitioner != "" {
+		section("keys", "of input choose their partition with "+s.Partitioner)
+	}
 	switch s.UnknownProducer {
 	case RejectUnknown:
 		section("producers", "the first batch of a producer in a partition must begin at sequence 0")

@@ -59,6 +59,8 @@ type Scenario struct {
 	Identity        Identities   `json:"identity,omitempty"`         // what makes two records equal
 	Strict          bool         `json:"strict,omitempty"`           // a doubt fails the verdict
 	UnknownProducer string       `json:"unknown-producer,omitempty"` // whether a partition accepts a first batch with a sequence above 0
+	KafkaVersion    string       `json:"kafka-version,omitempty"`    // whose request versions are served
+	Partitioner     string       `json:"partitioner,omitempty"`      // the hash for the keys of input
 	Sweep           *Sweep       `json:"sweep,omitempty"`
 }
 

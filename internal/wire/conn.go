@@ -53,8 +53,9 @@ type Conn struct {
 	Memo any
 
 	server   *Server
-	conn     net.Conn        // nil in a Conn that only identifies a request, as in tests
-	socket   net.Conn        // conn, or what is below TLS
+	conn     net.Conn // nil in a Conn that only identifies a request, as in tests
+	socket   net.Conn // conn, or what is below TLS
+	versions Release
 	software string          // see Request.Software
 	ctx      context.Context // of the requests; ends when the connection is closed or its broker goes down
 	cancel   context.CancelFunc
@@ -108,8 +109,10 @@ func newConn(s *Server, conn net.Conn, at AdvertisedAddr) *Conn {
 		cancel()
 		c.socket.Close() // tls.Conn.Close may block
 	}
-	if c.decoder.lookup = s.Release.Lookup; s.PassUnserved {
-		c.decoder.lookup = s.Release.LookupKnown
+	c.versions = Release(s.release.Load())
+	c.decoder.lookup = c.versions.Lookup
+	if s.PassUnserved {
+		c.decoder.lookup = c.versions.LookupKnown
 	}
 	if s.MayPipeline != nil {
 		c.inFlight.init()

@@ -97,10 +97,8 @@ func (r Release) Entry(api API) kmsg.ApiVersionsResponseApiKey {
 	return k
 }
 
+// SetRelease chooses the versions that new connections get. Open ones keep theirs.
+func (s *Server) SetRelease(r Release) { s.release.Store(uint32(r)) }
+
 // Release returns the release whose versions the connection serves.
-func (c *Conn) Release() Release {
-	if c == nil || c.server == nil {
-		return Kafka44
-	}
-	return c.server.Release
-}
+func (c *Conn) Release() Release { return c.versions }

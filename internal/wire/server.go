@@ -35,9 +35,6 @@ type Server struct {
 	// Limits has to be set before the first connection.
 	Limits Limits
 
-	// Release has to be set before the first connection.
-	Release Release
-
 	// PassUnserved also passes requests of known APIs to the handler that are not in the table of served ones. It has to
 	// be set before the first connection.
 	PassUnserved bool
@@ -52,6 +49,7 @@ type Server struct {
 
 	ctx       context.Context // ends when Shutdown begins
 	cancel    context.CancelFunc
+	release   atomic.Uint32 // see SetRelease
 	nextID    atomic.Int64
 	requests  *budget       // memory for large requests
 	responses *budget       // memory for large responses

@@ -17,6 +17,10 @@ export interface Scenario {
   /** Topics that are not judged, such as `*-changelog`. */
   ignore?: string | string[]
   'unknown-producer'?: 'reject' | 'accept'
+  /** The release of Apache Kafka whose request versions are served. Old clients need 3.9. */
+  'kafka-version'?: '4.4' | '3.9'
+  /** How `write` hashes keys: `murmur2` as Java and kafkajs do, or `crc32` as librdkafka does. */
+  partitioner?: 'murmur2' | 'crc32'
 }
 
 export interface Options extends Scenario {

@@ -5,6 +5,7 @@ package client
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/admin"
@@ -18,6 +19,8 @@ type Client struct {
 	Backend   backend.Backend
 	Positions *admin.Positions
 	ReadBack  func(topic string, committed bool) *readback.Topic
+
+	partitioner atomic.Uint32 // see SetPartitioner
 }
 
 // clientTimeout is how long With may take.

@@ -14,7 +14,7 @@ import (
 )
 
 // Write writes records that a test needs, and returns them with their offsets. No fault rule applies to them,
-// and the verdict does not count them, see With. Partition -1 means any, see partitionerFor. If the topic
+// and the verdict does not count them, see With. Partition -1 means any, see Partitioner. If the topic
 // would reject one of them, it writes none.
 func (c *Client) Write(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error) {
 	if len(records) == 0 {
@@ -27,7 +27,7 @@ func (c *Client) Write(ctx context.Context, topic string, records []readback.Rec
 	}); err != nil {
 		return nil, err
 	}
-	written, partitionOf, now := make([]*kgo.Record, len(records)), partitionerFor(topic), time.Now()
+	written, partitionOf, now := make([]*kgo.Record, len(records)), Partitioner(c.partitioner.Load()).forTopic(topic), time.Now()
 	for i, r := range records {
 		w := &kgo.Record{Topic: topic, Partition: r.Partition, Timestamp: cmp.Or(r.Timestamp, now), Key: r.Key, Value: r.Value}
 		for _, h := range r.Headers {
@@ -94,19 +94,4 @@ func (c *Client) produce(ctx context.Context, t *target, records []*kgo.Record) 
 	return c.With(ctx, func(ctx context.Context, client *kgo.Client) error {
 		return client.ProduceSync(ctx, records...).FirstErr()
 	}, options...)
-}
-
-// partitionerFor returns a partitioner that uses the partition of a record. If that is -1, the key decides, as in
-// Kafka's clients. A record without a key then goes to partition 0, so that a test knows where it is.
-func partitionerFor(topic string) func(*kgo.Record, int) int {
-	byKey := kgo.StickyKeyPartitioner(nil).ForTopic(topic)
-	return func(r *kgo.Record, partitions int) int {
-		switch {
-		case r.Partition >= 0:
-			return int(r.Partition)
-		case r.Key == nil:
-			return 0
-		}
-		return byKey.Partition(r, partitions)
-	}
 }

@@ -446,7 +446,7 @@ paths:
       summary: Write records without a producer
       description: |
         For the records that a test needs before it begins. No fault rule applies, and the verdict does not count them. A
-        record without a partition goes to the one that Kafka's clients choose for its key, or to partition 0 without a key.
+        record without a partition goes to the one that the partitioner chooses for its key, or to partition 0 without a key.
         If the topic would reject one record, none is stored.
       parameters:
         - {$ref: "#/components/parameters/Topic"}
@@ -602,7 +602,7 @@ paths:
         "204": {description: The broker has this state.}
         "400":
           description: The scenario is invalid. If only a topic is, a part of the scenario may be set up.
-          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer or sweep; did you mean "topics"?'}}}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "topics"?'}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
   /reset:
     post:
@@ -749,6 +749,8 @@ components:
         strict: {type: boolean, description: A doubt fails the verdict.}
         identity: {type: [string, array], items: {type: string}, description: "key, value, header=NAME or field=PATH. After TOPIC: it applies to one topic."}
         unknown-producer: {type: string, enum: [reject, accept]}
+        kafka-version: {type: string, enum: ["4.4", "3.9"]}
+        partitioner: {type: string, enum: [murmur2, crc32]}
     Topic:
       type: object
       required: [topic, partitions, records]

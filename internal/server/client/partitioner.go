@@ -1,0 +1,49 @@
+package client
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// A Partitioner is the hash by which the key of a record chooses its partition.
+type Partitioner uint8
+
+// The partitioners. The zero value is the default.
+const (
+	Murmur2 Partitioner = iota // of the Java client
+	CRC32                      // of librdkafka
+)
+
+var partitionerNames = []string{Murmur2: "murmur2", CRC32: "crc32"}
+
+// ParsePartitioner returns the partitioner with a name.
+func ParsePartitioner(name string) (Partitioner, error) {
+	i := slices.Index(partitionerNames, name)
+	if i < 0 {
+		return 0, fmt.Errorf("invalid partitioner %q: want murmur2 as in Java, or crc32 as in librdkafka", name)
+	}
+	return Partitioner(i), nil
+}
+
+// SetPartitioner chooses the partitioner of later calls of Write.
+func (c *Client) SetPartitioner(p Partitioner) { c.partitioner.Store(uint32(p)) }
+
+// forTopic returns a function that uses the partition of a record. If that is -1, the key decides. A record
+// without a key then goes to partition 0, so that a test knows where it is.
+func (p Partitioner) forTopic(topic string) func(*kgo.Record, int) int {
+	java := kgo.StickyKeyPartitioner(nil).ForTopic(topic)
+	return func(r *kgo.Record, partitions int) int {
+		switch {
+		case r.Partition >= 0:
+			return int(r.Partition)
+		case r.Key == nil:
+			return 0
+		case p == CRC32:
+			return int(crc32.ChecksumIEEE(r.Key) % uint32(partitions))
+		}
+		return java.Partition(r, partitions)
+	}
+}
