@@ -50,6 +50,9 @@ type Group struct {
 	Why       string `json:"why,omitempty"`
 	Skipped   int    `json:"skipped"` // records that it went past and was never sent
 	Lag       int    `json:"lag"`     // records after its committed offsets
+	// Share means that it is a share group. Its Lag is the records that it has neither accepted nor rejected.
+	Share    bool `json:"share,omitempty"`
+	Rejected int  `json:"rejected,omitempty"` // records that a share group has rejected
 }
 
 // doubtTexts has the sentences of each kind of doubt, in the order of the report.
@@ -142,6 +145,10 @@ func describeGroup(g *check.Group) Group {
 
 // String is one line, such as: group "billing" consumed 100 records of orders: 20 read again after a failed commit, 0 skipped, lag 0.
 func (g Group) String() string {
+	if g.Share {
+		return fmt.Sprintf("share group %q consumed %s of %s: %d read again, %d rejected, lag %d",
+			g.Name, text.Plural(g.Consumed, "record", "records"), text.Printable(g.Topic), g.ReadAgain, g.Rejected, g.Lag)
+	}
 	return fmt.Sprintf("group %q consumed %s of %s: %s, %d skipped, lag %d",
 		g.Name, text.Plural(g.Consumed, "record", "records"), text.Printable(g.Topic), strings.TrimSpace(fmt.Sprintf("%d read again %s", g.ReadAgain, g.Why)), g.Skipped, g.Lag)
 }

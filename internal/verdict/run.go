@@ -29,6 +29,7 @@ type Run struct {
 	WasReset bool // after batches had arrived
 	History  facts.History
 	Log      facts.Log
+	Shares   []facts.Share
 	Topics   []Observed // deleted ones first
 	Empty    []string   // declared topics without records
 	Cluster  ClusterCounts
@@ -74,6 +75,7 @@ func NewReport(run *Run, q Query) Report {
 	for _, g := range result.Groups {
 		groups[g.Topic] = append(groups[g.Topic], g)
 	}
+	shares := describeShares(run.Shares, run.Log)
 	r := Report{Seed: run.Seed, Topics: []Topic{}, Cluster: run.Cluster, final: q.Final, wasReset: run.WasReset}
 	ignored := func(name string) bool { return q.Topics == nil && Ignores(q.Ignore, name) }
 	for i := range run.Topics {
@@ -86,6 +88,9 @@ func NewReport(run *Run, q Query) Report {
 		}
 		for _, g := range groups[o.Topic] {
 			r.Groups = append(r.Groups, describeGroup(g))
+		}
+		for _, g := range shares[o.Topic] {
+			r.Groups = append(r.Groups, *g)
 		}
 		t := newTopic(run, o, cmp.Or(result.Topics[o.Topic], &check.Topic{}), groups[o.Topic], q)
 		asked := q.Topics != nil && t.read

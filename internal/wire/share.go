@@ -14,6 +14,38 @@ type Acknowledgement struct {
 	Types       []int8 // one for all offsets, or one for each
 }
 
+// The types of acknowledgements that do not accept their records.
+const (
+	AckRelease int8 = iota + 2
+	AckReject
+	AckRenew
+)
+
+// ErrorCode returns the error code that a ShareFetch or ShareAcknowledge response has for the acknowledgement.
+func (a *Acknowledgement) ErrorCode(resp kmsg.Response) int16 {
+	switch resp := resp.(type) {
+	case *kmsg.ShareFetchResponse:
+		for _, topic := range resp.Topics {
+			for i := range topic.Partitions {
+				if p := &topic.Partitions[i]; topic.TopicID == a.TopicID && p.Partition == a.Partition && resp.ErrorCode == 0 {
+					return p.AcknowledgeErrorCode
+				}
+			}
+		}
+		return resp.ErrorCode
+	case *kmsg.ShareAcknowledgeResponse:
+		for _, topic := range resp.Topics {
+			for _, p := range topic.Partitions {
+				if topic.TopicID == a.TopicID && p.Partition == a.Partition {
+					return p.ErrorCode
+				}
+			}
+		}
+		return resp.ErrorCode
+	}
+	return 0
+}
+
 // Acknowledgements returns those of a ShareFetch or ShareAcknowledge request.
 func Acknowledgements(body kmsg.Request) (all []Acknowledgement) {
 	switch r := body.(type) {

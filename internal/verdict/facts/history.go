@@ -181,3 +181,13 @@ const (
 	Moved                              // somebody who is no member committed To, such as an admin tool
 	OffsetRead                         // OffsetFetch returned To
 )
+
+// A Share is what a share group (KIP-932) did in one partition.
+type Share struct {
+	Input
+	Start, End int64 // of the records that its members have acquired; Start is -1 for none
+	Sent       Spans
+	Again      Spans // sent more than once
+	Finished   Spans // accepted or rejected
+	Rejected   Spans
+}

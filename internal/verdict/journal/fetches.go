@@ -135,7 +135,7 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 	if len(all) == 0 {
 		return
 	}
-	if r.responded.Sub(r.at) >= fetchWaited && (ctx.Err() != nil || conn.HasClosed()) {
+	if r.closedWhileWaiting(ctx) {
 		all = slices.DeleteFunc(all, func(f fetched) bool { return f.response != nil })
 	}
 	for i := range all {
@@ -152,6 +152,11 @@ func (j *Journal) fetched(ctx context.Context, r *request, fetch *kmsg.FetchRequ
 	for i := 0; i < len(all) && r.state == j.state; i++ {
 		j.addFetchedLocked(r, &all[i], fetch.IsolationLevel == 0, reply.Fired)
 	}
+}
+
+// closedWhileWaiting reports whether a consumer has closed its connection while its request waited for records.
+func (r *request) closedWhileWaiting(ctx context.Context) bool {
+	return r.responded.Sub(r.at) >= fetchWaited && (ctx.Err() != nil || r.req.Conn.HasClosed())
 }
 
 // findFetchedLocked updates the positions of a connection. It returns the partitions that a group reads or that have transactions. resp

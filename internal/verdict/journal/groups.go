@@ -155,7 +155,7 @@ func (j *Journal) readEnds(ctx context.Context) {
 	j.withLock(func() {
 		for _, t := range j.logs {
 			for _, l := range t.ledgers {
-				if l.read && !j.options.Shared {
+				if (l.read || l.shareRead) && !j.options.Shared {
 					all = append(all, l)
 				}
 			}

@@ -43,6 +43,8 @@ type Options struct {
 	RecentEvents int              // recent events that are kept; below 1: DefaultRecentEvents
 	// RetryTimeout is how long a client may take to send a record again, 0 for verdict.DefaultRetryTimeout.
 	RetryTimeout time.Duration
+	// TopicName returns "" for an unknown topic id. Without it, share groups are not counted.
+	TopicName func(id [16]byte) string
 	// Finish lets delayed requests go on and waits until clients that have ended are served. May be nil.
 	Finish func(context.Context)
 }
@@ -84,6 +86,7 @@ type state struct {
 	nonidempotent recentMap[sentBatch]
 	cluster       cluster
 	history       history
+	shares        shareGroups
 	unserved      []string // sorted, see NoteUnserved
 	topics        map[string]*topic
 	deleted       []deletedTopic
@@ -135,6 +138,7 @@ func newState(o Options, c verdict.Criteria) *state {
 	return &state{
 		criteria: c, events: eventLog{ring: make([]Event, o.RecentEvents), maxNotable: maxNotable},
 		history:    history{History: facts.History{Began: time.Now(), Reset: map[int64]string{}, Ambiguous: map[facts.Input]bool{}}, limit: o.HistorySize},
+		shares:     shareGroups{all: map[shareKey]*facts.Share{}},
 		partitions: map[wire.TopicPartition]*partition{}, topics: map[string]*topic{}, openLedgers: map[*ledger]struct{}{}, txnOffsets: map[string]*txnOffsets{},
 	}
 }
@@ -250,6 +254,11 @@ func (j *Journal) finishOther(ctx context.Context, r *request, reply *wire.Reply
 	switch body := r.req.Body.(type) {
 	case *kmsg.FetchRequest:
 		j.fetched(ctx, r, body, reply)
+	case *kmsg.ShareFetchRequest:
+		j.acknowledged(r, body.GroupID, reply)
+		j.acquired(ctx, r, body.GroupID, reply)
+	case *kmsg.ShareAcknowledgeRequest:
+		j.acknowledged(r, body.GroupID, reply)
 	case *kmsg.OffsetCommitRequest:
 		j.committed(r, body, reply)
 	case *kmsg.OffsetFetchRequest:

@@ -35,6 +35,7 @@ type ledger struct {
 	scanned  int64              // readMarkers has read the log up to this offset
 
 	read        bool       // by a consumer group
+	shareRead   bool       // by a share group
 	dirtyReader string     // the client id of the last consumer without read_committed
 	dirty       facts.Span // what such consumers were sent
 }

@@ -150,7 +150,7 @@ func (j *Journal) report(ctx context.Context, q verdict.Query, final bool, scan 
 // runLocked returns all that is known now. Later requests do not change it.
 func (j *Journal) runLocked(q verdict.Query, upTo uint64) *verdict.Run {
 	s, now := j.state, time.Now()
-	run := &verdict.Run{Seed: j.options.Seed, WasReset: j.wasReset, History: s.history.snapshot(), Log: j.logLocked(), Cluster: s.cluster.ClusterCounts}
+	run := &verdict.Run{Seed: j.options.Seed, WasReset: j.wasReset, History: s.history.snapshot(), Log: j.logLocked(), Shares: s.shares.snapshot(), Cluster: s.cluster.ClusterCounts}
 	h := &run.History
 	h.Now, h.Ended, h.Settled, h.Asked = now, q.Final, now.Add(-j.options.RetryTimeout), q.Asked
 	h.TxnRequests = append(h.TxnRequests, j.inFlight.txnRequests(s, now)...)
@@ -272,5 +272,8 @@ func (s *state) describeLimits() (all []string) {
 	add(s.producers.forgotten, "%d producers were forgotten because there were more than %d: their retries may count as new batches", s.producers.forgotten, maxProducers)
 	add(s.untrackedBatches, "%d batches for partitions beyond the first %d were not judged", s.untrackedBatches, maxPartitions)
 	add(s.unknownTopic, "%d batches for unknown topic ids were not judged", s.unknownTopic)
+	if s.shares.full() {
+		all = append(all, "later requests of share groups were not counted, because there were too many")
+	}
 	return all
 }

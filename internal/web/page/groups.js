@@ -5,7 +5,7 @@ import { $, button, details, el, number, onRedraw, patch, plural, request, table
 /** @typedef {{id: string, client_id: string, instance_id?: string, partitions: Record<string, number[]> | null}} Member */
 /** @typedef {{topic: string, partition: number, committed: number, lag: number, position: number}} Partition */
 /** @typedef {{group: string, state: string, type?: string, partitions: Partition[] | null, members?: Member[]}} Group */
-/** @typedef {{group: string, topic: string, consumed: number, read_again: number, why?: string, skipped: number}} Reading of the verdict */
+/** @typedef {{group: string, topic: string, consumed: number, read_again: number, why?: string, skipped: number, share?: boolean, rejected?: number}} Reading of the verdict */
 
 const OPEN_GROUPS = 2; // with more groups, their members are closed at first
 const MAX_PARTITIONS = 500; // shown of each group
@@ -16,10 +16,13 @@ let groups = [];
 let readings = [];
 
 /** @param {Reading} r */
-const reading = (r) => el("p", { class: "reading" }, `Consumed ${plural(r.consumed, "record")} of ${r.topic}`,
-  r.read_again === 0 && r.skipped === 0 ? ", none again, none skipped" : ": ",
-  r.read_again > 0 && [el("span", { class: "tag warn" }, `${number(r.read_again)} read again`), ` ${r.why ?? ""}`, r.skipped > 0 && ", "],
-  r.skipped > 0 && el("span", { class: "tag warn" }, `${number(r.skipped)} skipped`));
+function reading(r) {
+  const [left, how] = r.share ? [r.rejected ?? 0, "rejected"] : [r.skipped, "skipped"];
+  return el("p", { class: "reading" }, `Consumed ${plural(r.consumed, "record")} of ${r.topic}`,
+    r.read_again === 0 && left === 0 ? `, none again, none ${how}` : ": ",
+    r.read_again > 0 && [el("span", { class: "tag warn" }, `${number(r.read_again)} read again`), r.why && ` ${r.why}`, left > 0 && ", "],
+    left > 0 && el("span", { class: "tag warn" }, `${number(left)} ${how}`));
+}
 
 /** @param {Member} m */
 function member(m) {

@@ -1,0 +1,26 @@
+package verdict
+
+import (
+	"github.com/fencepostmq/fencepost/internal/verdict/facts"
+)
+
+// describeShares returns a Group for each share group in each topic.
+func describeShares(shares []facts.Share, log facts.Log) map[facts.Topic]map[string]*Group {
+	all := map[facts.Topic]map[string]*Group{}
+	for _, s := range shares {
+		if all[s.Topic] == nil {
+			all[s.Topic] = map[string]*Group{}
+		}
+		if all[s.Topic][s.Group] == nil {
+			all[s.Topic][s.Group] = &Group{Name: s.Group, Topic: s.Topic.Name, Share: true}
+		}
+		g, l := all[s.Topic][s.Group], log.Partitions[s.Partition]
+		g.Consumed += l.Count(s.Sent...)
+		g.ReadAgain += l.Count(s.Again...)
+		g.Rejected += l.Count(s.Rejected...)
+		if s.Start >= 0 && l != nil {
+			g.Lag += l.Count(s.Finished.Gaps(facts.Span{From: s.Start, To: max(s.End, l.End)})...)
+		}
+	}
+	return all
+}
