@@ -84,7 +84,7 @@ func Run(options ...Option) (*Broker, error) {
 		handler = wire.RequireSASL(handler)
 	}
 	handler = wire.DropAfterCrash(handler)
-	b.journal = journal.New(handler, journal.Options{Seed: c.seed, Criteria: c.criteria, Ordered: c.ordered, Shared: b.backend.IsReal(), SeesMarkers: !b.backend.IsReal(), RetryTimeout: c.settle, Finish: b.Finish})
+	b.journal = journal.New(handler, journal.Options{Seed: c.seed, Criteria: c.criteria, Ordered: c.ordered, Shared: b.backend.IsReal(), SeesMarkers: !b.backend.IsReal(), RetryTimeout: c.settle, Finish: b.Finish, TopicName: b.backend.TopicName})
 	for topic, records := range c.expected {
 		b.journal.Expect(topic, records)
 	}
@@ -104,6 +104,9 @@ func Run(options ...Option) (*Broker, error) {
 
 // start creates the topics and fault rules of the options, and then opens the ports.
 func (b *Broker) start(c *config) error {
+	if err := b.presetGroups(c); err != nil {
+		return err
+	}
 	for _, t := range c.topics {
 		if err := b.backend.CreateTopic(t.Name, t.Partitions, t.Configs); err != nil && !errors.Is(err, gateway.ErrTopicExists) {
 			return fmt.Errorf("topic %q: %w", t.Name, err)

@@ -27,30 +27,31 @@ import (
 type Option func(*config) error
 
 type config struct {
-	listen      []listenAddress
-	inMemory    bool
-	tls         bool
-	tlsFiles    []string
-	sasl        bool        // clients have to authenticate
-	users       *sasl.Users // none without sasl, unless clients create them
-	http        string
-	topics      []broker.Topic
-	rules       []fault.Rule
-	seed        uint64
-	criteria    verdict.Criteria
-	ordered     bool
-	traced      bool                // see CountWorkload
-	kill        func()              // see OnKill
-	pause       func(time.Duration) // see OnPause
-	expected    map[string]uint64   // number of records by topic
-	verdictWait time.Duration
-	settle      time.Duration
-	broker      broker.Options
-	upstream    *upstream.Config // of a real cluster, nil for brokers in memory
-	release     wire.Release     // see KafkaVersion
-	partitioner client.Partitioner
-	limits      wire.Limits
-	log         *zap.Logger
+	listen       []listenAddress
+	inMemory     bool
+	tls          bool
+	tlsFiles     []string
+	sasl         bool        // clients have to authenticate
+	users        *sasl.Users // none without sasl, unless clients create them
+	http         string
+	topics       []broker.Topic
+	groupConfigs []groupConfig
+	rules        []fault.Rule
+	seed         uint64
+	criteria     verdict.Criteria
+	ordered      bool
+	traced       bool                // see CountWorkload
+	kill         func()              // see OnKill
+	pause        func(time.Duration) // see OnPause
+	expected     map[string]uint64   // number of records by topic
+	verdictWait  time.Duration
+	settle       time.Duration
+	broker       broker.Options
+	upstream     *upstream.Config // of a real cluster, nil for brokers in memory
+	release      wire.Release     // see KafkaVersion
+	partitioner  client.Partitioner
+	limits       wire.Limits
+	log          *zap.Logger
 
 	flags         []string     // see CommandFlags; nil without it
 	scenarioRules []fault.Rule // those of rules that a scenario has added

@@ -16,7 +16,7 @@ import (
 )
 
 // Scenario reads options from a YAML file: the seed, the number of brokers, topics, fault rules, what is expected, the
-// ignored topics, identities, the policy for unknown producers, the Kafka version and the partitioner.
+// ignored topics, identities, group configs, the policy for unknown producers, the Kafka version and the partitioner.
 // "expect: nothing" has no effect here.
 func Scenario(path string) Option {
 	return func(c *config) error {
@@ -57,6 +57,9 @@ func (c *config) apply(s *scenario.Scenario) error {
 	}
 	for _, part := range s.Identity {
 		options = append(options, Identity(part))
+	}
+	for _, setting := range s.GroupConfig {
+		options = append(options, GroupConfig(setting))
 	}
 	if s.Strict {
 		options = append(options, Strict())
@@ -131,6 +134,7 @@ func (b *Broker) startScenario(ctx context.Context, when string, text []byte) er
 		return err
 	}
 	b.suitClients(&c)
+	memory.SetGroupConfigs(c.groupConfigs)
 	b.positions.Reset()
 	b.journal.ResetAll(ctx, c.criteria)
 	for _, t := range c.topics {
@@ -188,6 +192,7 @@ func (b *Broker) startInSweep(ctx context.Context, memory *broker.Broker, when s
 		}
 	}
 	b.suitClients(c)
+	memory.SetGroupConfigs(c.groupConfigs)
 	b.positions.Reset()
 	return b.addRules(slices.DeleteFunc(c.rules, func(r fault.Rule) bool { return ts.sweepRules[r.String()] }))
 }

@@ -58,6 +58,7 @@ type commonFlags struct {
 	topics          []string
 	seed            uint64
 	unknownProducer string
+	groupConfigs    []string
 	kafkaVersion    string
 	partitioner     string
 	expect          string // each command registers it, because only the root command knows nothing
@@ -74,6 +75,7 @@ type commonFlags struct {
 // register adds the flags. Their order is that of the help text.
 func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsage string) {
 	flags.StringArrayVar(&f.topics, "topic", nil, "create a topic, as `NAME[:PARTITIONS[:key=value,...]]`; repeatable")
+	flags.StringArrayVar(&f.groupConfigs, "group-config", nil, "set `[GROUP:]NAME=VALUE` for one group or all, such as share.auto.offset.reset=earliest; repeatable")
 	flags.IntVar(&f.brokers, "brokers", 1, "run `N` brokers, 1 to 9; their ports follow each other")
 	flags.StringVar(&f.upstream, "upstream", "", "pass requests on to the real Kafka cluster at `HOST:PORT,...` instead, see docs/gateway.md")
 	flags.StringVar(&f.upstreamConfig, "upstream-config", "", "connect to the real cluster with the properties in `FILE`, as those of Kafka clients")
@@ -93,7 +95,7 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 }
 
 // options returns the options of the broker. changed reports whether a flag was given. The
-// scenario comes first, so that flags override it. run replaces {run} in the names of topics.
+// scenario comes first, so that flags override it. run replaces {run} in the names of topics and groups.
 func (f *commonFlags) options(changed func(flag string) bool, run string) (o []fencepost.Option) {
 	if f.scenario != "" {
 		o = append(o, fencepost.Scenario(f.scenario))
@@ -149,6 +151,9 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 	}
 	for _, t := range f.topics {
 		o = append(o, fencepost.TopicSpec(sweep.InRun(t, run)))
+	}
+	for _, setting := range f.groupConfigs {
+		o = append(o, fencepost.GroupConfig(sweep.InRun(setting, run)))
 	}
 	for topic, n := range f.records.topics {
 		o = append(o, fencepost.ExpectRecords(topic, n))

@@ -214,6 +214,9 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		field{"identity", func(n ast.Node) {
 			d.oneOrList(n, func(n ast.Node) { s.Identity = append(s.Identity, d.identity(n)) })
 		}},
+		field{"group-config", func(n ast.Node) {
+			d.oneOrList(n, func(n ast.Node) { s.GroupConfig = append(s.GroupConfig, d.groupConfig(n)) })
+		}},
 		field{"strict", func(n ast.Node) { s.Strict = d.oneOf(n, "true", "false") == "true" }},
 		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
 		field{"kafka-version", func(n ast.Node) { s.KafkaVersion = d.oneOf(n, "4.4", "3.9") }},
@@ -326,6 +329,17 @@ func (d *decoder) identity(n ast.Node) string {
 	s, _ := scalar(n)
 	if _, err := (identity.Set{}).With(s); err != nil || s == "" || s == "none" {
 		d.unexpected(n, identity.Want, text.Suggest(s, []string{string(identity.Key), string(identity.Value)}))
+	}
+	return s
+}
+
+// groupConfig decodes [GROUP:]NAME=VALUE.
+func (d *decoder) groupConfig(n ast.Node) string {
+	s, ok := scalar(n)
+	if !ok {
+		d.unexpected(n, "[GROUP:]NAME=VALUE, such as share.auto.offset.reset=earliest", "")
+	} else if _, err := config.ParsePreset(s); err != nil {
+		d.errorAt(start(n), err.Error())
 	}
 	return s
 }

@@ -44,6 +44,7 @@ func (s *Scenario) Describe() string {
 	case ExpectNothing:
 		section("expect", "nothing: the run never fails because of the verdict")
 	}
+	section("groups", s.GroupConfig...)
 	section("ignore", s.Ignore...)
 	section("identity", s.Identity.describe()...)
 	if s.Sweep != nil {

@@ -37,6 +37,7 @@ type Store struct {
 	broker        Resource
 	static        map[string]string
 	values        map[Resource]map[string]string
+	presets       map[string]map[string]string // by group, under the broker's names; see SetPresets
 	bytes         int
 	topicDefaults *TopicSettings // of topics without configs, nil if not computed yet
 }
@@ -140,7 +141,7 @@ func (s *Store) layers(r Resource, values map[string]string) []layer {
 		maps.Copy(static.values, map[string]string{"broker.id": r.Name, "node.id": r.Name})
 		return []layer{{broker.source, values}, cluster, static}
 	case r.Type == kmsg.ConfigResourceTypeGroupConfig:
-		return []layer{{kmsg.ConfigSourceGroupConfig, values}, broker, cluster, static}
+		return []layer{{kmsg.ConfigSourceGroupConfig, values}, {static.source, s.presets[r.Name]}, broker, cluster, {static.source, s.presets[""]}, static}
 	}
 	return []layer{{kmsg.ConfigSourceDynamicTopicConfig, values}, broker, cluster, static}
 }

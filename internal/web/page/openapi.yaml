@@ -602,7 +602,7 @@ paths:
         "204": {description: The broker has this state.}
         "400":
           description: The scenario is invalid. If only a topic is, a part of the scenario may be set up.
-          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "topics"?'}}}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, group-config, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "topics"?'}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
   /reset:
     post:
@@ -748,6 +748,7 @@ components:
         ignore: {type: [string, array], items: {type: string}, description: Patterns of topics that are not judged.}
         strict: {type: boolean, description: A doubt fails the verdict.}
         identity: {type: [string, array], items: {type: string}, description: "key, value, header=NAME or field=PATH. After TOPIC: it applies to one topic."}
+        group-config: {type: [string, array], items: {type: string}, description: "NAME=VALUE for all groups. After GROUP: it applies to one."}
         unknown-producer: {type: string, enum: [reject, accept]}
         kafka-version: {type: string, enum: ["4.4", "3.9"]}
         partitioner: {type: string, enum: [murmur2, crc32]}
@@ -950,7 +951,9 @@ components:
         read_again: {type: integer, minimum: 0, description: Records that it was sent more than once.}
         why: {type: string, description: Why it read them again.}
         skipped: {type: integer, minimum: 0, description: Records that it went past and was never sent.}
-        lag: {type: integer, minimum: 0, description: Records after its committed offsets.}
+        lag: {type: integer, minimum: 0, description: "Records after its committed offsets. For a share group, those that it has neither accepted nor rejected."}
+        share: {type: boolean, description: It is a share group.}
+        rejected: {type: integer, minimum: 0, description: Records that a share group has rejected.}
     Limits: {type: array, description: What the verdict does not cover., items: {type: string}}
     Counts:
       type: object
