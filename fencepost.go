@@ -13,7 +13,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"runtime/debug"
 	"slices"
 	"sync"
@@ -53,6 +52,7 @@ type Broker struct {
 	server       *wire.Server
 	web          *web.Server
 	httpListener net.Listener
+	registry     registry
 	verdictWait  time.Duration // see VerdictWait
 	tests        testSeries
 	closing      sync.Once
@@ -116,6 +116,9 @@ func (b *Broker) start(c *config) error {
 	if err := b.addRules(c.rules); err != nil {
 		return err
 	}
+	if err := b.startRegistry(&c.registry); err != nil {
+		return err
+	}
 	return b.listen(c)
 }
 
@@ -154,17 +157,14 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 		Journal: b.journal, Faults: b.faults, Seed: b.seed, Version: Version(), KafkaAddrs: b.Addrs(), Command: b.commandLine,
 		OnReset: b.Reset, OnScenario: b.startScenario, Cluster: b, Finish: b.Finish, Connections: b.Connections, Rebalance: b.Rebalance,
 		HasPassword: b.passwordCheck(), SetUser: b.SetUser, RemoveUser: b.RemoveUser,
-		Advertise: b.Advertise, Topics: b.topics, Producers: b.backend.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: b.inside.Write, Log: log,
+		Advertise: b.Advertise, Topics: b.topics, Producers: b.backend.Producers, Groups: b.Groups, Clients: b, Logs: b, Write: b.write, Log: log,
+		Schemas: b.registry.schemas, RegistryURL: b.registry.url,
 	})
 	b.server.Observe = b.web.Observe
-	go func() {
-		if err := b.web.Serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
-			log.Error("HTTP listener failed", zap.Stringer("address", l.Addr()), zap.Error(err))
-		}
-	}()
+	go b.serve(b.web, l)
 }
 
-// A ListenError is returned by Run if it cannot listen on an Address. HTTP is set if that is the one of the option HTTP.
+// A ListenError is returned by Run if it cannot listen on an Address. HTTP or Registry is set if that is the one of this option.
 type ListenError = listener.ListenError
 
 // sweepAccess makes a Broker a sweep.Broker. The alias keeps the embedded field private.
@@ -204,6 +204,7 @@ func (b *Broker) Close() error {
 		b.host.Close()
 		b.backend.Close(ctx)
 		b.journal.Close() // ends calls of Verdict that wait
+		b.registry.close(ctx)
 		if b.web != nil {
 			b.web.Shutdown(ctx) //nolint:errcheck // it closes the remaining connections
 		}

@@ -34,6 +34,7 @@ type config struct {
 	sasl         bool        // clients have to authenticate
 	users        *sasl.Users // none without sasl, unless clients create them
 	http         string
+	registry     registryConfig
 	topics       []broker.Topic
 	groupConfigs []groupConfig
 	rules        []fault.Rule

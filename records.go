@@ -53,11 +53,11 @@ const AnyPartition = recordfile.AnyPartition
 
 // Write writes one record for each value. A []byte or a string stays as it is, nil is null, a Record is written with its key,
 // headers and partition, and everything else becomes JSON. No fault rule applies to the records, and the verdict does not
-// count them.
+// count them. If the topic has a Schema, text is encoded with it.
 func (b *Broker) Write(ctx context.Context, topic string, values ...any) error {
 	records, err := recordsOf(values)
 	if err == nil {
-		_, err = b.inside.Write(ctx, topic, records)
+		_, err = b.write(ctx, topic, records)
 	}
 	return err
 }

@@ -2,6 +2,7 @@ package fencepost
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -60,6 +61,9 @@ func (c *config) apply(s *scenario.Scenario) error {
 	}
 	for _, setting := range s.GroupConfig {
 		options = append(options, GroupConfig(setting))
+	}
+	if s.Registry {
+		options = append(options, Registry())
 	}
 	if s.Strict {
 		options = append(options, Strict())
@@ -124,6 +128,9 @@ func (b *Broker) startScenario(ctx context.Context, when string, text []byte) er
 	}
 	if n := memory.Brokers(); s.Brokers > 0 && s.Brokers != n {
 		return fmt.Errorf("%d brokers need another cluster: this one has %d", s.Brokers, n)
+	}
+	if s.Registry && b.RegistryURL() == "" {
+		return errors.New("a registry needs another broker: this one has none")
 	}
 	b.endTest(ctx)
 	b.restoreUsers()

@@ -70,6 +70,7 @@ type commonFlags struct {
 	tls             string
 	users           []string
 	saslLifetime    time.Duration
+	schemas         schemaFlags
 }
 
 // register adds the flags. Their order is that of the help text.
@@ -92,6 +93,7 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	flags.StringVar(&f.tls, "tls", "", "encrypt Kafka connections with the certificate `auto|CERT,KEY`; auto makes one and prints the file of its CA")
 	flags.StringArrayVar(&f.users, "sasl", nil, "let only this `USER[:PASSWORD]` connect; repeatable; a user without a password needs an OAUTHBEARER token")
 	flags.DurationVar(&f.saslLifetime, "sasl-lifetime", 0, "close the connections of clients that do not authenticate again within this time")
+	f.schemas.register(flags)
 }
 
 // options returns the options of the broker. changed reports whether a flag was given. The
@@ -213,6 +215,7 @@ type rootFlags struct {
 	program        programFlags
 	listen         []string
 	http           string
+	registryListen string
 	autoCreate     bool
 	partitions     int
 	faults         []string
@@ -238,6 +241,7 @@ func (f *rootFlags) register(cmd *cobra.Command) {
 	flags.BoolVar(&f.check, "check", false, "connect to the cluster of --upstream, print what is missing, and end")
 	flags.StringArrayVar(&f.listen, "listen", []string{defaultListen}, "serve Kafka at `[PROTOCOL://]ADDR[=ADVERTISED]`; clients connect to ADVERTISED after the first connection; repeatable")
 	flags.StringVar(&f.http, "http", defaultHTTP, "serve the page, the HTTP API and metrics at `ADDR`, or off")
+	flags.StringVar(&f.registryListen, "registry-listen", "", "serve a schema registry at `ADDR`, such as 127.0.0.1:8081, and not at a free port")
 	flags.BoolVar(&f.autoCreate, "auto-create", true, "create topics when a client first asks for them")
 	flags.IntVar(&f.partitions, "partitions", 1, "default number of partitions of a topic")
 	flags.StringVar(&f.expect, "expect", expectExactlyOnce, "expect `exactly-once|at-least-once|nothing`; at least once, duplicates do not fail; with nothing, the report does not affect the exit code")
@@ -303,6 +307,7 @@ func (f *rootFlags) options(cmd *cobra.Command, run string) ([]fencepost.Option,
 		o = append(o, fencepost.Fault(rule))
 	}
 	o = append(o, f.commonFlags.options(changed, run)...)
+	o = append(o, f.schemas.options(f.registryListen, run)...)
 	o = append(o, f.listenOptions(changed, cmd.ArgsLenAtDash() >= 0 || f.ready != "")...)
 	return o, nil
 }

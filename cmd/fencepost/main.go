@@ -108,6 +108,8 @@ func suggestion(err error, cmd *cobra.Command) string {
 		return "fencepost faults, fencepost verdict or fencepost events, to see what the broker has"
 	case errors.As(err, &listenErr) && listenErr.HTTP:
 		return "--http 127.0.0.1:0 for a free port, or --http off"
+	case errors.As(err, &listenErr) && listenErr.Registry:
+		return "--registry without --registry-listen for a free port"
 	case errors.As(err, &listenErr):
 		return "--listen 127.0.0.1:0 for a free port"
 	case errors.As(err, &syntaxErr):

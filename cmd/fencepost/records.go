@@ -12,7 +12,7 @@ import (
 
 func newRecords() *cobra.Command {
 	var c client
-	var committed bool
+	var committed, decode bool
 	cmd := &cobra.Command{
 		Use:     "records TOPIC",
 		Short:   "Print the records of a topic of a running broker",
@@ -20,6 +20,9 @@ func newRecords() *cobra.Command {
 		Example: "  fencepost records orders --output json | jq -r .value",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := fmt.Sprintf("/records/%s?committed=%t", url.PathEscape(args[0]), committed)
+			if decode {
+				path += "&decode=true"
+			}
 			resp, err := c.do(cmd.Context(), http.MethodGet, path, "application/json", nil)
 			if err != nil {
 				return err
@@ -44,5 +47,6 @@ func newRecords() *cobra.Command {
 	}
 	c.register(cmd)
 	cmd.Flags().BoolVar(&committed, "committed", false, "leave out the records of aborted and open transactions")
+	cmd.Flags().BoolVar(&decode, "decode", false, "print keys and values with a known schema as JSON")
 	return cmd
 }

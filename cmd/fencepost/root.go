@@ -133,6 +133,9 @@ func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fenc
 	if b.HTTPAddr() != "" {
 		fmt.Fprintf(w, "fencepost: page and API at http://%s\n", b.HTTPAddr())
 	}
+	if b.RegistryURL() != "" {
+		fmt.Fprintf(w, "fencepost: schema registry at %s\n", b.RegistryURL())
+	}
 	for _, f := range b.Faults() {
 		fmt.Fprintf(w, "fencepost: fault %q\n           %s\n", f.Rule, f.Rule.Describe())
 	}
@@ -182,13 +185,14 @@ func onEOF(r io.Reader, f func()) {
 type readyMessage struct {
 	BootstrapServers string `json:"bootstrap_servers"`
 	HTTP             string `json:"http,omitempty"`
+	Registry         string `json:"registry,omitempty"`
 	CAFile           string `json:"ca_file,omitempty"`
 	Seed             uint64 `json:"seed"`
 	Version          string `json:"version"`
 }
 
 func newReadyMessage(b *fencepost.Broker) readyMessage {
-	r := readyMessage{BootstrapServers: b.Bootstrap(), CAFile: b.CAFile(), Seed: b.Seed(), Version: fencepost.Version()}
+	r := readyMessage{BootstrapServers: b.Bootstrap(), Registry: b.RegistryURL(), CAFile: b.CAFile(), Seed: b.Seed(), Version: fencepost.Version()}
 	if b.HTTPAddr() != "" {
 		r.HTTP = "http://" + b.HTTPAddr()
 	}

@@ -217,6 +217,7 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		field{"group-config", func(n ast.Node) {
 			d.oneOrList(n, func(n ast.Node) { s.GroupConfig = append(s.GroupConfig, d.groupConfig(n)) })
 		}},
+		field{"registry", func(n ast.Node) { s.Registry = d.oneOf(n, "true", "false") == "true" }},
 		field{"strict", func(n ast.Node) { s.Strict = d.oneOf(n, "true", "false") == "true" }},
 		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
 		field{"kafka-version", func(n ast.Node) { s.KafkaVersion = d.oneOf(n, "4.4", "3.9") }},

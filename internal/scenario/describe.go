@@ -50,6 +50,9 @@ func (s *Scenario) Describe() string {
 	if s.Sweep != nil {
 		section("sweep", s.Sweep.describe()...)
 	}
+	if s.Registry {
+		section("registry", "a schema registry is served")
+	}
 	if s.Strict {
 		section("strict", "a doubt fails the verdict")
 	}

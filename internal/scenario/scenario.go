@@ -62,6 +62,7 @@ type Scenario struct {
 	GroupConfig     []string     `json:"group-config,omitempty"`     // each [GROUP:]NAME=VALUE
 	KafkaVersion    string       `json:"kafka-version,omitempty"`    // whose request versions are served
 	Partitioner     string       `json:"partitioner,omitempty"`      // the hash for the keys of input
+	Registry        bool         `json:"registry,omitempty"`         // there is a schema registry
 	Sweep           *Sweep       `json:"sweep,omitempty"`
 }
 

@@ -17,8 +17,8 @@ type Flags struct{ Values, Keys []string }
 
 // The help texts of the flags.
 const (
-	ValuesUsage = "the schema of a topic's values, as `TOPIC=FILE`: orders=order.avsc, orders=order.proto:shop.Order, or orders=bare:order.proto without the registry's framing; can be repeated"
-	KeysUsage   = "the schema of a topic's keys, as `TOPIC=FILE`, or a type such as orders=long: short, int, long, float or double; can be repeated"
+	ValuesUsage = "the schema of a topic's values, as `TOPIC=FILE`: orders=order.avsc, orders=order.proto:shop.Order, or orders=bare:order.proto without the registry's framing; repeatable"
+	KeysUsage   = "the schema of a topic's keys, as `TOPIC=FILE`, or a type such as orders=long: short, int, long, float or double; repeatable"
 )
 
 // Load reads the schemas. Relative paths are under dir. Without flags the Set is nil.
@@ -38,7 +38,7 @@ func Load(f Flags, dir string) (*Set, error) {
 		}
 	}
 	// Every new registry gives the same ids as this one.
-	s, err := s.Register(newStore().register)
+	s, err := s.register(newStore())
 	if err != nil {
 		return nil, fmt.Errorf("--schema: %w", err)
 	}

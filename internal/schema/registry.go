@@ -8,7 +8,7 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"sync"
-	"sync/atomic"
+	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/twmb/franz-go/pkg/sr"
@@ -18,10 +18,10 @@ import (
 // A Registry is a schema registry in memory. It is safe for concurrent use.
 type Registry struct {
 	set   *Set
-	store atomic.Pointer[store]
+	store *store
 }
 
-// A store has the subjects of a registry, from its start or from a reset.
+// A store has the subjects of a registry.
 type store struct {
 	subjects *srfake.Registry
 	decoders sync.Map // a decoder for each id, which never gets another schema
@@ -35,16 +35,9 @@ type store struct {
 
 // NewRegistry returns a registry in which the schemas of s have the ids that Load gave them.
 func NewRegistry(s *Set) *Registry {
-	r := &Registry{set: s}
-	r.Reset()
+	r := &Registry{s, newStore()}
+	_, _ = s.register(r.store) // Load has done the same without an error
 	return r
-}
-
-// Reset removes what clients have registered.
-func (r *Registry) Reset() {
-	s := newStore()
-	_, _ = r.set.Register(s.register) // Load has done the same without an error
-	r.store.Store(s)
 }
 
 func newStore() *store {
@@ -61,7 +54,7 @@ func (r *Registry) Decode(topic string, isKey bool, data []byte) (plain []byte, 
 	if r == nil || data == nil {
 		return nil, false
 	}
-	decode := r.store.Load().decode
+	decode := r.store.decode
 	if b := r.set.find(topic, isKey); b != nil && b.source == nil {
 		decode = b.codec.decode
 	}
@@ -81,6 +74,22 @@ func (r *Registry) DecodeRecord(topic string, record readback.Record) readback.R
 		record.Value = value
 	}
 	return record
+}
+
+// EncodeRecord encodes the key and the value of a record if they are text and have a schema. Other bytes stay as they are, so that
+// a test can write what it has encoded itself, or what is broken on purpose.
+func (r *Registry) EncodeRecord(topic string, record readback.Record) (_ readback.Record, err error) {
+	if r != nil && r.set.Has(topic, false) && isText(record.Value) {
+		record.Value, _, err = r.set.Encode(topic, false, record.Value)
+	}
+	if r != nil && r.set.Has(topic, true) && isText(record.Key) && err == nil {
+		record.Key, _, err = r.set.Encode(topic, true, record.Key)
+	}
+	return record, err
+}
+
+func isText(data []byte) bool {
+	return len(data) > 0 && utf8.Valid(data) && !bytes.ContainsFunc(data, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' })
 }
 
 // A decoder decodes what follows the id.

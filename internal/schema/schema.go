@@ -91,11 +91,8 @@ func (s *Set) Rename(rename func(topic string) string) *Set {
 	return &Set{renamed}
 }
 
-// A RegisterFunc registers a schema under a subject.
-type RegisterFunc func(subject string, s sr.Schema) (id, version int, err error)
-
-// Register registers the schemas and their imports, and returns a Set that encodes with the ids which they got.
-func (s *Set) Register(register RegisterFunc) (*Set, error) {
+// register registers the schemas and their imports, and returns a Set that encodes with the ids which they got.
+func (s *Set) register(in *store) (*Set, error) {
 	versions := make(map[*source]int)
 	var add func(subject string, src *source) (id int, err error)
 	add = func(subject string, src *source) (id int, err error) {
@@ -108,7 +105,7 @@ func (s *Set) Register(register RegisterFunc) (*Set, error) {
 			}
 			stored.References = append(stored.References, sr.SchemaReference{Name: imported.name, Subject: imported.name, Version: versions[imported]})
 		}
-		if id, versions[src], err = register(subject, stored); err != nil {
+		if id, versions[src], err = in.register(subject, stored); err != nil {
 			return 0, fmt.Errorf("subject %q: %w", subject, err)
 		}
 		return id, nil

@@ -20,7 +20,7 @@ import (
 
 // ServeHTTP serves Confluent's REST API. srfake keeps the subjects, and treats a schema as text. This file adds what needs its meaning.
 func (r *Registry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	s := r.store.Load()
+	s := r.store
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, maxRequest))
 	if err != nil {
 		writeError(w, http.StatusRequestEntityTooLarge, fmt.Sprintf("cannot read the request, which may have %d bytes: %v", maxRequest, err))

@@ -27,6 +27,7 @@ func TestPageWithClients(t *testing.T) {
 		{"search", testSearch},
 		{"aborted records", testAborted},
 		{"times and JSON", testTimesAndJSON},
+		{"schemas", testSchemas},
 		{"groups and doubts", testGroupsAndDoubts},
 		{"group that skips", testSkipped},
 		{"command", testCommand},
@@ -104,6 +105,16 @@ func (p *page) enter(id, value string) {
 func (p *page) search(text string) {
 	p.enter("contains", text)
 	p.click("#read button")
+}
+
+func testSchemas(p *page) {
+	p.start(fencepost.Topic("orders", 1))
+	p.Await(`document.getElementById("version").innerText !== "" && !document.getElementById("decode").checkVisibility()`)
+	p.start(fencepost.Topic("orders", 1), fencepost.Schema("orders=../schema/testdata/common/money.proto"))
+	p.check(p.broker.Write(p.t.Context(), "orders", `{"cents": 499}`))
+	p.shows("#records .bytes", `{ "cents": 499 }`)
+	p.click("#decode")
+	p.shows("#records .bytes", "AAAAAAEACPMD")
 }
 
 func testTopics(p *page) {

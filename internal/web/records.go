@@ -33,6 +33,7 @@ func (s *Server) listTopics(w http.ResponseWriter, _ *http.Request) error {
 // A recordsQuery has the parameters of GET /records/{topic}.
 type recordsQuery struct {
 	committed bool
+	decode    bool
 	partition int    // -1 for all
 	offset    int    // the first one; a negative one counts from the end
 	limit     int    // the maximum number of records, 0 for all
@@ -42,6 +43,9 @@ type recordsQuery struct {
 func parseRecordsQuery(values url.Values) (q recordsQuery, err error) {
 	q.contains = values.Get("contains")
 	if q.committed, err = parseBool(values, "committed"); err != nil {
+		return q, err
+	}
+	if q.decode, err = parseBool(values, "decode"); err != nil {
 		return q, err
 	}
 	q.partition = -1
@@ -72,6 +76,9 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	if q.decode && s.o.Schemas == nil {
+		return badRequest("there are no schemas to decode with", "a broker with --registry or --schema", "")
+	}
 	log := s.o.Journal.ReadBack(topic, q.committed)
 	log.From = int64(q.offset)
 	if log.Partitions, err = s.partitionsToRead(r.Context(), log, q.partition); err != nil {
@@ -80,6 +87,9 @@ func (s *Server) records(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("Content-Type", typeJSON)
 	separator, written := "[", 0
 	err = log.Records(r.Context(), func(record *readback.Record) error {
+		if q.decode {
+			*record = s.o.Schemas.DecodeRecord(topic, *record)
+		}
 		if !q.matches(record) {
 			return nil
 		}

@@ -54,7 +54,7 @@ func (s *Server) routes() []route {
 		{"POST", "/topics/{topic}/compact", nil, s.compact},
 		{"POST", "/topics/{topic}/expire-records", []string{"after"}, s.expireRecords},
 		{"POST", "/topics/{topic}/expire-producers", nil, s.expireProducers},
-		{"GET", "/records/{topic}", []string{"committed", "partition", "offset", "limit", "contains"}, s.records},
+		{"GET", "/records/{topic}", []string{"committed", "partition", "offset", "limit", "contains", "decode"}, s.records},
 		{"POST", "/records/{topic}", nil, s.writeRecords},
 		{"POST", "/scenario", []string{"when"}, s.startScenario},
 		{"POST", "/reset", nil, s.reset},

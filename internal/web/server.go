@@ -17,6 +17,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"go.uber.org/zap"
 	"golang.org/x/net/netutil"
@@ -76,7 +77,9 @@ type Options struct {
 	Groups      func(context.Context) ([]Group, error)
 	Producers   func(topic string, partition int32) ([]producer.Memory, bool) // false if there is no such partition
 	Write       func(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error)
-	Log         *zap.Logger // may be nil
+	Schemas     *schema.Registry // may be nil
+	RegistryURL string           // may be ""
+	Log         *zap.Logger      // may be nil
 }
 
 // A Server is the HTTP server of one broker. Its methods are safe for concurrent use.
@@ -103,17 +106,28 @@ func New(o Options) *Server {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.metrics = newMetrics(&s.o)
 	s.handler = secure(s.authenticate(newRouter(s.routes())))
-	s.http = &http.Server{
-		Handler:           s.handler,
+	s.http = newHTTPServer(s.handler, o.Log)
+	return s
+}
+
+// NewFor returns a server for another handler, with the limits and the access rules of the API. See Options for hasPassword.
+func NewFor(h http.Handler, hasPassword func(user, password string) bool, log *zap.Logger) *Server {
+	s := &Server{o: Options{HasPassword: hasPassword}, cancel: func() {}}
+	s.http = newHTTPServer(secure(s.authenticate(h)), log)
+	return s
+}
+
+func newHTTPServer(h http.Handler, log *zap.Logger) *http.Server {
+	return &http.Server{
+		Handler:           h,
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       readTimeout,
 		WriteTimeout:      writeTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    maxHeaderBytes,
 		BaseContext:       withListener,
-		ErrorLog:          stdLog(o.Log),
+		ErrorLog:          stdLog(log),
 	}
-	return s
 }
 
 // stdLog returns a logger for net/http. It logs at debug level, because the messages are about clients
@@ -145,15 +159,18 @@ func (s *Server) Shutdown(ctx context.Context) error {
 
 // Health is the response of GET /healthz.
 type Health struct {
-	Status  string   `json:"status"` // ok
-	Version string   `json:"version"`
-	Kafka   []string `json:"kafka"` // HOST:PORT
-	Seed    uint64   `json:"seed"`
+	Status   string   `json:"status"` // ok
+	Version  string   `json:"version"`
+	Kafka    []string `json:"kafka"` // HOST:PORT
+	Seed     uint64   `json:"seed"`
+	Registry string   `json:"registry,omitempty"` // a URL
+	Decodes  bool     `json:"decodes,omitempty"`  // there is a registry or a schema
 }
 
 func (s *Server) healthz(w http.ResponseWriter, _ *http.Request) error {
 	return writeJSON(w, http.StatusOK, Health{
 		Status: "ok", Version: s.o.Version, Kafka: append([]string{}, s.o.KafkaAddrs...), Seed: s.o.Seed,
+		Registry: s.o.RegistryURL, Decodes: s.o.Schemas != nil,
 	})
 }
 

@@ -84,9 +84,10 @@ func (h *Host) Serve() {
 
 // A ListenError reports that an address cannot be listened on.
 type ListenError struct {
-	Address string
-	HTTP    bool // the address is that of the HTTP option
-	Err     error
+	Address  string
+	HTTP     bool // the address is that of the HTTP option
+	Registry bool // the address is that of the schema registry
+	Err      error
 }
 
 func (e *ListenError) Error() string {

@@ -56,6 +56,7 @@ async function connect() {
     patch($("copy-kafka"), button("Copy", "copy", { text: health.kafka.join(",") }, { "aria-label": "Copy the address for Kafka clients" }));
     patch($("seed"), `${health.seed}`);
     patch($("version"), health.version);
+    $("can-decode")?.toggleAttribute("hidden", !health.decodes);
   } catch {
     setGone(true);
     setTimeout(connect, RETRY_INTERVAL);

@@ -436,6 +436,7 @@ paths:
         - {name: offset, in: query, description: "The first offset in each partition. A negative one counts from the end, so -10 begins at the last ten offsets.", schema: {type: integer, default: 0}}
         - {name: limit, in: query, description: The maximum number of records., schema: {type: integer, minimum: 0}}
         - {name: contains, in: query, description: "Only records with this text in the key, the value or a header.", schema: {type: string}}
+        - {name: decode, in: query, description: "Keys and values with a known schema as JSON, also for contains. It needs --registry or --schema.", schema: {type: boolean, default: false}}
       responses:
         "200":
           description: Sorted by partition and offset.
@@ -447,7 +448,7 @@ paths:
       description: |
         For the records that a test needs before it begins. No fault rule applies, and the verdict does not count them. A
         record without a partition goes to the one that the partitioner chooses for its key, or to partition 0 without a key.
-        If the topic would reject one record, none is stored.
+        If the topic would reject one record, none is stored. With --schema for the topic, text is encoded.
       parameters:
         - {$ref: "#/components/parameters/Topic"}
       requestBody:
@@ -729,12 +730,15 @@ components:
         version: {type: string}
         kafka: {type: array, description: The addresses for Kafka clients., items: {type: string}}
         seed: {type: integer, minimum: 0, description: The seed of all random choices.}
+        registry: {type: string, description: "The URL of the schema registry, if there is one."}
+        decodes: {type: boolean, description: "There is a registry or a schema, so GET /records takes decode."}
     Scenario:
       type: object
       description: See docs/scenario.md. The value nothing of expect has no effect here.
       properties:
         seed: {type: integer, description: "That of the broker, which cannot change."}
         brokers: {type: integer, description: "That of the cluster, which cannot change."}
+        registry: {type: boolean, description: "True needs a broker with a registry, whose schemas stay."}
         topics:
           type: array
           items:

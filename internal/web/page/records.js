@@ -46,6 +46,7 @@ function load(c, v) {
   const query = new URLSearchParams({ offset: `${v.offset}` });
   if (c.partition !== ALL) query.set("partition", `${c.partition}`);
   if (input("committed").checked) query.set("committed", "true");
+  if (input("decode").checked && !$("can-decode")?.hidden) query.set("decode", "true");
   if (v.contains) query.set("contains", v.contains);
   if (v.limit) query.set("limit", `${v.limit + 1}`); // one more shows whether there are more
   else if (c.partition !== ALL) query.set("limit", `${PAGE}`);
@@ -148,7 +149,7 @@ async function write() {
 export function startRecords() {
   onRedraw(draw);
   $("format")?.addEventListener("change", redraw);
-  $("committed")?.addEventListener("change", read);
+  for (const id of ["committed", "decode"]) $(id)?.addEventListener("change", read);
   $("read")?.addEventListener("submit", (event) => { event.preventDefault(); search(); });
   $("write")?.addEventListener("submit", (event) => { event.preventDefault(); write(); });
   onAction("read-from", (/** @type {{offset: string}} */ { offset }) => show({ offset: Number(offset), contains: "" }));
