@@ -6,8 +6,6 @@ import (
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 )
 
-type groupConfig = configs.Preset
-
 // GroupConfig sets a Kafka group config for all groups, such as "share.auto.offset.reset=earliest". After "GROUP:" it applies only
 // to that group, and takes precedence. A config that a client sets for its group overrides both. GroupConfig may be given more than once.
 func GroupConfig(setting string) Option {

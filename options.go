@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
+	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/producer"
@@ -36,7 +37,7 @@ type config struct {
 	http         string
 	registry     registryConfig
 	topics       []broker.Topic
-	groupConfigs []groupConfig
+	groupConfigs []configs.Preset
 	rules        []fault.Rule
 	seed         uint64
 	criteria     verdict.Criteria
