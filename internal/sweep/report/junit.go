@@ -5,17 +5,28 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 type junitSuite struct {
-	XMLName  xml.Name    `xml:"testsuite"`
-	Name     string      `xml:"name,attr"`
-	Tests    int         `xml:"tests,attr"`
-	Failures int         `xml:"failures,attr"`
-	Cases    []junitCase `xml:"testcase"`
+	XMLName    xml.Name        `xml:"testsuite"`
+	Name       string          `xml:"name,attr"`
+	Tests      int             `xml:"tests,attr"`
+	Failures   int             `xml:"failures,attr"`
+	Errors     int             `xml:"errors,attr"`
+	Skipped    int             `xml:"skipped,attr"`
+	Seconds    string          `xml:"time,attr"`
+	Properties []junitProperty `xml:"properties>property"`
+	Cases      []junitCase     `xml:"testcase"`
+	Output     string          `xml:"system-out"` // the same as the properties, which few CI servers show
+}
+
+type junitProperty struct {
+	Name  string `xml:"name,attr"`
+	Value string `xml:"value,attr"`
 }
 
 type junitCase struct {
@@ -23,6 +34,7 @@ type junitCase struct {
 	Name    string        `xml:"name,attr"`
 	Seconds string        `xml:"time,attr"`
 	Failure *junitMessage `xml:"failure,omitempty"`
+	Error   *junitMessage `xml:"error,omitempty"`
 	Skipped *junitMessage `xml:"skipped,omitempty"`
 	Output  string        `xml:"system-out,omitempty"`
 }
@@ -32,17 +44,22 @@ type junitMessage struct {
 	Text    string `xml:",chardata"`
 }
 
+func junitSeconds(s float64) string { return fmt.Sprintf("%.3f", s) }
+
+func message(line, details string) *junitMessage {
+	return &junitMessage{text.Printable(line), text.PrintableLines(details)}
+}
+
 func writeJUnit(w io.Writer, r *sweep.Result) error {
-	suite := junitSuite{Name: "fencepost sweep", Tests: len(r.Cells), Failures: r.Broken}
-	for _, c := range r.Cells {
-		jc := junitCase{Class: "fencepost." + c.API, Name: c.Name(), Seconds: fmt.Sprintf("%.3f", c.Seconds), Output: text.PrintableLines(c.Output)}
-		message := &junitMessage{Message: string(c.Outcome) + ": " + cmp.Or(c.Rule, c.Name()), Text: text.PrintableLines(c.Report)}
-		if c.Breaks {
-			jc.Failure = message
-		} else if c.Outcome == sweep.NotReached {
-			jc.Skipped = message
-		}
-		suite.Cases = append(suite.Cases, jc)
+	suite := junitSuite{
+		Name: "fencepost sweep of " + program(r), Seconds: junitSeconds(r.Seconds),
+		Properties: []junitProperty{{"result", conclusion(r)}}, Output: palette(false).overviewText(r),
+	}
+	for _, row := range overview(r) {
+		suite.Properties = append(suite.Properties, junitProperty{row.Label, row.line()})
+	}
+	for _, c := range append(casesOfSweep(r), casesOfCells(r)...) {
+		suite.add(c, program(r))
 	}
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return err
@@ -54,4 +71,67 @@ func writeJUnit(w io.Writer, r *sweep.Result) error {
 	}
 	_, err := io.WriteString(w, "\n")
 	return err
+}
+
+// add adds a case. Its name gets the program, because GitLab shows only the first of equal names in a job.
+func (s *junitSuite) add(c junitCase, program string) {
+	class, _, _ := strings.Cut(c.Name, "/")
+	c.Class, c.Name = text.Printable("fencepost."+class), text.Printable(c.Name)+" of "+program
+	c.Seconds = cmp.Or(c.Seconds, junitSeconds(0))
+	s.Cases = append(s.Cases, c)
+	s.Tests++
+	switch {
+	case c.Failure != nil:
+		s.Failures++
+	case c.Error != nil:
+		s.Errors++
+	case c.Skipped != nil:
+		s.Skipped++
+	}
+}
+
+// casesOfSweep returns the cases for what no cell shows.
+func casesOfSweep(r *sweep.Result) (cases []junitCase) {
+	switch {
+	case r.Error != "":
+		line, _, _ := strings.Cut(r.Error, "\n")
+		cases = append(cases, junitCase{Name: "sweep", Failure: message(line, r.Error)})
+	case r.Interrupted && (len(r.NotRun) == 0 || r.FailedFast):
+		cases = append(cases, junitCase{Name: "sweep", Error: message(conclusion(r), "")})
+	case len(r.Cells)+len(r.NotRun) == 0: // Jenkins rejects a file without cases
+		cases = append(cases, junitCase{Name: "sweep", Skipped: message("no cell to run", "")})
+	}
+	seen := make(map[string]int)
+	for _, n := range r.Notes {
+		if !n.Forbidden {
+			continue
+		}
+		name := "note/" + n.Name
+		if seen[n.Name]++; seen[n.Name] > 1 {
+			name += fmt.Sprintf("/%d", seen[n.Name])
+		}
+		cases = append(cases, junitCase{Name: name, Failure: message(n.Text, n.Text+" (--forbid "+n.Name+")")})
+	}
+	return cases
+}
+
+func casesOfCells(r *sweep.Result) (cases []junitCase) {
+	for _, c := range r.Cells {
+		jc := junitCase{Name: c.Name(), Seconds: junitSeconds(c.Seconds), Output: text.PrintableLines(c.Output)}
+		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name()), strings.TrimSpace(cellReport(c)+"\n"+c.Note))
+		if c.Breaks {
+			jc.Failure = m
+		} else if c.Outcome == sweep.NotReached {
+			jc.Skipped = m
+		}
+		cases = append(cases, jc)
+	}
+	for _, name := range r.NotRun {
+		if r.FailedFast {
+			cases = append(cases, junitCase{Name: name, Skipped: message("not run, because of --fail-fast", "")})
+		} else {
+			cases = append(cases, junitCase{Name: name, Error: message("not run: "+outcomeOfSweep(r), "")})
+		}
+	}
+	return cases
 }

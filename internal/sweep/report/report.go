@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -42,7 +44,7 @@ func Write(w io.Writer, r *sweep.Result, format Format, color bool) error {
 	case JSON:
 		e := json.NewEncoder(text.JSONWriter{Writer: w})
 		e.SetIndent("", "  ")
-		return e.Encode(r)
+		return e.Encode(newJSONReport(r))
 	case JUnit:
 		return writeJUnit(w, r)
 	case HTML:
@@ -52,9 +54,49 @@ func Write(w io.Writer, r *sweep.Result, format Format, color bool) error {
 	return err
 }
 
-// summary returns the last line of a report.
-func summary(r *sweep.Result) string {
-	return fmt.Sprintf("%d of %d cells break (seed %d)", r.Broken, len(r.Cells), r.Seed)
+// A jsonReport is a result that begins as the other formats do. Its fields hide those of the same name in the result.
+type jsonReport struct {
+	Conclusion string          `json:"result"`
+	Passed     bool            `json:"passed"`
+	Compared   []compare.Sink  `json:"compared,omitempty"`
+	Tried      []string        `json:"tried"`
+	NotTried   []sweep.Untried `json:"not_tried"`
+	Notes      []sweep.Note    `json:"notes"`
+	Overview   string          `json:"overview"` // the beginning of the text report, for the messages of the packages
+	*sweep.Result
+}
+
+func newJSONReport(r *sweep.Result) jsonReport {
+	whole := *r
+	whole.Cells, whole.Findings = orEmpty(r.Cells), orEmpty(r.Findings)
+	return jsonReport{conclusion(r), passed(r), r.Compared, orEmpty(r.Tried), orEmpty(r.NotTried), orEmpty(r.Notes), palette(false).overviewText(r), &whole}
+}
+
+// orEmpty keeps a list from being null in JSON.
+func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
+
+// closing returns the last lines of a report. The last one counts the cells that break. The lines before it say why a
+// sweep has not passed apart from those.
+func closing(r *sweep.Result) []string {
+	lines := []string{couldNotRun(r), counted(len(r.NotRun), "cell was not run", "cells were not run"), forbidden(r)}
+	lines = slices.DeleteFunc(lines, func(l string) bool { return l == "" })
+	if r.Interrupted {
+		lines = append(lines, "the sweep was interrupted")
+	} else if r.Error != "" {
+		lines = append(lines, "the sweep failed")
+	}
+	return append(lines, fmt.Sprintf("%d of %d cells break (seed %d)", r.Broken-r.CouldNotRun, len(r.Cells), r.Seed))
+}
+
+// cellReport returns the report of a cell, with what the program did at a dependency.
+func cellReport(c sweep.CellResult) string {
+	s := c.Report
+	for _, p := range c.Problems {
+		if !strings.Contains(s, p.Because) {
+			s = strings.Replace(s, p.Text, p.Text+"\n  "+p.Because, 1)
+		}
+	}
+	return s
 }
 
 // ShellQuote formats the words of a command for a shell.

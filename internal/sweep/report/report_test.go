@@ -1,37 +1,21 @@
 package report
 
 import (
+	"encoding/json"
 	"encoding/xml"
+	"flag"
+	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-)
+	"github.com/google/go-cmp/cmp"
 
-// sample returns a result in which the program has chosen the text name.
-func sample(name string) *sweep.Result {
-	lost := sweep.Problem{Outcome: sweep.Lost, Breaks: true, Text: `orders "o-01": the cause`, Advice: "commit later"}
-	return &sweep.Result{
-		Command: []string{"./billing"}, Seed: 42, Broken: 1, Service: true, Input: 12, InputTopics: []string{"orders"}, NotCompared: []string{"a-changelog"},
-		Compared: []compare.Sink{{Name: "invoices", Method: compare.ByWords, Records: 12}},
-		Cells: []sweep.CellResult{
-			{Cell: sweep.Cell{API: "fetch", Phase: "after", Fault: "kill", Position: "first"}, Outcome: sweep.ExactlyOnce},
-			{
-				Cell: sweep.Cell{API: "produce", Phase: "before", Fault: "kill", Position: "first"}, Outcome: sweep.Lost, Breaks: true, BrokeAgain: new(true),
-				Report: lost.Text, Output: "billed " + name + "\n",
-				Events: []trace.Event{
-					{Seconds: 0.5, Kind: trace.Joined, Text: "joins group " + name, Request: trace.Delivered, Response: trace.Delivered},
-					{Seconds: 0.75, Kind: trace.Written, Text: "Produce 1 record to invoices", Request: trace.NotDelivered, Fault: "kill before produce"},
-				},
-			},
-		},
-		Findings: []sweep.Finding{{Problem: lost, Cells: []string{"produce/before/kill/first"}, Moments: []string{"it was killed"}, Repeat: "fencepost sweep"}},
-	}
-}
+	"github.com/fencepostmq/fencepost/internal/sweep"
+)
 
 func written(t *testing.T, r *sweep.Result, format Format, color bool) string {
 	t.Helper()
@@ -42,38 +26,93 @@ func written(t *testing.T, r *sweep.Result, format Format, color bool) string {
 	return s.String()
 }
 
-func TestText(t *testing.T) {
-	const want = `./billing gets 12 records of orders
-  invoices: 12 records without faults, traced to the input by its words
-  not compared: a-changelog
+var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 
-  exactly once    fetch/after/kill/first
-! lost            produce/before/kill/first
-
-the program loses records
-  lost  orders "o-01": the cause
-    in 1 cell: it was killed (also in a second run)
-        0.50 s  joins group g
-        0.75 s  Produce 1 record to invoices: never handled
-    the end of its output:
-      billed g
-    to do: commit later
-    repeat with: fencepost sweep --only
-
-1 of 2 cells break (seed 42)
-`
-	r := sample("g")
-	r.Findings[0].Repeat += " --only"
-	if got := written(t, r, Text, false); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
+func TestGolden(t *testing.T) {
+	for name, r := range results() {
+		for _, ending := range []string{".txt", ".xml"} {
+			golden(t, name+ending, written(t, r, FormatOf(ending), false))
+		}
 	}
-	if got := written(t, r, Text, true); !strings.Contains(got, "\x1b[31mlost") {
-		t.Errorf("no colour in %q", got)
+	golden(t, "failed.json", written(t, results()["failed"], JSON, false))
+}
+
+func golden(t *testing.T, name, got string) {
+	t.Helper()
+	file := filepath.Join("testdata", name)
+	if *update {
+		os.WriteFile(file, []byte(got), 0o644) //nolint:errcheck // ReadFile tells
+	}
+	want, err := os.ReadFile(file)
+	if diff := cmp.Diff(strings.ReplaceAll(string(want), "\r\n", "\n"), got); err != nil || diff != "" {
+		t.Errorf("%s differs (-file +now); -update rewrites it: %v\n%s", file, err, diff)
+	}
+}
+
+// TestResultInAllFormats changes a sweep that has passed.
+func TestResultInAllFormats(t *testing.T) {
+	for _, c := range []struct {
+		change     func(*sweep.Result)
+		want, tone string
+	}{
+		{func(*sweep.Result) {}, "billing kept its promise, exactly once, in 2 cells", "good"},
+		{func(r *sweep.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, sweep.Duplicated }, "billing kept its promise, at least once, in 2 cells", "good"},
+		{func(r *sweep.Result) { r.Cells[0].Outcome = sweep.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed", "good"},
+		{func(r *sweep.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = sweep.NotReached, sweep.NotReached }, "billing broke 0 of 2 cells; 2 were not reached", "warn"},
+		{func(r *sweep.Result) { r.Cells = nil }, "the sweep of billing has no cell to run", "warn"},
+		{func(r *sweep.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells", "bad"},
+		{func(r *sweep.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run", "bad"},
+		{func(r *sweep.Result) { r.Notes[0].Forbidden = true }, "billing did not pass: the note blocked is forbidden", "bad"},
+		{func(r *sweep.Result) { r.Interrupted = true }, "the sweep of billing was interrupted after 2 of 2 cells", "bad"},
+		{func(r *sweep.Result) { r.Interrupted, r.Cells = true, nil }, "the sweep of billing was interrupted before the first cell", "bad"},
+		{func(r *sweep.Result) { r.NotRun = []string{"a/b/c/d"} }, "the sweep of billing ended after 2 of 3 cells", "bad"},
+		{func(r *sweep.Result) { r.Error = "a kill has missed" }, "the sweep of billing failed after 2 of 2 cells", "bad"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			r, want, fails := results()["green"], c.want+" (14 s)", c.tone == "bad"
+			c.change(r)
+			code := map[string]string{"good": green, "warn": yellow, "bad": red}[c.tone]
+			if got := written(t, r, Text, true); !strings.HasPrefix(got, "\x1b[1;"+code+"m"+want+"\x1b[0m\n") {
+				t.Errorf("text: %q", got)
+			}
+			if got := written(t, r, JSON, false); !strings.HasPrefix(got, fmt.Sprintf("{\n  \"result\": %q,\n  \"passed\": %v,", want, !fails)) {
+				t.Errorf("JSON: %s", got)
+			}
+			if got := written(t, r, HTML, false); !strings.Contains(got, `<h1 class="`+c.tone+`">`+want+"<") {
+				t.Errorf("HTML: %s", got)
+			}
+			var suite junitSuite
+			if err := xml.Unmarshal([]byte(written(t, r, JUnit, false)), &suite); err != nil {
+				t.Fatal(err)
+			}
+			if suite.Properties[0].Value != want || suite.Failures+suite.Errors > 0 != fails || len(suite.Cases) == 0 {
+				t.Errorf("JUnit: %+v", suite)
+			}
+		})
+	}
+}
+
+func TestJSONHasTheWholeResult(t *testing.T) {
+	want, got := results()["zombie"], new(sweep.Result)
+	if err := json.Unmarshal([]byte(written(t, want, JSON, false)), got); err != nil {
+		t.Fatal(err)
+	}
+	a, _ := json.Marshal(want)
+	b, _ := json.Marshal(got)
+	if diff := cmp.Diff(string(a), string(b)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestSingleText(t *testing.T) {
+	got := SingleText(&sweep.SingleResult{Problems: []sweep.Problem{{Outcome: sweep.Lost, Breaks: true, Text: "o-1", Because: "it ran no INSERT"}}})
+	if want := "  lost  o-1\n    it ran no INSERT\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestUsersText(t *testing.T) {
-	r := sample("<script>\x1b[2J\u202e\x00")
+	r := everywhere("<script>\x1b[2J\u202e\x00")
 	for _, format := range []Format{Text, JSON, JUnit, HTML} {
 		got := written(t, r, format, false)
 		if strings.ContainsAny(got, "\x1b\u202e\x00") || format != Text && strings.Contains(got, "<script>") {
@@ -82,16 +121,6 @@ func TestUsersText(t *testing.T) {
 	}
 	if page := written(t, r, HTML, false); strings.Contains(page, "src=") || strings.Contains(page, "href=") {
 		t.Error("the page loads something")
-	}
-}
-
-func TestJUnit(t *testing.T) {
-	var suite junitSuite
-	if err := xml.Unmarshal([]byte(written(t, sample("g"), JUnit, false)), &suite); err != nil {
-		t.Fatal(err)
-	}
-	if suite.Tests != 2 || suite.Failures != 1 || len(suite.Cases) != 2 || suite.Cases[0].Failure != nil || suite.Cases[1].Failure == nil {
-		t.Errorf("got suite %+v, want a failure of the second case", suite)
 	}
 }
 

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -42,6 +40,17 @@ func colorOf(o sweep.Outcome, breaks bool) string {
 	return yellow
 }
 
+// colorOfSweep is green only if the sweep has passed, and the program has met a fault in it.
+func colorOfSweep(r *sweep.Result) string {
+	switch {
+	case !passed(r):
+		return red
+	case slices.ContainsFunc(r.Cells, func(c sweep.CellResult) bool { return c.Outcome != sweep.NotReached }):
+		return green
+	}
+	return yellow
+}
+
 // outcomeWidth fits most outcomes.
 const outcomeWidth = len(sweep.ProgramFailed)
 
@@ -59,10 +68,14 @@ func (p palette) outcome(c *sweep.CellResult, width int) string {
 	return mark + p.paint(colorOf(c.Outcome, c.Breaks), fmt.Sprintf("%-*s", width, c.Outcome))
 }
 
-// report returns one line for each cell, and then the findings.
+// report returns the overview, one line for each cell, and then the findings.
 func (p palette) report(r *sweep.Result) string {
 	var s strings.Builder
-	s.WriteString(text.PrintableLines(strings.Join(introduction(r), "\n")) + "\n\n")
+	s.WriteString(p.overviewText(r))
+	if len(r.Cells) == 0 && (r.Interrupted || r.Error != "") {
+		return s.String()
+	}
+	s.WriteString("\n" + workload(r) + "\n")
 	width := outcomeWidth
 	for _, c := range r.Cells {
 		width = max(width, len(c.Outcome))
@@ -70,57 +83,45 @@ func (p palette) report(r *sweep.Result) string {
 	for i := range r.Cells {
 		c := &r.Cells[i]
 		label := c.Rule
-		if r.Service {
+		if r.Service || label == "" {
 			label = c.Name()
+		}
+		if c.Call != "" {
+			label += "  " + shorten(c.Call)
 		}
 		fmt.Fprintf(&s, "%s  %s\n", p.outcome(c, width), text.Printable(label))
 	}
 	for i := range r.Findings {
 		s.WriteString("\n" + p.finding(r, &r.Findings[i]))
 	}
-	if c := slices.IndexFunc(r.Cells, func(c sweep.CellResult) bool { return c.Note != "" }); c >= 0 {
-		fmt.Fprintf(&s, "\n%s %s\n", r.Cells[c].Name(), r.Cells[c].Note)
+	if notes := cellNotes(r); len(notes) > 0 {
+		s.WriteString("\n" + strings.Join(notes, "\n") + "\n")
 	}
-	fmt.Fprintf(&s, "\n%s\n", p.paint(bold+";"+colorOf(sweep.ExactlyOnce, r.Broken > 0), summary(r)))
+	s.WriteString("\n")
+	for _, line := range closing(r) {
+		s.WriteString(p.paint(bold+";"+colorOfSweep(r), line) + "\n")
+	}
 	return s.String()
 }
 
-// introduction says what the program does without faults, and what is compared.
-func introduction(r *sweep.Result) (lines []string) {
-	command := text.Printable(ShellQuote(r.Command...))
-	switch {
-	case r.Input > 0:
-		lines = append(lines, fmt.Sprintf("%s gets %s of %s", command, text.Plural(r.Input, "record"), strings.Join(r.InputTopics, ", ")))
-	case r.Service:
-		lines = append(lines, command+" runs without input")
-	default:
-		lines = append(lines, fmt.Sprintf("%s sends %d produce requests and %d init_producer_id requests", command, r.Workload.Produces, r.Workload.Inits))
+// cellNotes returns each note of the cells once, after the first cell that has it.
+func cellNotes(r *sweep.Result) (lines []string) {
+	cells := make(map[string]int)
+	for _, c := range r.Cells {
+		cells[c.Note]++
 	}
-	if r.Input > 0 && !r.Service {
-		lines = append(lines, "  it ends by itself, so no cell kills it: --service sweeps it as a service")
-	}
-	for _, s := range r.Compared {
-		name, unit := s.Name, "record"
-		if name == compare.Effects {
-			name, unit = "--effects", "line"
+	for _, c := range r.Cells {
+		name, n := c.Name(), cells[c.Note]
+		if c.Note == "" || n == 0 {
+			continue
 		}
-		lines = append(lines, fmt.Sprintf("  %s: %s without faults, %s", name, text.Plural(s.Records, unit), methods[s.Method]))
-	}
-	if len(r.NotCompared) > 0 {
-		lines = append(lines, "  not compared: "+strings.Join(r.NotCompared, ", "))
-	}
-	if r.AtLeastOnce {
-		lines = append(lines, "  duplicates are allowed")
+		if n > 1 {
+			name += " and " + text.Plural(n-1, "more cell")
+		}
+		lines = append(lines, text.Printable(name)+": "+text.PrintableLines(c.Note))
+		delete(cells, c.Note)
 	}
 	return lines
-}
-
-var methods = map[compare.Method]string{
-	compare.ByWords:    "traced to the input by its words",
-	compare.ByIdentity: "compared by identity",
-	compare.ByLast:     "compared by the last value of each key",
-	compare.ByCount:    "only counted. This is weak, because a duplicate hides a loss: use --identity, or --last for an aggregate",
-	compare.NotAtAll:   "not compared, because the program writes them before it has input",
 }
 
 // headlines say in a few words what an outcome means.
@@ -128,11 +129,12 @@ var headlines = map[sweep.Outcome]string{
 	sweep.Lost: "the program loses records", sweep.Duplicated: "the program handles records twice",
 	sweep.Unexpected: "the program writes what it should not", sweep.Stalled: "the program stalls",
 	sweep.ProgramFailed: "the program fails", sweep.Hung: "the program does not finish", sweep.CouldNotRun: "a cell could not run",
+	"reordered": "the program writes records out of order", "wrong value": "the program stores a wrong value",
 }
 
 func headline(r *sweep.Result, f *sweep.Finding) string {
 	if c := r.Cell(f); f.Verdict != "" {
-		return fmt.Sprintf("%s: %s (exit code %d, %.1f s)", c.Name(), f.Outcome, c.ExitCode, c.Seconds)
+		return fmt.Sprintf("%s: %s (exit code %d, %.1f s)", text.Printable(c.Name()), f.Outcome, c.ExitCode, c.Seconds)
 	}
 	return cmp.Or(headlines[f.Outcome], string(f.Outcome))
 }
@@ -153,15 +155,22 @@ func where(r *sweep.Result, f *sweep.Finding) string {
 	default:
 		moments += " (not in a second run, so it depends on timing)"
 	}
-	return fmt.Sprintf("in %s: %s", text.Plural(len(f.Cells), "cell"), moments)
+	return fmt.Sprintf("in %s: %s", text.Plural(len(f.Cells), "cell"), text.Printable(moments))
 }
 
-// The text of a finding has this many events before the fault, this many from it on, and this many lines of output.
-const (
-	eventsBefore = 4
-	eventsAfter  = 7
-	outputLines  = 4
+// The text of a finding has these events. Without a known cause, it has more.
+var (
+	textWindow     = window{4, 7}
+	textWideWindow = window{10, 20}
 )
+
+// outputLines is the number of lines of the program's output that the text of a finding has.
+const outputLines = 4
+
+// causeUnknown reports whether the reader has to find the cause in the timeline.
+func causeUnknown(f *sweep.Finding) bool {
+	return f.Advice == "" && f.Verdict == "" && f.Outcome != sweep.CouldNotRun
+}
 
 func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 	var s strings.Builder
@@ -178,17 +187,23 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 	} else {
 		line(1, p.paint(colorOf(f.Outcome, f.Breaks), string(f.Outcome))+"  "+text.PrintableLines(f.Text))
 	}
+	if f.Because != "" {
+		line(depth, text.PrintableLines(f.Because))
+	}
 	line(depth, where(r, f))
 	c := r.Cell(f)
 	if len(f.Cells) > 1 && f.Verdict == "" {
-		line(depth, "the run of "+c.Name()+":")
+		line(depth, "the run of "+text.Printable(c.Name())+":")
 	}
-	for _, e := range around(c.Events, eventsBefore, eventsAfter) {
-		code := faint
-		if e.Fault != "" {
-			code = bold
-		}
-		line(depth+1, p.paint(code, fmt.Sprintf("%6.2f s  %s", e.Seconds, text.Printable(eventText(e)))))
+	if c.Call != "" {
+		line(depth, "the fault hit: "+text.Printable(shorten(c.Call)))
+	}
+	shown := textWindow
+	if causeUnknown(f) {
+		shown = textWideWindow
+	}
+	for _, l := range p.timeline(c.Events, shown) {
+		line(depth+1, l)
 	}
 	heading, printed := "the end of its output:", c.Output
 	if c.FirstOutput != "" && f.Outcome != sweep.Hung && f.Outcome != sweep.ProgramFailed {
@@ -203,7 +218,9 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 		}
 	}
 	if f.Advice != "" && !strings.Contains(f.Verdict, f.Advice) {
-		line(depth, "to do: "+f.Advice)
+		line(depth, "to do: "+text.PrintableLines(f.Advice))
+	} else if causeUnknown(f) && !strings.Contains(f.Text, "cause unknown") {
+		line(depth, "cause unknown")
 	}
 	if f.Repeat != "" {
 		line(depth, "repeat with: "+text.Printable(f.Repeat))
@@ -211,7 +228,7 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 	return s.String()
 }
 
-// maxLine is the length of the longest line of a program's output that is shown, in bytes.
+// maxLine is the length of the longest command, statement or line of output that is shown, in bytes.
 const maxLine = 200
 
 func shorten(line string) string {
@@ -219,50 +236,6 @@ func shorten(line string) string {
 		return strings.ToValidUTF8(line[:maxLine/3]+" ... "+line[len(line)-maxLine*2/3:], "") // a log line has its message at the end
 	}
 	return line
-}
-
-// around returns some events before the first fault and some from it on. Equal events in a row become one.
-func around(all []trace.Event, before, after int) []trace.Event {
-	var events []trace.Event
-	for i := 0; i < len(all); {
-		e, n := all[i], 1
-		for ; i+n < len(all); n++ {
-			if next := all[i+n]; next.Text != e.Text || next.Fault != e.Fault || fate(next) != fate(e) {
-				break
-			}
-		}
-		if n > 1 {
-			e.Text += fmt.Sprintf(", %d times", n)
-		}
-		events, i = append(events, e), i+n
-	}
-	at := max(0, slices.IndexFunc(events, func(e trace.Event) bool { return e.Fault != "" }))
-	return events[max(0, at-before):min(len(events), at+after)]
-}
-
-// fate says what became of a request, "" if nothing special.
-func fate(e trace.Event) string {
-	switch {
-	case e.Error != "" && e.Request == trace.Delivered && e.Fault != "":
-		return "handled, but " + e.Error + " is returned"
-	case e.Error != "":
-		return e.Error
-	case e.Request == trace.NotDelivered:
-		return "never handled"
-	case e.Response == trace.NotDelivered:
-		return "handled, but the response is lost"
-	}
-	return ""
-}
-
-func eventText(e trace.Event) string {
-	if f := fate(e); f != "" {
-		return e.Text + ": " + f
-	}
-	if e.Fault != "" && e.Request != "" {
-		return e.Text + ": " + e.Fault
-	}
-	return e.Text
 }
 
 // SingleText returns what a single run adds to the report of the verdict.
@@ -281,7 +254,10 @@ func SingleText(r *sweep.SingleResult) string {
 	}
 	for _, p := range r.Problems {
 		fmt.Fprintf(&s, "  %s  %s\n", p.Outcome, p.Text)
-		if p.Breaks {
+		if p.Because != "" {
+			fmt.Fprintf(&s, "    %s\n", p.Because)
+		}
+		if p.Breaks && p.Advice != "" {
 			fmt.Fprintf(&s, "    to do: %s\n", p.Advice)
 		}
 	}

@@ -1,0 +1,321 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// passed reports whether a report is green.
+func passed(r *sweep.Result) bool { return r.Passed() && len(r.NotRun) == 0 }
+
+// program returns the name of the program in a report.
+func program(r *sweep.Result) string {
+	return cmp.Or(shorten(text.Printable(ShellQuote(r.Command...))), "the program")
+}
+
+// conclusion returns the first line of a report.
+func conclusion(r *sweep.Result) string {
+	switch {
+	case r.Seconds == 0:
+		return outcomeOfSweep(r)
+	case r.Seconds < 10:
+		return fmt.Sprintf("%s (%.1f s)", outcomeOfSweep(r), r.Seconds)
+	}
+	return fmt.Sprintf("%s (%.0f s)", outcomeOfSweep(r), r.Seconds)
+}
+
+func outcomeOfSweep(r *sweep.Result) string {
+	name, cells, broken := program(r), text.Plural(len(r.Cells), "cell"), r.Broken-r.CouldNotRun
+	switch {
+	case r.Interrupted:
+		return "the sweep of " + name + " was interrupted" + progress(r)
+	case r.Error != "":
+		return "the sweep of " + name + " failed" + progress(r)
+	case broken > 0:
+		return fmt.Sprintf("%s broke its promise, %s, in %d of %s", name, promise(r), broken, cells) + also(couldNotRun(r))
+	case r.CouldNotRun > 0:
+		return fmt.Sprintf("the sweep of %s failed: %d of %s could not run", name, r.CouldNotRun, cells)
+	case forbidden(r) != "":
+		return name + " did not pass: " + forbidden(r)
+	case len(r.NotRun) > 0:
+		return "the sweep of " + name + " ended" + progress(r)
+	case len(r.Cells) == 0:
+		return "the sweep of " + name + " has no cell to run"
+	}
+	return outcomeOfPass(r)
+}
+
+// outcomeOfPass does not count a cell as kept if its fault never fired, or if it passes although something went wrong.
+func outcomeOfPass(r *sweep.Result) string {
+	var kept, notReached, allowed int
+	for _, c := range r.Cells {
+		switch {
+		case c.Outcome == sweep.ExactlyOnce, r.AtLeastOnce && c.Outcome == sweep.Duplicated:
+			kept++
+		case c.Outcome == sweep.NotReached:
+			notReached++
+		default:
+			allowed++
+		}
+	}
+	cells := text.Plural(len(r.Cells), "cell")
+	others := also(counted(allowed, "has another outcome, which is allowed", "have other outcomes, which are allowed"), counted(notReached, "was not reached", "were not reached"))
+	switch {
+	case kept == 0:
+		return fmt.Sprintf("%s broke 0 of %s%s", program(r), cells, others)
+	case kept < len(r.Cells):
+		cells = fmt.Sprintf("%d of %s", kept, cells)
+	}
+	return fmt.Sprintf("%s kept its promise, %s, in %s%s", program(r), promise(r), cells, others)
+}
+
+func promise(r *sweep.Result) string {
+	if r.AtLeastOnce {
+		return "at least once"
+	}
+	return "exactly once"
+}
+
+// progress says how far a sweep has come that did not run to its end.
+func progress(r *sweep.Result) string {
+	if len(r.Cells) == 0 {
+		return " before the first cell"
+	}
+	planned := max(r.Planned, len(r.Cells)+len(r.NotRun))
+	return fmt.Sprintf(" after %d of %s", len(r.Cells), text.Plural(planned, "cell")) + also(counted(r.Broken-r.CouldNotRun, "cell breaks", "cells break"))
+}
+
+// counted is text.Plural, but "" for 0.
+func counted(n int, one, many string) string {
+	if n == 0 {
+		return ""
+	}
+	return text.Plural(n, one, many)
+}
+
+// also returns the clauses that are not empty, each after a semicolon.
+func also(clauses ...string) (s string) {
+	for _, c := range clauses {
+		if c != "" {
+			s += "; " + c
+		}
+	}
+	return s
+}
+
+func couldNotRun(r *sweep.Result) string {
+	return counted(r.CouldNotRun, "cell could not run", "cells could not run")
+}
+
+// forbidden names the forbidden notes, or returns "".
+func forbidden(r *sweep.Result) string {
+	var names []string
+	for _, n := range r.Notes {
+		if name := text.Printable(n.Name); n.Forbidden && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return "the note " + names[0] + " is forbidden"
+	}
+	return "the notes " + text.JoinAnd(names) + " are forbidden"
+}
+
+// A row is a line of the table below the first line of a report.
+type row struct {
+	Label string
+	Items []string // printable
+	Fails bool     // it is a reason why the sweep has not passed
+}
+
+// overview says what was compared, tried and not tried, and lists the notes.
+func overview(r *sweep.Result) (rows []row) {
+	add := func(label string, fails bool, items ...string) {
+		if len(items) == 0 {
+			return
+		}
+		rows = append(rows, row{Label: label, Fails: fails})
+		for _, item := range items {
+			rows[len(rows)-1].Items = append(rows[len(rows)-1].Items, text.Printable(item))
+		}
+	}
+	if r.Error != "" {
+		rows = append(rows, row{"error", []string{text.PrintableLines(r.Error)}, true})
+	}
+	add("compared", false, compared(r)...)
+	add("not compared", false, notCompared(r)...)
+	add("tried", false, r.Tried...)
+	add("not tried", false, notTried(r)...)
+	if cells := text.Plural(len(r.NotRun), "cell"); len(r.NotRun) > 0 && r.FailedFast {
+		add("not run", false, cells+", because of --fail-fast")
+	} else if len(r.NotRun) > 0 {
+		add("not run", true, cells)
+	}
+	for _, n := range r.Notes {
+		label := "note"
+		if n.Forbidden {
+			label = "forbidden"
+		}
+		add(label, n.Forbidden, n.Text+" (--forbid "+n.Name+")")
+	}
+	return rows
+}
+
+// maxWidth is the length from which a list has one item in each line.
+const maxWidth = 120
+
+// overviewText returns the first line and the table below it.
+func (p palette) overviewText(r *sweep.Result) string {
+	var s strings.Builder
+	s.WriteString(p.paint(bold+";"+colorOfSweep(r), conclusion(r)) + "\n")
+	rows, width := overview(r), len("not tried")
+	for _, row := range rows {
+		width = max(width, len(row.Label))
+	}
+	indent := strings.Repeat(" ", width+4)
+	for _, row := range rows {
+		label, items := fmt.Sprintf("%-*s", width, row.Label), row.line()
+		if row.Fails {
+			label = p.paint(red, label)
+		}
+		if len(indent)+utf8.RuneCountInString(items) > maxWidth {
+			items = strings.Join(row.Items, "\n")
+		}
+		fmt.Fprintf(&s, "  %s  %s\n", label, strings.ReplaceAll(items, "\n", "\n"+indent))
+	}
+	return s.String()
+}
+
+// line joins the items, with commas if they are plain phrases.
+func (r row) line() string {
+	if slices.ContainsFunc(r.Items, func(item string) bool { return strings.ContainsAny(item, ",:(") }) {
+		return strings.Join(r.Items, "; ")
+	}
+	return strings.Join(r.Items, ", ")
+}
+
+func compared(r *sweep.Result) []string {
+	var sinks sinkGroups
+	for _, s := range r.Compared {
+		if s.Method != compare.NotAtAll {
+			sinks.add(s.Name, ", "+method(s))
+		}
+	}
+	items := sinks.items()
+	if len(r.Compared) == 0 && r.Workload.Produces > 0 {
+		items = append(items, "the records that it sent with those that the broker stored")
+	}
+	if r.AtLeastOnce && len(items) > 0 {
+		items = append(items, "duplicates are allowed")
+	}
+	return items
+}
+
+// method says how a sink is compared.
+func method(s compare.Sink) string {
+	var by []string
+	switch s.Method {
+	case compare.ByCount:
+		by = append(by, "count")
+	case compare.ByLast:
+		by = append(by, "the last value of each key")
+	case compare.ByValues:
+	default:
+		by = append(by, string(s.Method))
+	}
+	if len(s.Values) > 0 || s.Method == compare.ByValues {
+		by = append(by, "values")
+	}
+	if s.Ordered > 0 {
+		by = append(by, "the order within "+text.Plural(s.Ordered, "key"))
+	}
+	if s.Method == compare.ByCount && len(by) == 1 {
+		return "only by count, so a duplicate can hide a loss (--identity, or --last for an aggregate)"
+	}
+	return "by " + text.JoinAnd(by)
+}
+
+func notCompared(r *sweep.Result) []string {
+	var sinks sinkGroups
+	for _, name := range r.NotCompared {
+		sinks.add(name, "")
+	}
+	for _, s := range r.Compared {
+		if s.Method == compare.NotAtAll {
+			sinks.add(s.Name, ", which the program writes before it has input")
+		}
+	}
+	return sinks.items()
+}
+
+func notTried(r *sweep.Result) (items []string) {
+	all := r.NotTried
+	if r.Input > 0 && !r.Service && !slices.ContainsFunc(all, func(u sweep.Untried) bool { return u.Flag == "--service" }) {
+		all = slices.Concat([]sweep.Untried{{What: "kills", Why: "it ends by itself", Flag: "--service"}}, all)
+	}
+	for _, u := range all {
+		item := u.What
+		if u.Why != "" {
+			item += ": " + u.Why
+		}
+		if u.Flag != "" {
+			item += " (" + u.Flag + ")"
+		}
+		items = append(items, item)
+	}
+	return items
+}
+
+// A sinkGroup has the sinks of one kind about which a report says the same.
+type sinkGroup struct {
+	kind   compare.SinkKind
+	remark string
+	names  []string
+}
+
+type sinkGroups []sinkGroup
+
+func (all *sinkGroups) add(sink, remark string) {
+	kind, name := compare.SplitSink(sink)
+	i := slices.IndexFunc(*all, func(g sinkGroup) bool { return g.kind == kind && g.remark == remark })
+	if i < 0 {
+		i, *all = len(*all), append(*all, sinkGroup{kind: kind, remark: remark})
+	}
+	(*all)[i].names = append((*all)[i].names, name)
+}
+
+// items returns a phrase for each group, such as: tables ledger and accounts, by words.
+func (all sinkGroups) items() (items []string) {
+	for _, g := range all {
+		switch names := text.JoinAnd(g.names); {
+		case g.kind == compare.EffectsSink:
+			items = append(items, "--effects"+g.remark)
+		case g.kind == compare.CallsSink || len(g.names) == 1:
+			items = append(items, string(g.kind)+" "+names+g.remark)
+		default:
+			items = append(items, string(g.kind)+"s "+names+g.remark)
+		}
+	}
+	return items
+}
+
+// workload says what the program does in each cell.
+func workload(r *sweep.Result) string {
+	switch {
+	case r.Input > 0:
+		return fmt.Sprintf("%s gets %s of %s", program(r), text.Plural(r.Input, "record"), text.Printable(strings.Join(r.InputTopics, ", ")))
+	case r.Service:
+		return program(r) + " runs without input"
+	}
+	return fmt.Sprintf("%s sends %d produce requests and %d init_producer_id requests", program(r), r.Workload.Produces, r.Workload.Inits)
+}

@@ -1,0 +1,125 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// results returns the results of the golden files.
+func results() map[string]*sweep.Result {
+	interrupted := passing()
+	interrupted.Interrupted, interrupted.Planned, interrupted.NotRun = true, 4, []string{"produce/after/kill/first", "fetch/after/handover/first"}
+	return map[string]*sweep.Result{
+		"green": passing(), "zombie": zombie(), "unknown": unknownCause(), "interrupted": interrupted,
+		"failed": {Command: []string{"billing"}, Error: "the program fails without faults:\n  no table ledger"},
+		"shard":  {Command: []string{"python3", "a b.py"}, Seed: 42, Seconds: 0.5, Workload: sweep.Workload{Produces: 3}},
+	}
+}
+
+func cell(name string, outcome sweep.Outcome) sweep.CellResult {
+	parts := strings.Split(name, "/")
+	return sweep.CellResult{Cell: sweep.Cell{API: parts[0], Phase: parts[1], Fault: parts[2], Position: parts[3]}, Outcome: outcome, Seconds: 1.5}
+}
+
+func passing() *sweep.Result {
+	return &sweep.Result{
+		Command: []string{"billing"}, Seed: 42, Seconds: 14.2, Service: true, Input: 12, InputTopics: []string{"orders"},
+		Compared: []compare.Sink{
+			{Name: compare.TableSink.Named("ledger"), Method: compare.ByWords, Values: []string{"amount"}},
+			{Name: "invoices", Method: compare.ByWords},
+			{Name: compare.TableSink.Named("accounts"), Method: compare.ByWords, Values: []string{"balance"}},
+		},
+		Tried:    []string{"kills at 3 requests", "a second instance", "bad input", "4 calls to DATABASE_URL"},
+		NotTried: []sweep.Untried{{What: "brokers that crash", Flag: "--brokers 3"}, {What: "order", Flag: "--ordered"}},
+		Notes:    []sweep.Note{{Name: "blocked", Text: "a record that is not JSON blocks its partition"}},
+		Cells:    []sweep.CellResult{cell("fetch/after/kill/first", sweep.ExactlyOnce), cell("produce/before/kill/first", sweep.ExactlyOnce)},
+	}
+}
+
+// breakCell adds a cell with a problem, and its finding.
+func breakCell(r *sweep.Result, name string, p sweep.Problem, events ...trace.Event) *sweep.CellResult {
+	c := cell(name, p.Outcome)
+	for i := range events {
+		events[i].Seconds = 0.5 + float64(i)/10
+	}
+	p.Breaks = true
+	c.Breaks, c.Problems, c.Report, c.Events = true, []sweep.Problem{p}, string(p.Outcome)+"  "+p.Text, events
+	r.Broken++
+	r.Cells = append(r.Cells, c)
+	r.Findings = append(r.Findings, sweep.Finding{Problem: p, Cells: []string{name}, Moments: []string{"at " + c.Fault}, Repeat: "fencepost sweep --only " + name})
+	return &r.Cells[len(r.Cells)-1]
+}
+
+func request(instance int, kind trace.Kind, text string) trace.Event {
+	e := trace.Event{Instance: instance, Kind: kind, Text: text, Request: trace.Delivered, Response: trace.Delivered}
+	if kind == trace.Called {
+		e.Dependency = "DATABASE_URL"
+	}
+	return e
+}
+
+const insert = "INSERT INTO ledger VALUES ($1)"
+
+func zombie() *sweep.Result {
+	r := passing()
+	late, cut := request(1, trace.Called, insert), request(2, trace.Called, "COMMIT")
+	late.Mark, cut.Request, cut.Response = "a second time", trace.NotDelivered, ""
+	c := breakCell(r, "DATABASE_URL/before/pause/2", sweep.Problem{
+		Outcome: "wrong value", Text: `accounts.balance of "c-2" is 97006, and 98503 without faults`,
+		Because: "instance 1 ran INSERT after instance 2 had", Advice: "add a unique constraint",
+	},
+		trace.Event{Kind: trace.Fed, Text: "6 records arrive"},
+		request(1, trace.Fetched, "Fetch orders 0..5"), request(1, trace.Called, "SELECT 1 FROM ledger"),
+		trace.Event{Instance: 1, Kind: trace.Paused, Text: "SIGSTOP", Fault: "pause"},
+		trace.Event{Instance: 2, Kind: trace.Started, Text: "starts"},
+		request(2, trace.Joined, "joins group billing"), request(2, trace.Fetched, "Fetch orders 0..5"),
+		request(2, trace.Called, insert), request(2, trace.Called, insert), cut, request(2, trace.Written, "Produce 6 records to invoices"),
+		request(2, trace.Committed, "commits orders at 6"), request(2, trace.Request, "LeaveGroup"),
+		trace.Event{Instance: 1, Kind: trace.Resumed, Text: "SIGCONT"}, late, request(1, trace.Called, "COMMIT"))
+	c.Call, c.BrokeAgain, c.Output = insert, new(true), "billed o-02\n"
+	for name, note := range []string{"the second instance could not start: use {instance} in its port", "the group has one partition"} {
+		for position := range 2 - name {
+			c := cell(fmt.Sprintf("fetch/after/handover/%d", 2*name+position+1), sweep.NotReached)
+			c.Note = note
+			r.Cells = append(r.Cells, c)
+		}
+	}
+	return r
+}
+
+func unknownCause() *sweep.Result {
+	r := passing()
+	r.AtLeastOnce, r.FailedFast, r.NotRun, r.NotCompared, r.CouldNotRun = true, true, []string{"produce/after/kill/last"}, []string{"a-changelog", "b-changelog"}, 1
+	r.Compared = []compare.Sink{
+		{Name: compare.Effects, Method: compare.ByCount}, {Name: compare.CallsSink.Named("POST /charges"), Method: compare.ByIdentity},
+		{Name: "totals", Method: compare.ByLast, Ordered: 3}, {Name: compare.TableSink.Named("sums"), Method: compare.ByValues}, {Name: "starts", Method: compare.NotAtAll},
+	}
+	r.NotTried = []sweep.Untried{{What: "a handover", Why: "orders has one partition", Flag: "--topic orders:2"}}
+	r.Service, r.Notes[0].Forbidden = false, true
+	var events []trace.Event
+	for i := range 40 {
+		events = append(events, request(1, trace.Committed, fmt.Sprint("commits orders at ", i)))
+	}
+	events[1].Mark, events[15].Fault, events[15].Response = "too early", "kill after offset_commit", trace.NotDelivered
+	breakCell(r, "offset_commit/after/kill/first", sweep.Problem{Outcome: sweep.Lost, Text: `orders "o-01"`, Advice: "commit later"}, slices.Clone(events)...)
+	breakCell(r, "offset_commit/after/kill/last", sweep.Problem{Outcome: "reordered", Text: `totals "c-1"`}, events...)
+	breakCell(r, "fetch/after/disturb/first", sweep.Problem{Outcome: sweep.CouldNotRun, Text: "--disturb ended with exit code 1"})
+	return r
+}
+
+// everywhere returns a result with a text in all fields that a program or its user can choose.
+func everywhere(s string) *sweep.Result {
+	r := &sweep.Result{
+		Command: []string{s}, Input: 1, InputTopics: []string{s}, Compared: []compare.Sink{{Name: s}}, NotCompared: []string{s}, Error: s, NotRun: []string{s},
+		Tried: []string{s}, NotTried: []sweep.Untried{{What: s, Why: s, Flag: s}}, Notes: []sweep.Note{{Name: s, Text: s, Forbidden: true}},
+	}
+	e := trace.Event{Instance: 2, Text: s, Request: trace.Delivered, Error: s, Fault: s, Dependency: s, Mark: s}
+	c := breakCell(r, s+"/a/"+s+"/b", sweep.Problem{Outcome: sweep.Lost, Text: s, Because: s, Advice: s}, e)
+	c.Call, c.Note, c.Output = s, s, s
+	return r
+}

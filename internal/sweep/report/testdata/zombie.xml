@@ -1,0 +1,26 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<testsuite name="fencepost sweep of billing" tests="6" failures="1" errors="0" skipped="3" time="14.200">
+  <properties>
+    <property name="result" value="billing broke its promise, exactly once, in 1 of 6 cells (14 s)"></property>
+    <property name="compared" value="tables ledger and accounts, by words and values; topic invoices, by words"></property>
+    <property name="tried" value="kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL"></property>
+    <property name="not tried" value="brokers that crash (--brokers 3); order (--ordered)"></property>
+    <property name="note" value="a record that is not JSON blocks its partition (--forbid blocked)"></property>
+  </properties>
+  <testcase classname="fencepost.fetch" name="fetch/after/kill/first of billing" time="1.500"></testcase>
+  <testcase classname="fencepost.produce" name="produce/before/kill/first of billing" time="1.500"></testcase>
+  <testcase classname="fencepost.DATABASE_URL" name="DATABASE_URL/before/pause/2 of billing" time="1.500">
+    <failure message="wrong value: INSERT INTO ledger VALUES ($1)">wrong value  accounts.balance of &#34;c-2&#34; is 97006, and 98503 without faults&#xA;  instance 1 ran INSERT after instance 2 had</failure>
+    <system-out>billed o-02&#xA;</system-out>
+  </testcase>
+  <testcase classname="fencepost.fetch" name="fetch/after/handover/1 of billing" time="1.500">
+    <skipped message="not reached: fetch/after/handover/1">the second instance could not start: use {instance} in its port</skipped>
+  </testcase>
+  <testcase classname="fencepost.fetch" name="fetch/after/handover/2 of billing" time="1.500">
+    <skipped message="not reached: fetch/after/handover/2">the second instance could not start: use {instance} in its port</skipped>
+  </testcase>
+  <testcase classname="fencepost.fetch" name="fetch/after/handover/3 of billing" time="1.500">
+    <skipped message="not reached: fetch/after/handover/3">the group has one partition</skipped>
+  </testcase>
+  <system-out>billing broke its promise, exactly once, in 1 of 6 cells (14 s)&#xA;  compared   tables ledger and accounts, by words and values; topic invoices, by words&#xA;  tried      kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
+</testsuite>
