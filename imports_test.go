@@ -106,6 +106,7 @@ var allowedImports = map[string][]string{
 	"integration/kafka":           {""},
 	"internal/testkit/histories":  nil,
 	"internal/testkit/kafkatest":  nil,
+	"internal/testkit/webdriver":  nil,
 	"internal/testkit/surface":    nil,
 	"internal/testkit/simtest":    {anyInternal},
 	"internal/testkit/simulation": nil,
