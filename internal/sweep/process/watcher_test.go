@@ -56,7 +56,9 @@ func TestNothingOutlivesThisProcess(t *testing.T) {
 		"a daemon whose group has ended":      {script: "setsid -f" + child, command: "forget", tag: "TEST_RUN=" + rand.Text(), linux: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.linux {
+			if testing.Short() && c.linux {
+				t.Skip("starts many processes")
+			} else if c.linux {
 				needLinux(t)
 			}
 			fifo := newFifo(t)
