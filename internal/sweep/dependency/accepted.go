@@ -1,0 +1,159 @@
+package dependency
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+const (
+	// maxAccepted and maxAcceptedBytes bound the calls that count in one run.
+	maxAccepted      = 1_000_000
+	maxAcceptedBytes = 256 << 20
+	// maxPattern is the length of the longest pattern of --calls.
+	maxPattern = 2048
+)
+
+// A pattern selects HTTP calls, as in POST /orders/*/charges.
+type pattern struct {
+	text, method string
+	path         *regexp.Regexp
+}
+
+func parsePattern(text string) (pattern, error) {
+	fields := strings.Fields(text)
+	if len(text) > maxPattern {
+		return pattern{}, fmt.Errorf("a pattern of --calls has more than %d bytes", maxPattern)
+	}
+	isNoLetter := func(r rune) bool { return r|0x20 < 'a' || r|0x20 > 'z' }
+	if len(fields) != 2 || fields[0] != "*" && strings.ContainsFunc(fields[0], isNoLetter) || !strings.ContainsAny(fields[1][:1], "/*") {
+		return pattern{}, fmt.Errorf("invalid --calls %q: want a method and a path, such as 'POST /charges'", text)
+	}
+	if strings.ContainsAny(fields[1], "?{") {
+		return pattern{}, fmt.Errorf("invalid --calls %q: want a path without a query, and * for a part that varies", text)
+	}
+	path, err := regexp.Compile("^" + strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSuffix(fields[1], "/")), `\*`, ".*") + "/?$")
+	if err != nil {
+		return pattern{}, fmt.Errorf("invalid --calls %q: want UTF-8", text)
+	}
+	return pattern{text: text, method: strings.ToUpper(fields[0]), path: path}, nil
+}
+
+// CheckCalls checks the patterns of --calls. A * stands for any method, or for any part of a path.
+func CheckCalls(patterns []string) error {
+	for _, text := range patterns {
+		if _, err := parsePattern(text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// matches reports whether a request has the pattern's method and path. The path may leave out that of the dependency's URL.
+func (p pattern) matches(r *http.Request, base string) bool {
+	paths := []string{r.URL.Path, r.URL.EscapedPath(), strings.TrimPrefix(r.URL.Path, base)}
+	return (p.method == "*" || p.method == r.Method) && slices.ContainsFunc(paths, p.path.MatchString)
+}
+
+// accepted has the HTTP calls of one run that are effects.
+type accepted struct {
+	patterns  []pattern
+	base, key string
+	run       Run
+
+	mu           sync.Mutex
+	calls        map[string][]string // by pattern
+	known        map[[2]string]int   // the index in calls, by pattern and identity
+	count, bytes int
+}
+
+func newAccepted(options Options, base string, run Run) *accepted {
+	a := &accepted{base: strings.TrimSuffix(base, "/"), key: options.CallsKey, run: run, calls: map[string][]string{}, known: map[[2]string]int{}}
+	for _, text := range options.Calls {
+		p, _ := parsePattern(text) // Open has checked it
+		a.patterns, a.calls[text] = append(a.patterns, p), nil
+	}
+	return a
+}
+
+// add counts a call for the first pattern that selects it, if the server has accepted it.
+func (a *accepted) add(r *http.Request, body []byte, status int) error {
+	i := slices.IndexFunc(a.patterns, func(p pattern) bool { return p.matches(r, a.base) })
+	if i < 0 || status/100 != 2 && status != http.StatusSeeOther {
+		return nil
+	}
+	name, content := a.patterns[i].text, readable(r, body)
+	call := strings.TrimSuffix(r.Method+" "+unescape(r.URL.RequestURI())+" "+content, " ")
+	identity := [2]string{name, a.identity(r, content)}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if at, repeated := a.known[identity]; repeated {
+		if r.Method == http.MethodPut { // replaces the earlier one
+			a.bytes += len(call) - len(a.calls[name][at])
+			a.calls[name][at] = call
+		}
+		return nil
+	}
+	if a.count++; a.count > maxAccepted || a.bytes > maxAcceptedBytes {
+		return fmt.Errorf("--calls selects more than %d calls or %d MiB in one run", maxAccepted, maxAcceptedBytes>>20)
+	}
+	if identity[1] != "" {
+		a.known[identity] = len(a.calls[name])
+	}
+	a.calls[name] = append(a.calls[name], call)
+	a.bytes += len(call) + len(identity[1])
+	return nil
+}
+
+// identity is the same for two calls that count once. It is "" for a call that counts each time.
+func (a *accepted) identity(r *http.Request, content string) string {
+	target := r.Method + " " + r.URL.RequestURI() + " "
+	if r.Method == http.MethodPut || r.Method == http.MethodDelete {
+		// A repeated body may have a new time in it, so only the words of the input tell two bodies apart.
+		isOther := func(w string) bool { return strings.Trim(w, "0123456789.") == "" || !a.run.isInputWord(w) }
+		return target + strings.Join(slices.Sorted(slices.Values(slices.DeleteFunc(words(content), isOther))), " ")
+	}
+	for _, header := range []string{a.key, "Idempotency-Key"} {
+		if key := r.Header.Get(header); key != "" {
+			return r.Method + " " + r.URL.Path + " " + key
+		}
+	}
+	return ""
+}
+
+// readable returns a body so that the words of the input can be found in it.
+func readable(r *http.Request, body []byte) string {
+	if r.Header.Get("Content-Encoding") == "gzip" {
+		if z, err := gzip.NewReader(bytes.NewReader(body)); err == nil {
+			body, _ = io.ReadAll(io.LimitReader(z, maxBody))
+		}
+	}
+	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+		return unescape(string(body))
+	}
+	return string(body)
+}
+
+func unescape(s string) string {
+	if plain, err := url.QueryUnescape(s); err == nil {
+		return plain
+	}
+	return s
+}
+
+func (a *accepted) list() map[string][]string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	all := map[string][]string{}
+	for name, calls := range a.calls {
+		all[name] = slices.Clone(calls)
+	}
+	return all
+}

@@ -1,0 +1,169 @@
+package dependency
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// maxCalls is the number of calls that a Proxy remembers at least. Older ones are forgotten.
+const maxCalls = 10_000
+
+// A Call is one statement, one HTTP request, or one exchange of bytes.
+type Call struct {
+	Instance     int
+	Began, Ended time.Time
+	Shape        string // is the same for the same call in another run
+	Text         string // for reports: short and printable, and without the values of a statement
+	Writes       bool   // it may change something
+	Delivered    bool   // the server got it
+	Answered     bool   // the client got the response
+	Error        string // such as an SQLSTATE or an HTTP status
+	Fault        Action
+}
+
+// An Activity says whether the service is working with a dependency. Ignored calls do not count.
+type Activity struct {
+	InFlight    [instances + 1]int // by instance
+	Last        time.Time          // when a call last began or ended
+	Connections int                // the most that were open at one time
+}
+
+// A call is a Call that may be in flight. The lock of its callLog guards it.
+type call struct {
+	Call
+	number int
+	trap   *Trap // does not change
+}
+
+// A callLog has the calls and the traps of a Proxy, whatever its protocol.
+type callLog struct {
+	observe func(Call)
+
+	mu                           sync.Mutex
+	calls                        []*call
+	count                        int
+	inFlight                     map[*call]bool
+	ignored                      []string
+	traps                        []*Trap
+	last                         time.Time
+	connections, mostConnections int
+	err                          error
+}
+
+func (l *callLog) isIgnoredLocked(c *call) bool { return slices.Contains(l.ignored, c.Shape) }
+
+// begin records a call that the client has sent.
+func (l *callLog) begin(instance int, shape, text string, writes bool) *call {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := &call{Call: Call{Instance: instance, Began: time.Now(), Shape: shape, Text: shorten(text), Writes: writes}}
+	c.trap = l.matchLocked(shape)
+	if l.inFlight == nil {
+		l.inFlight = map[*call]bool{}
+	}
+	l.inFlight[c] = true
+	if l.isIgnoredLocked(c) {
+		return c
+	}
+	if len(l.calls) == 2*maxCalls {
+		l.calls = slices.Delete(l.calls, 0, maxCalls)
+	}
+	c.number, l.last = l.count, c.Began
+	l.calls = append(l.calls, c)
+	l.count++
+	return c
+}
+
+func (l *callLog) deliver(c *call) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c.Delivered = true
+}
+
+// fail records the error with which the server responded.
+func (l *callLog) fail(c *call, problem string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c.Error = shorten(problem)
+}
+
+// end records that a call is over. Only the first end of a call counts.
+func (l *callLog) end(c *call, answered bool) {
+	l.mu.Lock()
+	if !l.inFlight[c] {
+		l.mu.Unlock()
+		return
+	}
+	delete(l.inFlight, c)
+	c.Ended, c.Answered = time.Now(), answered
+	ended, isWork := c.Call, !l.isIgnoredLocked(c) || c.Fault != ""
+	if isWork {
+		l.last = c.Ended
+	}
+	l.mu.Unlock()
+	if isWork && l.observe != nil {
+		l.observe(ended)
+	}
+}
+
+func (l *callLog) countConnections(change int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.connections += change
+	l.mostConnections = max(l.mostConnections, l.connections)
+}
+
+func (l *callLog) setErr(err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.err == nil {
+		l.err = err
+	}
+}
+
+// Err returns why the run cannot be judged: the service asked for another database, or made more calls than the limit.
+func (l *callLog) Err() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.err
+}
+
+// Mark returns the position of the next call, for CallsSince.
+func (l *callLog) Mark() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.count
+}
+
+// CallsSince returns the calls that have begun since a mark, in that order.
+func (l *callLog) CallsSince(mark int) (calls []Call) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, c := range l.calls {
+		if c.number >= mark {
+			calls = append(calls, c.Call)
+		}
+	}
+	return calls
+}
+
+// Ignore adds shapes whose calls are not work, such as those of polling. They are not recorded and not observed.
+func (l *callLog) Ignore(shapes []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ignored = slices.Compact(slices.Sorted(slices.Values(slices.Concat(l.ignored, shapes))))
+}
+
+// Activity returns the calls in flight, and the last sign of work. A held call is in flight.
+func (l *callLog) Activity() Activity {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	a := Activity{Last: l.last, Connections: l.mostConnections}
+	for c := range l.inFlight {
+		if !l.isIgnoredLocked(c) {
+			a.InFlight[c.Instance]++
+		}
+	}
+	return a
+}

@@ -1,0 +1,142 @@
+package dependency
+
+import (
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"go.uber.org/goleak"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func open(t *testing.T, text string, options Options) *Server {
+	t.Helper()
+	spec, err := Parse(text)
+	check(t, err)
+	s, err := Open(t.Context(), spec, options)
+	check(t, err)
+	t.Cleanup(func() { check(t, s.Close()) })
+	return s
+}
+
+func start(t *testing.T, s *Server, run Run) *Proxy {
+	t.Helper()
+	p, err := s.Start(t.Context(), run)
+	check(t, err)
+	t.Cleanup(func() { check(t, p.Close()) })
+	for _, a := range p.Addresses()[:instances] {
+		if !a.Addr().IsLoopback() {
+			t.Errorf("the proxy listens on %s", a)
+		}
+	}
+	return p
+}
+
+func TestParse(t *testing.T) {
+	for _, c := range []struct {
+		url     string
+		kind    Kind
+		secrets []string
+	}{
+		{"postgres://ana:p%40ss@localhost/billing", PostgreSQL, []string{"p%40ss", "p@ss"}},
+		{"postgresql:///billing?host={dir}", PostgreSQL, nil},
+		{"postgresql+psycopg://localhost/billing", PostgreSQL, nil},
+		{"jdbc:postgresql://[::1]:5432/billing?user=ana&password=pw&sslkey=file", PostgreSQL, []string{"pw"}},
+		{"https://localhost/v1?api_key=k1", HTTP, []string{"k1"}},
+		{"stub", HTTP, nil},
+		{"stub:{dir}/charge.json", HTTP, nil},
+		{"redis://:pw@127.0.0.1:{port:cache}/0", TCP, []string{"pw"}},
+		{"jdbc:sqlserver://localhost:1433;databaseName=billing", TCP, nil},
+		{"localhost:2525", TCP, nil},
+	} {
+		s, err := Parse("NAME=" + c.url)
+		if err != nil || s != (Spec{"NAME", c.url}) || s.Kind() != c.kind || !slices.Equal(s.Secrets(), c.secrets) {
+			t.Errorf("%s: %+v of kind %s with secrets %q, error %v", c.url, s, s.Kind(), s.Secrets(), err)
+		}
+	}
+	for text, want := range map[string]string{
+		"postgres://ana:s3cret@localhost/billing?sslmode=disable": "want NAME=URL",
+		"A-B=stub": "want NAME=URL",
+		"DB=":      "missing URL",
+		"DB=stub:": "missing file",
+		"DB=postgres://ana:s3cret/x@localhost/billing": "cannot read the URL",
+		"DB=postgres://ana:12/s3cret@localhost/db":     "cannot read the URL",
+		"DB=postgres://ana:s3cret%@localhost/billing":  "cannot read the URL",
+		"DB=postgres://ana:s3cret@a,b/billing":         "several servers",
+		"DB=host=localhost password=s3cret":            "cannot read the URL",
+		"DB=redis://:s3cret@localhost:70000":           "invalid port",
+		"DB=other://:s3cret@localhost":                 "no host or no port",
+		"DB=localhost":                                 "no host or no port",
+	} {
+		if _, err := Parse(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: error %v, want %q and no password", text, err, want)
+		}
+	}
+}
+
+func TestServerThatIsDown(t *testing.T) {
+	defer func(d time.Duration) { startTimeout = d }(startTimeout)
+	startTimeout = 100 * time.Millisecond
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	l.Close()
+	for _, scheme := range []string{"postgres", "http", "redis"} {
+		_, err := Open(t.Context(), Spec{"DB", scheme + "://ana:s3cret@" + l.Addr().String()}, Options{})
+		if err == nil || !strings.HasPrefix(err.Error(), "DB: the server is still down after 0.1 s: ") || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: error %v", scheme, err)
+		}
+	}
+}
+
+func TestPoints(t *testing.T) {
+	calls := func(shapes ...string) (calls []Call) {
+		for _, s := range shapes {
+			calls = append(calls, Call{Shape: s})
+		}
+		return calls
+	}
+	got := Points(calls("poll"), calls("a", "poll", "", "b", "a"))
+	if diff := cmp.Diff([]Point{{Shape: "a", Nth: 1}, {Shape: "b", Nth: 1}, {Shape: "a", Nth: 2}}, got); diff != "" {
+		t.Error(diff)
+	}
+	if got := Points(nil, calls(append(slices.Repeat([]string{"a"}, 100), "commit")...)); len(got) != MaxPointsOfShape+1 {
+		t.Errorf("a loop and a commit have %d points", len(got))
+	}
+	if got := Points(nil, calls(strings.Split("abcdefghijklmnopqrstuvwxyz", "")...)); len(got) != MaxPoints {
+		t.Errorf("%d points", len(got))
+	}
+}
+
+func TestCallLog(t *testing.T) {
+	var observed int
+	l := &callLog{observe: func(Call) { observed++ }}
+	poll := l.begin(1, "poll", "", false)
+	l.Ignore([]string{"poll"})
+	before := l.Activity()
+	l.end(poll, true)
+	l.begin(1, "poll", "", false)
+	if a := l.Activity(); a != before || a.InFlight != [3]int{} || observed != 0 {
+		t.Errorf("polling is work: %+v, and %d calls were observed", a, observed)
+	}
+	for range 3 * maxCalls {
+		l.end(l.begin(1, "a", "\x1b"+strings.Repeat("ä", 200), false), true)
+	}
+	calls := l.CallsSince(0)
+	if len(calls) < maxCalls || len(calls) > 2*maxCalls || observed != 3*maxCalls || len(l.CallsSince(l.Mark()-2)) != 2 {
+		t.Errorf("%d calls are remembered, and %d were observed", len(calls), observed)
+	}
+	if want := `\x1b` + strings.Repeat("ä", maxText-1) + " ..."; calls[0].Text != want {
+		t.Errorf("the text is %q, want %q", calls[0].Text, want)
+	}
+}

@@ -1,0 +1,181 @@
+package dependency
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// maxBody is the number of bytes of a request's body that are compared. The server gets all of them.
+const maxBody = 1 << 20
+
+var errCut = errors.New("the call was cut")
+
+// An httpServer is a remote API, or a handler in this process.
+type httpServer struct {
+	address   address // without a host for a handler
+	transport http.RoundTripper
+	options   Options
+}
+
+func remoteHTTP(a address, options Options) *httpServer {
+	// On a connection that it has used before, the transport would repeat a failed request by itself.
+	return &httpServer{address: a, options: options, transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}}
+}
+
+func localHTTP(h http.Handler, options Options) *httpServer {
+	return &httpServer{address: address{scheme: "http"}, options: options, transport: localTransport{h}}
+}
+
+func (s *httpServer) host() (host, port string) { return s.address.hostPort() }
+func (s *httpServer) close() error              { return nil }
+
+func (s *httpServer) start(_ context.Context, p *Proxy) (handler, error) {
+	return &httpHandler{server: s, proxy: p, accepted: newAccepted(s.options, s.address.path, p.run)}, nil
+}
+
+type httpHandler struct {
+	server   *httpServer
+	proxy    *Proxy
+	accepted *accepted
+}
+
+func (h *httpHandler) close() {}
+
+func (h *httpHandler) vars(port string) map[string]string {
+	a, host := h.server.address, loopback
+	if port == "" {
+		host, port = h.server.host()
+	} else {
+		a = a.at(host, port)
+		a.scheme = "http"
+	}
+	return vars(h.proxy.name(), a, host, port, "")
+}
+
+func (h *httpHandler) serve(listener net.Listener, instance int) {
+	silent := log.New(io.Discard, "", 0)
+	var connections sync.WaitGroup
+	server := &http.Server{
+		Handler: &httputil.ReverseProxy{
+			Rewrite:      h.rewrite,
+			Transport:    httpCaller{h, instance},
+			ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }, // closes the connection
+			ErrorLog:     silent,
+		},
+		ErrorLog:    silent,
+		BaseContext: func(net.Listener) context.Context { return h.proxy.ctx },
+		ConnState: func(_ net.Conn, state http.ConnState) {
+			switch state {
+			case http.StateNew:
+				connections.Add(1)
+				h.proxy.countConnections(1)
+			case http.StateClosed, http.StateHijacked:
+				h.proxy.countConnections(-1)
+				connections.Done()
+			}
+		},
+	}
+	server.Serve(listener)
+	server.Close()
+	connections.Wait()
+}
+
+func (h *httpHandler) rewrite(r *httputil.ProxyRequest) {
+	if a := h.server.address; a.host != "" {
+		r.Out.URL.Scheme, r.Out.URL.Host, r.Out.Host = a.protocol(), a.host, a.host
+	}
+	// ReverseProxy removes these, but the server should get what the service sent.
+	r.Out.URL.RawQuery = r.In.URL.RawQuery
+	for _, name := range []string{"Forwarded", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"} {
+		if values, ok := r.In.Header[name]; ok {
+			r.Out.Header[name] = values
+		}
+	}
+}
+
+// An httpCaller passes the calls of one instance on.
+type httpCaller struct {
+	*httpHandler
+	instance int
+}
+
+func (h httpCaller) RoundTrip(r *http.Request) (response *http.Response, err error) {
+	body, err := peekBody(r)
+	if err != nil {
+		return nil, err
+	}
+	p, gone := h.proxy, r.Context().Done()
+	writes := r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
+	c := p.begin(h.instance, h.shape(r), r.Method+" "+r.URL.Path, writes)
+	defer func() { p.end(c, err == nil) }()
+	if !c.pass(Before, gone) {
+		if c.trap.action != Unavailable {
+			return nil, errCut
+		}
+		p.fail(c, "status 503")
+		return localTransport{http.HandlerFunc(unavailable)}.RoundTrip(r)
+	}
+	p.deliver(c)
+	if response, err = h.server.transport.RoundTrip(r.WithContext(h.outlive(r.Context()))); err != nil {
+		p.fail(c, "no response")
+		return nil, err
+	}
+	if response.StatusCode >= http.StatusBadRequest {
+		p.fail(c, "status "+strconv.Itoa(response.StatusCode))
+	}
+	if err := h.accepted.add(r, body, response.StatusCode); err != nil {
+		p.setErr(errors.New(p.name() + ": " + err.Error()))
+	}
+	if !c.pass(After, gone) || r.Context().Err() != nil {
+		response.Body.Close()
+		return nil, errCut
+	}
+	return response, nil
+}
+
+// outlive returns a context that ends a while after that of the client. The server may accept the call of a service that
+// was killed meanwhile, and only its response tells.
+func (h httpCaller) outlive(client context.Context) context.Context {
+	ctx, cancel := context.WithCancel(h.proxy.ctx)
+	context.AfterFunc(client, func() { time.AfterFunc(maxSilence, cancel) })
+	return ctx
+}
+
+// peekBody returns the beginning of a request's body, and leaves the body as it was.
+func peekBody(r *http.Request) ([]byte, error) {
+	if r.Body == nil {
+		return nil, nil
+	}
+	body, err := io.ReadAll(io.LimitReader(r.Body, maxBody))
+	r.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(body), r.Body), r.Body}
+	return body, err
+}
+
+func (h *httpHandler) shape(r *http.Request) string {
+	shape := []string{r.Method}
+	for _, w := range words(r.URL.Path) {
+		if h.proxy.run.isShapeWord(w) {
+			shape = append(shape, w)
+		}
+	}
+	return strings.Join(shape, " ")
+}
+
+func unavailable(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(http.StatusServiceUnavailable)
+	io.WriteString(w, `{"message": "fencepost: the service is unavailable"}`)
+}

@@ -1,0 +1,149 @@
+package dependency
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// send returns the status and the body of the response, or "cut".
+func send(ctx context.Context, method, url, body string, header ...string) string {
+	r, _ := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	if len(header) > 0 {
+		r.Header.Set(header[0], header[1])
+	}
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
+	if err != nil {
+		return "cut"
+	}
+	defer response.Body.Close()
+	content, _ := io.ReadAll(response.Body)
+	return fmt.Sprint(response.StatusCode, " ", string(content))
+}
+
+func isOrder(w string) bool { return strings.HasPrefix(w, "o-") || w == "ana" }
+
+func TestHTTPFaults(t *testing.T) {
+	var count atomic.Int32
+	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		count.Add(1)
+		n, _ := io.Copy(io.Discard, r.Body)
+		fmt.Fprint(w, r.URL.RequestURI(), " ", n)
+	})
+	remote := httptest.NewServer(api)
+	defer remote.Close()
+	for _, server := range []*Server{open(t, "API="+remote.URL, Options{}), Local("API", api)} {
+		p := start(t, server, Run{IsInputWord: isOrder})
+		if got := send(t.Context(), "POST", p.Vars(1)["API"]+"/customers/ana/charges/17?a=1;b", strings.Repeat("x", 2*maxBody)); got != "200 /customers/ana/charges/17?a=1;b 2097152" {
+			t.Errorf("the response is %q", got)
+		}
+		point := Point{"POST customers charges", 1, "POST /customers/ana/charges/17", true}
+		if diff := cmp.Diff([]Point{point}, Points(nil, p.CallsSince(0))); diff != "" {
+			t.Error(diff)
+		}
+		for _, c := range []struct {
+			phase    Phase
+			action   Action
+			decide   func(*Trap)
+			response string
+			count    int32
+		}{
+			{Before, Cut, nil, "cut", 0}, {After, Cut, nil, "cut", 1}, {Before, Unavailable, nil, "503", 0},
+			{Before, Hold, (*Trap).Release, "200", 1}, {After, Hold, (*Trap).Release, "200", 1},
+			{Before, Hold, (*Trap).Drop, "cut", 0}, {After, Hold, (*Trap).Drop, "cut", 1},
+		} {
+			count.Store(0)
+			trap, response := p.Arm(point, c.phase, c.action), make(chan string, 1)
+			go func() { response <- send(t.Context(), "POST", p.Vars(2)["API"]+"/customers/o-02/charges/18", "{}") }()
+			if <-trap.Sprung(); c.decide != nil {
+				c.decide(trap)
+			}
+			if got := <-response; !strings.HasPrefix(got, c.response) || count.Load() != c.count {
+				t.Errorf("%s %s: response %q after %d calls, want %s after %d", c.action, c.phase, got, count.Load(), c.response, c.count)
+			}
+		}
+	}
+}
+
+func TestAccepted(t *testing.T) {
+	arrived, respond := make(chan struct{}), make(chan struct{})
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("declined") {
+			w.WriteHeader(http.StatusPaymentRequired)
+		} else if r.URL.Query().Has("slow") {
+			close(arrived)
+			<-respond
+		}
+	}))
+	defer api.Close()
+	ended := make(chan Call, 100)
+	p := start(t, open(t, "API="+api.URL+"/v1", Options{Calls: []string{"post /charges", "* /v1/orders/*", "POST /refunds"}, CallsKey: "X-Request-Id"}),
+		Run{IsInputWord: isOrder, Observe: func(c Call) { ended <- c }})
+	for _, c := range [][]string{
+		{"POST", "/charges", "o-01"}, {"POST", "/charges", "o-01"},
+		{"POST", "/charges", "o-02", "Idempotency-Key", "a"}, {"POST", "/charges", "o-02 again", "Idempotency-Key", "a"},
+		{"POST", "/charges", "o-03", "X-Request-Id", "b"}, {"POST", "/charges", "o-03", "X-Request-Id", "b"},
+		{"POST", "/charges?declined", "o-04", "Idempotency-Key", "c"}, {"POST", "/charges", "o-04", "Idempotency-Key", "c"},
+		{"POST", "/charges", "to=ana%40example.org", "Content-Type", "application/x-www-form-urlencoded"},
+		{"POST", "/quotes", "o-05"}, {"GET", "/charges", ""},
+		{"PUT", "/orders/last", "o-06 at noon"}, {"PUT", "/orders/last", "o-06 at night"}, {"PUT", "/orders/last", "o-07"},
+		{"DELETE", "/orders/o-08", ""}, {"DELETE", "/orders/o-08", ""},
+	} {
+		send(t.Context(), c[0], p.Vars(1)["API"]+c[1], c[2], c[3:]...)
+		<-ended
+	}
+	ctx, kill := context.WithCancel(t.Context())
+	go func() {
+		<-arrived
+		kill()
+	}()
+	send(ctx, "POST", p.Vars(1)["API"]+"/charges?slow", "o-09")
+	close(respond)
+	<-ended
+	const charge = "POST /v1/charges "
+	want := map[string][]string{
+		"post /charges": {
+			charge + "o-01", charge + "o-01", charge + "o-02", charge + "o-03", charge + "o-04", charge + "to=ana@example.org", "POST /v1/charges?slow o-09",
+		},
+		"* /v1/orders/*": {"PUT /v1/orders/last o-06 at night", "PUT /v1/orders/last o-07", "DELETE /v1/orders/o-08"},
+		"POST /refunds":  nil,
+	}
+	if diff := cmp.Diff(want, p.Accepted()); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestCheckCalls(t *testing.T) {
+	for _, pattern := range []string{"", "/charges", "POST", "POST charges", "POST /a /b", "POST /a?b=1", "POST /orders/{id}", "/a POST", "POST /\xff"} {
+		if CheckCalls([]string{pattern}) == nil {
+			t.Errorf("%q is accepted", pattern)
+		}
+	}
+}
+
+func TestStub(t *testing.T) {
+	dir := t.TempDir()
+	for name, content := range map[string]string{"ok.json": "\ufeff{\"id\": 1}\r\n", "ok.bin": "\x00\r\n\xff", "bad.json": "{"} {
+		check(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+	}
+	for url, want := range map[string]string{"stub": "200 {}", "stub:ok.json": "200 {\"id\": 1}\n", "stub:ok.bin": "200 \x00\r\n\xff"} {
+		server := open(t, "API="+url, Options{Dir: dir})
+		if got := send(t.Context(), "POST", start(t, server, Run{}).Vars(0)["API"]+"/charges", "o-01"); got != want || server.Describe() != "" {
+			t.Errorf("%s: response %q, want %q; described as %q", url, got, want, server.Describe())
+		}
+	}
+	for _, file := range []string{"missing.json", "bad.json"} {
+		if _, err := Open(t.Context(), Spec{"API", "stub:" + file}, Options{Dir: dir}); err == nil || !strings.Contains(err.Error(), file) {
+			t.Errorf("%s: error %v", file, err)
+		}
+	}
+}

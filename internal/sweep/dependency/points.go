@@ -1,0 +1,76 @@
+package dependency
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+const (
+	// MaxPoints is the number of points of one dependency, and MaxPointsOfShape that of one shape, as in a loop.
+	MaxPoints        = 20
+	MaxPointsOfShape = 4
+	// maxText is the length of the text of a call, in characters.
+	maxText = 100
+)
+
+// A Point is a call that another run can find again: the Nth of its shape since Arm, from 1.
+type Point struct {
+	Shape  string
+	Nth    int
+	Text   string
+	Writes bool
+}
+
+// Points returns the points among the calls for one record. It skips the shapes that also occur without input, and
+// calls without a shape.
+func Points(idle, busy []Call) (points []Point) {
+	skipped := map[string]bool{"": true}
+	for _, c := range idle {
+		skipped[c.Shape] = true
+	}
+	seen := map[string]int{}
+	for _, c := range busy {
+		seen[c.Shape]++
+		if !skipped[c.Shape] && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
+			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Writes: c.Writes})
+		}
+	}
+	return points
+}
+
+// shorten makes a text fit into a line of a report.
+func shorten(s string) string {
+	n := 0
+	for i := range s {
+		if n++; n > maxText {
+			s = strings.TrimRight(s[:i], " ") + " ..."
+			break
+		}
+	}
+	return text.Printable(s)
+}
+
+func isDigit(r rune) bool { return '0' <= r && r <= '9' }
+
+// words splits a text into words. An id such as o-05 or ana@example.org is one word.
+func words(s string) (all []string) {
+	const joiners = "-_.@"
+	for w := range strings.FieldsFuncSeq(s, func(r rune) bool {
+		isLetter := 'a' <= r|0x20 && r|0x20 <= 'z' || r >= utf8.RuneSelf && r != utf8.RuneError
+		return !isLetter && !isDigit(r) && !strings.ContainsRune(joiners, r)
+	}) {
+		if w = strings.Trim(w, joiners); w != "" {
+			all = append(all, w)
+		}
+	}
+	return all
+}
+
+func (r Run) isInputWord(w string) bool { return r.IsInputWord != nil && r.IsInputWord(w) }
+
+// isShapeWord reports whether a word is likely the same for every record.
+func (r Run) isShapeWord(w string) bool {
+	return !strings.ContainsFunc(w, isDigit) && !r.isInputWord(w)
+}

@@ -1,0 +1,116 @@
+package dependency
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+var (
+	// The parameters of a URL that say where the server is, and how the connection to it is secured.
+	placeParams  = []string{"host", "hostaddr", "port", "service"}
+	secureParams = []string{
+		"ssl", "sslmode", "sslcert", "sslkey", "sslpassword", "sslrootcert", "sslsni", "sslnegotiation", "sslcertmode", "channel_binding",
+	}
+	// ownParams are the others that the sweep's connections use. Those of a driver or a pool would be errors.
+	ownParams = []string{"user", "password", "passfile", "dbname", "connect_timeout"}
+)
+
+// A postgresServer gives each run a clone of the user's database.
+type postgresServer struct {
+	address  address
+	source   *postgres.Source
+	dropping sync.WaitGroup
+}
+
+// openPostgres copies the database, unless only one clone will be made.
+func openPostgres(ctx context.Context, name string, a address, notice func(string), forOneRun bool) (upstream, error) {
+	own := a.keeping(func(key string) bool {
+		return key != "hostaddr" && slices.Contains(slices.Concat(placeParams, secureParams, ownParams), key)
+	})
+	own.scheme = "postgres"
+	for i, p := range own.params {
+		if strings.HasPrefix(a.scheme, "jdbc:") {
+			own.params[i] = strings.ReplaceAll(p, "+", "%20")
+		}
+	}
+	s := &postgresServer{address: a}
+	err := waitUntilUp(ctx, postgres.IsDown, func(ctx context.Context) (err error) {
+		s.source, err = postgres.Open(ctx, own.String())
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if forOneRun {
+		return s, nil
+	}
+	if left, _ := s.source.Leftovers(ctx); len(left) > 0 && notice != nil {
+		notice(text.Printable(fmt.Sprintf("%s: a sweep that was killed left %s. To drop them: %s",
+			name, text.Plural(len(left), "database"), s.source.DropCommand(left))))
+	}
+	if err := s.source.Copy(ctx); err != nil {
+		return nil, errors.Join(err, s.source.Close())
+	}
+	return s, nil
+}
+
+func (s *postgresServer) host() (host, port string) {
+	host, number := s.source.Host()
+	return host, strconv.Itoa(int(number))
+}
+
+func (s *postgresServer) start(ctx context.Context, p *Proxy) (handler, error) {
+	clone, err := s.source.Clone(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &postgresHandler{server: s, proxy: p, clone: clone}, nil
+}
+
+func (s *postgresServer) close() error {
+	s.dropping.Wait()
+	return s.source.Close()
+}
+
+type postgresHandler struct {
+	server *postgresServer
+	proxy  *Proxy
+	clone  *postgres.Clone
+}
+
+func (h *postgresHandler) vars(port string) map[string]string {
+	a := h.server.address.keeping(func(key string) bool { return key != "dbname" && key != "database" })
+	a.path = "/" + h.clone.Name
+	if port == "" {
+		host, port := h.server.host()
+		return vars(h.proxy.name(), a, host, port, h.clone.Name)
+	}
+	a = a.at(loopback, port).keeping(func(key string) bool {
+		return !slices.Contains(placeParams, key) && !strings.HasPrefix(key, "ssl") && key != "channel_binding" && key != "channelbinding"
+	})
+	// These two drivers of SQLAlchemy reject the parameter, and do not require TLS.
+	if !strings.HasSuffix(a.scheme, "+asyncpg") && !strings.HasSuffix(a.scheme, "+pg8000") {
+		a.params = append(a.params, "sslmode=disable")
+	}
+	return vars(h.proxy.name(), a, loopback, port, h.clone.Name)
+}
+
+func (h *postgresHandler) serve(listener net.Listener, instance int) {
+	h.proxy.accept(listener, instance, func(l *link) {
+		if h.startUp(l) {
+			newSession(l).serve()
+		}
+	})
+}
+
+// close does not wait for the drop, which makes the server write a checkpoint.
+func (h *postgresHandler) close() { h.server.dropping.Go(h.clone.Drop) }

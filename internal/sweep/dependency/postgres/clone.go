@@ -1,0 +1,201 @@
+package postgres
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+const (
+	// maxRows and maxBytes bound what Tables returns, for all tables together.
+	maxRows  = 1_000_000
+	maxBytes = 256 << 20
+	// moneyOID is the type money, which pgtype has no name for.
+	moneyOID = 790
+)
+
+// ErrLocked says that the tables cannot be read now.
+var ErrLocked = errors.New("a table is locked")
+
+// A Column is a column of a Table.
+type Column struct {
+	Name             string
+	Numeric, Integer bool
+	Generated        bool // serial or identity
+	Key              bool // part of the primary key, or of a unique index if the database generates the primary key
+}
+
+// A Table has the values of its rows as text, and nil for NULL. A bytea is its bytes.
+type Table struct {
+	Name    string // with its schema, unless that is public
+	Columns []Column
+	Rows    [][]*string
+}
+
+// A Clone is the database of one run.
+type Clone struct {
+	Name   string
+	source *Source
+
+	mu   sync.Mutex
+	conn *pgconn.PgConn
+}
+
+// with calls f with the connection to the clone.
+func (c *Clone) with(ctx context.Context, f func(*pgconn.PgConn) error) (err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.conn == nil || c.conn.IsClosed() || execute(ctx, c.conn, ";") != nil {
+		disconnect(c.conn)
+		if c.conn, err = c.source.connect(ctx, c.Name); err != nil {
+			return errors.New(reason(err))
+		}
+	}
+	if err = f(c.conn); err != nil {
+		disconnect(c.conn) // ends its transaction
+	}
+	return err
+}
+
+// Drop drops the clone. If that fails, the Close of its Source tries again and reports it.
+func (c *Clone) Drop() {
+	c.mu.Lock()
+	disconnect(c.conn)
+	c.mu.Unlock()
+	c.source.drop(c.Name)
+}
+
+const raiseQuery = `
+SELECT setval(id, next + 999 * increment_by) FROM (
+	SELECT format('%I.%I', schemaname, sequencename) AS id, coalesce(last_value + increment_by, start_value) AS next, increment_by, max_value
+	FROM pg_sequences WHERE schemaname !~ '^pg_' AND increment_by BETWEEN 1 AND 1000000
+		AND coalesce(last_value, start_value) < max_value::numeric - 1000000 AND has_schema_privilege(schemaname, 'USAGE') OFFSET 0
+) s WHERE has_sequence_privilege(id, 'UPDATE')`
+
+// RaiseSequences makes each sequence skip 1000 values, unless it is near its end.
+func (c *Clone) RaiseSequences(ctx context.Context) error {
+	return c.with(ctx, func(conn *pgconn.PgConn) error {
+		if err := execute(ctx, conn, raiseQuery); err != nil {
+			return fmt.Errorf("cannot raise the sequences: %s", reason(err))
+		}
+		return nil
+	})
+}
+
+// Without row_security a policy is an error, and does not hide rows.
+const beginSnapshot = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL lock_timeout = '200ms'; SET LOCAL row_security = off`
+
+// columnsQuery lists the columns of the tables that the user has to do with. A partition is a part of its table.
+const columnsQuery = `
+WITH generated AS (
+	SELECT adrelid AS rel, adnum AS num, adbin::text ~ ':funcid 1574 ' AS serial FROM pg_attrdef WHERE adbin::text ~ '{FUNCEXPR'
+	UNION ALL SELECT attrelid, attnum, true FROM pg_attribute WHERE attidentity <> ''
+), keys AS (
+	SELECT DISTINCT ON (indrelid) indrelid AS rel, (indkey::int2[])[:indnkeyatts - 1] AS nums FROM pg_index
+	WHERE indisunique AND indisvalid AND indpred IS NULL AND indexprs IS NULL AND indrelid >= 16384
+	ORDER BY indrelid, EXISTS (SELECT FROM generated WHERE rel = indrelid AND num = ANY (indkey)), indisprimary DESC, indexrelid
+)
+SELECT n.nspname, c.relname, c.relkind, a.attname,
+	EXISTS (SELECT FROM generated WHERE rel = c.oid AND num = a.attnum AND serial), a.attnum = ANY (k.nums), a.atttypid = $1
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN keys k ON k.rel = c.oid
+	JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
+WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
+	AND has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE')
+	AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
+ORDER BY n.nspname, c.relname, a.attnum`
+
+// Tables returns one snapshot of the tables, except those that skip selects. Instead of waiting for a lock it returns ErrLocked.
+func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (tables []Table, err error) {
+	err = c.with(ctx, func(conn *pgconn.PgConn) error {
+		if err := execute(ctx, conn, beginSnapshot); err != nil {
+			return err
+		}
+		columns, err := query(ctx, conn, columnsQuery, fmt.Sprint(moneyOID))
+		if err != nil {
+			return err
+		}
+		var size tableSize
+		for len(columns) > 0 {
+			table, sql := describeTable(columns)
+			columns = columns[len(table.Columns):]
+			if skip != nil && skip(table.Name) {
+				continue
+			}
+			if err := readRows(ctx, conn, &table, sql, &size); code(err) == lockNotAvailable {
+				return fmt.Errorf("%w: %q", ErrLocked, table.Name)
+			} else if err != nil {
+				return fmt.Errorf("cannot read table %q: %s; --ignore leaves a table out", table.Name, reason(err))
+			}
+			tables = append(tables, table)
+		}
+		return execute(ctx, conn, "ROLLBACK")
+	})
+	if code(err) == lockNotAvailable {
+		err = ErrLocked
+	}
+	if err != nil {
+		return nil, err
+	}
+	return tables, nil
+}
+
+// describeTable returns the first table in the rows of columnsQuery, and the statement that reads it.
+func describeTable(columns [][]string) (table Table, sql string) {
+	schema, name, kind := columns[0][0], columns[0][1], columns[0][2]
+	if table.Name = name; schema != "public" {
+		table.Name = schema + "." + name
+	}
+	separator := "SELECT "
+	for _, c := range columns {
+		if c[0] != schema || c[1] != name {
+			break
+		}
+		table.Columns = append(table.Columns, Column{Name: c[3], Generated: c[4] == "t", Key: c[5] == "t"})
+		sql, separator = sql+separator+quote(c[3]), ", "
+		if isMoney := c[6] == "t"; isMoney {
+			sql += "::numeric"
+		}
+	}
+	sql += " FROM "
+	if kind == "r" {
+		sql += "ONLY " // a table that inherits from it is read by itself
+	}
+	return table, fmt.Sprintf("%s%s.%s LIMIT %d", sql, quote(schema), quote(name), maxRows+1)
+}
+
+type tableSize struct{ rows, bytes int }
+
+func readRows(ctx context.Context, conn *pgconn.PgConn, table *Table, sql string, size *tableSize) error {
+	result := conn.ExecParams(ctx, sql, nil, nil, nil, nil)
+	fields := slices.Clone(result.FieldDescriptions()) // for a domain they have the base type
+	for i, f := range fields {
+		c := &table.Columns[i]
+		c.Integer = slices.Contains([]uint32{pgtype.Int2OID, pgtype.Int4OID, pgtype.Int8OID}, f.DataTypeOID)
+		c.Numeric = c.Integer || slices.Contains([]uint32{pgtype.NumericOID, pgtype.Float4OID, pgtype.Float8OID}, f.DataTypeOID)
+	}
+	for result.NextRow() {
+		texts, row := make([]string, len(fields)), make([]*string, len(fields))
+		for i, value := range result.Values() {
+			if value == nil {
+				continue
+			}
+			if fields[i].DataTypeOID == pgtype.ByteaOID && len(value) >= len(`\x`) {
+				value, _ = hex.AppendDecode(nil, value[len(`\x`):])
+			}
+			texts[i], row[i] = string(value), &texts[i]
+			size.bytes += len(value)
+		}
+		table.Rows = append(table.Rows, row)
+		if size.rows++; size.rows > maxRows || size.bytes > maxBytes {
+			return fmt.Errorf("the tables have more than %d rows or %d MiB", maxRows, maxBytes>>20)
+		}
+	}
+	_, err := result.Close()
+	return err
+}

@@ -1,0 +1,260 @@
+package postgres
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+const (
+	// connectTimeout bounds the first connection, for a server that accepts it and says nothing.
+	connectTimeout = 10 * time.Second
+	// dropTimeout bounds the time to drop one database.
+	dropTimeout = time.Minute
+	// dropAttempts allows for an autovacuum worker, which only a superuser may end.
+	dropAttempts = 3
+	// spareConnections are left for the copies, and for commands such as --setup.
+	spareConnections = 4
+)
+
+// A Source is a user's database, and the databases that were made from it.
+//
+// Their names are fencepost_ID_N, where N is 0 for the copy. While the Source is open it has a connection with the
+// application name fencepost_ID. That tells other sweeps that these databases are in use.
+type Source struct {
+	config   *pgconn.Config
+	id       string
+	settings [][]string // of the user's database, which CREATE DATABASE does not copy: name and value
+	free     int        // connections
+
+	creating sync.Mutex // guards the next three
+	conn     *pgconn.PgConn
+	template string
+	count    int
+
+	dropping sync.Mutex // is locked while a database is dropped
+	mu       sync.Mutex // guards created
+	created  []string
+}
+
+// Open connects to the server of a URL, and checks that its database can be copied.
+func Open(ctx context.Context, url string) (*Source, error) {
+	config, err := parseConfig(url)
+	if err != nil {
+		return nil, err
+	}
+	var id [6]byte
+	rand.Read(id[:])
+	s := &Source{config: config, id: fmt.Sprintf("fencepost_%x", id), template: config.Database}
+	config.RuntimeParams["application_name"] = s.id
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	if s.conn, err = s.connectOutside(ctx); err != nil {
+		return nil, s.explainConnect(err)
+	}
+	s.pin(s.conn)
+	if err := s.inspect(ctx); err != nil {
+		disconnect(s.conn)
+		return nil, err
+	}
+	return s, nil
+}
+
+// Database returns the name of the user's database.
+func (s *Source) Database() string { return s.config.Database }
+
+// Host returns the server's host, or the directory of its socket, and its port.
+func (s *Source) Host() (string, uint16) { return s.config.Host, s.config.Port }
+
+// FreeConnections returns how many connections the server had left for runs when it was opened.
+func (s *Source) FreeConnections() int { return s.free }
+
+const inspectQuery = `
+SELECT current_setting('server_version_num'), r.rolsuper OR r.rolcreatedb, d.datistemplate OR pg_has_role(d.datdba, 'USAGE'),
+	least(current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int,
+		CASE WHEN NOT r.rolsuper THEN nullif(r.rolconnlimit, -1) END) - (SELECT count(datid) FROM pg_stat_activity)
+FROM pg_roles r LEFT JOIN pg_database d ON d.datname = $1 WHERE r.rolname = current_user`
+
+const settingsQuery = `
+SELECT split_part(c, '=', 1), substr(c, strpos(c, '=') + 1)
+FROM pg_db_role_setting s JOIN pg_database d ON d.oid = s.setdatabase, unnest(s.setconfig) c
+WHERE d.datname = $1 AND s.setrole IN (0, (SELECT oid FROM pg_roles WHERE rolname = current_user)) ORDER BY s.setrole`
+
+func (s *Source) inspect(ctx context.Context) error {
+	database, user := s.config.Database, s.config.User
+	rows, err := query(ctx, s.conn, inspectQuery, database)
+	if err == nil {
+		s.settings, err = query(ctx, s.conn, settingsQuery, database)
+	}
+	if err != nil || len(rows) != 1 {
+		return fmt.Errorf("cannot read the server's catalog: %v", err)
+	}
+	version, _ := strconv.Atoi(rows[0][0])
+	mayCreate, mayCopy := rows[0][1], rows[0][2]
+	s.free, _ = strconv.Atoi(rows[0][3])
+	s.free -= spareConnections
+	switch {
+	case version < 130000:
+		return fmt.Errorf("the server is PostgreSQL %d: want 13 or later", version/10000)
+	case mayCopy == "":
+		return fmt.Errorf("database %q does not exist", database)
+	case mayCreate != "t":
+		return fmt.Errorf("user %q may not create databases, and each run needs a copy of %q: ALTER ROLE %s CREATEDB", user, database, quote(user))
+	case mayCopy != "t":
+		return fmt.Errorf("user %q may not copy database %q: connect as its owner, or ALTER DATABASE %s IS_TEMPLATE true", user, database, quote(database))
+	}
+	return nil
+}
+
+const leftoverQuery = `
+SELECT datname FROM pg_database d WHERE datname ~ '^fencepost_[0-9a-f]{12}_[0-9]+$' AND pg_has_role(datdba, 'USAGE')
+	AND NOT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = left(d.datname, 22)) ORDER BY 1`
+
+// Leftovers returns the databases of sweeps that were killed.
+func (s *Source) Leftovers(ctx context.Context) (names []string, err error) {
+	s.creating.Lock()
+	defer s.creating.Unlock()
+	rows, err := query(ctx, s.conn, leftoverQuery)
+	for _, row := range rows {
+		names = append(names, row[0])
+	}
+	return names, err
+}
+
+// DropCommand returns a shell command that drops databases of a sweep.
+func (s *Source) DropCommand(names []string) string {
+	word := func(w string) string { return "'" + strings.ReplaceAll(w, "'", `'\''`) + "'" }
+	return fmt.Sprintf("for d in %s; do dropdb --force -h %s -p %d -U %s $d; done",
+		strings.Join(names, " "), word(s.config.Host), s.config.Port, word(s.config.User))
+}
+
+// Copy copies the user's database, and makes later clones from the copy. So others may use the database meanwhile.
+func (s *Source) Copy(ctx context.Context) error {
+	s.creating.Lock()
+	defer s.creating.Unlock()
+	name, err := s.createLocked(ctx)
+	if err != nil {
+		return err
+	}
+	// The connection moves into the copy, where it is in nobody's way.
+	conn, err := s.connect(ctx, name)
+	if err != nil {
+		return fmt.Errorf("cannot connect to the copy of database %q: %s", s.config.Database, reason(err))
+	}
+	disconnect(s.conn)
+	s.conn, s.template = conn, name
+	return nil
+}
+
+func (s *Source) createLocked(ctx context.Context) (name string, err error) {
+	if execute(ctx, s.conn, ";") != nil && ctx.Err() == nil { // the server may close idle connections
+		conn, err := s.connect(ctx, s.template)
+		if err != nil {
+			return "", fmt.Errorf("the connection to the server is lost: %s", reason(err))
+		}
+		disconnect(s.conn)
+		s.conn = conn
+	}
+	name = fmt.Sprintf("%s_%d", s.id, s.count)
+	s.count++
+	err = execute(ctx, s.conn, fmt.Sprintf("CREATE DATABASE %s TEMPLATE %s", quote(name), quote(s.template)))
+	if code(err) != duplicateDatabase && code(err) != objectInUse { // after other errors it may exist
+		s.mu.Lock()
+		s.created = append(s.created, name)
+		s.mu.Unlock()
+	}
+	switch {
+	case err == nil:
+		return name, nil
+	case ctx.Err() != nil:
+		return "", context.Cause(ctx)
+	case code(err) == objectInUse:
+		return "", fmt.Errorf("cannot copy database %q while others are connected to it: close their connections", s.template)
+	}
+	return "", fmt.Errorf("cannot copy database %q: %s", s.template, reason(err))
+}
+
+// Clone creates a database for one run.
+func (s *Source) Clone(ctx context.Context) (*Clone, error) {
+	s.creating.Lock()
+	defer s.creating.Unlock()
+	name, err := s.createLocked(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, setting := range s.settings {
+		if err := s.copySettingLocked(ctx, name, setting[0], setting[1]); err != nil && code(err) != noPrivilege {
+			return nil, fmt.Errorf("cannot copy the setting %s of database %q: %s", setting[0], s.config.Database, reason(err))
+		}
+	}
+	return &Clone{Name: name, source: s}, nil
+}
+
+// copySettingLocked sets a value in the session first, because a list such as search_path has its own quoting.
+func (s *Source) copySettingLocked(ctx context.Context, database, name, value string) error {
+	var batch pgconn.Batch // is one transaction
+	batch.ExecParams("SELECT set_config($1, $2, true)", [][]byte{[]byte(name), []byte(value)}, nil, nil, nil)
+	batch.ExecParams(fmt.Sprintf("ALTER DATABASE %s SET %s FROM CURRENT", quote(database), quote(name)), nil, nil, nil, nil)
+	return s.conn.ExecBatch(ctx, &batch).Close()
+}
+
+// drop drops a database of this Source. If it fails, Close tries again.
+func (s *Source) drop(name string) error {
+	s.dropping.Lock()
+	defer s.dropping.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
+	defer cancel()
+	conn, err := s.connectOutside(ctx)
+	if err != nil {
+		return s.explainConnect(err)
+	}
+	defer disconnect(conn)
+	sql := "DROP DATABASE IF EXISTS " + quote(name)
+	err = execute(ctx, conn, sql+" WITH (FORCE)")
+	for n := 1; err != nil && n < dropAttempts; n++ {
+		err = execute(ctx, conn, sql) // waits for other connections, and ends autovacuum workers
+	}
+	if err != nil {
+		return errors.New(reason(err))
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.created = slices.DeleteFunc(s.created, func(n string) bool { return n == name })
+	return nil
+}
+
+func (s *Source) remaining() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.created)
+}
+
+// Close drops the databases that the Source has created.
+func (s *Source) Close() (err error) {
+	s.creating.Lock()
+	defer s.creating.Unlock()
+	defer disconnect(s.conn)
+	for _, name := range slices.Backward(s.remaining()) {
+		if name == s.template {
+			disconnect(s.conn)
+		}
+		if e := s.drop(name); e != nil {
+			err = e
+		}
+		if IsDown(err) {
+			break
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("cannot drop the sweep's databases: %w. To drop them later: %s", err, s.DropCommand(s.remaining()))
+	}
+	return nil
+}

@@ -1,0 +1,310 @@
+package dependency
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+)
+
+const (
+	// headerSize is the size of a message's type and length.
+	headerSize = 5
+	// maxPrepared is the number of prepared statements, and of portals, that a session knows. Later ones are not calls.
+	maxPrepared = 100_000
+)
+
+// A session reads the messages of one PostgreSQL connection. A call is a Query or an Execute message. So it does not
+// matter whether a driver prepares a statement first, or how many it sends without waiting.
+type session struct {
+	*link
+
+	// Only the goroutine of the requests uses these.
+	statements, portals map[string]postgres.Statement
+	previous            string // the shape of the last statement
+	wrote               bool   // since the last COMMIT or ROLLBACK
+
+	mu        sync.Mutex
+	waiting   []request // for their responses, oldest first
+	completed []*call   // have a response, but the Sync that commits them has none yet
+	copy      copyState
+}
+
+// A request is a message whose response the session waits for.
+type request struct {
+	kind byte  // Execute, or one that ends with ReadyForQuery
+	call *call // or nil
+}
+
+// The types of the client's messages.
+const (
+	msgQuery, msgParse, msgBind, msgExecute, msgClose  = 'Q', 'P', 'B', 'E', 'C'
+	msgSync, msgFunctionCall, msgCopyDone, msgCopyFail = 'S', 'F', 'c', 'f'
+)
+
+// The types of the server's messages.
+const (
+	msgComplete, msgEmpty, msgSuspended, msgError = 'C', 'I', 's', 'E'
+	msgReady, msgCopyIn, msgAuthentication        = 'Z', 'G', 'R'
+)
+
+// A copyState says where a COPY FROM STDIN is, because the server ignores a Sync during one.
+type copyState int
+
+const (
+	noCopy copyState = iota
+	copying
+	copyEnded
+)
+
+func newSession(l *link) *session {
+	return &session{
+		link: l, statements: map[string]postgres.Statement{}, portals: map[string]postgres.Statement{},
+		waiting: []request{{kind: msgSync}}, // the startup message
+	}
+}
+
+func (s *session) serve() {
+	s.relay(s.requests, s.responses)
+	for _, r := range s.waiting {
+		s.completed = append(s.completed, r.call)
+	}
+	s.endAll(s.completed, false)
+}
+
+func (s *session) endAll(calls []*call, answered bool) {
+	for _, c := range calls {
+		if c != nil {
+			s.end(c, answered)
+		}
+	}
+}
+
+// readMessage appends a message to out, and returns its type and body. It allocates only for bytes that have arrived.
+func readMessage(from *bufio.Reader, out *bytes.Buffer) (kind byte, body []byte, err error) {
+	header, err := from.Peek(headerSize)
+	if err != nil {
+		return 0, nil, err
+	}
+	kind, size, start := header[0], int32(binary.BigEndian.Uint32(header[1:])), out.Len()
+	if size < headerSize-1 {
+		return 0, nil, errors.New("invalid message length")
+	}
+	if _, err := io.CopyN(out, from, 1+int64(size)); err != nil {
+		return 0, nil, err
+	}
+	return kind, out.Bytes()[start+headerSize:], nil
+}
+
+// shouldFlush reports whether to send what has been read. Messages that arrived together are sent together.
+func shouldFlush(from *bufio.Reader, out *bytes.Buffer) bool {
+	return from.Buffered() == 0 || out.Len() >= bufferSize
+}
+
+func (s *session) requests() {
+	var out bytes.Buffer
+	earlier := 0 // the bytes of out that belong to earlier requests
+	for {
+		kind, body, err := readMessage(s.fromClient, &out)
+		if err != nil {
+			return
+		}
+		c := s.readRequest(kind, body)
+		if c.trapped(Before) {
+			if _, err := s.server.Write(out.Next(earlier)); err != nil || !s.passRequest(c) {
+				s.end(c, false)
+				return
+			}
+		}
+		if c != nil {
+			s.deliver(c)
+		}
+		if s.expect(kind, c) {
+			earlier = out.Len()
+		}
+		if shouldFlush(s.fromClient, &out) {
+			if _, err := out.WriteTo(s.server); err != nil {
+				return
+			}
+			earlier = 0
+		}
+	}
+}
+
+// readRequest returns the call that a message begins, or nil. The server rejects a message that cannot be decoded.
+func (s *session) readRequest(kind byte, body []byte) *call {
+	switch kind {
+	case msgQuery:
+		if m := new(pgproto3.Query); m.Decode(body) == nil {
+			return s.beginCall(postgres.ReadStatement(m.String))
+		}
+	case msgParse:
+		if m := new(pgproto3.Parse); m.Decode(body) == nil {
+			remember(s.statements, m.Name, postgres.ReadStatement(m.Query))
+		}
+	case msgBind:
+		if m := new(pgproto3.Bind); m.Decode(body) == nil {
+			remember(s.portals, m.DestinationPortal, s.statements[m.PreparedStatement])
+		}
+	case msgExecute:
+		if m := new(pgproto3.Execute); m.Decode(body) == nil {
+			return s.beginCall(s.portals[m.Portal])
+		}
+	case msgClose:
+		if m := new(pgproto3.Close); m.Decode(body) == nil && m.ObjectType == 'S' {
+			delete(s.statements, m.Name)
+		} else {
+			delete(s.portals, m.Name)
+		}
+	}
+	return nil
+}
+
+func remember(known map[string]postgres.Statement, name string, statement postgres.Statement) {
+	if delete(known, name); len(known) < maxPrepared {
+		known[name] = statement
+	}
+}
+
+func (s *session) beginCall(statement postgres.Statement) *call {
+	if statement.Shape == "" {
+		return nil
+	}
+	shape, writes := statement.Shape, statement.Writes
+	if statement.Ends { // the COMMIT of a handler is not that of a relay which polls
+		shape, writes = shape+" after "+s.previous, writes && s.wrote
+	}
+	s.previous, s.wrote = statement.Shape, !statement.Ends && (s.wrote || writes)
+	return s.begin(s.instance, shape, statement.Text, writes)
+}
+
+// expect notes a message that gets a response of its own, and reports whether it is one.
+func (s *session) expect(kind byte, c *call) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch kind {
+	case msgCopyDone, msgCopyFail:
+		s.copy = copyEnded
+		return false
+	case msgSync:
+		if s.copy == copying {
+			return false
+		}
+	case msgQuery, msgExecute, msgFunctionCall:
+		s.copy = noCopy
+	default:
+		return false
+	}
+	s.waiting = append(s.waiting, request{kind, c})
+	return true
+}
+
+func (s *session) responses() {
+	var out bytes.Buffer
+	from := bufio.NewReaderSize(s.server, bufferSize)
+	for {
+		kind, body, err := readMessage(from, &out)
+		if err != nil {
+			return
+		}
+		if kind == msgAuthentication {
+			withoutChannelBinding(&out, body)
+		}
+		ended, withhold := s.readResponse(kind, body)
+		passed := !slices.ContainsFunc(ended, func(c *call) bool { return !c.pass(After, s.ctx.Done()) })
+		if s.endAll(ended, passed); !passed {
+			return
+		}
+		if shouldFlush(from, &out) && !withhold {
+			if _, err := out.WriteTo(s.client); err != nil {
+				return
+			}
+		}
+	}
+}
+
+// withoutChannelBinding removes SCRAM-SHA-256-PLUS from the last message in out, because the client has no TLS to bind to.
+func withoutChannelBinding(out *bytes.Buffer, body []byte) {
+	var offer pgproto3.AuthenticationSASL
+	if offer.Decode(body) != nil {
+		return
+	}
+	offer.AuthMechanisms = slices.DeleteFunc(offer.AuthMechanisms, func(m string) bool { return m == "SCRAM-SHA-256-PLUS" })
+	if message, err := offer.Encode(nil); err == nil {
+		out.Truncate(out.Len() - headerSize - len(body))
+		out.Write(message)
+	}
+}
+
+// readResponse returns the calls that a message ends. It also reports whether a trap waits for the end of a call whose
+// response has begun.
+func (s *session) readResponse(kind byte, body []byte) (ended []*call, withhold bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ready := slices.IndexFunc(s.waiting, func(r request) bool { return r.kind != msgExecute })
+	switch {
+	case len(s.waiting) == 0:
+	case kind == msgReady && ready >= 0:
+		s.completeLocked(ready + 1)
+		ready = -1
+	case kind == msgCopyIn:
+		s.startCopyLocked()
+		return nil, false
+	case kind == msgError:
+		s.failLocked(body)
+		fallthrough
+	case kind == msgComplete || kind == msgEmpty || kind == msgSuspended:
+		if s.waiting[0].kind != msgExecute { // a Query has more to come, at least its ReadyForQuery
+			return nil, s.waiting[0].call.trapped(After) || s.isWithholdingLocked()
+		}
+		s.completeLocked(1)
+	}
+	if ready < 0 { // no Sync is on its way, so the client waits for these responses
+		ended, s.completed = s.completed, nil
+	}
+	return ended, s.isWithholdingLocked()
+}
+
+func (s *session) isWithholdingLocked() bool {
+	return slices.ContainsFunc(s.completed, func(c *call) bool { return c.trapped(After) })
+}
+
+func (s *session) completeLocked(n int) {
+	for _, r := range s.waiting[:n] {
+		if r.call != nil {
+			s.completed = append(s.completed, r.call)
+		}
+	}
+	s.waiting = s.waiting[n:]
+}
+
+// failLocked gives an error to the call that is running. An error of a Sync belongs to the last call before it.
+func (s *session) failLocked(body []byte) {
+	c := s.waiting[0].call
+	if s.waiting[0].kind == msgSync && len(s.completed) > 0 {
+		c = s.completed[len(s.completed)-1]
+	}
+	if m := new(pgproto3.ErrorResponse); c != nil && m.Decode(body) == nil {
+		s.fail(c, "SQLSTATE "+m.Code) // the message may have values
+	}
+}
+
+// startCopyLocked forgets the Sync that libpq sends behind the Execute of a COPY.
+func (s *session) startCopyLocked() {
+	ignorable := len(s.waiting) - 1
+	if s.copy == copyEnded { // the client did not wait, and its last Sync counts
+		ignorable--
+	} else {
+		s.copy = copying
+	}
+	for ; ignorable > 0 && s.waiting[1].kind == msgSync; ignorable-- {
+		s.waiting = slices.Delete(s.waiting, 1, 2)
+	}
+}

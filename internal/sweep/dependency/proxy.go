@@ -1,0 +1,164 @@
+package dependency
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+)
+
+const (
+	loopback = "127.0.0.1"
+	// instances is the number of instances of a service. They are numbered from 1.
+	instances = 2
+)
+
+// A Run is what a Proxy needs to know of one run of the service. Every field may be left out.
+type Run struct {
+	Name           string
+	Expand         func(string) string    // replaces the placeholders in the URL
+	RaiseSequences bool                   // by 1000
+	IsInputWord    func(word string) bool // such words are not part of a shape
+	SkipTable      func(name string) bool // Tables does not read these
+	Observe        func(Call)             // gets each call that has ended or was cut, from any goroutine
+}
+
+// The tables of a PostgreSQL database.
+type (
+	Table  = postgres.Table
+	Column = postgres.Column
+)
+
+// ErrLocked is the error of Tables for a table that a transaction has locked.
+var ErrLocked = postgres.ErrLocked
+
+// A Proxy stands in front of a Server for one run. It has a port for each instance of the service.
+type Proxy struct {
+	callLog
+	server    *Server
+	ownServer bool
+	run       Run
+	handler   handler
+	listeners []net.Listener
+
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+	tasks  sync.WaitGroup
+	close  func() error
+}
+
+// Start clones a PostgreSQL database, and listens. The context bounds only the start.
+func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
+	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe}}
+	if s.upstream == nil {
+		p.server, p.ownServer = &Server{spec: s.spec, options: s.options}, true
+		if run.Expand != nil {
+			p.server.spec.URL = run.Expand(s.spec.URL)
+		}
+		if err := p.server.open(ctx, true); err != nil {
+			return nil, err
+		}
+	}
+	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.close = sync.OnceValue(p.shutDown)
+	if err := p.listen(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w", s.spec.Name, err), p.Close())
+	}
+	return p, nil
+}
+
+func (p *Proxy) listen(ctx context.Context) (err error) {
+	if p.handler, err = p.server.upstream.start(ctx, p); err != nil {
+		return err
+	}
+	for instance := 1; instance <= instances; instance++ {
+		l, err := net.Listen("tcp", net.JoinHostPort(loopback, "0"))
+		if err != nil {
+			return err
+		}
+		p.listeners = append(p.listeners, l)
+		p.tasks.Go(func() { p.handler.serve(l, instance) })
+	}
+	if p.run.RaiseSequences {
+		return p.RaiseSequences(ctx)
+	}
+	return nil
+}
+
+func (p *Proxy) name() string { return p.server.spec.Name }
+
+func addressOf(l net.Listener) netip.AddrPort {
+	a := l.Addr().(*net.TCPAddr).AddrPort()
+	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port())
+}
+
+// Vars returns the values of NAME, NAME.host, NAME.port and NAME.database for instance 1 or 2. Those for instance 0 lead
+// to the server itself, past the proxy.
+func (p *Proxy) Vars(instance int) map[string]string {
+	if host, _ := p.server.upstream.host(); instance == 0 && host != "" {
+		return p.handler.vars("")
+	}
+	return p.handler.vars(strconv.Itoa(int(addressOf(p.listeners[max(instance, 1)-1]).Port())))
+}
+
+// Addresses returns those of the proxy, and then those of the server.
+func (p *Proxy) Addresses() (all []netip.AddrPort) {
+	for _, l := range p.listeners {
+		all = append(all, addressOf(l))
+	}
+	return append(all, p.server.addresses...)
+}
+
+// RaiseSequences makes the sequences of a PostgreSQL database skip 1000 values. It is for those that were created after Start.
+func (p *Proxy) RaiseSequences(ctx context.Context) error {
+	if h, ok := p.handler.(*postgresHandler); ok {
+		return h.clone.RaiseSequences(ctx)
+	}
+	return nil
+}
+
+// Tables returns one snapshot of a PostgreSQL database, and nil for other kinds. It does not wait for a lock: see ErrLocked.
+func (p *Proxy) Tables(ctx context.Context) ([]Table, error) {
+	h, ok := p.handler.(*postgresHandler)
+	if !ok {
+		return nil, nil
+	}
+	tables, err := h.clone.Tables(ctx, p.run.SkipTable)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p.name(), err)
+	}
+	return tables, nil
+}
+
+// Accepted returns the HTTP calls that count, for each pattern of Options.Calls. Each has its method, target and body.
+func (p *Proxy) Accepted() map[string][]string {
+	if h, ok := p.handler.(*httpHandler); ok {
+		return h.accepted.list()
+	}
+	return nil
+}
+
+// Close closes all connections, and drops the run's database.
+func (p *Proxy) Close() error { return p.close() }
+
+func (p *Proxy) shutDown() error {
+	p.cancel()
+	for _, l := range p.listeners {
+		l.Close()
+	}
+	p.tasks.Wait()
+	if p.handler != nil {
+		p.handler.close()
+	}
+	if p.ownServer {
+		if err := p.server.Close(); !postgres.IsDown(err) { // the run may have stopped its server
+			return err
+		}
+	}
+	return nil
+}

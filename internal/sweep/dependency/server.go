@@ -1,0 +1,182 @@
+// Package dependency puts a proxy between a service and a server that it calls: a database, an HTTP API or any other. The
+// proxy sees each call, and can cut or hold one. It listens on loopback only. The package knows nothing of Kafka or cells.
+package dependency
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// retryInterval is the time between two attempts to reach a server that is down.
+const retryInterval = 50 * time.Millisecond
+
+// startTimeout is how long a server may be down before it is an error. Tests shorten it.
+var startTimeout = 10 * time.Second
+
+// Options are the settings that all dependencies of a sweep share.
+type Options struct {
+	Dir      string       // in which the file of a stub is looked for
+	Calls    []string     // patterns of the HTTP calls that are effects
+	CallsKey string       // the header that makes a repeated call count once, besides Idempotency-Key
+	Notice   func(string) // gets what the user should know, such as the databases that a killed sweep left
+}
+
+// An upstream is the server behind the proxies, for one kind.
+type upstream interface {
+	// start prepares the server for a run, and returns what serves the run's connections.
+	start(context.Context, *Proxy) (handler, error)
+	// host returns the server's host and port, or "" if it is in this process.
+	host() (host, port string)
+	close() error
+}
+
+// A handler serves the connections of one Proxy.
+type handler interface {
+	// serve returns when the listener is closed.
+	serve(l net.Listener, instance int)
+	// vars returns the placeholders for a port of the proxy, or for the server itself if the port is "".
+	vars(port string) map[string]string
+	close()
+}
+
+// A Server is a dependency for as long as a sweep lasts.
+type Server struct {
+	spec      Spec
+	options   Options
+	upstream  upstream // nil if each run has its own
+	addresses []netip.AddrPort
+}
+
+// Open waits until the server is up, and copies a PostgreSQL database. For a URL with placeholders, Start does that.
+func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
+	if err := CheckCalls(options.Calls); err != nil {
+		return nil, err
+	}
+	s := &Server{spec: spec, options: options}
+	if spec.BelongsToRun() {
+		return s, nil
+	}
+	if err := s.open(ctx, false); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// Local returns an HTTP dependency that a handler in this process serves.
+func Local(name string, h http.Handler) *Server {
+	return &Server{spec: Spec{Name: name, URL: "stub"}, upstream: localHTTP(h, Options{})}
+}
+
+func (s *Server) open(ctx context.Context, forOneRun bool) (err error) {
+	if s.upstream, err = s.connect(ctx, forOneRun); err != nil {
+		return fmt.Errorf("%s: %w", s.spec.Name, err)
+	}
+	host, port := s.upstream.host()
+	number, _ := strconv.ParseUint(port, 10, 16)
+	if host != "" && host[0] != '/' {
+		ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		for _, ip := range ips {
+			s.addresses = append(s.addresses, netip.AddrPortFrom(ip.Unmap(), uint16(number)))
+		}
+	}
+	return nil
+}
+
+func (s *Server) connect(ctx context.Context, forOneRun bool) (upstream, error) {
+	if file, ok := s.spec.stub(); ok {
+		return openStub(file, s.options)
+	}
+	a, err := parseAddress(s.spec.URL)
+	if err != nil {
+		return nil, err
+	}
+	if a.kind() == PostgreSQL {
+		return openPostgres(ctx, s.spec.Name, a, s.options.Notice, forOneRun)
+	}
+	server := tcpServer{a}
+	err = waitUntilUp(ctx, func(error) bool { return true }, func(ctx context.Context) error {
+		conn, err := server.dial(ctx)
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	})
+	if a.kind() == HTTP {
+		return remoteHTTP(a, s.options), err
+	}
+	return server, err
+}
+
+// waitUntilUp calls try until it succeeds, fails for another reason than a server that is down, or startTimeout has passed.
+func waitUntilUp(ctx context.Context, isDown func(error) bool, try func(context.Context) error) error {
+	waiting, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	var first error
+	for {
+		err := try(waiting)
+		if ctx.Err() != nil && err != nil {
+			return context.Cause(ctx)
+		} else if err == nil || waiting.Err() == nil && !isDown(err) {
+			return err
+		}
+		if first == nil {
+			first = err // the last one may only say that the time is over
+		}
+		select {
+		case <-time.After(retryInterval):
+		case <-waiting.Done():
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			return fmt.Errorf("the server is still down after %g s: %w", startTimeout.Seconds(), first)
+		}
+	}
+}
+
+// Spec returns the name and the URL of the dependency.
+func (s *Server) Spec() Spec { return s.spec }
+
+// Describe names the server that gets repeated calls, without a password. It returns "" for one in this process.
+func (s *Server) Describe() string {
+	if _, ok := s.spec.stub(); ok {
+		return ""
+	}
+	a := splitAddress(s.spec.URL)
+	a.user, a.params = "", nil
+	if a.kind() == TCP {
+		a.path = ""
+	}
+	where := a.String()
+	if p, ok := s.upstream.(*postgresServer); ok {
+		host, port := p.host()
+		where = fmt.Sprintf("copies of database %q at %s", p.source.Database(), net.JoinHostPort(host, port))
+	}
+	return fmt.Sprintf("%s (%s)", s.spec.Name, text.Printable(where))
+}
+
+// MaxRuns returns how many runs the server has connections for at one time, if the service opens that many in each.
+// It returns 0 for no limit.
+func (s *Server) MaxRuns(connections int) int {
+	if p, ok := s.upstream.(*postgresServer); ok {
+		return max(1, p.source.FreeConnections()/(max(1, connections)+1)) // one more reads the tables
+	}
+	return 0
+}
+
+// Close drops the databases that this sweep has created.
+func (s *Server) Close() error {
+	if s.upstream == nil {
+		return nil
+	}
+	if err := s.upstream.close(); err != nil {
+		return fmt.Errorf("%s: %w", s.spec.Name, err)
+	}
+	return nil
+}

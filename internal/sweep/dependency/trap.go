@@ -1,0 +1,126 @@
+package dependency
+
+import (
+	"slices"
+	"sync"
+)
+
+// A Phase is the moment of a fault: before the server gets a call, or after it has responded.
+type Phase string
+
+const (
+	Before Phase = "before"
+	After  Phase = "after"
+)
+
+// An Action is what happens to a call.
+type Action string
+
+const (
+	Cut         Action = "cut"  // the call or its response is dropped, and both connections are closed
+	Hold        Action = "hold" // it waits for Release or Drop, or until the client disconnects
+	Unavailable Action = "503"  // the proxy responds to an HTTP call with 503; in any other case it is Cut
+)
+
+// A Trap is a fault that waits for its call. It springs once.
+type Trap struct {
+	log    *callLog
+	point  Point
+	phase  Phase
+	action Action
+	seen   int   // calls of its shape; the lock of the log guards it
+	call   *call // that it sprang on; the same
+
+	sprung, decided chan struct{}
+	decide          sync.Once
+	released        bool // is set before decided is closed
+}
+
+// Arm sets a trap for the Nth call of a point's shape from now on, of any instance.
+func (l *callLog) Arm(point Point, phase Phase, action Action) *Trap {
+	t := &Trap{log: l, point: point, phase: phase, action: action, sprung: make(chan struct{}), decided: make(chan struct{})}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.traps = append(l.traps, t)
+	return t
+}
+
+// matchLocked counts a call, and returns its trap or nil.
+func (l *callLog) matchLocked(shape string) (match *Trap) {
+	l.traps = slices.DeleteFunc(l.traps, func(t *Trap) bool {
+		if t.point.Shape != shape || t.isDecided() {
+			return t.isDecided()
+		}
+		t.seen++
+		if match == nil && t.seen >= t.point.Nth {
+			match = t
+		}
+		return match == t
+	})
+	return match
+}
+
+// Sprung is closed when the fault has happened, or the call is held.
+func (t *Trap) Sprung() <-chan struct{} { return t.sprung }
+
+// Call returns the call on which the trap has sprung.
+func (t *Trap) Call() Call {
+	t.log.mu.Lock()
+	defer t.log.mu.Unlock()
+	if t.call == nil {
+		return Call{}
+	}
+	return t.call.Call
+}
+
+// Release lets a held call or response go on. A trap that has not sprung is disarmed.
+func (t *Trap) Release() { t.settle(true) }
+
+// Drop drops a held call or response, and closes both connections. A trap that has not sprung is disarmed.
+func (t *Trap) Drop() { t.settle(false) }
+
+func (t *Trap) settle(released bool) {
+	t.decide.Do(func() {
+		t.released = released
+		close(t.decided)
+	})
+}
+
+func (t *Trap) isDecided() bool {
+	select {
+	case <-t.decided:
+		return true
+	default:
+		return false
+	}
+}
+
+// trapped reports whether a trap waits for the call in a phase. The call may be nil.
+func (c *call) trapped(phase Phase) bool {
+	return c != nil && c.trap != nil && c.trap.phase == phase && !c.trap.isDecided()
+}
+
+// pass springs the call's trap if it has one in this phase, and reports whether the call or its response goes on.
+// gone is closed when the client has disconnected.
+func (c *call) pass(phase Phase, gone <-chan struct{}) bool {
+	if !c.trapped(phase) {
+		return true
+	}
+	t := c.trap
+	t.log.mu.Lock()
+	first := t.call == nil
+	t.call, c.Fault = c, t.action
+	t.log.mu.Unlock()
+	if first {
+		close(t.sprung)
+	}
+	if t.action != Hold {
+		return false
+	}
+	select {
+	case <-t.decided:
+		return t.released
+	case <-gone:
+		return false
+	}
+}

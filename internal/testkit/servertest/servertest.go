@@ -1,0 +1,213 @@
+//go:build unix
+
+// Package servertest starts a real PostgreSQL or Redis on loopback, and stops it when the test ends. If the server is not
+// installed, the test is skipped, or fails with CI=true.
+package servertest
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+const (
+	// User may create databases, and is no superuser. Admin is one. Both have Password, with SCRAM.
+	User, Admin = "billing", "admin"
+	Password    = "s3cret/pw"
+	// startTimeout allows for a busy machine.
+	startTimeout = time.Minute
+)
+
+// Find returns the path of a program, which may be in a directory of Debian's PostgreSQL.
+func Find(t testing.TB, program, debianPackage string) string {
+	t.Helper()
+	if testing.Short() {
+		t.Skipf("starts %s", program)
+	}
+	if paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + program); len(paths) > 0 {
+		return paths[len(paths)-1]
+	}
+	path, err := exec.LookPath(program)
+	if err != nil && os.Getenv("CI") == "true" {
+		t.Fatalf("%s is not installed: apt-get install %s", program, debianPackage)
+	} else if err != nil {
+		t.Skipf("%s is not installed: apt-get install %s", program, debianPackage)
+	}
+	return path
+}
+
+func must[T any](value T, err error) func(testing.TB) T {
+	return func(t testing.TB) T {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return value
+	}
+}
+
+// FreePort returns a port of loopback on which nothing listens.
+func FreePort(t testing.TB) string {
+	l := must(net.Listen("tcp", "127.0.0.1:0"))(t)
+	defer l.Close()
+	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
+}
+
+// serve starts a server, and returns when ready succeeds.
+func serve(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func() error) {
+	t.Helper()
+	log := must(os.Create(filepath.Join(t.TempDir(), "log")))(t)
+	defer log.Close()
+	cmd.Stdout, cmd.Stderr = log, log
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	exited := make(chan struct{})
+	go func() {
+		cmd.Wait()
+		close(exited)
+	}()
+	t.Cleanup(func() {
+		cmd.Process.Signal(stop)
+		<-exited
+	})
+	timeout := time.After(startTimeout)
+	for err := ready(); err != nil; err = ready() {
+		select {
+		case <-time.After(20 * time.Millisecond):
+			continue
+		case <-exited:
+		case <-timeout:
+		}
+		t.Fatalf("%s does not start: %v\n%s", cmd.Path, err, must(os.ReadFile(log.Name()))(t))
+	}
+}
+
+// Redis starts a Redis with Password, and returns its URL.
+func Redis(t testing.TB) string {
+	t.Helper()
+	port := FreePort(t)
+	cmd := exec.Command(Find(t, "redis-server", "redis-server"), "--bind", "127.0.0.1", "--port", port, "--save", "", "--requirepass", Password)
+	serve(t, cmd, os.Kill, func() error {
+		conn, err := net.Dial("tcp", "127.0.0.1:"+port)
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	})
+	return fmt.Sprintf("redis://%s@127.0.0.1:%s", url.UserPassword("", Password), port)
+}
+
+// A Postgres is a running PostgreSQL. It offers TLS, as Debian's does.
+type Postgres struct {
+	Port      string
+	Dir       string // of its socket
+	databases atomic.Int32
+}
+
+// StartPostgres starts a PostgreSQL.
+func StartPostgres(t testing.TB) *Postgres {
+	t.Helper()
+	initdb, server := Find(t, "initdb", "postgresql"), Find(t, "postgres", "postgresql")
+	p := &Postgres{Port: FreePort(t), Dir: must(os.MkdirTemp("", "postgres"))(t)} // another user cannot enter t.TempDir
+	t.Cleanup(func() { os.RemoveAll(p.Dir) })
+	certificate, key := selfSigned(t)
+	owner := prepareDir(t, p.Dir, map[string][]byte{"password": []byte(Password), "server.crt": certificate, "server.key": key})
+	command := func(path string, args ...string) *exec.Cmd {
+		cmd := exec.Command(path, append(args, "-D", "data")...)
+		cmd.Dir, cmd.SysProcAttr = p.Dir, &syscall.SysProcAttr{Credential: owner}
+		return cmd
+	}
+	if out, err := command(initdb, "-U", Admin, "--pwfile=password", "-A", "scram-sha-256", "-E", "UTF8", "--no-locale", "--no-sync").CombinedOutput(); err != nil {
+		t.Fatalf("initdb: %v\n%s", err, out)
+	}
+	cmd := command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300",
+		"--ssl=on", "--ssl_cert_file=../server.crt", "--ssl_key_file=../server.key")
+	serve(t, cmd, syscall.SIGQUIT, func() error {
+		_, err := Query(p.URL(Admin, "postgres"), fmt.Sprintf("CREATE ROLE %s LOGIN CREATEDB PASSWORD '%s'", User, Password))
+		return err
+	})
+	return p
+}
+
+// prepareDir writes files, and returns the user who runs the server. That is nil unless we are root, which PostgreSQL rejects.
+func prepareDir(t testing.TB, dir string, files map[string][]byte) (owner *syscall.Credential) {
+	paths := []string{dir}
+	for name, content := range files {
+		paths = append(paths, filepath.Join(dir, name))
+		must(0, os.WriteFile(filepath.Join(dir, name), content, 0o600))(t)
+	}
+	if os.Geteuid() != 0 {
+		return nil
+	}
+	nobody := must(user.Lookup("nobody"))(t)
+	uid, gid := must(strconv.Atoi(nobody.Uid))(t), must(strconv.Atoi(nobody.Gid))(t)
+	for _, path := range paths {
+		must(0, os.Chown(path, uid, gid))(t)
+	}
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+}
+
+func selfSigned(t testing.TB) (certificate, key []byte) {
+	private := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
+	template := &x509.Certificate{NotAfter: time.Now().Add(24 * time.Hour), DNSNames: []string{"localhost"}}
+	certificate = must(x509.CreateCertificate(rand.Reader, template, template, private.Public(), private))(t)
+	key = must(x509.MarshalPKCS8PrivateKey(private))(t)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})
+}
+
+// URL returns the URL of a database for a user.
+func (p *Postgres) URL(user, database string) string {
+	u := url.URL{Scheme: "postgres", User: url.UserPassword(user, Password), Host: "127.0.0.1:" + p.Port, Path: "/" + database}
+	return u.String()
+}
+
+// NewDatabase creates a database of User, runs statements in it, and returns its URL.
+func (p *Postgres) NewDatabase(t testing.TB, sql string) string {
+	t.Helper()
+	name := fmt.Sprintf("billing%d", p.databases.Add(1))
+	MustQuery(t, p.URL(User, "postgres"), "CREATE DATABASE "+name+" TEMPLATE template0")
+	MustQuery(t, p.URL(User, name), sql)
+	return p.URL(User, name)
+}
+
+// Query runs statements on a new connection, and returns the first column of the rows of the last one.
+func Query(url, sql string) (values []string, err error) {
+	ctx := context.Background()
+	conn, err := pgconn.Connect(ctx, url)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(ctx)
+	results, err := conn.Exec(ctx, sql).ReadAll()
+	if err != nil || len(results) == 0 {
+		return nil, err
+	}
+	for _, row := range results[len(results)-1].Rows {
+		values = append(values, string(row[0]))
+	}
+	return values, nil
+}
+
+// MustQuery is Query that fails the test after an error.
+func MustQuery(t testing.TB, url, sql string) []string {
+	t.Helper()
+	return must(Query(url, sql))(t)
+}
