@@ -1,0 +1,201 @@
+package main
+
+import (
+	"errors"
+	"log"
+	"os"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// These designs use the PostgreSQL of DATABASE_URL, with the tables of schema.sql. Each is right without a bug.
+func init() {
+	for name, handle := range map[string]func(*kgo.Client, order) error{
+		"sql-cache": sqlCache, "sql-inbox": sqlInbox, "sql-balance": sqlBalance, "sql-transfer": sqlTransfer, "sql-latest": sqlLatest,
+		"sql-outbox": sqlOutbox,
+	} {
+		designs[name] = func() {
+			var err error
+			database, err = pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
+			check(err)
+			if name == "sql-outbox" && bug == "" {
+				go relayOutbox()
+			}
+			handleOrders(handle)
+		}
+	}
+}
+
+var database *pgxpool.Pool
+
+// handleOrders commits each record after its work, and exits after an error.
+func handleOrders(handle func(*kgo.Client, order) error) {
+	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	for {
+		for r := range client.PollFetches(ctx).RecordsAll() {
+			check(handle(client, orderOf(r)))
+			check(client.CommitRecords(ctx, r))
+		}
+	}
+}
+
+// A statement is SQL, followed by its arguments.
+type statement []any
+
+// transact runs statements in one transaction.
+func transact(statements ...statement) error {
+	return pgx.BeginFunc(ctx, database, func(tx pgx.Tx) error {
+		for _, s := range statements {
+			if _, err := tx.Exec(ctx, s[0].(string), s[1:]...); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (s statement) run() error {
+	_, err := database.Exec(ctx, s[0].(string), s[1:]...)
+	return err
+}
+
+// once runs statements in one transaction with the order's row in the inbox, unless it has one.
+func once(o order, statements ...statement) error {
+	err := transact(append([]statement{markSeen(o)}, statements...)...)
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "23505" { // unique_violation
+		return nil
+	}
+	return err
+}
+
+// unless runs work if a table has no row for the order.
+func unless(table string, o order, work func() error) error {
+	var found bool
+	if err := database.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+table+" WHERE order_id = $1)", o.ID).Scan(&found); err != nil || found {
+		return err
+	}
+	return work()
+}
+
+func markSeen(o order) statement { return statement{"INSERT INTO inbox (order_id) VALUES ($1)", o.ID} }
+
+func addRow(o order) statement {
+	return statement{"INSERT INTO ledger (order_id, cents) VALUES ($1, $2)", o.ID, o.Cents}
+}
+
+func addAmount(customer string, cents int) statement {
+	return statement{"UPDATE accounts SET balance = balance + $1 WHERE customer = $2", cents, customer}
+}
+
+// sqlCache remembers in Redis which orders it has seen.
+func sqlCache(_ *kgo.Client, o order) error {
+	if bug == "marks-first" {
+		if isNew, err := askRedis("SETNX seen:" + o.ID + " 1"); err != nil || !isNew {
+			return err
+		}
+		return once(o, addRow(o))
+	}
+	if seen, err := askRedis("EXISTS seen:" + o.ID); err != nil || seen {
+		return err
+	}
+	if err := once(o, addRow(o)); err != nil {
+		return err
+	}
+	_, err := askRedis("SETNX seen:" + o.ID + " 1")
+	return err
+}
+
+// sqlInbox writes a row of the ledger for each order.
+func sqlInbox(_ *kgo.Client, o order) error {
+	switch bug {
+	case "two-transactions":
+		return unless("inbox", o, func() error {
+			if err := addRow(o).run(); err != nil {
+				return err
+			}
+			return once(o)
+		})
+	case "checks-first":
+		return unless("ledger", o, addRow(o).run)
+	case "swallows-errors":
+		log.Print(once(o, addRow(o)))
+		return nil
+	}
+	return once(o, addRow(o))
+}
+
+// sqlBalance raises the customer's balance, and survives a lost connection.
+func sqlBalance(_ *kgo.Client, o order) error {
+	raise := addAmount(o.Customer, o.Cents)
+	switch bug {
+	case "no-inbox":
+		return raise.run()
+	case "retries-commit":
+		mark := statement{"INSERT INTO inbox (order_id) VALUES ($1) ON CONFLICT DO NOTHING", o.ID}
+		return unless("inbox", o, func() error { return withRetries(func() error { return transact(raise, mark) }) })
+	}
+	return withRetries(func() error { return once(o, raise) })
+}
+
+func withRetries(try func() error) (err error) {
+	for range 3 {
+		if err = try(); err == nil {
+			break
+		}
+		log.Print(err)
+	}
+	return err
+}
+
+// sqlTransfer moves the amount from the customer to the shop.
+func sqlTransfer(_ *kgo.Client, o order) error {
+	debit, credit := addAmount(o.Customer, -o.Cents), addAmount("shop", o.Cents)
+	if bug != "two-statements" {
+		return once(o, debit, credit)
+	}
+	return unless("inbox", o, func() error {
+		if err := transact(markSeen(o), debit); err != nil {
+			return err
+		}
+		return credit.run()
+	})
+}
+
+// sqlLatest stores each customer's last order.
+func sqlLatest(_ *kgo.Client, o order) error {
+	sql := "INSERT INTO latest VALUES ($1, $2, $3) ON CONFLICT (customer) DO UPDATE SET order_id = $2, cents = $3"
+	if bug != "overwrites" {
+		sql += " WHERE latest.order_id < $2"
+	}
+	return statement{sql, o.Customer, o.ID, o.Cents}.run()
+}
+
+// sqlOutbox writes a row of the ledger, and sends an invoice at least once.
+func sqlOutbox(client *kgo.Client, o order) error {
+	if bug != "no-outbox" {
+		return once(o, addRow(o), statement{"INSERT INTO outbox (order_id) VALUES ($1)", o.ID})
+	}
+	return unless("inbox", o, func() error {
+		if err := once(o, addRow(o)); err != nil {
+			return err
+		}
+		return client.ProduceSync(ctx, invoice(o.ID)).FirstErr()
+	})
+}
+
+func relayOutbox() {
+	client := newClient(producerOptions())
+	for range time.Tick(slowWork / 4) {
+		rows, _ := database.Query(ctx, "SELECT order_id FROM outbox ORDER BY id")
+		ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		check(err)
+		for _, id := range ids {
+			check(client.ProduceSync(ctx, invoice(id)).FirstErr())
+			check(statement{"DELETE FROM outbox WHERE order_id = $1", id}.run())
+		}
+	}
+}
