@@ -105,6 +105,7 @@ func TestSweepUpstream(t *testing.T) {
 					t.Errorf("exit code %d, want %d: %s%s", code, tt.code, &stdout, &stderr)
 				}
 				table, _, _ = strings.Cut(stdout.String(), "\n\nproduce/") // the findings of each cell have offsets and times
+				_, table, _ = strings.Cut(table, "\n\n")                   // the overview has a time
 				return table
 			}
 			cluster := fencepost.RunT(t)

@@ -28,7 +28,7 @@ var colors = []struct {
 	line *regexp.Regexp
 	fill string
 }{
-	{regexp.MustCompile(`^! |^the program loses|^  lost |cells break`), "#ff7b72"},
+	{regexp.MustCompile(`^! |broke its promise|^the program loses|^  lost |cells break`), "#ff7b72"},
 	{regexp.MustCompile(`^  exactly once|^    to do:`), "#7ee787"},
 	{regexp.MustCompile(`is killed|response is lost`), "#e3b341"},
 	{regexp.MustCompile(`^ +[\d.]+ s `), "#9198a1"},
