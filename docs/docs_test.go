@@ -203,8 +203,9 @@ func TestDemo(t *testing.T) {
 	}
 	want := string(start)
 	timeline := regexp.MustCompile(`^ +[\d.]+ s  `) // it differs from run to run
+	duration := regexp.MustCompile(`\([\d.]+ s\)$`)
 	for _, line := range slices.DeleteFunc(picture.Lines, timeline.MatchString) {
-		want += "...\n" + line + "\n"
+		want += "...\n" + duration.ReplaceAllString(line, "(... s)") + "\n"
 	}
 	got, code := newTranscript(t).bash(t, "fencepost demo")
 	if diff := mismatch(want, got); diff != "" || code != 0 {
