@@ -18,22 +18,14 @@ import (
 type avroTypes map[string]*avro.SchemaNode
 
 func (types avroTypes) add(n *avro.SchemaNode) {
-	if n == nil {
-		return
-	}
 	if isNamed(n) {
 		if types[tagOf(n)] = n; types[n.Name] == nil {
 			types[n.Name] = n
 		}
 	}
-	for i := range n.Fields {
-		types.add(&n.Fields[i].Type)
+	for _, inner := range innerTypes(n) {
+		types.add(inner)
 	}
-	for i := range n.Branches {
-		types.add(&n.Branches[i])
-	}
-	types.add(n.Items)
-	types.add(n.Values)
 }
 
 // resolve returns the definition of a type that n only names, or else n. A short name is first sought in the enclosing namespace.
@@ -47,6 +39,28 @@ func (types avroTypes) resolve(n *avro.SchemaNode, namespace string) *avro.Schem
 		}
 	}
 	return n
+}
+
+// qualify replaces all names in n with full ones.
+func (types avroTypes) qualify(n *avro.SchemaNode, namespace string) {
+	if definition := types.resolve(n, namespace); definition != n {
+		n.Type = tagOf(definition)
+	} else if isNamed(n) {
+		n.Name, n.Namespace, namespace = tagOf(n), "", namespaceOf(n)
+	}
+	for _, inner := range innerTypes(n) {
+		types.qualify(inner, namespace)
+	}
+}
+
+func innerTypes(n *avro.SchemaNode) (inner []*avro.SchemaNode) {
+	for i := range n.Fields {
+		inner = append(inner, &n.Fields[i].Type)
+	}
+	for i := range n.Branches {
+		inner = append(inner, &n.Branches[i])
+	}
+	return slices.DeleteFunc(append(inner, n.Items, n.Values), func(n *avro.SchemaNode) bool { return n == nil })
 }
 
 func isRecord(n *avro.SchemaNode) bool { return n.Type == "record" || n.Type == "error" }

@@ -90,11 +90,14 @@ func protoError(err error, plain []byte) error {
 // messageAt returns the message of a file that the index in the registry's framing names, or nil.
 func messageAt(file protoreflect.FileDescriptor, index []int) (m protoreflect.MessageDescriptor) {
 	for messages := file.Messages(); len(index) > 0; messages, index = m.Messages(), index[1:] {
-		declared := declaredMessages(messages)
-		if index[0] >= len(declared) {
+		switch i, declared := index[0], declaredMessages(messages); {
+		case i < len(declared):
+			m = declared[i]
+		case i < messages.Len(): // Python's serializer counts the entries of maps
+			m = messages.Get(i)
+		default:
 			return nil
 		}
-		m = declared[index[0]]
 	}
 	return m
 }

@@ -1,70 +1,16 @@
 package schema
 
 import (
-	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/bufbuild/protocompile"
 	"github.com/bufbuild/protocompile/reporter"
 	"github.com/twmb/franz-go/pkg/sr"
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
-	"google.golang.org/protobuf/types/descriptorpb"
-	"google.golang.org/protobuf/types/dynamicpb"
 )
-
-// A protoFile is a compiled .proto file.
-type protoFile struct {
-	protoreflect.FileDescriptor
-	types *dynamicpb.Types
-}
-
-// compileProto compiles a file. read returns the text of it and of its imports, or their descriptors in base64.
-func compileProto(name string, read func(name string) (string, error)) (*protoFile, error) {
-	resolver := protocompile.ResolverFunc(func(name string) (protocompile.SearchResult, error) {
-		content, err := read(name)
-		if err != nil {
-			return protocompile.SearchResult{}, err
-		}
-		if d := descriptorOf(content); d != nil {
-			d.Name = &name
-			return protocompile.SearchResult{Proto: d}, nil
-		}
-		return protocompile.SearchResult{Source: strings.NewReader(content)}, checkDepth(content, true)
-	})
-	compiler := protocompile.Compiler{Resolver: protocompile.WithStandardImports(resolver), MaxParallelism: 1}
-	compiled, err := compiler.Compile(context.Background(), name)
-	if err != nil {
-		return nil, err
-	}
-	files := new(protoregistry.Files)
-	var add func(protoreflect.FileDescriptor)
-	add = func(f protoreflect.FileDescriptor) {
-		if _, err := files.FindFileByPath(f.Path()); err == nil || files.RegisterFile(f) != nil {
-			return
-		}
-		for i := range f.Imports().Len() {
-			add(f.Imports().Get(i).FileDescriptor)
-		}
-	}
-	add(compiled[0])
-	return &protoFile{compiled[0], dynamicpb.NewTypes(files)}, nil
-}
-
-// descriptorOf returns the descriptor that a schema in base64 has, as most clients other than Java's send it. It returns nil for text.
-func descriptorOf(content string) *descriptorpb.FileDescriptorProto {
-	d := new(descriptorpb.FileDescriptorProto)
-	if data, err := base64.StdEncoding.DecodeString(content); err != nil || (proto.UnmarshalOptions{RecursionLimit: MaxDepth}).Unmarshal(data, d) != nil {
-		return nil
-	}
-	return d
-}
 
 // A protoLoader reads a .proto file and its imports from the disk.
 type protoLoader struct {
@@ -97,16 +43,13 @@ func (b *binding) loadProto(file, message string) error {
 	return nil
 }
 
-// read looks for an import next to the first file, and then in each directory above it. The compiler calls it for one file at a time.
+// read looks for an import next to the first file, and then in each directory above it.
 func (l *protoLoader) read(name string) (string, error) {
 	if src := l.sources[name]; src != nil {
 		return src.text, nil
 	}
 	if len(l.sources) > MaxImports {
 		return "", errImports
-	}
-	if isStandardImport(name) {
-		return "", fmt.Errorf("there is no standard import %q", name)
 	}
 	path, err := filepath.Abs(l.root)
 	for dir := filepath.Dir(path); err == nil && dir != path; path, dir = dir, filepath.Dir(dir) {
@@ -134,6 +77,3 @@ func (l *protoLoader) link(f protoreflect.FileDescriptor) *source {
 	}
 	return src
 }
-
-// isStandardImport reports whether a file comes with protoc. Every client has those, so they need no reference.
-func isStandardImport(name string) bool { return strings.HasPrefix(name, "google/protobuf/") }

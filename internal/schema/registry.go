@@ -3,10 +3,11 @@ package schema
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
+	"slices"
 	"sync"
 	"unicode/utf8"
 
@@ -24,7 +25,7 @@ type Registry struct {
 // A store has the subjects of a registry.
 type store struct {
 	subjects *srfake.Registry
-	decoders sync.Map // a decoder for each id, which never gets another schema
+	decoders sync.Map // by the path of an id or a GUID, which never gets another schema
 
 	spelling sync.Map // the first text of each Avro schema, by its fingerprint
 
@@ -67,13 +68,23 @@ func (r *Registry) Decode(topic string, isKey bool, data []byte) (plain []byte, 
 
 // DecodeRecord returns a record with its key and its value as JSON, as far as Decode knows them.
 func (r *Registry) DecodeRecord(topic string, record readback.Record) readback.Record {
-	if key, ok := r.Decode(topic, true, record.Key); ok {
+	if key, ok := r.Decode(topic, true, framed(record, "__key_schema_id", record.Key)); ok {
 		record.Key = key
 	}
-	if value, ok := r.Decode(topic, false, record.Value); ok {
+	if value, ok := r.Decode(topic, false, framed(record, "__value_schema_id", record.Value)); ok {
 		record.Value = value
 	}
 	return record
+}
+
+// framed returns data with its framing before it, if a serializer has put that in a header.
+func framed(record readback.Record, name string, data []byte) []byte {
+	for _, h := range slices.Backward(record.Headers) {
+		if h.Key == name && data != nil {
+			return slices.Concat(h.Value, data)
+		}
+	}
+	return data
 }
 
 // EncodeRecord encodes the key and the value of a record if they are text and have a schema. Other bytes stay as they are, so that
@@ -96,17 +107,21 @@ func isText(data []byte) bool {
 type decoder func(data []byte) ([]byte, error)
 
 func (s *store) decode(data []byte) ([]byte, error) {
-	id, body, err := header.DecodeID(data)
+	id, guid, body, err := header.DecodeIDOrGUID(data)
 	if err != nil {
 		return nil, err
 	}
-	d, known := s.decoders.Load(id)
+	path := fmt.Sprint("/schemas/ids/", id)
+	if guid != "" {
+		path = "/schemas/guids/" + guid
+	}
+	d, known := s.decoders.Load(path)
 	if !known {
 		var stored sr.Schema
-		if err := s.get(fmt.Sprint("/schemas/ids/", id), &stored); err != nil {
+		if err := s.get(path, &stored); err != nil {
 			return nil, err
 		}
-		d, _ = s.decoders.LoadOrStore(id, s.newDecoder(stored))
+		d, _ = s.decoders.LoadOrStore(path, s.newDecoder(stored))
 	}
 	return d.(decoder)(body)
 }
@@ -133,12 +148,13 @@ func (s *store) newDecoder(stored sr.Schema) decoder {
 // decode decodes a message that follows its index.
 func (f *protoFile) decode(data []byte) ([]byte, error) {
 	index, body, err := header.DecodeIndex(data, MaxDepth)
-	if err != nil {
-		return nil, err
-	}
 	m := messageAt(f, index)
+	// kafkajs's registry client writes no index. A message begins with the tag of a field, which is 8 or more.
+	if m == nil && (len(data) == 0 || data[0] >= 8) {
+		m, body = messageAt(f, []int{0}), data
+	}
 	if m == nil {
-		return nil, fmt.Errorf("there is no message %v", index)
+		return nil, errors.Join(errors.New("there is no such message"), err)
 	}
 	return protoCodec{m, f.types}.decode(body)
 }
@@ -159,7 +175,7 @@ func (s *store) compile(stored sr.Schema) (*protoFile, error) {
 	all := src.withImports()
 	return compileProto(rootName, func(name string) (string, error) {
 		for _, src := range all {
-			if src.name == name && !isStandardImport(name) {
+			if src.name == name {
 				return src.text, nil
 			}
 		}
@@ -194,12 +210,12 @@ func (s *store) resolve(name string, stored sr.Schema, resolved map[sr.SchemaRef
 
 // get reads from the subjects, which have no other way to a schema by its id.
 func (s *store) get(path string, v any) error {
-	req, err := http.NewRequest(http.MethodGet, path, bytes.NewReader(nil))
+	req, err := http.NewRequest(http.MethodGet, path, nil)
 	if err != nil {
 		return err
 	}
-	response := httptest.NewRecorder()
-	if s.subjects.Handler().ServeHTTP(response, req); response.Code != http.StatusOK {
+	response := s.do(req, nil)
+	if response.Code != http.StatusOK {
 		return fmt.Errorf("GET %s: status %d", path, response.Code)
 	}
 	return json.Unmarshal(response.Body.Bytes(), v)

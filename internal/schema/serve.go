@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"strings"
 
 	"github.com/jhump/protoreflect/v2/protoprint"
@@ -30,17 +31,30 @@ func (r *Registry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		writeError(w, http.StatusInsufficientStorage, fmt.Sprintf("the registry is full: it takes %d MiB of schemas", MaxStored>>20))
 		return
 	}
-	req = req.Clone(req.Context())
-	req.Body = io.NopCloser(bytes.NewReader(replaceSchema(body, s.canonical)))
+	req, body = req.Clone(req.Context()), replaceSchema(body, s.canonical)
 	// Confluent's registry ignores a slash at the end, and at the beginning from a URL that ends with one.
 	req.URL.Path, req.URL.RawPath = "/"+strings.Trim(req.URL.Path, "/"), "/"+strings.Trim(req.URL.EscapedPath(), "/")
 	if req.URL.Path == "/" { // health checks ask for it
 		writeJSON(w, http.StatusOK, struct{}{})
 		return
 	}
+	response := s.do(req, body)
+	if isRegistration, _ := path.Match("/subjects/*/versions", req.URL.RawPath); isRegistration && req.Method == http.MethodPost && response.Code == http.StatusOK {
+		// srfake returns only the id. Clients that name a schema in a header need its GUID, which a lookup returns.
+		req.URL.Path, req.URL.RawPath = strings.TrimSuffix(req.URL.Path, "/versions"), strings.TrimSuffix(req.URL.RawPath, "/versions")
+		if found := s.do(req, body); found.Code == http.StatusOK {
+			response = found
+		}
+	}
+	s.respond(w, req, response)
+}
+
+// do passes a request to srfake.
+func (s *store) do(req *http.Request, body []byte) *httptest.ResponseRecorder {
+	req.Body = io.NopCloser(bytes.NewReader(body))
 	response := httptest.NewRecorder()
 	s.subjects.Handler().ServeHTTP(response, req)
-	s.respond(w, req, response)
+	return response
 }
 
 // respond sends a response of srfake as Confluent's registry would.
@@ -62,8 +76,8 @@ func (s *store) respond(w http.ResponseWriter, req *http.Request, response *http
 }
 
 // hasRoom counts a request against MaxStored. A request that is sent again stores nothing more.
-func (s *store) hasRoom(path string, body []byte) bool {
-	hash, size := sha256.Sum256(append([]byte(path), body...)), max(len(path)+len(body), minStored)
+func (s *store) hasRoom(route string, body []byte) bool {
+	hash, size := sha256.Sum256(append([]byte(route), body...)), max(len(route)+len(body), minStored)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.seen[hash] && s.size+size <= MaxStored {
@@ -97,6 +111,7 @@ func (s *store) canonical(stored sr.Schema) string {
 		}
 	case sr.TypeAvro:
 		if c, err := s.parse(stored); err == nil && len(stored.References) == 0 {
+			c.types.qualify(c.root, "")
 			if fingerprint, err := json.Marshal(c.root); err == nil {
 				first, _ := s.spelling.LoadOrStore(sha256.Sum256(fingerprint), stored.Schema)
 				return first.(string)
