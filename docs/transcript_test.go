@@ -265,7 +265,7 @@ type server struct {
 const shownKafka, shownHTTP = 9092, "127.0.0.1:9644"
 
 // servesAt matches the output of a broker that serves, without --ready json and with it.
-var servesAt = regexp.MustCompile(`(?s)(?:Kafka at |"bootstrap_servers":")([\d.:,]+)(?:, seed |").*http://(127\.0\.0\.1:\d+)["\n]`)
+var servesAt = regexp.MustCompile(`(?s)(?:Kafka at |"bootstrap_servers":")([\d.:,]+)(?:, seed |").*?http://(127\.0\.0\.1:\d+)["\n]`)
 
 // serve starts a broker on free ports. It returns the first output as soon as it matches the page.
 func (s *transcript) serve(t *testing.T, text, want string) string {

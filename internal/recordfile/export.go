@@ -1,10 +1,10 @@
 package recordfile
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +28,6 @@ const FormatUsage = "read the files as whole records that this `TOOL` has export
 
 // exported has the fields of rpk's JSON and of Kafka UI's, which differ in their case. Others are ignored.
 type exported struct {
-	Topic     json.RawMessage
 	Partition *int32
 	Offset    *int64
 	Timestamp json.RawMessage
@@ -40,7 +39,13 @@ type exported struct {
 // exportedRecord reads a record of rpk or Kafka UI.
 func (e entry) exportedRecord() (readback.Record, error) {
 	var x exported
-	if json.Unmarshal([]byte(e.text), &x) != nil || x.Value == nil && (x.Partition == nil || x.Offset == nil) {
+	err := json.Unmarshal([]byte(e.text), &x)
+	switch wrongType, ok := errors.AsType[*json.UnmarshalTypeError](err); {
+	case ok && wrongType.Field != "":
+		return readback.Record{}, fmt.Errorf("unexpected %s in %q: want a whole number", wrongType.Value, strings.ToLower(wrongType.Field))
+	case !ok && err != nil:
+		return readback.Record{}, fmt.Errorf("invalid JSON: %w", err)
+	case x.Value == nil && (x.Partition == nil || x.Offset == nil):
 		return readback.Record{}, errors.New("not an exported record: want a JSON object with a value, or with a partition and an offset")
 	}
 	f := fields{Partition: x.Partition, Key: x.Key, Value: x.Value, Headers: x.Headers}
@@ -153,8 +158,7 @@ func noteOnExport(first string) string {
 
 // CheckFormat returns an error unless format is "" or one of Formats.
 func CheckFormat(format string) error {
-	switch cmp.Or(format, formatRPK) {
-	case formatRPK, formatKafkaUI, formatConsole:
+	if format == "" || slices.Contains(Formats, format) {
 		return nil
 	}
 	return fmt.Errorf("invalid --input-format %q: want %s", format, text.JoinOr(Formats))

@@ -45,6 +45,9 @@ func TestExportErrors(t *testing.T) {
 	if _, err := Parse([]byte("\n"+`{"id": 1}`), Options{Format: "rpk"}); err == nil || !strings.HasPrefix(err.Error(), "line 2: not an exported record") {
 		t.Errorf("a value as an export: got %v", err)
 	}
+	if _, err := Parse([]byte(`{"Value": "v", "Offset": "7"}`), Options{Format: "kafka-ui"}); err == nil || err.Error() != `line 1: unexpected string in "offset": want a whole number` {
+		t.Errorf("a wrong type: got %v", err)
+	}
 	if _, err := Parse([]byte("o-1\t{\"id\": 1}"), Options{Key: "id"}); err == nil || !strings.HasSuffix(err.Error(), "--input-format console") {
 		t.Errorf("an export as a value: got %v", err)
 	}

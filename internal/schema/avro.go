@@ -31,7 +31,7 @@ func parseAvro(src *source) (c *avroCodec, err error) {
 	var cache avro.SchemaCache
 	var parsed *avro.Schema
 	for _, s := range src.withImports() {
-		if err := checkDepth(s.text, false); err != nil {
+		if err := checkDepth(s.text); err != nil {
 			return nil, err
 		}
 		if parsed, err = cache.Parse(s.text); err != nil {

@@ -3,7 +3,6 @@ package schema
 import (
 	"errors"
 	"strconv"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -30,28 +29,15 @@ var (
 )
 
 // checkDepth returns a *text.Error if the brackets of JSON, or of a .proto file, are nested too deeply. Parsers recurse for each level.
-func checkDepth(s string, isProto bool) error {
-	skipTo := func(i int, end string) int {
-		if n := strings.Index(s[i:], end); n >= 0 {
-			return i + n
-		}
-		return len(s)
-	}
-	for i, depth := 0, 0; i < len(s); i++ {
-		switch c := s[i]; {
-		case c == '"' || c == '\'':
-			for i++; i < len(s) && s[i] != c; i++ {
-				if s[i] == '\\' {
-					i++
-				}
-			}
-		case isProto && strings.HasPrefix(s[i:], "//"):
-			i = skipTo(i, "\n")
-		case isProto && strings.HasPrefix(s[i:], "/*"):
-			i = skipTo(i+2, "*/") + 1
-		case c == '}' || c == ']' || c == '>':
+func checkDepth(s string) error {
+	code := withoutComments(s)
+	for i, depth := 0, 0; i < len(code); i++ {
+		switch code[i] {
+		case '"', '\'':
+			i = endOfString(code, i)
+		case '}', ']', '>':
 			depth--
-		case c == '{' || c == '[' || c == '<':
+		case '{', '[', '<':
 			if depth++; depth > MaxDepth {
 				return text.ErrorAt(s, i, errDepth.Error())
 			}

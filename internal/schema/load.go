@@ -98,7 +98,7 @@ func hasExtension(file, extension string) bool {
 	return strings.EqualFold(filepath.Ext(file), extension)
 }
 
-// readSchema returns the text of a file, however an editor saved it.
+// readSchema returns the text of a file, however an editor saved it, and without comments.
 func readSchema(file string) (string, error) {
 	data, err := text.ReadFile(file, MaxSize)
 	if err != nil {
@@ -109,9 +109,9 @@ func readSchema(file string) (string, error) {
 		err = errors.New("the file is empty")
 	}
 	if err == nil {
-		err = checkDepth(content, hasExtension(file, ".proto"))
+		err = checkDepth(content)
 	}
-	return content, inFile(file, err)
+	return withoutComments(content), inFile(file, err)
 }
 
 func checkJSON(content string) error {

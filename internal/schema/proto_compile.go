@@ -95,7 +95,7 @@ func (c *protoCompiler) link(name string) (linker.File, error) {
 }
 
 func (c *protoCompiler) linkText(name, content string) (linker.File, error) {
-	if err := checkDepth(content, true); err != nil {
+	if err := checkDepth(content); err != nil {
 		return nil, err
 	}
 	h := reporter.NewHandler(nil)

@@ -166,7 +166,7 @@ func (b *binding) body(data []byte) ([]byte, error) {
 	err := json.Unmarshal(data, new(json.RawMessage))
 	if err != nil {
 		err = fmt.Errorf("invalid JSON: %w", err)
-	} else if checkDepth(string(data), false) != nil {
+	} else if checkDepth(string(data)) != nil {
 		err = errDepth
 	} else {
 		var body []byte

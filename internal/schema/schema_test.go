@@ -155,7 +155,7 @@ func TestLoadAsSaved(t *testing.T) {
 		"UTF-16":            utf16LE,
 	} {
 		dir := writeFiles(t,
-			"a.avsc", save(`{"type": "record", "name": "A", "doc": "é",`+"\n"+`"fields": [{"name": "n", "type": "int"}]}`),
+			"a.avsc", save("/* a {\nlicense */ // it's\n"+`{"type": "record", "name": "A", "doc": "é \" //",`+"\n"+`"fields": [{"name": "n", "type": "int"}]}`),
 			"a.json", save(`{"type": "object"}`+"\n"),
 			"a.proto", save("syntax = 'proto3'; // é\nimport 'b.proto';\nmessage A { int32 n = 1; }"), "b.proto", save("syntax = 'proto3';\n"))
 		s := mustLoad(t, dir, "avro=a.avsc", "json=a.json", "proto=a.proto")
