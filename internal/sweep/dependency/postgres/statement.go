@@ -23,10 +23,13 @@ type Statement struct {
 }
 
 var (
-	values     = []string{"null", "true", "false", "default"}
-	chores     = []string{"set", "reset", "show", "discard", "deallocate", "listen", "unlisten"}
-	catalog    = []string{"pg_type", "pg_namespace", "pg_settings", "pg_class", "information_schema"}
-	harmless   = []string{"select", "as", "pg_catalog", "version", "current_schema", "current_database", "current_setting", "set_config", "now"}
+	values   = []string{"null", "true", "false", "default"}
+	chores   = []string{"set", "reset", "show", "discard", "deallocate", "listen", "unlisten"}
+	catalog  = []string{"pg_type", "pg_namespace", "pg_settings", "pg_class", "information_schema"}
+	harmless = []string{
+		"select", "as", "pg_catalog", "version", "now", "set_config",
+		"current_setting", "current_schema", "current_database", "current_catalog", "current_user",
+	}
 	changes    = []string{"insert", "update", "delete", "merge"}
 	otherWrite = []string{"truncate", "call", "do", "execute", "create", "alter", "drop", "notify", "commit", "end"}
 	endings    = []string{"commit", "end", "rollback", "abort"}
