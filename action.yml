@@ -9,7 +9,7 @@ runs:
   steps:
     - shell: bash
       env:
-        GH_TOKEN: ${{ github.token }}
+        RELEASES: https://github.com/fencepostmq/fencepost/releases
         VERSION: ${{ inputs.version }}
       run: |
         case $RUNNER_OS in macOS) os=darwin ;; Windows) os=windows ;; *) os=linux ;; esac
@@ -17,5 +17,8 @@ runs:
         dir=$RUNNER_TEMP/fencepost
         mkdir -p "$dir"
         cd "$dir" # not tar -C, which takes the backslashes of Windows for escapes
-        gh release download ${VERSION:+"$VERSION"} --repo fencepostmq/fencepost --pattern "fencepost-$os-$arch.tar.gz" --output - | tar xz
+        from=latest/download
+        [ -z "$VERSION" ] || from=download/$VERSION
+        curl --fail --silent --show-error --location --retry 3 --output archive.tar.gz "$RELEASES/$from/fencepost-$os-$arch.tar.gz"
+        tar xzf archive.tar.gz
         echo "$dir" >>"$GITHUB_PATH"
