@@ -21,6 +21,10 @@ export interface Scenario {
   'kafka-version'?: '4.4' | '3.9'
   /** How `write` hashes keys: `murmur2` as Java and kafkajs do, or `crc32` as librdkafka does. */
   partitioner?: 'murmur2' | 'crc32'
+  /** Group configs such as `share.auto.offset.reset=earliest`; for one group after `GROUP:`. */
+  'group-config'?: string | string[]
+  /** Whether the broker has a schema registry, see `registryUrl`. */
+  registry?: boolean
 }
 
 export interface Options extends Scenario {
@@ -55,17 +59,52 @@ export interface StoredRecord {
   json(): any
 }
 
+/** The values of a flag that takes NAME=VALUE. */
+export type Pairs = string | string[] | Record<string, string | number | boolean | undefined>
+
 /** The flags of `fencepost sweep`, see docs/services.md. */
-export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed' | 'identity' | 'strict' | 'ignore' | 'flags'> {
+export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed' | 'identity' | 'strict' | 'ignore' | 'partitioner' | 'registry' | 'flags'> {
   /** For each topic the name of a file, or values as in NewRecord. */
   input?: Record<string, string | unknown[]>
   /** The JSON field of a value that is its key. */
   inputKey?: string
+  /** The tool that has written the input files. */
+  inputFormat?: string
+  /** For each topic the file with the schema of its values. */
+  schema?: Pairs
+  keySchema?: Pairs
   /** A command line that prints one line for each effect outside Kafka. */
   effects?: string
   /** A command line that runs before each run. */
   setup?: string
-  expect?: 'exactly-once' | 'at-least-once'
+  /** A command line that runs after each run. */
+  teardown?: string
+  /** The guarantee, or one for each output, such as `{ invoices: 'at-least-once' }`. */
+  expect?: 'exactly-once' | 'at-least-once' | `${string}=${string}` | string[] | Record<string, 'exactly-once' | 'at-least-once'>
+  /** Whether the order of each key is compared. */
+  ordered?: boolean
+  /** Notes that fail the sweep, such as `blocked`. Others are warnings. */
+  forbid?: string | string[]
+  /** Whether the sweep ends at the first cell that breaks. */
+  failFast?: boolean
+  /** How long the service may be silent while it works, such as `30s`. */
+  wait?: string
+  /** How many instances of the service may run at a time. */
+  instances?: number
+  /** For each environment variable the URL of a server that gets faults, too. */
+  dependency?: Pairs
+  /** The HTTP calls that are effects, such as `POST /charges`. */
+  calls?: string | string[]
+  /** The header that makes two calls one. */
+  callsKey?: string
+  /** Further environment variables of the program. */
+  env?: Pairs
+  /** Files in which the placeholders are replaced for each run. */
+  template?: string | string[]
+  /** The address of the broker, for a program that cannot be given another one. */
+  listen?: string
+  kafkaVersion?: Scenario['kafka-version']
+  groupConfig?: Pairs
   /** Whether the program does not end by itself. */
   service?: boolean
   /** Topics such as `orders:3`. */
@@ -74,11 +113,11 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   only?: string | string[]
   /** The directory in which the commands run. */
   cwd?: string
-  /** Ends the sweep. */
-  signal?: AbortSignal
+  /** An AbortSignal ends the sweep. A string is the flag `--signal`: a command line that sends a signal to the service. */
+  signal?: AbortSignal | string
 }
 
-/** Runs a program once for each kind of fault, and rejects with the report if one breaks it. Returns the report. */
+/** Runs a program once for each kind of fault, and rejects with the report if one breaks it. Returns the report. Notes go to `console.warn`. */
 export function sweep(command: string[], options?: SweepOptions): Promise<string>
 
 /** TypeScript infers the arguments that a test runner passes, except for those of Vitest's `test`. */
@@ -97,7 +136,7 @@ export function withFencepost<Context extends unknown[] = VitestArguments>(
 /** A running broker. It ends with this process, even if this process is killed. Under `fencepost sweep` it is that of the sweep. */
 export class Fencepost {
   private constructor()
-  static start(options?: Pick<Options, 'brokers' | 'seed' | 'flags'>): Promise<Fencepost>
+  static start(options?: Pick<Options, 'brokers' | 'seed' | 'registry' | 'flags'>): Promise<Fencepost>
 
   /** The address for Kafka clients. */
   readonly bootstrapServers: string
@@ -107,6 +146,8 @@ export class Fencepost {
   readonly http: string
   /** The file of the CA certificate, if the broker has the flag `--tls=auto`. */
   readonly caFile?: string
+  /** The URL of the schema registry, if the broker has one. */
+  readonly registryUrl?: string
   /** Whether check has failed since the last reset. */
   readonly checkFailed: boolean
 

@@ -1,19 +1,22 @@
 'use strict'
 const { spawn } = require('node:child_process')
 const { once } = require('node:events')
+const { existsSync } = require('node:fs')
 const http = require('node:http')
 const { createInterface } = require('node:readline')
 const { text } = require('node:stream/consumers')
 const { encode, StoredRecord } = require('./records.js')
-const { deadline, now, sourceWithoutBroker } = require('./runner.js')
+const { afterFile, deadline, now, sourceWithoutBroker } = require('./runner.js')
 const { runSweep } = require('./sweep.js')
 
 // binary returns the path of the fencepost command. The environment variable FENCEPOST_BINARY overrides it.
 function binary() {
   if (process.env.FENCEPOST_BINARY) return process.env.FENCEPOST_BINARY
+  const file = `bin/fencepost${process.platform === 'win32' ? '.exe' : ''}`
+  if (existsSync(`${__dirname}/${file}`)) return require.resolve(`./${file}`) // npm compiles it for a git URL
   const name = `@fencepost/${process.platform}-${process.arch}`
   try {
-    return require.resolve(`${name}/bin/fencepost${process.platform === 'win32' ? '.exe' : ''}`)
+    return require.resolve(`${name}/${file}`)
   } catch {
     throw new Error(`fencepost needs the package ${name}, which is not installed`)
   }
@@ -45,15 +48,16 @@ class Fencepost {
   #ended
 
   // start starts a broker. It ends with this process, even if this process is killed.
-  static async start({ brokers, seed, flags = [] } = {}) {
+  static async start({ brokers, seed, registry, flags = [] } = {}) {
     const { env } = process
     if (env.FENCEPOST_CELL && env.FENCEPOST_HTTP) {
       const ofSweep = { bootstrapServers: env.KAFKA_BOOTSTRAP_SERVERS, http: env.FENCEPOST_HTTP, caFile: env.KAFKA_SSL_CA_LOCATION }
-      return Object.assign(new Fencepost(), ofSweep, { checkFailed: false })
+      return Object.assign(new Fencepost(), ofSweep, { registryUrl: env.SCHEMA_REGISTRY_URL, checkFailed: false })
     }
     const args = ['--ready', 'json', '--exit-on-eof', '--log-level', 'warn', ...flags]
     if (brokers !== undefined) args.push(`--brokers=${brokers}`)
     if (seed !== undefined) args.push(`--seed=${seed}`)
+    if (registry) args.push('--registry')
     const child = spawn(binary(), args, { stdio: ['pipe', 'pipe', 'inherit'] })
     const line = await new Promise((resolve, reject) => {
       child.once('error', reject)
@@ -68,6 +72,7 @@ class Fencepost {
     broker.bootstrapServers = ready.bootstrap_servers
     broker.http = ready.http
     broker.caFile = ready.ca_file
+    broker.registryUrl = ready.registry
     broker.checkFailed = false
     broker.#process = child
     broker.#ended = once(child, 'close')
@@ -194,17 +199,19 @@ async function closeIdle() {
   await Promise.all(idle.splice(0).map(({ broker }) => broker.close()))
 }
 
+// Jest loads this module again for each test file, in a process that goes on.
+afterFile(closeIdle)
+
 // withFencepost returns a function for test() that runs the test with a broker, and then checks the verdict.
 function withFencepost({ flags, ...scenario }, test) {
-  // Jest loads this module again for each test file, in a process that goes on.
-  globalThis.afterAll?.(closeIdle)
+  afterFile(closeIdle) // a setup file may have loaded this module before there were hooks
 
   const run = async (...context) => {
-    const until = deadline(context)
-    const { brokers, seed } = scenario
-    const key = JSON.stringify([brokers, seed, flags]) // these cannot change
+    const until = deadline(run, context)
+    const { brokers, seed, registry } = scenario
+    const key = JSON.stringify([brokers, seed, registry, flags]) // these cannot change
     const found = idle.findIndex((entry) => entry.key === key)
-    const broker = found < 0 ? await Fencepost.start({ brokers, seed, flags }) : idle.splice(found, 1)[0].broker
+    const broker = found < 0 ? await Fencepost.start({ brokers, seed, registry, flags }) : idle.splice(found, 1)[0].broker
     deadlines.set(broker, until)
     try {
       await broker.reset(scenario)

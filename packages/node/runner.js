@@ -10,20 +10,59 @@ const margin = 700
  */
 const now = () => process.uptime() * 1000
 
+const globals = /** @type {any} */ (globalThis)
+
+/**
+ * Returns the state of Jest's runner, or undefined under another one.
+ * @returns {any}
+ */
+function jestState() {
+  const key = Object.getOwnPropertySymbols(globals).find((symbol) => symbol.description === 'JEST_STATE_SYMBOL')
+  return key && globals[key]
+}
+
+/**
+ * @param {any} block of describe()
+ * @returns {any[]}
+ */
+const testsOf = (block) => block.children.flatMap((/** @type {any} */ child) => (child.children ? testsOf(child) : child))
+
+/**
+ * Returns the timeout of the test that calls run, if that test is known. Among concurrent tests, the current one of a runner is any of them.
+ * @param {Function} run
+ * @param {any[]} context its arguments
+ * @returns {number | undefined}
+ */
+function timeoutOf(run, context) {
+  const jest = jestState()
+  if (!jest) {
+    const current = globals.__vitest_worker__?.current
+    return (context.at(-1)?.task ?? (current?.concurrent ? undefined : current))?.timeout
+  }
+  const all = testsOf(jest.rootDescribeBlock)
+  const candidates = all.some((test) => test.concurrent) ? all.filter((test) => test.fn === run) : [jest.currentlyRunningTest]
+  return candidates.length === 1 ? candidates[0]?.timeout || jest.testTimeout : undefined
+}
+
 /**
  * Returns the time until which the test that begins now may wait, or Infinity. Jest and Vitest end a test after 5 s by default,
  * and then show only that.
- * @param {any[]} context the arguments of the test function
+ * @param {Function} run the test function
+ * @param {any[]} context its arguments
  * @returns {number}
  */
-function deadline(context) {
-  const globals = /** @type {any} */ (globalThis)
-  const jestKey = Object.getOwnPropertySymbols(globals).find((key) => key.description === 'JEST_STATE_SYMBOL')
-  const jest = jestKey && globals[jestKey]
-  const timeout = jest
-    ? jest.currentlyRunningTest?.timeout || jest.testTimeout
-    : (context.at(-1)?.task ?? globals.__vitest_worker__?.current)?.timeout
+function deadline(run, context) {
+  const timeout = timeoutOf(run, context) ?? 0
   return timeout > 0 ? now() + timeout - Math.min(margin, timeout / 5) : Infinity
+}
+
+/**
+ * Calls a function after the tests of this file, if the runner has a global afterAll. Jest forbids that once a test runs.
+ * @param {() => unknown} hook
+ * @returns {void}
+ */
+function afterFile(hook) {
+  if (!jestState()?.hasStarted) globals.afterAll?.(hook)
 }
 
 /**
@@ -38,4 +77,4 @@ function sourceWithoutBroker(test) {
   return first ? `(${source.slice(first[0].length)}` : '() => {}'
 }
 
-module.exports = { deadline, now, sourceWithoutBroker }
+module.exports = { afterFile, deadline, now, sourceWithoutBroker }

@@ -18,8 +18,18 @@ const flagNames = { topics: 'topic', faults: 'fault' }
 function flagsOf(options) {
   return Object.entries(options).flatMap(([name, values]) => {
     const flag = flagNames[name] ?? name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
-    return [values ?? []].flat().map((value) => `--${flag}=${value}`)
+    return listOf(values).map((value) => `--${flag}=${value}`)
   })
+}
+
+/**
+ * Returns the values of a flag. An object has one NAME=VALUE for each property.
+ * @param {unknown} option
+ * @returns {unknown[]}
+ */
+function listOf(option) {
+  if (Object.prototype.toString.call(option) !== '[object Object]') return [option ?? []].flat()
+  return Object.entries(/** @type {object} */ (option)).filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`)
 }
 
 /**
@@ -45,13 +55,21 @@ function inputFile(values, file) {
 async function runSweep(binary, command, { input = {}, cwd, signal, flags = [], ...options }) {
   if (!Array.isArray(command)) throw new TypeError("invalid command: want an array, such as ['node', 'billing.js']")
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'fencepost-input-'))
+  const resultFile = path.join(folder, 'result.json')
   let keep = false
   try {
     const inputs = Object.entries(input).map(([topic, values], n) => `${topic}=${inputFile(values, path.join(folder, `${n}.jsonl`))}`)
+    const [signalCommand, abort] = typeof signal === 'string' ? [signal, undefined] : [undefined, signal]
+    const args = [...flagsOf({ input: inputs, signal: signalCommand, ...options }), `--report=${resultFile}`, ...flags]
     // Standard input stays open, so that the sweep ends with this process.
-    const child = spawn(binary, ['sweep', '--exit-on-eof', ...flagsOf({ input: inputs, ...options }), ...flags, '--', ...command], { cwd, signal })
+    const child = spawn(binary, ['sweep', '--exit-on-eof', ...args, '--', ...command], { cwd, signal: abort })
     const [[code], report, errors] = await Promise.all([once(child, 'close'), text(child.stdout), text(child.stderr)])
-    if (code === 0) return report
+    if (code === 0) {
+      const { notes } = JSON.parse(fs.readFileSync(resultFile, 'utf8'))
+      for (const note of notes ?? []) console.warn(`fencepost: ${note.text} (--forbid ${note.name})`)
+      return report
+    }
+    fs.rmSync(resultFile, { force: true })
     keep = code === 1 && fs.readdirSync(folder).length > 0 // the report has commands that need the files
     throw new Error((code === 1 && report) || errors.trim() || `fencepost sweep ended with exit code ${code}`)
   } finally {

@@ -57,6 +57,13 @@ test('brokers and holds', withFencepost(unchecked, async (kafka) => {
 
 test('check ignores expect nothing', withFencepost(unchecked, (kafka) => assert.rejects(kafka.check({ wait: '1ms' }), /no batch was produced/)))
 
+test('a registry', async () => {
+  await withFencepost({ expect: 'nothing' }, (kafka) => assert.equal(kafka.registryUrl, undefined))()
+  await withFencepost({ expect: 'nothing', registry: true, 'group-config': 'share.auto.offset.reset=earliest' }, async (kafka) => {
+    assert.deepEqual(await (await fetch(`${kafka.registryUrl}/subjects`)).json(), [])
+  })()
+})
+
 test('at least once', withFencepost({ topics: ['orders'], identity: 'key', expect: 'at-least-once' }, async (kafka) => {
   await produce(kafka)
   await produce(kafka)

@@ -1,8 +1,10 @@
 """The calls for the test of a service."""
 
+import json
 import subprocess
 import sys
 import threading
+from urllib.request import urlopen
 
 import pytest
 from confluent_kafka import Consumer, Producer
@@ -66,6 +68,14 @@ def test_expect_nothing_skips_only_the_last_check():
         pass
     with run(expect="nothing") as broker, pytest.raises(AssertionError, match="no batch was produced"):
         broker.check(wait=0.001)
+
+
+@pytest.mark.fencepost(registry=True, group_config="share.auto.offset.reset=earliest", kafka_version="3.9", expect="nothing")
+def test_registry(fencepost):
+    with urlopen(f"{fencepost.registry_url}/subjects") as response:
+        assert json.load(response) == []
+    with run(expect="nothing") as other:
+        assert other.registry_url is None
 
 
 def test_at_least_once():

@@ -25,7 +25,7 @@ class FencepostError(Exception):
 
 
 class FencepostWarning(UserWarning):
-    """The verdict has passed, and has a doubt."""
+    """The verdict has passed and has a doubt, or a sweep has passed and has a note."""
 
 
 @contextlib.contextmanager
@@ -35,7 +35,7 @@ def run(*faults: str, flags: Iterable[str] = (), **scenario: Any) -> Iterator[Fe
     The arguments are the fault rules, further flags of the command such as ["--tls=auto"], and the other keys of a scenario file,
     such as topics=["orders:3"].
     """
-    with contextlib.closing(Fencepost(scenario.get("brokers"), scenario.get("seed"), flags)) as broker:
+    with contextlib.closing(Fencepost(scenario.get("brokers"), scenario.get("seed"), flags, scenario.get("registry", False))) as broker:
         broker.reset(*faults, **scenario)
         yield broker
         broker._check_at_end()
@@ -56,21 +56,24 @@ class Fencepost:
     ca_file: str | None
     """The file of the CA certificate, if the broker has the flag --tls=auto."""
 
+    registry_url: str | None
+    """The URL of the schema registry, if the broker has one."""
+
     check_failed: bool
     """Whether check() has failed since the last reset()."""
 
-    def __init__(self, brokers: int | None = None, seed: int | None = None, flags: Iterable[str] = ()) -> None:
+    def __init__(self, brokers: int | None = None, seed: int | None = None, flags: Iterable[str] = (), registry: bool = False) -> None:
         self.check_failed = self._expects_nothing = False
         self._in_sweep = bool(os.environ.get("FENCEPOST_CELL") and os.environ.get("FENCEPOST_HTTP"))
         if self._in_sweep:
             if os.environ.get("PYTEST_XDIST_WORKER"):
                 raise FencepostError("under a sweep all tests have one broker, so they cannot run at the same time: use pytest -n 0")
             self.bootstrap_servers, self.http = os.environ["KAFKA_BOOTSTRAP_SERVERS"], os.environ["FENCEPOST_HTTP"]
-            self.ca_file = os.environ.get("KAFKA_SSL_CA_LOCATION")
+            self.ca_file, self.registry_url = os.environ.get("KAFKA_SSL_CA_LOCATION"), os.environ.get("SCHEMA_REGISTRY_URL")
             return
         command = [binary(), "--ready", "json", "--exit-on-eof", "--log-level", "warn"]
         command += [f"--{flag}={value}" for flag, value in (("brokers", brokers), ("seed", seed)) if value is not None]
-        command += flags
+        command += ["--registry", *flags] if registry else flags
         self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert self._process.stdout
         ready = json.loads(self._process.stdout.readline() or '{"error": "fencepost ended before it was ready"}')
@@ -78,6 +81,7 @@ class Fencepost:
             self.close()
             raise FencepostError(ready["error"])
         self.bootstrap_servers, self.http, self.ca_file = ready["bootstrap_servers"], ready["http"], ready.get("ca_file")
+        self.registry_url = ready.get("registry")
 
     def reset(self, *faults: str, **scenario: Any) -> None:
         """Deletes all records and fault rules, and sets up new ones. The arguments are those of run() without flags."""

@@ -8,6 +8,7 @@ import shlex
 import shutil
 import subprocess
 import tempfile
+import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
@@ -17,13 +18,16 @@ from fencepost._records import encode
 # Keywords that are keys of a scenario, and their flags.
 FLAGS = {"topics": "topic", "faults": "fault"}
 
+# Keywords whose numbers are seconds.
+DURATIONS = {"timeout", "delay", "wait"}
+
 
 def sweep(
     command: str | Sequence[str | os.PathLike[str]],
     *,
     input: Mapping[str, str | os.PathLike[str] | Iterable[object]] | None = None,
     effects: str | None = None,
-    expect: str | None = None,
+    expect: str | Sequence[str] | Mapping[str, str] | None = None,
     cwd: str | os.PathLike[str] | None = None,
     flags: Iterable[str] = (),
     **options: object,
@@ -32,19 +36,25 @@ def sweep(
 
     `input` has for each topic a file, or values as in Fencepost.write. `effects` is a command line that prints one line for each
     effect outside Kafka. `expect` is "exactly-once" or "at-least-once". Every other flag of `fencepost sweep` is a keyword, too:
-    only=["kill"], input_key="id", strict=True, or timeout=90 in seconds.
+    only=["kill"], input_key="id", fail_fast=True, or wait=90 in seconds. A flag that takes NAME=VALUE also takes a dict:
+    env={"LOG": "debug"}. Each note of a sweep that passes is a FencepostWarning.
     """
     __tracebackhide__ = True
     program = shlex.split(command) if isinstance(command, str) else [os.fspath(word) for word in command]
     folder = Path(tempfile.mkdtemp(prefix="fencepost-input-"))
+    result_file = folder / "result.json"
     code = None
     try:
         inputs = [f"{topic}={input_file(values, folder / f'{n}.jsonl')}" for n, (topic, values) in enumerate((input or {}).items())]
-        args = flags_of({"input": inputs, "effects": effects, "expect": expect, **options})
+        args = flags_of({"input": inputs, "effects": effects, "expect": expect, **options}) + [f"--report={result_file}"]
         code, report, errors = run([fencepost.binary(), "sweep", "--exit-on-eof", *args, *flags, "--", *program], cwd)
+        notes = json.loads(result_file.read_bytes()).get("notes") if code == 0 else None
     finally:
+        result_file.unlink(missing_ok=True)
         if code != 1 or not any(folder.iterdir()):  # otherwise the report has commands that need the files
             shutil.rmtree(folder)
+    for note in notes or []:
+        warnings.warn(f"{note['text']} (--forbid {note['name']})", fencepost.FencepostWarning, stacklevel=2)
     if code == 0:
         return report
     if code == 1:
@@ -66,14 +76,18 @@ def input_file(values: str | os.PathLike[str] | Iterable[object], file: Path) ->
 def flags_of(options: Mapping[str, object]) -> list[str]:
     flags = []
     for name, values in options.items():
+        if isinstance(values, Mapping):
+            values = [f"{key}={text_of(value)}" for key, value in values.items() if value is not None]
         for value in values if isinstance(values, (list, tuple)) else [values]:
-            if isinstance(value, bool):
-                value = str(value).lower()
-            elif name in ("timeout", "delay") and isinstance(value, (int, float)):
+            if name in DURATIONS and isinstance(value, (int, float)):
                 value = f"{value}s"
             if value is not None:
-                flags.append(f"--{FLAGS.get(name, name).replace('_', '-')}={value}")
+                flags.append(f"--{FLAGS.get(name, name).replace('_', '-')}={text_of(value)}")
     return flags
+
+
+def text_of(value: object) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def run(command: list[str], cwd: str | os.PathLike[str] | None) -> tuple[int, str, str]:

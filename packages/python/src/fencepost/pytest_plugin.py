@@ -22,7 +22,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture(scope="session")
 def _fencepost_brokers() -> Iterator[dict[Any, Fencepost]]:
-    """The brokers of this process, by what cannot change: their number, seed and flags."""
+    """The brokers of this process, by what cannot change: their number, seed, flags and registry."""
     brokers: dict[Any, Fencepost] = {}
     yield brokers
     for broker in brokers.values():
@@ -34,7 +34,7 @@ def fencepost(request: pytest.FixtureRequest, _fencepost_brokers: dict[Any, Fenc
     """A Kafka broker that has only the topics and fault rules of the marker fencepost."""
     marker = request.node.get_closest_marker("fencepost") or pytest.mark.fencepost().mark
     scenario = dict(marker.kwargs)
-    fixed = scenario.get("brokers"), scenario.get("seed"), tuple(scenario.pop("flags", ()))
+    fixed = scenario.get("brokers"), scenario.get("seed"), tuple(scenario.pop("flags", ())), scenario.get("registry", False)
     try:
         if fixed not in _fencepost_brokers or _fencepost_brokers[fixed].has_ended():
             _fencepost_brokers[fixed] = Fencepost(*fixed)

@@ -10,6 +10,9 @@ import java.nio.file.StandardCopyOption;
 
 /** Finds the command fencepost. */
 final class Binary {
+  /** The copy for this process, if the user has no cache. */
+  private static Path temporary;
+
   private Binary() {}
 
   /** Returns the path of the command. The environment variable FENCEPOST_BINARY overrides it. */
@@ -29,17 +32,32 @@ final class Binary {
     return unpack(resource, name).toString();
   }
 
-  /** Copies the binary to the user's cache, unless an earlier test run has done so. */
-  private static Path unpack(URL resource, String name) throws IOException {
-    var connection = (JarURLConnection) resource.openConnection();
-    String checksum = Long.toHexString(connection.getJarEntry().getCrc());
-    Path folder = Path.of(System.getProperty("user.home"), ".cache", "fencepost", checksum);
-    Path file = folder.resolve(name);
+  /** Copies the binary to the user's cache, unless an earlier test run has done so. Without a cache the copy is temporary. */
+  private static synchronized Path unpack(URL resource, String name) throws IOException {
+    Path home = Path.of(System.getProperty("user.home"));
+    if (home.isAbsolute()) { // it is "?" for a user id without a name
+      String checksum = Long.toHexString(((JarURLConnection) resource.openConnection()).getJarEntry().getCrc());
+      try {
+        return copy(resource, home.resolve(Path.of(".cache", "fencepost", checksum, name)));
+      } catch (IOException e) {
+        // The home is missing or not writable, as in many containers.
+      }
+    }
+    if (temporary == null) {
+      Path folder = Files.createTempDirectory("fencepost-"); // a new one, because another user could put a program at a known path
+      folder.toFile().deleteOnExit();
+      temporary = copy(resource, folder.resolve(name));
+      temporary.toFile().deleteOnExit();
+    }
+    return temporary;
+  }
+
+  private static Path copy(URL resource, Path file) throws IOException {
     if (!Files.exists(file)) {
-      Files.createDirectories(folder);
+      Files.createDirectories(file.getParent());
       // Other processes see the whole file or none.
-      Path part = Files.createTempFile(folder, name, null);
-      try (InputStream content = connection.getInputStream()) {
+      Path part = Files.createTempFile(file.getParent(), file.getFileName().toString(), null);
+      try (InputStream content = resource.openStream()) {
         Files.copy(content, part, StandardCopyOption.REPLACE_EXISTING);
       }
       part.toFile().setExecutable(true);

@@ -61,6 +61,7 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
   private final String bootstrapServers;
   private final String http;
   private final String caFile;
+  private final String registryUrl;
 
   /** Held during a test, because tests that run at the same time would delete each other's records. */
   private final ReentrantLock test = new ReentrantLock();
@@ -84,6 +85,7 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
       bootstrapServers = env.get("KAFKA_BOOTSTRAP_SERVERS");
       http = env.get("FENCEPOST_HTTP");
       caFile = env.get("KAFKA_SSL_CA_LOCATION");
+      registryUrl = env.get("SCHEMA_REGISTRY_URL");
       return;
     }
     try {
@@ -98,6 +100,7 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
       bootstrapServers = (String) ready.get("bootstrap_servers");
       http = (String) ready.get("http");
       caFile = (String) ready.get("ca_file");
+      registryUrl = (String) ready.get("registry");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -116,6 +119,11 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
   /** Returns the file of the CA certificate if the broker has the flag {@code --tls=auto}, otherwise null. */
   public String caFile() {
     return caFile;
+  }
+
+  /** Returns the URL of the schema registry if the broker has the flag {@code --registry}, otherwise null. */
+  public String registryUrl() {
+    return registryUrl;
   }
 
   /** Deletes all records and fault rules, and sets up those of a scenario file, in YAML or JSON. */
@@ -377,6 +385,7 @@ public final class Fencepost implements BeforeEachCallback, AfterEachCallback, A
         + (s.strict() ? ", strict: true" : "")
         + (s.ignore().length == 0 ? "" : ", ignore: " + Json.write(List.of(s.ignore())))
         + (s.identity().length == 0 ? "" : ", identity: " + Json.write(List.of(s.identity())))
+        + (s.groupConfig().length == 0 ? "" : ", group-config: " + Json.write(List.of(s.groupConfig())))
         + "}";
   }
 

@@ -36,4 +36,7 @@ public @interface Scenario {
 
   /** What makes two records equal: {@code key}, {@code header=NAME} or {@code field=order.id}; for one topic {@code orders:key}. */
   String[] identity() default {};
+
+  /** Group configs, such as {@code share.auto.offset.reset=earliest}; for one group after {@code GROUP:}. */
+  String[] groupConfig() default {};
 }

@@ -3,6 +3,8 @@ package io.github.fencepostmq;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * Runs a program once for each kind of fault, as the command {@code fencepost sweep} does.
@@ -24,6 +27,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class Sweep {
   private final List<String> command;
+
+  /** The options of java. They are in a file, because a class path would fill the report. */
+  private final List<String> javaOptions = new ArrayList<>();
+
   private final List<String> flags = new ArrayList<>();
   private final Map<String, StringBuilder> values = new LinkedHashMap<>();
 
@@ -36,12 +43,22 @@ public final class Sweep {
     return new Sweep(List.of(command));
   }
 
-  /** Returns a sweep of a class with a main method. It runs in a process of its own, with the class path of the test. */
+  /** Returns a sweep of a class with a main method. It runs in a process of its own, with the class path and the modules of the test. */
   public static Sweep of(Class<?> main, String... args) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    List<String> command = new ArrayList<>(List.of(java, "-cp", System.getProperty("java.class.path"), main.getName()));
+    List<String> command = new ArrayList<>(List.of(java, main.getName()));
     command.addAll(List.of(args));
-    return new Sweep(command);
+    Sweep sweep = new Sweep(command);
+    sweep.javaOptions.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    for (String option : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
+      if (option.matches("--(module-path|patch-module|add-modules|add-reads|add-exports|add-opens)=.*")) {
+        sweep.javaOptions.add(option);
+      }
+    }
+    if (main.getModule().isNamed()) {
+      sweep.javaOptions.add("--add-modules=" + main.getModule().getName());
+    }
+    return sweep;
   }
 
   /** Adds a file with the input of a topic. */
@@ -69,13 +86,36 @@ public final class Sweep {
     return flags("--expect=" + guarantee);
   }
 
-  /** Adds other flags of the command, such as {@code --only=kill} or {@code --identity=key}. */
+  /** Sets the guarantee for one output, such as a topic or a table. */
+  public Sweep expect(String output, String guarantee) {
+    return flags("--expect=" + output + "=" + guarantee);
+  }
+
+  /** Adds a server that gets faults, too. The program finds its URL in the environment variable. */
+  public Sweep dependency(String variable, String url) {
+    return flags("--dependency=" + variable + "=" + url);
+  }
+
+  /** Sets an environment variable of the program. The value may have placeholders, such as <code>{brokers}</code>. */
+  public Sweep env(String name, String value) {
+    return flags("--env=" + name + "=" + value);
+  }
+
+  /** Makes a note fail the sweep, such as {@code blocked}. */
+  public Sweep forbid(String note) {
+    return flags("--forbid=" + note);
+  }
+
+  /** Adds other flags of the command, such as {@code --only=kill} or {@code --fail-fast}. */
   public Sweep flags(String... flags) {
     this.flags.addAll(List.of(flags));
     return this;
   }
 
-  /** Runs the sweep, and throws an AssertionError with the report if a fault breaks the program. Returns the report. */
+  /**
+   * Runs the sweep, and throws an AssertionError with the report if a fault breaks the program. Returns the report. A note is logged
+   * as a warning.
+   */
   public String run() {
     List<Path> files = new ArrayList<>();
     try {
@@ -88,7 +128,12 @@ public final class Sweep {
       all.addAll(flags);
       all.add("--");
       all.addAll(command);
-      return await(new ProcessBuilder(all).start());
+      if (!javaOptions.isEmpty()) {
+        Path file = Files.createTempFile("fencepost-java-", ".txt");
+        files.add(file);
+        all.add(all.size() - command.size() + 1, "@" + writeArguments(file, javaOptions));
+      }
+      return runWithNotes(all);
     } catch (AssertionError e) {
       files.clear(); // the report has commands that need them
       throw e;
@@ -96,6 +141,27 @@ public final class Sweep {
       throw new UncheckedIOException(e);
     } finally {
       files.forEach(file -> file.toFile().delete());
+    }
+  }
+
+  /** Writes an argument file, which java reads in the encoding of the system. */
+  private static Path writeArguments(Path file, List<String> arguments) throws IOException {
+    String text = arguments.stream().map(a -> '"' + a.replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n").collect(Collectors.joining());
+    return Files.write(file, text.getBytes(Charset.forName(System.getProperty("native.encoding"))));
+  }
+
+  /** Returns the report, and logs the notes. */
+  private static String runWithNotes(List<String> words) throws IOException {
+    Path result = Files.createTempFile("fencepost-result-", ".json");
+    try {
+      words.add(words.indexOf("sweep") + 1, "--report=" + result);
+      String report = await(new ProcessBuilder(words).start());
+      for (Map<?, ?> note : Json.objects(Json.object(Files.readString(result)).get("notes"))) {
+        System.getLogger(Sweep.class.getName()).log(System.Logger.Level.WARNING, note.get("text") + " (--forbid " + note.get("name") + ")");
+      }
+      return report;
+    } finally {
+      Files.deleteIfExists(result);
     }
   }
 

@@ -7,12 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -25,7 +29,7 @@ import org.junit.platform.testkit.engine.EngineTestKit;
 class ServiceTest {
   private static final Duration SHORT = Duration.ofMillis(50);
 
-  @RegisterExtension static Fencepost kafka = new Fencepost("--brokers=2");
+  @RegisterExtension static Fencepost kafka = new Fencepost("--brokers=2", "--registry");
 
   private static void assertFails(Class<? extends Throwable> type, String want, Executable call) {
     String message = assertThrows(type, call).getMessage();
@@ -143,6 +147,22 @@ class ServiceTest {
     Orders.place(kafka, true);
     Orders.place(kafka, true);
     assertFails(AssertionError.class, "strict", kafka::check);
+  }
+
+  @Test
+  void registry() throws Exception {
+    try (var response = URI.create(kafka.registryUrl() + "/subjects").toURL().openStream()) {
+      assertEquals(List.of(), Json.parse(new String(response.readAllBytes(), StandardCharsets.UTF_8)));
+    }
+  }
+
+  @Test
+  @Scenario(groupConfig = "share.auto.offset.reset=earliest", expect = "nothing")
+  void groupConfig() throws Exception {
+    var group = new ConfigResource(ConfigResource.Type.GROUP, "mail");
+    try (var admin = Admin.create(Map.<String, Object>of("bootstrap.servers", kafka.bootstrapServers()))) {
+      assertEquals("earliest", admin.describeConfigs(List.of(group)).all().get().get(group).get("share.auto.offset.reset").value());
+    }
   }
 
   @Test
