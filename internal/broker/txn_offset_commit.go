@@ -18,11 +18,13 @@ import (
 // Version notes:
 //   - Up to version 4 AddOffsetsToTxn has to add the group to the transaction before.
 //   - Topics have names up to version 5, and ids from version 6 on.
+//   - Before version 6, STALE_MEMBER_EPOCH and an unknown group are ILLEGAL_GENERATION.
 
 const (
 	txnCommitAbortableSince = 4
 	txnCommitAddsGroupSince = 5
 	txnCommitTopicIDsSince  = 6
+	txnCommitEpochsSince    = 6
 )
 
 func (b *Broker) txnOffsetCommit(r *kmsg.TxnOffsetCommitRequest) kmsg.Response {
@@ -78,5 +80,6 @@ func (t *transactions) commitOffsets(id string, producer txn.Producer, version i
 	case err != nil:
 		return nil, txnError(err, false)
 	}
+	c.HasEpochs = version >= txnCommitEpochsSince
 	return t.groups.CommitTxnOffsets(c, producer.ID)
 }

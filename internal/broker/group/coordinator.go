@@ -79,10 +79,8 @@ type group struct {
 	id       string
 	classic  *classicGroup
 	consumer *consumerGroup
-	offsets  map[string]map[int32]CommittedOffset  // by topic and partition
+	offsets  map[string]map[int32]storedOffset     // by topic and partition
 	pending  map[int64]map[Partition]pendingOffset // of open transactions, by producer id
-
-	committed time.Time // of the last commit
 }
 
 // A State is the state of a group of either protocol.
@@ -124,7 +122,7 @@ func (c *Coordinator) createLocked(id string) (*group, error) {
 	if err := c.reserveLocked(int64(overhead + len(id))); err != nil {
 		return nil, err
 	}
-	g := &group{id: id, classic: &classicGroup{c: c, id: id}, offsets: map[string]map[int32]CommittedOffset{}, pending: map[int64]map[Partition]pendingOffset{}}
+	g := &group{id: id, classic: &classicGroup{c: c, id: id}, offsets: map[string]map[int32]storedOffset{}, pending: map[int64]map[Partition]pendingOffset{}}
 	c.groups[id] = g
 	return g, nil
 }

@@ -31,6 +31,12 @@ func (o *CommittedOffset) size(topic string) int64 {
 	return int64(overhead + len(topic) + len(o.Metadata))
 }
 
+// A storedOffset is an offset with the time of its request.
+type storedOffset struct {
+	CommittedOffset
+	committed int64 // in ms since 1970
+}
+
 // A PartitionOffset is a committed offset with its partition.
 type PartitionOffset struct {
 	Partition
@@ -41,8 +47,7 @@ type PartitionOffset struct {
 type CommitRequest struct {
 	MemberRef // Generation is -1 for a client that is not a member
 	Offsets   []PartitionOffset
-	// HasEpochs means that members of the consumer protocol can use the request: its
-	// version, 9 or later, can return their epoch errors.
+	// HasEpochs means that the version of the request can return the epoch errors of the consumer protocol.
 	HasEpochs bool
 }
 
@@ -58,7 +63,7 @@ func (c *Coordinator) Commit(r CommitRequest) ([]error, error) {
 	}
 	results := make([]error, len(r.Offsets))
 	for i, o := range r.Offsets {
-		results[i] = c.storeLocked(g, o)
+		results[i] = c.storeLocked(g, o, time.Now().UnixMilli())
 		if results[i] == nil {
 			g.supersedePending(o.Partition)
 		}
@@ -104,18 +109,18 @@ func (g *classicGroup) checkCommit(ref MemberRef) error {
 }
 
 // storeLocked stores an offset in place of the previous one.
-func (c *Coordinator) storeLocked(g *group, o PartitionOffset) error {
+func (c *Coordinator) storeLocked(g *group, o PartitionOffset, committed int64) error {
 	old, replaces := g.offsets[o.Topic][o.Number]
 	if err := c.reserveOffsetLocked(o, replaces); err != nil {
 		return err
 	}
 	if replaces {
-		c.releaseOffsetLocked(o.Topic, old)
+		c.releaseOffsetLocked(o.Topic, old.CommittedOffset)
 	}
 	if g.offsets[o.Topic] == nil {
-		g.offsets[o.Topic] = map[int32]CommittedOffset{}
+		g.offsets[o.Topic] = map[int32]storedOffset{}
 	}
-	g.offsets[o.Topic][o.Number], g.committed = o.CommittedOffset, time.Now()
+	g.offsets[o.Topic][o.Number] = storedOffset{o.CommittedOffset, committed}
 	c.publishOffsetLocked(g, o.Partition)
 	return nil
 }
@@ -156,7 +161,7 @@ func exceedsJavaLength(text string, n int) bool {
 // transactions.
 func (c *Coordinator) deleteOffsetLocked(g *group, p Partition) {
 	if o, ok := g.offsets[p.Topic][p.Number]; ok {
-		c.releaseOffsetLocked(p.Topic, o)
+		c.releaseOffsetLocked(p.Topic, o.CommittedOffset)
 		delete(g.offsets[p.Topic], p.Number)
 		c.publishOffsetLocked(g, p)
 	}
@@ -191,13 +196,14 @@ func (c *Coordinator) deleteAllOffsetsLocked(g *group) {
 }
 
 // Offset returns the offset that a group committed for a partition, and reports whether it committed one.
-func (c *Coordinator) Offset(id string, p Partition) (o CommittedOffset, ok bool) {
+func (c *Coordinator) Offset(id string, p Partition) (_ CommittedOffset, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	var o storedOffset
 	if g := c.groups[id]; g != nil {
 		o, ok = g.offsets[p.Topic][p.Number]
 	}
-	return o, ok
+	return o.CommittedOffset, ok
 }
 
 // Offsets returns the committed offsets of a group, sorted by topic and partition. Those of open
@@ -211,7 +217,7 @@ func (c *Coordinator) Offsets(id string) (all []PartitionOffset) {
 	}
 	for topic, partitions := range g.offsets {
 		for n, o := range partitions {
-			all = append(all, PartitionOffset{Partition{topic, n}, o})
+			all = append(all, PartitionOffset{Partition{topic, n}, o.CommittedOffset})
 		}
 	}
 	slices.SortFunc(all, func(a, b PartitionOffset) int {

@@ -72,7 +72,7 @@ func (g *group) offsetRecord(p Partition) Record {
 	r := Record{Key: key.AppendTo(nil)}
 	if o, ok := g.offsets[p.Topic][p.Number]; ok {
 		value := kmsg.OffsetCommitValue{
-			Version: offsetValueVersion, Offset: o.Offset, LeaderEpoch: o.LeaderEpoch, Metadata: o.Metadata, CommitTimestamp: g.committed.UnixMilli(),
+			Version: offsetValueVersion, Offset: o.Offset, LeaderEpoch: o.LeaderEpoch, Metadata: o.Metadata, CommitTimestamp: o.committed,
 		}
 		r.Value = value.AppendTo(nil)
 	}

@@ -1,11 +1,15 @@
 package group
 
-import "github.com/twmb/franz-go/pkg/kerr"
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
 
 // A pendingOffset was committed in a transaction that is still open. It becomes a
 // committed offset when the transaction commits.
 type pendingOffset struct {
-	CommittedOffset
+	storedOffset
 	superseded bool // by a later OffsetCommit, which remains in effect
 }
 
@@ -22,6 +26,8 @@ func (c *Coordinator) CommitTxnOffsets(r CommitRequest, producerID int64) ([]err
 		err = g.checkTxnCommit(&r)
 	case r.Generation < 0:
 		g, err = c.createLocked(r.Group)
+	case r.HasEpochs:
+		err = kerr.GroupIDNotFound
 	default:
 		err = kerr.IllegalGeneration
 	}
@@ -45,8 +51,8 @@ func (g *group) checkTxnCommit(r *CommitRequest) error {
 		return nil
 	case g.consumer != nil:
 		err := g.consumer.checkCommit(r)
-		if err == kerr.StaleMemberEpoch {
-			return kerr.IllegalGeneration // TxnOffsetCommit does not have the other error
+		if err == kerr.StaleMemberEpoch && !r.HasEpochs {
+			return kerr.IllegalGeneration
 		}
 		return err
 	}
@@ -68,7 +74,7 @@ func (c *Coordinator) storePendingLocked(g *group, producerID int64, o Partition
 	if g.pending[producerID] == nil {
 		g.pending[producerID] = map[Partition]pendingOffset{}
 	}
-	g.pending[producerID][o.Partition] = pendingOffset{CommittedOffset: o.CommittedOffset}
+	g.pending[producerID][o.Partition] = pendingOffset{storedOffset: storedOffset{o.CommittedOffset, time.Now().UnixMilli()}}
 	return nil
 }
 
@@ -81,7 +87,7 @@ func (c *Coordinator) EndTxnOffsets(producerID int64, commit bool) {
 		for p, o := range g.pending[producerID] {
 			c.deletePendingLocked(g, producerID, p)
 			if commit && !o.superseded {
-				_ = c.storeLocked(g, PartitionOffset{p, o.CommittedOffset}) // within the limits, because the pending offset was as large
+				_ = c.storeLocked(g, PartitionOffset{p, o.CommittedOffset}, o.committed) // within the limits, because the pending offset was as large
 			}
 		}
 	}
