@@ -77,6 +77,7 @@ type Broker struct {
 	mu             sync.RWMutex
 	alive          cluster.Set
 	crashed        cluster.Set   // alive for the cluster, but not reachable
+	recovering     cluster.Set   // the brokers that have crashed, until they are back
 	leadersChanged chan struct{} // closed and replaced when leaders change
 	random         *rand.Rand
 	topics         map[string]*topic

@@ -83,9 +83,13 @@ func (b *Broker) Close() {
 
 // setSettings applies the changed configs of a topic.
 func (t *topic) setSettings(s *config.TopicSettings) {
-	if before := t.settings.Swap(s); before.CompactionDelay() != s.CompactionDelay() {
-		for _, p := range t.allPartitions() {
+	before := t.settings.Swap(s)
+	for _, p := range t.allPartitions() {
+		if before.CompactionDelay() != s.CompactionDelay() {
 			p.rescheduleCompaction()
+		}
+		if before.MinInSync != s.MinInSync {
+			p.applyMinInSync()
 		}
 	}
 }
@@ -142,7 +146,7 @@ func (p *partition) beginCompaction() (in compaction.Input, truncations int) {
 	p.applyRetentionLocked()
 	s := p.topic.settings.Load()
 	in = compaction.Input{
-		Batches: p.log.Batches(min(p.stableLocked(), p.replicatedLocked())), Start: p.log.Start(),
+		Batches: p.log.Batches(min(p.watermarkLocked().stable, p.replicatedLocked())), Start: p.log.Start(),
 		Aborted: slices.Clone(p.txns.aborted), Producers: map[int64]compaction.Producer{},
 		Now: time.Now().UnixMilli(), MinLag: s.MinCompactionLag, DeleteRetention: s.DeleteRetention,
 	}

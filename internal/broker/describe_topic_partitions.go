@@ -104,14 +104,13 @@ func (b *Broker) describeTopic(name string, first, limit int) (resp kmsg.Describ
 		lead := t.allPartitions()[n].lead.Load()
 		p.Partition, p.LeaderID, p.LeaderEpoch = int32(n), lead.Leader, lead.Epoch
 		p.Replicas, p.ISR, p.OfflineReplicas = lead.Replicas, lead.ISR, lead.Offline(alive)
-		p.EligibleLeaderReplicas, p.LastKnownELR = []int32{}, []int32{} // the Java client fails on null
+		eligible, lastKnown := t.allPartitions()[n].eligibleReplicas(), cluster.Set(0)
 		if lead.Leader == cluster.NoLeader {
-			eligible := lead.Replicas
-			if t.unclean() != cluster.UncleanUnset {
-				eligible = (^lead.Behind).Filter(eligible)
+			if lastKnown = ^lead.Behind; t.unclean() == cluster.UncleanUnset {
+				lastKnown = cluster.All
 			}
-			p.EligibleLeaderReplicas, p.LastKnownELR = eligible, eligible
 		}
+		p.EligibleLeaderReplicas, p.LastKnownELR = (eligible | lastKnown).Filter(lead.Replicas), lastKnown.Filter(lead.Replicas) // the Java client fails on null
 		resp.Partitions = append(resp.Partitions, p)
 	}
 	if end == total {

@@ -76,7 +76,7 @@ func (b *Broker) elect(t *topic, n int32, kind int8) *apiError {
 	lead := p.lead.Load()
 	preferred := lead.Replicas[0]
 	switch {
-	case kind == uncleanElection && b.electUnclean(t, n):
+	case kind == uncleanElection && b.electUnclean(t, n, cluster.All):
 		return nil
 	case kind == uncleanElection && lead.Leader == cluster.NoLeader:
 		return errorf(kerr.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available.")

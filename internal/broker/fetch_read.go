@@ -88,7 +88,7 @@ func (f *fetchRead) readPartition(t *fetchTarget, resp *kmsg.FetchResponseTopicP
 			resp.AbortedTransactions = v.aborted[:0:0] // they are sent with the records
 		}
 	}
-	resp.HighWatermark, resp.LastStableOffset, resp.LogStartOffset = v.end, v.stable, v.start
+	resp.HighWatermark, resp.LastStableOffset, resp.LogStartOffset = v.high, v.stable, v.start
 	return nil
 }
 

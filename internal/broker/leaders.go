@@ -31,7 +31,7 @@ func (b *Broker) living() cluster.Set {
 func (b *Broker) SetCrashed(id int32) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.crashed = b.crashed.With(id)
+	b.crashed, b.recovering = b.crashed.With(id), b.recovering.With(id)
 }
 
 // isReachable reports whether other brokers can reach a broker. id may be cluster.NoLeader.
@@ -48,12 +48,16 @@ func (b *Broker) isReachable(id int32) bool {
 func (b *Broker) SetAlive(id int32, alive bool) (moved int, stuck []string) {
 	b.changeLeaders(func() {
 		b.alive, b.crashed = b.alive.Without(id), b.crashed.Without(id)
+		recovers := alive && b.recovering.Has(id)
 		if alive {
-			b.alive = b.alive.With(id)
+			b.alive, b.recovering = b.alive.With(id), b.recovering.Without(id)
 		}
 		for _, t := range b.topics {
 			isStuck := false
 			for _, p := range t.allPartitions() {
+				if recovers {
+					p.distrust(id)
+				}
 				next := p.lead.Load().Update(b.alive, t.unclean())
 				switch changed := p.setLead(next); {
 				case changed && next.Leader == cluster.NoLeader:
@@ -68,9 +72,12 @@ func (b *Broker) SetAlive(id int32, alive bool) (moved int, stuck []string) {
 		}
 	})
 	for _, t := range b.sortedTopics() {
-		for n := range t.allPartitions() {
-			if t.unclean() == cluster.UncleanEnabled {
-				b.electUnclean(t, int32(n))
+		for n, p := range t.allPartitions() {
+			switch t.unclean() {
+			case cluster.UncleanEnabled:
+				b.electUnclean(t, int32(n), cluster.All)
+			case cluster.UncleanDisabled:
+				b.electUnclean(t, int32(n), p.eligibleReplicas())
 			}
 		}
 	}
@@ -142,9 +149,8 @@ func (p *partition) setLead(next *cluster.Partition) (moved bool) {
 	defer p.mu.Unlock()
 	before := p.lead.Swap(next)
 	p.setBehindLocked(next.Behind)
-	if next.Leader != cluster.NoLeader {
-		p.txns.late = nil
-	}
+	p.eligible = next.Eligible(before, p.eligible, p.minInSync(next))
+	p.holdLocked()
 	if next.Epoch == before.Epoch {
 		return false
 	}

@@ -43,6 +43,9 @@ const (
 func invalidIsolation(level int8) bool { return level != readUncommitted && level != readCommitted }
 
 func (b *Broker) listOffsets(node int32, r *kmsg.ListOffsetsRequest) kmsg.Response {
+	if r.Version == 0 {
+		return b.listOffsetsV0(node, r)
+	}
 	if invalidIsolation(r.IsolationLevel) {
 		return wire.ErrorResponse(r, kerr.InvalidRequest.Code, "")
 	}
@@ -69,7 +72,7 @@ func (b *Broker) listOffsets(node int32, r *kmsg.ListOffsetsRequest) kmsg.Respon
 			if err := checkListOffsets(node, partition, p, r.Version, n > 1); err != nil {
 				result.ErrorCode = err.Code
 			} else {
-				partition.listOffset(p.Timestamp, r.IsolationLevel, &result)
+				result.ErrorCode = partition.listOffset(node, r, p.Timestamp, &result)
 			}
 			entry := topicEntry(&resp.Topics, index, kmsg.ListOffsetsResponseTopic{Topic: req.Topic}, req.Topic)
 			entry.Partitions = append(entry.Partitions, result)
@@ -107,23 +110,32 @@ func topicEntry[T any](topics *[]T, index map[string]int, newEntry T, name strin
 	return &(*topics)[i]
 }
 
-// listOffset fills in the offset for a timestamp. With read_committed, records from the last stable offset on are not
-// found. The earliest offset is returned even then.
-func (p *partition) listOffset(timestamp int64, isolation int8, result *kmsg.ListOffsetsResponseTopicPartition) {
-	start, end, epochs := p.visibleRange(isolation)
-	switch timestamp {
-	case latestOffset:
-		result.Offset, result.LeaderEpoch = end, epochs.Last()
-	case earliestOffset, earliestLocal:
-		result.Offset, result.LeaderEpoch = start, epochs.At(start)
-	case latestTiered, earliestPending:
-	default: // also maxTimestampOffset
-		ts, offset, ok := p.findTimestamp(timestamp)
-		if ok && (offset < end || isolation != readCommitted) {
-			result.Timestamp, result.Offset, result.LeaderEpoch = ts, offset, epochs.At(offset)
-		}
+// listOffset fills in the offset for a timestamp, or returns an error code. Records that the isolation level does not allow
+// to read are not found. The earliest offset is returned even then.
+func (p *partition) listOffset(node int32, r *kmsg.ListOffsetsRequest, timestamp int64, result *kmsg.ListOffsetsResponseTopicPartition) int16 {
+	var ts, offset int64
+	found := false
+	if timestamp >= 0 || timestamp == maxTimestampOffset {
+		ts, offset, found = p.findTimestamp(timestamp)
 	}
+	v := p.boundsAt(node)
+	end := v.visibleEnd(r.IsolationLevel)
+	switch {
+	case timestamp == earliestOffset, timestamp == earliestLocal:
+		result.Offset, result.LeaderEpoch = v.start, v.epochs.At(v.start)
+	case found && offset < end:
+		result.Timestamp, result.Offset, result.LeaderEpoch = ts, offset, v.epochs.At(offset)
+	case v.epochs.LastStart() > v.high && r.Version < offsetNotAvailableSince:
+		return kerr.LeaderNotAvailable.Code
+	case v.epochs.LastStart() > v.high: // an earlier leader may have shown a higher watermark (KIP-207)
+		return kerr.OffsetNotAvailable.Code
+	case timestamp == latestOffset:
+		result.Offset, result.LeaderEpoch = end, v.epochs.Last()
+	}
+	return 0
 }
+
+const offsetNotAvailableSince = 5
 
 // findTimestamp finds the first record with this timestamp or a later one, or for
 // maxTimestampOffset the first record with the highest timestamp.

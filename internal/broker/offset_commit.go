@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/fencepostmq/fencepost/internal/broker/group"
+	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -17,6 +18,7 @@ import (
 //     This creates the group.
 //
 // Version notes:
+//   - Version 0 stored offsets in ZooKeeper. It is UNSUPPORTED_VERSION, as in a Kafka 3.9 with KRaft.
 //   - Members of the consumer protocol need version 9.
 //   - Topics have names up to version 9, and ids from version 10 on.
 //
@@ -31,6 +33,9 @@ const (
 )
 
 func (b *Broker) offsetCommit(r *kmsg.OffsetCommitRequest) kmsg.Response {
+	if r.Version == 0 {
+		return wire.ErrorResponse(r, kerr.UnsupportedVersion.Code, "")
+	}
 	resp := r.ResponseKind().(*kmsg.OffsetCommitResponse)
 	b.commitOffsets(r, resp, func(c group.CommitRequest) ([]error, error) {
 		results, err := b.groups.Commit(c)

@@ -18,6 +18,7 @@ import (
 //     name the right ones.
 //
 // Version notes:
+//   - Version 0 read offsets from ZooKeeper. It is UNSUPPORTED_VERSION, as in a Kafka 3.9 with KRaft.
 //   - From version 8 on a request can ask for several groups.
 //   - Topics have names up to version 9, and ids from version 10 on.
 //
@@ -136,7 +137,9 @@ var notCommitted = group.CommittedOffset{Offset: -1, LeaderEpoch: -1}
 
 func (f *offsetFetchCall) partition(groupID string, o group.PartitionOffset) kmsg.OffsetFetchResponseGroupTopicPartition {
 	p := kmsg.NewOffsetFetchResponseGroupTopicPartition()
-	if f.requireStable && f.broker.groups.Unstable(groupID, o.Partition) {
+	if f.version == 0 {
+		o.CommittedOffset, p.ErrorCode = notCommitted, kerr.UnsupportedVersion.Code
+	} else if f.requireStable && f.broker.groups.Unstable(groupID, o.Partition) {
 		o.CommittedOffset, p.ErrorCode = notCommitted, kerr.UnstableOffsetCommit.Code
 	}
 	p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = o.Number, o.Offset, o.LeaderEpoch, &o.Metadata

@@ -44,8 +44,8 @@ func epochEnd(node int32, p *partition, req *kmsg.OffsetForLeaderEpochRequestTop
 		return resp
 	}
 	if req.LeaderEpoch != noEpoch {
-		start, end, epochs := p.visibleRange(readUncommitted)
-		if epoch, offset, ok := epochs.End(req.LeaderEpoch, start, end); ok {
+		v := p.bounds()
+		if epoch, offset, ok := v.epochs.End(req.LeaderEpoch, v.start, v.end); ok {
 			resp.LeaderEpoch, resp.EndOffset = epoch, offset
 		}
 	}

@@ -34,6 +34,8 @@ type partition struct {
 	deleted   bool                       // with its topic: nothing is written any more
 	epochs    cluster.Epochs
 	behind    map[int32]*checkpoint // of the replicas in lead.Behind
+	held      *watermark            // nil unless too few replicas are in sync, see min_in_sync.go
+	eligible  cluster.Set           // see eligibleReplicas
 	cleaner   cleaner
 }
 
@@ -52,6 +54,7 @@ func (b *Broker) newPartitionsLocked(t *topic, n int, replicas func(number int) 
 		}
 		all[i].lead.Store(cluster.NewPartition(replicas(first+i), b.alive))
 		all[i].catchUpLocked()
+		all[i].holdLocked()
 	}
 	return all
 }
@@ -161,8 +164,7 @@ func (p *partition) countProducersLocked(before int) {
 // errNotLeader has no message, as in Kafka.
 var errNotLeader = errorf(kerr.NotLeaderForPartition, "")
 
-// offsets returns the log start offset and the log end offset. The latter is also the high
-// watermark, because the replicas are always in sync.
+// offsets returns the log start offset and the log end offset.
 func (p *partition) offsets() (start, end int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -170,12 +172,48 @@ func (p *partition) offsets() (start, end int64) {
 	return p.log.Start(), p.log.End()
 }
 
-type readResult struct {
+// logBounds has the offsets of a log, as one broker has it.
+type logBounds struct {
 	start, end int64
-	stable     int64 // last stable offset
-	epochs     cluster.Epochs
-	records    log.Chunks // the log's own memory: read only
-	err        error      // log.ErrOutOfRange or errDeleted
+	watermark
+	epochs cluster.Epochs
+}
+
+// bounds returns the offsets of the log at the leader.
+func (p *partition) bounds() logBounds { return p.boundsAt(p.lead.Load().Leader) }
+
+func (p *partition) boundsAt(node int32) logBounds {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.boundsLocked(node)
+}
+
+// boundsLocked returns the offsets of the log at a broker. For node 0 no high watermark is held, because the verdict is about
+// what is stored.
+func (p *partition) boundsLocked(node int32) logBounds {
+	p.applyRetentionLocked()
+	b := logBounds{p.log.Start(), p.log.End(), p.watermarkLocked(), p.epochs}
+	if node == 0 {
+		b.watermark = watermark{b.end, p.stableLocked()}
+	}
+	if c := p.behind[node]; c != nil { // a follower of an offline partition
+		b = logBounds{min(b.start, c.end), c.end, b.within(c), c.epochs}
+	}
+	return b
+}
+
+// visibleEnd returns the end of what an isolation level allows to read.
+func (b *logBounds) visibleEnd(isolation int8) int64 {
+	if isolation == readCommitted {
+		return b.stable
+	}
+	return b.high
+}
+
+type readResult struct {
+	logBounds
+	records log.Chunks // the log's own memory: read only
+	err     error      // log.ErrOutOfRange or errDeleted
 
 	// Set for the isolation level read_committed.
 	aborted      []kmsg.FetchResponseTopicPartitionAbortedTransaction
@@ -191,16 +229,8 @@ func (p *partition) read(node int32, offset int64, maxBytes int, isolation int8)
 	if p.deleted {
 		return readResult{err: errDeleted}
 	}
-	p.applyRetentionLocked()
-	r := readResult{start: p.log.Start(), end: p.log.End(), stable: p.stableLocked(), epochs: p.epochs}
-	if c := p.behind[node]; c != nil { // a follower of an offline partition
-		r.start, r.end, r.stable, r.epochs = min(r.start, c.end), c.end, c.stable, c.epochs
-	}
-	visible := r.end
-	if isolation == readCommitted {
-		visible = r.stable
-	}
-	if r.records, r.err = p.log.ReadRange(offset, visible, maxBytes); offset > r.end {
+	r := readResult{logBounds: p.boundsLocked(node)}
+	if r.records, r.err = p.log.ReadRange(offset, r.visibleEnd(isolation), maxBytes); offset > r.end {
 		r.err = log.ErrOutOfRange
 	}
 	if isolation == readCommitted {
@@ -222,8 +252,10 @@ func (r *readResult) abortedUntil() int64 {
 func (p *partition) trim(offset int64) (start int64, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if offset == -1 {
-		offset = p.log.End()
+	if high := p.watermarkLocked().high; offset == -1 {
+		offset = high
+	} else if offset > high {
+		return 0, log.ErrOutOfRange
 	}
 	before := p.log.Size()
 	if err := p.log.Trim(offset); err != nil {

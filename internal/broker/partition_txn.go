@@ -8,7 +8,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/broker/compaction"
 	"github.com/fencepostmq/fencepost/internal/broker/txn"
-	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/log"
 	"github.com/fencepostmq/fencepost/internal/producer"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
@@ -42,8 +41,8 @@ func (p *partition) endTxn(by txn.Producer, commit bool) (offset int64, written 
 	before := p.producers.Len()
 	p.producers.EndTxn(by.ID, by.Epoch)
 	p.countProducersLocked(before)
-	if p.lead.Load().Leader == cluster.NoLeader {
-		p.txns.late = append(p.txns.late, lateMarker{by, commit})
+	if p.delaysMarkersLocked() {
+		p.txns.late = append(p.txns.late, lateMarker{by, commit, offset})
 	}
 	p.scheduleCompactionLocked()
 	if p.txns.markers == nil {
@@ -97,22 +96,6 @@ func (p *partition) stableLocked() int64 {
 func (p *partition) baseOffsetLocked(offset int64) int64 {
 	if batch := p.log.Batch(offset); batch != nil {
 		return int64(binary.BigEndian.Uint64(batch))
-	}
-	return p.log.End()
-}
-
-// visibleRange returns the log start offset and the end of what the isolation level allows to read,
-// and the leader epochs of the log.
-func (p *partition) visibleRange(isolation int8) (start, end int64, epochs cluster.Epochs) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.applyRetentionLocked()
-	return p.log.Start(), p.visibleEndLocked(isolation), p.epochs
-}
-
-func (p *partition) visibleEndLocked(isolation int8) int64 {
-	if isolation == readCommitted {
-		return p.stableLocked()
 	}
 	return p.log.End()
 }

@@ -21,7 +21,7 @@ import (
 //     on, a message; records that the topic's configs do not allow are listed.
 //   - A broker that does not lead a partition returns NOT_LEADER_OR_FOLLOWER and, from version 10 on,
 //     the leader with its address.
-//   - acks=all needs min.insync.replicas living replicas.
+//   - acks=all needs min.insync.replicas living replicas. For other acks see min_in_sync.go.
 //   - The first batch of a transaction in a partition gets NOT_ENOUGH_REPLICAS while its coordinator is down.
 //   - With acks=0 there is no response, and a rejected batch closes the connection.
 //   - A transactional batch in a request without a transactional id fails the whole request.
@@ -139,6 +139,9 @@ func (b *Broker) produceTopic(req *wire.Request, r *kmsg.ProduceRequest, t *kmsg
 		p := topic.partition(options.Partition)
 		if err := checkProduce(req.Node(), r, topic, p, notFound); err != nil {
 			result.ErrorCode, result.ErrorMessage = err.codeAndMessage()
+			if err.code == kerr.NotEnoughReplicas.Code {
+				result.LogStartOffset, _ = p.offsets()
+			}
 		} else {
 			b.produceBatch(req, r, p, t.Partitions[i].Records, options, result)
 		}
@@ -163,7 +166,7 @@ func checkProduce(node int32, r *kmsg.ProduceRequest, t *topic, p *partition, to
 		return errNotLeader
 	}
 	lead := p.lead.Load()
-	if need := min(t.settings.Load().MinInSync, len(lead.Replicas)); r.Acks == -1 && len(lead.ISR) < need {
+	if need := p.minInSync(lead); r.Acks == -1 && len(lead.ISR) < need {
 		return errorf(kerr.NotEnoughReplicas, "%d of %d replicas are in sync, and min.insync.replicas is %d", len(lead.ISR), len(lead.Replicas), need)
 	}
 	return nil

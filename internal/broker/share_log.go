@@ -25,7 +25,8 @@ func (l shareLog) StartOffset() int64 {
 }
 
 func (l shareLog) ResetOffset() int64 {
-	start, end := l.p.offsets()
+	v := l.p.bounds()
+	start, end := v.start, v.high
 	switch age := l.settings.ResetAge; age {
 	case 0:
 		return end
@@ -45,7 +46,7 @@ func (l shareLog) Batches(offset int64, maxBytes int) iter.Seq[share.Batch] {
 		isolation = readCommitted
 	}
 	return func(yield func(share.Batch) bool) {
-		r := l.p.read(0, offset, maxBytes, isolation)
+		r := l.p.read(l.p.lead.Load().Leader, offset, maxBytes, isolation)
 		aborted := abortedFilter{all: r.aborted, next: map[int64]int{}}
 		for _, raw := range append([][]byte{r.records.First}, r.records.Rest...) {
 			for h := (kmsg.RecordBatch{}); len(raw) > 0 && h.ReadFrom(raw) == nil; raw = raw[recordbatch.PrefixSize+h.Length:] {

@@ -53,7 +53,7 @@ func (b *Broker) describeShareTopic(id string, asked kmsg.DescribeShareGroupOffs
 		start, done := b.shares.Progress(id, share.Key{TopicID: result.TopicID, Partition: n})
 		d := kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition{Partition: n, StartOffset: start, Lag: -1}
 		if p := t.partition(n); p != nil && start != share.NoOffset {
-			_, end := p.offsets()
+			end := p.bounds().high
 			d.LeaderEpoch, d.Lag = p.lead.Load().Epoch, max(0, end-start-done)
 		}
 		result.Partitions = append(result.Partitions, d)

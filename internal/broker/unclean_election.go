@@ -3,6 +3,7 @@ package broker
 import (
 	"maps"
 	"slices"
+	"sort"
 
 	"github.com/fencepostmq/fencepost/internal/broker/txn"
 	"github.com/fencepostmq/fencepost/internal/cluster"
@@ -23,10 +24,12 @@ type checkpoint struct {
 	markers     map[int64]txnMarker
 }
 
-// A lateMarker is a marker that was written while the partition was offline. Kafka's coordinator would send it to the next leader.
+// A lateMarker is a marker that was written while the partition was offline, or had too few replicas in sync. Kafka's coordinator
+// would send it again, also to the next leader.
 type lateMarker struct {
 	by     txn.Producer
 	commit bool
+	offset int64
 }
 
 func (p *partition) checkpointLocked() *checkpoint {
@@ -55,11 +58,11 @@ func (p *partition) catchUpLocked() {
 	p.setBehindLocked(p.lead.Load().Behind)
 }
 
-// electUnclean makes a living replica the leader of an offline partition, and truncates the log to what that replica has. It reports
-// whether there was such a replica.
-func (b *Broker) electUnclean(t *topic, number int32) (elected bool) {
+// electUnclean makes a living replica among the candidates the leader of an offline partition, and truncates the log to what
+// that replica has. It reports whether there was such a replica.
+func (b *Broker) electUnclean(t *topic, number int32, candidates cluster.Set) (elected bool) {
 	p := t.partition(number)
-	if lead := p.lead.Load(); lead.ElectUnclean(b.living()) == lead {
+	if lead := p.lead.Load(); lead.ElectUnclean(b.living(), candidates) == lead {
 		return false
 	}
 	b.cleaners.observer.BeforeTruncation(t.name)
@@ -68,7 +71,7 @@ func (b *Broker) electUnclean(t *topic, number int32) (elected bool) {
 	b.txns.mu.Lock() // no marker is written
 	defer b.txns.mu.Unlock()
 	lead := p.lead.Load()
-	next := lead.ElectUnclean(b.living())
+	next := lead.ElectUnclean(b.living(), candidates)
 	if next == lead {
 		return false
 	}
@@ -105,7 +108,11 @@ func (p *partition) returnTo(replica int32) (end int64, late []lateMarker, trunc
 		}
 	}
 	p.cleaner.truncations++
-	late, p.txns.late = p.txns.late, nil
+	if p.held != nil {
+		*p.held = p.held.within(c)
+	}
+	kept := sort.Search(len(p.txns.late), func(i int) bool { return p.txns.late[i].offset >= c.end })
+	late, p.txns.late = p.txns.late[kept:], slices.Clip(p.txns.late[:kept])
 	return c.end, late, true
 }
 

@@ -12,6 +12,9 @@ const (
 // A Set is a set of broker ids from FirstNode to MaxBrokers.
 type Set uint16
 
+// All has every id.
+const All = ^Set(0)
+
 // FirstBrokers returns the ids 1 to n.
 func FirstBrokers(n int) Set { return 1<<(n+FirstNode) - 1<<FirstNode }
 

@@ -36,6 +36,14 @@ func (e Epochs) Last() int32 {
 	return e[len(e)-1].Epoch
 }
 
+// LastStart returns the offset at which the current epoch began.
+func (e Epochs) LastStart() int64 {
+	if len(e) == 0 {
+		return 0
+	}
+	return e[len(e)-1].Start
+}
+
 // At returns the epoch in which the record at an offset was written.
 func (e Epochs) At(offset int64) int32 {
 	i := sort.Search(len(e), func(i int) bool { return e[i].Start > offset })

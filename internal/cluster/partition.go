@@ -54,13 +54,14 @@ func (p *Partition) Update(alive Set, unclean Unclean) *Partition {
 	return p.change(isr, leader)
 }
 
-// ElectUnclean returns an offline partition with its first living replica as the leader. It returns p itself if the partition has a
-// leader, or no living replica.
-func (p *Partition) ElectUnclean(alive Set) *Partition {
-	if p.Leader != NoLeader {
+// ElectUnclean returns an offline partition with its first living replica among the candidates as the leader. It returns p itself
+// if the partition has a leader, or no such replica.
+func (p *Partition) ElectUnclean(alive, candidates Set) *Partition {
+	first := (alive & candidates).Filter(p.Replicas)
+	if p.Leader != NoLeader || len(first) == 0 {
 		return p
 	}
-	return p.Update(alive, UncleanUnset)
+	return p.change(alive.Filter(p.Replicas), first[0])
 }
 
 // Move returns the partition with another leader, or p itself if that broker is not a living
@@ -113,4 +114,14 @@ func Assign(partition, replicas, brokers int) []int32 {
 		ids[i] = int32((partition+i)%brokers) + FirstNode
 	}
 	return ids
+}
+
+// Eligible returns the eligible leader replicas (KIP-966) after a change: those that have left an ISR that is now smaller than
+// minInSync. before is the partition before the change, and eligible its result.
+func (p *Partition) Eligible(before *Partition, eligible Set, minInSync int) Set {
+	eligible |= setOf(before.ISR)
+	if len(p.ISR) >= minInSync || p.Leader != NoLeader && !eligible.Has(p.Leader) { // the latter is an unclean election
+		return 0
+	}
+	return eligible & setOf(p.Replicas) &^ setOf(p.ISR)
 }
