@@ -17,11 +17,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestChangingLog compares unclean elections and compaction with three brokers of Apache Kafka. To record these, run
+// TestChangingLog compares unclean elections, compaction and too few replicas in sync with three brokers of Apache Kafka. To record these, run
 //
 //	ONE_CONTROLLER=true integration/kafka/start-kafka .cache/kafka-data 19192 3 go test ./integration/kafka -run TestChangingLog -record
 func TestChangingLog(t *testing.T) {
-	for file, scriptFor := range map[string]func(*threeBrokers) script{"unclean_election": uncleanElectionScript, "compaction": compactionScript} {
+	for file, scriptFor := range map[string]func(*threeBrokers) script{
+		"unclean_election": uncleanElectionScript, "compaction": compactionScript, "min_in_sync": minInSyncScript,
+	} {
 		t.Run(file, func(t *testing.T) {
 			if *record {
 				sc, responses := kafkaBrokers(t).play(t, scriptFor)
@@ -43,19 +45,25 @@ func TestChangingLog(t *testing.T) {
 
 // threeBrokers is a cluster in which broker 3 is always running.
 type threeBrokers struct {
-	addresses  []string
-	setRunning func(id int, running bool) error
-	compact    func(topic string) error // Kafka does it by itself
+	addresses    []string
+	setRunning   func(id int, running bool) error
+	compact      func(topic string) error // Kafka does it by itself
+	stopsCleanly bool                     // Fencepost stops a broker instead of crashing it; to Kafka, a suspended one has not crashed
 }
 
 func fencepostBrokers(t *testing.T) *threeBrokers {
 	b := fencepost.RunT(t, fencepost.Brokers(3))
-	return &threeBrokers{strings.Split(b.Bootstrap(), ","), func(id int, running bool) error {
-		if running {
+	c := &threeBrokers{addresses: strings.Split(b.Bootstrap(), ","), compact: b.Compact}
+	c.setRunning = func(id int, running bool) error {
+		switch {
+		case running:
 			return b.StartBroker(id)
+		case c.stopsCleanly:
+			return b.StopBroker(id)
 		}
 		return b.CrashBroker(id, fencepost.Crash{})
-	}, b.Compact}
+	}
+	return c
 }
 
 // kafkaBrokers returns the cluster of start-kafka. It suspends brokers, because the script would start a killed one again.
@@ -66,13 +74,13 @@ func kafkaBrokers(t *testing.T) *threeBrokers {
 		t.Skip("recording needs the cluster of start-kafka")
 	}
 	_, bootstrap, _ := strings.Cut(strings.TrimSpace(string(settings)), "=")
-	return &threeBrokers{strings.Split(bootstrap, ","), func(id int, running bool) error {
+	return &threeBrokers{addresses: strings.Split(bootstrap, ","), setRunning: func(id int, running bool) error {
 		pid, err := os.ReadFile(filepath.Join(dir, strconv.Itoa(id), "pid"))
 		if err != nil {
 			return err
 		}
 		return exec.Command("kill", map[bool]string{true: "-CONT", false: "-STOP"}[running], strings.TrimSpace(string(pid))).Run()
-	}, func(string) error { return nil }}
+	}, compact: func(string) error { return nil }}
 }
 
 func (c *threeBrokers) play(t *testing.T, scriptFor func(*threeBrokers) script) (script, []response) {

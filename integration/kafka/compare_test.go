@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -42,6 +43,7 @@ var recordedScripts = []struct {
 	{"consumer_groups", consumerGroupScripts},
 	{"txn", txnScripts},
 	{"txn_log", txnLogScripts},
+	{"commits", commitScripts},
 	{"admin", adminScripts},
 	{"share_groups", shareGroupScripts},
 	{"streams_groups", streamsGroupScripts},
@@ -53,7 +55,7 @@ func TestResponses(t *testing.T) {
 	c := &comparison{kafka: kafkaAddress(t), policies: map[bool]string{
 		false: startFencepost(t, "reject"), true: startFencepost(t, "accept"),
 	}}
-	if *record && c.kafka == "" {
+	if *record && c.kafka == "" && os.Getenv("FENCEPOST_KAFKA_39") == "" {
 		t.Fatal("-record needs a live Kafka: FENCEPOST_KAFKA=HOST:PORT or FENCEPOST_KAFKA=start")
 	}
 	for _, r := range recordedScripts {
@@ -68,6 +70,7 @@ func TestResponses(t *testing.T) {
 			t.Run(r.file, func(t *testing.T) { c.compareFile(t, r.file, r.scripts) })
 		}
 	})
+	t.Run("3.9", compareWithKafka39)
 	t.Logf("%d requests of %d scripts compared with Apache Kafka %s, %d responses have a listed difference",
 		c.requests, c.played, version, c.knownDifferences)
 	if c.played != c.scripts {

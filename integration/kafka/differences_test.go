@@ -159,7 +159,7 @@ var differences = []difference{
 		kafka:     "has the id of the topic in a tagged field",
 		ours:      "has only the name",
 		reason:    "offsets are deleted with their topic, so the name is enough",
-		where:     []occurrence{{script: "commits in __consumer_offsets", field: "*.Value.TopicID", ours: "-"}},
+		where:     []occurrence{{script: "commit* in __consumer_offsets", field: "*.Value.TopicID", ours: "-"}},
 	},
 	{
 		situation: "the first heartbeat in a share group",
@@ -196,6 +196,13 @@ var differences = []difference{
 			{step: "ApiVersions *", field: "FinalizedFeatures[*]", kafka: "there", ours: "-"},
 			{step: "ApiVersions *", field: "*Features[share.version].*", kafka: "2", ours: "1"},
 		},
+	},
+	{
+		situation: "with `--kafka-version 3.9`, Produce before version 3 and Fetch before version 4",
+		kafka:     "3.9 converts their record formats",
+		ours:      "the connection is closed, and the log and the report say why",
+		reason:    "the formats before Kafka 0.11 have no producer ids and no transactions",
+		where:     []occurrence{{script: "3.9: old record formats", field: "response", ours: "connection closed"}},
 	},
 	{
 		situation: "the start of the last transaction after EndTxn 5 aborted an empty one",

@@ -217,8 +217,17 @@ type commitRecord struct {
 	Value     kmsg.OffsetCommitValue
 }
 
-// groupRecords waits for n records about the offsets of a group, and returns them.
+// groupRecords is timedGroupRecords without the times.
 func groupRecords(group string, n int) step {
+	return edited(timedGroupRecords(group, n), func(r *commitRecords) {
+		for i := range r.Commits {
+			r.Commits[i].Value.CommitTimestamp = min(r.Commits[i].Value.CommitTimestamp, 1)
+		}
+	})
+}
+
+// timedGroupRecords waits for n records about the offsets of a group, and returns them.
+func timedGroupRecords(group string, n int) step {
 	return step{name: fmt.Sprintf("the commits of %q in __consumer_offsets", group), play: func(s *scriptState) (kmsg.Response, error) {
 		found := &commitRecords{}
 		var partitions []fetched
@@ -251,9 +260,10 @@ func (c *commitRecords) add(batch []byte, group string, partition int32) {
 		for _, letter := range group {
 			hash = 31*hash + letter
 		}
-		record := commitRecord{Of: fmt.Sprintf("%s-%d, key version %d, right partition %v", key.Topic, key.Partition, key.Version, hash&0x7fffffff%50 == partition), Tombstone: r.Value == nil}
-		if r.Value != nil && record.Value.ReadFrom(r.Value) == nil {
-			record.Value.CommitTimestamp = min(record.Value.CommitTimestamp, 1)
+		right := partition == max(hash, -hash)%50 || partition == hash&0x7fffffff%50 // see docs/brokers.md
+		record := commitRecord{Of: fmt.Sprintf("%s-%d, key version %d, right partition %v", key.Topic, key.Partition, key.Version, right), Tombstone: r.Value == nil}
+		if r.Value != nil {
+			record.Value.ReadFrom(r.Value) //nolint:errcheck // the comparison shows missing fields
 		}
 		c.Commits = append(c.Commits, record)
 		return nil

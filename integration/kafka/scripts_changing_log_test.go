@@ -46,6 +46,38 @@ func uncleanElectionScript(c *threeBrokers) script {
 	)}
 }
 
+// minInSyncScript writes with acks=1 while one of the two replicas is down that min.insync.replicas asks for. The follower catches up
+// the first time. The second time it is elected (KIP-966). The topic "lowered" gets a minimum of 1 in between.
+func minInSyncScript(c *threeBrokers) script {
+	c.stopsCleanly = true
+	describe := topicPartitions(10, nil, "t")
+	noticed := notCompared(untilText("NOT_ENOUGH_REPLICAS\t", send("probe-0", nonidempotent(1)))) // a leader learns of the ISR later than Metadata shows it
+	return script{name: "too few replicas in sync", steps: slices.Concat(
+		c.longTransactions("x"),
+		[]step{
+			c.at(1), replicated("t", "min.insync.replicas=2", "unclean.leader.election.enable=false"),
+			replicated("lowered", "min.insync.replicas=2"), replicated("probe", "min.insync.replicas=2"),
+			send("t-0", nonidempotent(2)), sendInTxn(12, "x", to("t-0", by("x", 0, 1).inTxn())), c.at(2), untilText("HighWatermark=3", read(from("t-0", 3))),
+
+			c.running(2, false, 2), c.at(1), noticed, untilText("ISR=[1]", describe), repeatable(send("t-0", nonidempotent(1))),
+			sendAcks(1, to("t-0", nonidempotent(2).withTimes(50, 51))), sendAcks(1, to("lowered-0", nonidempotent(1))),
+			read(from("t-0", 2)), read(from("t-0", 3)), read(from("t-0", 5)), read(from("t-0", 6)), readCommitted(from("t-0", 2)),
+			end("t-0"), listOffsets(7, atTime("t-0", 50)), listOffsets(7, atSpecialTime("t-0", -3)), epochEnd(4, "t-0", 0, -1), trim("t-0", 4),
+			end("lowered-0"), notCompared(alter("lowered", set("min.insync.replicas", "1"))), awaitConfig("lowered", "min.insync.replicas", "1"),
+			sendAcks(1, to("lowered-0", nonidempotent(1))), untilText("Offset=2", end("lowered-0")),
+
+			c.running(1, false, 1), describe, c.running(1, true, 2), c.at(1), untilText("LeaderEpoch=2", describe),
+			whileText("_LEADER", listOffsets(7, atSpecialTime("t-0", -1).withLeaderEpoch(2))), listOffsets(4, atSpecialTime("t-0", -1)), listOffsets(7, atTime("t-0", 0)), listOffsets(7, atTime("t-0", 50)), start("t-0"),
+			c.running(2, true, 3), c.at(2), untilText("HighWatermark=5", read(from("t-0", 3))), c.at(1), end("t-0"), describe,
+
+			c.running(2, false, 2), c.at(1), noticed, untilText("ISR=[1]", describe), sendAcks(1, to("t-0", nonidempotent(1))),
+			c.atCoordinator("x"), commitTxn(5, "x", "x"), c.at(1), readCommitted(from("t-0", 2)),
+			c.running(1, false, 1), c.running(2, true, 2), c.at(2), untilText("LeaderID=2", describe), whileText("NOT_LEADER", read(from("t-0", 5))),
+			c.running(1, true, 3), c.at(2), untilText("LastStableOffset=6", repeatable(readCommitted(from("t-0", 3)))), c.at(3),
+		},
+	)}
+}
+
 // compactionScript compacts three times. An open transaction ends each part that is compacted. Its batch is later than segment.ms, so
 // Kafka begins a segment with it.
 func compactionScript(c *threeBrokers) script {

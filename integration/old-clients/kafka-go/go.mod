@@ -1,0 +1,11 @@
+module github.com/fencepostmq/fencepost/integration/old-clients/kafka-go
+
+go 1.26
+
+require github.com/segmentio/kafka-go v0.4.17
+
+require (
+	github.com/golang/snappy v0.0.1 // indirect
+	github.com/klauspost/compress v1.9.8 // indirect
+	github.com/pierrec/lz4 v2.6.0+incompatible // indirect
+)
