@@ -35,6 +35,8 @@ type client struct {
 	partition int32
 	id        uint64 // of the next record
 	sequence  int32  // of the next batch
+	wanted    int64  // the offset up to which the calls of fetch have to read
+	fetched   int64  // the offset of the next Fetch
 	frame     []byte // the last response
 }
 
@@ -120,8 +122,7 @@ func (c *client) acknowledged() error {
 	return kerr.ErrorForCode(resp.Topics[0].Partitions[0].ErrorCode)
 }
 
-// fetch reads the partition from its start until it has as many records as the workload
-// produced.
+// fetch reads as many further records of the partition as the workload has.
 func (c *client) fetch(w workload) error {
 	batchSize := len(newBatch(w.records, w.size))
 	request := kmsg.NewPtrFetchRequest()
@@ -129,7 +130,8 @@ func (c *client) fetch(w workload) error {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.Partition, p.PartitionMaxBytes = c.partition, fetchSize
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic, Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-	for offset := &request.Topics[0].Partitions[0].FetchOffset; *offset < int64(w.requests*w.records); {
+	for c.wanted += int64(w.requests * w.records); c.fetched < c.wanted; {
+		request.Topics[0].Partitions[0].FetchOffset = c.fetched
 		if _, err := c.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 0)); err != nil {
 			return err
 		}
@@ -143,9 +145,9 @@ func (c *client) fetch(w workload) error {
 			return err
 		}
 		if len(got.RecordBatches) < batchSize {
-			return fmt.Errorf("partition %d ends at offset %d", c.partition, *offset)
+			return fmt.Errorf("partition %d ends at offset %d", c.partition, c.fetched)
 		}
-		*offset += int64(len(got.RecordBatches) / batchSize * w.records)
+		c.fetched += int64(len(got.RecordBatches) / batchSize * w.records)
 	}
 	return nil
 }

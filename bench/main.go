@@ -2,12 +2,13 @@
 
 // Command bench measures Fencepost against a baseline: a TCP server that reads the same
 // requests, copies them into memory and sends prepared responses. Each server runs in a
-// process of its own. CPU time and memory are read from /proc, so bench needs Linux.
+// process of its own. bench needs Linux to read their CPU time and memory.
 //
 //	go run ./bench            prints the table of docs/performance.md
 //	go run ./bench -short     takes a few seconds, to see whether everything works
 //	go run ./bench -against kfake    compares with kfake in place of the baseline
 //	go run ./bench -against FILE     compares with another build of Fencepost
+//	go run ./bench -build FILE       measures this build in place of the source
 package main
 
 import (
@@ -21,6 +22,7 @@ import (
 	"os/signal"
 	"runtime"
 	"slices"
+	"strings"
 )
 
 func main() {
@@ -40,7 +42,9 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return runRelay(args[1], out)
 	}
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
-	rounds := flags.Int("rounds", 9, "how often to measure each workload")
+	rounds := flags.Int("rounds", 11, "how often to measure each workload, each time with new servers")
+	build := flags.String("build", "", "measure the Fencepost in this file, and build none")
+	only := flags.String("only", "", "measure only the workloads with this text in their name")
 	gateway := flags.Bool("gateway", false, "measure a gateway against a plain TCP relay, with Fencepost behind both")
 	short := flags.Bool("short", false, "one round with a fiftieth of the requests")
 	against := flags.String("against", "", "compare with kfake, or with the Fencepost in this file, in place of the baseline")
@@ -51,7 +55,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	if *short {
 		*rounds, share = 1, 50
 	}
-	fencepost, remove, err := buildFencepost(ctx)
+	fencepost, remove, err := buildFencepost(ctx, *build)
 	if err != nil {
 		return err
 	}
@@ -62,30 +66,30 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	}
 
 	fmt.Fprintf(out, "%d rounds on %d cores, %s %s/%s\n\n", *rounds, runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
-	all, compare := workloads, func(w workload) (ours, baseline sample, err error) {
-		return measureBoth(ctx, w, direct(fencepost), other)
-	}
 	if *gateway && *against != "" {
 		return errors.New("-gateway and -against exclude each other")
 	}
+	all, starters := workloads, [2]starter{direct(fencepost), other}
 	if *gateway {
-		all, compare = gatewayWorkloads, func(w workload) (ours, baseline sample, err error) {
-			if w.inFlight == 1 {
-				return measureAdded(ctx, w, fencepost)
-			}
-			return measureBoth(ctx, w, viaGateway(fencepost), viaRelay(fencepost))
-		}
+		all, starters = gatewayWorkloads, [2]starter{viaGateway(fencepost), viaRelay(fencepost)}
+	}
+	all = slices.DeleteFunc(slices.Clone(all), func(w workload) bool { return !strings.Contains(w.name, *only) })
+	if len(all) == 0 || *rounds < 1 {
+		return fmt.Errorf("nothing to measure in %d rounds of the workloads with %q in their name", *rounds, *only)
 	}
 	fmt.Fprintf(out, "| | Fencepost | %s | ratio | goal |\n|---|---|---|---|---|\n", name)
 	for _, w := range all {
 		w.requests /= share
-		var ours, baseline []sample
-		for range *rounds {
-			s, b, err := compare(w)
+		ours, baseline := make([]sample, *rounds), make([]sample, *rounds)
+		for n := range *rounds {
+			if *gateway && w.inFlight == 1 {
+				ours[n], baseline[n], err = measureAdded(ctx, w, fencepost)
+			} else {
+				ours[n], baseline[n], err = measureRound(ctx, w, starters, n)
+			}
 			if err != nil {
 				return fmt.Errorf("%s: %w", w.name, err)
 			}
-			ours, baseline = append(ours, s), append(baseline, b)
 		}
 		for _, m := range w.metrics {
 			if *against != "" {
@@ -95,6 +99,13 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		}
 	}
 	return nil
+}
+
+// measureRound measures Fencepost and the other server. In every second round the other one starts first, and has the first turn.
+func measureRound(ctx context.Context, w workload, starters [2]starter, round int) (ours, other sample, err error) {
+	first := round % 2
+	samples, err := measureBoth(ctx, w, [2]starter{starters[first], starters[1-first]})
+	return samples[first], samples[1-first], err
 }
 
 // A metric is a row of the table.

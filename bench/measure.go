@@ -12,9 +12,10 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -31,88 +32,138 @@ type sample struct {
 	produceTime time.Duration // until the last response
 	fetchTime   time.Duration
 	cpu         time.Duration // of the server, while it was written to
+	fetchCPU    time.Duration // and while it was read from
 	memory      int           // most bytes resident in the server
 	latency     time.Duration // median
 }
 
-func (s sample) produceRate() float64   { return float64(s.bytes) / 1e6 / s.produceTime.Seconds() }
-func (s sample) fetchRate() float64     { return float64(s.bytes) / 1e6 / s.fetchTime.Seconds() }
-func (s sample) batchRate() float64     { return float64(s.batches) / s.produceTime.Seconds() }
-func (s sample) cpuPerBatch() float64   { return float64(s.cpu.Microseconds()) / float64(s.batches) }
-func (s sample) memoryMB() float64      { return float64(s.memory) / 1e6 }
-func (s sample) latencyMicros() float64 { return float64(s.latency.Nanoseconds()) / 1e3 }
+func (s sample) produceRate() float64      { return float64(s.bytes) / 1e6 / s.produceTime.Seconds() }
+func (s sample) fetchRate() float64        { return float64(s.bytes) / 1e6 / s.fetchTime.Seconds() }
+func (s sample) batchRate() float64        { return float64(s.batches) / s.produceTime.Seconds() }
+func (s sample) cpuPerBatch() float64      { return s.cpu.Seconds() * 1e6 / float64(s.batches) }
+func (s sample) fetchCPUPerBatch() float64 { return s.fetchCPU.Seconds() * 1e6 / float64(s.batches) }
+func (s sample) memoryMB() float64         { return float64(s.memory) / 1e6 }
+func (s sample) latencyMicros() float64    { return float64(s.latency.Nanoseconds()) / 1e3 }
 
-// buildFencepost builds the command and returns the arguments that start it.
-func buildFencepost(ctx context.Context) (command []string, remove func(), err error) {
+// buildFencepost builds the command, or copies a file that has it, and returns the arguments that start it.
+func buildFencepost(ctx context.Context, file string) (command []string, remove func(), err error) {
 	dir, err := os.MkdirTemp("", "fencepost-bench-")
 	if err != nil {
 		return nil, nil, err
 	}
 	remove = func() { os.RemoveAll(dir) }
 	path := filepath.Join(dir, "fencepost")
-	if out, err := exec.CommandContext(ctx, "go", "build", "-o", path, "github.com/fencepostmq/fencepost/cmd/fencepost").CombinedOutput(); err != nil {
+	build := []string{"go", "build", "-o", path, "github.com/fencepostmq/fencepost/cmd/fencepost"}
+	if file != "" {
+		build = []string{"cp", "--", file, path}
+	}
+	if out, err := exec.CommandContext(ctx, build[0], build[1:]...).CombinedOutput(); err != nil {
 		remove()
-		return nil, nil, fmt.Errorf("go build: %w\n%s", err, out)
+		return nil, nil, fmt.Errorf("%s: %w\n%s", build[0], err, out)
 	}
 	return []string{path, "--http", "off", "--log-level", "error", "--memory", "1TB", "--expect", "nothing"}, remove, nil
 }
 
-// measure starts a server and runs a workload against it.
-func measure(ctx context.Context, w workload, start starter) (s sample, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
-	defer cancel()
-	server, err := start(ctx, w)
-	if err != nil {
-		return s, err
-	}
-	defer server.stop()
-	clients := make([]*client, connections)
-	for i := range clients {
-		if clients[i], err = dial(ctx, server.address, i); err != nil {
-			return s, err
-		}
-		defer clients[i].Close()
-	}
+// turns is how often two servers take turns in one measurement. The speed of a machine changes within a second, and short turns
+// expose both to the same changes.
+const turns = 20
 
-	latencies := make([][]time.Duration, connections)
-	cpuBefore, err := cpuTime(server.pid)
-	if err != nil {
-		return s, err
-	}
-	s.produceTime, err = together(clients, func(i int, c *client) (err error) {
-		latencies[i], err = c.produce(w)
-		return err
-	})
-	if err != nil {
-		return s, err
-	}
-	cpuAfter, err := cpuTime(server.pid)
-	if err != nil {
-		return s, err
-	}
-	if s.memory, err = peakMemory(server.pid); err != nil {
-		return s, err
-	}
-	if w.fetch {
-		if s.fetchTime, err = together(clients, func(_ int, c *client) error { return c.fetch(w) }); err != nil {
-			return s, err
-		}
-	}
-	all := slices.Concat(latencies...)
-	s.latency, s.batches, s.cpu = median(all), len(all), cpuAfter-cpuBefore
-	s.bytes = s.batches * len(newBatch(w.records, w.size))
-	return s, nil
+// A contender is a server with its clients, during one measurement.
+type contender struct {
+	*server
+	clients   []*client
+	latencies [][]time.Duration // by client
+	sample
 }
 
-// measureBoth runs a workload against Fencepost and against the baseline.
-func measureBoth(ctx context.Context, w workload, startFencepost, startBaseline starter) (ours, baseline sample, err error) {
-	if ours, err = measure(ctx, w, startFencepost); err != nil {
-		return ours, baseline, err
+func (c *contender) start(ctx context.Context, w workload, start starter) (err error) {
+	if c.server, err = start(ctx, w); err != nil {
+		return err
 	}
-	if baseline, err = measure(ctx, w, startBaseline); err != nil {
-		err = fmt.Errorf("baseline: %w", err)
+	c.clients, c.latencies = make([]*client, connections), make([][]time.Duration, connections)
+	for i := range c.clients {
+		if c.clients[i], err = dial(ctx, c.address, i); err != nil {
+			return err
+		}
 	}
-	return ours, baseline, err
+	return nil
+}
+
+// produce sends the requests of one turn.
+func (c *contender) produce(turn workload) error {
+	took, err := together(c.clients, func(i int, cl *client) error {
+		latencies, err := cl.produce(turn)
+		c.latencies[i] = append(c.latencies[i], latencies...)
+		return err
+	})
+	c.produceTime += took
+	return err
+}
+
+// fetch reads the records of one turn.
+func (c *contender) fetch(turn workload) error {
+	took, err := together(c.clients, func(_ int, cl *client) error { return cl.fetch(turn) })
+	c.fetchTime += took
+	return err
+}
+
+// measureBoth runs a workload against two new servers, which take turns.
+func measureBoth(ctx context.Context, w workload, starters [2]starter) (samples [2]sample, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel() // closes the clients
+	var both [2]contender
+	for i := range both {
+		err = both[i].start(ctx, w, starters[i])
+		if both[i].server != nil {
+			defer both[i].stop()
+		}
+		if err != nil {
+			return samples, err
+		}
+	}
+	turn := w
+	turn.requests = max(w.requests/turns, 1)
+	var produceCPU, fetchCPU [2]time.Duration
+	if produceCPU, err = takeTurns(&both, func(c *contender) error { return c.produce(turn) }); err != nil {
+		return samples, err
+	}
+	for i := range both {
+		if both[i].memory, err = peakMemory(both[i].pid); err != nil {
+			return samples, err
+		}
+	}
+	if w.fetch {
+		fetchCPU, err = takeTurns(&both, func(c *contender) error { return c.fetch(turn) })
+	}
+	for i := range both {
+		s, all := both[i].sample, slices.Concat(both[i].latencies...)
+		s.latency, s.batches, s.cpu, s.fetchCPU = median(all), len(all), produceCPU[i], fetchCPU[i]
+		s.bytes = s.batches * len(newBatch(w.records, w.size))
+		samples[i] = s
+	}
+	return samples, err
+}
+
+// takeTurns calls do for both servers, in the order A B B A. It returns their CPU times, with what they did between their turns.
+func takeTurns(both *[2]contender, do func(*contender) error) (cpu [2]time.Duration, err error) {
+	var before [2]time.Duration
+	for i := range both {
+		if before[i], err = cpuTime(both[i].pid); err != nil {
+			return cpu, err
+		}
+	}
+	for n := range 2 * turns {
+		if err := do(&both[(n+1)/2%2]); err != nil {
+			return cpu, err
+		}
+	}
+	for i := range both {
+		if cpu[i], err = cpuTime(both[i].pid); err != nil {
+			return cpu, err
+		}
+		cpu[i] -= before[i]
+	}
+	return cpu, nil
 }
 
 // measureAdded measures how much a gateway and a plain TCP relay add to the latency of Fencepost. It uses all three in turn,
@@ -169,17 +220,12 @@ func together(clients []*client, do func(int, *client) error) (time.Duration, er
 	return time.Since(began), errors.Join(errs...)
 }
 
-// cpuTime returns the user and system time of a process, in steps of 10 ms: see
-// proc_pid_stat(5), fields 14 and 15.
+// cpuTime returns the user and system time of a process, to the nanosecond.
 func cpuTime(pid int) (time.Duration, error) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
-	}
-	fields := strings.Fields(string(stat[strings.LastIndex(string(stat), ")"):])) // the name may have spaces
-	user, err1 := strconv.Atoi(fields[12])
-	system, err2 := strconv.Atoi(fields[13])
-	return time.Duration(user+system) * 10 * time.Millisecond, errors.Join(err1, err2)
+	const scheduler = 2 // CPUCLOCK_SCHED; the id of the clock is made as by clock_getcpuclockid(3)
+	var t unix.Timespec
+	err := unix.ClockGettime(int32(^pid<<3|scheduler), &t)
+	return time.Duration(t.Nano()), err
 }
 
 var peakPattern = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)

@@ -19,28 +19,30 @@ type workload struct {
 }
 
 var workloads = []workload{
-	{name: "100 records of 1 kB per batch", records: 100, size: 1000, inFlight: 5, requests: 5_000, fetch: true, metrics: []metric{
+	{name: "100 records of 1 kB per batch", records: 100, size: 1000, inFlight: 5, requests: 3_000, fetch: true, metrics: []metric{
 		{"produce, MB/s", sample.produceRate, atLeast(0.9)},
 		{"produce, CPU µs per batch", sample.cpuPerBatch, atMost(1.25)},
 		{"fetch, MB/s", sample.fetchRate, atLeast(0.95)},
+		{"fetch, CPU µs per batch", sample.fetchCPUPerBatch, ""},
 		{"memory, MB", sample.memoryMB, atMost(1.2)},
 	}},
-	{name: "the same with retention.bytes=64 MiB", records: 100, size: 1000, inFlight: 5, requests: 10_000, retain: 64 << 20, metrics: []metric{
+	{name: "the same with retention.bytes=64 MiB", records: 100, size: 1000, inFlight: 5, requests: 6_000, retain: 64 << 20, metrics: []metric{
 		{"produce, MB/s", sample.produceRate, atLeast(0.7)},
 		{"memory, MB", sample.memoryMB, atMost(1.5)},
 	}},
-	{name: "1 record of 100 B per batch", records: 1, size: 100, inFlight: 5, requests: 50_000, metrics: []metric{
+	{name: "1 record of 100 B per batch", records: 1, size: 100, inFlight: 5, requests: 20_000, metrics: []metric{
 		{"produce, batches/s", sample.batchRate, atLeast(0.9)},
 		{"produce, CPU µs per batch", sample.cpuPerBatch, atMost(1.25)},
 	}},
-	{name: "the same with one request in flight", records: 1, size: 100, inFlight: 1, requests: 20_000, metrics: []metric{
+	{name: "the same with one request in flight", records: 1, size: 100, inFlight: 1, requests: 6_000, metrics: []metric{
 		{"median latency, µs", sample.latencyMicros, atMost(1.15)},
+		{"CPU µs per request", sample.cpuPerBatch, ""},
 	}},
 }
 
 // gatewayWorkloads compare a gateway with a plain TCP relay.
 var gatewayWorkloads = []workload{
-	{name: "100 records of 1 kB per batch", records: 100, size: 1000, inFlight: 5, requests: 5_000, fetch: true, metrics: []metric{
+	{name: "100 records of 1 kB per batch", records: 100, size: 1000, inFlight: 5, requests: 3_000, fetch: true, metrics: []metric{
 		{"produce, MB/s", sample.produceRate, atLeast(0.8)},
 		{"produce, CPU µs per batch", sample.cpuPerBatch, atMost(2)},
 		{"fetch, MB/s", sample.fetchRate, atLeast(0.8)},
