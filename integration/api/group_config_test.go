@@ -14,9 +14,16 @@ import (
 
 // TestShareGroupInVerdict has a group that finds records from before its start. It accepts one, rejects one, and releases one twice.
 func TestShareGroupInVerdict(t *testing.T) {
+	earliest := fencepost.GroupConfig("share.auto.offset.reset=earliest")
+	t.Run("in memory", func(t *testing.T) { wantShareLine(t, fencepost.RunT(t, earliest)) })
+	t.Run("in front of a cluster", func(t *testing.T) {
+		wantShareLine(t, fencepost.RunT(t, fencepost.Upstream(fencepost.RunT(t, earliest).Addr())))
+	})
+}
+
+func wantShareLine(t *testing.T, b *fencepost.Broker) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	b := fencepost.RunT(t, fencepost.GroupConfig("share.auto.offset.reset=earliest"))
 	producer := clientOf(t, b, kgo.DefaultProduceTopic("orders"))
 	if err := producer.ProduceSync(ctx, kgo.StringRecord("accept"), kgo.StringRecord("reject"), kgo.StringRecord("release")).FirstErr(); err != nil {
 		t.Fatal(err)

@@ -29,6 +29,7 @@ func TestPageWithClients(t *testing.T) {
 		{"times and JSON", testTimesAndJSON},
 		{"schemas", testSchemas},
 		{"groups and doubts", testGroupsAndDoubts},
+		{"a share group", testShareGroup},
 		{"group that skips", testSkipped},
 		{"command", testCommand},
 	} {
@@ -232,6 +233,17 @@ func (p *page) consume(clientID string, n int) *kgo.Client {
 		n -= fetches.NumRecords()
 	}
 	return client
+}
+
+func testShareGroup(p *page) {
+	p.start(fencepost.Topic("orders", 1), fencepost.GroupConfig("share.auto.offset.reset=earliest"))
+	p.produceOrders(1)
+	member := p.client(kgo.ShareGroup("mail"), kgo.ConsumeTopics("orders"), kgo.FetchMaxWait(50*time.Millisecond))
+	fetches := member.PollFetches(p.t.Context())
+	p.check(fetches.Err())
+	fetches.EachRecord(func(r *kgo.Record) { r.Ack(kgo.AckReject) })
+	p.check(member.FlushAcks(p.t.Context()))
+	p.shows("#groups .reading", "Consumed 1 record of orders: 1 rejected")
 }
 
 func testGroupsAndDoubts(p *page) {
