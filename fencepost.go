@@ -21,10 +21,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/admin"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway"
+	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/server/client"
 	"github.com/fencepostmq/fencepost/internal/server/listener"
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/web"
@@ -168,13 +169,24 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 type ListenError = listener.ListenError
 
 // sweepAccess makes a Broker a sweep.Broker. The alias keeps the embedded field private.
-type sweepAccess = sweep.Access
+type sweepAccess = stage.Access
 
 func (b *Broker) newSweepAccess() sweepAccess {
 	b.trace.TopicName = b.backend.TopicName
-	return sweep.NewAccess(sweep.Internals{
+	var declared []string
+	for _, t := range b.config.topics {
+		declared = append(declared, t.Name)
+	}
+	return stage.NewAccess(stage.Internals{
 		Upstream: b.backend.IsReal(), Trace: b.trace, Criteria: b.journal.Criteria, ReadBack: b.journal.ReadBack, Write: b.inside.Write, WithClient: b.inside.With,
-		Attached:          b.tests.inSweep,
+		Attached: b.tests.inSweep, Ordered: b.config.ordered, Declared: declared, Unserved: b.server.Unserved, Listeners: b.host.Listeners, PartitionOf: b.inside.PartitionOf,
+		Registry: func() (*schema.Registry, bool) { return b.registry.schemas, b.registry.url != "" },
+		Topics: func() (names []string) {
+			for _, t := range b.topics() {
+				names = append(names, t.Name)
+			}
+			return names
+		},
 		DisableCompaction: b.backend.DisableCompaction,
 		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
 			err := b.backend.CreateTopic(name, partitions, configs)

@@ -72,9 +72,10 @@ var allowedImports = map[string][]string{
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
 	"internal/sweep/process": nil,
-	"internal/sweep/trace":   {"internal/broker/share", "internal/wire", "internal/recordbatch"},
+	"internal/sweep/trace":   {"internal/broker/share", "internal/wire"},
 	"internal/sweep/compare": {"internal/readback"},
-	"internal/sweep":         {"internal/schema", "internal/sweep/compare", "internal/fault", "internal/verdict/identity", "internal/sweep/process", "internal/readback", "internal/recordfile", "internal/sweep/trace", "internal/verdict", "internal/wire"},
+	"internal/sweep/stage":   {"internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep":         {"internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/stage", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"},
 	"internal/sweep/report":  {"internal/sweep/compare", "internal/sweep", "internal/sweep/trace"},
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.

@@ -118,7 +118,7 @@ func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, cell Cell, test func(
 	b.ExpectWorkload(w)
 	if slices.Contains(sweep.LenientCells(w), cell) {
 		v, _ := b.Verdict(context.Background(), Query{Wait: b.verdictWait, Final: true})
-		if _, breaks := sweep.Judge(cell, sweep.End{Reached: true}, &v, b.journal.Criteria().Expect); !breaks {
+		if _, breaks := sweep.JudgeVerdict(cell, sweep.End{Reached: true}, &v, b.journal.Criteria().Expect); !breaks {
 			return
 		}
 	}

@@ -17,10 +17,12 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // A Program is what SweepCommand runs. Its fields are the flags of the command fencepost sweep, see docs/services.md.
-// In all commands {dir}, {port}, {brokers} and {run} are replaced.
+// In all commands {dir}, {port}, {brokers}, {run} and the other placeholders are replaced. The flags of the broker, such as --ordered,
+// --registry and --schema, are options of SweepBroker.
 type Program struct {
 	Command []string
 	Dir     string // in which the commands run; "" for the current directory
@@ -39,6 +41,24 @@ type Program struct {
 	AbortTransactions bool          // those of a killed process
 	Timeout           time.Duration // of one run; 0 for the default
 	Parallel          int           // runs at a time; 0 for the default
+
+	Dependencies map[string]string // the URL of each variable, see docs/dependencies.md
+	Calls        []string          // the HTTP requests that are effects, such as "POST /charges"
+	CallsKey     string            // the header by which a server recognizes a repeated request
+	Expect       map[string]string // "at-least-once" or "exactly-once", for single topics, tables or calls
+
+	Env         map[string]string // variables, such as "BROKERS": "{brokers}"
+	Templates   []string          // files that are copied to {dir}
+	Listen      string            // the address of the broker, if the program has it in its code
+	InputFormat string            // of InputFiles, if they are exports of another tool
+	Instances   int               // 1 if it never runs twice; 2 lets {instance} be replaced
+
+	Teardown string // a command line that runs after each run
+	Signal   string // a command line that sends {signal} to a service that is no child of Command
+
+	Wait     time.Duration // for outputs that come late
+	Forbid   []string      // the notes that fail the test
+	FailFast bool          // end at the first cell that breaks twice
 }
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
@@ -64,7 +84,7 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 	switch {
 	case ctx.Err() != nil:
 		t.Errorf("fencepost: interrupted after %d of %d cells: %v\n%s", len(result.Cells), result.Planned, context.Cause(ctx), &text)
-	case result.Broken > 0:
+	case !result.Passed():
 		t.Errorf("%s", strings.TrimSpace(text.String()))
 	default:
 		t.Logf("%s", strings.TrimSpace(text.String()))
@@ -95,8 +115,19 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 	if len(p.Command) == 0 {
 		return nil, errors.New("missing Command in the Program")
 	}
+	broker, err := newConfig(c.options)
+	if err != nil {
+		return nil, err
+	}
+	program := sweep.Program{
+		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
+		InputKey: p.InputKey, InputFormat: p.InputFormat, Schemas: broker.registry.flags,
+		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
+		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey,
+		Last: p.Last, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
+	}
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
-		if err := sweep.CheckPattern(pattern); err != nil {
+		if err := sweep.CheckPattern(pattern, program.DependencyNames()...); err != nil {
 			return nil, err
 		}
 	}
@@ -105,24 +136,26 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	inputs, err := p.inputs(dir)
-	if err != nil {
+	if program.Inputs, err = p.inputs(dir); err != nil {
 		return nil, err
 	}
 	return sweep.Run(ctx, sweep.Options{
-		Program: sweep.Program{
-			Command: p.Command, Dir: p.Dir, Service: p.Service, Inputs: inputs, InputKey: p.InputKey,
-			Setup: p.Setup, Effects: p.Effects, Disturb: p.Disturb, Last: p.Last, AbortTransactions: p.AbortTransactions,
-		},
-		Selection: c.Selection, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel, Start: c.launch,
+		Program: program, Selection: c.Selection, Forbid: p.Forbid, FailFast: p.FailFast, Secrets: broker.users.Passwords(),
+		Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel, Start: c.launch,
 	})
+}
+
+// pairs returns NAME=VALUE for each entry, sorted.
+func pairs(m map[string]string) (all []string) {
+	for _, name := range slices.Sorted(maps.Keys(m)) {
+		all = append(all, name+"="+m[name])
+	}
+	return all
 }
 
 // inputs returns TOPIC=FILE for all input. It writes the values to files in dir.
 func (p *Program) inputs(dir string) (inputs []string, err error) {
-	for _, topic := range slices.Sorted(maps.Keys(p.InputFiles)) {
-		inputs = append(inputs, topic+"="+p.InputFiles[topic])
-	}
+	inputs = pairs(p.InputFiles)
 	for i, topic := range slices.Sorted(maps.Keys(p.Input)) {
 		records, err := recordsOf(p.Input[topic])
 		if err != nil {
@@ -144,14 +177,30 @@ func (p *Program) inputs(dir string) (inputs []string, err error) {
 }
 
 // launch starts the broker of one run. The seed is fixed as in the command, so that two sweeps give the same result.
-func (c *sweepConfig) launch(l sweep.Launch) (sweep.Broker, error) {
-	options := []Option{Seed(42), CountWorkload(), OnKill(l.Kill), HTTP("127.0.0.1:0")}
+func (c *sweepConfig) launch(l stage.Launch) (sweep.Broker, error) {
+	options := []Option{Seed(42), CountWorkload(), OnKill(l.Kill), OnPause(l.Pause), HTTP("127.0.0.1:0")}
 	if l.Rule != "" {
 		options = append(options, Fault(l.Rule))
 	}
-	b, err := Run(append(options, c.options...)...)
+	b, err := Run(slices.Concat(options, c.options, []Option{listenForInstances(l.Listen)})...)
 	if err != nil {
 		return nil, err
 	}
 	return b, nil
+}
+
+// listenForInstances gives each instance a listener. It leaves a single instance the listeners that the user has asked for.
+func listenForInstances(addresses []string) Option {
+	return func(c *config) error {
+		if len(c.listen) > 0 && len(addresses) == 1 {
+			return nil
+		}
+		c.listen = nil
+		for _, address := range addresses {
+			if err := Listen(address)(c); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 }

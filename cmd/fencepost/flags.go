@@ -15,7 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/scenario"
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -61,7 +61,7 @@ type commonFlags struct {
 	groupConfigs    []string
 	kafkaVersion    string
 	partitioner     string
-	expect          string // each command registers it, because only the root command knows nothing
+	expect          expectFlag // each command registers it, because only the root command knows nothing
 	ignore          []string
 	identity        []string
 	records         recordsFlag
@@ -123,8 +123,8 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 	if changed("partitioner") {
 		o = append(o, fencepost.Partitioner(f.partitioner))
 	}
-	if changed("expect") && f.expect != expectNothing {
-		o = append(o, fencepost.Expect(f.expect))
+	if f.expect.all != "" && f.expect.all != expectNothing {
+		o = append(o, fencepost.Expect(f.expect.all))
 	}
 	for _, pattern := range f.ignore {
 		o = append(o, fencepost.Ignore(pattern))
@@ -152,15 +152,24 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 		o = append(o, fencepost.SASLLifetime(f.saslLifetime))
 	}
 	for _, t := range f.topics {
-		o = append(o, fencepost.TopicSpec(sweep.InRun(t, run)))
+		o = append(o, fencepost.TopicSpec(stage.InRun(t, run)))
 	}
 	for _, setting := range f.groupConfigs {
-		o = append(o, fencepost.GroupConfig(sweep.InRun(setting, run)))
+		o = append(o, fencepost.GroupConfig(stage.InRun(setting, run)))
 	}
 	for topic, n := range f.records.topics {
 		o = append(o, fencepost.ExpectRecords(topic, n))
 	}
 	return o
+}
+
+// passwords returns those of --sasl.
+func (f *commonFlags) passwords() (all []string) {
+	for _, u := range f.users {
+		_, password, _ := strings.Cut(u, ":")
+		all = append(all, password)
+	}
+	return all
 }
 
 // verdict returns the verdict after all programs have ended. With --records 0, records in any topic are an error. The
@@ -244,7 +253,7 @@ func (f *rootFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.registryListen, "registry-listen", "", "serve a schema registry at `ADDR`, such as 127.0.0.1:8081, and not at a free port")
 	flags.BoolVar(&f.autoCreate, "auto-create", true, "create topics when a client first asks for them")
 	flags.IntVar(&f.partitions, "partitions", 1, "default number of partitions of a topic")
-	flags.StringVar(&f.expect, "expect", expectExactlyOnce, "expect `exactly-once|at-least-once|nothing`; at least once, duplicates do not fail; with nothing, the report does not affect the exit code")
+	flags.Var(&f.expect, "expect", "expect `exactly-once|at-least-once|nothing`; at least once, duplicates do not fail; with nothing, the report does not affect the exit code")
 	flags.StringVar(&f.output, "output", outputText, "print the report as `text|json`")
 	flags.StringVar(&f.reportFile, "report", "", "write the report to `FILE`")
 	flags.StringVar(&f.ready, "ready", "", "print one line of `json` with the addresses once the broker serves, and nothing else to standard output; the default is free ports")
@@ -269,7 +278,7 @@ func defaultMaxConnections() int {
 // options returns the options of the broker.
 func (f *rootFlags) options(cmd *cobra.Command, run string) ([]fencepost.Option, error) {
 	changed := cmd.Flags().Changed
-	if err := checkChoice("--expect", f.expect, expectExactlyOnce, expectAtLeastOnce, expectNothing); err != nil {
+	if err := checkChoice("--expect", f.expect.String(), expectExactlyOnce, expectAtLeastOnce, expectNothing); err != nil {
 		return nil, err
 	}
 	if err := checkChoice("--output", f.output, outputText, outputJSON); err != nil {
@@ -290,14 +299,12 @@ func (f *rootFlags) options(cmd *cobra.Command, run string) ([]fencepost.Option,
 		return nil, err
 	}
 	setMemoryLimit(memory)
-	if f.scenario != "" && !changed("expect") {
+	if f.scenario != "" && f.expect.all == "" {
 		s, err := scenario.Read(f.scenario)
 		if err != nil {
 			return nil, err
 		}
-		if s.Expect != "" {
-			f.expect = s.Expect
-		}
+		f.expect.all = s.Expect
 	}
 	o := []fencepost.Option{
 		fencepost.Log(log), fencepost.Memory(memory), fencepost.Settle(f.settle), fencepost.AutoCreate(f.autoCreate),

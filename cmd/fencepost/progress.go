@@ -25,6 +25,8 @@ func (p *progress) show(step sweep.Progress) {
 	case step.Note != "":
 		p.clear()
 		fmt.Fprintln(p.w, "fencepost:", text.PrintableLines(step.Note))
+	case step.Waiting != "":
+		p.line("still waiting: " + text.Printable(step.Waiting))
 	case step.Cell == nil && step.Planned == 0:
 		p.line("running without faults")
 	case step.Cell == nil:

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
@@ -152,7 +153,7 @@ func (s session) serve(cmd *cobra.Command) error {
 	case s.flags.output == outputJSON:
 		start = s.err
 	}
-	b, err := s.start(cmd, start, sweep.NewRunName())
+	b, err := s.start(cmd, start, stage.NewRunName())
 	if err != nil {
 		return err
 	}
@@ -232,7 +233,7 @@ func (s session) report(w io.Writer, b *fencepost.Broker) (v fencepost.Verdict, 
 	}
 	unfired := b.Unfired()
 	switch code = verdictExitCode(v); {
-	case s.flags.expect == expectNothing:
+	case s.flags.expect.all == expectNothing:
 		code = exitOK
 	case len(unfired) > 0 || s.programBreaks():
 		code = exitFailed

@@ -5,21 +5,23 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/spf13/cobra"
 )
 
 // runProgram runs a program against the broker. Standard output is left to the program.
 func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	p := &s.flags.program
-	if p.Command = args; p.Managed() || p.timeout > 0 || p.InputKey != "" {
+	if p.Command = args; p.Managed() || p.timeout > 0 || p.InputKey+p.InputFormat+p.CallsKey != "" || p.Wait != 0 || len(p.Calls) > 0 {
 		return s.supervise(cmd)
 	}
-	run := sweep.NewRunName()
+	run := stage.NewRunName()
 	b, err := s.start(cmd, s.err, run)
 	if errors.Is(err, fault.ErrNoProgram) {
 		return s.supervise(cmd)
@@ -27,7 +29,10 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	defer b.Close()
-	code, err := process.Command{Args: args, Stdout: s.out, Stderr: s.err, Env: sweep.Env(b, run)}.RunAttached()
+	if warning := stage.EnvWarning(); warning != "" {
+		(&progress{w: s.err}).show(sweep.Progress{Note: warning})
+	}
+	code, err := process.Command{Args: args, Stdout: s.out, Stderr: s.err, Env: stage.Env(b, run)}.RunAttached()
 	if err != nil {
 		return s.startFailed(err)
 	}
@@ -68,12 +73,16 @@ func (s session) startFailed(err error) error {
 // supervise runs a program that gets input, or that a fault rule may kill.
 func (s session) supervise(cmd *cobra.Command) error {
 	f := s.flags
-	o := sweep.Options{Program: f.program.Program, Timeout: f.program.timeout, Progress: func(p sweep.Progress) {
+	o := f.program.options(&f.commonFlags)
+	o.Progress = func(p sweep.Progress) {
 		if p.Note != "" {
 			(&progress{w: s.err}).show(p)
 		}
-	}}
-	o.Start = func(l sweep.Launch) (sweep.Broker, error) {
+	}
+	if cmd.Flags().Changed("listen") && !strings.ContainsAny(f.listen[0], "/=") { // the runs without faults need the address, too
+		o.Listen = f.listen[0]
+	}
+	o.Start = func(l stage.Launch) (sweep.Broker, error) {
 		b, err := f.launch(l, cmd.Flags().Changed, fencepost.AutoCreate(f.autoCreate), fencepost.Partitions(f.partitions))
 		if err == nil {
 			b.(sweptBroker).ClearFaults() // those of the scenario
@@ -83,8 +92,8 @@ func (s session) supervise(cmd *cobra.Command) error {
 	b := new(usedBroker)
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()
-	result, err := sweep.Single(ctx, o, func(l sweep.Launch) (_ sweep.Broker, err error) {
-		b.Broker, err = s.start(cmd, s.err, l.Run, fencepost.CountWorkload(), fencepost.OnKill(l.Kill))
+	result, err := sweep.Single(ctx, o, func(l stage.Launch) (_ sweep.Broker, err error) {
+		b.Broker, err = s.start(cmd, s.err, l.Run, fencepost.CountWorkload(), fencepost.OnKill(l.Kill), fencepost.OnPause(l.Pause))
 		return b, err
 	}, s.out, s.err)
 	if err != nil {
@@ -102,13 +111,13 @@ func (s session) judge(cmd *cobra.Command, b *usedBroker, programCode int) error
 	if err != nil {
 		return err
 	}
-	hasEffects := s.flags.program.Effects != "" && connected
+	hasEffects := (s.flags.program.Effects != "" || len(s.flags.program.Dependencies) > 0) && connected
 	if hint := nothingStoredHint(v, code, connected, b.Faults()); hint != "" && !s.flags.records.none && !hasEffects {
 		if err := b.UpstreamError(); err != nil {
 			hint = describe(err, cmd)
 		}
 		fmt.Fprintln(s.err, hint)
-		if programCode == exitOK && s.flags.expect != expectNothing {
+		if programCode == exitOK && s.flags.expect.all != expectNothing {
 			code = exitFailed
 		}
 	}

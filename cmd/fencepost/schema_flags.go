@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/schema"
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/spf13/pflag"
 )
 
@@ -28,10 +28,10 @@ func (f *schemaFlags) options(listen, run string) (o []fencepost.Option) {
 		o = append(o, fencepost.RegistryListen(listen))
 	}
 	for _, spec := range f.Values {
-		o = append(o, fencepost.Schema(sweep.InRun(spec, run)))
+		o = append(o, fencepost.Schema(stage.InRun(spec, run)))
 	}
 	for _, spec := range f.Keys {
-		o = append(o, fencepost.KeySchema(sweep.InRun(spec, run)))
+		o = append(o, fencepost.KeySchema(stage.InRun(spec, run)))
 	}
 	return o
 }

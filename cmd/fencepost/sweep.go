@@ -12,6 +12,8 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
 )
 
@@ -22,6 +24,8 @@ type sweepFlags struct {
 	delay     time.Duration
 	only      []string
 	allow     []string
+	forbid    []string
+	failFast  bool
 	shard     string
 	output    string
 	reports   []string
@@ -39,9 +43,10 @@ it loses or repeats.
 Sweep first runs the program without faults. Then it runs it again for each cell,
 which is one fault at one moment. Each run has its own broker.
 
-A service (--input, --service) is fed its input, is killed before and after each
-kind of write, and is started again. Its topics and its --effects are compared with
-those without faults. See docs/services.md.
+A service (--input, --service) is fed its input, is killed and paused around each
+kind of write, and meets a second instance and bad input. Its topics, the tables of
+--dependency and its --effects are compared with those without faults. See
+docs/services.md.
 
 A program that ends meets a disconnect, a dropped request, a retriable and a fatal
 error and a delay, before and after its requests. The verdict judges each run. The
@@ -49,14 +54,15 @@ program may fail after a fatal error. See docs/sweep.md.
 
 The program finds the broker in KAFKA_BOOTSTRAP_SERVERS, the HTTP API in
 FENCEPOST_HTTP, the name of the cell in FENCEPOST_CELL, and a name that no other
-run has in FENCEPOST_RUN. With --input, --service, --effects, --setup or --last,
-{brokers}, {run}, a free {port} and a new directory {dir} are replaced in all commands.
+run has in FENCEPOST_RUN. With any flag that describes the program, {brokers}, {run},
+a free {port} and a new directory {dir} are replaced in all commands.
 
 Exit codes:
   0  no cell breaks
-  1  a cell breaks, or the sweep was interrupted
-  2  invalid flags, or the program fails without faults`,
+  1  a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
+  2  invalid flags, the program fails without faults, or a kill does not reach it`,
 		Example: `  fencepost sweep --input orders=orders.jsonl -- python3 billing.py
+  fencepost sweep --input orders=orders.jsonl --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
   fencepost sweep --input orders=orders.jsonl --effects 'sqlite3 {dir}/db "select * from ledger"' -- ./billing {dir}/db
   fencepost sweep --input lines=lines.txt --last counts -- java -jar wordcount.jar
   fencepost sweep --only 'produce/after/*/*' --report sweep.xml -- ./my-producer`,
@@ -82,9 +88,13 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 	flags.SortFlags = false
 	f.program.register(flags)
 	flags.StringVar(&f.program.Disturb, "disturb", "", "`COMMAND` that breaks a dependency of a service for a moment, in a cell of its own")
-	flags.StringVar(&f.expect, "expect", expectExactlyOnce, "expect `exactly-once|at-least-once`; at least once, duplicates do not break a cell")
+	flags.IntVar(&f.program.Instances, "instances", 0, "the service may run `N` times at once, 1 or 2; with this flag, {instance} is replaced (default: 2 for a member of a group)")
+	flags.StringVar(&f.program.Listen, "listen", "", "serve Kafka at `HOST:PORT`, for a program that has this address in its code; one run at a time")
+	flags.Var(&f.expect, "expect", "expect `exactly-once|at-least-once`; at least once, duplicates do not break a cell; after OUTPUT=, only for one topic or table; repeatable")
 	flags.StringArrayVar(&f.only, "only", nil, "run only the cells that match `PATTERN`, such as 'produce/after/*/*' or kill; repeatable")
 	flags.StringArrayVar(&f.allow, "allow", nil, "allow cells to break, as `PATTERN[=OUTCOME]`, such as 'produce/*/fatal/*=missing'; repeatable")
+	flags.StringArrayVar(&f.forbid, "forbid", nil, "fail if the report has a note with this `NAME`: "+text.JoinOr(sweep.NoteNames)+"; repeatable")
+	flags.BoolVar(&f.failFast, "fail-fast", false, "end at the first cell that breaks, once a second run has confirmed it")
 	flags.IntVar(&f.parallel, "parallel", 0, "number of runs at a time (default: from the CPU time and the memory of the run without faults)")
 	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8 on the second of eight machines")
 	flags.DurationVar(&f.delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must be longer than the request timeout of the program")
@@ -102,25 +112,24 @@ func (f *sweepFlags) check(changed func(string) bool) error {
 	if changed("timeout") && f.program.timeout <= 0 {
 		return errors.New("invalid --timeout: want more than 0")
 	}
+	if changed("instances") && f.program.Instances == 0 {
+		return errors.New("invalid --instances 0: want 1 or 2")
+	}
 	for _, p := range f.only {
-		if err := sweep.CheckPattern(p); err != nil {
+		if err := sweep.CheckPattern(p, f.program.DependencyNames()...); err != nil {
 			return fmt.Errorf("--only %w", err)
 		}
 	}
-	err := errors.Join(
+	return errors.Join(
 		checkChoice("--output", f.output, string(report.Text), string(report.JSON), string(report.JUnit), string(report.HTML)),
-		checkChoice("--expect", f.expect, expectExactlyOnce, expectAtLeastOnce))
-	for _, name := range f.reports {
-		err = errors.Join(err, checkReportFile(name))
-	}
-	return err
+		checkChoice("--expect", f.expect.String(), expectExactlyOnce, expectAtLeastOnce))
 }
 
 func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, err error) {
-	o = sweep.Options{Program: f.program.Program, Parallel: f.parallel, Timeout: f.program.timeout, Delay: f.delay}
-	o.Only = f.only
-	for _, text := range f.allow {
-		a, err := sweep.ParseAllowance(text)
+	o = f.program.options(&f.commonFlags)
+	o.Only, o.Forbid, o.FailFast, o.Parallel, o.Delay = f.only, f.forbid, f.failFast, f.parallel, f.delay
+	for _, spec := range f.allow {
+		a, err := sweep.ParseAllowance(spec, f.program.DependencyNames()...)
 		if err != nil {
 			return o, fmt.Errorf("--allow %w", err)
 		}
@@ -131,16 +140,19 @@ func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, e
 			return o, err
 		}
 	}
-	o.Start = func(l sweep.Launch) (sweep.Broker, error) {
+	o.Start = func(l stage.Launch) (sweep.Broker, error) {
 		return f.launch(l, changed, fencepost.Seed(defaultSweepSeed))
 	}
-	o.Memory, err = parseMemory("")
-	return o, err
+	return o, nil
 }
 
-// launch starts the broker of one run on free ports. Flags override the defaults.
-func (f *commonFlags) launch(l sweep.Launch, changed func(string) bool, defaults ...fencepost.Option) (sweep.Broker, error) {
-	o := append(defaults, fencepost.CountWorkload(), fencepost.OnKill(l.Kill), fencepost.Listen(anyPort), fencepost.HTTP(anyPort))
+// launch starts the broker of one run. Flags override the defaults.
+func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults ...fencepost.Option) (sweep.Broker, error) {
+	o := append(defaults, fencepost.CountWorkload(), fencepost.OnKill(l.Kill), fencepost.OnPause(l.Pause), fencepost.HTTP(anyPort))
+	for _, address := range l.Listen {
+		o = append(o, fencepost.Listen(address))
+	}
+	o = append(o, f.schemas.options("", l.Run)...)
 	if l.Rule != "" { // before those of a scenario
 		o = append(o, fencepost.Fault(l.Rule))
 	}
@@ -174,6 +186,9 @@ func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 // sweep runs the program without faults, then once for each cell, and prints the result.
 func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	f.program.Command = args
+	if err := f.clearReports(); err != nil {
+		return err
+	}
 	if err := f.applyScenario(cmd.Flags().Changed); err != nil {
 		return err
 	}
@@ -193,50 +208,8 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	}
 	result, err := sweep.Run(ctx, o)
 	p.clear()
-	switch {
-	case result == nil && ctx.Err() != nil:
-		fmt.Fprintln(cmd.ErrOrStderr(), "fencepost: interrupted before the first cell")
-		return exitCode(exitFailed)
-	case err != nil:
-		return err
-	}
 	for i := range result.Findings {
-		result.Findings[i].Repeat = f.repeatCommand(cmd.Flags(), args, result, result.Cell(&result.Findings[i]))
+		result.Findings[i].Repeat = o.Redactor().Redact(f.repeatCommand(cmd.Flags(), args, result, result.Cell(&result.Findings[i])))
 	}
-	err = report.Write(cmd.OutOrStdout(), result, report.Format(f.output), hasColor(cmd.OutOrStdout()))
-	for _, name := range f.reports {
-		err = errors.Join(err, writeReport(name, result))
-	}
-	if ctx.Err() != nil {
-		fmt.Fprintf(cmd.ErrOrStderr(), "fencepost: interrupted after %d of %d cells\n", len(result.Cells), result.Planned)
-	}
-	if err == nil && (result.Broken > 0 || ctx.Err() != nil) {
-		return exitCode(exitFailed)
-	}
-	return err
-}
-
-// checkReportFile fails before the run if the file of --report cannot be written.
-func checkReportFile(name string) error {
-	_, missing := os.Stat(name)
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_WRONLY, 0o644)
-	if err != nil {
-		return fmt.Errorf("--report: %w", err)
-	}
-	f.Close()
-	if missing != nil {
-		return os.Remove(name)
-	}
-	return nil
-}
-
-func writeReport(name string, r *sweep.Result) error {
-	f, err := os.Create(name)
-	if err == nil {
-		err = errors.Join(report.Write(f, r, report.FormatOf(name), false), f.Close())
-	}
-	if err != nil {
-		return fmt.Errorf("--report: %w", err)
-	}
-	return nil
+	return f.conclude(cmd, result, err)
 }

@@ -2,7 +2,7 @@ package main
 
 import (
 	"path/filepath"
-	"strings"
+	"regexp"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/scenario"
@@ -31,14 +31,49 @@ func (f *sweepFlags) applyScenario(changed func(string) bool) error {
 	if len(p.Command) == 0 {
 		return errMissingProgram
 	}
-	var inputs []string
-	for _, spec := range s.Input {
-		if topic, name, ok := strings.Cut(spec, "="); ok && !filepath.IsAbs(name) {
-			spec = topic + "=" + filepath.Join(dir, name)
+	f.applySweepSection(s, dir, changed)
+	return nil
+}
+
+// inDir returns values whose end is a path, with that path relative to a directory. The first group of split is what comes before the path.
+func inDir(dir string, split *regexp.Regexp, values []string) (all []string) {
+	for _, value := range values {
+		if m := split.FindStringSubmatch(value); m != nil && !filepath.IsAbs(value[len(m[1]):]) {
+			value = m[1] + filepath.Join(dir, value[len(m[1]):])
 		}
-		inputs = append(inputs, spec)
+		all = append(all, value)
 	}
-	setDefault(changed("input"), &p.Inputs, inputs)
+	return all
+}
+
+var (
+	beforeInput    = regexp.MustCompile(`^([^=]*=)`)
+	beforeTemplate = regexp.MustCompile(`^()`)
+	beforeSchema   = regexp.MustCompile(`^([^=]*=(?:bare:)?).*\.`) // a key may have a type such as long instead
+	beforeStub     = regexp.MustCompile(`^([^=]*=stub:)`)
+)
+
+func (f *sweepFlags) applySweepSection(s *scenario.Sweep, dir string, changed func(string) bool) {
+	p := &f.program
+	absolute, _ := filepath.Abs(dir) // because the commands may run there
+	setDefault(changed("input"), &p.Inputs, inDir(dir, beforeInput, s.Input))
+	setDefault(changed("template"), &p.Templates, inDir(dir, beforeTemplate, s.Template))
+	setDefault(changed("schema"), &f.schemas.Values, inDir(dir, beforeSchema, s.Schema))
+	setDefault(changed("key-schema"), &f.schemas.Keys, inDir(dir, beforeSchema, s.KeySchema))
+	setDefault(changed("dependency"), &p.Dependencies, inDir(absolute, beforeStub, s.Dependency))
+	setDefault(changed("input-format"), &p.InputFormat, s.InputFormat)
+	setDefault(changed("calls"), &p.Calls, s.Calls)
+	setDefault(changed("calls-key"), &p.CallsKey, s.CallsKey)
+	setDefault(changed("teardown"), &p.Teardown, s.Teardown)
+	setDefault(changed("signal"), &p.Signal, s.Signal)
+	setDefault(changed("env"), &p.Env, s.Env)
+	setDefault(changed("listen"), &p.Listen, s.Listen)
+	setDefault(changed("instances"), &p.Instances, s.Instances)
+	setDefault(changed("wait"), &p.Wait, time.Duration(s.Wait))
+	setDefault(changed("ordered"), &f.ordered, s.Ordered)
+	setDefault(changed("forbid"), &f.forbid, s.Forbid)
+	setDefault(changed("fail-fast"), &f.failFast, s.FailFast)
+	setDefault(len(f.expect.outputs) > 0, &f.expect.outputs, s.Expect)
 	setDefault(changed("input-key"), &p.InputKey, s.InputKey)
 	setDefault(changed("service"), &p.Service, s.Service)
 	setDefault(changed("setup"), &p.Setup, s.Setup)
@@ -50,7 +85,6 @@ func (f *sweepFlags) applyScenario(changed func(string) bool) error {
 	setDefault(changed("parallel"), &f.parallel, s.Parallel)
 	setDefault(changed("only"), &f.only, s.Only)
 	setDefault(changed("allow"), &f.allow, s.Allow)
-	return nil
 }
 
 func setDefault[T any](given bool, flag *T, value T) {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -174,7 +174,7 @@ func TestSweepSeed(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			b, err := o.Start(sweep.Launch{})
+			b, err := o.Start(stage.Launch{})
 			if err != nil {
 				t.Fatal(err)
 			}

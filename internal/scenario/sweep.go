@@ -25,6 +25,24 @@ type Sweep struct {
 	Parallel          int      `json:"parallel,omitempty"`
 	Only              []string `json:"only,omitempty"`
 	Allow             []string `json:"allow,omitempty"`
+
+	InputFormat string   `json:"input-format,omitempty"`
+	Schema      []string `json:"schema,omitempty"`
+	KeySchema   []string `json:"key-schema,omitempty"`
+	Dependency  []string `json:"dependency,omitempty"`
+	Calls       []string `json:"calls,omitempty"`
+	CallsKey    string   `json:"calls-key,omitempty"`
+	Teardown    string   `json:"teardown,omitempty"`
+	Signal      string   `json:"signal,omitempty"`
+	Env         []string `json:"env,omitempty"`
+	Template    []string `json:"template,omitempty"`
+	Listen      string   `json:"listen,omitempty"`
+	Instances   int      `json:"instances,omitempty"`
+	Wait        Duration `json:"wait,omitempty"`
+	Ordered     bool     `json:"ordered,omitempty"`
+	Expect      []string `json:"expect,omitempty"`
+	Forbid      []string `json:"forbid,omitempty"`
+	FailFast    bool     `json:"fail-fast,omitempty"`
 }
 
 // MarshalJSON writes the command as the file has it.
@@ -59,6 +77,15 @@ func (d *decoder) sweep(n ast.Node) *Sweep {
 	flag := func(key string, to *bool) field {
 		return field{key, func(n ast.Node) { *to = strings.EqualFold(d.oneOf(n, "true", "false"), "true") }}
 	}
+	duration := func(key string, to *Duration) field {
+		return field{key, func(n ast.Node) {
+			text, _ := scalar(n)
+			value, err := time.ParseDuration(text)
+			if *to = Duration(value); err != nil || value <= 0 {
+				d.unexpected(n, "a number with its unit, such as 90s or 5m", "")
+			}
+		}}
+	}
 	d.mapping(n,
 		field{"command", func(n ast.Node) {
 			if _, isLine := scalar(n); isLine {
@@ -70,15 +97,14 @@ func (d *decoder) sweep(n ast.Node) *Sweep {
 		flag("service", &s.Service), several("input", &s.Input), one("input-key", &s.InputKey),
 		one("setup", &s.Setup), one("effects", &s.Effects), one("disturb", &s.Disturb), several("last", &s.Last),
 		flag("abort-transactions", &s.AbortTransactions),
-		field{"timeout", func(n ast.Node) {
-			text, _ := scalar(n)
-			timeout, err := time.ParseDuration(text)
-			if s.Timeout = Duration(timeout); err != nil || timeout <= 0 {
-				d.unexpected(n, "a number with its unit, such as 90s or 5m", "")
-			}
-		}},
+		duration("timeout", &s.Timeout),
 		field{"parallel", func(n ast.Node) { s.Parallel = int(d.integer(n, 1, maxParallel)) }},
 		several("only", &s.Only), several("allow", &s.Allow),
+		one("input-format", &s.InputFormat), several("schema", &s.Schema), several("key-schema", &s.KeySchema), several("dependency", &s.Dependency),
+		several("calls", &s.Calls), one("calls-key", &s.CallsKey), one("teardown", &s.Teardown), one("signal", &s.Signal),
+		several("env", &s.Env), several("template", &s.Template), one("listen", &s.Listen), duration("wait", &s.Wait),
+		flag("ordered", &s.Ordered), several("expect", &s.Expect), several("forbid", &s.Forbid), flag("fail-fast", &s.FailFast),
+		field{"instances", func(n ast.Node) { s.Instances = int(d.integer(n, 1, 2)) }},
 	)
 	return s
 }
@@ -114,5 +140,22 @@ func (s *Sweep) describe() (lines []string) {
 	add("parallel", strconv.Itoa(s.Parallel))
 	add("only", s.Only...)
 	add("allow", s.Allow...)
+	add("input-format", s.InputFormat)
+	add("schema", s.Schema...)
+	add("key-schema", s.KeySchema...)
+	add("dependency", s.Dependency...)
+	add("calls", s.Calls...)
+	add("calls-key", s.CallsKey)
+	add("teardown", s.Teardown)
+	add("signal", s.Signal)
+	add("env", s.Env...)
+	add("template", s.Template...)
+	add("listen", s.Listen)
+	add("instances", strconv.Itoa(s.Instances))
+	add("wait", time.Duration(s.Wait).String())
+	add("ordered", strconv.FormatBool(s.Ordered))
+	add("expect", s.Expect...)
+	add("forbid", s.Forbid...)
+	add("fail-fast", strconv.FormatBool(s.FailFast))
 	return lines
 }

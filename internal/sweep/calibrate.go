@@ -4,228 +4,119 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"sync"
-	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/verdict"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// A baseline is a run without faults that has ended.
-type baseline struct {
-	*run
-	load    serviceLoad
-	skipped []string // topics that the program wrote and that are not judged
-	seconds float64
+// A calibrator runs a program without faults.
+type calibrator struct {
+	at       Setting
+	serially bool
+	recorded func(*Recording) // may be nil
 }
 
-// calibrate runs the program without faults. It returns an error if the program fails then, because it would fail in every cell.
-func (s *sweep) calibrate(ctx context.Context) error {
-	var a, b baseline
-	if s.serves {
-		a, b = s.twoBaselines(ctx)
-		ends := func(x baseline) bool { return x.err == errEnded }
-		s.serves = !ends(a) && !ends(b)
+// run returns an error if the program fails without faults, because it would fail in every cell.
+func (c calibrator) run(ctx context.Context) (*Baseline, error) {
+	s := c.at.Spec
+	if s.mayServe() {
+		c.at.Baseline = &Baseline{Spec: s, Service: true}
+		a, b, err := c.playTwo(ctx, inWaves, atOnce)
+		if err != nil {
+			return nil, err
+		}
+		if a.Ending != Exited && b.Ending != Exited {
+			return c.calibrateService(ctx, a, b)
+		}
 	}
+	c.at.Baseline = &Baseline{Spec: s}
+	if s.Managed() {
+		a, b, err := c.playTwo(ctx, endsWithoutFaults, endsWithoutFaults)
+		if err != nil {
+			return nil, err
+		}
+		return Calibrate(s, false, a, b)
+	}
+	a, err := c.play(ctx, Trial{fault: endsWithoutFaults})
+	b := a
+	if err == nil && !a.Survey.Criteria.Identity.Empty() {
+		b, err = c.play(ctx, Trial{fault: endsWithoutFaults})
+	}
+	if err != nil {
+		return nil, err
+	}
+	return Calibrate(s, false, a, b)
+}
+
+// calibrateService runs a service a third time if it has dependencies, to find their points.
+func (c calibrator) calibrateService(ctx context.Context, a, b *Recording) (*Baseline, error) {
+	s := c.at.Spec
+	base, err := Calibrate(s, true, a, b)
+	if err != nil || len(s.specs) == 0 || s.input.Len() == 0 {
+		return base, err
+	}
+	c.at.Baseline = base
+	r, err := c.play(ctx, Trial{fault: findPoints})
+	if err != nil {
+		return nil, err
+	}
+	for i, calls := range r.Survey.Calls {
+		if calls.Dependency != stage.RegistryVariable {
+			base.Load.Calls[i].Points = calls.Points
+		}
+	}
+	return base, nil
+}
+
+func (c calibrator) play(ctx context.Context, t Trial) (*Recording, error) {
+	r, err := Play(ctx, c.at, t)
 	switch {
-	case !s.serves && s.Managed():
-		a, b = s.twoBaselines(ctx)
-	case !s.serves:
-		a = s.baseline(ctx, true)
-		if b = a; a.err == nil && !a.Criteria().Identity.Empty() {
-			b = s.baseline(ctx, false)
-		}
+	case ctx.Err() != nil:
+		return r, &InterruptedError{stage.WithOutput("interrupted before the first cell", r.Output), ctx.Err()}
+	case err != nil:
+		return r, err
+	case c.recorded != nil:
+		c.recorded(r)
 	}
-	if err := s.baselineError(a, b); err != nil {
-		return err
+	if !c.at.Baseline.Service {
+		return r, nil
 	}
-	s.load, s.criteria = a.load, a.Criteria()
-	s.cost = a.usage
-	s.pace = pace{max(a.own.startup, b.own.startup), max(a.own.silence, b.own.silence), a.stubborn || b.stubborn}
-	s.result.Seed, s.result.Workload, s.result.Service, s.result.BaselineSeconds = a.broker.Seed(), a.load.Workload, s.serves, a.seconds
-	s.result.RunName, s.result.Attached = a.name, a.Attached()
-	s.result.AtLeastOnce, s.result.InputTopics = s.criteria.Expect == verdict.PromiseAtLeastOnce, s.inputTopics()
-	if a.run == b.run {
-		return nil
-	}
-	err := s.setReference(a, b)
-	if err != nil && !s.decides() { // the verdict decides alone
-		return nil
-	}
-	return err
+	return r, failureOf(c.at.Spec, r)
 }
 
-// decides reports whether the comparison decides about records instead of the verdict.
-func (s *sweep) decides() bool {
-	return s.serves || s.input.Len() > 0 || s.Effects != "" || len(s.Last) > 0
-}
+// An InterruptedError is the error of a sweep whose context has ended before the first cell. Its text has the output of the program.
+type InterruptedError struct{ text, cause error }
 
-// twoBaselines runs the program twice: the first gets its input in waves, the second at once. They run at the same time if
-// cells will, because that shows a shared directory or port.
-func (s *sweep) twoBaselines(ctx context.Context) (a, b baseline) {
-	if s.Parallel == 1 {
-		if a = s.baseline(ctx, true); a.err != nil {
-			return a, a
-		}
-		return a, s.baseline(ctx, false)
-	}
+func (e *InterruptedError) Error() string { return e.text.Error() }
+
+func (e *InterruptedError) Unwrap() error { return e.cause }
+
+// playTwo runs the program twice. The runs are at the same time if cells will be, because that shows a shared directory or port.
+func (c calibrator) playTwo(ctx context.Context, first, second *Fault) (a, b *Recording, err error) {
+	hasDatabase := slices.ContainsFunc(c.at.Spec.specs, func(d dependency.Spec) bool { return d.Kind() == dependency.PostgreSQL })
+	var errB error
 	var wg sync.WaitGroup
-	wg.Go(func() { b = s.baseline(ctx, false) })
-	a = s.baseline(ctx, true)
+	playSecond := func() {
+		quiet := c
+		quiet.at.Waiting = nil
+		b, errB = quiet.play(ctx, Trial{fault: second, otherIDs: hasDatabase})
+	}
+	if !c.serially {
+		wg.Go(playSecond)
+	}
+	if a, err = c.play(ctx, Trial{fault: first}); c.serially && (err != nil || a.Ending == Exited) {
+		return a, a, err
+	} else if c.serially {
+		playSecond()
+	}
 	wg.Wait()
-	return a, b
-}
-
-func (s *sweep) baselineError(a, b baseline) error {
 	switch {
-	case a.err == nil && b.err == nil:
-		return nil
-	case a.ctx.Err() != nil && errors.Is(a.err, context.Canceled):
-		return a.err
-	case a.err != nil && b.err != nil:
-		return a.err
+	case err != nil && (errB != nil || ctx.Err() != nil), err == nil && errB == nil:
+		return a, b, err
+	case ctx.Err() != nil:
+		return a, b, errB
 	}
-	return fmt.Errorf("%w\nonly one of two runs failed: if they share a port or a directory, use {port} and {dir}, or --parallel 1", errors.Join(a.err, b.err))
-}
-
-// baseline runs the program without faults. Its err is errEnded if it was run as a service and has ended by itself.
-func (s *sweep) baseline(ctx context.Context, inWaves bool) (b baseline) {
-	began := time.Now()
-	r := s.newRun(ctx, Cell{}, s.Start)
-	defer r.close()
-	if b.run = r; r.err != nil {
-		return b
-	}
-	r.env = append(r.env, "FENCEPOST_CELL=none")
-	if s.serves {
-		r.begin()
-		if inWaves {
-			r.feedWaves(3)
-		}
-		r.feedRest()
-		r.finishAlone()
-		r.err = r.explain()
-		r.checkCounts()
-	} else {
-		r.runToEnd()
-		r.checkEnded()
-	}
-	if r.err == nil {
-		b.load, b.skipped = r.measureLoad()
-	}
-	b.seconds = time.Since(began).Seconds()
-	return b
-}
-
-// checkCounts fails a service without faults if a topic does not have the number of records that the user expects. The
-// comparison then holds each cell to that number.
-func (r *run) checkCounts() {
-	if r.err != nil {
-		return
-	}
-	v, err := r.broker.Verdict(r.ctx, verdict.Query{Final: true})
-	r.fail(err)
-	for _, t := range v.Topics {
-		if t.Totals[verdict.WrongCount] > 0 && !t.State.Passed() {
-			r.fail(fmt.Errorf("even without faults the number of records is wrong:\n%s", strings.TrimSuffix(t.String(), "\n")))
-		}
-	}
-}
-
-// measureLoad returns what the program has done, and the topics that it wrote and that are not judged.
-func (r *run) measureLoad() (l serviceLoad, skipped []string) {
-	state := r.Trace.State()
-	l = serviceLoad{
-		Workload: r.broker.Workload(), txnCommits: state.Requests[kmsg.TxnOffsetCommit].Arrived, inputs: r.inputTopics(),
-		acknowledges: state.Requests[kmsg.ShareAcknowledge].Arrived, records: r.input.Len(), hasGroup: len(state.Members) > 0, disturbs: r.Disturb != "",
-	}
-	produces := 0
-	for _, name := range slices.Sorted(maps.Keys(state.Topics)) {
-		switch topic := state.Topics[name]; {
-		case topic.Starts == nil:
-		case r.judges(name):
-			l.outputs, produces = append(l.outputs, r.plainName(name)), max(produces, topic.Produces)
-		default:
-			skipped = append(skipped, r.plainName(name))
-		}
-	}
-	if r.serves {
-		l.Produces = produces
-	}
-	return l, skipped
-}
-
-// setReference compares the two runs without faults.
-func (s *sweep) setReference(a, b baseline) error {
-	rules := compare.Rules{
-		Input: s.input, Early: a.early,
-		Last: func(sink string) compare.Part { return s.aggregates[userName(sink)] },
-		Identity: func(sink string) compare.Part {
-			if id, ok := s.criteria.Identity.For(userName(sink)); ok {
-				return partOf(id)
-			}
-			return nil
-		},
-	}
-	reference, err := compare.NewReference(rules, a.outputs, b.outputs)
-	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
-		return s.disagreement(d, a, b)
-	}
-	sinks := reference.Sinks()
-	if !slices.ContainsFunc(sinks, func(s compare.Sink) bool { return s.Method != compare.NotAtAll }) {
-		return a.noEffect()
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.aggregates)) {
-		if !slices.ContainsFunc(sinks, func(s compare.Sink) bool { return userName(s.Name) == name }) {
-			return fmt.Errorf("--last %s: the program writes nothing there; it writes %s", name, sinkNames(sinks))
-		}
-	}
-	if s.Effects != "" && len(a.effects) == 0 {
-		return a.withOutput("--effects prints nothing after a run without faults; does it look where the program writes?")
-	}
-	if effective := reference.Effective(); len(effective) > 0 {
-		s.prelude, s.aborted = effective[0], effective[len(effective)/2]
-	}
-	s.reference = reference
-	s.result.Compared, s.result.NotCompared = sinks, a.skipped
-	return nil
-}
-
-func sinkNames(sinks []compare.Sink) string {
-	var names []string
-	for _, s := range sinks {
-		names = append(names, sinkName(s.Name))
-	}
-	return strings.Join(names, ", ")
-}
-
-func (s *sweep) disagreement(d *compare.Disagreement, a, b baseline) error {
-	help := []string{"if runs share state, give each its own with {dir}, {port} and --setup, or use --parallel 1"}
-	if _, isAggregate := s.aggregates[userName(d.Sink)]; isAggregate {
-		help = append(help, "if its values have times or ids, name the field to compare: --last "+userName(d.Sink)+"=FIELD")
-	} else {
-		help = append(help, "if it holds updates of an aggregate, use --last "+userName(d.Sink))
-	}
-	if d.Sink != compare.Effects {
-		help = append(help, "if it is no output, use --ignore "+d.Sink)
-	}
-	if a.Upstream || b.Upstream {
-		help = append(help, "in a real cluster, make FENCEPOST_RUN a part of the names of topics and groups")
-	}
-	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", sinkName(d.Sink), d.Detail, indent(strings.Join(help, "\n")))
-}
-
-func (b baseline) noEffect() error {
-	hint := "if it writes to a database or a file, let --effects print one line for each effect"
-	switch {
-	case len(b.skipped) > 0:
-		hint = "it writes only to " + strings.Join(b.skipped, ", ") + ", which is not compared; " + hint
-	case b.Effects != "":
-		hint = "does --effects look where the program writes?"
-	}
-	return b.withOutput("without faults the program has no effect that can be compared; %s", hint)
+	return a, b, fmt.Errorf("%w\nonly one of two runs failed: if they share a port or a directory, use {port} and {dir}, or --parallel 1; %s", errors.Join(err, errB), See("two-runs-disagree"))
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -28,7 +27,7 @@ const (
 
 var phases = []string{before, after}
 
-// The faults of cells.
+// The faults that programs which end meet, too. The others are in the files of their Fault.
 const (
 	faultDisconnect = "disconnect"
 	faultDrop       = "drop"
@@ -39,12 +38,6 @@ const (
 	faultLose       = "lose"
 	faultMove       = "move"
 	faultOutage     = "outage"
-	faultKill       = "kill"
-	faultSigterm    = "sigterm"
-	faultRebalance  = "rebalance"
-	faultBacklog    = "backlog"
-	faultDisturb    = "disturb"
-	faultAborted    = "aborted"
 )
 
 // The positions of cells.
@@ -57,7 +50,8 @@ const (
 	firstIn = "first-in-" // before the name of a topic
 )
 
-func (c Cell) isFirst() bool { return strings.HasPrefix(c.Position, first) }
+// isFirst reports whether the cell is not at a later request of its kind. The position of a call to a dependency is a number.
+func (c Cell) isFirst() bool { return c.Position != middle && c.Position != last && c.Position != each }
 
 func newCell(api, phase, fault, position, rule string) Cell {
 	return Cell{API: api, Phase: phase, Fault: fault, Position: position, Rule: rule}.withDeprecated()
@@ -105,61 +99,4 @@ func positions(n int) (all []position) {
 		all = append(all, position{last, n})
 	}
 	return all
-}
-
-// A Selection chooses cells. The zero value chooses all that run by default.
-type Selection struct {
-	Only, Skip []string // patterns, see Cell.Matches
-	Shard      Shard
-}
-
-// Includes reports whether the patterns choose a cell.
-func (s Selection) Includes(c Cell) bool {
-	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, c.Matches)) && !slices.ContainsFunc(s.Skip, c.Matches)
-}
-
-// requests reports whether a pattern that matches the cell spells out a word.
-func (s Selection) requests(c Cell, word string) bool {
-	return slices.ContainsFunc(s.Only, func(p string) bool { return c.Matches(p) && slices.Contains(strings.Split(p, "/"), word) })
-}
-
-// choose returns the chosen cells of a plan. possible has the cells that such a plan may have on any machine. The shard of
-// a cell follows from them, because two machines may count different requests.
-func (s Selection) choose(plan, possible []Cell, includes func(Cell) bool) (cells []Cell) {
-	possible = slices.DeleteFunc(possible, func(c Cell) bool { return !includes(c) })
-	for _, c := range plan {
-		i := slices.IndexFunc(possible, func(p Cell) bool { return p.Name() == c.Name() })
-		if includes(c) && (s.Shard.Count == 0 || max(i, 0)%s.Shard.Count == s.Shard.Index-1) {
-			cells = append(cells, c)
-		}
-	}
-	return cells
-}
-
-// A Shard is one of several parts of a sweep. The zero value is the whole sweep.
-type Shard struct{ Index, Count int }
-
-// maxShards is far more than the cells of any sweep.
-const maxShards = 1000
-
-// ParseShard reads INDEX/COUNT.
-func ParseShard(text string) (Shard, error) {
-	index, count, _ := strings.Cut(text, "/")
-	i, _ := strconv.Atoi(index)
-	n, _ := strconv.Atoi(count)
-	if i < 1 || i > n || n > maxShards {
-		return Shard{}, fmt.Errorf("invalid --shard %q: want I/N with I from 1 to N, and N up to %d, such as 2/8", text, maxShards)
-	}
-	return Shard{i, n}, nil
-}
-
-// CheckPattern returns an error if a pattern matches no cell of any sweep.
-func CheckPattern(pattern string) error {
-	anyTopic, _, hasTopic := strings.Cut(pattern, firstIn)
-	matches := func(c Cell) bool { return c.Matches(pattern) || hasTopic && c.Matches(anyTopic+first) }
-	if !slices.ContainsFunc(slices.Concat(possibleCells(2, false), possibleServiceCells(2, false)), matches) {
-		return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as produce/after/disconnect/first, with * for any, or one part such as kill; "+
-			"see docs/sweep.md and docs/services.md", pattern)
-	}
-	return nil
 }

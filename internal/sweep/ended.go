@@ -4,97 +4,145 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
-// runToEnd runs a program that ends by itself, with all input waiting. It starts again only if a fault rule kills it.
-func (r *run) runToEnd() {
-	r.setUp()
-	r.feedRest()
-	var timeout <-chan time.Time
-	if r.repeated || r.Timeout > 0 {
-		timeout = time.After(r.timeout())
-	}
-	for r.start(); r.err == nil; r.restart() {
-		g := r.current()
-		select {
-		case <-g.Exited():
-		case <-timeout:
-			r.hung = true
-		case <-r.ctx.Done():
-			r.fail(r.ctx.Err())
+// This file has the scripts of a program that ends by itself, and judges its cells.
+
+var (
+	endsWithoutFaults = &Fault{Goal: AnyOutputs, Script: func(p *player) {
+		if p.rec.Survey = (&Survey{}); len(p.spec.specs) > 0 {
+			p.lookEarly()
 		}
-		if _, killed := r.down(); !killed || r.hung {
+		p.runToEnd()
+		p.checkEnded()
+		p.survey()
+	}}
+	endsWithFault = &Fault{Script: func(p *player) {
+		p.runToEnd()
+		p.takeVerdict()
+	}}
+)
+
+func endedTrials(cells []Cell) (all []Trial) {
+	for _, c := range cells {
+		action, requests, _ := strings.Cut(c.Rule, " "+c.Phase+" ")
+		all = append(all, Trial{Cell: c, fault: endsWithFault, point: stage.Point{Phase: c.Phase, Requests: requests}, action: stage.Action(action), atLaunch: true})
+	}
+	return all
+}
+
+// runToEnd runs the program with all input waiting. It starts again only if a fault rule kills it.
+func (p *player) runToEnd() {
+	s := p.stage
+	if s.Input.FeedRest(); !p.single || p.spec.Timeout > 0 {
+		p.clock.start()
+	}
+	for s.First.Start(); !p.failed(); p.restart() {
+		for s.First.IsAlive() && !p.failed() {
+			v := s.Snapshot()
+			if p.rec.Survey != nil {
+				p.meter.follow(s, v)
+			}
+			p.pause(v)
+		}
+		if s.First.State() != stage.Killed {
 			break
 		}
 	}
-	if r.err != nil {
+	if p.hasEnded(TimedOut); p.failed() {
 		return
 	}
-	r.current().Kill()
-	r.measure()
-	r.exitCode, _ = r.current().ExitCode()
-	r.broker.Finish(r.ctx)
-	if r.decides() || !r.Criteria().Identity.Empty() {
-		r.lookLast()
+	s.First.Reap()
+	if p.rec.ExitCode = s.First.ExitCode(); p.spec.compares() || !s.Kafka.Criteria().Identity.Empty() {
+		p.lookLast()
+	} else {
+		p.broker.Finish(s.Context())
 	}
 }
 
 // checkEnded fails a run without faults unless the program has done everything right.
-func (r *run) checkEnded() {
-	if r.err != nil {
+func (p *player) checkEnded() {
+	if p.failed() {
 		return
 	}
-	produced := r.broker.Workload().Produces > 0
+	s, r := p.stage, &p.rec
+	produced, hasEffects := p.broker.Workload().Produces > 0, s.Outputs.HasEffects()
 	if !produced {
-		r.fail(r.broker.UpstreamError())
+		s.Fail(p.broker.UpstreamError())
 	}
-	v, err := r.broker.Verdict(r.ctx, verdict.Query{Final: true})
-	switch r.fail(err); {
-	case r.err != nil:
-	case r.hung && r.input.Len() == 0:
-		r.fail(r.withOutput("even without faults the program did not end within %s; a service needs --input or --service", r.timeout()))
-	case r.hung:
-		r.fail(r.withOutput("even without faults the program did not end within %s", r.timeout()))
-	case r.exitCode != 0:
-		r.fail(r.withOutput("even without faults the program ended with exit code %d", r.exitCode))
-	case !v.State.Passed() && (produced || r.Effects == ""):
-		r.fail(fmt.Errorf("even without faults not every record is written exactly once:\n%s", strings.TrimSuffix(v.String(), "\n")))
-	case !r.Trace.State().Connected || !produced && r.Effects == "" && r.input.Len() == 0:
-		r.fail(r.withOutput("the program produced nothing; does it read KAFKA_BOOTSTRAP_SERVERS? It was %s", r.broker.Bootstrap()))
+	v, err := p.broker.Verdict(s.Context(), verdict.Query{Final: true})
+	switch s.Fail(err); {
+	case p.failed():
+	case r.Ending == TimedOut && p.spec.input.Len() == 0:
+		s.Fail(s.Commands.Errorf("even without faults the program did not end within %s; a service needs --input or --service", p.clock.limit))
+	case r.Ending == TimedOut:
+		s.Fail(s.Commands.Errorf("even without faults the program did not end within %s", p.clock.limit))
+	case r.ExitCode != 0:
+		s.Fail(s.Commands.Errorf("even without faults the program ended with exit code %d", r.ExitCode))
+	case !v.State.Passed() && (produced || !hasEffects):
+		s.Fail(fmt.Errorf("even without faults not every record is written exactly once:\n%s", strings.TrimSuffix(v.String(), "\n")))
+	case !s.Snapshot().Connected:
+		s.Fail(notConnected("the program produced nothing", p.meter.strangers, s.Commands.Output()))
+	case !produced && !hasEffects && p.spec.input.Len() == 0:
+		s.Fail(s.Commands.Errorf("the program produced nothing; %s", strings.Join(append(s.Kafka.Unserved(), "it has connected to "+p.broker.Bootstrap()), "; ")))
 	}
 }
 
+// takeVerdict closes the broker, and records its verdict.
+func (p *player) takeVerdict() {
+	if p.failed() {
+		return
+	}
+	if !p.base.compares() {
+		p.broker.ExpectWorkload(p.base.workloadIn(p.rec.Name))
+	}
+	for _, f := range p.broker.Faults() {
+		if report := strings.TrimRight(f.Report(), "\n"); report != "" {
+			p.rec.Unfired = append(p.rec.Unfired, report)
+		}
+	}
+	p.broker.Close()
+	v, err := p.broker.Verdict(p.stage.Context(), verdict.Query{Final: true})
+	p.stage.Fail(err)
+	p.rec.Verdict = &v
+}
+
+// workloadIn returns the workload without faults, but with the names that the topics have in a run.
+func (b *Baseline) workloadIn(run string) Workload {
+	w := b.Load.Workload
+	w.Records, w.Contents = make(map[string]uint64), make(map[string]verdict.Contents)
+	for topic, n := range b.Load.Workload.Records {
+		name := strings.ReplaceAll(topic, b.Run, run)
+		w.Records[name], w.Contents[name] = n, b.Load.Contents[topic]
+	}
+	return w
+}
+
 // judgeEnded sets the outcome of a cell of a program that ends.
-func (r *run) judgeEnded(c *CellResult) {
-	if r.err != nil {
-		return
+func judgeEnded(c *CellResult, r *Recording, b *Baseline) {
+	end, v := End{Code: r.ExitCode, Hung: r.Ending == TimedOut, Reached: r.Reached}, r.Verdict
+	var problems []Problem
+	if b.Reference != nil {
+		problems = explain(c, r, b, endsWithFault, b.Reference.Compare(r.Outputs))
 	}
-	if !r.decides() {
-		r.broker.ExpectWorkload(r.expectedWorkload())
-	}
-	r.broker.Close()
-	v, err := r.broker.Verdict(r.ctx, verdict.Query{Final: true})
-	if r.fail(err); err != nil {
-		return
-	}
-	end := End{Code: r.exitCode, Hung: r.hung, Reached: r.reached()}
-	problems := r.problems()
 	if end.failed() { // the user knows that records may be missing
 		problems = slices.DeleteFunc(problems, func(p Problem) bool { return p.Outcome != Duplicated })
 	}
-	c.ExitCode, c.Report = r.exitCode, strings.TrimSuffix(v.String(), "\n")
-	if r.decides() {
-		v = verdict.Report{State: verdict.ExactlyOnce}
+	if c.Report = strings.TrimSuffix(v.String(), "\n"); b.compares() {
+		v = &verdict.Report{State: verdict.ExactlyOnce}
 	}
 	p := Problem{Verdict: c.Report}
-	p.Outcome, p.Breaks = Judge(c.Cell, end, &v, r.criteria.Expect)
-	p.Advice = r.adviceFor(p.Outcome, &v)
+	p.Outcome, p.Breaks = JudgeVerdict(c.Cell, end, v, b.Survey.Criteria.Expect)
+	p.Advice = adviceFor(p.Outcome, v, b)
 	switch isClean := p.Outcome == ExactlyOnce || p.Outcome == NotReached; {
-	case !isClean && r.decides():
-		p.Verdict, p.Text = "", fmt.Sprintf("the program ended with exit code %d", r.exitCode)
+	case p.Outcome == Hung: // the verdict would call the records missing that were in flight when the sweep ended the program
+		c.Report, p.Verdict, p.Text = "", "", "the sweep ended the program, so the records that it had not written yet are not judged"
+		c.Problems = append(problems, p)
+	case !isClean && b.compares():
+		p.Verdict, p.Text = "", fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
 		c.Problems = append(problems, p)
 	case !isClean:
 		c.Problems = []Problem{p}
@@ -104,20 +152,18 @@ func (r *run) judgeEnded(c *CellResult) {
 	default:
 		c.Problems = problems
 	}
-	c.Outcome, c.compared = p.Outcome, len(problems) > 0 && (r.decides() || p.Outcome == ExactlyOnce)
+	c.Outcome, c.compared = p.Outcome, len(problems) > 0 && (b.compares() || p.Outcome == ExactlyOnce)
 	if p.Outcome == NotReached {
-		for _, f := range r.broker.Faults() {
-			c.Report += strings.TrimRight("\n"+f.Report(), "\n")
-		}
+		c.Report = strings.Join(append([]string{c.Report}, r.Unfired...), "\n")
 	}
 }
 
 // adviceFor returns what to do about an outcome of a program that ends.
-func (r *run) adviceFor(o Outcome, v *verdict.Report) string {
+func adviceFor(o Outcome, v *verdict.Report, b *Baseline) string {
 	switch o {
 	case Hung:
 		return fmt.Sprintf("the program did not end within --timeout %s. Maybe its client still waits for a response:"+
-			" shorten the client's request timeout (librdkafka: socket.timeout.ms, 60 s by default) or raise --timeout", r.timeout())
+			" shorten the client's request timeout (librdkafka: socket.timeout.ms, 60 s by default) or raise --timeout", b.Spec.timeout(b))
 	case ProgramFailed:
 		return "let the client retry, because the error is temporary"
 	case outcomeOfKind(verdict.WrongCount):
@@ -129,15 +175,4 @@ func (r *run) adviceFor(o Outcome, v *verdict.Report) string {
 		}
 	}
 	return ""
-}
-
-// expectedWorkload returns the workload without faults, but with the names that the topics have in this run.
-func (r *run) expectedWorkload() Workload {
-	w := r.load.Workload
-	w.Records, w.Contents = make(map[string]uint64), make(map[string]verdict.Contents)
-	for topic, n := range r.load.Records {
-		name := strings.ReplaceAll(topic, r.result.RunName, r.name)
-		w.Records[name], w.Contents[name] = n, r.load.Contents[topic]
-	}
-	return w
 }

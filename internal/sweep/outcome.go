@@ -19,6 +19,9 @@ const (
 	Lost                  = Outcome(compare.Lost)
 	Unexpected            = Outcome(compare.Unexpected)
 	Duplicated            = Outcome(compare.Duplicated)
+	WrongValue            = Outcome(compare.WrongValue)
+	Reordered             = Outcome(compare.Reordered)
+	Blocked       Outcome = "blocked" // by a bad record
 	Moved                 = Outcome(compare.Moved)
 	InDoubt       Outcome = "in doubt" // with --strict
 	Stalled       Outcome = "stalled"
@@ -36,7 +39,7 @@ func outcomeNames() []string {
 	for _, k := range verdict.Kinds {
 		all = append(all, string(outcomeOfKind(k)))
 	}
-	for _, o := range []Outcome{Lost, Unexpected, Moved, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun} {
+	for _, o := range []Outcome{Lost, Unexpected, WrongValue, Moved, Blocked, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun} {
 		all = append(all, string(o))
 	}
 	return all
@@ -59,8 +62,8 @@ var harmlessOutcomes = []Outcome{
 	ProgramFailed, Hung, InDoubt, CouldNotRun, outcomeOfKind(verdict.Unconfirmed), outcomeOfKind(verdict.CommitUnconfirmed), outcomeOfKind(verdict.Reordered),
 }
 
-// Judge returns the outcome of a cell of a program that ends, and reports whether it breaks the cell.
-func Judge(c Cell, end End, v *verdict.Report, promise verdict.Promise) (o Outcome, breaks bool) {
+// JudgeVerdict returns the outcome of a cell of a program that ends, and reports whether it breaks the cell.
+func JudgeVerdict(c Cell, end End, v *verdict.Report, promise verdict.Promise) (o Outcome, breaks bool) {
 	counted := func(kinds []verdict.Kind) []verdict.Kind {
 		return slices.DeleteFunc(slices.Clone(kinds), promise.Allows)
 	}
@@ -101,16 +104,26 @@ type Allowance struct {
 	outcome Outcome // "" for any
 }
 
-// ParseAllowance reads PATTERN[=OUTCOME].
-func ParseAllowance(s string) (Allowance, error) {
-	pattern, name, _ := strings.Cut(s, "=")
+// ParseAllowance reads PATTERN[=OUTCOME]. The pattern may name one of the dependencies.
+func ParseAllowance(spec string, dependencies ...string) (Allowance, error) {
+	pattern, name, _ := strings.Cut(spec, "=")
 	o := strings.ReplaceAll(name, "-", " ")
 	if o != "" && !slices.Contains(outcomeNames(), o) {
-		return Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", s, name, text.JoinOr(outcomeNames()))
+		return Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", spec, name, text.JoinOr(outcomeNames()))
 	}
-	return Allowance{pattern, Outcome(o)}, CheckPattern(pattern)
+	return Allowance{pattern, Outcome(o)}, CheckPattern(pattern, dependencies...)
 }
 
 func allows(all []Allowance, c Cell, o Outcome) bool {
 	return slices.ContainsFunc(all, func(a Allowance) bool { return c.Matches(a.pattern) && (a.outcome == "" || a.outcome == o) })
+}
+
+// allowancesFor returns the allowances of a trial. One that matches a kill covers a gentle cell, too.
+func (l *Load) allowancesFor(t Trial, all []Allowance) []Allowance {
+	for _, a := range all {
+		if t.fault.isGentle(t.Cell) && l.matchesKill(a.pattern) {
+			all = append(slices.Clip(all), Allowance{"*", a.outcome})
+		}
+	}
+	return all
 }

@@ -17,7 +17,7 @@ func verdictWith(kinds ...verdict.Kind) verdict.Report {
 	return verdict.Report{State: t.State, Topics: []verdict.Topic{t}}
 }
 
-func TestJudge(t *testing.T) {
+func TestJudgeVerdict(t *testing.T) {
 	const (
 		missing     = verdict.Missing
 		duplicated  = verdict.Duplicated
@@ -56,14 +56,14 @@ func TestJudge(t *testing.T) {
 		{"a duplicate of a program that hangs in an outage", faultOutage, hung, verdictWith(duplicated), Duplicated, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got, breaks := Judge(Cell{API: "produce", Fault: c.fault}, c.end, &c.v, ""); got != c.want || breaks != c.breaks {
+			if got, breaks := JudgeVerdict(Cell{API: "produce", Fault: c.fault}, c.end, &c.v, ""); got != c.want || breaks != c.breaks {
 				t.Errorf("got %q and %v, want %q and %v", got, breaks, c.want, c.breaks)
 			}
 		})
 	}
 	t.Run("a duplicate after a fatal error, at least once", func(t *testing.T) {
 		v := verdictWith(duplicated, missing)
-		if got, breaks := Judge(Cell{Fault: faultFatal}, failed, &v, verdict.PromiseAtLeastOnce); got != ProgramFailed || breaks {
+		if got, breaks := JudgeVerdict(Cell{Fault: faultFatal}, failed, &v, verdict.PromiseAtLeastOnce); got != ProgramFailed || breaks {
 			t.Errorf("got %q and %v", got, breaks)
 		}
 	})

@@ -45,8 +45,14 @@ var (
 	fatal      = faultKind{faultFatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
 )
 
-// outageRule leaves the partitions without a leader for longer than the retries of many applications take.
-const outageRule = "error NOT_LEADER_OR_FOLLOWER before produce%s for=3s"
+// An outage leaves the partitions without a leader for longer than the retries of many applications take.
+const (
+	outageAction = "error NOT_LEADER_OR_FOLLOWER"
+	outageLength = " for=3s"
+)
+
+// endedMoments are the moments of the faults that no service meets, see Fault.Moment.
+var endedMoments = map[string]string{faultDrop: "a drop {}", faultRetriable: "a retriable error {}", faultDelay: "a delay {}"}
 
 // loseAction loses a batch that was acknowledged with acks=1.
 const loseAction = "crash lose 500ms"
@@ -98,7 +104,7 @@ func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
 // faults on OffsetCommit and EndTxn that need no second broker.
 func LenientCells(w Workload) (cells []Cell) {
 	if w.Produces > 0 {
-		cells = append(cells, newCell("produce", before, faultOutage, first, fmt.Sprintf(outageRule, "")))
+		cells = append(cells, newCell("produce", before, faultOutage, first, outageAction+" before produce"+outageLength))
 	}
 	if w.canLose() {
 		cells = append(cells, newCell("produce", after, faultLose, first, loseAction+" after produce attempt=1"))

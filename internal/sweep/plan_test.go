@@ -16,11 +16,18 @@ func names(cells []Cell) (all []string) {
 	return all
 }
 
+func cellsOf(trials []Trial) (cells []Cell) {
+	for _, t := range trials {
+		cells = append(cells, t.Cell)
+	}
+	return cells
+}
+
 func TestCells(t *testing.T) {
-	for _, cells := range [][]Cell{possibleCells(3, false), possibleServiceCells(3, false)} {
+	for _, cells := range [][]Cell{possibleCells(3, false), cellsOf(possibleServiceTrials(3, false, "DATABASE_URL"))} {
 		for _, c := range cells {
-			if _, err := fault.Parse(c.Rule); err != nil && c.Rule != "" || c.moment() == "" {
-				t.Errorf("%s: %v, or no moment in %q", c.Name(), err, c.moment())
+			if _, err := fault.Parse(c.Rule); err != nil && c.Rule != "" || c.moment("") == "" {
+				t.Errorf("%s: %v, or no moment in %q", c.Name(), err, c.moment(""))
 			}
 		}
 		if unique := slices.Compact(slices.Sorted(slices.Values(names(cells)))); len(unique) != len(cells) {
@@ -48,10 +55,11 @@ func TestCheckPattern(t *testing.T) {
 func TestCellsOnRequest(t *testing.T) {
 	for only, want := range map[string][]string{
 		"end_txn/after/*/*": {"end_txn/after/kill/first"}, "end_txn/after/*/last": {"end_txn/after/kill/last"},
-		"input": {"input/before/disturb/first"}, "aborted": {"input/before/aborted/first"},
+		"input/*/disturb": {"input/before/disturb/first"}, "aborted": {"input/before/aborted/first"},
 	} {
 		s := Selection{Only: []string{only}}
-		if got := names(s.choose(possibleServiceCells(0, false), possibleServiceCells(0, false), s.includesService)); !slices.Equal(got, want) {
+		includes := func(t Trial) bool { return s.includesService(&Load{}, t) }
+		if got := names(cellsOf(s.choose(possibleServiceTrials(0, false), possibleServiceTrials(0, false), includes))); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", only, got, want)
 		}
 	}
@@ -62,7 +70,8 @@ func TestShards(t *testing.T) {
 	var got []string
 	for i := 1; i <= 3; i++ {
 		s, n := Selection{Shard: Shard{i, 3}}, 1+i
-		cells := s.choose(StrictCells(Workload{Produces: n, HandledProduces: n}, time.Second), possibleCells(0, false), s.Includes)
+		plan := endedTrials(StrictCells(Workload{Produces: n, HandledProduces: n}, time.Second))
+		cells := cellsOf(s.choose(plan, endedTrials(possibleCells(0, false)), func(t Trial) bool { return s.Includes(t.Cell) }))
 		if len(cells) < 8 {
 			t.Errorf("shard %d has only %d cells", i, len(cells))
 		}
@@ -81,18 +90,20 @@ func TestShards(t *testing.T) {
 func TestParallelism(t *testing.T) {
 	const mib = 1 << 20
 	for _, c := range []struct {
-		name string
-		s    sweep
-		want int
+		name   string
+		b      Baseline
+		memory int64
+		want   int
 	}{
-		{"a script that waits", sweep{cost: process.Usage{CPU: 100 * time.Millisecond}}, maxParallel},
-		{"a JVM", sweep{serves: true, cost: process.Usage{CPU: 3 * time.Second}, result: Result{BaselineSeconds: 9}}, 4},
-		{"a program that computes", sweep{cost: process.Usage{CPU: 20 * time.Second}, result: Result{BaselineSeconds: 10}}, 2},
-		{"little memory", sweep{Options: Options{Memory: 1000 * mib}, cost: process.Usage{Memory: 900 * mib}}, 1},
-		{"a real cluster", sweep{load: serviceLoad{Workload: Workload{Upstream: true}}}, maxParallelUpstream},
-		{"the flag", sweep{Options: Options{Parallel: 50}}, 50},
+		{"a script that waits", Baseline{Cost: process.Usage{CPU: 100 * time.Millisecond}}, 0, maxParallel},
+		{"a JVM", Baseline{Service: true, Cost: process.Usage{CPU: 3 * time.Second}, Length: 9 * time.Second}, 0, 4},
+		{"a program that computes", Baseline{Cost: process.Usage{CPU: 20 * time.Second}, Length: 10 * time.Second}, 0, 2},
+		{"little memory", Baseline{Cost: process.Usage{Memory: 900 * mib}}, 1000 * mib, 1},
+		{"a real cluster", Baseline{Cost: process.Usage{Memory: mib}, Load: Load{Workload: Workload{Upstream: true}}}, 0, maxParallelUpstream},
+		{"an unknown cost", Baseline{}, 0, 2},
 	} {
-		if got, _ := c.s.parallelism(2); got != c.want {
+		c.b.Spec = &Spec{}
+		if got, _ := c.b.parallelism(2, c.memory); got != c.want {
 			t.Errorf("%s: %d runs at a time, want %d", c.name, got, c.want)
 		}
 	}

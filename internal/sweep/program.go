@@ -1,107 +1,105 @@
 package sweep
 
 import (
-	"cmp"
-	"crypto/rand"
 	"errors"
 	"fmt"
+	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/recordfile"
+	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 )
 
 // A Program is what a sweep runs, and what the user has said about it.
 type Program struct {
-	Command []string
-	Dir     string // in which the commands run; "" for the current directory
-	Service bool   // it does not end by itself
+	Command   []string
+	Dir       string   // in which the commands run; "" for the current directory
+	Service   bool     // it does not end by itself
+	Instances int      // that may run at a time: 1 or 2; 0 if the user has not said it
+	Env       []string // NAME=VALUE
+	Templates []string // files that are copied to {dir}
+	Listen    string   // the address of the broker; "" for a free port
 
-	Inputs   []string // TOPIC=FILE
-	InputKey string   // the JSON field that is the key of each input record
+	Inputs      []string // TOPIC=FILE
+	InputKey    string   // the JSON field that is the key of each input record
+	InputFormat string
+	Schemas     schema.Flags // with which the input is encoded; the broker must have the same
 
 	// These are command lines for a shell.
-	Setup   string // runs before each run
-	Effects string // prints one line for each effect outside Kafka
-	Disturb string // breaks a dependency for a moment
+	Setup    string // runs before each run
+	Teardown string // runs after each run
+	Effects  string // prints one line for each effect outside Kafka
+	Disturb  string // breaks a dependency for a moment
+	Signal   string // sends {signal} to a service that is no child of Command
 
-	Last              []string // TOPIC[=FIELD] of each aggregate
-	AbortTransactions bool     // of a process that has ended
+	Dependencies []string // NAME=URL
+	Calls        []string // patterns of the HTTP requests that are effects
+	CallsKey     string   // the header by which a server recognizes a repeated request
+
+	Last              []string      // TOPIC[=FIELD] of each aggregate
+	Promises          []string      // OUTPUT=PROMISE, for outputs with another promise than the rest
+	Wait              time.Duration // for outputs that come late
+	AbortTransactions bool          // of a process that has ended
 }
-
-// Placeholders in commands. Only placeholderRun is replaced in the names of topics, too.
-const (
-	placeholderDir     = "{dir}"
-	placeholderPort    = "{port}"
-	placeholderBrokers = "{brokers}"
-	placeholderRun     = "{run}"
-)
 
 // Managed reports whether anything but the command is set. Only then are placeholders replaced, because an ordinary
 // command line may have braces.
 func (p *Program) Managed() bool {
-	return p.Service || len(p.Inputs) > 0 || p.Setup != "" || p.Effects != "" || p.Disturb != "" || len(p.Last) > 0
+	lists := len(p.Inputs) + len(p.Last) + len(p.Env) + len(p.Templates) + len(p.Dependencies)
+	return p.Service || lists > 0 || p.Instances > 0 || p.Setup+p.Teardown+p.Effects+p.Disturb+p.Signal != ""
 }
 
-// NewRunName returns a name that no other run has. A real cluster keeps the topics and groups of earlier runs, so a program
-// can make it a part of their names.
-func NewRunName() string { return strings.ToLower(rand.Text()[:10]) }
+// mayServe reports whether the program is first run as a service.
+func (p *Program) mayServe() bool { return p.Service || len(p.Inputs) > 0 }
 
-// InRun returns a text with the name of a run in place of {run}.
-func InRun(text, run string) string { return strings.ReplaceAll(text, placeholderRun, run) }
+// Limits of what describes a program.
+const (
+	maxInputs       = 100
+	maxEnv          = 1000
+	maxDependencies = 32
+	maxWait         = 24 * time.Hour
+)
 
-// maxInputs is the number of input files.
-const maxInputs = 100
+var envEntry = regexp.MustCompile(`^[^=\x00]+=[^\x00]*$`)
 
-// readInput reads the input files. Their records alternate, so that each wave has some of each file.
-func (p *Program) readInput() (input []compare.Input, notes []string, err error) {
-	if len(p.Inputs) > maxInputs {
-		return nil, nil, fmt.Errorf("%d input files: want at most %d", len(p.Inputs), maxInputs)
+func (p *Program) check() error {
+	switch {
+	case len(p.Inputs) > maxInputs:
+		return fmt.Errorf("%d input files: want at most %d", len(p.Inputs), maxInputs)
+	case len(p.Env) > maxEnv || len(p.Dependencies) > maxDependencies:
+		return fmt.Errorf("too many of --env or --dependency: want at most %d and %d", maxEnv, maxDependencies)
+	case p.InputKey != "" && len(p.Inputs) == 0:
+		return errors.New("--input-key needs --input")
+	case p.InputFormat != "" && len(p.Inputs) == 0:
+		return errors.New("--input-format needs --input")
+	case p.Disturb != "" && !p.mayServe():
+		return errors.New("--disturb needs --input or --service")
+	case p.Wait != 0 && !p.mayServe():
+		return errors.New("--wait needs --input or --service")
+	case p.Wait < 0 || p.Wait > maxWait:
+		return fmt.Errorf("invalid --wait %s: want up to %s", p.Wait, maxWait)
+	case p.Instances < 0 || p.Instances > 2:
+		return fmt.Errorf("invalid --instances %d: want 1 or 2", p.Instances)
+	case p.Signal != "" && !strings.Contains(p.Signal, "{signal}"):
+		return errors.New("invalid --signal: want a command with {signal}, such as 'docker kill --signal {signal} billing-{run}-{instance}'")
 	}
-	if p.InputKey != "" && len(p.Inputs) == 0 {
-		return nil, nil, errors.New("--input-key needs --input")
-	}
-	type placed struct {
-		compare.Input
-		at float64 // the share of its topic's records that come before it
-	}
-	byTopic := make(map[string][]compare.Record)
-	for _, spec := range p.Inputs {
-		topic, name, _ := strings.Cut(spec, "=")
-		if topic == "" || name == "" {
-			return nil, nil, fmt.Errorf("invalid --input %q: want TOPIC=FILE, such as orders=orders.jsonl", spec)
-		}
-		file, err := recordfile.Read(name, p.InputKey)
-		if err != nil {
-			return nil, nil, fmt.Errorf("--input: %w", err)
-		}
-		if len(file.Records) == 0 {
-			return nil, nil, fmt.Errorf("--input: %s has no records: want one value in each line", name)
-		}
-		if file.Note != "" {
-			notes = append(notes, file.Note)
-		}
-		byTopic[topic] = append(byTopic[topic], file.Records...)
-	}
-	var all []placed
-	for _, topic := range p.inputTopics() {
-		for i, r := range byTopic[topic] {
-			all = append(all, placed{compare.Input{Topic: topic, Record: r}, float64(i) / float64(len(byTopic[topic]))})
+	for _, entry := range p.Env {
+		if name, _, _ := strings.Cut(entry, "="); !envEntry.MatchString(entry) {
+			return fmt.Errorf("invalid --env %q: want NAME=VALUE, such as 'BROKERS={brokers}'", name)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b placed) int { return cmp.Compare(a.at, b.at) })
-	// The timestamps are the same in every run, so that records are in the same windows.
-	start := time.Now().Truncate(time.Millisecond).Add(-time.Duration(len(all)) * time.Millisecond)
-	for i, r := range all {
-		if r.Timestamp.IsZero() {
-			r.Timestamp = start.Add(time.Duration(i) * time.Millisecond)
-		}
-		input = append(input, r.Input)
+	if _, _, err := net.SplitHostPort(p.Listen); err != nil && p.Listen != "" {
+		return fmt.Errorf("invalid --listen %q: want HOST:PORT, such as 127.0.0.1:9092", p.Listen)
 	}
-	return input, notes, nil
+	return nil
 }
 
 // inputTopics returns the topics of the input in the user's order, each once.
@@ -112,16 +110,6 @@ func (p *Program) inputTopics() (topics []string) {
 		}
 	}
 	return topics
-}
-
-// effectsName is how a user names the lines of Program.Effects in place of a topic.
-const effectsName = "effects"
-
-func userName(sink string) string {
-	if sink == compare.Effects {
-		return effectsName
-	}
-	return sink
 }
 
 // aggregates returns the parts of Program.Last, by topic.
@@ -151,6 +139,46 @@ func partOf(id identity.Identity) compare.Part {
 	}
 }
 
-// frameworkTopics match the topics that Kafka Streams, quixstreams, Connect, MirrorMaker and faust keep for themselves. Their
-// records differ from run to run.
-var frameworkTopics = []string{"*-changelog", "*-repartition", "changelog__*", "repartition__*", "connect-*", "mm2-*", "*-__assignor-*", "_*"}
+// promises returns whether the outputs of Program.Promises may have duplicates, by name.
+func (p *Program) promises() (map[string]bool, error) {
+	all := make(map[string]bool)
+	choices := []string{string(verdict.PromiseExactlyOnce), string(verdict.PromiseAtLeastOnce)}
+	for _, spec := range p.Promises {
+		i := strings.LastIndexByte(spec, '=')
+		if i <= 0 || !slices.Contains(choices, spec[i+1:]) {
+			return nil, fmt.Errorf("invalid --expect %q: want %s, or OUTPUT= before one of them", spec, text.JoinOr(choices))
+		}
+		all[spec[:i]] = spec[i+1:] == string(verdict.PromiseAtLeastOnce)
+	}
+	return all, nil
+}
+
+// DependencyNames returns the names with which the cells at dependencies may begin.
+func (p *Program) DependencyNames() []string {
+	names := []string{stage.RegistryVariable}
+	for _, spec := range p.Dependencies {
+		name, _, _ := strings.Cut(spec, "=")
+		names = append(names, name)
+	}
+	return names
+}
+
+func (p *Program) dependencies() (all []dependency.Spec, err error) {
+	for _, spec := range p.Dependencies {
+		d, err := dependency.Parse(spec)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(all, func(other dependency.Spec) bool { return other.Name == d.Name }) {
+			return nil, fmt.Errorf("--dependency %s is given twice", d.Name)
+		}
+		all = append(all, d)
+	}
+	if len(p.Calls) > 0 && !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Kind() == dependency.HTTP }) {
+		return nil, errors.New("--calls needs a --dependency with an http URL, or stub")
+	}
+	if p.CallsKey != "" && len(p.Calls) == 0 {
+		return nil, errors.New("--calls-key needs --calls")
+	}
+	return all, dependency.CheckCalls(p.Calls)
+}

@@ -2,11 +2,14 @@ package sweep
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // A Result is the result of a sweep.
@@ -42,6 +45,29 @@ type Result struct {
 	Parallel        int     `json:"parallel"`
 	Seconds         float64 `json:"seconds"`
 	BaselineSeconds float64 `json:"seconds_without_faults"` // of one run
+}
+
+// describe sets what the runs without faults have shown.
+func (r *Result) describe(b *Baseline) {
+	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Load.Workload, b.Service, b.Length.Seconds()
+	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
+	if r.Input, r.InputTopics = b.Load.Records, b.Load.Inputs; b.Reference != nil {
+		r.Compared, r.NotCompared = b.Reference.Sinks(), b.Survey.Skipped
+	}
+}
+
+// addNotes adds the notes of the runs without faults and of the cells. Of those about Teardown, one is enough.
+func (r *Result) addNotes(b *Baseline, forbidden []string) {
+	all := b.Notes
+	for _, c := range r.Cells {
+		all = append(slices.Clip(all), c.notes...)
+	}
+	for _, n := range all {
+		isKnown := func(other Note) bool { return other.Name == n.Name && (other.Text == n.Text || n.Name == noteTeardown) }
+		if n.Forbidden = slices.Contains(forbidden, n.Name); !slices.ContainsFunc(r.Notes, isKnown) {
+			r.Notes = append(r.Notes, n)
+		}
+	}
 }
 
 // Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.
@@ -80,7 +106,8 @@ type CellResult struct {
 	Output      string        `json:"output"`                 // the end of what the program printed
 	FirstOutput string        `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
-	compared bool // the outcome is that of the comparison
+	compared bool   // the outcome is that of the comparison
+	notes    []Note // for the result of the sweep
 }
 
 // A Problem is one thing that is wrong in a cell, or that is worth knowing.
@@ -95,6 +122,13 @@ type Problem struct {
 	Because string   `json:"because,omitempty"` // what the program did at a dependency, if the recording shows it
 	Advice  string   `json:"advice,omitempty"`  // "" if the cause is unknown
 	Verdict string   `json:"verdict,omitempty"` // its text, if the verdict has found the problem
+
+	key string // is equal for problems with one cause; "" to go by Cause and Advice
+}
+
+// causeKey is equal for the problems that are one finding.
+func (p *Problem) causeKey() string {
+	return fmt.Sprint(p.Outcome, "\n", p.Breaks, "\n", cmp.Or(p.key, p.Cause+"\n"+p.Advice))
 }
 
 // finish applies the allowances, and sets the outcome to that of the first problem that breaks the cell, or of any.
@@ -140,31 +174,67 @@ func (r *Result) summarize() {
 		if c.Breaks {
 			r.Broken++
 		}
+		if c.Breaks && c.Outcome == CouldNotRun {
+			r.CouldNotRun++
+		}
 		for _, p := range c.Problems {
 			if !p.Breaks && p.Outcome != Stalled {
 				continue
 			}
-			i := slices.IndexFunc(r.Findings, func(f Finding) bool {
-				return f.Outcome == p.Outcome && f.Cause == p.Cause && f.Advice == p.Advice && f.Breaks == p.Breaks
-			})
+			i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.causeKey() == p.causeKey() })
 			if i < 0 {
 				i, r.Findings = len(r.Findings), append(r.Findings, Finding{Problem: p})
 			}
 			f := &r.Findings[i]
-			if f.Cells = append(f.Cells, c.Name()); !slices.Contains(f.Moments, c.moment()) {
-				f.Moments = append(f.Moments, c.moment())
-			}
+			f.Cells, f.Moments = appendNew(f.Cells, c.Name()), appendNew(f.Moments, c.moment(c.Call))
 		}
 	}
-	order := append([]string{string(Lost), string(Unexpected)}, outcomeNames()...)
+	order := append([]string{string(Lost), string(Unexpected), string(WrongValue)}, outcomeNames()...)
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
 		return cmp.Compare(slices.Index(order, string(a.Outcome)), slices.Index(order, string(b.Outcome)))
 	})
 }
 
+// flakiness orders cells by how likely they break again.
 func (c *CellResult) flakiness() int {
-	if c.BrokeAgain != nil && !*c.BrokeAgain {
+	switch {
+	case c.BrokeAgain == nil:
 		return 1
+	case !*c.BrokeAgain:
+		return 2
 	}
 	return 0
+}
+
+// appendNew appends a value that a list does not have yet.
+func appendNew[T comparable](list []T, value T) []T {
+	if slices.Contains(list, value) {
+		return list
+	}
+	return append(list, value)
+}
+
+// redact removes passwords from everything that comes from the user's commands.
+func (r *Result) redact(secrets *text.Redactor) {
+	r.Command = slices.Clone(r.Command)
+	texts := []*string{&r.Error}
+	for i := range r.Command {
+		texts = append(texts, &r.Command[i])
+	}
+	for i := range r.Notes {
+		texts = append(texts, &r.Notes[i].Text)
+	}
+	for i := range r.Cells {
+		c := &r.Cells[i]
+		texts = append(texts, &c.Output, &c.FirstOutput)
+		if c.Outcome == CouldNotRun || c.Outcome == NotReached { // their texts may have the output of a command
+			texts = append(texts, &c.Report, &c.Note)
+			for j := range c.Problems {
+				texts = append(texts, &c.Problems[j].Text)
+			}
+		}
+	}
+	for _, s := range texts {
+		*s = secrets.Redact(*s)
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -27,103 +28,112 @@ type SingleResult struct {
 //
 // Only if a fault has fired and the outputs do not have each input record once does the program run again: twice, without faults,
 // with brokers of Options.Start. Then the comparison tells a lost record from one that the program filters out.
-func Single(ctx context.Context, o Options, start func(Launch) (Broker, error), stdout, stderr io.Writer) (*SingleResult, error) {
-	s, err := newSweep(o)
+func Single(ctx context.Context, o Options, start func(stage.Launch) (Broker, error), stdout, stderr io.Writer) (*SingleResult, error) {
+	s, err := openSession(ctx, o)
+	if s != nil {
+		defer s.close()
+	}
 	if err != nil {
 		return nil, err
 	}
-	r := s.newRun(ctx, Cell{}, start)
-	r.stdout, r.stderr = stdout, stderr
-	r.runOnce()
-	r.close()
-	if r.err != nil {
-		return nil, r.err
+	at := Setting{Spec: s.spec, Baseline: &Baseline{Spec: s.spec, Service: o.mayServe()}, Start: start, Single: true, Stdout: stdout, Stderr: stderr}
+	r, err := Play(ctx, at, Trial{fault: once})
+	if r.Teardown != "" {
+		s.notice(r.Teardown)
 	}
-	result := &SingleResult{ExitCode: r.exitCode, Restarts: r.restarts, Input: s.input.Len()}
+	switch {
+	case err != nil:
+		return nil, s.redacted(err)
+	case r.Ending == Crashing:
+		return nil, fmt.Errorf("the program exits again and again, last with exit code %d", r.ExitCode)
+	case r.Ending == TimedOut && o.mayServe():
+		return nil, fmt.Errorf("the program was not done within --timeout %s; %s", s.spec.timeout(at.Baseline), r.Detail)
+	}
+	result := &SingleResult{ExitCode: r.ExitCode, Restarts: r.Restarts, Input: s.spec.input.Len()}
 	if result.Input == 0 || ctx.Err() != nil {
 		return result, nil
 	}
-	t := s.input.Trace(r.outputs)
-	if result.Whole = t.One == result.Input && len(s.aggregates) == 0; result.Whole {
-		return result, nil
-	}
-	if r.fired() == 0 {
-		if len(t.None) > 0 && len(s.aggregates) == 0 {
-			result.Note = fmt.Sprintf("no output names %d of the %s (%s); no fault fired, so the program probably filters them out or rejects them",
-				len(t.None), text.Plural(result.Input, "input record"), r.recordsText(&compare.Finding{Records: len(t.None), Subjects: t.None}))
-		}
-		return result, nil
-	}
-	s.Progress(Progress{Note: "running the program without faults, to compare its outputs"})
-	s.repeated = true
-	if err := s.calibrate(ctx); err != nil {
-		result.Note = "the outputs cannot be compared: " + err.Error()
-		return result, ctx.Err()
-	}
-	r.findings = s.reference.Compare(r.outputs)
-	result.Problems, result.Compared, result.Whole = r.problems(), true, len(r.findings) == 0
-	return result, nil
+	return result, s.judgeSingle(ctx, r, result)
 }
 
-func (r *run) runOnce() {
-	if r.err != nil {
-		return
+func (s *session) judgeSingle(ctx context.Context, r *Recording, result *SingleResult) error {
+	x := s.spec.input.Index
+	t, hasAmounts := x.Trace(r.Outputs), len(s.spec.aggregates) > 0 || r.Reached && len(s.spec.specs) > 0
+	if result.Whole = t.One == result.Input && !hasAmounts; result.Whole {
+		return nil
 	}
-	switch {
-	case r.Service:
-		r.begin()
-		r.feedWaves(2)
-		r.awaitFetched(r.Timers.Quiet)
-		r.feedRest()
-		r.finishAlone()
-	case r.serves: // it may end as soon as it has read what is there
-		r.setUp()
-		r.feedRest()
-		r.begin()
-		r.checkBeginning()
-		r.finishAlone()
-	default:
-		r.runToEnd()
-	}
-	switch {
-	case r.err == nil && r.serves:
-		r.exitCode = 0 // of a process that was started again
-	case r.err == errEnded:
-		r.err = nil
-		r.broker.Finish(r.ctx)
-		r.lookLast()
-	case r.ctx.Err() != nil && r.current() != nil:
-		r.err, r.ctx = nil, context.WithoutCancel(r.ctx)
-		r.stop(stopDone)
-		r.broker.Finish(r.ctx)
-		if !r.serves {
-			r.exitCode, _ = r.current().ExitCode()
+	if !r.Reached {
+		if len(t.None) > 0 && !hasAmounts {
+			result.Note = fmt.Sprintf("no output names %d of the %s: %s; no fault fired, so the program probably filters them out or rejects them",
+				len(t.None), text.Plural(result.Input, "input record"), recordsText(x, &compare.Finding{Records: len(t.None), Subjects: t.None}))
 		}
-	case r.err == errGaveUp:
-		r.err = fmt.Errorf("%w, last with exit code %d", r.err, r.exitCode)
-	case r.err == errTimeout:
-		r.err = fmt.Errorf("the program was not done within --timeout %s; %s", r.timeout(), r.busyWith())
+		return nil
 	}
+	s.notice("running the program without faults, to compare its outputs")
+	b, err := s.calibrate(ctx)
+	if err != nil {
+		result.Note = "the outputs cannot be compared: " + err.Error()
+		return ctx.Err()
+	}
+	findings := b.Reference.Compare(r.Outputs)
+	result.Problems, result.Compared, result.Whole = explain(&CellResult{}, r, b, once, findings), true, len(findings) == 0
+	return nil
 }
+
+// once is the script of a single run. Its faults are the user's rules.
+var once = &Fault{Goal: AnyOutputs, Script: func(p *player) {
+	s := p.stage
+	switch {
+	case p.spec.Service:
+		p.beginSurvey()
+		p.feedWaves(2)
+		p.awaitFetched(p.spec.Timers.Quiet)
+		p.finish()
+	case p.spec.mayServe(): // it may end as soon as it has read what is there
+		s.Input.FeedRest()
+		p.beginSurvey()
+		p.checkBeginning()
+		p.finish()
+	default:
+		p.runToEnd()
+	}
+	switch {
+	case !p.failed() && p.spec.mayServe():
+		p.rec.ExitCode = 0 // of a process that was started again
+	case p.hasEnded(Exited):
+		p.lookLast()
+	case s.Context().Err() != nil && len(s.First.Lives()) > 0:
+		s.Recover() //nolint:errcheck // the user has interrupted the run
+		p.stop(stopDone)
+		if p.broker.Finish(s.Context()); !p.spec.mayServe() {
+			p.rec.ExitCode = s.First.ExitCode()
+		}
+	}
+	p.rec.Reached = s.Kafka.Fired() > 0
+}}
 
 // checkBeginning fails the run if the program has begun to read after all of its input.
-func (r *run) checkBeginning() {
-	state := r.Trace.State()
+func (p *player) checkBeginning() {
+	if p.failed() {
+		return
+	}
+	s := p.stage
+	state := s.Kafka.Trace.State()
 	if state.IsShareConsumer() { // its requests have no offsets
-		got := func(v *view) bool {
-			return slices.ContainsFunc(r.written, func(at location) bool { return v.Inputs[at.TopicPartition].Delivered != nil })
+		got := func(v *stage.Snapshot) bool {
+			return slices.ContainsFunc(s.Input.Locations(), func(at stage.Location) bool { return v.Inputs[at.Partition].Delivered != nil })
 		}
-		if v := r.awaitFor(r.Timers.Lost, got); r.err == nil && !got(v) {
-			r.fail(errors.New("the program began to read after its input: use --service to feed it once it reads, or " + shareEarliest))
+		if v := p.awaitFor(p.spec.Timers.Lost, got); !got(v) {
+			s.Fail(errors.New("the program began to read after its input: use --service to feed it once it reads, or " + shareEarliest))
 		}
 		return
 	}
-	for tp, end := range r.ends {
-		if state.Inputs[tp].First < end {
+	for partition, end := range s.Input.Ends() {
+		if state.Current(1).Positions[partition].First < end {
 			return
 		}
 	}
-	if r.restarts == 0 {
-		r.fail(errors.New("the program began to read after its input: set auto.offset.reset=earliest, or use --service to feed it once it reads"))
+	if p.rec.Restarts == 0 {
+		s.Fail(errors.New("the program began to read after its input: set auto.offset.reset=earliest, or use --service to feed it once it reads"))
 	}
 }

@@ -31,6 +31,11 @@ func ParsePartitioner(name string) (Partitioner, error) {
 // SetPartitioner chooses the partitioner of later calls of Write.
 func (c *Client) SetPartitioner(p Partitioner) { c.partitioner.Store(uint32(p)) }
 
+// PartitionOf returns the partition to which Write sends a record with a key.
+func (c *Client) PartitionOf(topic string, key []byte, partitions int) int {
+	return Partitioner(c.partitioner.Load()).forTopic(topic)(&kgo.Record{Partition: -1, Key: key}, partitions)
+}
+
 // forTopic returns a function that uses the partition of a record. If that is -1, the key decides. A record
 // without a key then goes to partition 0, so that a test knows where it is.
 func (p Partitioner) forTopic(topic string) func(*kgo.Record, int) int {

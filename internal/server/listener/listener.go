@@ -105,14 +105,23 @@ func (e *ListenError) Unwrap() error { return e.Err }
 
 // Bootstrap returns the address of each broker.
 func (h *Host) Bootstrap() (all []string) {
-	if ports := *h.ports.Load(); len(ports) > 0 {
-		for _, p := range ports[0] {
-			all = append(all, ReachableAddr(p.Addr))
-		}
-		return all
+	if listeners := h.Listeners(); len(listeners) > 0 {
+		return listeners[0]
 	}
 	for _, id := range h.backend.Nodes() {
 		all = append(all, backend.PipeAddr(id))
+	}
+	return all
+}
+
+// Listeners returns the address of each broker, for each Address.
+func (h *Host) Listeners() (all [][]string) {
+	for _, ports := range *h.ports.Load() {
+		var addresses []string
+		for _, p := range ports {
+			addresses = append(addresses, ReachableAddr(p.Addr))
+		}
+		all = append(all, addresses)
 	}
 	return all
 }

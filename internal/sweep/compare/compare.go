@@ -1,8 +1,9 @@
 // Package compare compares what a program wrote in a run with faults with what it wrote without faults, and names
 // the records that are lost or repeated.
 //
-// All of it is pure: runs in, findings out. It knows no broker, process or clock, and guesses nothing about what the
-// program meant.
+// All of it is pure: runs in, findings out. It knows no broker, process or clock. It does not guess what the program meant,
+// but it does guess which words identify a record (bestTier), and which columns of a table are amounts (expectValues). It keeps only
+// the guesses on which two runs without faults agree.
 package compare
 
 import (
@@ -22,6 +23,7 @@ type Record = readback.Record
 type Input struct {
 	Topic string
 	Record
+	Line int // in its file
 }
 
 // A Run has the outputs of one run, by sink. See SinkKind for their names.
@@ -35,8 +37,13 @@ type Rules struct {
 	Input    *Index                 // never nil
 	Identity func(sink string) Part // the part that identifies an output
 	Last     func(sink string) Part // the aggregate, if the sink holds updates of one for each key
-	// Early has the number of outputs that a sink had before there was any input. A program may write those at each start.
-	Early map[string]int
+	// Early has the outputs from before there was any input. A program may write those at each start.
+	Early  Run
+	Tables map[string][]Column // by sink
+	// Partition returns the partition of an input record. If it is set, the order of the outputs in topics is compared, too.
+	Partition func(input int) int32
+	// OnlyWords is for runs whose input has other offsets: an identity or a column may be an offset. Sinks without words are not compared.
+	OnlyWords bool
 }
 
 // A Kind is a kind of finding.
@@ -47,11 +54,13 @@ const (
 	Lost       Kind = "lost"         // fewer outputs than without faults
 	Unexpected Kind = "not expected" // an output that does not exist without faults
 	Duplicated Kind = "duplicated"   // more outputs than without faults
+	WrongValue Kind = "wrong value"  // another amount in a table
+	Reordered  Kind = "reordered"    // the outputs of a key come in another order
 	Moved      Kind = "moved"        // lost in one sink, and found in a dead letter topic
 )
 
 // Kinds lists the kinds of findings, the worst first.
-var Kinds = []Kind{Lost, Unexpected, Duplicated, Moved}
+var Kinds = []Kind{Lost, Unexpected, Duplicated, WrongValue, Reordered, Moved}
 
 // NoInput is Subject.Input if the input record is unknown.
 const NoInput = -1
@@ -60,7 +69,11 @@ const NoInput = -1
 type Subject struct {
 	Name   string // a word of the input record, an identity, or the key of an aggregate
 	Input  int    // the index of the input record, or NoInput
-	Detail string // for an aggregate, its two values
+	Detail string // for an aggregate or an amount, its two values
+
+	Shared bool   // other input records have the word, too, and Input is the first
+	Column string // of a wrong value
+	Means  Kind   // for a wrong value, Lost or Duplicated if the difference is a number of the input record
 }
 
 // A Finding is one kind of difference in one sink.
@@ -152,32 +165,46 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 		if len(a[sink])+len(b[sink]) == 0 {
 			continue
 		}
-		method, e, problem := rules.expect(sink, a[sink], b[sink])
+		s := Sink{Name: sink, Records: len(a[sink])}
+		e, problem := rules.expect(&s, a[sink], b[sink])
+		if rules.OnlyWords && s.Method != ByWords {
+			s.Method, e, problem = NotAtAll, anything{}, ""
+		}
 		if problem != "" {
 			return nil, &Disagreement{sink, problem}
 		}
-		r.sinks, r.expectations[sink] = append(r.sinks, Sink{Name: sink, Method: method, Records: len(a[sink])}), e
+		r.sinks, r.expectations[sink] = append(r.sinks, s), e
 	}
 	return r, nil
 }
 
 // expect chooses the method for a sink. If the runs disagree, problem says how.
-func (r *Rules) expect(sink string, a, b []Record) (m Method, e expectation, problem string) {
-	if part := partOf(r.Last, sink); part != nil {
-		e, problem = expectLast(part, sink == Effects, r.Input, a, b)
-		return ByLast, e, problem
+func (r *Rules) expect(s *Sink, a, b []Record) (e expectation, problem string) {
+	if columns, isTable := r.Tables[s.Name]; isTable {
+		return r.expectTable(s, columns, a, b)
 	}
-	if part := partOf(r.Identity, sink); part != nil && hasPart(part, a) {
+	if part := partOf(r.Last, s.Name); part != nil {
+		s.Method = ByLast
+		return expectLast(part, s.Name == Effects, r.Input, a, b)
+	}
+	early := len(r.Early[s.Name])
+	w, problem := expectWords(r.Input, a, b, early == 0)
+	switch part := partOf(r.Identity, s.Name); {
+	case part != nil && hasPart(part, a) && !r.OnlyWords:
+		s.Method = ByIdentity
 		e, problem = expectIdentities(part, r.Input, a, b)
-		return ByIdentity, e, problem
+	case w != nil:
+		s.Method, e = ByWords, w
+	case early >= len(a) && len(a) > 0:
+		s.Method, e = NotAtAll, anything{}
+	default:
+		s.Method, e, problem = ByCount, count(len(a)), differentCounts(a, b)
 	}
-	if w, problem := expectWords(r.Input, a, b, r.Early[sink] == 0); w != nil {
-		return ByWords, w, problem
+	if kind, _ := SplitSink(s.Name); r.Partition != nil && w != nil && kind == TopicSink {
+		o := expectOrder(w, r.Partition, a, b)
+		s.Ordered, e = len(o.keys), all{e, o}
 	}
-	if r.Early[sink] >= len(a) && len(a) > 0 {
-		return NotAtAll, anything{}, ""
-	}
-	return ByCount, count(len(a)), differentCounts(a, b)
+	return e, problem
 }
 
 func partOf(parts func(string) Part, sink string) Part {
@@ -218,7 +245,7 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 		d := differences{}
 		r.expectations[sink.Name].compare(run[sink.Name], d)
 		dead.move(d)
-		if isDeadLetterName(sink.Name) {
+		if IsDeadLetterName(sink.Name) {
 			delete(d, Unexpected)
 		}
 		for _, f := range d {
@@ -235,7 +262,7 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 // CompareAborted is Compare for a run in which one input record was only in an aborted transaction. That record is
 // rightly missing.
 func (r *Reference) CompareAborted(run Run, input int) []Finding {
-	if Has(r.Compare(run), Lost) {
+	if findings := r.Compare(run); Has(findings, Lost) || Has(findings, WrongValue) {
 		return nil
 	}
 	sink := r.sinks[max(0, slices.IndexFunc(r.sinks, func(s Sink) bool { return s.Method != NotAtAll }))].Name
@@ -270,4 +297,5 @@ func Has(findings []Finding, kind Kind) bool {
 // deadLetterName matches the usual names of dead letter topics, such as orders.DLT and orders-dead-letter.
 var deadLetterName = regexp.MustCompile(`(?i)(^|[._-])(dlq|dlt|dead[._-]?letters?)($|[._-])`)
 
-func isDeadLetterName(topic string) bool { return deadLetterName.MatchString(topic) }
+// IsDeadLetterName reports whether a topic is named like a dead letter topic.
+func IsDeadLetterName(topic string) bool { return deadLetterName.MatchString(topic) }

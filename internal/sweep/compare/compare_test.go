@@ -22,7 +22,7 @@ func records(values ...string) (all []Record) {
 func index(values ...string) *Index {
 	var input []Input
 	for _, r := range records(values...) {
-		input = append(input, Input{"orders", r})
+		input = append(input, Input{Topic: "orders", Record: r})
 	}
 	return NewIndex(input)
 }
@@ -151,12 +151,12 @@ func TestCompare(t *testing.T) {
 			"lost out 1; duplicated out 2"},
 		{"two events of each numbered order", Rules{Input: index("1 new", "2 new", "3 new", "1 paid", "2 paid", "3 paid")},
 			out("1", "2", "3", "1", "2", "3"), out("1", "3", "1", "2", "3"), ByWords, "lost out 2"},
-		{"two topics with the same numbers", Rules{Input: NewIndex([]Input{{"a", records("id=1")[0]}, {"b", records("order=1")[0]}, {"a", records("id=2")[0]}, {"b", records("order=2")[0]}})},
+		{"two topics with the same numbers", Rules{Input: NewIndex([]Input{{Topic: "a", Record: records("id=1")[0]}, {Topic: "b", Record: records("order=1")[0]}, {Topic: "a", Record: records("id=2")[0]}, {Topic: "b", Record: records("order=2")[0]}})},
 			out("1", "1", "2", "2"), out("1", "1", "2"), ByWords, "lost out 2"},
 		{"amounts are no ids beside words", Rules{Input: index("o-1 5", "o-2 7", "o-3 5", "o-1 7", "o-2 5", "o-3 7")},
 			out("o-1 5", "o-2 7", "o-3 5"), out("o-1 5", "o-3 5"), ByWords, "lost out o-2"},
-		{"a record at each start", Rules{Input: orders, Early: map[string]int{"out": 1}}, out("up", "o-1"), out("up", "up", "o-1"), ByWords, ""},
-		{"only a record at each start", Rules{Input: orders, Early: map[string]int{"out": 1}}, out("up"), out("up", "up"), NotAtAll, ""},
+		{"a record at each start", Rules{Input: orders, Early: out("up")}, out("up", "o-1"), out("up", "up", "o-1"), ByWords, ""},
+		{"only a record at each start", Rules{Input: orders, Early: out("up")}, out("up"), out("up", "up"), NotAtAll, ""},
 		{"no word of the input", Rules{Input: orders}, out("x", "y"), out("z"), ByCount, "lost out 1"},
 		{"a missing sink", Rules{Input: orders}, Run{"out": all}, Run{}, ByWords, "lost out o-1,o-2,o-10"},
 

@@ -22,7 +22,10 @@ func (r *Reference) deadLetters(run Run) deadLetters {
 	}
 	for _, topic := range slices.Sorted(maps.Keys(run)) {
 		outputs := run[topic]
-		if topic == Effects || len(outputs) <= usual[topic] || usual[topic] > 0 && !isDeadLetterName(topic) {
+		if columns, isTable := r.rules.Tables[topic]; isTable {
+			outputs = asText(outputs, columns)
+		}
+		if kind, _ := SplitSink(topic); kind == EffectsSink || kind == CallsSink || len(outputs) <= usual[topic] || usual[topic] > 0 && !IsDeadLetterName(topic) {
 			continue
 		}
 		if d.records += len(outputs) - usual[topic]; d.topic == "" {

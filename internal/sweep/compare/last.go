@@ -67,19 +67,19 @@ func (l *last) compare(outputs []Record, d differences) {
 	for _, key := range l.keys {
 		want, wanted := l.values[key]
 		if got, ok := run.values[key]; wanted && !ok {
-			d.name(Lost, Subject{key, NoInput, "none instead of " + readable(want)})
+			d.name(Lost, Subject{Name: key, Input: NoInput, Detail: "none instead of " + readable(want)})
 		} else if wanted && !bytes.Equal(got, want) {
 			kind := Unexpected
 			if !l.swings {
 				kind = kindOfValue(want, got)
 			}
-			d.name(kind, Subject{key, NoInput, readable(got) + " instead of " + readable(want)})
+			d.name(kind, Subject{Name: key, Input: NoInput, Detail: readable(got) + " instead of " + readable(want)})
 		}
 	}
 	for _, key := range run.keys {
 		_, wanted := l.values[key]
 		if got, ok := run.values[key]; ok && !wanted {
-			d.name(Unexpected, Subject{key, NoInput, readable(got) + " instead of none"})
+			d.name(Unexpected, Subject{Name: key, Input: NoInput, Detail: readable(got) + " instead of none"})
 		}
 	}
 }

@@ -32,6 +32,16 @@ func (x *Index) tally(outputs []Record) tally {
 	return t
 }
 
+// These ratios guess the tier of a sink. Each lets a weaker tier win only if it is clearly better.
+const (
+	// numericCoverage is the share of the outputs that must have a number of the input.
+	numericCoverage = 0.5
+	// numericLead is how many times more outputs numbers must tell apart than distinct words do.
+	numericLead = 10.0 / 9
+	// sharedLead is the same for shared words, against the better of the other two tiers.
+	sharedLead = 2
+)
+
 // bestTier returns the tier that tells most outputs apart, or unused. One word in all outputs is a constant of the
 // program, and numbers that are only in some outputs are there by chance.
 func (x *Index) bestTier(t *tally) tier {
@@ -50,10 +60,10 @@ func (x *Index) bestTier(t *tally) tier {
 	if score[distinct] > 0 {
 		best = distinct
 	}
-	if 2*t.traced[numeric] > t.outputs && 9*score[numeric] > 10*score[distinct] {
+	if float64(t.traced[numeric]) > numericCoverage*float64(t.outputs) && float64(score[numeric])/float64(score[distinct]) > numericLead {
 		best = numeric
 	}
-	if score[shared] > 2*score[best] {
+	if score[shared] > sharedLead*score[best] {
 		best = shared
 	}
 	return best
@@ -181,5 +191,5 @@ func (w *words) addUnexpected(t tally, d differences) {
 
 func (w *words) subjectOf(s sighting) Subject {
 	word := &w.index.words[s.word]
-	return Subject{Name: word.text, Input: int(word.input)}
+	return Subject{Name: word.text, Input: int(word.input), Shared: word.tier == shared}
 }

@@ -1,49 +1,37 @@
 package trace
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/recordbatch"
-	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-func (t *Trace) fetchingLocked(req *kmsg.FetchRequest) {
-	for i := range req.Topics {
-		for _, p := range req.Topics[i].Partitions {
-			tp := wire.TopicPartition{Topic: req.Topics[i].Topic, Partition: p.Partition}
-			in := t.state.Inputs[tp]
-			if !in.Fetching {
-				in.Fetching, in.First = true, p.FetchOffset
-				t.touchLocked(tp.Topic)
-			}
-			in.First, in.Fetched = min(in.First, p.FetchOffset), max(in.Fetched, p.FetchOffset)
-			put(t.state.Inputs, tp, in)
-		}
+// fetchingLocked records that a life reads a partition from an offset.
+func (t *Trace) fetchingLocked(l *Life, tp Partition, offset int64) {
+	at, known := l.Positions[tp]
+	if !known {
+		at.First = offset
+		t.touchLocked(tp.Topic)
 	}
+	put(l.Positions, tp, Position{min(at.First, offset), max(at.Fetched, offset)})
 }
 
 func (t *Trace) fetchedLocked(x *exchange, req *kmsg.FetchRequest) Event {
 	resp, ok := x.reply.Response.(*kmsg.FetchResponse)
-	if !ok || !t.isCurrentLocked(x.req) || x.req.Conn.DropsResponses() {
+	l := &t.state.Lives[x.life]
+	if !ok || l.Ended || x.req.Conn.DropsResponses() {
 		return Event{}
 	}
 	var texts []string
-	for i := range resp.Topics {
-		for j := range resp.Topics[i].Partitions {
-			p := &resp.Topics[i].Partitions[j]
-			if len(p.RecordBatches) == 0 {
-				continue
-			}
-			tp, first := requested(req, &resp.Topics[i], p.Partition)
-			if r := (Range{first, endOf(p.RecordBatches)}); tp.Topic != "" && r.End > r.First {
-				t.deliveredLocked(tp, r)
-				texts = append(texts, fmt.Sprintf("%s %s", tp, r))
-			}
+	for d := range x.req.Conn.Deliveries(req, resp) {
+		if tp, r := Partition(d.TopicPartition), (Range{d.First, d.End}); tp.Topic != "" {
+			t.deliveredLocked(l, tp, r)
+			texts = append(texts, fmt.Sprintf("%s %s", tp, r))
 		}
 	}
 	if texts == nil {
@@ -52,47 +40,16 @@ func (t *Trace) fetchedLocked(x *exchange, req *kmsg.FetchRequest) Event {
 	return Event{Kind: Fetched, Text: "Fetch " + list(texts)}
 }
 
-// String returns the range as people read it, such as: offsets 4 to 7.
-func (r Range) String() string {
-	if r.End == r.First+1 {
-		return fmt.Sprint("offset ", r.First)
-	}
-	return fmt.Sprintf("offsets %d to %d", r.First, r.End-1)
-}
-
-// requested returns the partition of a Fetch response, which may have only the id of its topic, and its fetch offset.
-func requested(req *kmsg.FetchRequest, topic *kmsg.FetchResponseTopic, partition int32) (wire.TopicPartition, int64) {
-	for i := range req.Topics {
-		t := &req.Topics[i]
-		if t.Topic != topic.Topic && (t.TopicID == [16]byte{} || t.TopicID != topic.TopicID) {
-			continue
-		}
-		if j := slices.IndexFunc(t.Partitions, func(p kmsg.FetchRequestTopicPartition) bool { return p.Partition == partition }); j >= 0 {
-			return wire.TopicPartition{Topic: t.Topic, Partition: partition}, t.Partitions[j].FetchOffset
-		}
-	}
-	return wire.TopicPartition{}, 0
-}
-
-// endOf returns the offset after the last whole batch. A large response has further batches in other memory; then the
-// next Fetch request shows how far the client has come.
-func endOf(raw []byte) (end int64) {
-	var b kmsg.RecordBatch
-	for len(raw) > 0 && b.ReadFrom(raw) == nil && b.Length > 0 {
-		end, raw = b.FirstOffset+int64(b.LastOffsetDelta)+1, raw[recordbatch.PrefixSize+int(b.Length):]
-	}
-	return end
-}
-
 // maxRanges is the number of separate ranges that Input.Delivered has. Later ones extend the last.
 const maxRanges = 64
 
-func (t *Trace) deliveredLocked(tp wire.TopicPartition, r Range) {
-	in := t.state.Inputs[tp]
-	in.Repeated = in.Repeated || in.WasDelivered(r.First)
-	in.Fetched, in.Delivered = max(in.Fetched, r.End), slices.Clone(in.Delivered)
+func (t *Trace) deliveredLocked(l *Life, tp Partition, r Range) {
+	in, at := t.state.Inputs[tp], l.Positions[tp]
+	l.Delivered, in.waiting = time.Now(), cmp.Or(in.waiting, time.Now())
+	put(l.Positions, tp, Position{at.First, max(at.Fetched, r.End)})
+	in.Repeated, in.Delivered = in.Repeated || in.WasDelivered(r.First), slices.Clone(in.Delivered)
 	// One process reads without gaps, unless it seeks.
-	if n := len(in.Delivered); n == maxRanges || n > 0 && in.Delivered[n-1].End >= in.First && in.Delivered[n-1].First <= r.First {
+	if n := len(in.Delivered); n == maxRanges || n > 0 && in.Delivered[n-1].End >= at.First && in.Delivered[n-1].First <= r.First {
 		in.Delivered[n-1].End = max(in.Delivered[n-1].End, r.End)
 	} else {
 		in.Delivered = append(in.Delivered, r)
@@ -102,15 +59,15 @@ func (t *Trace) deliveredLocked(tp wire.TopicPartition, r Range) {
 }
 
 func (t *Trace) committedLocked(x *exchange, req *kmsg.OffsetCommitRequest) Event {
-	offsets := map[wire.TopicPartition]int64{}
+	offsets := map[Partition]int64{}
 	for i := range req.Topics {
 		for _, p := range req.Topics[i].Partitions {
-			offsets[wire.TopicPartition{Topic: req.Topics[i].Topic, Partition: p.Partition}] = p.Offset
+			offsets[Partition{Topic: req.Topics[i].Topic, Partition: p.Partition}] = p.Offset
 		}
 	}
 	e := Event{Kind: Committed, Text: "OffsetCommit " + offsetsText(offsets)}
 	e.setError(commitError(x.reply.Response))
-	if x.reply.Result != nil && commitError(x.reply.Result) == 0 && !t.commitLocked(offsets) && len(x.reply.Fired) == 0 {
+	if x.reply.Result != nil && commitError(x.reply.Result) == 0 && !t.commitLocked(x, offsets) && len(x.reply.Fired) == 0 {
 		return Event{} // some clients commit the same offsets again and again
 	}
 	return e
@@ -130,27 +87,36 @@ func commitError(resp kmsg.Response) int16 {
 }
 
 // commitLocked reports whether any offset is new.
-func (t *Trace) commitLocked(offsets map[wire.TopicPartition]int64) (advanced bool) {
+func (t *Trace) commitLocked(x *exchange, offsets map[Partition]int64) (advanced bool) {
 	for tp, offset := range offsets {
-		if in := t.state.Inputs[tp]; offset > in.Committed {
-			in.Committed, advanced = offset, true
-			put(t.state.Inputs, tp, in)
-			t.touchLocked(tp.Topic)
+		in := t.state.Inputs[tp]
+		if offset <= in.Committed {
+			continue
 		}
+		if !in.waiting.IsZero() {
+			t.state.CommitLag = max(t.state.CommitLag, x.arrived.Sub(in.waiting))
+		}
+		if !in.WasDelivered(offset) {
+			in.waiting = time.Time{}
+		}
+		in.Committed, advanced = offset, true
+		put(t.state.Inputs, tp, in)
+		t.state.Commits = add(t.state.Commits, Commit{tp, offset, x.life, t.events.seconds(x.arrived)})
+		t.touchLocked(tp.Topic)
 	}
 	return advanced
 }
 
 func (t *Trace) committedInTxnLocked(x *exchange, req *kmsg.TxnOffsetCommitRequest) Event {
-	offsets := map[wire.TopicPartition]int64{}
+	offsets := map[Partition]int64{}
 	for i := range req.Topics {
 		for _, p := range req.Topics[i].Partitions {
-			offsets[wire.TopicPartition{Topic: req.Topics[i].Topic, Partition: p.Partition}] = p.Offset
+			offsets[Partition{Topic: req.Topics[i].Topic, Partition: p.Partition}] = p.Offset
 		}
 	}
 	e := Event{Kind: Committed, Text: "TxnOffsetCommit " + offsetsText(offsets)}
 	if x.reply.Result != nil {
-		t.setTxnLocked(x, req.TransactionalID, Open)
+		t.setTxnLocked(x.life, req.TransactionalID, true)
 		if earlier := t.pending[req.TransactionalID]; earlier != nil {
 			maps.Copy(earlier, offsets)
 		} else {
@@ -170,27 +136,24 @@ func (t *Trace) endedTxnLocked(x *exchange, req *kmsg.EndTxnRequest) Event {
 	}
 	if resp, ok := x.reply.Result.(*kmsg.EndTxnResponse); ok && resp.ErrorCode == 0 {
 		if req.Commit {
-			t.commitLocked(t.pending[req.TransactionalID])
+			t.commitLocked(x, t.pending[req.TransactionalID])
 		}
-		t.setTxnLocked(x, req.TransactionalID, Ended)
+		t.setTxnLocked(x.life, req.TransactionalID, false)
 	}
 	return e
 }
 
-func (t *Trace) setTxnLocked(x *exchange, id string, state Transaction) {
-	if state == Open && !t.isCurrentLocked(x.req) {
-		state = Abandoned
-	}
-	if state == Ended {
+func (t *Trace) setTxnLocked(life int, id string, open bool) {
+	if !open {
 		delete(t.pending, id)
 	}
 	if _, known := t.state.Transactions[id]; !known {
 		t.state.Active = time.Now()
 	}
-	put(t.state.Transactions, id, state)
+	put(t.state.Transactions, id, Transaction{open, life})
 }
 
-func offsetsText(offsets map[wire.TopicPartition]int64) string {
+func offsetsText(offsets map[Partition]int64) string {
 	var texts []string
 	for tp, offset := range offsets {
 		texts = append(texts, fmt.Sprintf("%s at %d", tp, offset))

@@ -17,21 +17,18 @@ import (
 // An exchange is a request with its reply.
 type exchange struct {
 	req     *wire.Request
+	life    int // an index of State.Lives
 	arrived time.Time
 	reply   wire.Reply
 }
 
-func (t *Trace) isCurrentLocked(req *wire.Request) bool { return req.Conn.ID > t.lastConn }
-
 // waitingLocked returns the counter of requests in flight that a request belongs to, or nil.
-func (t *Trace) waitingLocked(req *wire.Request) *int {
-	switch countedAs(req) {
+func (t *Trace) waitingLocked(x *exchange) *int {
+	switch countedAs(x.req) {
 	case kmsg.ShareAcknowledge, kmsg.Produce, kmsg.OffsetCommit, kmsg.TxnOffsetCommit, kmsg.EndTxn, kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn:
-		return &t.state.InFlight
+		return &t.state.Lives[x.life].InFlight
 	case kmsg.JoinGroup, kmsg.SyncGroup:
-		if t.isCurrentLocked(req) {
-			return &t.state.Joining
-		}
+		return &t.state.Lives[x.life].Joining
 	}
 	return nil
 }
@@ -52,8 +49,9 @@ func counts(req *wire.Request) bool {
 	return req.Body.Key() != int16(kmsg.Produce) || slices.ContainsFunc(req.Batches, func(b wire.Batch) bool { return b.Attempt == 1 })
 }
 
-func (t *Trace) beginLocked(req *wire.Request) {
-	if n := t.waitingLocked(req); n != nil {
+func (t *Trace) beginLocked(x *exchange) {
+	req, l := x.req, &t.state.Lives[x.life]
+	if n := t.waitingLocked(x); n != nil {
 		*n++
 	}
 	if key := countedAs(req); counts(req) {
@@ -61,17 +59,20 @@ func (t *Trace) beginLocked(req *wire.Request) {
 		c.Arrived++
 		t.state.Requests[key] = c
 	}
-	if !t.isCurrentLocked(req) {
+	if l.Ended {
+		t.afterEndLocked(x)
 		return
 	}
-	t.state.Connected = true
+	l.Connected = true
 	if fetch, ok := req.Body.(*kmsg.FetchRequest); ok { // now, because the response may take seconds
-		t.fetchingLocked(fetch)
+		for tp, offset := range wire.FetchOffsets(fetch) {
+			t.fetchingLocked(l, Partition(tp), offset)
+		}
 	}
 }
 
 func (t *Trace) endLocked(x *exchange) {
-	if n := t.waitingLocked(x.req); n != nil {
+	if n := t.waitingLocked(x); n != nil {
 		*n--
 	}
 	if key := countedAs(x.req); counts(x.req) && x.reply.Result != nil {
@@ -97,8 +98,10 @@ func (t *Trace) endLocked(x *exchange) {
 		e = t.endedTxnLocked(x, body)
 	case *kmsg.InitProducerIDRequest:
 		if resp, ok := x.reply.Result.(*kmsg.InitProducerIDResponse); ok && resp.ErrorCode == 0 && body.TransactionalID != nil {
-			t.setTxnLocked(x, *body.TransactionalID, Ended)
+			t.setTxnLocked(x.life, *body.TransactionalID, false)
 		}
+	case *kmsg.MetadataRequest:
+		t.describedLocked(x)
 	default:
 		e = t.groupRequestLocked(x)
 	}
@@ -107,7 +110,7 @@ func (t *Trace) endLocked(x *exchange) {
 		e.Kind, e.Text = cmp.Or(e.Kind, Request), cmp.Or(e.Text, kmsg.NameForKey(x.req.Body.Key()))
 	}
 	if e.Kind != "" {
-		e.Request, e.Response = result(x), response(x)
+		e.Request, e.Response, e.Instance = result(x), response(x), t.state.Lives[x.life].Instance
 		t.addLocked(x.arrived, e)
 	}
 }
@@ -147,13 +150,14 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		topic := t.state.Topics[name]
 		topic.Produces, topic.Records, topic.Active = topic.Produces+min(1, first[name]), topic.Records+first[name], time.Now()
+		topic.Client = cmp.Or(topic.Client, x.req.Client)
 		put(t.state.Topics, name, topic)
 		texts = append(texts, fmt.Sprintf("%s to %s", text.Plural(records[name], "record"), name))
 	}
 	if resp, ok := x.reply.Result.(*kmsg.ProduceResponse); ok {
 		t.storedLocked(resp)
 		if req.TransactionID != nil {
-			t.setTxnLocked(x, *req.TransactionID, Open)
+			t.setTxnLocked(x.life, *req.TransactionID, true)
 		}
 	}
 	e := Event{Kind: Written, Text: "Produce " + strings.Join(texts, ", ")}
@@ -164,7 +168,27 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 			}
 		}
 	}
+	if e.Error != "" || response(x) == NotDelivered {
+		t.state.Failures = add(t.state.Failures, Failure{x.life, t.events.seconds(time.Now()), e.Error != ""})
+	}
 	return e
+}
+
+// describedLocked records which topics of a Metadata response do not exist.
+func (t *Trace) describedLocked(x *exchange) {
+	resp, ok := x.reply.Result.(*kmsg.MetadataResponse)
+	if !ok {
+		return
+	}
+	for i := range resp.Topics {
+		switch topic := &resp.Topics[i]; {
+		case topic.Topic == nil:
+		case topic.ErrorCode == kerr.UnknownTopicOrPartition.Code:
+			put(t.state.Unknown, *topic.Topic, true)
+		default:
+			delete(t.state.Unknown, *topic.Topic)
+		}
+	}
 }
 
 func (t *Trace) storedLocked(resp *kmsg.ProduceResponse) {
@@ -186,52 +210,4 @@ func (e *Event) setError(code int16) {
 	if code != 0 && e.Error == "" {
 		e.Error = kerr.TypedErrorForCode(code).Message
 	}
-}
-
-// groupRequestLocked records the requests of all group protocols.
-func (t *Trace) groupRequestLocked(x *exchange) Event {
-	switch resp := x.reply.Result.(type) {
-	case *kmsg.JoinGroupResponse:
-		req := x.req.Body.(*kmsg.JoinGroupRequest)
-		t.addMemberLocked(x, req.Group, resp.MemberID, req.InstanceID != nil)
-	case *kmsg.SyncGroupResponse:
-		if t.state.Active = time.Now(); resp.ErrorCode == 0 {
-			return Event{Kind: Joined, Text: "joins group " + x.req.Body.(*kmsg.SyncGroupRequest).Group}
-		}
-	case *kmsg.ShareGroupHeartbeatResponse:
-		return t.shareHeartbeatLocked(x, x.req.Body.(*kmsg.ShareGroupHeartbeatRequest), resp)
-	case *kmsg.StreamsGroupHeartbeatResponse:
-		return t.streamsHeartbeatLocked(x, x.req.Body.(*kmsg.StreamsGroupHeartbeatRequest), resp)
-	case *kmsg.ConsumerGroupHeartbeatResponse:
-		req := x.req.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
-		if req.MemberEpoch == 0 && resp.MemberID != nil {
-			t.addMemberLocked(x, req.Group, *resp.MemberID, req.InstanceID != nil)
-		}
-		if resp.Assignment != nil && len(resp.Assignment.Topics) > 0 && resp.MemberEpoch != req.MemberEpoch {
-			t.state.Active = time.Now()
-			return Event{Kind: Joined, Text: "joins group " + req.Group}
-		}
-	}
-	return Event{}
-}
-
-func (t *Trace) streamsHeartbeatLocked(x *exchange, req *kmsg.StreamsGroupHeartbeatRequest, resp *kmsg.StreamsGroupHeartbeatResponse) Event {
-	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
-		t.addMemberLocked(x, req.Group, req.MemberID, req.InstanceID != nil)
-	}
-	if resp.ActiveTasks == nil {
-		return Event{}
-	}
-	if t.state.Active = time.Now(); len(resp.ActiveTasks) == 0 {
-		return Event{}
-	}
-	return Event{Kind: Joined, Text: "joins group " + req.Group}
-}
-
-func (t *Trace) addMemberLocked(x *exchange, group, id string, static bool) {
-	ids := t.state.Members[group]
-	if t.isCurrentLocked(x.req) && id != "" && !static && !slices.Contains(ids, id) && len(ids) < maxTracked {
-		ids = append(slices.Clip(ids), id)
-	}
-	put(t.state.Members, group, ids)
 }

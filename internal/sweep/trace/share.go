@@ -22,15 +22,15 @@ type shareProgress struct {
 	open map[int64]bool // acquired, and not acknowledged for good
 }
 
-func (t *Trace) partition(id [16]byte, n int32) wire.TopicPartition {
-	return wire.TopicPartition{Topic: t.TopicName(id), Partition: n}
+func (t *Trace) partition(id [16]byte, n int32) Partition {
+	return Partition{Topic: t.TopicName(id), Partition: n}
 }
 
 // shareFetchedLocked records the acknowledgements of a ShareFetch, and then its records.
 func (t *Trace) shareFetchedLocked(x *exchange) Event {
 	e := t.acknowledgedLocked(x)
 	resp, ok := x.reply.Result.(*kmsg.ShareFetchResponse)
-	if !ok || !t.isCurrentLocked(x.req) {
+	if !ok || t.state.Lives[x.life].Ended {
 		return e
 	}
 	var texts []string
@@ -51,18 +51,15 @@ func (t *Trace) shareFetchedLocked(x *exchange) Event {
 		return fetched
 	}
 	if response(x) == Delivered {
-		fetched.Request, fetched.Response = Delivered, Delivered
+		fetched.Request, fetched.Response, fetched.Instance = Delivered, Delivered, t.state.Lives[x.life].Instance
 		t.addLocked(time.Now(), fetched)
 	}
 	return e
 }
 
-func (t *Trace) acquiredLocked(x *exchange, tp wire.TopicPartition, all []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord) (texts []string) {
-	if in := t.state.Inputs[tp]; !in.Fetching { // only now, because the first fetch decides where a new group begins
-		in.Fetching = true
-		put(t.state.Inputs, tp, in)
-		t.touchLocked(tp.Topic)
-	}
+func (t *Trace) acquiredLocked(x *exchange, tp Partition, all []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord) (texts []string) {
+	l := &t.state.Lives[x.life]
+	t.fetchingLocked(l, tp, 0) // only now, because the first fetch decides where a new group begins
 	if t.shares[tp] == nil {
 		put(t.shares, tp, &shareProgress{open: map[int64]bool{}})
 	}
@@ -76,7 +73,7 @@ func (t *Trace) acquiredLocked(x *exchange, tp wire.TopicPartition, all []kmsg.S
 			progress.open[offset] = true
 		}
 		if progress.end = max(progress.end, r.End); response(x) == Delivered {
-			t.deliveredLocked(tp, r)
+			t.deliveredLocked(l, tp, r)
 		}
 		texts = append(texts, fmt.Sprintf("%s %s", tp, r))
 	}
@@ -90,7 +87,7 @@ func (t *Trace) acknowledgedLocked(x *exchange) Event {
 		return Event{}
 	}
 	var texts []string
-	e, changed := Event{Kind: Committed}, map[wire.TopicPartition]*shareProgress{}
+	e, changed := Event{Kind: Committed}, map[Partition]*shareProgress{}
 	for _, a := range all {
 		tp := t.partition(a.TopicID, a.Partition)
 		texts = append(texts, fmt.Sprintf("%s %s%s", tp, Range{a.First, a.Last + 1}, typesText(a.Types)))
@@ -101,7 +98,7 @@ func (t *Trace) acknowledgedLocked(x *exchange) Event {
 		}
 	}
 	for tp, progress := range changed {
-		t.commitLocked(map[wire.TopicPartition]int64{tp: slices.Min(append(slices.Collect(maps.Keys(progress.open)), progress.end))})
+		t.commitLocked(x, map[Partition]int64{tp: slices.Min(append(slices.Collect(maps.Keys(progress.open)), progress.end))})
 	}
 	e.Text = "acknowledges " + list(texts)
 	return e
@@ -132,7 +129,7 @@ func (p *shareProgress) acknowledge(a wire.Acknowledgement) (rejected []int64) {
 	return rejected
 }
 
-func (t *Trace) rejectedLocked(tp wire.TopicPartition, offsets []int64) {
+func (t *Trace) rejectedLocked(tp Partition, offsets []int64) {
 	in := t.state.Inputs[tp]
 	if len(offsets) == 0 || len(in.Rejected) >= maxTracked {
 		return
@@ -147,9 +144,6 @@ func (t *Trace) rejectedLocked(tp wire.TopicPartition, offsets []int64) {
 	}
 	put(t.state.Inputs, tp, in)
 }
-
-// IsShareConsumer reports whether the program reads as a member of a share group.
-func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arrived > 0 }
 
 func acknowledgeError(resp kmsg.Response, a wire.Acknowledgement) int16 {
 	switch resp := resp.(type) {
@@ -173,15 +167,4 @@ func acknowledgeError(resp kmsg.Response, a wire.Acknowledgement) int16 {
 		return resp.ErrorCode
 	}
 	return 0
-}
-
-func (t *Trace) shareHeartbeatLocked(x *exchange, req *kmsg.ShareGroupHeartbeatRequest, resp *kmsg.ShareGroupHeartbeatResponse) Event {
-	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
-		t.addMemberLocked(x, req.GroupID, req.MemberID, false)
-	}
-	if resp.Assignment == nil || len(resp.Assignment.TopicPartitions) == 0 || resp.MemberEpoch == req.MemberEpoch {
-		return Event{}
-	}
-	t.state.Active = time.Now()
-	return Event{Kind: Joined, Text: "joins share group " + req.GroupID}
 }

@@ -68,9 +68,13 @@ type timeline struct {
 	before, after []Event
 }
 
+func (l *timeline) seconds(at time.Time) float64 {
+	return at.Sub(l.began).Round(100 * time.Microsecond).Seconds()
+}
+
 func (t *Trace) addLocked(at time.Time, e Event) {
 	l := &t.events
-	e.Seconds = at.Sub(l.began).Round(100 * time.Microsecond).Seconds()
+	e.Seconds = l.seconds(at)
 	switch {
 	case l.after == nil && e.Fault == "":
 		if l.before = append(l.before, e); len(l.before) > maxBefore {
@@ -82,10 +86,20 @@ func (t *Trace) addLocked(at time.Time, e Event) {
 }
 
 // Note adds an event that is no request.
-func (t *Trace) Note(e Event) {
+func (t *Trace) Note(e Event) { t.NoteAt(time.Now(), e) }
+
+// NoteAt is Note for an event that began earlier.
+func (t *Trace) NoteAt(at time.Time, e Event) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.addLocked(time.Now(), e)
+	t.addLocked(at, e)
+}
+
+// Seconds returns a time as an Event has it.
+func (t *Trace) Seconds(at time.Time) float64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.events.seconds(at)
 }
 
 // Events returns the events around the first fault, in the order in which they began.

@@ -6,7 +6,6 @@ package trace
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,88 +25,19 @@ type Trace struct {
 	enabled atomic.Bool
 
 	mu       sync.Mutex
+	isSecond func(*wire.Conn) bool // nil if there is only one instance
 	state    State
-	lastConn int64                                    // the newest connection of a process that has ended
-	pending  map[string]map[wire.TopicPartition]int64 // offsets of open transactions, by transactional id
-	shares   map[wire.TopicPartition]*shareProgress
+	ends     []lifeEnd                      // for each of State.Lives
+	pending  map[string]map[Partition]int64 // offsets of open transactions, by transactional id
+	shares   map[Partition]*shareProgress
 	events   timeline
 }
 
-// State is what the program has done so far.
-type State struct {
-	// Requests counts the requests of each API. Of Produce it counts those with the first attempt of a batch.
-	// ShareAcknowledge stands for all requests with acknowledgements.
-	Requests map[kmsg.Key]Count
-	Topics   map[string]Topic
-	Inputs   map[wire.TopicPartition]Input
-	// Members has the member ids of the current process, by group. Static members have none here.
-	Members map[string][]string
-	// Transactions has the transactional ids that the program has used.
-	Transactions map[string]Transaction
-
-	Connected bool      // the current process has sent a request
-	Joining   int       // its JoinGroup and SyncGroup requests that wait
-	InFlight  int       // requests that write, and have no response yet
-	Active    time.Time // when a group or a transaction last changed
-}
-
-// A Count is a number of requests.
-type Count struct {
-	Arrived int
-	Handled int // by the broker, because no fault rule kept them from it
-}
-
-// A Topic is what the program has done with a topic.
-type Topic struct {
-	Produces int             // requests with the first attempt of a batch
-	Records  int             // in those batches
-	Starts   map[int32]int64 // the lowest offset that the program wrote, by partition; never changed
-	Active   time.Time       // when records were last written, fetched or committed
-}
-
-// An Input is how far the program has come in a partition that it reads.
-type Input struct {
-	Fetching  bool  // by the current process
-	First     int64 // the offset at which the current process began
-	Fetched   int64 // the offset after the last record that the current process has got
-	Committed int64
-
-	Delivered []Range // to any process; never changed
-	Repeated  bool    // a record was delivered twice
-	Rejected  []Range // by a share consumer; never changed
-}
-
-// A Range is the offsets from First up to End, which is not included.
-type Range struct{ First, End int64 }
-
-// WasDelivered reports whether any process has got the record at an offset.
-func (in *Input) WasDelivered(offset int64) bool { return covers(in.Delivered, offset) }
-
-// WasRejected reports whether a share consumer has rejected the record at an offset.
-func (in *Input) WasRejected(offset int64) bool { return covers(in.Rejected, offset) }
-
-func covers(all []Range, offset int64) bool {
-	return slices.ContainsFunc(all, func(r Range) bool { return r.First <= offset && offset < r.End })
-}
-
-// A Transaction is the state of a transactional id as its client knows it. The broker may have aborted it since.
-type Transaction uint8
-
-// The states of a transactional id.
-const (
-	Ended     Transaction = iota
-	Open                  // by the current process
-	Abandoned             // by a process that has ended
-)
-
-// maxTracked is the number of topics, partitions, groups and transactional ids that a Trace follows, each.
-const maxTracked = 10_000
-
-// put sets a value unless the map is full.
-func put[K comparable, V any](m map[K]V, key K, value V) {
-	if _, ok := m[key]; ok || len(m) < maxTracked {
-		m[key] = value
-	}
+// A lifeEnd is what is known about a life that has ended.
+type lifeEnd struct {
+	at       time.Time
+	lastConn int64    // the newest connection at that time
+	fetcher  Survivor // that has fetched since
 }
 
 // New returns a Trace in front of next.
@@ -120,46 +50,68 @@ func New(next wire.Handler) *Trace {
 // Enable begins to follow requests.
 func (t *Trace) Enable() { t.enabled.Store(true) }
 
-// Reset forgets everything but the requests in flight.
+// Reset forgets everything but the lives and their requests in flight.
 func (t *Trace) Reset() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.state = State{
-		Requests: map[kmsg.Key]Count{}, Topics: map[string]Topic{}, Inputs: map[wire.TopicPartition]Input{},
-		Members: map[string][]string{}, Transactions: map[string]Transaction{}, Joining: t.state.Joining, InFlight: t.state.InFlight,
+		Requests: map[kmsg.Key]Count{}, Topics: map[string]Topic{}, Inputs: map[Partition]Input{}, Groups: map[string]bool{},
+		Unknown: map[string]bool{}, Transactions: map[string]Transaction{}, Lives: t.state.Lives,
 	}
-	t.shares = map[wire.TopicPartition]*shareProgress{}
-	t.pending, t.events = map[string]map[wire.TopicPartition]int64{}, timeline{began: time.Now()}
+	for i, l := range t.state.Lives {
+		t.state.Lives[i] = Life{Instance: l.Instance, Ended: l.Ended, Joining: l.Joining, InFlight: l.InFlight, Positions: map[Partition]Position{}}
+	}
+	t.shares = map[Partition]*shareProgress{}
+	t.pending, t.events = map[string]map[Partition]int64{}, timeline{began: time.Now()}
 }
 
 // State returns a copy of the state.
 func (t *Trace) State() State {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s := t.state
-	s.Requests, s.Topics, s.Inputs = maps.Clone(s.Requests), maps.Clone(s.Topics), maps.Clone(s.Inputs)
-	s.Members, s.Transactions = maps.Clone(s.Members), maps.Clone(s.Transactions)
-	return s
+	return t.state.clone()
 }
 
-// NewProcess states that the program has ended and starts again. The connections up to lastConn are those of earlier processes.
-func (t *Trace) NewProcess(lastConn int64) {
+// SetSecondInstance sets which connections belong to instance 2. All others belong to instance 1.
+func (t *Trace) SetSecondInstance(isSecond func(*wire.Conn) bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	s := &t.state
-	t.lastConn, s.Connected, s.Joining = lastConn, false, 0
-	for group := range s.Members {
-		s.Members[group] = nil
-	}
-	for tp, in := range s.Inputs {
-		in.Fetching, in.First, in.Fetched = false, 0, 0
-		s.Inputs[tp] = in
-	}
-	for id, state := range s.Transactions {
-		if state == Open {
-			s.Transactions[id] = Abandoned
+	t.isSecond = isSecond
+}
+
+// BeginLife states that an instance starts, and returns the index of its life in State.Lives.
+func (t *Trace) BeginLife(instance int) int {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.lifeLocked(instance, -1)
+}
+
+// EndLife states that the process of an instance is dead. The connections up to lastConn were opened before.
+func (t *Trace) EndLife(instance int, lastConn int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	i := t.lifeLocked(instance, -1)
+	t.state.Lives[i].Ended, t.ends[i] = true, lifeEnd{at: time.Now(), lastConn: lastConn}
+}
+
+// lifeLocked returns the life of an instance that has opened a connection, or with conn -1 the one that has not ended. It begins a life
+// if there is none, because a program may connect that nobody has started.
+func (t *Trace) lifeLocked(instance int, conn int64) int {
+	for i := range t.state.Lives {
+		if l := &t.state.Lives[i]; l.Instance == instance && (!l.Ended || 0 <= conn && conn <= t.ends[i].lastConn) {
+			return i
 		}
 	}
+	t.state.Lives = append(t.state.Lives, Life{Instance: instance, Positions: map[Partition]Position{}})
+	t.ends = append(t.ends, lifeEnd{})
+	return len(t.ends) - 1
+}
+
+// EndTransaction states that somebody else has ended the transaction of an id.
+func (t *Trace) EndTransaction(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.setTxnLocked(t.state.Transactions[id].Life, id, false)
 }
 
 // Handle passes a request on and records it.
@@ -167,9 +119,13 @@ func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	if !t.enabled.Load() || req.Mode == wire.Internal {
 		return t.next.Handle(ctx, req)
 	}
-	x := exchange{req: req, arrived: time.Now()}
+	x, instance := exchange{req: req, arrived: time.Now()}, 1
 	t.mu.Lock()
-	t.beginLocked(req)
+	if t.isSecond != nil && t.isSecond(req.Conn) {
+		instance = 2
+	}
+	x.life = t.lifeLocked(instance, req.Conn.ID)
+	t.beginLocked(&x)
 	t.mu.Unlock()
 	return t.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
 		x.reply = reply
@@ -179,6 +135,36 @@ func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 		t.endLocked(&x)
 		return reply
 	})
+}
+
+// survivalTime is how long after the end of a life the broker may still read requests that the life has sent.
+const survivalTime = 500 * time.Millisecond
+
+// readerRequests are what a consumer sends for as long as it lives.
+var readerRequests = []kmsg.Key{
+	kmsg.Fetch, kmsg.ShareFetch, kmsg.Heartbeat, kmsg.JoinGroup, kmsg.ConsumerGroupHeartbeat, kmsg.ShareGroupHeartbeat, kmsg.StreamsGroupHeartbeat,
+}
+
+// afterEndLocked looks at a request of a life that has ended. Its client has survived if it has fetched a partition of that life again,
+// and is still sending requests.
+func (t *Trace) afterEndLocked(x *exchange) {
+	end, positions := &t.ends[x.life], t.state.Lives[x.life].Positions
+	switch body := x.req.Body.(type) {
+	case *kmsg.FetchRequest:
+		for tp := range wire.FetchOffsets(body) {
+			if _, ok := positions[Partition(tp)]; ok {
+				end.fetcher = Survivor{x.req.Client, tp.Topic}
+			}
+		}
+	case *kmsg.ShareFetchRequest:
+		for tp := range positions { // a share session leaves its partitions out
+			end.fetcher = Survivor{x.req.Client, tp.Topic}
+		}
+	}
+	isLate := x.req.Arrived.Sub(end.at) > survivalTime && !x.req.Estimated
+	if isLate && end.fetcher.Topic != "" && slices.Contains(readerRequests, kmsg.Key(x.req.Body.Key())) {
+		t.state.Survivor = end.fetcher
+	}
 }
 
 // decoded returns a response with its content. The gateway passes on most responses without reading them.

@@ -1,10 +1,13 @@
-package sweep
+package stage
 
 import (
 	"context"
+	"os"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,7 +18,7 @@ type Broker interface {
 	Bootstrap() string
 	HTTPAddr() string
 	CAFile() string
-	Seed() uint64
+	RegistryURL() string
 	Connections() (open, opened int64)
 	UpstreamError() error
 
@@ -23,13 +26,11 @@ type Broker interface {
 	RemoveFault(rule string) error
 	Faults() []fault.Status
 	Fired(rule string) (int, error)
+	WaitFired(ctx context.Context, rule string, n int) error
 	Rebalance(group string) error
 	RemoveMembers(ctx context.Context, group string, members ...string) error
 	AbortTransaction(ctx context.Context, id string) error
 
-	Workload() Workload
-	ExpectWorkload(Workload)
-	Verdict(ctx context.Context, q ...verdict.Query) (verdict.Report, error)
 	Finish(ctx context.Context)
 	Close() error
 
@@ -39,10 +40,20 @@ type Broker interface {
 // Internals are the parts of a broker that a sweep needs and that are not public API. A broker embeds Access to provide them.
 type Internals struct {
 	Upstream bool // the brokers are those of a real cluster
+	Ordered  bool
+	Declared []string // the topics of the options
 	Trace    *trace.Trace
 	Criteria func() verdict.Criteria
-	Attached func() bool // reports whether a test package has used the broker
-	ReadBack func(topic string, committed bool) *readback.Topic
+	Attached func() bool     // reports whether a test package has used the broker
+	Unserved func() []string // a sentence for each kind of request that was not served
+	Topics   func() []string
+	// Registry returns the schemas, or nil, and reports whether the user wants them served.
+	Registry func() (_ *schema.Registry, isServed bool)
+	// PartitionOf returns the partition of a record with a key.
+	PartitionOf func(topic string, key []byte, partitions int) int
+	// Listeners returns the address of each broker, for each Listen option.
+	Listeners func() [][]string
+	ReadBack  func(topic string, committed bool) *readback.Topic
 	// DisableCompaction lets the brokers in memory keep all records.
 	DisableCompaction func(reason error)
 	// CreateTopic succeeds if the topic exists.
@@ -63,14 +74,31 @@ func (a Access) internals() *Internals { return a.in }
 
 // A Launch says how the broker of one run has to start. It has to count its workload, too.
 type Launch struct {
-	Run  string // replaces {run} in the names of topics
-	Rule string // a fault rule that comes before all others, or ""
-	Kill func() // for the fault action kill
+	Run    string   // replaces {run} in the names of topics
+	Rule   string   // a fault rule that comes before all others, or ""
+	Listen []string // an address for each instance, by which the broker tells their connections apart
+
+	Kill  func()              // for the fault action kill
+	Pause func(time.Duration) // for the fault action pause
 }
+
+// SpringVariable is the variable in which Spring Boot looks for the brokers. Without it, a service joins the cluster of its properties.
+const SpringVariable = "SPRING_KAFKA_BOOTSTRAP_SERVERS"
 
 // Env returns the environment variables for a program: the addresses of the broker, and the name of the run.
 func Env(b Broker, run string) []string {
-	env := []string{"KAFKA_BOOTSTRAP_SERVERS=" + b.Bootstrap(), "FENCEPOST_RUN=" + run}
+	env := brokerEnv(b, b.Bootstrap(), run)
+	if b.RegistryURL() != "" {
+		env = append(env, RegistryVariable+"="+b.RegistryURL())
+	}
+	return env
+}
+
+func brokerEnv(b Broker, bootstrap, run string) []string {
+	env := []string{"KAFKA_BOOTSTRAP_SERVERS=" + bootstrap, runTag(run)}
+	if os.Getenv(SpringVariable) == "" {
+		env = append(env, SpringVariable+"="+bootstrap)
+	}
 	if b.CAFile() != "" {
 		env = append(env, "KAFKA_SSL_CA_LOCATION="+b.CAFile())
 	}
@@ -78,4 +106,15 @@ func Env(b Broker, run string) []string {
 		env = append(env, "FENCEPOST_HTTP=http://"+b.HTTPAddr())
 	}
 	return env
+}
+
+// runTag is the entry in the environment of all processes of a run.
+func runTag(run string) string { return "FENCEPOST_RUN=" + run }
+
+// EnvWarning returns a warning if Env leaves a variable as it is that may lead a program to another cluster, or "".
+func EnvWarning() string {
+	if value := os.Getenv(SpringVariable); value != "" {
+		return SpringVariable + " is set and is kept, so Spring Boot connects to " + value + ": unset it, or use --env '" + SpringVariable + "={brokers}'"
+	}
+	return ""
 }

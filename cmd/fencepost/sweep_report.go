@@ -1,0 +1,77 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/spf13/cobra"
+)
+
+// clearReports fails before the sweep if a file of --report cannot be written. It removes the report of an earlier sweep, which a CI server
+// would publish if this one is killed.
+func (f *sweepFlags) clearReports() error {
+	for _, name := range f.reports {
+		if err := checkReportFile(name); err != nil {
+			return err
+		}
+		if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() {
+			os.Truncate(name, 0) //nolint:errcheck // it can be written
+			os.Remove(name)      //nolint:errcheck // the directory may be read-only
+		}
+	}
+	return nil
+}
+
+// conclude writes the reports of a sweep that has ended with an error or without, and returns the error of the command.
+func (f *sweepFlags) conclude(cmd *cobra.Command, r *sweep.Result, sweepErr error) (err error) {
+	// A CI server reads JUnit and HTML, so they have an error, too. People and scripts have standard error for that.
+	if format := report.Format(f.output); sweepErr == nil || format == report.JUnit || format == report.HTML {
+		err = report.Write(cmd.OutOrStdout(), r, format, hasColor(cmd.OutOrStdout()))
+	}
+	for _, name := range f.reports {
+		err = errors.Join(err, writeReport(name, r))
+	}
+	_, hasOutput := errors.AsType[*sweep.InterruptedError](sweepErr)
+	switch {
+	case hasOutput:
+		fmt.Fprintln(cmd.ErrOrStderr(), "fencepost:", sweepErr)
+	case r.Interrupted && sweepErr != nil:
+		fmt.Fprintln(cmd.ErrOrStderr(), "fencepost: interrupted before the first cell")
+	case r.Interrupted:
+		fmt.Fprintf(cmd.ErrOrStderr(), "fencepost: interrupted after %d of %d cells\n", len(r.Cells), r.Planned)
+	case sweepErr != nil:
+		return errors.Join(sweepErr, err)
+	}
+	if err == nil && !r.Passed() {
+		return exitCode(exitFailed)
+	}
+	return err
+}
+
+func writeReport(name string, r *sweep.Result) error {
+	f, err := os.Create(name)
+	if err == nil {
+		err = errors.Join(report.Write(f, r, report.FormatOf(name), false), f.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("--report: %w", err)
+	}
+	return nil
+}
+
+// checkReportFile fails before the run if the file of --report cannot be written.
+func checkReportFile(name string) error {
+	_, missing := os.Stat(name)
+	f, err := os.OpenFile(name, os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return fmt.Errorf("--report: %w", err)
+	}
+	f.Close()
+	if missing != nil {
+		return os.Remove(name)
+	}
+	return nil
+}

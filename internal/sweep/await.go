@@ -1,0 +1,156 @@
+package sweep
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+const (
+	// tick is how often a run looks at its program.
+	tick = 20 * time.Millisecond
+	// wavePause is how long a program is idle before it gets the next wave of input, or before its effects are read.
+	wavePause = 200 * time.Millisecond
+	// longWait is after how long a run says what it waits for. It says so again whenever the time has doubled.
+	longWait = 8 * time.Second
+)
+
+// A clock is the time limit of a run. It starts again at each fault of the cell, so that those do not use it up.
+type clock struct {
+	limit   time.Duration
+	waiting func(what string)
+
+	began, restarted time.Time // zero while there is no limit
+	faults           int
+	told             time.Duration // since began
+}
+
+func (c *clock) start() { c.began, c.restarted = time.Now(), time.Now() }
+
+func (c *clock) restart() {
+	if !c.began.IsZero() {
+		c.restarted = time.Now()
+	}
+}
+
+// pause waits for a tick, or until the program exits or comes to the trap. It ends the run when its time is up.
+func (p *player) pause(v *stage.Snapshot) {
+	c := &p.clock
+	var sprung <-chan struct{}
+	if p.trap != nil {
+		if n := p.trap.Fired(); n > c.faults {
+			c.faults = n
+			c.restart()
+		} else if n == 0 {
+			sprung = p.trap.Sprung()
+		}
+		if p.trial.Position == each && time.Since(c.began) > c.limit { // or else the run might never end
+			p.trap.Release()
+		}
+	}
+	_, _, paused := p.stage.First.Times()
+	switch running := time.Since(c.began); {
+	case c.began.IsZero():
+	case time.Since(c.restarted) > c.limit+paused:
+		p.end(TimedOut, p.busyWith(v))
+	case c.waiting != nil && running > max(longWait, 2*c.told, 2*p.base.Length):
+		c.told = running
+		c.waiting(fmt.Sprintf("after %s, %s", running.Round(time.Second), p.busyWith(v)))
+	}
+	p.stage.SleepUntil(tick, p.stage.First.Exited(), sprung)
+}
+
+// await waits until done reports true, and returns the last snapshot. Meanwhile it starts the program again whenever it ends. While a
+// second instance lives, the first stays down: with one transactional id they would fence each other for ever.
+func (p *player) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
+	for s := p.stage; !p.failed(); {
+		if !s.First.IsAlive() && s.First.State() != stage.Finished && s.Second.State() == stage.Down {
+			p.handleExit()
+			continue
+		}
+		v := s.Snapshot()
+		p.checkSurvivor(v)
+		p.follow(v)
+		if done(v) {
+			return v
+		}
+		p.pause(v)
+	}
+	return &stage.Snapshot{}
+}
+
+// awaitFor is await for at most some time.
+func (p *player) awaitFor(limit time.Duration, done func(*stage.Snapshot) bool) *stage.Snapshot {
+	end := time.Now().Add(limit)
+	return p.await(func(v *stage.Snapshot) bool { return done(v) || time.Now().After(end) })
+}
+
+// awaitFetched waits until the program has got the input so far, and has then been idle for some time. It does not wait for a
+// program that has stalled.
+func (p *player) awaitFetched(idle time.Duration) {
+	p.await(func(v *stage.Snapshot) bool { return v.Fetched && v.Idle >= idle || p.hasStalled(v) })
+}
+
+func (p *player) hasStalled(v *stage.Snapshot) bool {
+	return v.Idle >= p.base.Pace.stallTime(p.spec.Timers, v.Ready)
+}
+
+// follow polls the effects from time to time, and measures a run without faults.
+func (p *player) follow(v *stage.Snapshot) {
+	s := p.stage
+	if p.rec.Survey != nil {
+		p.meter.follow(s, v)
+	}
+	isDue := s.Outputs.Polled().Before(s.Input.FedAt()) || time.Since(s.Outputs.Polled()) >= p.spec.Timers.Quiet+tick
+	if s.Outputs.HasEffects() && s.Input.FedAll() && v.Idle >= wavePause && isDue {
+		s.Outputs.Poll()
+	}
+}
+
+// A missedKillError ends a whole sweep, because no cell would show anything.
+type missedKillError struct{ client, topic string }
+
+func (e *missedKillError) Error() string {
+	return fmt.Sprintf("the program is dead, but its client %s goes on reading %s: the service is not a child of the command, as behind docker run or a "+
+		"build daemon. Run it directly, or reach it with --signal. That service is still running; %s", quote(e.client), quote(e.topic), See("a-kill-misses"))
+}
+
+func (p *player) checkSurvivor(v *stage.Snapshot) {
+	if p.stage.Input.IsInput(v.Survivor.Topic) {
+		p.stage.Fail(&missedKillError{v.Survivor.Client, p.stage.Outputs.PlainName(v.Survivor.Topic)})
+	}
+}
+
+// busyWith says what keeps a run from ending.
+func (p *player) busyWith(v *stage.Snapshot) string {
+	s, t := p.stage, p.spec.Timers
+	for _, name := range slices.Sorted(maps.Keys(v.Topics)) {
+		if topic := v.Topics[name]; topic.Starts != nil && v.Fetched && p.base.Service && s.Outputs.IsOutput(name) && time.Since(topic.Active) < t.Quiet {
+			return fmt.Sprintf("it keeps writing to %s: if that is no output, use --ignore", quote(name))
+		}
+	}
+	switch {
+	case !v.Connected:
+		return "it has not connected to the broker"
+	case !p.base.Service:
+		return "it has not ended"
+	case v.Joining > 0:
+		return "it waits to join its group"
+	case s.Outputs.HasOpenTransaction(&v.State):
+		return "a transaction is open"
+	case !v.Ready:
+		return "it does not read all partitions of its input"
+	case !v.Fetched:
+		return "it has not read all of its input"
+	case sinceInput(s, v) < t.Late:
+		return "--wait has not passed"
+	case v.Idle >= t.Quiet && !v.Settled && len(v.Groups) > 0:
+		return "it has not committed all of its input"
+	case v.Idle >= t.Quiet:
+		return "it is quiet, and outputs may still come"
+	}
+	return "it was still at work"
+}

@@ -1,0 +1,225 @@
+package sweep
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A Baseline is what a program does without faults. It is not changed once a cell runs.
+type Baseline struct {
+	Spec    *Spec
+	Service bool // the program does not end by itself
+	Survey  Survey
+	Run     string        // the name of the run that Survey is from
+	Length  time.Duration // of that run
+	Load    Load
+	Pace    Pace
+	Cost    process.Usage
+	Notes   []Note
+
+	// These are nil if outputs are not compared.
+	Reference *compare.Reference
+	Words     *compare.Reference // for runs whose input has other offsets
+	Effective []int              // the input records with all effects
+}
+
+// Calibrate compares two runs without faults. They may be the same for a program that ends and whose outputs are not compared.
+func Calibrate(s *Spec, service bool, a, b *Recording) (*Baseline, error) {
+	x, y := a.Survey.Pace, b.Survey.Pace
+	base := &Baseline{
+		Spec: s, Service: service, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
+		Load: loadOf(s, service, a), Notes: notesOf(service, a, b),
+		Pace: Pace{
+			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
+			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Stubborn: x.Stubborn || y.Stubborn,
+		},
+	}
+	for _, address := range b.Survey.Strangers {
+		base.Survey.Strangers = appendNew(slices.Clip(base.Survey.Strangers), address)
+	}
+	if a == b {
+		return base, nil
+	}
+	if err := base.setReference(a, b); err != nil && base.compares() { // otherwise the verdict decides alone
+		return nil, err
+	}
+	return base, nil
+}
+
+// compares reports whether the comparison decides about records instead of the verdict.
+func (b *Baseline) compares() bool { return b.Service || b.Spec.compares() }
+
+// allowsDuplicates reports whether the promise of a sink is at least once.
+func (b *Baseline) allowsDuplicates(sink string) bool {
+	if allowed, ok := b.Spec.duplicates[userName(sink)]; ok {
+		return allowed
+	}
+	return b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
+}
+
+// polls returns the shapes of the calls that the program makes without input, by dependency.
+func (b *Baseline) polls() map[string][]string {
+	all := make(map[string][]string)
+	for _, c := range b.Load.Calls {
+		all[c.Dependency] = shapesOf(c.Idle)
+	}
+	return all
+}
+
+func loadOf(s *Spec, service bool, r *Recording) Load {
+	l := Load{
+		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
+		Inputs: s.input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.input.Len(),
+		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "",
+	}
+	for _, life := range r.Trace.Lives {
+		if slices.ContainsFunc(life.Members, func(m trace.Member) bool { return m.Static }) {
+			l.Group = staticGroup
+		} else if len(life.Members) > 0 {
+			l.Group = max(l.Group, dynamicGroup)
+		}
+		for p := range life.Positions {
+			if slices.Contains(l.Inputs, plainName(p.Topic, r)) {
+				l.Partitions = max(l.Partitions, int(p.Partition)+1)
+			}
+		}
+	}
+	if service {
+		l.Produces = 0
+		for _, topic := range l.Outputs {
+			l.Produces = max(l.Produces, r.Trace.Topics[stage.InRun(topic, r.Name)].Produces)
+		}
+	}
+	return l
+}
+
+// plainName returns the name of a topic with {run} in place of the name of a run.
+func plainName(topic string, r *Recording) string {
+	return strings.ReplaceAll(topic, r.Name, stage.PlaceholderRun)
+}
+
+func (b *Baseline) rules(a *Recording) compare.Rules {
+	rules := compare.Rules{
+		Input: b.Spec.input.Index, Early: a.Survey.Early, Tables: a.Survey.Tables,
+		Last: func(sink string) compare.Part { return b.Spec.aggregates[userName(sink)] },
+		Identity: func(sink string) compare.Part {
+			if id, ok := b.Survey.Criteria.Identity.For(userName(sink)); ok {
+				return partOf(id)
+			}
+			return nil
+		},
+	}
+	if b.Survey.Ordered && b.Service {
+		rules.Partition = func(input int) int32 { return a.Fed[input].Partition.Partition }
+	}
+	return rules
+}
+
+// setReference compares the outputs of the two runs without faults.
+func (b *Baseline) setReference(x, y *Recording) error {
+	rules := b.rules(x)
+	reference, err := compare.NewReference(rules, x.Outputs, y.Outputs)
+	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
+		return b.disagreement(d, x, y)
+	}
+	if err := b.checkSinks(reference.Sinks(), x); err != nil {
+		return err
+	}
+	b.Reference, b.Effective = reference, reference.Effective()
+	if len(b.Effective) > 0 {
+		b.Load.Prelude = b.Effective[0]
+	}
+	b.Load.HasTotals = hasMethod(reference, compare.ByLast) || hasMethod(reference, compare.ByCount)
+	rules.OnlyWords, rules.Partition = true, nil
+	if words, err := compare.NewReference(rules, x.Outputs, y.Outputs); err == nil {
+		b.Words, b.Load.HasWords = words, hasMethod(words, compare.ByWords)
+	}
+	return nil
+}
+
+func hasMethod(r *compare.Reference, m compare.Method) bool {
+	return slices.ContainsFunc(r.Sinks(), func(s compare.Sink) bool { return s.Method == m })
+}
+
+// checkSinks returns an error if nothing is compared, or if a flag names an output that the program does not have.
+func (b *Baseline) checkSinks(sinks []compare.Sink, r *Recording) error {
+	if !slices.ContainsFunc(sinks, func(s compare.Sink) bool { return s.Method != compare.NotAtAll }) {
+		return b.noEffect(r)
+	}
+	var names []string
+	for _, s := range sinks {
+		names = append(names, sinkName(s.Name))
+	}
+	for flag, named := range map[string][]string{"--last": b.Spec.aggregateNames(), "--expect": slices.Sorted(maps.Keys(b.Spec.duplicates))} {
+		for _, name := range named {
+			if !slices.ContainsFunc(sinks, func(s compare.Sink) bool { return userName(s.Name) == name }) {
+				return fmt.Errorf("%s %s: the program writes nothing there; it writes %s", flag, name, strings.Join(names, ", "))
+			}
+		}
+	}
+	for _, pattern := range b.Spec.Calls {
+		if len(r.Outputs[compare.CallsSink.Named(pattern)]) == 0 {
+			return stage.WithOutput(fmt.Sprintf("--calls %q: without faults the server has accepted no such request", pattern), r.Output)
+		}
+	}
+	if b.Spec.Effects != "" && len(r.Outputs[compare.Effects]) == 0 {
+		return stage.WithOutput("--effects prints nothing after a run without faults; does it look where the program writes? "+See("no-effect"), r.Output)
+	}
+	return nil
+}
+
+func (b *Baseline) disagreement(d *compare.Disagreement, x, y *Recording) error {
+	kind, name := compare.SplitSink(d.Sink)
+	help := []string{"if runs share state, give each its own with {dir}, {port} and --setup, or use --parallel 1"}
+	switch _, isAggregate := b.Spec.aggregates[name]; {
+	case kind == compare.TableSink:
+		help = []string{"if a column depends on the order of the input or on chance, use --ignore " + name + ".COLUMN"}
+	case isAggregate:
+		help = append(help, "if its values have times or ids, name the field to compare: --last "+name+"=FIELD")
+	case kind != compare.CallsSink:
+		help = append(help, "if it holds updates of an aggregate, use --last "+name)
+	}
+	if kind == compare.TopicSink || kind == compare.TableSink {
+		help = append(help, "if it is no output, use --ignore "+name)
+	}
+	if b.Load.Upstream {
+		help = append(help, "in a real cluster, make FENCEPOST_RUN a part of the names of topics and groups")
+	}
+	detail := d.Detail
+	for _, runs := range [][2]*Recording{{x, y}, {y, x}} {
+		if topic, ok := runs[0].Trace.Topics[stage.InRun(name, runs[0].Name)]; ok && kind == compare.TopicSink && len(runs[1].Outputs[d.Sink]) == 0 {
+			detail = fmt.Sprintf("only one run has it, from the client %s; is that a part of the program?", quote(topic.Client))
+		}
+	}
+	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", sinkName(d.Sink), detail, stage.Indent(strings.Join(append(help, See("two-runs-disagree")), "\n")))
+}
+
+func (b *Baseline) noEffect(r *Recording) error {
+	hint := "if it writes to a database or a file, let --effects print one line for each effect, or name its PostgreSQL with --dependency"
+	switch {
+	case len(b.Survey.Skipped) > 0:
+		hint = "it writes only to " + strings.Join(b.Survey.Skipped, ", ") + ", which is not compared; " + hint
+	case b.Spec.Effects != "":
+		hint = "does --effects look where the program writes?"
+	case len(b.Spec.specs) > 0:
+		hint = "does it take its server from the variable of --dependency? Only the tables of PostgreSQL and the requests of --calls are read; for others, use --effects"
+	}
+	if len(b.Survey.Strangers) > 0 {
+		hint += "; it connects to " + strings.Join(b.Survey.Strangers, ", ")
+	}
+	return stage.WithOutput("without faults the program has no effect that can be compared; "+hint+"; "+See("no-effect"), r.Output)
+}
+
+// See returns the reference to a section of the page about errors.
+func See(anchor string) string { return "see docs/troubleshooting.md#" + anchor }

@@ -1,0 +1,71 @@
+package compare
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"unicode/utf8"
+)
+
+// A Label says how a user recognizes an input record.
+type Label struct {
+	Line  int    // in its file
+	Field string // that has Value; "" if Value is the key or an id, or is in no field with a name
+	Value string // "" if nothing tells the record apart
+}
+
+// IsID reports whether Value is a key or an id.
+func (l Label) IsID() bool { return l.Value != "" && l.Field == "" }
+
+// member matches a member of a JSON object whose value is a string or a number.
+var member = regexp.MustCompile(`"([^"\\]{1,64})"\s*:\s*(?:"([^"\\]*)"|(-?[0-9][0-9.eE+-]*))`)
+
+// idName matches the usual names of a field that identifies a record, such as id, order_id and orderId.
+var idName = regexp.MustCompile(`(?i:^(id|uuid|key)$|[_.-](id|uuid|key)$)|[a-z](Id|ID|Uuid|Key)$`)
+
+// Label returns the label of an input record: its key or its id if no other record has that, and otherwise the field with its best word.
+func (x *Index) Label(i int) Label {
+	in := &x.input[i]
+	l := Label{Line: in.Line}
+	if utf8.Valid(in.Key) && x.isOnlyIn(in.Key, i) {
+		l.Value = string(in.Key)
+		return l
+	}
+	members := member.FindAllSubmatch(in.Value, -1)
+	for _, m := range members {
+		if value := slices.Concat(m[2], m[3]); idName.Match(m[1]) && x.isOnlyIn(value, i) {
+			l.Value = string(value)
+			return l
+		}
+	}
+	if x.names[i] < 0 {
+		return l
+	}
+	l.Value = x.words[x.names[i]].text
+	for _, m := range members {
+		if value := slices.Concat(m[2], m[3]); hasWord(value, l.Value) {
+			if !idName.Match(m[1]) {
+				l.Field, l.Value = string(m[1]), string(value)
+			}
+			break
+		}
+	}
+	return l
+}
+
+// isOnlyIn reports whether a text is a word that names this input record and no other.
+func (x *Index) isOnlyIn(text []byte, input int) bool {
+	id, ok := x.ids[string(appendFolded(nil, text))]
+	return ok && x.words[id].tier != shared && int(x.words[id].input) == input
+}
+
+func hasWord(field []byte, word string) (found bool) {
+	eachWord(field, func(text []byte) { found = found || bytes.EqualFold(text, []byte(word)) })
+	return found
+}
+
+// HasWord reports whether a word tells some input records from others.
+func (x *Index) HasWord(word string) bool {
+	_, ok := x.ids[string(appendFolded(nil, []byte(word)))]
+	return ok
+}

@@ -1,0 +1,76 @@
+package sweep
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+const faultAhead = "ahead"
+
+// aheadFault pauses the program at its commits, and kills it at the first one that is ahead of its outputs. It only chooses the moment, so
+// a loss is real.
+var aheadFault = &Fault{
+	Name: faultAhead, Moment: "killed at a commit that was ahead of the outputs", Tried: "commits that are ahead", Script: playAhead, Gentle: always, Breaks: losses,
+	Cells: func(l *Load) ([]Trial, []Untried) {
+		switch {
+		case l.Records == 0 || l.Commits == 0:
+			return nil, untried("commits that are ahead", l.whyNoCommit(), "")
+		case !l.HasWords:
+			return nil, untried("commits that are ahead", noWords, "")
+		}
+		return []Trial{target{api: "offset_commit"}.trial(after, faultAhead, stage.Hold, position{first, 1})}, nil
+	},
+}
+
+// maxLooks is the number of commits at which the program is paused.
+const maxLooks = 20
+
+func playAhead(p *player) {
+	s := p.stage
+	p.begin()
+	p.feedPrelude()
+	p.arm()
+	s.Input.Feed(max(p.base.Load.Prelude+1, p.spec.input.Thirds(2)))
+	for looks := 1; ; looks++ {
+		if p.await(func(v *stage.Snapshot) bool { return p.sprung() || p.isPastTrap(v) }); !p.sprung() || p.failed() {
+			break
+		}
+		s.First.Pause()
+		p.trap.Release()
+		p.reach()
+		if p.isAhead() {
+			s.First.Kill()
+			break
+		}
+		if looks == maxLooks {
+			break
+		}
+		p.arm()
+		s.First.Resume()
+	}
+	if s.First.Resume(); !p.failed() {
+		p.trap.Release()
+	}
+	p.finish()
+}
+
+// isAhead reports whether a committed record of a paused program has no output. It reports false if the effects cannot be read now.
+func (p *player) isAhead() bool {
+	s := p.stage
+	v := p.awaitFor(p.spec.Timers.Quiet, func(v *stage.Snapshot) bool { return v.InFlight == 0 })
+	if !s.Outputs.Peek() {
+		return false
+	}
+	isCommitted := func(subject compare.Subject) bool {
+		if subject.Input == compare.NoInput {
+			return false
+		}
+		at := s.Input.Locations()[subject.Input]
+		return at.Offset >= 0 && v.Inputs[at.Partition].Committed > at.Offset
+	}
+	return slices.ContainsFunc(p.base.Words.Compare(s.Outputs.Look()), func(f compare.Finding) bool {
+		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return !s.Shared && isCommitted(s) })
+	})
+}

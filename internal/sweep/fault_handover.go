@@ -1,0 +1,52 @@
+package sweep
+
+import (
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+const faultHandover = "handover"
+
+// handoverFault moves partitions to a second instance and back, and then lets the group rebalance. A cooperative member that is alone never
+// gives a partition up.
+var handoverFault = &Fault{
+	Name: faultHandover, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
+	Cells: handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
+}
+
+func handoverCells(l *Load) ([]Trial, []Untried) {
+	const what = "partitions that leave and come back"
+	switch {
+	case l.whyOneInstance() != nil:
+		return nil, l.whyOneInstance()
+	case l.whyNoRebalance() != "":
+		return nil, untried(what, l.whyNoRebalance(), "")
+	case l.Partitions < 2:
+		return nil, untried(what, "the input has one partition", "--topic "+l.Inputs[0]+":2")
+	}
+	return scripted("fetch", after, faultHandover), nil
+}
+
+func playHandover(p *player) {
+	s, records := p.stage, p.spec.input.Len()
+	limit := 2 * p.base.Pace.stallTime(p.spec.Timers, false) // a cooperative group needs two rebalances
+	p.begin()
+	p.startSecond()
+	reads := func(v *stage.Snapshot) bool { return len(v.Current(2).Positions) > 0 }
+	if v := p.awaitFor(limit, func(v *stage.Snapshot) bool { return reads(v) || !s.Second.IsAlive() }); !reads(v) {
+		p.abandon("a second instance gets no partition")
+	}
+	s.Input.Feed(records / 4)
+	v := p.await(func(v *stage.Snapshot) bool { return p.isQuiet(v) || !s.Second.IsAlive() || !s.First.IsAlive() })
+	p.endSecond()
+	p.awaitFor(limit, func(now *stage.Snapshot) bool {
+		return (now.Current(1).Assigned > v.Current(1).Assigned || p.rec.Restarts > 0) && now.Ready && now.Idle >= wavePause
+	})
+	p.rebalance(max(1, records*3/4))
+	p.await(p.isQuiet)
+	p.finish()
+}
+
+// isQuiet reports whether the program seems to have handled its input so far.
+func (p *player) isQuiet(v *stage.Snapshot) bool {
+	return v.Settled && v.Idle >= wavePause || v.Fetched && v.Idle >= p.spec.Timers.Quiet || p.hasStalled(v)
+}

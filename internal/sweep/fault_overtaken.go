@@ -1,0 +1,72 @@
+package sweep
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+const faultOvertaken = "overtaken"
+
+// overtakenFault holds the first write for longer than a commit takes. If a commit passes its record meanwhile, the program is killed, and
+// the write is dropped.
+var overtakenFault = &Fault{
+	Name: faultOvertaken, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: "a slow write",
+	Cells: overtakenCells, Script: playOvertaken, Slow: true, Gentle: always, Breaks: losses,
+}
+
+// losses are the outcomes in which work is missing.
+var losses = []Outcome{Lost, WrongValue}
+
+func overtakenCells(l *Load) (all []Trial, _ []Untried) {
+	if l.Records == 0 || l.Commits+l.Acknowledges == 0 {
+		return nil, untried("a slow write", l.whyNoCommit(), "")
+	}
+	if l.Produces > 0 {
+		all = append(all, l.produces().trial(before, faultOvertaken, stage.Withhold, position{first, 1}))
+	}
+	all = append(all, l.atCalls(before, faultOvertaken, stage.Withhold, func(c *Calls, at dependency.Point) bool {
+		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
+	})...)
+	if all == nil {
+		return nil, untried("a slow write", "the sweep sees none of its writes", "--dependency")
+	}
+	return all, nil
+}
+
+func (l *Load) whyNoCommit() string {
+	switch {
+	case l.Records == 0:
+		return noInput
+	case l.TxnCommits > 0:
+		return "it commits only in transactions"
+	case l.isShareConsumer():
+		return "a share group commits no offsets"
+	}
+	return "it commits no offsets"
+}
+
+// minHold gives a program that commits at once the time to do so.
+const minHold = 500 * time.Millisecond
+
+func playOvertaken(p *player) {
+	s := p.stage
+	p.begin()
+	input := p.spring()
+	if p.failed() {
+		return
+	}
+	at := s.Input.Locations()[input]
+	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
+	hold := min(max(p.base.Pace.CommitLag*3/2, minHold), p.spec.Timers.Silent)
+	if v := p.awaitFor(hold, isPassed); isPassed(v) && p.rec.Restarts == 0 {
+		s.First.Kill()
+		p.trap.Drop()
+	} else {
+		p.trap.Release()
+	}
+	p.reach()
+	p.finish()
+}

@@ -1,0 +1,96 @@
+package sweep
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+const faultPause = "pause"
+
+// pauseFault makes a zombie: an instance is paused, another takes over its partitions, and the first goes on where it was.
+var pauseFault = &Fault{
+	Name: faultPause, Moment: "paused {} while a second instance took over", Tried: secondInstance, Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
+	TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
+}
+
+func pauseCells(l *Load) ([]Trial, []Untried) {
+	if why := l.whyOneInstance(); why != nil {
+		return nil, why
+	}
+	all := scripted("fetch", after, faultPause)
+	for _, t := range append([]target{l.produces()}, l.commits()...) {
+		if t.requests > 0 {
+			all = append(all, t.trial(before, faultPause, stage.Hold, position{first, 1}))
+		}
+	}
+	return append(all, l.atCalls(before, faultPause, stage.Hold, func(*Calls, dependency.Point) bool { return true })...), nil
+}
+
+// handlerTime is how long after a Fetch the program is probably in its handler.
+const handlerTime = 50 * time.Millisecond
+
+func playPause(p *player) {
+	s, t := p.stage, p.spec.Timers
+	p.begin()
+	if p.trial.action != "" {
+		p.spring()
+	} else {
+		p.feedPrelude()
+		fed := time.Now()
+		s.Input.Feed(max(p.base.Load.Prelude+1, p.spec.input.Thirds(1)))
+		v := p.await(func(v *stage.Snapshot) bool { return v.Current(1).Delivered.After(fed) || p.hasStalled(v) })
+		s.Sleep(time.Until(v.Current(1).Delivered.Add(handlerTime)))
+	}
+	if p.failed() {
+		return
+	}
+	s.First.Pause()
+	s.First.Note(trace.Paused, faultPause, "the program is paused, and its group removes it")
+	s.Kafka.RemoveMembers(s.Snapshot().Current(1).Members)
+	p.startSecond()
+	p.reach()
+	// The second instance gets all input, so that no later record repairs an old value.
+	s.Input.FeedRest()
+	p.await(p.hasTakenOver)
+	if p.failed() {
+		return
+	}
+	s.First.Note(trace.Resumed, "", "the program goes on")
+	if s.First.Resume(); p.trap != nil {
+		p.trap.Release()
+	}
+	p.awaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Idle >= 2*wavePause })
+	p.endSecond()
+	p.finish()
+}
+
+// hasTakenOver reports whether the second instance is done, or does not get on. A call that waits for a lock is no work.
+func (p *player) hasTakenOver(v *stage.Snapshot) bool {
+	limit := 2 * p.spec.Timers.Quiet
+	if !v.Ready {
+		limit += p.base.Pace.Startup
+	}
+	return !p.stage.Second.IsAlive() || v.Settled && v.Idle >= wavePause || v.Joining == 0 && time.Since(v.Active) >= limit
+}
+
+func causeOfZombie(e *evidence) *cause {
+	const advice = "an instance that was paused does not know that its partitions have moved, so let the store reject its writes: " +
+		"with a unique constraint, with a version in the update, or with the group's generation in the transaction (sendOffsetsToTransaction with the group metadata)"
+	bothGot := e.input == nil || slices.ContainsFunc(e.gotBy, func(life int) bool { return e.rec.Trace.Lives[life].Instance == 2 }) && len(e.gotBy) > 1
+	switch {
+	case e.isRepeat() && e.reread && bothGot:
+		return &cause{text: e.again() + ", because both instances handled the input", advice: advice + e.orAllow()}
+	case e.reread && (e.isAggregate && e.finding.Kind != compare.Duplicated || e.finding.Kind == compare.WrongValue && e.input == nil):
+		c := &cause{text: "another value in " + sinkName(e.finding.Sink) + ", after both instances had handled the input", advice: advice}
+		if e.allowsDuplicates {
+			c.note = &Note{Name: noteStale, Text: "an instance that was paused can overwrite a newer value in " + sinkName(e.finding.Sink)}
+		}
+		return c
+	}
+	return nil
+}

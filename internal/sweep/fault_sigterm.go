@@ -1,0 +1,33 @@
+package sweep
+
+const faultSigterm = "sigterm"
+
+// sigtermFault stops the program just after it has fetched records, as a deployment does.
+var sigtermFault = &Fault{
+	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM",
+	Cells: func(l *Load) ([]Trial, []Untried) {
+		if l.Records == 0 {
+			return scripted("start", after, faultSigterm), nil
+		}
+		return scripted("fetch", after, faultSigterm), nil
+	},
+	Script: func(p *player) {
+		p.begin()
+		p.feedWaves(2)
+		p.awaitFetched(0)
+		p.stage.Sleep(wavePause / 4) // the client passes the records to the program
+		p.reach()
+		p.terminate(p.stage.First, faultSigterm, "as in a deployment")
+		p.restart()
+		p.finish()
+	},
+	Cause: func(e *evidence) *cause {
+		if !e.isRepeat() || !e.reread || e.rec.Trace.IsShareConsumer() {
+			return nil
+		}
+		return &cause{
+			text:   e.again() + ", because the input was read again after a shutdown",
+			advice: "on SIGTERM, finish the work and commit it before the exit" + e.orAllow(),
+		}
+	},
+}

@@ -1,0 +1,76 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/recordfile"
+	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// An inputRecord is a record of an input file.
+type inputRecord struct {
+	plain compare.Input
+	sent  compare.Record
+	at    float64 // the share of its topic's records that come before it
+}
+
+// readInput reads the input files. Their records alternate, so that each wave has some of each file.
+func (p *Program) readInput(notice func(string)) (*stage.Input, error) {
+	byTopic, err := p.readFiles(notice)
+	if err != nil {
+		return nil, err
+	}
+	in := &stage.Input{Topics: p.inputTopics()}
+	var all []inputRecord
+	for _, topic := range in.Topics {
+		for i, r := range byTopic[topic] {
+			r.at = float64(i) / float64(len(byTopic[topic]))
+			all = append(all, r)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b inputRecord) int { return cmp.Compare(a.at, b.at) })
+	// The timestamps are the same in every run, so that records are in the same windows.
+	start := time.Now().Truncate(time.Millisecond).Add(-time.Duration(len(all)) * time.Millisecond)
+	plain := make([]compare.Input, len(all))
+	for i, r := range all {
+		r.sent.Timestamp = cmp.Or(r.sent.Timestamp, start.Add(time.Duration(i)*time.Millisecond))
+		plain[i], in.Records = r.plain, append(in.Records, r.sent)
+	}
+	in.Index = compare.NewIndex(plain)
+	in.Describe = func(from, to int) string { return describeInput(in.Index, from, to, len(p.Last) > 0) }
+	return in, nil
+}
+
+func (p *Program) readFiles(notice func(string)) (map[string][]inputRecord, error) {
+	schemas, err := schema.Load(p.Schemas, "")
+	if err != nil {
+		return nil, err
+	}
+	byTopic := make(map[string][]inputRecord)
+	for _, spec := range p.Inputs {
+		topic, name, _ := strings.Cut(spec, "=")
+		if topic == "" || name == "" {
+			return nil, fmt.Errorf("invalid --input %q: want TOPIC=FILE, such as orders=orders.jsonl", spec)
+		}
+		file, err := recordfile.ReadWith(name, recordfile.Options{Key: p.InputKey, Format: p.InputFormat, Schemas: schemas, Topic: topic})
+		if err != nil {
+			return nil, fmt.Errorf("--input: %w", err)
+		}
+		if len(file.Records) == 0 {
+			return nil, fmt.Errorf("--input: %s has no records: want one value in each line", name)
+		}
+		if file.Note != "" {
+			notice(file.Note)
+		}
+		for i, r := range file.Records {
+			byTopic[topic] = append(byTopic[topic], inputRecord{plain: compare.Input{Topic: topic, Record: file.Plain[i], Line: file.Lines[i]}, sent: r})
+		}
+	}
+	return byTopic, nil
+}

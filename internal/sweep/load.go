@@ -1,0 +1,84 @@
+package sweep
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+)
+
+// A Load is what a service does without faults, as far as that decides which cells it has.
+type Load struct {
+	Workload
+	TxnCommits      int      // TxnOffsetCommit requests
+	Acknowledges    int      // requests of a share consumer with acknowledgements
+	Inputs, Outputs []string // topics
+	Group           Membership
+	Calls           []Calls
+
+	Records    int // of the input
+	Prelude    int // how many of them precede the first record with all effects
+	Partitions int // of the input topic with the most
+
+	HasWords  bool // some output is traced to the input by its words
+	HasTotals bool // some output is an aggregate, or is only counted
+
+	Instances    int // see Program
+	FixedAddress bool
+	Disturbs     bool // there is a command that breaks a dependency
+}
+
+// A Membership says whether a program subscribes as a member of a group.
+type Membership uint8
+
+const (
+	noGroup Membership = iota
+	dynamicGroup
+	staticGroup
+)
+
+// Reasons why a fault does not apply.
+const (
+	noInput  = "there is no --input"
+	noMember = "it is no member of a group"
+	noWords  = "no output has a word of the input"
+)
+
+func (l *Load) isShareConsumer() bool { return l.Acknowledges > 0 }
+
+// plan returns all trials of a service, also those that run only on request, and what does not apply to it.
+func (l *Load) plan() (all []Trial, left []Untried) {
+	for _, f := range serviceFaults {
+		trials, untried := f.Cells(l)
+		for _, t := range trials {
+			t.fault = f
+			all = append(all, t)
+		}
+		for _, u := range untried {
+			left = appendNew(left, u)
+		}
+	}
+	return all, left
+}
+
+// possibleServiceTrials returns the trials of all services that send everything several times.
+func possibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []Trial) {
+	l := Load{
+		Workload: Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
+		Inputs: []string{"*"}, Group: dynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true,
+	}
+	for _, name := range dependencies {
+		l.Calls = append(l.Calls, Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints)})
+	}
+	shared, withoutInput := l, l
+	shared.Acknowledges, withoutInput.Records = 3, 0
+	names := make(map[string]bool)
+	for _, l := range []Load{l, shared, withoutInput} {
+		trials, _ := l.plan()
+		for _, t := range trials {
+			if !names[t.Name()] {
+				names[t.Name()], all = true, append(all, t)
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,137 @@
+package sweep
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// problemText names the records of a finding, and their cause.
+func problemText(x *compare.Index, f *compare.Finding, cause string) string {
+	if f.Kind != compare.WrongValue {
+		return recordsText(x, f) + ": " + cause
+	}
+	s := f.Subjects[0]
+	line := userName(f.Sink) + "." + s.Column + s.Detail
+	if s.Means != "" {
+		line += ": " + x.Input(s.Input).Topic + " " + label(x, s.Input) + map[compare.Kind]string{compare.Duplicated: " was booked twice", compare.Lost: " is missing"}[s.Means]
+	}
+	if more := f.Records - 1; more > 0 {
+		line += "; " + text.Plural(more, "more row differs", "more rows differ")
+	}
+	return line
+}
+
+// maxRuns is the number of separate records or ranges that a text names.
+const maxRuns = 4
+
+// recordsText names the records of a finding, such as: orders "o-05" to "o-08" (lines 5 to 8).
+func recordsText(x *compare.Index, f *compare.Finding) string {
+	if len(f.Subjects) == 0 {
+		return text.Plural(f.Records, "record") + " that only their number shows"
+	}
+	var texts []string
+	named, topic := 0, ""
+	for named < len(f.Subjects) && len(texts) < maxRuns {
+		s := f.Subjects[named]
+		name, n := subjectsText(x, f.Subjects[named:])
+		if s.Input != compare.NoInput && x.Input(s.Input).Topic != topic {
+			topic = x.Input(s.Input).Topic
+			name = topic + " " + name
+		}
+		texts, named = append(texts, name), named+n
+	}
+	all := strings.Join(texts, ", ")
+	if more := f.Records - named; more > 0 {
+		all += fmt.Sprintf(" and %d more", more)
+	}
+	return all
+}
+
+// subjectsText names the first subject, or the first n if they are more than two records that follow each other.
+func subjectsText(x *compare.Index, all []compare.Subject) (name string, n int) {
+	s := all[0]
+	switch {
+	case s.Input == compare.NoInput || s.Shared:
+		name = quote(s.Name)
+	case s.Detail == "":
+		for n = 1; n < len(all) && all[n].Input == s.Input+n && !all[n].Shared && x.Input(s.Input+n).Topic == x.Input(s.Input).Topic; {
+			n++
+		}
+		if n > 2 {
+			return labels(x, s.Input, s.Input+n-1), n
+		}
+		fallthrough
+	default:
+		name = label(x, s.Input)
+	}
+	if s.Detail != "" {
+		name += " (" + s.Detail + ")"
+	}
+	return name, 1
+}
+
+// label names an input record by its key or id and its line, or else by its line and a field.
+func label(x *compare.Index, input int) string {
+	switch l := x.Label(input); {
+	case l.Value == "":
+		return fmt.Sprintf("line %d", l.Line)
+	case l.Field == "":
+		return fmt.Sprintf("%s (line %d)", quote(l.Value), l.Line)
+	default:
+		return fmt.Sprintf("line %d (%s %s)", l.Line, text.Printable(l.Field), quote(l.Value))
+	}
+}
+
+// labels names the input records from one to another.
+func labels(x *compare.Index, from, to int) string {
+	a, b := x.Label(from), x.Label(to)
+	lines := fmt.Sprintf("lines %d to %d", a.Line, b.Line)
+	if !a.IsID() || !b.IsID() {
+		return lines
+	}
+	return fmt.Sprintf("%s to %s (%s)", quote(a.Value), quote(b.Value), lines)
+}
+
+// describeInput names the input records from one index up to another, for the timeline.
+func describeInput(x *compare.Index, from, to int, isAggregated bool) string {
+	a, b := x.Label(from), x.Label(to-1)
+	switch {
+	case to == from+1:
+		return label(x, from)
+	case isAggregated || !a.IsID() || !b.IsID():
+		return fmt.Sprintf("records %d to %d", from+1, to)
+	}
+	return fmt.Sprintf("%d records, %s to %s", to-from, quote(a.Value), quote(b.Value))
+}
+
+// maxQuoted is the length of the longest name that a text shows, in bytes.
+const maxQuoted = 80
+
+func quote(name string) string {
+	if len(name) > maxQuoted {
+		return strconv.Quote(strings.ToValidUTF8(name[:maxQuoted], "")) + "..."
+	}
+	return strconv.Quote(name)
+}
+
+// userName returns the name by which flags know a sink.
+func userName(sink string) string {
+	_, name := compare.SplitSink(sink)
+	return name
+}
+
+// sinkName returns the name of a sink in a sentence.
+func sinkName(sink string) string {
+	switch kind, name := compare.SplitSink(sink); kind {
+	case compare.EffectsSink:
+		return "--effects"
+	case compare.TableSink:
+		return "table " + quote(name)
+	default:
+		return quote(name)
+	}
+}

@@ -1,0 +1,87 @@
+package sweep
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// The names of notes.
+const (
+	noteUnserved     = "unserved"
+	noteUnknownTopic = "unknown-topic"
+	noteEmptyTopic   = "empty-topic"
+	noteUncommitted  = "uncommitted"
+	noteBlocked      = "blocked"
+	noteStale        = "stale"
+	noteTeardown     = "teardown"
+)
+
+// NoteNames lists the notes that can be forbidden.
+var NoteNames = []string{noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown}
+
+// notesOf returns what the user should know about two runs without faults.
+func notesOf(service bool, a, b *Recording) (notes []Note) {
+	add := func(name, format string, args ...any) {
+		notes = appendNew(notes, Note{Name: name, Text: fmt.Sprintf(format, args...)})
+	}
+	for _, sentence := range slices.Concat(a.Survey.Unserved, b.Survey.Unserved) {
+		add(noteUnserved, "%s", sentence)
+	}
+	if topics := a.Survey.Unknown; len(topics) > 0 {
+		add(noteUnknownTopic, "the program asks for %s, which does not exist: create it with --topic", topicList(topics))
+	}
+	if topics := a.Survey.Empty; len(topics) > 0 {
+		add(noteEmptyTopic, "%s stays empty: does the input reach all of the program, or do outputs come late (--wait)?", topicList(topics))
+	}
+	if behind := uncommitted(a); service && behind != "" && uncommitted(b) != "" {
+		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s, so each restart repeats work", behind)
+	}
+	return slices.Concat(notes, teardownNote(a), teardownNote(b))
+}
+
+// teardownNote returns the error of a run's Teardown, if it has one.
+func teardownNote(r *Recording) []Note {
+	if r.Teardown == "" {
+		return nil
+	}
+	return []Note{{Name: noteTeardown, Text: strings.Join(strings.Fields(r.Teardown), " ")}}
+}
+
+// maxListed is the number of topics that a note names.
+const maxListed = 5
+
+func topicList(topics []string) string {
+	var names []string
+	for _, topic := range topics[:min(len(topics), maxListed)] {
+		names = append(names, quote(topic))
+	}
+	if more := len(topics) - maxListed; more > 0 {
+		names = append(names, fmt.Sprint(more, " more"))
+	}
+	return "topic " + text.JoinAnd(names)
+}
+
+// uncommitted describes the first partition whose end a group has not committed, or returns "".
+func uncommitted(r *Recording) string {
+	ends := map[string]int{} // the last input record, by partition
+	for i, at := range r.Fed {
+		ends[at.Partition.String()] = i
+	}
+	for _, name := range slices.Sorted(maps.Keys(ends)) {
+		at := r.Fed[ends[name]]
+		switch committed := r.Trace.Inputs[at.Partition].Committed; {
+		case r.isCommitted(ends[name]) || len(r.Trace.Groups)+len(r.Trace.Commits) == 0:
+		case committed == 0:
+			return plainName(name, r) + " has no commit"
+		case committed == at.Offset:
+			return fmt.Sprintf("%s is committed at %d, the offset of its last record and not the next one", plainName(name, r), committed)
+		default:
+			return fmt.Sprintf("%s is committed at %d of %d", plainName(name, r), committed, at.Offset+1)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,108 @@
+package sweep
+
+import (
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// A Recording is what has happened in one run. It is plain data, and says nothing about what was right.
+type Recording struct {
+	Cell    Cell // the zero value without faults
+	Name    string
+	Seconds float64
+
+	Ending   Ending
+	Detail   string `json:",omitempty"` // what the run was waiting for, or why the fault was not reached
+	Reached  bool   // the fault has happened
+	ExitCode int    // of the last exit by the program itself
+	Restarts int
+	Failures int // exits in a row without any work, at the end
+
+	Stalled time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that
+	Waited  time.Duration `json:",omitempty"` // for the transactions of a dead process
+	Aborted bool          `json:",omitempty"` // the sweep has aborted such a transaction without being asked to
+
+	Lives       []stage.Life // of both instances
+	Trace       trace.State
+	Events      []trace.Event
+	FailedCalls []stage.FailedCall `json:",omitempty"`
+	Fed         []stage.Location   // of each input record
+	Outputs     compare.Run
+
+	Output      string // the end of what the program printed
+	FirstOutput string `json:",omitempty"` // the same of its first process
+	Teardown    string `json:",omitempty"` // its error
+
+	Verdict *verdict.Report `json:"-"`          // of a program that ends
+	Unfired []string        `json:",omitempty"` // why the rules have not fired
+	Survey  *Survey         `json:",omitempty"` // of a run without faults
+}
+
+// An Ending is why a run has ended.
+type Ending string
+
+// The endings.
+const (
+	Completed Ending = ""          // the result is whole, or waiting longer does not help
+	Exited    Ending = "exited"    // the program has ended by itself
+	Crashing  Ending = "crashing"  // it exits again and again
+	TimedOut  Ending = "timed out" // see Options.Timeout
+	Stuck     Ending = "stuck"     // it does not get past a record
+	Abandoned Ending = "abandoned" // the fault cannot be reached
+)
+
+// A Survey is what only the runs without faults measure.
+type Survey struct {
+	Seed     uint64
+	Workload Workload
+	Criteria verdict.Criteria `json:"-"`
+	Ordered  bool
+	Attached bool // the program is a test
+
+	Pace    Pace
+	Usage   process.Usage
+	Settled bool // the program has committed all input before it was stopped
+
+	Early   compare.Run                 `json:",omitempty"` // the outputs before there was any input
+	Tables  map[string][]compare.Column `json:",omitempty"`
+	Written []string                    // the topics of Outputs, sorted
+	Skipped []string                    `json:",omitempty"` // other topics that the program writes
+
+	Unserved  []string `json:",omitempty"`
+	Unknown   []string `json:",omitempty"` // topics that it has asked for, and that do not exist
+	Empty     []string `json:",omitempty"` // declared topics without input or output
+	Strangers []string `json:",omitempty"` // other addresses that it connects to
+
+	Calls []Calls `json:",omitempty"`
+}
+
+// Calls are the calls of a program to one dependency.
+type Calls struct {
+	Dependency  string
+	Kind        dependency.Kind
+	Idle        []dependency.Call `json:"-"` // without input
+	Connections int
+	Points      []dependency.Point
+}
+
+// life returns the life with an index of trace.State.Lives.
+func (r *Recording) life(index int) stage.Life {
+	for _, l := range r.Lives {
+		if l.Index == index {
+			return l
+		}
+	}
+	return stage.Life{Index: index}
+}
+
+// isCommitted reports whether an input record is committed in the end.
+func (r *Recording) isCommitted(input int) bool {
+	at := r.Fed[input]
+	return at.Offset >= 0 && r.Trace.Inputs[at.Partition].Committed > at.Offset
+}

@@ -1,0 +1,192 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+)
+
+// A scheduler plays the trials of a sweep, several at a time.
+type scheduler struct {
+	at       Setting
+	allowed  []Allowance
+	failFast bool
+	recorded func(*Recording)  // may be nil
+	done     func(*CellResult) // is called one at a time
+
+	mu       sync.Mutex
+	repeated map[string]bool // the causes for which a cell runs a second time, or has broken again
+}
+
+// errFailFast ends a sweep at its first confirmed cell.
+var errFailFast = errors.New("a cell has broken")
+
+// run returns the result of each trial, or nil for one that has not ended, and why the sweep has ended early.
+func (s *scheduler) run(ctx context.Context, trials []Trial, parallel int, gap time.Duration) ([]*CellResult, error) {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	s.repeated = make(map[string]bool)
+	results, running := make([]*CellResult, len(trials)), make(chan struct{}, parallel)
+	var wg sync.WaitGroup
+	for n, i := range startOrder(trials, s.failFast) {
+		if running <- struct{}{}; ctx.Err() != nil {
+			break
+		}
+		wg.Go(func() {
+			defer func() { <-running }()
+			r, err := s.runCell(ctx, trials[i])
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			if err != nil {
+				stop(err)
+			}
+			if ctx.Err() != nil { // the program was killed
+				return
+			}
+			results[i] = &r
+			if s.done(&r); s.failFast && r.Breaks && (r.BrokeAgain != nil && *r.BrokeAgain || !r.needsRepeat()) {
+				stop(errFailFast)
+			}
+		})
+		if n+1 < len(trials) {
+			select {
+			case <-time.After(gap):
+			case <-ctx.Done():
+			}
+		}
+	}
+	wg.Wait()
+	return results, context.Cause(ctx)
+}
+
+// startOrder returns the indexes of the trials, first those that wait for a heartbeat or for a leader. To fail fast, those come last.
+func startOrder(trials []Trial, failFast bool) []int {
+	var early, late []int
+	for i, t := range trials {
+		if isSlow := t.fault.Slow || t.Fault == faultOutage; isSlow != failFast {
+			early = append(early, i)
+		} else {
+			late = append(late, i)
+		}
+	}
+	return append(early, late...)
+}
+
+// maxTries is how often a cell of a program that ends is run if its fault does not fire, because a program may group its
+// records into different batches in each run.
+const maxTries = 3
+
+// runCell plays a trial as often as its result needs. An error ends the whole sweep.
+func (s *scheduler) runCell(ctx context.Context, t Trial) (CellResult, error) {
+	r, rec, err := s.try(ctx, t)
+	for try := 1; try < maxTries && r.Outcome == NotReached && !s.at.Baseline.Service && ctx.Err() == nil; try++ {
+		r, rec, err = s.try(ctx, t)
+	}
+	isWrong := slices.ContainsFunc(r.Problems, func(p Problem) bool {
+		return p.Breaks || p.Outcome == Stalled || p.Outcome == Hung || p.Outcome == ProgramFailed
+	})
+	switch t.keepOrphans = true; {
+	case err != nil || ctx.Err() != nil:
+	case rec.Aborted && isWrong: // the abort may have done that, because Flink commits such transactions after its restart
+		first := r
+		r, _, err = s.try(ctx, t)
+		if r.Seconds += first.Seconds; r.Breaks {
+			r.BrokeAgain = new(first.Breaks)
+		}
+	case r.needsRepeat() && s.claim(&r):
+		var again CellResult
+		again, _, err = s.try(ctx, t)
+		if r.BrokeAgain, r.Seconds = new(again.Breaks), r.Seconds+again.Seconds; !again.Breaks {
+			s.unclaim(&r)
+		}
+	}
+	return r, err
+}
+
+// needsRepeat reports whether a second run tells more about a cell.
+func (c *CellResult) needsRepeat() bool { return c.Breaks && c.compared && c.Outcome != Hung }
+
+// claim reports whether a cell is the first with one of its causes.
+func (s *scheduler) claim(c *CellResult) (isFirst bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range c.Problems {
+		if p.Breaks && !s.repeated[p.causeKey()] {
+			s.repeated[p.causeKey()], isFirst = true, true
+		}
+	}
+	return isFirst
+}
+
+// unclaim lets another cell with the same cause run a second time.
+func (s *scheduler) unclaim(c *CellResult) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range c.Problems {
+		delete(s.repeated, p.causeKey())
+	}
+}
+
+func (s *scheduler) try(ctx context.Context, t Trial) (CellResult, *Recording, error) {
+	at, b := s.at, s.at.Baseline
+	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }
+	rec, err := Play(ctx, at, t)
+	if _, isFatal := errors.AsType[*missedKillError](err); isFatal {
+		return CellResult{}, rec, err
+	}
+	r := CellResult{Cell: t.Cell, Outcome: CouldNotRun, Seconds: rec.Seconds, Output: rec.Output, Events: rec.Events, Call: b.Load.callOf(t.Cell)}
+	switch {
+	case err != nil && t.fault.isGentle(t.Cell):
+		r.Outcome, r.Note = NotReached, "could not be set up: "+err.Error()
+	case err != nil:
+		r.Problems = []Problem{{Outcome: CouldNotRun, Text: err.Error()}}
+	default:
+		if r = Judge(rec, b); s.recorded != nil {
+			s.recorded(rec)
+		}
+	}
+	r.finish(b.Load.allowancesFor(t, s.allowed))
+	return r, rec, nil
+}
+
+// Limits of the number of runs at a time. A real cluster serves them all.
+const (
+	maxParallel         = 32
+	maxParallelUpstream = 8
+)
+
+// faultWait is about how long a program waits because of a fault: for a timeout, a retry or a restart.
+const faultWait = 3 * time.Second
+
+// parallelism returns how many cells run at a time, and the time between two starts. Programs mostly wait, so it is as many as
+// keep the processors busy. The gap spreads their starts, in which they use most of their CPU time. memory is in bytes; 0 for no limit.
+func (b *Baseline) parallelism(processors int, memory int64) (runs int, gap time.Duration) {
+	cpu, size := max(b.Cost.CPU, time.Millisecond), b.Cost.Memory
+	if b.Service {
+		cpu, size = 2*cpu, 2*size // it starts twice, or has two instances
+	}
+	length := b.Length + faultWait
+	runs = max(processors, min(maxParallel, int(length*time.Duration(processors)/cpu)))
+	if b.Cost.Memory == 0 && b.Cost.CPU == 0 || b.Spec.Signal != "" { // the cost is unknown, or is that of another process than the service
+		runs = processors
+	}
+	if b.Load.Upstream {
+		runs = min(runs, max(processors, maxParallelUpstream))
+	}
+	if memory > 0 && size > 0 {
+		runs = min(runs, int(max(1, memory/size)))
+	}
+	for _, server := range b.Spec.servers {
+		connections := 0
+		for _, c := range b.Load.Calls {
+			if c.Dependency == server.Spec().Name {
+				connections = 2 * c.Connections // of two instances
+			}
+		}
+		runs = min(runs, cmp.Or(server.MaxRuns(connections), runs))
+	}
+	return runs, min(b.Cost.CPU/time.Duration(processors), length/time.Duration(runs))
+}

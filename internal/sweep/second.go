@@ -1,0 +1,56 @@
+package sweep
+
+import (
+	"fmt"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file has the steps of the faults with two instances.
+
+const secondInstance = "a second instance"
+
+// whyOneInstance returns why no second instance runs, or nil.
+func (l *Load) whyOneInstance() []Untried {
+	switch {
+	case l.Instances == 1:
+		return untried(secondInstance, "--instances 1 says that it never runs twice", "")
+	case l.Records == 0:
+		return untried(secondInstance, noInput, "")
+	case l.Group == noGroup:
+		return untried(secondInstance, noMember, "")
+	case l.Group == staticGroup && l.Instances == 0:
+		return untried(secondInstance, "it is a static member, so each instance needs its own group.instance.id, with {instance}", "--instances 2")
+	case l.FixedAddress:
+		return untried(secondInstance, "with --listen the broker cannot tell two instances apart", "")
+	}
+	return nil
+}
+
+// startSecond starts the second instance, and waits until its group has given it an assignment. Otherwise it abandons the cell.
+func (p *player) startSecond() {
+	s := p.stage
+	s.Second.Start()
+	isIn := func(v *stage.Snapshot) bool { return v.Current(2).Assigned > 0 }
+	v := p.awaitFor(p.base.Pace.stallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return isIn(v) || !s.Second.IsAlive() })
+	const help = "; if it needs a port or a directory of its own, give it {port:NAME}, or {instance} with --instances 2; if it never runs twice, use --instances 1"
+	switch {
+	case isIn(v):
+	case !s.Second.IsAlive():
+		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group", s.Second.ExitCode()) + help)
+	case !v.Current(2).Connected:
+		p.abandon("a second instance does not connect to the brokers that it is given" + help)
+	default:
+		p.abandon("a second instance does not join the group" + help)
+	}
+}
+
+// endSecond stops the second instance, if it still runs. From then on the first one starts again after an exit.
+func (p *player) endSecond() {
+	if s := p.stage; s.Second.IsAlive() {
+		p.terminate(s.Second, "", "to the second instance")
+	}
+	if !p.failed() {
+		p.bury(p.stage.Second, tick)
+	}
+}

@@ -1,0 +1,86 @@
+package sweep
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A Selection chooses cells. The zero value chooses all that run by default.
+type Selection struct {
+	Only, Skip []string // patterns, see Cell.Matches
+	Shard      Shard
+}
+
+// Includes reports whether the patterns choose a cell.
+func (s Selection) Includes(c Cell) bool {
+	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, c.Matches)) && !slices.ContainsFunc(s.Skip, c.Matches)
+}
+
+// requests reports whether a pattern that matches the cell spells out a word.
+func (s Selection) requests(c Cell, word string) bool {
+	return slices.ContainsFunc(s.Only, func(p string) bool { return c.Matches(p) && slices.Contains(strings.Split(p, "/"), word) })
+}
+
+// includesService reports whether a cell of a service runs. Later requests than the first have not found more bugs, so their cells run only if
+// a pattern names them.
+func (s Selection) includesService(l *Load, t Trial) bool {
+	isGentle := t.fault.isGentle(t.Cell)
+	isOnRequest := t.fault.OnRequest != nil && t.fault.OnRequest(l) || isGentle && l.Upstream
+	if isGentle && slices.ContainsFunc(s.Skip, l.matchesKill) {
+		return false
+	}
+	return s.Includes(t.Cell) && (t.isFirst() || s.requests(t.Cell, t.Position)) && (!isOnRequest || s.requests(t.Cell, t.Fault))
+}
+
+// matchesKill reports whether a pattern matches a cell that kills the program at a request to the broker.
+func (l *Load) matchesKill(pattern string) bool {
+	kills, _ := killCells(l)
+	return slices.ContainsFunc(kills, func(t Trial) bool { return t.Rule != "" && t.Matches(pattern) })
+}
+
+// choose returns the chosen trials of a plan. possible has the cells that such a plan may have on any machine. The shard of
+// a cell follows from them, because two machines may count different requests.
+func (s Selection) choose(plan, possible []Trial, includes func(Trial) bool) (chosen []Trial) {
+	possible = slices.DeleteFunc(possible, func(t Trial) bool { return !includes(t) })
+	for _, t := range plan {
+		i := slices.IndexFunc(possible, func(p Trial) bool { return p.Name() == t.Name() })
+		if i < 0 {
+			i = int(crc32.ChecksumIEEE([]byte(t.Name())) % maxShards)
+		}
+		if includes(t) && (s.Shard.Count == 0 || i%s.Shard.Count == s.Shard.Index-1) {
+			chosen = append(chosen, t)
+		}
+	}
+	return chosen
+}
+
+// A Shard is one of several parts of a sweep. The zero value is the whole sweep.
+type Shard struct{ Index, Count int }
+
+// maxShards is far more than the cells of any sweep.
+const maxShards = 1000
+
+// ParseShard reads INDEX/COUNT.
+func ParseShard(text string) (Shard, error) {
+	index, count, _ := strings.Cut(text, "/")
+	i, _ := strconv.Atoi(index)
+	n, _ := strconv.Atoi(count)
+	if i < 1 || i > n || n > maxShards {
+		return Shard{}, fmt.Errorf("invalid --shard %q: want I/N with I from 1 to N, and N up to %d, such as 2/8", text, maxShards)
+	}
+	return Shard{i, n}, nil
+}
+
+// CheckPattern returns an error if a pattern matches no cell of any sweep with these dependencies.
+func CheckPattern(pattern string, dependencies ...string) error {
+	anyTopic, _, hasTopic := strings.Cut(pattern, firstIn)
+	matches := func(t Trial) bool { return t.Matches(pattern) || hasTopic && t.Matches(anyTopic+first) }
+	if !slices.ContainsFunc(slices.Concat(endedTrials(possibleCells(2, false)), possibleServiceTrials(2, false, dependencies...)), matches) {
+		return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as produce/after/disconnect/first, with * for any, or one part such as kill; "+
+			"see docs/sweep.md and docs/services.md", pattern)
+	}
+	return nil
+}

@@ -1,0 +1,110 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// A Spec is a Program whose files are read. All runs share it, and none changes it.
+type Spec struct {
+	Program
+	Timers  Timers
+	Timeout time.Duration // of one run; 0 for the default
+
+	input      *stage.Input
+	templates  []stage.Template
+	aggregates map[string]compare.Part // by the user's name of the sink
+	duplicates map[string]bool         // whether they are allowed, by the same name
+	specs      []dependency.Spec
+	servers    []*dependency.Server // see open
+}
+
+// NewSpec checks a program and reads its files. It calls notice for what the user should know.
+func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
+	s = &Spec{Program: p, Timers: cmp.Or(t, DefaultTimers), Timeout: timeout}
+	if s.Timers.Late = p.Wait; p.mayServe() && process.ErrCannotSupervise != nil {
+		return nil, process.ErrCannotSupervise
+	}
+	if err := p.check(); err != nil {
+		return nil, err
+	}
+	if s.aggregates, err = p.aggregates(); err != nil {
+		return nil, err
+	}
+	if s.duplicates, err = p.promises(); err != nil {
+		return nil, err
+	}
+	if s.specs, err = p.dependencies(); err != nil {
+		return nil, err
+	}
+	if s.templates, err = stage.ReadTemplates(p.Templates); err != nil {
+		return nil, err
+	}
+	if s.input, err = p.readInput(notice); err != nil {
+		return nil, err
+	}
+	isReplaced := slices.ContainsFunc(p.Env, func(entry string) bool { return strings.HasPrefix(entry, stage.SpringVariable+"=") })
+	if warning := stage.EnvWarning(); warning != "" && !isReplaced {
+		notice(warning)
+	}
+	return s, nil
+}
+
+// open checks the servers of the dependencies, and copies their databases. The caller has to call close, also after an error.
+func (s *Spec) open(ctx context.Context, notice func(string)) error {
+	var repeated []string
+	for _, spec := range s.specs {
+		server, err := dependency.Open(ctx, spec, dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice})
+		if err != nil {
+			return err
+		}
+		if s.servers = append(s.servers, server); server.Describe() != "" {
+			repeated = append(repeated, server.Describe())
+		}
+	}
+	if len(repeated) > 0 {
+		notice("each run repeats the program's calls to " + strings.Join(repeated, "; "))
+	}
+	return nil
+}
+
+// close drops the databases that open and the runs have created.
+func (s *Spec) close() (err error) {
+	for _, server := range s.servers {
+		err = errors.Join(err, server.Close())
+	}
+	return err
+}
+
+// The timeouts of a run. A service may have to wait for an abandoned transaction, which takes a minute by default.
+const (
+	DefaultTimeout        = time.Minute
+	DefaultServiceTimeout = 3 * time.Minute
+)
+
+func (s *Spec) timeout(b *Baseline) time.Duration {
+	switch {
+	case s.Timeout > 0:
+		return s.Timeout + 2*s.Wait
+	case b.Service:
+		return DefaultServiceTimeout + 4*(b.Pace.Silence+b.Pace.Startup+s.Wait)
+	}
+	return DefaultTimeout
+}
+
+func (s *Spec) aggregateNames() []string { return slices.Sorted(maps.Keys(s.aggregates)) }
+
+// compares reports whether the comparison decides about the records of a program that ends, instead of the verdict.
+func (s *Spec) compares() bool {
+	return s.input.Len() > 0 || s.Effects != "" || len(s.Last) > 0 || len(s.specs) > 0
+}

@@ -1,0 +1,195 @@
+package stage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// Commands starts the user's commands, and keeps the end of what they print.
+type Commands struct {
+	Variables *Variables
+
+	status  *Status
+	config  *Config
+	output  process.Tail
+	helpers []*process.Group // of Setup and the like, whose children live until the run ends
+}
+
+func newCommands(s *Status, c *Config, k *Kafka) *Commands {
+	return &Commands{status: s, config: c, Variables: &Variables{status: s, config: c, dependencies: []Dependency{k}, ports: map[string]int{}}}
+}
+
+func (c *Commands) prepare() {
+	if c.config.Managed {
+		dir, err := makeDir()
+		c.status.Fail(err)
+		c.Variables.dir = dir
+		c.Variables.port("port", 0)
+	}
+}
+
+var shells = []string{"sh", "bash", "dash", "zsh"}
+
+// command returns a command for an instance. own has further placeholders, and may be nil.
+func (c *Commands) command(args []string, instance int, own map[string]string) process.Command {
+	cmd := process.Command{
+		Args: slices.Clone(args), Dir: c.config.Dir, Env: c.Variables.Env(instance), Tag: runTag(c.config.Name),
+		Stdout: cmp.Or[io.Writer](c.config.Stdout, &c.output), Stderr: cmp.Or[io.Writer](c.config.Stderr, &c.output),
+	}
+	value := func(name string) (string, bool) {
+		if v, ok := own[name]; ok {
+			return v, true
+		}
+		return c.Variables.value(name, instance)
+	}
+	for i, arg := range args {
+		isShellLine := i == 2 && args[1] == "-c" && slices.Contains(shells, filepath.Base(args[0]))
+		cmd.Args[i] = expand(arg, isShellLine, value)
+	}
+	return cmd
+}
+
+// program returns the command of an instance, after it has written the templates for that.
+func (c *Commands) program(instance int) process.Command {
+	c.writeTemplates(instance)
+	return c.command(c.config.Command, instance, nil)
+}
+
+func (c *Commands) writeTemplates(instance int) {
+	for _, t := range c.config.Templates {
+		if c.status.Err() == nil {
+			c.status.Fail(t.write(c.Variables, instance))
+		}
+	}
+}
+
+// Start starts a command line, whose children live until the run ends. It returns nil if the run has failed.
+func (c *Commands) Start(line string) *process.Group {
+	if c.status.Err() != nil {
+		return nil
+	}
+	g, err := c.command(process.Shell(line), 0, nil).Start()
+	if c.status.Fail(err); err == nil {
+		c.helpers = append(c.helpers, g)
+	}
+	return g
+}
+
+// Check fails the run unless the command line of a flag has succeeded.
+func (c *Commands) Check(flag string, g *process.Group) {
+	if c.status.Err() != nil {
+		return
+	}
+	if code, exited := g.ExitCode(); !exited || code != 0 {
+		g.Kill()
+		if !exited {
+			c.status.Fail(c.Errorf("%s did not end within --timeout %s", flag, c.config.Timeout))
+		}
+		c.status.Fail(c.Errorf("%s ended with exit code %d", flag, code))
+	}
+}
+
+// setUp runs Setup, and leaves its children running.
+func (c *Commands) setUp() {
+	if c.config.Setup == "" {
+		return
+	}
+	c.writeTemplates(0)
+	if g := c.Start(c.config.Setup); g != nil {
+		c.status.SleepUntil(c.config.Timeout, g.Exited(), nil)
+		c.Check("--setup", g)
+	}
+}
+
+// finish runs a command to its end, also if the run is interrupted. The error has what the command printed.
+func finish(flag string, cmd process.Command, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	output := &process.Tail{}
+	cmd.Stdout, cmd.Stderr = output, output
+	switch code, err := cmd.Run(ctx); {
+	case err != nil:
+		return err
+	case ctx.Err() != nil:
+		return WithOutput(fmt.Sprintf("%s did not end within %s", flag, timeout), output.String())
+	case code != 0:
+		return WithOutput(fmt.Sprintf("%s ended with exit code %d", flag, code), output.String())
+	}
+	return nil
+}
+
+// commandTimeout is how long Teardown, Signal and Effects may take.
+const commandTimeout = 30 * time.Second
+
+func (c *Commands) tearDown() error {
+	if c.config.Teardown == "" || c.Variables.dir == "" {
+		return nil
+	}
+	return finish("--teardown", c.command(process.Shell(c.config.Teardown), 0, nil), commandTimeout)
+}
+
+// signalCommand returns a function that runs Signal for an instance, or nil if there is no such command. Any goroutine may call it.
+func (c *Commands) signalCommand(instance int) func(signal string) error {
+	if c.config.Signal == "" {
+		return nil
+	}
+	commands := map[string]process.Command{}
+	for _, signal := range []string{"KILL", "TERM", "STOP", "CONT"} {
+		commands[signal] = c.command(process.Shell(c.config.Signal), instance, map[string]string{"signal": signal, "instance": strconv.Itoa(instance)})
+	}
+	return func(signal string) error { return finish("--signal "+signal, commands[signal], commandTimeout) }
+}
+
+// helperGrace is how long a server that Setup has started may take to shut down.
+const helperGrace = 2 * time.Second
+
+func (c *Commands) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), helperGrace)
+	defer cancel()
+	for _, g := range c.helpers {
+		g.Terminate(ctx)
+	}
+	if c.config.Managed {
+		ctx, cancel := context.WithTimeout(context.Background(), helperGrace)
+		defer cancel()
+		process.EndTagged(ctx, runTag(c.config.Name))
+	}
+	for _, port := range c.Variables.ports {
+		ports.release(port)
+	}
+	removeDir(c.Variables.dir)
+}
+
+// Output returns the end of what the commands have printed.
+func (c *Commands) Output() string { return c.output.String() }
+
+// Errorf returns an error that ends with the output of the commands.
+func (c *Commands) Errorf(format string, args ...any) error {
+	return WithOutput(fmt.Sprintf(format, args...), c.Output())
+}
+
+// shownLines is how many lines of a program's output an error has.
+const shownLines = 10
+
+// WithOutput returns an error that ends with the last lines of an output, safe for a terminal.
+func WithOutput(message, output string) error {
+	lines := strings.Split(strings.TrimRight(output, "\r\n"), "\n")
+	if last := text.PrintableLines(strings.Join(lines[max(0, len(lines)-shownLines):], "\n")); last != "" {
+		message += ":\n" + Indent(last)
+	}
+	return errors.New(message)
+}
+
+// Indent indents each line of a text.
+func Indent(text string) string { return "  " + strings.ReplaceAll(text, "\n", "\n  ") }

@@ -1,0 +1,285 @@
+package stage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/recordfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// An Input is what a program gets. It is never changed.
+type Input struct {
+	Index   *compare.Index   // of the records as people read them
+	Records []compare.Record // the same as they are sent
+	Topics  []string         // in the user's order
+	// Describe names the records from one index up to another, for the timeline.
+	Describe func(from, to int) string
+}
+
+// Len returns the number of records.
+func (in *Input) Len() int { return len(in.Records) }
+
+// Thirds returns how many records the first n thirds have. The first third is never empty.
+func (in *Input) Thirds(n int) int { return min(in.Len(), max(1, in.Len()*n/3)) }
+
+// A Location is where an input record is stored.
+type Location struct {
+	Partition trace.Partition
+	Offset    int64 // -1 until it is written
+}
+
+// A Feeder writes the input. No fault hits it.
+type Feeder struct {
+	status *Status
+	kafka  *Kafka
+	config *Config
+
+	partitions map[string]int32          // of each input topic, by its name in this run
+	ends       map[trace.Partition]int64 // the offset after the last input record; 0 for none
+	locations  []Location                // of each input record
+	fed        int                       // how many records are written
+	fedAt      time.Time
+}
+
+func newFeeder(s *Status, k *Kafka, c *Config) *Feeder {
+	return &Feeder{status: s, kafka: k, config: c, partitions: map[string]int32{}, ends: map[trace.Partition]int64{}}
+}
+
+// Fed returns how many records are written.
+func (f *Feeder) Fed() int { return f.fed }
+
+// FedAll reports whether all records are written.
+func (f *Feeder) FedAll() bool { return f.fed == f.config.Input.Len() }
+
+// FedAt returns when records were last written, or the zero time.
+func (f *Feeder) FedAt() time.Time { return f.fedAt }
+
+// Ends returns the offset after the last record in each partition of the input topics. The caller must not change it.
+func (f *Feeder) Ends() map[trace.Partition]int64 { return f.ends }
+
+// Locations returns the location of each record. The caller must not change them.
+func (f *Feeder) Locations() []Location { return f.locations }
+
+// IsInput reports whether a topic of this run has input.
+func (f *Feeder) IsInput(topic string) bool { return f.partitions[topic] > 0 }
+
+// createTopics creates the topics that do not exist, with the partitions that the input names, and gives each record its partition.
+func (f *Feeder) createTopics() {
+	in, needed := f.config.Input, make(map[string]int32)
+	for i, r := range in.Records {
+		topic := in.Index.Input(i).Topic
+		needed[topic] = max(needed[topic], r.Partition+1)
+	}
+	for _, name := range in.Topics {
+		if f.status.Err() == nil {
+			f.status.Fail(f.createTopic(name, needed[name]))
+		}
+	}
+	if f.status.Err() != nil {
+		return
+	}
+	for i, r := range in.Records {
+		p := trace.Partition{Topic: InRun(in.Index.Input(i).Topic, f.config.Name), Partition: r.Partition}
+		if n := f.partitions[p.Topic]; r.Partition == recordfile.AnyPartition && r.Key == nil { // these take the partitions in turn
+			p.Partition = int32(i) % n
+		} else if r.Partition == recordfile.AnyPartition {
+			p.Partition = int32(f.kafka.PartitionOf(p.Topic, r.Key, int(n)))
+		}
+		f.locations = append(f.locations, Location{p, -1})
+	}
+}
+
+func (f *Feeder) createTopic(name string, needed int32) error {
+	topic := InRun(name, f.config.Name)
+	if topic == name && f.kafka.Upstream && f.config.SharesTopic {
+		return fmt.Errorf("a real cluster keeps the input of earlier runs: name the topic of --input %s-{run}, and use FENCEPOST_RUN in the program's topics and group", name)
+	}
+	// A piece of a real topic may be older than the default retention. -1 is the default number of partitions.
+	err := f.kafka.CreateTopic(topic, cmp.Or(needed, -1), map[string]string{"retention.ms": "-1"})
+	if err == nil {
+		err = f.countPartitions(topic)
+	}
+	if err != nil {
+		return fmt.Errorf("--input: topic %q: %w", topic, err)
+	}
+	if needed > f.partitions[topic] {
+		return fmt.Errorf("--input: a record names partition %d, but topic %q has %s", needed-1, topic, text.Plural(f.partitions[topic], "partition"))
+	}
+	return nil
+}
+
+func (f *Feeder) countPartitions(topic string) error {
+	return f.kafka.WithClient(f.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+		topics, err := kadm.NewClient(client).ListTopics(ctx, topic)
+		f.partitions[topic] = int32(len(topics[topic].Partitions))
+		for p := range f.partitions[topic] {
+			f.ends[trace.Partition{Topic: topic, Partition: p}] = 0
+		}
+		if err = errors.Join(err, topics.Error()); err == nil && f.partitions[topic] == 0 {
+			return errors.New("it has no partitions")
+		}
+		return err
+	})
+}
+
+// A parcel is a record on its way to a partition.
+type parcel struct {
+	compare.Record
+	topic string
+	input int // its index, or compare.NoInput
+}
+
+// take returns the parcels of the next records until there are n, and notes them in the timeline.
+func (f *Feeder) take(n int, fault, remark string) (all []parcel) {
+	if n = min(n, f.config.Input.Len()); f.fed >= n || f.status.Err() != nil {
+		return nil
+	}
+	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: "input: " + f.config.Input.Describe(f.fed, n) + remark})
+	for ; f.fed < n; f.fed++ {
+		p, at := parcel{Record: f.config.Input.Records[f.fed], input: f.fed}, f.locations[f.fed].Partition
+		p.topic, p.Partition, p.Headers = at.Topic, at.Partition, slices.Clone(p.Headers)
+		all = append(all, p)
+	}
+	return all
+}
+
+func (f *Feeder) stored(p parcel, offset int64) {
+	if p.input != compare.NoInput {
+		f.locations[p.input].Offset = offset
+	}
+	f.fedAt = time.Now()
+}
+
+// committed is stored for a record that consumers get.
+func (f *Feeder) committed(p parcel, offset int64) {
+	at := trace.Partition{Topic: p.topic, Partition: p.Partition}
+	f.ends[at] = max(f.ends[at], offset+1)
+	f.stored(p, offset)
+}
+
+// Feed writes records until there are n.
+func (f *Feeder) Feed(n int) { f.write(f.take(n, "", "")) }
+
+// FeedRest writes the records that are not written yet.
+func (f *Feeder) FeedRest() { f.Feed(f.config.Input.Len()) }
+
+// FeedBackwards writes the rest of the input one partition after the other, and begins with the partition that would be the last to get a record.
+// It calls between after each.
+func (f *Feeder) FeedBackwards(between func()) {
+	var order []trace.Partition
+	byPartition := make(map[trace.Partition][]parcel)
+	for _, p := range f.take(f.config.Input.Len(), "", "") {
+		at := f.locations[p.input].Partition
+		if byPartition[at] == nil {
+			order = append(order, at)
+		}
+		byPartition[at] = append(byPartition[at], p)
+	}
+	slices.Reverse(order)
+	const maxSteps = 4
+	for group := range slices.Chunk(order, max(1, (len(order)+maxSteps-1)/maxSteps)) {
+		for _, at := range group {
+			f.write(byPartition[at])
+		}
+		between()
+	}
+}
+
+// FeedAround writes the rest of the input, with one more record before the one with an index, in the partition of that.
+func (f *Feeder) FeedAround(extra compare.Record, before int, fault, what string) {
+	all := f.take(f.config.Input.Len(), fault, ", and among them "+what)
+	if i := slices.IndexFunc(all, func(p parcel) bool { return p.input == before }); i >= 0 {
+		extra.Partition, extra.Timestamp = all[i].Partition, all[i].Timestamp
+		all = slices.Insert(all, i, parcel{extra, all[i].topic, compare.NoInput})
+	}
+	f.write(all)
+}
+
+// writeSize is how many records are written with one call, which has a short timeout.
+const writeSize = 10_000
+
+func (f *Feeder) write(all []parcel) {
+	for chunk := range slices.Chunk(all, writeSize) {
+		for _, topic := range slices.Sorted(maps.Keys(f.partitions)) {
+			f.writeTopic(topic, slices.DeleteFunc(slices.Clone(chunk), func(p parcel) bool { return p.topic != topic }))
+		}
+	}
+}
+
+func (f *Feeder) writeTopic(topic string, all []parcel) {
+	if len(all) == 0 || f.status.Err() != nil {
+		return
+	}
+	records := make([]compare.Record, len(all))
+	for i, p := range all {
+		records[i] = p.Record
+	}
+	records, err := f.kafka.Write(f.status.Context(), topic, records)
+	if err != nil {
+		f.status.Fail(fmt.Errorf("--input: cannot write to %q: %w", topic, err))
+	}
+	for i, r := range records {
+		f.committed(all[i], r.Offset)
+	}
+}
+
+// maxTransactions is the number of transactions that FeedCommitted writes.
+const maxTransactions = 24
+
+// FeedCommitted writes the rest of the input in small transactions, whose markers leave gaps in the offsets.
+func (f *Feeder) FeedCommitted(fault string) {
+	all := f.take(f.config.Input.Len(), fault, ", in committed transactions")
+	f.transact(all, min(writeSize, max(1, len(all)/maxTransactions)), kgo.TryCommit, f.committed)
+}
+
+// FeedAborted writes the next record in a transaction, and aborts that.
+func (f *Feeder) FeedAborted(fault string) {
+	f.transact(f.take(f.fed+1, fault, " in a transaction that is aborted"), 1, kgo.TryAbort, f.stored)
+}
+
+func (f *Feeder) transact(all []parcel, size int, end kgo.TransactionEndTry, done func(parcel, int64)) {
+	for perClient := range slices.Chunk(all, writeSize) {
+		err := f.kafka.WithClient(f.status.Context(), func(ctx context.Context, client *kgo.Client) (err error) {
+			for chunk := range slices.Chunk(perClient, size) {
+				if err = transact(ctx, client, chunk, end, done); err != nil {
+					break
+				}
+			}
+			return err
+		}, kgo.TransactionalID("fencepost-input-"+f.config.Name), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		if err != nil {
+			f.status.Fail(fmt.Errorf("cannot write the input in a transaction: %w", err))
+			return
+		}
+	}
+}
+
+func transact(ctx context.Context, client *kgo.Client, all []parcel, end kgo.TransactionEndTry, done func(parcel, int64)) error {
+	records := make([]*kgo.Record, len(all))
+	for i, p := range all {
+		records[i] = &kgo.Record{Topic: p.topic, Partition: p.Partition, Key: p.Key, Value: p.Value, Timestamp: p.Timestamp}
+		for _, h := range p.Headers {
+			records[i].Headers = append(records[i].Headers, kgo.RecordHeader{Key: h.Key, Value: h.Value})
+		}
+	}
+	if err := client.BeginTransaction(); err != nil {
+		return err
+	}
+	if err := errors.Join(client.ProduceSync(ctx, records...).FirstErr(), client.EndTransaction(ctx, end)); err != nil {
+		return err
+	}
+	for i, r := range records {
+		done(all[i], r.Offset)
+	}
+	return nil
+}

@@ -1,0 +1,274 @@
+package stage
+
+import (
+	"context"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// A State is the state of an instance.
+type State string
+
+// An instance begins as Down. After Killed, Stopped, Exited or Finished, Bury makes it Down again.
+const (
+	Down     State = ""
+	Running  State = "running"
+	Paused   State = "paused"
+	Killed   State = "killed"
+	Stopped  State = "stopped"  // by SIGTERM
+	Exited   State = "exited"   // by itself
+	Finished State = "finished" // it has exited because it had nothing left to do
+)
+
+// A Life is one process of an instance. Its index in trace.State.Lives is Index.
+type Life struct {
+	Index    int
+	End      State // Killed, Stopped, Exited or Finished; "" if it lived to the end of the run
+	ExitCode int
+	Stubborn bool `json:",omitempty"` // it has ignored SIGTERM
+}
+
+// An Instance is one copy of the program. Fault rules call Kill from other goroutines; only the stage's goroutine calls the other methods.
+type Instance struct {
+	Number int
+
+	status   *Status
+	commands *Commands
+	kafka    *Kafka
+	lives    []Life
+	usage    process.Usage
+
+	mu        sync.Mutex
+	state     State
+	group     *process.Group
+	signal    func(name string) error // nil if signals go to the group
+	signalErr error                   // the first
+	started   time.Time
+	changed   time.Time     // when it was last started, paused or resumed
+	paused    time.Duration // in all, without a pause that lasts
+}
+
+func (in *Instance) connect(s *Status, c *Commands, k *Kafka) {
+	in.status, in.commands, in.kafka = s, c, k
+}
+
+// Note adds an event of the instance to the timeline. fault is "" unless the event is the fault of a cell.
+func (in *Instance) Note(kind trace.Kind, fault, text string) {
+	in.kafka.Trace.Note(trace.Event{Kind: kind, Fault: fault, Text: text, Instance: in.Number})
+}
+
+// State returns the state now.
+func (in *Instance) State() State {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.stateLocked()
+}
+
+func (in *Instance) stateLocked() State {
+	if in.state == Running || in.state == Paused {
+		if _, exited := in.group.ExitCode(); exited {
+			in.state = Exited
+		}
+	}
+	return in.state
+}
+
+// IsAlive reports whether the instance has a process, which may be paused.
+func (in *Instance) IsAlive() bool {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.isAliveLocked()
+}
+
+func (in *Instance) isAliveLocked() bool { return in.stateLocked() == Running || in.state == Paused }
+
+// Exited is closed when the process has exited. It is nil if the instance is not alive.
+func (in *Instance) Exited() <-chan struct{} {
+	if !in.IsAlive() {
+		return nil
+	}
+	return in.group.Exited()
+}
+
+// ExitCode returns that of the last process, and 0 while it runs.
+func (in *Instance) ExitCode() (code int) {
+	if in.group != nil {
+		code, _ = in.group.ExitCode()
+	}
+	return code
+}
+
+// Start starts a process.
+func (in *Instance) Start() {
+	cmd, signal := in.commands.program(in.Number), in.commands.signalCommand(in.Number)
+	if in.status.Err() != nil {
+		return
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	index := in.kafka.Trace.BeginLife(in.Number)
+	g, err := cmd.Start()
+	if in.status.Fail(err); err != nil {
+		return
+	}
+	in.group, in.signal, in.state, in.started, in.changed = g, signal, Running, time.Now(), time.Now()
+	switch in.lives = append(in.lives, Life{Index: index}); {
+	case len(in.lives) > 1:
+		in.Note(trace.Started, "", "the program starts again")
+	case in.Number == 1:
+		in.Note(trace.Started, "", "the program starts")
+	default:
+		in.Note(trace.Started, "", "a second instance starts")
+	}
+}
+
+// sendLocked sends a signal with the user's command, and reports whether there is one. The command may fail for a program that has ended.
+func (in *Instance) sendLocked(name string) bool {
+	if in.signal == nil {
+		return false
+	}
+	err := in.signal(name)
+	if _, exited := in.group.ExitCode(); err != nil && !exited && in.signalErr == nil {
+		in.signalErr = err
+	}
+	return true
+}
+
+// Kill kills the process and its children, and returns when they are dead.
+func (in *Instance) Kill() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.isAliveLocked() {
+		in.state = Killed
+		in.sendLocked("KILL")
+		in.group.Kill()
+	}
+}
+
+// Pause stops the process and its children.
+func (in *Instance) Pause() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.stateLocked() == Running {
+		if !in.sendLocked("STOP") {
+			in.group.Pause()
+		}
+		in.state, in.changed = Paused, time.Now()
+	}
+}
+
+// Resume lets a paused process go on.
+func (in *Instance) Resume() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.stateLocked() == Paused {
+		if !in.sendLocked("CONT") {
+			in.group.Resume()
+		}
+		in.state, in.paused, in.changed = Running, in.paused+time.Since(in.changed), time.Now()
+	}
+}
+
+// pauseFor is the fault action pause.
+func (in *Instance) pauseFor(d time.Duration) {
+	in.Pause()
+	in.Note(trace.Paused, "pause", "the program is paused for "+d.String())
+	time.AfterFunc(d, in.Resume)
+}
+
+// Stop sends SIGTERM, and kills the process if it has not ended after some time.
+func (in *Instance) Stop(grace time.Duration) {
+	if in.status.Err() != nil || in.group == nil {
+		return
+	}
+	in.Resume()
+	in.Measure()
+	ctx, cancel := context.WithTimeout(in.status.Context(), grace)
+	defer cancel()
+	in.mu.Lock()
+	sent := in.isAliveLocked() && in.sendLocked("TERM")
+	in.mu.Unlock()
+	if sent {
+		in.status.SleepUntil(grace, in.group.Exited(), nil)
+	}
+	in.lives[len(in.lives)-1].Stubborn = !in.group.Terminate(ctx)
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.state != Killed { // by a rule that fired during the shutdown
+		in.state = Stopped
+	}
+	in.status.Fail(in.status.Context().Err())
+}
+
+// Finish states that the process has exited because it had nothing left to do.
+func (in *Instance) Finish() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.state = Finished
+}
+
+// Reap kills what is left of a process that has ended, and waits for its output.
+func (in *Instance) Reap() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.state == Down {
+		return
+	}
+	if in.signal != nil && in.state != Killed {
+		in.signal("KILL") //nolint:errcheck // it has probably ended
+	}
+	in.group.Kill()
+}
+
+// Bury ends the life of a process that is dead, and returns what it has done.
+func (in *Instance) Bury() trace.Life {
+	in.Measure()
+	in.mu.Lock()
+	l := &in.lives[len(in.lives)-1]
+	l.End, l.ExitCode, in.state = in.state, in.ExitCode(), Down
+	in.mu.Unlock()
+	_, opened := in.kafka.Broker.Connections()
+	in.kafka.Trace.EndLife(in.Number, opened)
+	return in.kafka.Trace.State().Lives[l.Index]
+}
+
+// Lives returns all lives so far.
+func (in *Instance) Lives() []Life { return in.lives }
+
+// Measure returns the most CPU time and memory that a process has used, and reports whether the system knows them for the current one.
+func (in *Instance) Measure() (most process.Usage, known bool) {
+	if in.group != nil {
+		var u process.Usage
+		u, known = in.group.Usage()
+		in.usage = process.Usage{CPU: max(in.usage.CPU, u.CPU), Memory: max(in.usage.Memory, u.Memory)}
+	}
+	return in.usage, known
+}
+
+func (in *Instance) peers() []netip.AddrPort {
+	if !in.IsAlive() {
+		return nil
+	}
+	return in.group.Peers()
+}
+
+// Times returns when the process started, when it was last started, paused or resumed, and for how long the instance has been paused in all.
+func (in *Instance) Times() (started, changed time.Time, paused time.Duration) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	if in.status.Fail(in.signalErr); in.state == Paused {
+		return in.started, in.changed, in.paused + time.Since(in.changed)
+	}
+	return in.started, in.changed, in.paused
+}
+
+func (in *Instance) close() {
+	in.Reap()
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.state = Down // so that the end of a pause sends no signal
+}

@@ -1,0 +1,152 @@
+package stage
+
+import (
+	"context"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/wire"
+)
+
+// Kafka is the broker of a run, as a Dependency.
+type Kafka struct {
+	Broker Broker
+	*Internals
+
+	status  *Status
+	run     string
+	removed int // firings of rules that are gone
+}
+
+func newKafka(s *Status, b Broker, run string) *Kafka {
+	k := &Kafka{Broker: b, Internals: b.internals(), status: s, run: run}
+	if listeners := k.Listeners(); len(listeners) > 1 {
+		var ports []int32
+		for _, address := range listeners[1] {
+			_, port, _ := net.SplitHostPort(address)
+			n, _ := strconv.Atoi(port)
+			ports = append(ports, int32(n))
+		}
+		k.Trace.SetSecondInstance(func(c *wire.Conn) bool { return slices.Contains(ports, c.Port) })
+	}
+	return k
+}
+
+// Name implements Dependency.
+func (k *Kafka) Name() string { return "" }
+
+func (k *Kafka) bootstrap(instance int) string {
+	if instance == 2 {
+		return strings.Join(k.Listeners()[1], ",")
+	}
+	return k.Broker.Bootstrap()
+}
+
+// Env implements Dependency.
+func (k *Kafka) Env(instance int) []string { return brokerEnv(k.Broker, k.bootstrap(instance), k.run) }
+
+// Placeholders implements Dependency.
+func (k *Kafka) Placeholders(instance int) map[string]string {
+	return map[string]string{"brokers": k.bootstrap(instance)}
+}
+
+// Arm adds a fault rule, unless the broker has started with it.
+func (k *Kafka) Arm(at Point, a Action) (Trap, error) {
+	t := &ruleTrap{kafka: k, rule: at.Rule(a), sprung: make(chan struct{})}
+	if _, err := k.Broker.Fired(t.rule); err != nil {
+		if err := k.Broker.Fault(t.rule); err != nil {
+			return nil, err
+		}
+	}
+	var ctx context.Context
+	ctx, t.stop = context.WithCancel(k.status.Context())
+	go func() {
+		if k.Broker.WaitFired(ctx, t.rule, 1) == nil {
+			close(t.sprung)
+		}
+	}()
+	return t, nil
+}
+
+// Fired counts the user's rules, too.
+func (k *Kafka) Fired() int {
+	n := k.removed
+	for _, f := range k.Broker.Faults() {
+		n += f.Fired
+	}
+	return n
+}
+
+// Close implements Dependency.
+func (k *Kafka) Close() error { return k.Broker.Close() }
+
+// A ruleTrap is a fault rule.
+type ruleTrap struct {
+	kafka  *Kafka
+	rule   string
+	sprung chan struct{}
+	stop   context.CancelFunc // nil once the rule is removed
+	fired  int
+}
+
+func (t *ruleTrap) Sprung() <-chan struct{} { return t.sprung }
+
+func (t *ruleTrap) Fired() int {
+	if t.stop != nil {
+		n, _ := t.kafka.Broker.Fired(t.rule) // 0 if the program has removed the rule
+		t.fired = max(t.fired, n)
+	}
+	return t.fired
+}
+
+func (t *ruleTrap) Release() {
+	if t.stop == nil {
+		return
+	}
+	t.kafka.removed += t.Fired()
+	t.stop()
+	t.stop = nil
+	t.kafka.Broker.RemoveFault(t.rule) //nolint:errcheck // the program may have removed it
+}
+
+func (t *ruleTrap) Drop() { t.Release() }
+
+// Rebalance lets all groups of the program rebalance, and returns their names.
+func (k *Kafka) Rebalance() (groups []string) {
+	for group := range k.Trace.State().Groups {
+		if k.Broker.Rebalance(group) == nil {
+			groups = append(groups, group)
+		}
+	}
+	slices.Sort(groups)
+	return groups
+}
+
+// RemoveMembers frees partitions at once, which Kafka would do after the session timeout.
+func (k *Kafka) RemoveMembers(members []trace.Member) {
+	for _, m := range members {
+		k.Broker.RemoveMembers(k.status.Context(), m.Group, m.ID) //nolint:errcheck // it may have left
+	}
+}
+
+// EmptyGroups removes all members that are not static from the groups of the program, also those that have not finished joining.
+func (k *Kafka) EmptyGroups() {
+	for group := range k.Trace.State().Groups {
+		k.Broker.RemoveMembers(k.status.Context(), group) //nolint:errcheck // otherwise their sessions end
+	}
+}
+
+// AbortAbandoned aborts the transactions that dead processes have left open, and returns their ids.
+func (k *Kafka) AbortAbandoned() (aborted []string) {
+	state := k.Trace.State()
+	for _, id := range state.Abandoned() {
+		if k.Broker.AbortTransaction(k.status.Context(), id) == nil { // otherwise it has timed out
+			aborted = append(aborted, id)
+		}
+		k.Trace.EndTransaction(id)
+	}
+	return aborted
+}

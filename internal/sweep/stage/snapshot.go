@@ -1,0 +1,141 @@
+package stage
+
+import (
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// A Snapshot is the state of a run at one moment. It is about the instances that work: one that is paused does not count while the other lives.
+type Snapshot struct {
+	trace.State
+	Connected bool // one has sent a request
+	Ready     bool // they read all partitions of the input
+	Fetched   bool // they have also got the last records
+	Settled   bool // they have also committed them
+	Joining   int  // requests that wait for a group
+	InFlight  int  // writes and calls without a response
+	Fired     int  // faults so far
+
+	Active time.Time     // the last sign of work
+	Idle   time.Duration // since then; 0 while a request waits
+	Quiet  time.Duration // the part of Idle in which the effects are known not to have changed
+}
+
+// maxCallsAlone is how long calls to a dependency count as work without any other sign of it. A program may poll for ever.
+const maxCallsAlone = 10 * time.Second
+
+// Snapshot returns the state of the run.
+func (s *Stage) Snapshot() *Snapshot {
+	v := &Snapshot{State: s.Kafka.Trace.State()}
+	working, aside := s.working(&v.State)
+	for _, l := range v.Lives {
+		if l.Instance != aside {
+			v.InFlight += l.InFlight
+		}
+	}
+	for _, l := range working {
+		v.Connected, v.Joining = v.Connected || l.Connected, v.Joining+l.Joining
+	}
+	v.followInput(working, s.Input.Ends())
+	for _, d := range s.Commands.Variables.dependencies {
+		v.Fired += d.Fired()
+	}
+	v.Active = s.lastWork(&v.State)
+	if limit := v.Active.Add(maxCallsAlone); len(s.Proxies) > 0 {
+		v.followCalls(s.Proxies, aside, limit)
+	}
+	if isPaused := aside == 0 && s.First.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
+		v.Idle = time.Since(v.Active)
+	}
+	if v.Quiet = v.Idle; s.Outputs.HasEffects() {
+		v.Quiet = min(v.Idle, s.Outputs.polled.Sub(v.Active))
+	}
+	return v
+}
+
+// working returns the lives that count, and the instance that does not, or 0.
+func (s *Stage) working(state *trace.State) (lives []*trace.Life, aside int) {
+	first, second := state.Current(1), state.Current(2)
+	switch {
+	case second.Ended && first.Ended:
+		return nil, 0
+	case second.Ended:
+		return []*trace.Life{first}, 0
+	case first.Ended || s.First.State() == Paused:
+		return []*trace.Life{second}, 1
+	}
+	return []*trace.Life{first, second}, 0
+}
+
+func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int64) {
+	v.Ready, v.Fetched, v.Settled = true, true, true
+	for p, end := range ends {
+		committed, fetching, fetched, settled := v.Inputs[p].Committed, false, false, false
+		for _, l := range lives {
+			if at, ok := l.Positions[p]; ok {
+				fetching, fetched, settled = true, fetched || max(at.Fetched, committed) >= end, settled || max(at.First, committed) >= end
+			}
+		}
+		v.Ready, v.Fetched, v.Settled = v.Ready && fetching, v.Fetched && fetched, v.Settled && settled
+	}
+}
+
+// followCalls counts calls as work until a time.
+func (v *Snapshot) followCalls(proxies []*Proxy, aside int, limit time.Time) {
+	for _, p := range proxies {
+		a := p.Calls.Activity()
+		for instance, n := range a.InFlight {
+			if instance != aside && time.Now().Before(limit) {
+				v.InFlight += n
+			}
+		}
+		if a.Last.After(limit) {
+			a.Last = limit
+		}
+		if a.Last.After(v.Active) {
+			v.Active = a.Last
+		}
+	}
+}
+
+// lastWork returns the last sign of work at the broker and in the outputs.
+func (s *Stage) lastWork(state *trace.State) time.Time {
+	started, changed, _ := s.First.Times()
+	_, second, _ := s.Second.Times()
+	times := []time.Time{changed, second, s.Input.FedAt(), s.Outputs.changed, state.Active}
+	if len(s.Input.Ends()) == 0 { // without input, nothing shows that the program has started
+		times = append(times, started.Add(2*s.config.Startup))
+	}
+	for name, topic := range state.Topics {
+		if !s.Outputs.ignores(name) {
+			times = append(times, topic.Active)
+		}
+	}
+	return slices.MaxFunc(times, time.Time.Compare)
+}
+
+// Strangers returns the addresses that the first instance connects to, and that are none of this run's. Only Linux knows them.
+func (s *Stage) Strangers() (addresses []string) {
+	own := []string{s.Kafka.Broker.HTTPAddr()}
+	for _, listener := range s.Kafka.Listeners() {
+		own = append(own, listener...)
+	}
+	isOwn := func(peer netip.AddrPort) bool {
+		hasPort := func(address string) bool {
+			_, port, _ := net.SplitHostPort(address)
+			return port == strconv.Itoa(int(peer.Port()))
+		}
+		return peer.Addr().IsLoopback() && slices.ContainsFunc(own, hasPort) || slices.ContainsFunc(s.Proxies, func(p *Proxy) bool { return p.isOwn(peer) })
+	}
+	for _, peer := range s.First.peers() {
+		if peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port()); !isOwn(peer) {
+			addresses = append(addresses, s.Commands.Variables.nameOf(peer))
+		}
+	}
+	return addresses
+}

@@ -1,0 +1,228 @@
+// Package stage runs a program: its instances, its broker and other dependencies, its input and its outputs.
+//
+// It has the clocks and the I/O of a run. It knows no cells, and judges nothing.
+package stage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+)
+
+// A Config says what a stage runs. The command lines are for a shell.
+type Config struct {
+	Name    string // of the run, see NewRunName
+	Command []string
+	Dir     string // in which the commands run; "" for the current directory
+	Managed bool   // placeholders are replaced, and the run has a directory
+	Env     []string
+
+	Setup, Teardown, Effects, Signal string
+	Templates                        []Template
+	NumbersInstances                 bool // {instance} is replaced
+
+	Input       *Input
+	Aggregates  []string // the user's names of the sinks that hold updates
+	Servers     []*dependency.Server
+	Polls       map[string][]string // by dependency, the shapes of calls that are no work
+	OtherIDs    bool                // the sequences of databases are raised
+	SharesTopic bool                // with other runs, if the cluster is a real one
+
+	Startup        time.Duration // how long the program takes to start, if that is known
+	Timeout        time.Duration // of Setup and Teardown
+	Stdout, Stderr io.Writer     // of all commands; nil to keep only their end
+
+	Launch Launch
+	Start  func(Launch) (Broker, error)
+}
+
+// A Stage is one run. One goroutine uses it. After its first error, all methods that start or wait return at once.
+type Stage struct {
+	*Status
+	First, Second *Instance
+	Kafka         *Kafka
+	Proxies       []*Proxy
+	Commands      *Commands
+	Input         *Feeder
+	Outputs       *Reader
+
+	config *Config
+}
+
+// errCompaction is why a run that reads its outputs back does not compact. The records that it removes would count as lost, and it would hide duplicates.
+var errCompaction = errors.New("a sweep compares all records that the program writes")
+
+// Open starts the broker and the proxies, and runs Setup. The caller has to close the stage unless it is nil, also if it has an error.
+func Open(ctx context.Context, c *Config) (*Stage, error) {
+	s := &Stage{Status: newStatus(ctx), config: c}
+	s.First, s.Second = &Instance{Number: 1}, &Instance{Number: 2}
+	l := c.Launch
+	if l.Run = c.Name; process.ErrCannotSupervise == nil {
+		l.Kill, l.Pause = s.First.Kill, s.First.pauseFor
+	}
+	broker, err := c.Start(l)
+	if err != nil {
+		s.cancel()
+		return nil, err
+	}
+	s.Kafka = newKafka(s.Status, broker, c.Name)
+	s.Commands = newCommands(s.Status, c, s.Kafka)
+	s.First.connect(s.Status, s.Commands, s.Kafka)
+	s.Second.connect(s.Status, s.Commands, s.Kafka)
+	s.Input = newFeeder(s.Status, s.Kafka, c)
+	s.Outputs = newReader(s.Status, s.Kafka, s.Commands, s.Input, c)
+	if c.Managed || !s.Kafka.Criteria().Identity.Empty() { // then the outputs are read back
+		s.Kafka.DisableCompaction(errCompaction)
+	}
+	s.Commands.prepare()
+	s.Input.createTopics()
+	s.startProxies(false)
+	s.Commands.setUp()
+	s.startProxies(true)
+	return s, nil
+}
+
+// startProxies starts the proxies in front of the servers that Setup starts, or in front of the others.
+func (s *Stage) startProxies(ofSetup bool) {
+	servers := s.config.Servers
+	isReplaced := slices.ContainsFunc(servers, func(d *dependency.Server) bool { return d.Spec().Name == RegistryVariable })
+	if registry, isServed := s.Kafka.Registry(); isServed && !isReplaced {
+		servers = append(slices.Clip(servers), dependency.Local(RegistryVariable, registry))
+	}
+	for _, server := range servers {
+		if s.Err() != nil || placeholder.MatchString(server.Spec().URL) != ofSetup {
+			continue
+		}
+		p, err := startProxy(s.Context(), server, s.Kafka.Trace, s.Commands.Variables, s.config)
+		if s.Fail(err); err == nil {
+			s.Proxies = append(s.Proxies, p)
+			s.Commands.Variables.dependencies = append(s.Commands.Variables.dependencies, p)
+			s.Outputs.watch(p)
+		}
+	}
+}
+
+// Arm sets a trap at a point of the broker or of another dependency. It returns nil if the run has failed.
+func (s *Stage) Arm(at Point, a Action) Trap {
+	if s.Err() != nil {
+		return nil
+	}
+	all := s.Commands.Variables.dependencies
+	trap, err := all[slices.IndexFunc(all, func(d Dependency) bool { return d.Name() == at.Dependency })].Arm(at, a)
+	s.Fail(err)
+	return trap
+}
+
+// Marks returns how many calls each proxy has seen.
+func (s *Stage) Marks() (marks []int) {
+	for _, p := range s.Proxies {
+		marks = append(marks, p.Calls.Mark())
+	}
+	return marks
+}
+
+// Close ends all processes of the run, runs Teardown, and removes the directory. It does so also if the context has ended. The error
+// is that of Teardown.
+func (s *Stage) Close() error {
+	s.cancel()
+	s.First.close()
+	s.Second.close()
+	err := s.Commands.tearDown()
+	for _, d := range s.Commands.Variables.dependencies[1:] {
+		d.Close() //nolint:errcheck // Server.Close drops what is left
+	}
+	s.Commands.close()
+	s.Kafka.Close() //nolint:errcheck // it does not fail
+	return err
+}
+
+// A Status is the context of a run and its first error, which all parts of a stage share.
+type Status struct {
+	ctx    context.Context
+	cancel context.CancelFunc
+	err    error
+}
+
+func newStatus(ctx context.Context) *Status {
+	s := new(Status)
+	s.ctx, s.cancel = context.WithCancel(ctx)
+	return s
+}
+
+// Context ends when the run is interrupted or closed.
+func (s *Status) Context() context.Context { return s.ctx }
+
+// Err returns the error that has ended the run, or nil.
+func (s *Status) Err() error { return s.err }
+
+// Fail ends the run with an error, unless it is nil or the run has one.
+func (s *Status) Fail(err error) {
+	if s.err == nil {
+		s.err = err
+	}
+}
+
+// Recover lets the run go on after an error, also after an interruption, and returns that error.
+func (s *Status) Recover() (err error) {
+	if err, s.err = s.err, nil; s.ctx.Err() != nil {
+		s.ctx, s.cancel = context.WithCancel(context.WithoutCancel(s.ctx))
+	}
+	return err
+}
+
+// Sleep waits for some time.
+func (s *Status) Sleep(d time.Duration) { s.SleepUntil(d, nil, nil) }
+
+// SleepUntil waits for some time, or until one of two channels is closed. They may be nil.
+func (s *Status) SleepUntil(d time.Duration, a, b <-chan struct{}) {
+	if s.err != nil {
+		return
+	}
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-a:
+	case <-b:
+	case <-s.ctx.Done():
+		s.Fail(s.ctx.Err())
+	}
+}
+
+// makeDir creates the directory of a run. Its path needs no quotes in a shell line, nor in a URL.
+func makeDir() (string, error) {
+	parent := os.TempDir()
+	if needsQuotes(parent) && process.ErrCannotSupervise == nil {
+		if dir, err := os.MkdirTemp("/tmp", "fencepost-"); err == nil {
+			return dir, nil
+		}
+	}
+	dir, err := os.MkdirTemp(parent, "fencepost-")
+	if err != nil {
+		return "", fmt.Errorf("cannot create {dir}: %w", err)
+	}
+	return dir, nil
+}
+
+// removeDir also removes directories that the program has made read-only.
+func removeDir(dir string) {
+	if dir == "" || os.RemoveAll(dir) == nil {
+		return
+	}
+	filepath.WalkDir(dir, func(path string, d fs.DirEntry, _ error) error { //nolint:errcheck // RemoveAll tries anyway
+		if d != nil && d.IsDir() {
+			os.Chmod(path, 0o700) //nolint:errcheck // the same
+		}
+		return nil
+	})
+	os.RemoveAll(dir) //nolint:errcheck // it is in the system's temporary directory
+}

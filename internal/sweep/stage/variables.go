@@ -1,0 +1,158 @@
+package stage
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// PlaceholderRun is the only placeholder that is replaced in the names of topics, too.
+const PlaceholderRun = "{run}"
+
+// NewRunName returns a name that no other run has. A real cluster keeps the topics and groups of earlier runs, so a program
+// can make it a part of their names. It begins with a letter, as the name of a database must.
+func NewRunName() string { return "r" + strings.ToLower(rand.Text()[:9]) }
+
+// InRun returns a text with the name of a run in place of {run}.
+func InRun(text, run string) string { return strings.ReplaceAll(text, PlaceholderRun, run) }
+
+// placeholder matches {name}, and the shell's own ${name}, which stays as it is.
+var placeholder = regexp.MustCompile(`\$?\{[A-Za-z_][A-Za-z0-9_.:-]{0,127}\}`)
+
+// Variables are the placeholders and the environment of the commands of a run. Instance 0 stands for the commands that are not the program.
+type Variables struct {
+	status       *Status
+	config       *Config
+	dir          string
+	dependencies []Dependency
+	ports        map[string]int // by the placeholder; with its instance, unless it belongs to the run
+}
+
+// value returns the value of a placeholder, and reports whether there is one with this name.
+func (v *Variables) value(name string, instance int) (string, bool) {
+	switch {
+	case !v.config.Managed:
+		return "", false
+	case name == "dir":
+		return v.dir, true
+	case name == "run":
+		return v.config.Name, true
+	case name == "instance":
+		return strconv.Itoa(max(instance, 1)), v.config.NumbersInstances
+	case name == "port" || strings.HasPrefix(name, "port:"):
+		return strconv.Itoa(v.port(name, instance)), true
+	}
+	for _, d := range v.dependencies {
+		if value, ok := d.Placeholders(instance)[name]; ok {
+			return value, true
+		}
+	}
+	return "", false
+}
+
+// maxPorts is the number of ports that the commands of a run may name.
+const maxPorts = 100
+
+// port returns a port of the run. Each instance has its own for a name, unless Setup or a dependency mentions that.
+func (v *Variables) port(name string, instance int) int {
+	shared := name == "port" || strings.Contains(v.config.Setup, "{"+name+"}")
+	for _, server := range v.config.Servers {
+		shared = shared || strings.Contains(server.Spec().URL, "{"+name+"}")
+	}
+	if !shared {
+		name += "/" + strconv.Itoa(max(instance, 1))
+	}
+	if _, ok := v.ports[name]; !ok && len(v.ports) == maxPorts {
+		v.status.Fail(fmt.Errorf("more than %d named ports", maxPorts))
+	} else if !ok {
+		port, err := ports.take()
+		v.status.Fail(err)
+		v.ports[name] = port
+	}
+	return v.ports[name]
+}
+
+// Expand replaces the placeholders in a text.
+func (v *Variables) Expand(text string, instance int) string {
+	return expand(text, false, func(name string) (string, bool) { return v.value(name, instance) })
+}
+
+// expand replaces placeholders. In a shell line it quotes each value as its position needs, so that the value stays one word.
+func expand(text string, isShellLine bool, value func(name string) (string, bool)) string {
+	var out strings.Builder
+	done := 0
+	for _, at := range placeholder.FindAllStringIndex(text, -1) {
+		if text[at[0]] == '$' {
+			continue
+		}
+		v, ok := value(text[at[0]+1 : at[1]-1])
+		if !ok {
+			continue
+		}
+		if isShellLine && needsQuotes(v) {
+			v = quoteFor(openQuote(text[:at[0]]), v)
+		}
+		out.WriteString(text[done:at[0]] + v)
+		done = at[1]
+	}
+	return out.String() + text[done:]
+}
+
+var plainWord = regexp.MustCompile(`^[A-Za-z0-9@%+=:,./_-]*$`)
+
+func needsQuotes(word string) bool { return !plainWord.MatchString(word) }
+
+// openQuote returns the quote that is open at the end of the beginning of a shell line, or 0.
+func openQuote(line string) (quote byte) {
+	for i := 0; i < len(line); i++ {
+		switch c := line[i]; {
+		case c == '\\' && quote != '\'':
+			i++
+		case c == quote:
+			quote = 0
+		case quote == 0 && (c == '\'' || c == '"'):
+			quote = c
+		}
+	}
+	return quote
+}
+
+var inDoubleQuotes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`")
+
+func quoteFor(open byte, value string) string {
+	switch open {
+	case '"':
+		return inDoubleQuotes.Replace(value)
+	case '\'':
+		return strings.ReplaceAll(value, "'", `'\''`)
+	}
+	return "'" + quoteFor('\'', value) + "'"
+}
+
+// Env returns the environment variables of an instance. Those of the user come last, and so replace the others.
+func (v *Variables) Env(instance int) (env []string) {
+	for _, d := range v.dependencies {
+		env = append(env, d.Env(instance)...)
+	}
+	if v.config.Managed {
+		env = append(env, "FENCEPOST_DIR="+v.dir, fmt.Sprint("FENCEPOST_PORT=", v.port("port", 0)), fmt.Sprint("FENCEPOST_INSTANCE=", max(instance, 1)))
+	}
+	for _, entry := range v.config.Env {
+		env = append(env, v.Expand(entry, instance))
+	}
+	return env
+}
+
+// nameOf returns an address with the placeholder of its port, if it has one, because that is the same in every run.
+func (v *Variables) nameOf(address netip.AddrPort) string {
+	for name, port := range v.ports {
+		if name, _, _ = strings.Cut(name, "/"); port == int(address.Port()) && address.Addr().IsLoopback() {
+			return net.JoinHostPort(address.Addr().String(), "{"+name+"}")
+		}
+	}
+	return address.String()
+}

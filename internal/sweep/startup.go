@@ -1,0 +1,115 @@
+package sweep
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file says why a program fails without faults.
+
+// busyCPU is the CPU time in one second above which a program counts as busy.
+const busyCPU = 30 * time.Millisecond
+
+// awaitReady waits until the program reads its input for the first time, for as long as it is busy. A JVM on a busy machine takes long, but
+// does not wait.
+func (p *player) awaitReady() {
+	s := p.stage
+	var cpu time.Duration
+	busy, sampled := time.Now(), time.Now()
+	v := p.await(func(v *stage.Snapshot) bool {
+		if time.Since(sampled) >= time.Second {
+			u, known := s.First.Measure()
+			if sampled = time.Now(); !known || u.CPU-cpu > busyCPU || v.Joining > 0 {
+				busy = sampled
+			}
+			cpu = u.CPU
+		}
+		return v.Ready && v.Connected || p.spec.Timeout == 0 && time.Since(busy) >= p.spec.Timers.Stalled
+	})
+	started, _, _ := s.First.Times()
+	if v.Ready && v.Connected {
+		p.meter.pace.Startup = time.Since(started)
+	} else if !p.failed() || p.hasEnded(TimedOut) {
+		s.Fail(p.notReady(s.Snapshot(), time.Since(started).Round(time.Second)))
+	}
+}
+
+// notReady says why the program does not read its input.
+func (p *player) notReady(v *stage.Snapshot, waited time.Duration) error {
+	s := p.stage
+	if err := p.broker.UpstreamError(); err != nil {
+		return err
+	}
+	if !v.Connected {
+		p.meter.sample(s)
+		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.strangers, s.Commands.Output(), "if it only needs longer, set --timeout")
+	}
+	var missing, others []string
+	positions := v.Current(1).Positions
+	for partition := range s.Input.Ends() {
+		if _, ok := positions[partition]; !ok {
+			missing = append(missing, partition.String())
+		}
+	}
+	for partition := range positions {
+		if !s.Input.IsInput(partition.Topic) {
+			others = appendNew(others, quote(partition.Topic))
+		}
+	}
+	hints := []string{"does it subscribe to the topic of --input?"}
+	if slices.Sort(others); len(others) > 0 {
+		hints = []string{"it reads " + strings.Join(others, ", ")}
+	}
+	if unknown := slices.Sorted(maps.Keys(v.Unknown)); len(unknown) > 0 {
+		hints = append(hints, "it asks for "+topicList(unknown)+", which --topic creates")
+	}
+	hints = append(append(hints, s.Kafka.Unserved()...), See("it-does-not-read-its-input"))
+	return s.Commands.Errorf("the program has connected, but has not fetched from partition %s within %s; %s", slices.Min(missing), waited, strings.Join(hints, "; "))
+}
+
+// usualAddress matches an address at one of Kafka's usual ports in the output of a program. A connection that is refused is gone too soon to be seen.
+var usualAddress = regexp.MustCompile(`[A-Za-z0-9][A-Za-z0-9._-]{0,99}:[12]?909[234]\b`)
+
+// notConnected returns the error for a program that has not found the broker, with the remedies.
+func notConnected(what string, strangers []string, output string, more ...string) error {
+	if len(strangers) > 0 {
+		what += ", and tries " + strings.Join(strangers, ", ") + " instead"
+	} else if address := usualAddress.FindString(output); address != "" {
+		what += ", and its output names " + address
+	}
+	remedies := slices.Concat([]string{
+		"if it reads another variable, use --env 'NAME={brokers}'",
+		"if it takes an argument or a config file, put {brokers} there; --template FILE copies the file to {dir}",
+		"if the address is in its code, use --listen 127.0.0.1:9092",
+	}, more, []string{See("it-does-not-connect")})
+	message := what + "; does it read KAFKA_BOOTSTRAP_SERVERS?\n" + stage.Indent(strings.Join(remedies, "\n"))
+	if strings.TrimSpace(output) != "" {
+		message += "\nits output"
+	}
+	return stage.WithOutput(message, output)
+}
+
+// failureOf returns why a service has failed without faults, or nil. A program that has exited with 0 has not failed, unless the user
+// has said that it is a service.
+func failureOf(s *Spec, r *Recording) error {
+	fail := func(format string, args ...any) error {
+		return stage.WithOutput(fmt.Sprintf(format, args...), r.Output)
+	}
+	switch {
+	case r.Ending == Exited && r.ExitCode != 0:
+		return fail("even without faults the program ended with exit code %d", r.ExitCode)
+	case r.Ending == Exited && s.Service:
+		return notConnected("the program ended before it had connected", nil, r.Output)
+	case r.Ending == Crashing:
+		return fail("even without faults the program exits again and again, last with exit code %d", r.ExitCode)
+	case r.Ending == TimedOut:
+		return fail("even without faults the program was not done within --timeout %s; %s; %s", s.timeout(&Baseline{Service: true}), r.Detail, See("it-is-never-done"))
+	}
+	return nil
+}

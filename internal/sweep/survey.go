@@ -1,0 +1,179 @@
+package sweep
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// The two runs of a service without faults get their input differently, so that they agree only on what does not depend on that.
+var (
+	inWaves = withoutFaults(func(p *player) { p.feedWaves(3) })
+	atOnce  = withoutFaults(func(p *player) {
+		if p.trial.otherIDs { // so that running totals differ, as ids do
+			p.stage.Input.FeedBackwards(func() { p.awaitFetched(wavePause) })
+		}
+	})
+)
+
+func withoutFaults(feed func(*player)) *Fault {
+	return &Fault{Goal: AnyOutputs, Script: func(p *player) {
+		p.beginSurvey()
+		feed(p)
+		p.finish()
+		p.checkCounts()
+		p.survey()
+	}}
+}
+
+// A meter measures how a program behaves in time.
+type meter struct {
+	pace       Pace
+	lastActive time.Time
+	sampled    time.Time
+	strangers  []string
+	written    int // the most records that it had written to a topic at an exit
+}
+
+// maxStrangers is the number of addresses that a meter keeps.
+const maxStrangers = 20
+
+func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
+	if time.Since(m.sampled) >= wavePause/2 {
+		m.sample(s)
+	}
+	if !v.Active.After(m.lastActive) {
+		return
+	}
+	started, _, _ := s.First.Times()
+	hasInput := !s.Input.FedAt().IsZero() && !m.lastActive.Before(s.Input.FedAt())
+	hasStarted := len(s.Input.Ends()) == 0 && m.pace.Startup > 0 && v.Active.Sub(started) > m.pace.Startup
+	if hasInput || hasStarted {
+		m.pace.Silence = max(m.pace.Silence, v.Active.Sub(m.lastActive))
+	}
+	m.lastActive = v.Active
+}
+
+func (m *meter) sample(s *stage.Stage) {
+	m.sampled = time.Now()
+	for _, address := range s.Strangers() {
+		if len(m.strangers) < maxStrangers {
+			m.strangers = appendNew(m.strangers, address)
+		}
+	}
+}
+
+// hasWorked reports whether a process that has started at some time has written more than those before it.
+func (m *meter) hasWorked(v *stage.Snapshot, started time.Time) (worked bool) {
+	for _, topic := range v.Topics {
+		if topic.Starts != nil && topic.Active.After(started) && topic.Records > m.written {
+			m.written, worked = topic.Records, true
+		}
+	}
+	return worked
+}
+
+// idleTime is how long a program with a dependency runs without input, so that the calls that it repeats on its own are seen.
+const idleTime = 1200 * time.Millisecond
+
+// beginSurvey is begin for a program that nothing is known about.
+func (p *player) beginSurvey() {
+	s := p.stage
+	p.rec.Survey = &Survey{}
+	p.clock.start()
+	s.First.Start()
+	if p.awaitReady(); p.failed() {
+		return
+	}
+	marks := s.Marks()
+	if len(p.spec.specs) > 0 && p.spec.input.Len() > 0 && s.Input.Fed() == 0 {
+		p.awaitFor(idleTime, func(*stage.Snapshot) bool { return false })
+	}
+	for i, proxy := range s.Proxies {
+		c := Calls{Dependency: proxy.Name(), Kind: proxy.Kind, Idle: proxy.Calls.CallsSince(marks[i])}
+		proxy.Calls.Ignore(shapesOf(c.Idle))
+		p.rec.Survey.Calls = append(p.rec.Survey.Calls, c)
+	}
+	p.marks = s.Marks()
+	if p.spec.input.Len() > 0 && s.Input.Fed() == 0 {
+		p.lookEarly()
+	}
+}
+
+func shapesOf(calls []dependency.Call) (shapes []string) {
+	for _, c := range calls {
+		shapes = appendNew(shapes, c.Shape)
+	}
+	return shapes
+}
+
+func (p *player) lookEarly() {
+	p.stage.Outputs.Poll()
+	p.rec.Survey.Early = p.stage.Outputs.Look()
+}
+
+// checkCounts fails a service without faults if a topic does not have the number of records that the user expects. The
+// comparison then holds each cell to that number.
+func (p *player) checkCounts() {
+	if p.failed() {
+		return
+	}
+	v, err := p.broker.Verdict(p.stage.Context(), verdict.Query{Final: true})
+	p.stage.Fail(err)
+	for _, t := range v.Topics {
+		if t.Totals[verdict.WrongCount] > 0 && !t.State.Passed() {
+			p.stage.Fail(fmt.Errorf("even without faults the number of records is wrong:\n%s", strings.TrimSuffix(t.String(), "\n")))
+		}
+	}
+}
+
+// survey completes the survey of a run that has ended.
+func (p *player) survey() {
+	if p.failed() {
+		return
+	}
+	s, v := p.stage, p.rec.Survey
+	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Criteria(), s.Kafka.Ordered, s.Kafka.Attached()
+	v.Pace, v.Strangers, v.Unserved, v.Tables = p.meter.pace, p.meter.strangers, s.Kafka.Unserved(), s.Outputs.Tables()
+	v.Pace.Stubborn = slices.ContainsFunc(s.First.Lives(), func(l stage.Life) bool { return l.Stubborn })
+	v.Usage, _ = s.First.Measure()
+	for i := range v.Calls {
+		proxy := s.Proxies[i]
+		v.Calls[i].Connections = proxy.Calls.Activity().Connections
+		if points := dependency.Points(nil, proxy.Calls.CallsSince(p.marks[i])); proxy.Name() == stage.RegistryVariable {
+			v.Calls[i].Points = points[:min(1, len(points))]
+		}
+	}
+	p.surveyTopics()
+}
+
+func (p *player) surveyTopics() {
+	s, v := p.stage, p.rec.Survey
+	state, existing := s.Kafka.Trace.State(), s.Kafka.Topics()
+	for _, name := range slices.Sorted(maps.Keys(state.Topics)) {
+		switch {
+		case state.Topics[name].Starts == nil:
+		case s.Outputs.IsOutput(name):
+			v.Written = append(v.Written, s.Outputs.PlainName(name))
+		default:
+			v.Skipped = append(v.Skipped, s.Outputs.PlainName(name))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(state.Unknown)) {
+		if !slices.Contains(existing, name) && s.Outputs.IsOutput(name) {
+			v.Unknown = append(v.Unknown, s.Outputs.PlainName(name))
+		}
+	}
+	for _, name := range s.Kafka.Declared {
+		if state.Topics[name].Starts == nil && s.Outputs.IsOutput(name) && !compare.IsDeadLetterName(name) {
+			v.Empty = appendNew(v.Empty, s.Outputs.PlainName(name))
+		}
+	}
+}

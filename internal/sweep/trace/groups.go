@@ -1,0 +1,74 @@
+package trace
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// groupRequestLocked records the requests of all group protocols.
+func (t *Trace) groupRequestLocked(x *exchange) Event {
+	e := t.membershipLocked(x)
+	if e.Kind == Joined {
+		t.state.Lives[x.life].Assigned++
+	}
+	return e
+}
+
+func (t *Trace) membershipLocked(x *exchange) Event {
+	switch resp := x.reply.Result.(type) {
+	case *kmsg.JoinGroupResponse:
+		req := x.req.Body.(*kmsg.JoinGroupRequest)
+		t.addMemberLocked(x, req.Group, resp.MemberID, req.InstanceID != nil)
+	case *kmsg.SyncGroupResponse:
+		if t.state.Active = time.Now(); resp.ErrorCode == 0 {
+			return Event{Kind: Joined, Text: "joins group " + x.req.Body.(*kmsg.SyncGroupRequest).Group}
+		}
+	case *kmsg.ShareGroupHeartbeatResponse:
+		return t.shareHeartbeatLocked(x, x.req.Body.(*kmsg.ShareGroupHeartbeatRequest), resp)
+	case *kmsg.StreamsGroupHeartbeatResponse:
+		return t.streamsHeartbeatLocked(x, x.req.Body.(*kmsg.StreamsGroupHeartbeatRequest), resp)
+	case *kmsg.ConsumerGroupHeartbeatResponse:
+		req := x.req.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
+		if req.MemberEpoch == 0 && resp.MemberID != nil {
+			t.addMemberLocked(x, req.Group, *resp.MemberID, req.InstanceID != nil)
+		}
+		if resp.Assignment != nil && len(resp.Assignment.Topics) > 0 && resp.MemberEpoch != req.MemberEpoch {
+			t.state.Active = time.Now()
+			return Event{Kind: Joined, Text: "joins group " + req.Group}
+		}
+	}
+	return Event{}
+}
+
+func (t *Trace) streamsHeartbeatLocked(x *exchange, req *kmsg.StreamsGroupHeartbeatRequest, resp *kmsg.StreamsGroupHeartbeatResponse) Event {
+	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
+		t.addMemberLocked(x, req.Group, req.MemberID, req.InstanceID != nil)
+	}
+	if resp.ActiveTasks == nil {
+		return Event{}
+	}
+	if t.state.Active = time.Now(); len(resp.ActiveTasks) == 0 {
+		return Event{}
+	}
+	return Event{Kind: Joined, Text: "joins group " + req.Group}
+}
+
+func (t *Trace) shareHeartbeatLocked(x *exchange, req *kmsg.ShareGroupHeartbeatRequest, resp *kmsg.ShareGroupHeartbeatResponse) Event {
+	if req.MemberEpoch == 0 && resp.ErrorCode == 0 {
+		t.addMemberLocked(x, req.GroupID, req.MemberID, false)
+	}
+	if resp.Assignment == nil || len(resp.Assignment.TopicPartitions) == 0 || resp.MemberEpoch == req.MemberEpoch {
+		return Event{}
+	}
+	t.state.Active = time.Now()
+	return Event{Kind: Joined, Text: "joins share group " + req.GroupID}
+}
+
+func (t *Trace) addMemberLocked(x *exchange, group, id string, static bool) {
+	put(t.state.Groups, group, true)
+	if l, m := &t.state.Lives[x.life], (Member{group, id, static}); id != "" && !slices.Contains(l.Members, m) {
+		l.Members = add(l.Members, m)
+	}
+}

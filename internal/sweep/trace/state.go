@@ -1,0 +1,218 @@
+package trace
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// State is what the program has done so far, in all its instances.
+type State struct {
+	// Requests counts the requests of each API. Of Produce it counts those with the first attempt of a batch.
+	// ShareAcknowledge stands for all requests with acknowledgements.
+	Requests map[kmsg.Key]Count
+	Topics   map[string]Topic
+	Inputs   map[Partition]Input
+	Groups   map[string]bool // that it has joined
+	Unknown  map[string]bool // topics that did not exist when it last asked for them
+	// Transactions has the transactional ids that the program has used.
+	Transactions map[string]Transaction
+
+	Lives    []Life    // in the order in which they began
+	Commits  []Commit  // the first ones that advanced an offset
+	Failures []Failure // the first ones
+	// CommitLag is the longest time from a fetch to its commit.
+	CommitLag time.Duration
+	// Survivor describes a client that has gone on fetching after its life had ended, and Survivor.Topic is "" if there is none.
+	Survivor Survivor
+	Active   time.Time `json:"-"` // when a group or a transaction last changed
+}
+
+// A Partition is a partition of a topic. It can be a key in JSON.
+type Partition wire.TopicPartition
+
+func (p Partition) String() string { return wire.TopicPartition(p).String() }
+
+// MarshalText implements encoding.TextMarshaler.
+func (p Partition) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (p *Partition) UnmarshalText(text []byte) error {
+	topic, number := "", string(text)
+	if i := strings.LastIndexByte(number, '-'); i >= 0 {
+		topic, number = number[:i], number[i+1:]
+	}
+	n, err := strconv.ParseInt(number, 10, 32)
+	*p = Partition{topic, int32(n)}
+	return err
+}
+
+// A Life is one process of one instance, from its start to its end. Each connection belongs to one life.
+type Life struct {
+	Instance  int
+	Ended     bool
+	Connected bool // it has sent a request
+	Joining   int  // its JoinGroup and SyncGroup requests that wait
+	InFlight  int  // its requests that write, and have no response yet
+	Assigned  int  // how often a group has given it an assignment
+	Members   []Member
+	Positions map[Partition]Position // of the partitions that it fetches
+	Delivered time.Time              `json:"-"` // when it last got records
+}
+
+// A Member is a membership in a group.
+type Member struct {
+	Group, ID string
+	Static    bool
+}
+
+// A Position is how far one life has read a partition.
+type Position struct {
+	First   int64 // the offset at which it began
+	Fetched int64 // the offset after the last record that it has got
+}
+
+// Got reports whether the life has got the record at an offset.
+func (l *Life) Got(p Partition, offset int64) bool {
+	at, ok := l.Positions[p]
+	return ok && at.First <= offset && offset < at.Fetched
+}
+
+// Current returns the last life of an instance, which is empty if the instance has had none.
+func (s *State) Current(instance int) *Life {
+	for i := range slices.Backward(s.Lives) {
+		if s.Lives[i].Instance == instance {
+			return &s.Lives[i]
+		}
+	}
+	return &Life{Instance: instance, Ended: true}
+}
+
+// A Commit is an offset that a life has committed.
+type Commit struct {
+	Partition Partition
+	Offset    int64
+	Life      int     // an index of State.Lives
+	Seconds   float64 // as in its Event
+}
+
+// CommitPast returns the first commit that covers the record at an offset.
+func (s *State) CommitPast(p Partition, offset int64) (c Commit, ok bool) {
+	if i := slices.IndexFunc(s.Commits, func(c Commit) bool { return c.Partition == p && c.Offset > offset }); i >= 0 {
+		return s.Commits[i], true
+	}
+	return c, false
+}
+
+// A Failure is a Produce request for which a life has got an error, or no response.
+type Failure struct {
+	Life     int
+	Seconds  float64 // when the life could know
+	Rejected bool    // with an error code
+}
+
+// A Survivor is a client that fetches on a connection of a life that has ended.
+type Survivor struct{ Client, Topic string }
+
+// A Count is a number of requests.
+type Count struct {
+	Arrived int
+	Handled int // by the broker, because no fault rule kept them from it
+}
+
+// A Topic is what the program has done with a topic.
+type Topic struct {
+	Produces int             // requests with the first attempt of a batch
+	Records  int             // in those batches
+	Client   string          // that first wrote to it
+	Starts   map[int32]int64 // the lowest offset that the program wrote, by partition; never changed
+	Active   time.Time       `json:"-"` // when records were last written, fetched or committed
+}
+
+// An Input is how far the program has come in a partition that it reads.
+type Input struct {
+	Committed int64
+	Delivered []Range // to any life; never changed
+	Repeated  bool    // a record was delivered twice
+	Rejected  []Range // by a share consumer; never changed
+
+	waiting time.Time // when the oldest record without a commit was delivered
+}
+
+// A Range is the offsets from First up to End, which is not included.
+type Range struct{ First, End int64 }
+
+// String returns the range as people read it, such as: offsets 4 to 7.
+func (r Range) String() string {
+	if r.End == r.First+1 {
+		return fmt.Sprint("offset ", r.First)
+	}
+	return fmt.Sprintf("offsets %d to %d", r.First, r.End-1)
+}
+
+// WasDelivered reports whether any life has got the record at an offset.
+func (in *Input) WasDelivered(offset int64) bool { return covers(in.Delivered, offset) }
+
+// WasRejected reports whether a share consumer has rejected the record at an offset.
+func (in *Input) WasRejected(offset int64) bool { return covers(in.Rejected, offset) }
+
+func covers(all []Range, offset int64) bool {
+	return slices.ContainsFunc(all, func(r Range) bool { return r.First <= offset && offset < r.End })
+}
+
+// A Transaction is the state of a transactional id as its client knows it. The broker may have aborted it since.
+type Transaction struct {
+	Open bool
+	Life int // that last used it
+}
+
+// Abandoned returns the transactional ids that a life has left open when it ended.
+func (s *State) Abandoned() (ids []string) {
+	for id, txn := range s.Transactions {
+		if txn.Open && s.Lives[txn.Life].Ended {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// IsShareConsumer reports whether the program reads as a member of a share group.
+func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arrived > 0 }
+
+// clone returns a state that later requests do not change. The slices only grow, and so are shared.
+func (s *State) clone() State {
+	c := *s
+	c.Requests, c.Topics, c.Inputs = maps.Clone(s.Requests), maps.Clone(s.Topics), maps.Clone(s.Inputs)
+	c.Groups, c.Unknown, c.Transactions = maps.Clone(s.Groups), maps.Clone(s.Unknown), maps.Clone(s.Transactions)
+	c.Lives = slices.Clone(s.Lives)
+	for i := range c.Lives {
+		if l := &c.Lives[i]; !l.Ended {
+			l.Positions = maps.Clone(l.Positions)
+		}
+	}
+	return c
+}
+
+// maxTracked is the number of topics, partitions, groups, transactional ids, commits and failures that a Trace follows, each.
+const maxTracked = 10_000
+
+// put sets a value unless the map is full.
+func put[K comparable, V any](m map[K]V, key K, value V) {
+	if _, ok := m[key]; ok || len(m) < maxTracked {
+		m[key] = value
+	}
+}
+
+// add appends a value unless the slice is full.
+func add[V any](all []V, value V) []V {
+	if len(all) < maxTracked {
+		return append(all, value)
+	}
+	return all
+}
