@@ -104,7 +104,8 @@ with fencepost.run(expect="nothing"):
 
 def test_sweep_that_cannot_run():
     with pytest.raises(FencepostError, match="no such table"):
-        sweep("sh -c 'echo no such table; exit 3'", input={"orders": [{"id": "o-1"}]}, input_key="id", timeout=60, topics=["orders:2"])
+        sweep("sh -c 'echo no such table; exit 3'", input={"orders": [{"id": "o-1"}]}, input_key="id", timeout=60, wait=1,
+              topics=["orders:2"])
     with pytest.raises(FencepostError, match="unknown flag.*--efects"):
         sweep(["true"], efects="true")
 

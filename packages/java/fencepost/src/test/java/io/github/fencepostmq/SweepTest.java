@@ -1,0 +1,61 @@
+package io.github.fencepostmq;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.logging.Logger;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+
+/** The options and the notes of a sweep. */
+class SweepTest {
+  static final class Producer {
+    public static void main(String[] args) throws Exception {
+      Map<String, Object> config = Map.of("bootstrap.servers", System.getenv("KAFKA"));
+      try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+        producer.send(new ProducerRecord<>(args[0], "o-1", "an order")).get();
+      }
+    }
+  }
+
+  private static Sweep withNote() {
+    return Sweep.of(Producer.class, "orders")
+        .env("KAFKA", "{brokers}")
+        .expect("orders", "at-least-once")
+        .flags("--teardown=echo cannot drop; exit 1", "--only=produce/after/disconnect/first", "--topic=orders");
+  }
+
+  @Test
+  void noteIsWarning() {
+    Logger logger = Logger.getLogger(Sweep.class.getName());
+    List<String> logged = new ArrayList<>();
+    logger.setFilter(entry -> !logged.add(entry.getLevel() + " " + entry.getMessage()));
+    try {
+      withNote().run();
+    } finally {
+      logger.setFilter(null);
+    }
+    assertEquals(1, logged.size(), logged.toString());
+    assertTrue(logged.get(0).matches("WARNING .*cannot drop.*\\(--forbid teardown\\)"), logged.get(0));
+  }
+
+  @Test
+  void forbiddenNote() {
+    String report = assertThrows(AssertionError.class, withNote().forbid("teardown")::run).getMessage();
+    assertTrue(report.matches("(?s)[^\n]*forbid.*not tried.*cannot drop.*"), report);
+    assertFalse(report.contains("kafka-clients"), report);
+  }
+
+  @Test
+  void invalidDependency() {
+    String message = assertThrows(IllegalArgumentException.class, withNote().dependency("DATABASE_URL", "")::run).getMessage();
+    assertTrue(message.contains("DATABASE_URL"), message);
+  }
+}

@@ -1,0 +1,42 @@
+// The options and the notes of a sweep.
+const { execFileSync } = require('node:child_process')
+const { readFileSync } = require('node:fs')
+const { test } = require('node:test')
+const assert = require('node:assert')
+const { binary, sweep } = require('..')
+
+const producer = [process.execPath, '-e', `(async () => {
+  const producer = new (require('kafkajs').Kafka)({ brokers: [process.env.KAFKA] }).producer({ idempotent: true })
+  await producer.connect()
+  await producer.send({ topic: 'orders', messages: [{ key: 'o-1', value: 'an order' }] })
+  await producer.disconnect()
+})()`]
+
+const withNote = {
+  env: { KAFKA: '{brokers}', UNSET: undefined },
+  teardown: 'echo cannot drop; exit 1',
+  only: 'produce/after/disconnect/first',
+  expect: { orders: 'at-least-once' },
+  topics: ['orders'],
+  failFast: true,
+}
+
+test('a note is a warning', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => {})
+  await sweep(producer, withNote)
+  assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /cannot drop.*\(--forbid teardown\)/)
+})
+
+test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), /^Error: [^\n]*forbid[^]*not tried[^]*cannot drop/))
+
+test('signal is an AbortSignal or the flag', async () => {
+  await assert.rejects(sweep(producer, { ...withNote, signal: AbortSignal.abort() }), { name: 'AbortError' })
+  await assert.rejects(sweep(producer, { ...withNote, signal: 'kill' }), /invalid --signal/)
+})
+
+test('each option in the types is a flag', () => {
+  const [declared] = /interface SweepOptions[^]*?\n}/.exec(readFileSync(`${__dirname}/../index.d.ts`, 'utf8'))
+  const help = execFileSync(binary(), ['sweep', '--help'], { encoding: 'utf8' })
+  const flags = [...declared.matchAll(/^ {2}(\w+)\?/gm)].map(([, name]) => name.replace(/[A-Z]/g, '-$&').toLowerCase())
+  assert.deepEqual(flags.filter((flag) => !help.includes(`  --${flag} `)), ['topics', 'cwd'])
+})

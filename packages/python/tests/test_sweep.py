@@ -1,0 +1,34 @@
+"""The options and the notes of a sweep."""
+
+import sys
+
+import pytest
+
+from fencepost import FencepostWarning, sweep
+
+PRODUCER = """
+import os
+from confluent_kafka import Producer
+assert os.environ["DEBUG"] == "true"
+producer = Producer({"bootstrap.servers": os.environ["KAFKA"], "enable.idempotence": True})
+producer.produce("orders", "an order", key="o-1")
+producer.flush()
+"""
+
+
+def sweep_with_note(**options):
+    return sweep(
+        [sys.executable, "-c", PRODUCER], env={"KAFKA": "{brokers}", "DEBUG": True}, teardown="echo cannot drop; exit 1",
+        only="produce/after/disconnect/first", topics=["orders"], expect={"orders": "at-least-once"}, fail_fast=True, **options,
+    )
+
+
+def test_note_is_a_warning():
+    with pytest.warns(FencepostWarning, match=r"cannot drop.*\(--forbid teardown\)") as caught:
+        sweep_with_note()
+    assert [warning.filename for warning in caught] == [__file__]
+
+
+def test_forbidden_note():
+    with pytest.raises(AssertionError, match=r"(?s)^[^\n]*forbid.*not tried.*cannot drop"):
+        sweep_with_note(forbid="teardown")
