@@ -35,6 +35,7 @@ type frameReader struct {
 	server *Server
 	conn   net.Conn
 	raw    syscall.RawConn // of conn; nil if it has none
+	call   socketCall
 	out    *responseWriter // flushed before a read that may block, because the client may wait for its responses
 	user   *memoryUser
 

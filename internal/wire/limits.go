@@ -63,7 +63,7 @@ const (
 	ReadTimeout = 30 * time.Second
 	// MinReadRate is in bytes per second.
 	MinReadRate = 64 << 10
-	// WriteTimeout is how long a client may take to read the next MiB of its responses.
+	// WriteTimeout is how long a client may take to read about the next MiB of its responses.
 	WriteTimeout = 30 * time.Second
 	// StallTimeout is how long a client may hold shared memory without progress once that
 	// memory is exhausted: because it has not sent the rest of a large request, or has not

@@ -20,6 +20,12 @@ func (r *frameReader) readConn(p []byte) (int, error) {
 	return r.conn.Read(p)
 }
 
+// A socketCall has no use on this system.
+type socketCall struct{}
+
+// writeConn writes p.
+func (w *responseWriter) writeConn(p []byte) (int, error) { return w.conn.Write(p) }
+
 const (
 	// quietTime is how long a read waits before it counts as one that would block. Its deadline can also pass before it
 	// begins, on a busy machine. So only quietReads in a row mean that nothing has arrived.

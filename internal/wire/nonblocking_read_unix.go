@@ -4,7 +4,6 @@ package wire
 
 import (
 	"crypto/tls"
-	"errors"
 	"io"
 	"os"
 	"syscall"
@@ -12,41 +11,90 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readConn reads from the connection. If nothing can be read without blocking, it flushes
-// the responses first.
-func (r *frameReader) readConn(p []byte) (n int, err error) {
-	if r.raw != nil && r.out.pending() > 0 {
-		return r.readOrFlush(p)
-	}
-	if r.out.flushBeforeWait(); r.out.err != nil {
-		return 0, r.out.err
-	}
-	return r.conn.Read(p)
+// maxQuick is the most bytes of a system call that the runtime does not know of, see quickRead. It also limits the bytes that such
+// calls read without a wait. Then the runtime's monitor has to run, because it polls the other connections.
+const maxQuick = 64 << 10
+
+// A socketCall is a read or a write in progress. It is kept, because a closure for each would allocate.
+type socketCall struct {
+	try func(fd uintptr) (done bool)
+	p   []byte
+	n   int
+	err error
+
+	unwaited int64 // bytes since the socket was last not ready
 }
 
-// readOrFlush reads what has arrived. If there is nothing, it flushes the responses and waits.
-func (r *frameReader) readOrFlush(p []byte) (n int, err error) {
-	failed := r.raw.Read(func(fd uintptr) (done bool) {
-		for n, err = syscall.Read(int(fd), p); errors.Is(err, syscall.EINTR); {
-			n, err = syscall.Read(int(fd), p)
+// run calls try until it is done. await is the Read or Write of a syscall.RawConn.
+func (c *socketCall) run(await func(func(uintptr) bool) error, name string, p []byte) (int, error) {
+	c.p = p
+	failed := await(c.try)
+	c.p = nil
+	switch {
+	case failed != nil:
+		return 0, failed
+	case c.err != nil:
+		return 0, os.NewSyscallError(name, c.err)
+	}
+	return c.n, nil
+}
+
+// do makes the system call, and reports whether the socket was ready.
+func (c *socketCall) do(call func(int, []byte) (int, error), fd uintptr) bool {
+	for c.n, c.err = call(int(fd), c.p); c.err == syscall.EINTR; {
+		c.n, c.err = call(int(fd), c.p)
+	}
+	if c.err == syscall.EAGAIN {
+		c.unwaited = 0
+		return false
+	}
+	c.unwaited += int64(max(c.n, 0))
+	return true
+}
+
+// readConn reads from the connection. If nothing can be read without blocking, it flushes
+// the responses first.
+func (r *frameReader) readConn(p []byte) (int, error) {
+	if r.raw == nil {
+		if r.out.flushBeforeWait(); r.out.err != nil {
+			return 0, r.out.err
 		}
-		if !errors.Is(err, syscall.EAGAIN) {
-			return true
-		}
-		r.out.flushBeforeWait()
-		return r.out.err != nil
-	})
+		return r.conn.Read(p)
+	}
+	if r.call.try == nil {
+		r.call.try = r.tryRead
+	}
+	n, err := r.call.run(r.raw.Read, "read", p)
 	switch {
 	case r.out.err != nil:
 		return 0, r.out.err
-	case failed != nil:
-		return 0, failed
-	case err != nil:
-		return 0, os.NewSyscallError("read", err)
-	case n == 0 && len(p) > 0:
+	case err == nil && n == 0 && len(p) > 0:
 		return 0, io.EOF
 	}
-	return n, nil
+	return n, err
+}
+
+func (r *frameReader) tryRead(fd uintptr) (done bool) {
+	read := quickRead
+	if len(r.call.p) > maxQuick || r.call.unwaited > maxQuick {
+		read = syscall.Read
+	}
+	if r.call.do(read, fd) {
+		return true
+	}
+	r.out.flushBeforeWait()
+	return r.out.err != nil
+}
+
+// writeConn writes p or its beginning.
+func (w *responseWriter) writeConn(p []byte) (int, error) {
+	if w.raw == nil || len(p) > maxQuick {
+		return w.conn.Write(p)
+	}
+	if w.call.try == nil {
+		w.call.try = func(fd uintptr) bool { return w.call.do(quickWrite, fd) }
+	}
+	return w.call.run(w.raw.Write, "write", p)
 }
 
 // pollRDHUP is POLLRDHUP of Linux: the client has closed the connection, maybe after further requests.

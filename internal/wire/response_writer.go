@@ -14,16 +14,18 @@ import (
 )
 
 const (
-	maxWriteBuf     = 64 << 10         // responses of this size are flushed even if more requests follow; larger buffers are counted
-	maxKeptWriteBuf = 2 << 20          // largest buffer that is kept for the next responses: enough for a Fetch of 1 MiB, the default of clients
-	maxFlushDelay   = time.Millisecond // longest time that a flush is deferred
-	writeChunk      = 1 << 20          // bytes written at a time, see WriteTimeout
+	maxWriteBuf     = 64 << 10            // responses of this size are flushed even if more requests follow; larger buffers are counted
+	maxKeptWriteBuf = 2 << 20             // largest buffer that is kept for the next responses: enough for a Fetch of 1 MiB, the default of clients
+	maxFlushDelay   = time.Millisecond    // longest time that a flush is deferred
+	writeChunk      = 1<<20 + maxWriteBuf // bytes written at a time, see WriteTimeout: a Fetch of 1 MiB with its header takes one system call
 )
 
 // A responseWriter encodes the responses of one connection and writes several of them at a
 // time.
 type responseWriter struct {
 	conn     net.Conn
+	raw      syscall.RawConn // of conn; nil if it has none
+	call     socketCall
 	user     *memoryUser
 	deadline deadline
 	memory   reservation // for buf and the zero-copy records
@@ -42,7 +44,7 @@ type responseWriter struct {
 }
 
 func (w *responseWriter) init(s *Server, conn net.Conn, u *memoryUser) {
-	w.conn, w.user = conn, u
+	w.conn, w.raw, w.user = conn, rawConn(conn), u
 	w.memory = reservation{budget: s.responses, user: u}
 	_, w.deadline.exact = conn.(*tls.Conn)
 	w.deadline.set = func(t time.Time) {
@@ -215,7 +217,7 @@ func (w *responseWriter) write() error {
 		_, err := w.unwritten.WriteTo(w.conn)
 		return err
 	}
-	n, err := w.conn.Write(w.unwritten[0])
+	n, err := w.writeConn(w.unwritten[0])
 	if w.unwritten[0] = w.unwritten[0][n:]; len(w.unwritten[0]) == 0 {
 		w.unwritten = nil
 	}
