@@ -33,3 +33,18 @@ func TestBench(t *testing.T) {
 		}
 	}
 }
+
+func TestGoal(t *testing.T) {
+	for _, c := range []struct {
+		goal  goal
+		ratio float64
+		want  string
+	}{
+		{atLeast(0.9), 0.896, "at least 0.90"}, {atLeast(0.9), 0.89, "at least 0.90: **missed**"},
+		{atMost(1.15), 1.154, "at most 1.15"}, {atMost(1.15), 1.16, "at most 1.15: **missed**"}, {goal{}, 3, ""},
+	} {
+		if got := c.goal.judge(c.ratio); got != c.want {
+			t.Errorf("%+v with the ratio %v: got %q, want %q", c.goal, c.ratio, got, c.want)
+		}
+	}
+}

@@ -18,6 +18,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/signal"
 	"runtime"
@@ -65,7 +66,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 
-	fmt.Fprintf(out, "%d rounds on %d cores, %s %s/%s\n\n", *rounds, runtime.NumCPU(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	fmt.Fprintf(out, "%d rounds on %d cores of %s, %s %s/%s\n\n", *rounds, runtime.NumCPU(), processor(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 	if *gateway && *against != "" {
 		return errors.New("-gateway and -against exclude each other")
 	}
@@ -93,7 +94,7 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 		}
 		for _, m := range w.metrics {
 			if *against != "" {
-				m.goal = "" // the goals are about the baseline
+				m.goal = goal{} // the goals are about the baseline
 			}
 			m.print(out, w, ours, baseline)
 		}
@@ -112,11 +113,29 @@ func measureRound(ctx context.Context, w workload, starters [2]starter, round in
 type metric struct {
 	name  string
 	value func(sample) float64
-	goal  string // for the ratio of Fencepost to the baseline
+	goal  goal
 }
 
-func atLeast(ratio float64) string { return fmt.Sprintf("at least %.2f", ratio) }
-func atMost(ratio float64) string  { return fmt.Sprintf("at most %.2f", ratio) }
+// A goal is a bound for the ratio of Fencepost to the baseline. The zero value is no goal.
+type goal struct{ least, most float64 }
+
+func atLeast(ratio float64) goal { return goal{least: ratio} }
+func atMost(ratio float64) goal  { return goal{most: ratio} }
+
+// judge describes the goal, and says if a ratio misses it as it is printed.
+func (g goal) judge(ratio float64) (text string) {
+	ratio = math.Round(ratio*100) / 100
+	switch {
+	case g.least > 0:
+		text = fmt.Sprintf("at least %.2f", g.least)
+	case g.most > 0:
+		text = fmt.Sprintf("at most %.2f", g.most)
+	}
+	if ratio < g.least || g.most > 0 && ratio > g.most {
+		text += ": **missed**"
+	}
+	return text
+}
 
 // print writes the medians of all rounds. A ratio compares measurements of the same round,
 // because a busy machine slows down both.
@@ -127,7 +146,7 @@ func (m metric) print(out io.Writer, w workload, ours, baseline []sample) {
 		ratios = append(ratios, a[i]/b[i])
 	}
 	fmt.Fprintf(out, "| %s: %s | %s | %s | **%.2f** (%.2f to %.2f) | %s |\n",
-		w.name, m.name, threeDigits(median(a)), threeDigits(median(b)), median(ratios), slices.Min(ratios), slices.Max(ratios), m.goal)
+		w.name, m.name, threeDigits(median(a)), threeDigits(median(b)), median(ratios), slices.Min(ratios), slices.Max(ratios), m.goal.judge(median(ratios)))
 }
 
 func median[T cmp.Ordered](values []T) T {

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strconv"
 	"sync"
@@ -242,4 +243,15 @@ func peakMemory(pid int) (int, error) {
 	}
 	kB, err := strconv.Atoi(string(match[1]))
 	return kB * 1024, err
+}
+
+var modelPattern = regexp.MustCompile(`model name\s*: (.+)`)
+
+// processor returns the model of the CPU.
+func processor() string {
+	info, _ := os.ReadFile("/proc/cpuinfo")
+	if match := modelPattern.FindSubmatch(info); match != nil {
+		return string(match[1])
+	}
+	return runtime.GOARCH
 }

@@ -23,7 +23,7 @@ var workloads = []workload{
 		{"produce, MB/s", sample.produceRate, atLeast(0.9)},
 		{"produce, CPU µs per batch", sample.cpuPerBatch, atMost(1.25)},
 		{"fetch, MB/s", sample.fetchRate, atLeast(0.95)},
-		{"fetch, CPU µs per batch", sample.fetchCPUPerBatch, ""},
+		{"fetch, CPU µs per batch", sample.fetchCPUPerBatch, goal{}},
 		{"memory, MB", sample.memoryMB, atMost(1.2)},
 	}},
 	{name: "the same with retention.bytes=64 MiB", records: 100, size: 1000, inFlight: 5, requests: 6_000, retain: 64 << 20, metrics: []metric{
@@ -36,7 +36,7 @@ var workloads = []workload{
 	}},
 	{name: "the same with one request in flight", records: 1, size: 100, inFlight: 1, requests: 6_000, metrics: []metric{
 		{"median latency, µs", sample.latencyMicros, atMost(1.15)},
-		{"CPU µs per request", sample.cpuPerBatch, ""},
+		{"CPU µs per request", sample.cpuPerBatch, goal{}},
 	}},
 }
 
