@@ -51,7 +51,11 @@ func playPause(p *player) {
 	}
 	s.First.Pause()
 	s.First.Note(trace.Paused, faultPause, "the program is paused, and its group removes it")
-	s.Kafka.RemoveMembers(s.Snapshot().Current(1).Members)
+	members := s.Snapshot().Current(1).Members
+	s.Kafka.RemoveMembers(members)
+	if p.base.Load.isShareConsumer() {
+		s.Kafka.EndShareSessions(members)
+	}
 	p.startSecond()
 	p.reach()
 	// The second instance gets all input, so that no later record repairs an old value.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Kafka is the broker of a run, as a Dependency.
@@ -130,6 +132,26 @@ func (k *Kafka) RemoveMembers(members []trace.Member) {
 	for _, m := range members {
 		k.Broker.RemoveMembers(k.status.Context(), m.Group, m.ID) //nolint:errcheck // it may have left
 	}
+}
+
+// EndShareSessions releases the records that members of share groups have acquired, which Kafka would do when their locks expire.
+// Leaving the group does not release them.
+func (k *Kafka) EndShareSessions(members []trace.Member) {
+	k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+		cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, client)
+		if err != nil {
+			return err
+		}
+		for _, b := range cluster.Brokers {
+			for _, m := range members {
+				end := &kmsg.ShareAcknowledgeRequest{GroupID: &m.Group, MemberID: &m.ID, ShareSessionEpoch: -1}
+				if _, err := end.RequestWith(ctx, client.Broker(int(b.NodeID))); err != nil { // a broker without the session responds with an error code
+					return err
+				}
+			}
+		}
+		return nil
+	}))
 }
 
 // EmptyGroups removes all members that are not static from the groups of the program, also those that have not finished joining.
