@@ -64,7 +64,7 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *Recording) (*Bas
 	}
 	for i, calls := range r.Survey.Calls {
 		if calls.Dependency != stage.RegistryVariable {
-			base.Load.Calls[i].Points = calls.Points
+			base.Load.Calls[i].Points, base.Load.Calls[i].Record = calls.Points, calls.Record
 		}
 	}
 	return base, nil

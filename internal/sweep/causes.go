@@ -86,7 +86,7 @@ func (e *evidence) cause(f *Fault) *cause {
 	switch {
 	case c != nil:
 	case e.finding.Kind == compare.Moved:
-		return &cause{text: fmt.Sprintf("in %s instead of %s", quote(e.finding.MovedTo), sinkName(e.finding.Sink))}
+		return &cause{text: fmt.Sprintf("in %s instead of %s", sinkName(e.finding.MovedTo), sinkName(e.finding.Sink))}
 	case e.isLoss():
 		c = e.causeOfLoss()
 	case e.isRepeat():

@@ -57,19 +57,47 @@ func playCall(p *player) {
 	p.finish()
 }
 
-// findPoints is the script of a run without faults in which one record is fed alone. Its calls are the points.
-var findPoints = &Fault{Goal: AnyOutputs, Script: func(p *player) {
-	s := p.stage
-	p.beginSurvey()
-	input := p.warmUp()
-	marks := s.Marks()
-	s.Input.Feed(input + 1)
-	p.awaitFetched(p.base.Pace.patience(p.spec.Timers.Quiet))
-	if p.failed() {
-		return
+// warmUp lets the program handle the records before one, so that its pools and caches are filled.
+func (p *player) warmUp(input int) {
+	if p.stage.Input.Fed() < input {
+		p.stage.Input.Feed(input)
+		p.awaitFetched(p.base.Pace.patience(p.spec.Timers.Quiet))
 	}
-	for i, proxy := range s.Proxies {
-		c := &p.rec.Survey.Calls[i]
-		c.Points = dependency.Points(append(c.Idle, p.base.Load.Calls[i].Idle...), proxy.Calls.CallsSince(marks[i]))
+}
+
+// recordOf returns the input record whose calls are the points of a dependency.
+func (l *Load) recordOf(name string) int {
+	return l.Calls[slices.IndexFunc(l.Calls, func(c Calls) bool { return c.Dependency == name })].Record
+}
+
+// maxProbes is the number of records that are fed alone to find the points.
+const maxProbes = 4
+
+// findPoints is the script of a run without faults in which the second record with an effect is fed alone. Its calls are the points. The
+// next ones follow while a dependency has had no call, or nothing was written: the outputs do not always show which records the program filters out.
+var findPoints = &Fault{Goal: AnyOutputs, Script: func(p *player) {
+	p.beginSurvey()
+	probes := p.base.Effective[min(1, len(p.base.Effective)-1):]
+	for _, input := range probes[:min(len(probes), maxProbes)] {
+		p.warmUp(input)
+		marks := p.stage.Marks()
+		if p.warmUp(input + 1); p.failed() {
+			return
+		}
+		all := p.rec.Survey.Calls
+		for i, proxy := range p.stage.Proxies {
+			points := dependency.Points(slices.Concat(all[i].Idle, p.base.Load.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
+			if len(all[i].Points) == 0 || !hasWrite(all[i].Points) && hasWrite(points) {
+				all[i].Points, all[i].Record = points, input
+			}
+		}
+		isUnused := func(c Calls) bool { return len(c.Points) == 0 && c.Dependency != stage.RegistryVariable }
+		if !slices.ContainsFunc(all, isUnused) && slices.ContainsFunc(all, func(c Calls) bool { return hasWrite(c.Points) }) {
+			return
+		}
 	}
 }}
+
+func hasWrite(points []dependency.Point) bool {
+	return slices.ContainsFunc(points, func(p dependency.Point) bool { return p.Writes })
+}

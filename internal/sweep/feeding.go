@@ -22,17 +22,6 @@ func (p *player) feedPrelude() {
 	}
 }
 
-// warmUp lets the program handle one record, so that its pools and caches are filled. It returns the index of the next record with an effect.
-func (p *player) warmUp() (next int) {
-	effective := p.base.Effective
-	if len(effective) < 2 {
-		return p.base.Load.Prelude
-	}
-	p.stage.Input.Feed(effective[0] + 1)
-	p.awaitFetched(p.spec.Timers.Quiet)
-	return effective[1]
-}
-
 // spring arms the trap of the cell, and feeds up to two thirds of the input until the program has come to it. It returns the input record that
 // the trap is meant for. If the program does not come to it, the cell is abandoned.
 func (p *player) spring() (input int) {
@@ -42,7 +31,8 @@ func (p *player) spring() (input int) {
 	if at := p.trial.point.Dependency; at == "" {
 		p.feedPrelude()
 	} else if at != stage.RegistryVariable { // a client asks the registry only once
-		input = p.warmUp()
+		input = p.base.Load.recordOf(at)
+		p.warmUp(input)
 		steps = append([]int{input + 1}, steps...)
 	}
 	p.arm()

@@ -89,6 +89,7 @@ type Calls struct {
 	Idle        []dependency.Call `json:"-"` // without input
 	Connections int
 	Points      []dependency.Point
+	Record      int // the input record whose calls are the points
 }
 
 // life returns the life with an index of trace.State.Lives.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -68,7 +69,11 @@ func (s *Spec) open(ctx context.Context, notice func(string)) error {
 		if err != nil {
 			return err
 		}
-		if s.servers = append(s.servers, server); server.Describe() != "" {
+		same := slices.IndexFunc(s.servers, server.SharesDatabase)
+		if s.servers = append(s.servers, server); same >= 0 { // each would get a clone of its own
+			return fmt.Errorf("%[1]s and %[2]s name the same database: keep --dependency %[1]s, and use --env '%[2]s={%[1]s}'", s.specs[same].Name, spec.Name)
+		}
+		if server.Describe() != "" {
 			repeated = append(repeated, server.Describe())
 		}
 	}

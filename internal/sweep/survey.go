@@ -68,6 +68,7 @@ func (m *meter) sample(s *stage.Stage) {
 			m.strangers = appendNew(m.strangers, address)
 		}
 	}
+	s.CheckBypass(m.strangers)
 }
 
 // hasWorked reports whether a process that has started at some time has written more than those before it.
@@ -92,6 +93,7 @@ func (p *player) beginSurvey() {
 	if p.awaitReady(); p.failed() {
 		return
 	}
+	s.RaiseSequences() // the program may have created its tables
 	marks := s.Marks()
 	if len(p.spec.specs) > 0 && p.spec.input.Len() > 0 && s.Input.Fed() == 0 {
 		p.awaitFor(idleTime, func(*stage.Snapshot) bool { return false })

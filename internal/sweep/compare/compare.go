@@ -54,7 +54,7 @@ const (
 	Lost       Kind = "lost"         // fewer outputs than without faults
 	Unexpected Kind = "not expected" // an output that does not exist without faults
 	Duplicated Kind = "duplicated"   // more outputs than without faults
-	WrongValue Kind = "wrong value"  // another amount in a table
+	WrongValue Kind = "wrong value"  // another value in a table
 	Reordered  Kind = "reordered"    // the outputs of a key come in another order
 	Moved      Kind = "moved"        // lost in one sink, and found in a dead letter topic
 )
@@ -274,6 +274,9 @@ func (r *Reference) CompareAborted(run Run, input int) []Finding {
 func (r *Reference) Effective() (inputs []int) {
 	sinks := make([]int, r.rules.Input.Len())
 	for _, f := range r.Compare(nil) {
+		if r.isMerged(f.Sink) {
+			continue
+		}
 		for _, s := range f.Subjects {
 			if s.Input != NoInput {
 				sinks[s.Input]++

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"encoding/hex"
 	"slices"
 	"strings"
 
@@ -14,6 +13,8 @@ type Column struct {
 	Numeric bool `json:",omitempty"`
 	Integer bool `json:",omitempty"`
 	Key     bool `json:",omitempty"` // it is a part of the primary key, or of a unique one
+	// Generated is for a serial or identity column. It only identifies the rows that exist before the input.
+	Generated bool `json:",omitempty"`
 }
 
 // cell returns the value of a column in a row.
@@ -31,13 +32,13 @@ func asText(rows []Record, columns []Column) []Record {
 		r := &records[i]
 		for _, c := range columns {
 			value := cell(&rows[i], c.Name)
-			if digits, isBytes := strings.CutPrefix(string(value), `\x`); isBytes { // PostgreSQL's bytea
-				if decoded, err := hex.DecodeString(digits); err == nil {
-					r.Headers = append(r.Headers, readback.Header{Key: c.Name, Value: decoded})
-					continue
-				}
+			switch {
+			case c.Generated:
+			case isBinary(value): // has other rules for its words
+				r.Headers = append(r.Headers, readback.Header{Key: c.Name, Value: value})
+			default:
+				r.Value = append(append(append(append(r.Value, ", "...), c.Name...), '='), value...)
 			}
-			r.Value = append(append(append(r.Value, ", "+c.Name...), '='), value...)
 		}
 	}
 	return records
@@ -69,43 +70,65 @@ func joinCells(row *Record, columns []Column) string {
 	return strings.Join(cells, ", ")
 }
 
-// rowWords expects the words of the input in some columns of a table.
-type rowWords struct {
-	*words
-	columns []Column
+// A table expects the words of the input in some columns, and values in others.
+type table struct {
+	words  *words // or nil
+	labels []Column
+	count  expectation // of the rows; nil if there are words
+	values *values     // or nil
+	merged bool        // a row belongs to several input records
 }
 
-func (w rowWords) compare(rows []Record, d differences) { w.words.compare(asText(rows, w.columns), d) }
+func (t *table) compare(rows []Record, d differences) {
+	if t.words != nil {
+		t.words.compare(asText(rows, t.labels), d)
+	} else {
+		t.count.compare(rows, d)
+	}
+	if t.values != nil {
+		t.values.compare(rows, d)
+	}
+}
+
+// isMerged reports whether a sink is a table in which later records update the rows of earlier ones. Then a record without a
+// word in it may have had an effect all the same.
+func (r *Reference) isMerged(sink string) bool {
+	t, ok := r.expectations[sink].(*table)
+	return ok && t.merged
+}
 
 // expectTable chooses how a table is compared, see expect. Words are first looked for in the columns that are no amounts, because a sum
 // may be a number of the input by chance.
 func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expectation, problem string) {
 	early := r.Early[s.Name]
-	if sameCells(early, a, columns) {
-		s.Method = NotAtAll
+	if s.Method = NotAtAll; sameCells(early, a, columns) {
 		return anything{}, ""
 	}
-	labels := slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return c.Numeric && !c.Key })
 	v := expectValues(r.Input, columns, early, a, b)
-	w, problem := expectWords(r.Input, asText(a, labels), asText(b, labels), len(early) == 0)
-	if w == nil && len(v.identity) == 0 {
-		labels = columns
-		w, problem = expectWords(r.Input, asText(a, labels), asText(b, labels), len(early) == 0)
+	t := &table{labels: where(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
+	t.words, problem = expectWords(r.Input, asText(a, t.labels), asText(b, t.labels), len(early) == 0)
+	if t.words == nil && len(v.identity) == 0 {
+		t.labels = columns
+		t.words, problem = expectWords(r.Input, asText(a, t.labels), asText(b, t.labels), len(early) == 0)
+	}
+	if !r.OnlyWords {
+		t.values, s.Values = v, v.names()
 	}
 	switch {
-	case w != nil && r.OnlyWords:
+	case t.words != nil:
 		s.Method = ByWords
-		return rowWords{w, labels}, problem
-	case w != nil:
-		s.Method, s.Values = ByWords, v.names()
-		return all{rowWords{w, labels}, v}, problem
-	case len(v.amounts) > 0:
-		s.Method, s.Values = ByValues, v.names()
-		return all{count(len(a)), v}, differentCounts(a, b)
+		return t, problem
+	case len(s.Values) > 0:
+		s.Method = ByValues
 	case len(a) <= len(early) || len(early) > 0 && len(a) != len(b): // such as a lock with a time, or a row for each start
-		s.Method = NotAtAll
 		return anything{}, ""
+	default:
+		s.Method = ByCount
 	}
-	s.Method = ByCount
-	return count(len(a)), differentCounts(a, b)
+	return t, differentCounts(a, b)
+}
+
+// where returns the columns that keep selects.
+func where(columns []Column, keep func(Column) bool) []Column {
+	return slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return !keep(c) })
 }

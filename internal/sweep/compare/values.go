@@ -1,18 +1,24 @@
 package compare
 
 import (
+	"bytes"
 	"fmt"
 	"math/big"
 	"slices"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
 )
 
-// values expects the amounts in a table to be as without faults.
+// values expects the values in a table to be as without faults.
 type values struct {
 	index    *Index
+	records  inputWords
 	identity []Column // that tell the rows apart; with none, all rows are one group
 	amounts  []Column
-	early    groups // before the input
+	states   []Column // that are not numeric; see isState
+	changed  []string // the groups that the input changes
+	early    groups   // before the input
 	want     groups
 }
 
@@ -55,31 +61,79 @@ func parseNumber(s string) (*big.Rat, bool) {
 	return new(big.Rat).SetString(s)
 }
 
-// expectValues finds the amounts of a table: the numeric columns on which two runs without faults agree.
+// text returns the value of a column in a group of one row.
+func (g groups) text(id string, c Column) (value []byte, ok bool) {
+	if rows := g.rows[id]; len(rows) == 1 {
+		return cell(rows[0], c.Name), true
+	}
+	return nil, false
+}
+
+// sameRows reports whether two groups have the same cells, in the same order of rows. That saves adding up what nothing has changed.
+func sameRows(a, b []*Record) bool {
+	return slices.EqualFunc(a, b, func(a, b *Record) bool {
+		return slices.EqualFunc(a.Headers, b.Headers, func(a, b readback.Header) bool { return bytes.Equal(a.Value, b.Value) })
+	})
+}
+
+// expectValues finds the columns of a table on which two runs without faults agree, and that are amounts or states.
 func expectValues(x *Index, columns []Column, early, a, b []Record) *values {
-	v := &values{index: x, identity: identityOf(x, columns, a, b)}
+	v := &values{index: x, records: wordsOfInput(x), identity: identityOf(x, columns, early, a, b)}
 	v.early, v.want = groupRows(early, v.identity), groupRows(a, v.identity)
 	other := groupRows(b, v.identity)
+	v.changed = slices.DeleteFunc(slices.Clone(v.want.ids), func(id string) bool { return sameRows(v.early.rows[id], v.want.rows[id]) })
 	for _, c := range columns {
-		if !c.Numeric || slices.Contains(v.identity, c) || isConstantCounter(c, a) || isTime(c, a) {
-			continue
+		disagree := func(id string) bool {
+			return !sameRows(v.want.rows[id], other.rows[id]) && differ(v.want.sum(id, c), other.sum(id, c), c)
 		}
-		if !slices.ContainsFunc(v.want.ids, func(id string) bool { return differ(v.want.sum(id, c), other.sum(id, c), c) }) {
+		switch {
+		case c.Generated || slices.Contains(v.identity, c):
+		case !c.Numeric && v.isState(c, other):
+			v.states = append(v.states, c)
+		case c.Numeric && !isConstantCounter(c, a) && !isTime(c, a) && !slices.ContainsFunc(v.want.ids, disagree):
 			v.amounts = append(v.amounts, c)
 		}
 	}
 	return v
 }
 
+// isState reports whether the input decides a column's text, as that of a status. Both runs have to agree on it. Each new value is a word
+// of the input, or replaces that of an old row and has no digit, as a time or an id would.
+func (v *values) isState(c Column, other groups) (changes bool) {
+	for _, id := range v.changed {
+		want, isOne := v.want.text(id, c)
+		second, _ := other.text(id, c)
+		before, isOld := v.early.text(id, c)
+		if !isOne || !bytes.Equal(want, second) {
+			return false
+		} else if bytes.Equal(want, before) {
+			continue
+		}
+		isWord := len(v.records[strings.ToLower(string(want))]) > 0
+		if !isWord && (!isOld || bytes.ContainsAny(want, "0123456789")) {
+			return false
+		}
+		changes = true
+	}
+	return changes
+}
+
+// isMerged reports whether the identity of a row is in several input records.
+func (v *values) isMerged() bool {
+	return len(v.identity) > 0 && slices.ContainsFunc(v.changed, func(id string) bool { return len(v.records.having(strings.Split(id, ", "))) > 1 })
+}
+
 // identityOf returns the key of a table if both runs have the same keys, and otherwise the columns whose values are words of the input.
-func identityOf(x *Index, columns []Column, a, b []Record) []Column {
-	key := slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return !c.Key })
-	if len(key) > 0 && sameCells(a, b, key) {
+// A generated key counts only if the input adds no row, because a statement that fails uses up an id.
+func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
+	key := where(columns, func(c Column) bool { return c.Key })
+	isGenerated := slices.ContainsFunc(key, func(c Column) bool { return c.Generated })
+	if len(key) > 0 && sameCells(a, b, key) && (!isGenerated || sameCells(early, a, key)) {
 		return key
 	}
-	return slices.DeleteFunc(slices.Clone(columns), func(c Column) bool {
-		hasWord := slices.ContainsFunc(a, func(row Record) bool { return x.HasWord(string(cell(&row, c.Name))) })
-		return c.Numeric || !hasWord || !sameCells(a, b, []Column{c})
+	return where(columns, func(c Column) bool {
+		hasWord := func(row Record) bool { return x.HasWord(string(cell(&row, c.Name))) }
+		return !c.Numeric && slices.ContainsFunc(a, hasWord) && sameCells(a, b, []Column{c})
 	})
 }
 
@@ -118,40 +172,83 @@ func differ(a, b *big.Rat, c Column) bool {
 }
 
 func (v *values) names() (names []string) {
-	for _, c := range v.amounts {
+	for _, c := range slices.Concat(v.amounts, v.states) {
 		names = append(names, c.Name)
 	}
 	return names
 }
 
-// compare names the first wrong amount of each group. It skips a group with more or fewer rows, which the words or the count report.
+// compare names the first wrong value of each group. It skips a group with more or fewer rows, which the words or the count report.
 func (v *values) compare(rows []Record, d differences) {
 	run := groupRows(rows, v.identity)
 	for _, id := range v.want.ids {
-		if len(run.rows[id]) != len(v.want.rows[id]) {
+		if len(run.rows[id]) != len(v.want.rows[id]) || sameRows(run.rows[id], v.want.rows[id]) {
 			continue
 		}
-		for _, c := range v.amounts {
-			if want, got := v.want.sum(id, c), run.sum(id, c); differ(want, got, c) {
-				d.name(WrongValue, v.subject(id, c, want, got))
-				break
-			}
+		if s, isWrong := v.wrongValue(id, run); isWrong {
+			d.name(WrongValue, s)
 		}
 	}
 }
 
-func (v *values) subject(id string, c Column, want, got *big.Rat) Subject {
+func (v *values) wrongValue(id string, run groups) (Subject, bool) {
+	for _, c := range v.amounts {
+		if want, got := v.want.sum(id, c), run.sum(id, c); differ(want, got, c) {
+			return v.wrongAmount(id, c, want, got), true
+		}
+	}
+	for _, c := range v.states {
+		want, _ := v.want.text(id, c)
+		if got, _ := run.text(id, c); !bytes.Equal(want, got) {
+			return v.wrongState(id, c, want, got), true
+		}
+	}
+	return Subject{}, false
+}
+
+func (v *values) subject(id string, c Column, want, got string) Subject {
 	of := " of " + readable([]byte(id))
 	if len(v.identity) == 0 && len(v.want.rows[id]) > 1 {
 		of = ", summed up,"
 	} else if len(v.identity) == 0 {
 		of = ""
 	}
-	s := Subject{Name: id, Input: NoInput, Column: c.Name, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, format(got), format(want))}
+	return Subject{Name: id, Input: NoInput, Column: c.Name, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, got, want)}
+}
+
+// inputWith returns the only input record that has the words of an identity and more words, or NoInput.
+func (v *values) inputWith(id string, more ...string) int {
+	// The input may not name the row, such as the shop's account.
+	named := slices.DeleteFunc(strings.Split(id, ", "), func(word string) bool { return len(v.records.having([]string{word})) == 0 })
+	inputs := v.records.having(append(named, more...))
+	if len(inputs) != 1 {
+		return NoInput
+	}
+	return inputs[0]
+}
+
+func (v *values) wrongAmount(id string, c Column, want, got *big.Rat) Subject {
+	s := v.subject(id, c, format(want), format(got))
 	excess, change := new(big.Rat).Sub(got, want), new(big.Rat).Sub(want, v.early.sum(id, c))
-	if s.Input = v.inputWith(id, new(big.Rat).Abs(excess)); s.Input != NoInput && change.Sign() != 0 {
+	if s.Input = v.inputWith(id, format(new(big.Rat).Abs(excess))); s.Input != NoInput && change.Sign() != 0 {
 		if s.Means = Lost; excess.Sign() == change.Sign() {
 			s.Means = Duplicated
+		}
+	}
+	return s
+}
+
+func (v *values) wrongState(id string, c Column, want, got []byte) Subject {
+	show := func(value []byte) string {
+		if value == nil {
+			return "NULL"
+		}
+		return readable(value)
+	}
+	s := v.subject(id, c, show(want), show(got))
+	if before, isOld := v.early.text(id, c); isOld && bytes.Equal(before, got) {
+		if s.Input = v.inputWith(id); s.Input != NoInput {
+			s.Means = Lost
 		}
 	}
 	return s
@@ -164,29 +261,40 @@ func format(n *big.Rat) string {
 	return strings.TrimSuffix(strings.TrimRight(n.FloatString(maxDecimals), "0"), ".")
 }
 
-// maxSearched is the number of input records in which an amount is looked for. Faults hit the first ones.
+// maxSearched is the number of input records in which the values of a table are looked for. Faults hit the first ones.
 const maxSearched = 1000
 
-// inputWith returns the only input record that has a number and the words of an identity, or NoInput.
-func (v *values) inputWith(id string, amount *big.Rat) (input int) {
-	input = NoInput
-	for i := range min(len(v.index.input), maxSearched) {
-		has := func(word string) (found bool) {
-			eachField(&v.index.input[i].Record, func(_ int, field []byte) { found = found || hasWord(field, word) })
-			return found
+// inputWords has the input records of each word, in lower case. Unlike an Index it has all words, and each number also as format writes it.
+type inputWords map[string][]int
+
+func wordsOfInput(x *Index) inputWords {
+	all := inputWords{}
+	for i := range min(len(x.input), maxSearched) {
+		add := func(word string) {
+			if !slices.Contains(all[word], i) {
+				all[word] = append(all[word], i)
+			}
 		}
-		hasAmount := false
-		eachWord(v.index.input[i].Value, func(word []byte) {
-			n, ok := parseNumber(string(word))
-			hasAmount = hasAmount || ok && n.Cmp(amount) == 0
+		eachField(&x.input[i].Record, func(_ int, field []byte) {
+			eachWord(field, func(word []byte) {
+				add(strings.ToLower(string(word)))
+				if n, ok := parseNumber(string(word)); ok {
+					add(format(n))
+				}
+			})
 		})
-		if !hasAmount || len(v.identity) > 0 && !slices.ContainsFunc(strings.Split(id, ", "), has) {
-			continue
-		}
-		if input != NoInput {
-			return NoInput
-		}
-		input = i
 	}
-	return input
+	return all
+}
+
+// having returns the input records that have all of some words.
+func (w inputWords) having(words []string) (inputs []int) {
+	for n, word := range words {
+		with := w[strings.ToLower(word)]
+		if n == 0 {
+			inputs = slices.Clone(with)
+		}
+		inputs = slices.DeleteFunc(inputs, func(i int) bool { _, found := slices.BinarySearch(with, i); return !found })
+	}
+	return inputs
 }

@@ -22,11 +22,12 @@ type Call struct {
 	Fault        Action
 }
 
-// An Activity says whether the service is working with a dependency. Ignored calls do not count.
+// An Activity says whether the service is working with a dependency. Ignored calls are no work.
 type Activity struct {
 	InFlight    [instances + 1]int // by instance
 	Last        time.Time          // when a call last began or ended
 	Connections int                // the most that were open at one time
+	Changes     int                // how many calls have ended; of the ignored ones those that write
 }
 
 // A call is a Call that may be in flight. The lock of its callLog guards it.
@@ -42,7 +43,7 @@ type callLog struct {
 
 	mu                           sync.Mutex
 	calls                        []*call
-	count                        int
+	count, changes               int
 	inFlight                     map[*call]bool
 	ignored                      []string
 	traps                        []*Trap
@@ -100,6 +101,9 @@ func (l *callLog) end(c *call, answered bool) {
 	ended, isWork := c.Call, !l.isIgnoredLocked(c) || c.Fault != ""
 	if isWork {
 		l.last = c.Ended
+	}
+	if isWork || c.Writes {
+		l.changes++
 	}
 	l.mu.Unlock()
 	if isWork && l.observe != nil {
@@ -159,7 +163,7 @@ func (l *callLog) Ignore(shapes []string) {
 func (l *callLog) Activity() Activity {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	a := Activity{Last: l.last, Connections: l.mostConnections}
+	a := Activity{Last: l.last, Connections: l.mostConnections, Changes: l.changes}
 	for c := range l.inFlight {
 		if !l.isIgnoredLocked(c) {
 			a.InFlight[c.Instance]++

@@ -35,7 +35,8 @@ func start(t *testing.T, s *Server, run Run) *Proxy {
 	p, err := s.Start(t.Context(), run)
 	check(t, err)
 	t.Cleanup(func() { check(t, p.Close()) })
-	for _, a := range p.Addresses()[:instances] {
+	own, _ := p.Addresses()
+	for _, a := range own {
 		if !a.Addr().IsLoopback() {
 			t.Errorf("the proxy listens on %s", a)
 		}
@@ -121,12 +122,12 @@ func TestPoints(t *testing.T) {
 func TestCallLog(t *testing.T) {
 	var observed int
 	l := &callLog{observe: func(Call) { observed++ }}
-	poll := l.begin(1, "poll", "", false)
+	poll := l.begin(1, "poll", "", true)
 	l.Ignore([]string{"poll"})
 	before := l.Activity()
 	l.end(poll, true)
 	l.begin(1, "poll", "", false)
-	if a := l.Activity(); a != before || a.InFlight != [3]int{} || observed != 0 {
+	if a := l.Activity(); a.Last != before.Last || a.Changes != 1 || a.InFlight != [3]int{} || observed != 0 {
 		t.Errorf("polling is work: %+v, and %d calls were observed", a, observed)
 	}
 	for range 3 * maxCalls {

@@ -126,7 +126,8 @@ func testTables(t *testing.T, pg *servertest.Postgres) {
 		CREATE TABLE c0 PARTITION OF c FOR VALUES WITH (MODULUS 1, REMAINDER 0);
 		CREATE TABLE skipped (n int); CREATE VIEW v AS SELECT 1;
 		INSERT INTO b (name, total, price, payload) VALUES ('ana', 5, 1.5, 'o-01'); INSERT INTO c VALUES (1, 0.5)`), Options{})
-	p := start(t, server, Run{RaiseSequences: true, SkipTable: func(name string) bool { return name == "skipped" }})
+	p := start(t, server, Run{SkipTable: func(name string) bool { return name == "skipped" }})
+	check(t, p.RaiseSequences(t.Context()))
 	conn := connect(t, p.Vars(1)["DB"])
 	check(t, exec(conn, `INSERT INTO b (name) VALUES (''); INSERT INTO "my schema"."a""; DROP TABLE b; --" DEFAULT VALUES`))
 	check(t, exec(conn, "BEGIN; UPDATE b SET total = 6"))

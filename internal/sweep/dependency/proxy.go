@@ -20,12 +20,10 @@ const (
 
 // A Run is what a Proxy needs to know of one run of the service. Every field may be left out.
 type Run struct {
-	Name           string
-	Expand         func(string) string    // replaces the placeholders in the URL
-	RaiseSequences bool                   // by 1000
-	IsInputWord    func(word string) bool // such words are not part of a shape
-	SkipTable      func(name string) bool // Tables does not read these
-	Observe        func(Call)             // gets each call that has ended or was cut, from any goroutine
+	Expand      func(string) string    // replaces the placeholders in the URL
+	IsInputWord func(word string) bool // such words are not part of a shape
+	SkipTable   func(name string) bool // Tables does not read these
+	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
 }
 
 // The tables of a PostgreSQL database.
@@ -84,9 +82,6 @@ func (p *Proxy) listen(ctx context.Context) (err error) {
 		p.listeners = append(p.listeners, l)
 		p.tasks.Go(func() { p.handler.serve(l, instance) })
 	}
-	if p.run.RaiseSequences {
-		return p.RaiseSequences(ctx)
-	}
 	return nil
 }
 
@@ -106,15 +101,15 @@ func (p *Proxy) Vars(instance int) map[string]string {
 	return p.handler.vars(strconv.Itoa(int(addressOf(p.listeners[max(instance, 1)-1]).Port())))
 }
 
-// Addresses returns those of the proxy, and then those of the server.
-func (p *Proxy) Addresses() (all []netip.AddrPort) {
+// Addresses returns those of the proxy, and those of the server.
+func (p *Proxy) Addresses() (own, server []netip.AddrPort) {
 	for _, l := range p.listeners {
-		all = append(all, addressOf(l))
+		own = append(own, addressOf(l))
 	}
-	return append(all, p.server.addresses...)
+	return own, p.server.addresses
 }
 
-// RaiseSequences makes the sequences of a PostgreSQL database skip 1000 values. It is for those that were created after Start.
+// RaiseSequences makes the sequences of a PostgreSQL database skip 1000 values.
 func (p *Proxy) RaiseSequences(ctx context.Context) error {
 	if h, ok := p.handler.(*postgresHandler); ok {
 		return h.clone.RaiseSequences(ctx)

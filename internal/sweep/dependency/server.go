@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 
@@ -159,6 +160,18 @@ func (s *Server) Describe() string {
 		where = fmt.Sprintf("copies of database %q at %s", p.source.Database(), net.JoinHostPort(host, port))
 	}
 	return fmt.Sprintf("%s (%s)", s.spec.Name, text.Printable(where))
+}
+
+// SharesDatabase reports whether two servers have copied the same PostgreSQL database.
+func (s *Server) SharesDatabase(other *Server) bool {
+	a, isPostgres := s.upstream.(*postgresServer)
+	b, isToo := other.upstream.(*postgresServer)
+	if !isPostgres || !isToo || a.source.Database() != b.source.Database() {
+		return false
+	}
+	hostA, portA := a.source.Host()
+	hostB, portB := b.source.Host()
+	return portA == portB && (hostA == hostB || slices.ContainsFunc(s.addresses, func(x netip.AddrPort) bool { return slices.Contains(other.addresses, x) }))
 }
 
 // MaxRuns returns how many runs the server has connections for at one time, if the service opens that many in each.

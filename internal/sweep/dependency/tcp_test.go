@@ -44,7 +44,8 @@ func TestRedis(t *testing.T) {
 	if got, want := p.Vars(1)["CACHE"], "redis://:s3cret%2Fpw@127.0.0.1:"+p.Vars(1)["CACHE.port"]+"/0"; got != want || p.Vars(0)["CACHE"] != url+"/0" {
 		t.Errorf("the URLs are %s and %s", got, p.Vars(0)["CACHE"])
 	}
-	if d := server.Describe(); strings.Contains(d, "s3cret") || !strings.Contains(d, p.Addresses()[2].String()) {
+	own, behind := p.Addresses()
+	if d := server.Describe(); strings.Contains(d, "s3cret") || !strings.Contains(d, behind[0].String()) {
 		t.Errorf("the server is described as %s", d)
 	}
 	_, err := redis(p.Vars(1), "EXISTS seen:o-01", "INCR count:ana")
@@ -70,7 +71,7 @@ func TestRedis(t *testing.T) {
 		}
 	}
 	t.Run("a client that closes its half gets the response", func(t *testing.T) {
-		conn, err := net.Dial("tcp", p.Addresses()[0].String())
+		conn, err := net.Dial("tcp", own[0].String())
 		check(t, err)
 		defer conn.Close()
 		io.WriteString(conn, "PING\r\n")

@@ -37,10 +37,10 @@ func (r *Reader) watch(p *Proxy) {
 	}
 	calls := -1
 	r.sources = append(r.sources, &source{
-		read: func(ctx context.Context) (Effects, error) { return p.read(ctx, r.ignores) },
+		read: p.read,
 		isUnchanged: func() bool {
 			before := calls
-			calls = p.Calls.Mark()
+			calls = p.Calls.Activity().Changes
 			return calls == before
 		},
 	})

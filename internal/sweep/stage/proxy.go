@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
@@ -24,6 +23,9 @@ type Proxy struct {
 	name  string
 	traps []callTrap
 
+	prefix  string // of the names of tables, if the program has several databases
+	ignores func(name string) bool
+
 	mu     sync.Mutex
 	failed []FailedCall
 }
@@ -37,11 +39,17 @@ type FailedCall struct {
 	Seconds    float64 // as in the timeline
 }
 
-func startProxy(ctx context.Context, server *dependency.Server, t *trace.Trace, v *Variables, c *Config) (*Proxy, error) {
-	p := &Proxy{name: server.Spec().Name, Kind: server.Spec().Kind()}
-	calls, err := server.Start(ctx, dependency.Run{
-		Name: c.Name, Expand: func(url string) string { return v.Expand(url, 0) }, RaiseSequences: c.OtherIDs,
-		IsInputWord: c.Input.Index.HasWord, Observe: func(call dependency.Call) { p.observe(t, call) },
+func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
+	c := s.config
+	p := &Proxy{name: server.Spec().Name, Kind: server.Spec().Kind(), ignores: s.Outputs.ignores}
+	if slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Spec().Kind() == dependency.PostgreSQL }) {
+		p.prefix = p.name + "."
+	}
+	calls, err := server.Start(s.Context(), dependency.Run{
+		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
+		IsInputWord: c.Input.Index.HasWord,
+		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
+		Observe:     func(call dependency.Call) { p.observe(s.Kafka.Trace, call) },
 	})
 	if err != nil {
 		return nil, err
@@ -49,6 +57,27 @@ func startProxy(ctx context.Context, server *dependency.Server, t *trace.Trace, 
 	p.Calls = calls
 	calls.Ignore(c.Polls[p.name])
 	return p, nil
+}
+
+// RaiseSequences makes the ids in the databases differ from those of other runs, if the Config asks for that. It covers the tables that exist by now.
+func (s *Stage) RaiseSequences() {
+	for _, p := range s.Proxies {
+		if s.config.OtherIDs && s.Err() == nil {
+			s.Fail(p.Calls.RaiseSequences(s.Context()))
+		}
+	}
+}
+
+// CheckBypass ends the run if the program connects to a PostgreSQL server only past its proxy. Then each run would write to the user's database.
+func (s *Stage) CheckBypass(strangers []string) {
+	for _, p := range s.Proxies {
+		_, server := p.Calls.Addresses()
+		i := slices.IndexFunc(server, func(a netip.AddrPort) bool { return slices.Contains(strangers, a.String()) })
+		if i >= 0 && p.Kind == dependency.PostgreSQL && p.Calls.Activity().Connections == 0 {
+			s.Fail(fmt.Errorf("the program connects to %s itself, where it may change your database, and not to the address in %[2]s: "+
+				"let it read that variable, or give it {%[2]s.host} and {%[2]s.port}", server[i], p.name))
+		}
+	}
 }
 
 func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
@@ -91,8 +120,8 @@ func (p *Proxy) Placeholders(instance int) map[string]string {
 
 // isOwn reports whether an address is that of the proxy.
 func (p *Proxy) isOwn(address netip.AddrPort) bool {
-	port := strconv.Itoa(int(address.Port()))
-	return address.Addr().IsLoopback() && (port == p.Calls.Vars(1)[p.name+".port"] || port == p.Calls.Vars(2)[p.name+".port"])
+	own, _ := p.Calls.Addresses()
+	return slices.Contains(own, address)
 }
 
 // Arm implements Dependency.
@@ -127,18 +156,20 @@ func (t callTrap) Fired() int {
 	}
 }
 
-// read returns the tables and the accepted calls. It leaves out generated columns, and what the user ignores.
-func (p *Proxy) read(ctx context.Context, ignores func(name string) bool) (Effects, error) {
+// read returns the tables and the accepted calls.
+func (p *Proxy) read(ctx context.Context) (Effects, error) {
+	if err := p.Calls.Err(); err != nil {
+		return Effects{}, fatalError{err}
+	}
 	tables, err := p.Calls.Tables(ctx)
 	if err != nil {
-		return Effects{}, fmt.Errorf("cannot read the tables of %s: %w", p.name, err)
+		return Effects{}, err
 	}
 	e := Effects{Outputs: compare.Run{}, Tables: map[string][]compare.Column{}}
 	for _, t := range tables {
-		if !ignores(t.Name) {
-			sink := compare.TableSink.Named(t.Name)
-			e.Tables[sink], e.Outputs[sink] = rowsOf(t, ignores)
-		}
+		t.Name = p.prefix + t.Name
+		sink := compare.TableSink.Named(t.Name)
+		e.Tables[sink], e.Outputs[sink] = rowsOf(t, p.ignores)
 	}
 	for pattern, calls := range p.Calls.Accepted() {
 		sink := compare.CallsSink.Named(pattern)
@@ -149,22 +180,26 @@ func (p *Proxy) read(ctx context.Context, ignores func(name string) bool) (Effec
 	return e, nil
 }
 
+// rowsOf leaves out the columns that the user ignores, and generated ones that are no key.
 func rowsOf(t dependency.Table, ignores func(name string) bool) (columns []compare.Column, rows []compare.Record) {
-	rows = make([]compare.Record, len(t.Rows))
-	isLeftOut := func(c dependency.Column) bool { return c.Generated || ignores(t.Name+"."+c.Name) }
+	isLeftOut := func(c dependency.Column) bool { return c.Generated && !c.Key || ignores(t.Name+"."+c.Name) }
 	hasKey := !slices.ContainsFunc(t.Columns, func(c dependency.Column) bool { return c.Key && isLeftOut(c) })
+	var kept []int
 	for i, c := range t.Columns {
-		if isLeftOut(c) {
-			continue
+		if !isLeftOut(c) {
+			kept = append(kept, i)
+			columns = append(columns, compare.Column{Name: c.Name, Numeric: c.Numeric, Integer: c.Integer, Generated: c.Generated, Key: c.Key && hasKey})
 		}
-		columns = append(columns, compare.Column{Name: c.Name, Numeric: c.Numeric, Integer: c.Integer, Key: c.Key && hasKey})
-		for j, row := range t.Rows {
-			cell := readback.Header{Key: c.Name}
-			if row[i] != nil {
-				cell.Value = []byte(*row[i])
+	}
+	rows = make([]compare.Record, len(t.Rows))
+	for j, row := range t.Rows {
+		cells := make([]readback.Header, len(kept))
+		for n, i := range kept {
+			if cells[n].Key = t.Columns[i].Name; row[i] != nil {
+				cells[n].Value = []byte(*row[i])
 			}
-			rows[j].Headers = append(rows[j].Headers, cell)
 		}
+		rows[j].Headers = cells
 	}
 	return columns, rows
 }

@@ -66,7 +66,12 @@ func (r *Reader) Look() compare.Run {
 		}
 	}
 	for _, s := range r.sources {
-		maps.Copy(run, s.last.Outputs)
+		for sink, records := range s.last.Outputs {
+			if earlier := run[sink]; earlier != nil { // a pattern of --calls may match at several servers
+				records = slices.Concat(earlier, records)
+			}
+			run[sink] = records
+		}
 	}
 	return run
 }

@@ -88,6 +88,7 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s.startProxies(false)
 	s.Commands.setUp()
 	s.startProxies(true)
+	s.RaiseSequences()
 	return s, nil
 }
 
@@ -99,10 +100,10 @@ func (s *Stage) startProxies(ofSetup bool) {
 		servers = append(slices.Clip(servers), dependency.Local(RegistryVariable, registry))
 	}
 	for _, server := range servers {
-		if s.Err() != nil || placeholder.MatchString(server.Spec().URL) != ofSetup {
+		if s.Err() != nil || server.Spec().BelongsToRun() != ofSetup {
 			continue
 		}
-		p, err := startProxy(s.Context(), server, s.Kafka.Trace, s.Commands.Variables, s.config)
+		p, err := s.startProxy(server)
 		if s.Fail(err); err == nil {
 			s.Proxies = append(s.Proxies, p)
 			s.Commands.Variables.dependencies = append(s.Commands.Variables.dependencies, p)
