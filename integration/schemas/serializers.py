@@ -71,13 +71,15 @@ check("avro-header", AvroSerializer(registry(), avro, conf=IN_HEADER), AvroDeser
 check_given("given-avro", AvroSerializer(registry(), avro, conf=LOOK_UP), AvroDeserializer(registry()), payment, plain)
 
 schema = Path("payment.json").read_text()
+from_json = JSONDeserializer(None, schema_registry_client=registry())
 plain = {"id": "p-1"}
-check("json", JSONSerializer(schema.replace("Payment", "Other"), registry()), JSONDeserializer(None, schema_registry_client=registry()), plain, plain)
+check("json", JSONSerializer(schema.replace("Payment", "Other"), registry()), from_json, plain, plain)
 check_given("given-json", JSONSerializer(schema, registry(), conf=LOOK_UP, json_encode=lambda v: json.dumps(v, separators=(",", ":"))),
-            JSONDeserializer(None, schema_registry_client=registry()), plain, plain)
+            from_json, plain, plain)
 
-plain = {"labels": {"a": "b"}, "id": "o-1", "total": {"cents": "499", "currency": "USD"}, "placed": "1970-01-01T00:00:01Z", "coupon": "", "items": [{"sku": "tea"}], "card": "c"}
-order = Order(labels={"a": "b"}, id="o-1", total={"cents": 499, "currency": "USD"}, placed={"seconds": 1}, coupon="", items=[{"sku": "tea"}], card="c")
+alike = {"labels": {"a": "b"}, "id": "o-1", "coupon": "", "items": [{"sku": "tea"}], "card": "c"}
+plain = {**alike, "total": {"cents": "499", "currency": "USD"}, "placed": "1970-01-01T00:00:01Z"}
+order = Order(**alike, total={"cents": 499, "currency": "USD"}, placed={"seconds": 1})
 for topic, kind, value, want, conf in [
     ("proto", Order, order, plain, {}),
     ("proto-header", Order, order, plain, IN_HEADER),
@@ -85,5 +87,6 @@ for topic, kind, value, want, conf in [
     ("proto-nested", Order.Item, Order.Item(sku="tea"), {"sku": "tea"}, {}),
 ]:
     check(topic, ProtobufSerializer(kind, registry(), conf), ProtobufDeserializer(kind, schema_registry_client=registry()), value, want)
-check_given("given-proto", ProtobufSerializer(Order, registry(), LOOK_UP), ProtobufDeserializer(Order, schema_registry_client=registry()), order, plain)
+check_given("given-proto", ProtobufSerializer(Order, registry(), LOOK_UP),
+            ProtobufDeserializer(Order, schema_registry_client=registry()), order, plain)
 print("the serializers work")
