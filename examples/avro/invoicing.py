@@ -24,7 +24,8 @@ registry = SchemaRegistryClient({"url": os.environ["SCHEMA_REGISTRY_URL"], "max.
 deserialize = AvroDeserializer(registry)
 serialize = AvroSerializer(registry, Path(__file__).with_name("invoice.avsc").read_text())
 
-kafka = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
+# With the default strategy and one broker, librdkafka can hang in a transaction after a disconnect: see docs/clients.md.
+kafka = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"], "metadata.recovery.strategy": "none"}
 consumer = Consumer({**kafka, "group.id": "invoicing", "auto.offset.reset": "earliest", "enable.auto.commit": False})
 producer = Producer({**kafka, "enable.idempotence": True} if bug == "duplicates" else {**kafka, "transactional.id": "invoicing"})
 
@@ -59,5 +60,5 @@ if bug != "duplicates":
 consumer.subscribe(["orders"])
 while True:
     message = consumer.poll(1)
-    if message is not None and message.error() is None:
+    if message is not None and message.error() is None and message.value() is not None:
         handle(message)

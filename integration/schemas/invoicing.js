@@ -15,9 +15,10 @@ async function main() {
   await consumer.connect();
   await consumer.subscribe({ topic: "orders", fromBeginning: true });
   consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1));
-  let invoiceSchema;
+  const invoiceSchema = await registry.register({ type: SchemaType.AVRO, schema }, { subject: "invoices-value" });
   await consumer.run({
     async eachMessage({ message }) {
+      if (message.value === null) return;
       let order;
       try {
         order = await registry.decode(message.value);
@@ -26,7 +27,6 @@ async function main() {
         console.error(`skipping a broken order: ${error}`);
         return;
       }
-      invoiceSchema ??= await registry.register({ type: SchemaType.AVRO, schema }, { subject: "invoices-value" });
       const value = await registry.encode(invoiceSchema.id, { order_id: order.id, cents: order.cents });
       await producer.send({ topic: "invoices", messages: [{ value }] });
     },

@@ -27,7 +27,7 @@ def end_on_error(error, _message):
 consumer.subscribe(["orders"])
 while True:
     message = consumer.poll(1)
-    if message is None or message.error():
+    if message is None or message.error() or message.value() is None:
         continue
     order = deserialize(message.value(), SerializationContext("orders", MessageField.VALUE))
     invoice = serialize(Invoice(order_id=order.id, total=order.total), SerializationContext("invoices", MessageField.VALUE))

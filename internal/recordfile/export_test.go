@@ -75,6 +75,9 @@ func TestSchemas(t *testing.T) {
 	if want := []string{"\x00\x03", "\x00\x00\x00\x00\x01\x02\x06", "3", `{"id":3}`}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
+	if f, err = Parse([]byte(`{"id": 1}`), Options{Schemas: set, Topic: "order"}); err != nil || !strings.Contains(f.Note, `is for topic "orders"`) {
+		t.Errorf("a misspelt topic: got %+v, %v", f, err)
+	}
 	if f, err = Parse([]byte(`[{"key": 1, "value": null}]`), Options{Schemas: set, Topic: "orders"}); err != nil || f.Records[0].Value != nil {
 		t.Errorf("a tombstone: got %+v, %v", f, err)
 	}

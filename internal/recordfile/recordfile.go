@@ -99,6 +99,9 @@ func Parse(data []byte, o Options) (*File, error) {
 	if f.Plain = f.Records; o.Schemas.Has(o.Topic, false) || o.Schemas.Has(o.Topic, true) {
 		f.Plain = make([]readback.Record, len(entries))
 	}
+	if near := text.Suggest(o.Topic, o.Schemas.Topics()); near != "" && near != o.Topic && f.Note == "" {
+		f.Note = fmt.Sprintf("the records are not encoded, because the schema is for topic %q, and they are for %q", near, o.Topic)
+	}
 	for i, e := range entries {
 		r, err := read(e)
 		if err == nil {
