@@ -60,9 +60,6 @@ type Options struct {
 	Topic   string
 }
 
-// Read is ReadWith with only Options.Key.
-func Read(path, keyField string) (*File, error) { return ReadWith(path, Options{Key: keyField}) }
-
 // ReadWith reads the file at path. Errors about the file, and the note, begin with the path.
 func ReadWith(path string, o Options) (*File, error) {
 	if err := CheckFormat(o.Format); err != nil {

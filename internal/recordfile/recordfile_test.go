@@ -133,7 +133,7 @@ func TestRead(t *testing.T) {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return Read(path, "")
+		return ReadWith(path, Options{})
 	}
 	if _, err := read("a\nM\xfcller"); err == nil || !strings.HasPrefix(err.Error(), path+":2: ") {
 		t.Errorf("got %v", err)
