@@ -1,7 +1,9 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"io"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -20,15 +22,20 @@ func TestUpstreamLargeLog(t *testing.T) {
 		name      string
 		byGateway bool // the log was written through the gateway
 		limit     int64
+		stallAt   int64 // the connection that reads this byte gets no further one; 0 for none
 	}{
-		{"written through the gateway", true, size},
-		{"written by other programs", false, 2 * records * size},
+		{"written through the gateway", true, size, 0},
+		{"written by other programs", false, 2 * records * size, 0},
+		{"a connection stalls near the end", false, (records + 20) * size, (records - 2) * size},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			if tt.stallAt > 0 && testing.Short() {
+				t.Skip("waits for a timeout")
+			}
 			t.Parallel()
 			var read atomic.Int64
 			cluster := fencepost.RunT(t, fencepost.Topic("orders", 1))
-			gateway := fencepost.RunT(t, countingUpstream(cluster, &read))
+			gateway := fencepost.RunT(t, stallingUpstream(cluster, &read, tt.stallAt))
 			written := cluster
 			if tt.byGateway {
 				written = gateway
@@ -123,20 +130,29 @@ func TestUpstreamFinishAndClose(t *testing.T) {
 
 // countingUpstream returns the option Upstream, and counts the bytes that are read from the cluster.
 func countingUpstream(cluster *fencepost.Broker, read *atomic.Int64) fencepost.Option {
+	return stallingUpstream(cluster, read, 0)
+}
+
+// stallingUpstream is countingUpstream with one connection that stalls, when so many bytes have been read in all.
+func stallingUpstream(cluster *fencepost.Broker, read *atomic.Int64, stallAt int64) fencepost.Option {
 	return upstreamWithDialer(cluster, func(ctx context.Context, network, address string) (net.Conn, error) {
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
-		return countingConn{c, read}, err
+		return countingConn{c, read, stallAt}, err
 	})
 }
 
 // A countingConn counts the bytes that are read from a connection.
 type countingConn struct {
 	net.Conn
-	read *atomic.Int64
+	read    *atomic.Int64
+	stallAt int64
 }
 
 func (c countingConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	c.read.Add(int64(n))
+	if total := c.read.Add(int64(n)); total-int64(n) < c.stallAt && c.stallAt <= total {
+		_, err = io.Copy(io.Discard, c.Conn) // until the deadline or Close
+		return 0, cmp.Or(err, io.EOF)
+	}
 	return n, err
 }

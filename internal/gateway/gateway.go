@@ -50,7 +50,8 @@ type Gateway struct {
 	client       *kgo.Client // for the requests of this process
 	conns        sync.Map    // *wire.Conn to *conn
 	sent         sentBatches
-	reads        chan struct{}   // has an entry for each partition that is being read
+	reads        chan struct{} // has an entry for each partition that is being read
+	fetchSize    fetchSize
 	ctx          context.Context // ends with Close
 	work         sync.WaitGroup  // what runs until ctx ends
 	cancel       context.CancelFunc

@@ -46,10 +46,7 @@ func (g *Gateway) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Respon
 	for age := leaderAge; ; age = time.Nanosecond {
 		if leader, err := g.leader(ctx, topic.Topic, partition, age); err == nil {
 			topic.TopicID = leader.topicID
-			attempt, cancel := context.WithTimeout(ctx, requestTimeout/3) // if the broker hangs, another one may lead by now
-			resp, err := g.client.Broker(int(leader.node)).RetriableRequest(attempt, req)
-			cancel()
-			if err == nil && !movedLeader(resp.(*kmsg.FetchResponse)) {
+			if resp := g.fetchFrom(ctx, leader.node, req); resp != nil && !movedLeader(resp) {
 				return resp
 			}
 		}
@@ -59,6 +56,18 @@ func (g *Gateway) fetch(ctx context.Context, req *kmsg.FetchRequest) kmsg.Respon
 		case <-time.After(leaderRetry):
 		}
 	}
+}
+
+// fetchFrom makes one attempt of a Fetch. It returns nil if there is no response.
+func (g *Gateway) fetchFrom(ctx context.Context, node int32, req *kmsg.FetchRequest) (resp *kmsg.FetchResponse) {
+	began := time.Now()
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	if r, err := g.client.Broker(int(node)).RetriableRequest(ctx, g.fetchSize.limit(req)); err == nil {
+		resp = r.(*kmsg.FetchResponse)
+	}
+	g.fetchSize.adapt(resp, time.Since(began))
+	return resp
 }
 
 // A leader is the broker that leads a partition.
