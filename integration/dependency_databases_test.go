@@ -1,0 +1,101 @@
+//go:build unix
+
+package integration
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+)
+
+// TestDependencyDatabases ends sweeps in each way, and looks at what they leave on the server.
+func TestDependencyDatabases(t *testing.T) {
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	database := newBilling(t, pg)
+	sweep := func(t *testing.T, url, script string) *process {
+		return start(t, nil, "", fencepostCommand(t), "sweep", "--input", "orders="+ordersFile(t), "--dependency", "DATABASE_URL="+url, "--", "sh", "-c", script)
+	}
+	// writing starts a sweep, and returns when its program has written to the database.
+	writing := func(t *testing.T) *process {
+		pipe := filepath.Join(t.TempDir(), "pipe")
+		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		p := sweep(t, database, `psql "$DATABASE_URL" -c 'DELETE FROM accounts'; echo $? >`+pipe+"; exec sleep 60")
+		go func() { // ends the read if the sweep fails
+			<-p.ended
+			if f, err := os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
+				f.Close()
+			}
+		}()
+		if code, err := os.ReadFile(pipe); !strings.HasPrefix(string(code), "0") {
+			t.Fatalf("psql exits with %q: %v", code, err)
+		}
+		return p
+	}
+	wantError := func(t *testing.T, p *process, words ...string) {
+		t.Helper()
+		code, output := p.wait(t), p.out.String()+p.errors.String()
+		if code != 2 || strings.Contains(output, "s3cret") || slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(output, w) }) {
+			t.Errorf("exit code %d, want 2, %q and no password", code, words)
+		}
+	}
+
+	t.Run("a wrong password", func(t *testing.T) {
+		started := filepath.Join(t.TempDir(), "started")
+		wantError(t, sweep(t, strings.Replace(database, "s3cret", "s3cret2", 1), "touch "+started), "password authentication failed")
+		if _, err := os.Stat(started); err == nil {
+			t.Error("the service was started")
+		}
+	})
+	t.Run("a service that fails", func(t *testing.T) {
+		wantError(t, sweep(t, database, `echo "cannot use $DATABASE_URL"; exit 3`), "cannot use postgres://billing:", "127.0.0.1:"+pg.Port)
+		wantNoCopies(t, pg)
+	})
+	t.Run("Ctrl-C", func(t *testing.T) {
+		writing(t).signal(t, syscall.SIGINT)
+		wantNoCopies(t, pg)
+	})
+	t.Run("a sweep that is killed", func(t *testing.T) {
+		writing(t).signal(t, syscall.SIGKILL)
+		left := copiesIn(t, pg)
+		wantError(t, sweep(t, database, "exit 3"), append(left, "dropdb")...)
+		if now := copiesIn(t, pg); len(left) == 0 || len(now) < len(left) {
+			t.Errorf("the killed sweep left %q, and the next one %q", left, now)
+		}
+	})
+	if got := servertest.MustQuery(t, database, "SELECT count(*) FROM accounts"); got[0] != "4" {
+		t.Errorf("the user's table has %s rows, want 4", got[0])
+	}
+}
+
+// TestDependencyGrowth sweeps with ten times the rows in the tables. Memory may grow twelvefold. The times are only logged.
+func TestDependencyGrowth(t *testing.T) {
+	needsAllPairs(t)
+	pg := servertest.StartPostgres(t)
+	var memory []int64
+	for _, rows := range []int{3_000, 30_000, 300_000} {
+		database := newBilling(t, pg)
+		servertest.MustQuery(t, database, fmt.Sprintf(`
+			INSERT INTO accounts SELECT 'old-' || n, n FROM generate_series(1, %[1]d) n;
+			INSERT INTO inbox SELECT 'old-' || n FROM generate_series(1, %[1]d) n;
+			INSERT INTO ledger (order_id, cents) SELECT 'old-' || n, n FROM generate_series(1, %[1]d) n`, rows/3))
+		flags := []string{"--dependency", "DATABASE_URL=" + database, "--only", "DATABASE_URL/after/cut/*", "--parallel", "2"}
+		r, p := sweepProcess(t, nil, flags, service(t, "sql-balance", "retries-commit"))
+		wantFinding(t, r, sweeps.WrongValue, `accounts.balance of "cem" is 100028, and 100026 without faults`)
+		state := p.cmd.ProcessState
+		memory = append(memory, state.SysUsage().(*syscall.Rusage).Maxrss)
+		t.Logf("%d rows: %.1f s, %.1f s of CPU, maximum RSS %d", rows, r.Seconds, (state.UserTime() + state.SystemTime()).Seconds(), memory[len(memory)-1])
+	}
+	if memory[1] > 12*memory[0] || memory[2] > 12*memory[1] {
+		t.Errorf("the memory grows as %v", memory)
+	}
+}

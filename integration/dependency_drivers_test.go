@@ -1,0 +1,56 @@
+//go:build unix
+
+package integration
+
+import (
+	"net/url"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+)
+
+// TestDrivers sweeps a wrong and a right service on each driver, with a SCRAM password. It needs drivers/install.
+// TestDependencyPairs has pgx.
+func TestDrivers(t *testing.T) {
+	needsAllPairs(t)
+	pg := servertest.StartPostgres(t)
+	cache, err := filepath.Abs("../.cache")
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := []string{"NODE_PATH=" + cache + "/examples/billing-node/node_modules"}
+	python := []string{"--", cache + "/drivers/python/bin/python", "drivers/psycopg/billing.py"}
+	java := []string{
+		"--", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djava.io.tmpdir={dir}", "-cp", cache + "/drivers/spring/jars/*:" + cache + "/drivers/spring/classes",
+		"billing.Accounts", "--spring.kafka.bootstrap-servers={brokers}", "--spring.kafka.consumer.auto-offset-reset=earliest",
+	}
+	dependency := func(t *testing.T, driver string) []string {
+		database := newBilling(t, pg)
+		if driver != "spring" {
+			return []string{"--dependency", "DATABASE_URL=" + database}
+		}
+		u, _ := url.Parse(database)
+		query := url.Values{"user": {servertest.User}, "password": {servertest.Password}}
+		return []string{"--dependency", "SPRING_DATASOURCE_URL=jdbc:postgresql://" + u.Host + u.Path + "?" + query.Encode()}
+	}
+	for _, c := range []struct {
+		driver      string
+		command     []string
+		wrong, cell string // the cell cuts the connection after the first COMMIT
+	}{
+		{"psycopg", python, "--wrong", "DATABASE_URL/after/cut/3"},
+		{"psycopg-pipeline", append(slices.Clone(python), "--pipeline"), "--wrong", "DATABASE_URL/after/cut/3"},
+		{"node-postgres", []string{"--", "node", "drivers/node-postgres.js"}, "--wrong", "DATABASE_URL/after/cut/3"},
+		{"spring", java, "--wrong=true", "SPRING_DATASOURCE_URL/after/cut/4"},
+	} {
+		t.Run("wrong/"+c.driver, func(t *testing.T) {
+			r := sweepOrders(t, env, append(dependency(t, c.driver), "--only", c.cell), append(slices.Clone(c.command), c.wrong))
+			wantFinding(t, r, sweeps.WrongValue, `accounts.balance of "cem" is 100024, and 100026 without faults`, "COMMIT")
+		})
+		t.Run("right/"+c.driver, func(t *testing.T) { wantPass(t, sweepOrders(t, env, dependency(t, c.driver), c.command)) })
+	}
+	wantNoCopies(t, pg)
+}

@@ -1,0 +1,167 @@
+//go:build unix
+
+package integration
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+)
+
+var allPairs = flag.Bool("all-pairs", false, "run all tests of --dependency, and all cells of the right programs")
+
+func needsAllPairs(t *testing.T) {
+	t.Helper()
+	if !*allPairs {
+		t.Skip("runs with -all-pairs")
+	}
+}
+
+// newBilling returns the URL of a new database with the tables of the services.
+func newBilling(t *testing.T, pg *servertest.Postgres) string {
+	t.Helper()
+	schema, err := os.ReadFile("service/schema.sql")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pg.NewDatabase(t, string(schema))
+}
+
+// dependencyFlags returns the flags that a design needs. None has --effects.
+func dependencyFlags(t *testing.T, pg *servertest.Postgres, design string) []string {
+	if design == "payments" {
+		return []string{"--dependency", "PAYMENTS_URL=stub", "--calls", "POST /charges"}
+	}
+	flags := []string{"--dependency", "DATABASE_URL=" + newBilling(t, pg)}
+	switch design {
+	case "sql-cache":
+		redis := servertest.Find(t, "redis-server", "redis-server")
+		return append(flags, "--setup", redis+" --bind 127.0.0.1 --port {port:cache} --dir {dir} &", "--dependency", "REDIS_URL=redis://127.0.0.1:{port:cache}")
+	case "sql-outbox":
+		return append(flags, "--expect", "invoices=at-least-once")
+	}
+	return flags
+}
+
+// sweepOrders sweeps a command, which begins with --, with the orders as its input.
+func sweepOrders(t *testing.T, env, flags, command []string) sweeps.Result {
+	t.Helper()
+	r, _ := sweepProcess(t, env, flags, command)
+	return r
+}
+
+func sweepProcess(t *testing.T, env, flags, command []string) (r sweeps.Result, p *process) {
+	t.Helper()
+	args := slices.Concat([]string{"sweep", "--output", "json", "--input", "orders=" + ordersFile(t)}, flags, command)
+	p = start(t, env, "", fencepostCommand(t), args...)
+	<-p.ended
+	if err := json.Unmarshal([]byte(p.out.String()), &r); err != nil || p.wait(t) != min(1, r.Broken) {
+		t.Fatalf("exit code %d with %d broken cells: %v", p.wait(t), r.Broken, err)
+	}
+	if strings.Contains(p.out.String()+p.errors.String(), "s3cret") {
+		t.Error("the output has the password")
+	}
+	return r, p
+}
+
+// wantFinding fails unless a finding has an outcome and, in its text, the words.
+func wantFinding(t *testing.T, r sweeps.Result, outcome sweeps.Outcome, words ...string) {
+	t.Helper()
+	var found []string
+	for _, f := range r.Findings {
+		text := strings.Join(append(f.Moments, f.Text, f.Because), "\n")
+		if f.Breaks && f.Outcome == outcome && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) }) {
+			return
+		}
+		found = append(found, string(f.Outcome)+": "+text)
+	}
+	t.Errorf("want %s with %q, got:\n%s", outcome, words, strings.Join(found, "\n\n"))
+}
+
+// wantPass fails unless the sweep has passed, and has reached each cell at a call.
+func wantPass(t *testing.T, r sweeps.Result) {
+	t.Helper()
+	calls := 0
+	for _, c := range r.Cells {
+		if c.Call != "" {
+			calls++
+		}
+		if c.Breaks || c.Call != "" && c.Outcome == sweeps.NotReached {
+			t.Errorf("%s: %s\n%s", c.Name(), c.Outcome, c.Report)
+		}
+	}
+	if calls == 0 || !r.Passed() {
+		t.Errorf("%d of %d cells are at a call, and %d break", calls, len(r.Cells), r.Broken)
+	}
+	t.Logf("%d cells, %d at a call, %.0f s", len(r.Cells), calls, r.Seconds)
+}
+
+// TestDependencyPairs runs each bug in the cell that is there to find it, and the right programs.
+func TestDependencyPairs(t *testing.T) {
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	const quick = true // it also runs without -all-pairs
+	for _, c := range []struct {
+		design, bug, cell string
+		outcome           sweeps.Outcome
+		words             []string
+		quick             bool
+	}{
+		{"sql-cache", "marks-first", "REDIS_URL/after/cut/1", sweeps.Lost, []string{"o-02", "SETNX seen"}, quick},
+		{"sql-inbox", "two-transactions", "DATABASE_URL/after/cut/2", sweeps.Duplicated, []string{"o-02", "ledger", "INSERT INTO ledger"}, !quick},
+		{"sql-inbox", "checks-first", "DATABASE_URL/before/pause/2", sweeps.Duplicated, []string{"o-02", "ledger"}, !quick},
+		{"sql-inbox", "swallows-errors", "DATABASE_URL/before/cut/2", sweeps.Lost, []string{"o-02"}, !quick},
+		{"sql-balance", "retries-commit", "DATABASE_URL/after/cut/5", sweeps.WrongValue,
+			[]string{`accounts.balance of "cem" is 100028, and 100026 without faults`, "o-02", "commit", "UPDATE accounts SET balance"}, quick},
+		{"sql-balance", "no-inbox", "DATABASE_URL/after/kill/1", sweeps.WrongValue, []string{"accounts.balance", "o-02"}, !quick},
+		{"sql-transfer", "two-statements", "DATABASE_URL/before/cut/6", sweeps.WrongValue, []string{`accounts.balance of "shop" is 76, and 78`}, !quick},
+		{"sql-latest", "overwrites", "DATABASE_URL/before/pause/1", sweeps.WrongValue, []string{`latest.cents of "cem" is 2, and 11 without faults`}, !quick},
+		{"sql-outbox", "no-outbox", "DATABASE_URL/after/cut/5", sweeps.Lost, []string{"o-02", "invoices"}, !quick},
+		{"payments", "no-key", "PAYMENTS_URL/after/cut/1", sweeps.Duplicated, []string{"o-02", "POST /charges"}, !quick},
+		{"payments", "new-key", "PAYMENTS_URL/after/cut/1", sweeps.Duplicated, []string{"o-02", "POST /charges"}, quick},
+		{"payments", "swallows-503", "PAYMENTS_URL/before/503/1", sweeps.Lost, []string{"o-02", "503"}, !quick},
+	} {
+		t.Run("wrong/"+c.design+"/"+c.bug, func(t *testing.T) {
+			if !c.quick {
+				needsAllPairs(t)
+			}
+			t.Parallel()
+			r := sweepOrders(t, nil, append(dependencyFlags(t, pg, c.design), "--only", c.cell), service(t, c.design, c.bug))
+			wantFinding(t, r, c.outcome, c.words...)
+		})
+	}
+	for _, c := range []struct{ design, quickCell string }{
+		{"sql-cache", "REDIS_URL/after/cut/1"}, {"sql-balance", "DATABASE_URL/after/cut/4"}, {"payments", "PAYMENTS_URL/after/cut/1"},
+		{"sql-inbox", ""}, {"sql-transfer", ""}, {"sql-latest", ""}, {"sql-outbox", ""},
+	} {
+		t.Run("right/"+c.design, func(t *testing.T) {
+			if c.quickCell == "" {
+				needsAllPairs(t)
+			}
+			t.Parallel()
+			flags := dependencyFlags(t, pg, c.design)
+			if !*allPairs {
+				flags = append(flags, "--only", c.quickCell)
+			}
+			wantPass(t, sweepOrders(t, nil, flags, service(t, c.design, "")))
+		})
+	}
+	t.Cleanup(func() { wantNoCopies(t, pg) })
+}
+
+func copiesIn(t *testing.T, pg *servertest.Postgres) []string {
+	return servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), "SELECT datname FROM pg_database WHERE datname LIKE 'fencepost%'")
+}
+
+func wantNoCopies(t *testing.T, pg *servertest.Postgres) {
+	t.Helper()
+	if left := copiesIn(t, pg); len(left) > 0 {
+		t.Errorf("the server still has the databases %q", left)
+	}
+}
