@@ -31,7 +31,10 @@ var commandLine = regexp.MustCompile(`^(\$|fencepost|go|docker|kcat|curl) `)
 func checkRun(repository fs.FS, b block) error {
 	_, copied := b.marker("from")
 	script, inScript := b.marker("run by")
+	test, hasFlags := b.marker("flags of")
 	switch {
+	case hasFlags:
+		return checkFlags(repository, test, b)
 	case copied || slices.Contains(excuses, b.mark):
 		return nil
 	case inScript:
@@ -51,8 +54,26 @@ func checkRun(repository fs.FS, b block) error {
 	return nil
 }
 
+// flagName matches a flag of fencepost or of the JVM, and the variable of a --dependency.
+var flagName = regexp.MustCompile(`--[a-z][a-z-]*|-XX:[+\w=]+|[A-Z_]+_URL=`)
+
+// checkFlags checks a command for the user's own service: a test must sweep one of ours with the same flags.
+func checkFlags(repository fs.FS, test string, b block) error {
+	source, err := fs.ReadFile(repository, test)
+	if err != nil {
+		return err
+	}
+	used := flagName.FindAllString(string(source), -1)
+	for _, name := range flagName.FindAllString(b.text(), -1) {
+		if !slices.Contains(used, name) {
+			return fmt.Errorf("%s does not use %s", test, name)
+		}
+	}
+	return nil
+}
+
 func TestCodeIsRunProblems(t *testing.T) {
-	repository := fstest.MapFS{"run": {Data: []byte("step() { go run ./bench -short; }\n")}}
+	repository := fstest.MapFS{"run": {Data: []byte("step() { go run ./bench -short; }\nsweep --input-key id\n")}}
 	for page, fails := range map[string]bool{
 		"```console\n$ fencepost demo\n```":                             false,
 		"```text\norders is exactly once\n```":                          false,
@@ -60,6 +81,8 @@ func TestCodeIsRunProblems(t *testing.T) {
 		"<!-- run by run -->\n```sh\ngo run ./bench -short  # why\n```": false,
 		"<!-- run by run -->\n```sh\ngo run ./bench\n```":               true,
 		"<!-- run by none -->\n```sh\ngo run ./bench -short\n```":       true,
+		"<!-- flags of run -->\n```sh\nfencepost --input-key a\n```":    false,
+		"<!-- flags of run -->\n```sh\nfencepost --input a\n```":        true,
 		"<!-- needs time -->\n```sh\n./program\n```":                    true,
 		"```\nfencepost demo\n```":                                      true,
 		"```text\n$ ./program\n```":                                     true,
@@ -70,16 +93,44 @@ func TestCodeIsRunProblems(t *testing.T) {
 	}
 }
 
-// TestRenderContents checks that the table of README.md has every page.
+// TestRenderContents checks that the manual's first page links to every other page.
 func TestRenderContents(t *testing.T) {
-	text, err := os.ReadFile("../README.md")
+	text, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(text), "## Documentation")
 	for _, p := range pages(t) {
-		if filepath.Dir(p.file) == "." && !strings.Contains(table, "(docs/"+p.file+")") {
-			t.Errorf("the table of README.md has no line for %s", p.file)
+		if filepath.Base(p.file) != "README.md" && !strings.Contains(string(text), "("+p.file+")") {
+			t.Errorf("docs/README.md has no link to %s", p.file)
 		}
+	}
+}
+
+// TestRenderReferences checks the pages and headings that messages and comments name.
+func TestRenderReferences(t *testing.T) {
+	repository := os.DirFS("..")
+	reference := regexp.MustCompile(`\bdocs/[\w-]+\.md(?:#[\w-]+)?|\bSee\("([\w-]+)"\)`)
+	anchors := 0
+	walkRepository(t, func(file string) {
+		if !slices.Contains([]string{".go", ".py", ".js", ".java", ".yaml", ".json"}, filepath.Ext(file)) || strings.HasPrefix(file, "docs/") {
+			return
+		}
+		source, err := fs.ReadFile(repository, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range reference.FindAllStringSubmatch(string(source), -1) {
+			link := match[0]
+			if match[1] != "" { // sweep.See
+				link = "docs/troubleshooting.md#" + match[1]
+				anchors++
+			}
+			if problem := (document{files: repository, file: "README.md"}).linkProblem(link); problem != "" {
+				t.Errorf("%s: %s", file, problem)
+			}
+		}
+	})
+	if anchors == 0 {
+		t.Error("no error links to docs/troubleshooting.md")
 	}
 }

@@ -15,7 +15,8 @@
 // checked, such as those that need container images.
 //
 // A comment before a block has a meaning: <!-- file NAME --> writes the block to a file first, and
-// <!-- from FILE --> compares it with a file of the repository.
+// <!-- from FILE --> compares it with a file of the repository. <!-- flags of FILE --> marks a command
+// for the reader's own service: the test in FILE must use each of its flags.
 package docs_test
 
 import (

@@ -23,24 +23,36 @@ import (
 
 // TestRender parses every Markdown file of the repository as GitHub does, and checks its tables and links.
 func TestRender(t *testing.T) {
-	repository := os.DirFS("..")
 	found := 0
-	err := fs.WalkDir(repository, ".", func(file string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && slices.Contains([]string{".git", ".cache", ".venv", "dist", "node_modules", "target", "testdata"}, entry.Name()):
-			return fs.SkipDir
-		case path.Ext(file) == ".md":
+	walkRepository(t, func(file string) {
+		if path.Ext(file) == ".md" {
 			found++
-			for _, problem := range renderProblems(repository, file) {
+			for _, problem := range renderProblems(os.DirFS(".."), file) {
 				t.Error(problem)
 			}
 		}
+	})
+	if found == 0 {
+		t.Fatal("found no pages")
+	}
+}
+
+// walkRepository visits the files of the repository, apart from test data and what tools have installed or built.
+func walkRepository(t *testing.T, visit func(file string)) {
+	t.Helper()
+	err := fs.WalkDir(os.DirFS(".."), ".", func(file string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case !entry.IsDir():
+			visit(file)
+		case slices.Contains([]string{".git", ".cache", ".venv", "dist", "node_modules", "target", "testdata"}, entry.Name()):
+			return fs.SkipDir
+		}
 		return nil
 	})
-	if err != nil || found == 0 {
-		t.Fatalf("found %d pages: %v", found, err)
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
