@@ -33,7 +33,7 @@ func playHandover(p *player) {
 	p.startSecond()
 	reads := func(v *stage.Snapshot) bool { return len(v.Current(2).Positions) > 0 }
 	if v := p.awaitFor(limit, func(v *stage.Snapshot) bool { return reads(v) || !s.Second.IsAlive() }); !reads(v) {
-		p.abandon("a second instance gets no partition")
+		p.abandon(noPartition)
 	}
 	s.Input.Feed(records / 4)
 	v := p.await(func(v *stage.Snapshot) bool { return p.isQuiet(v) || !s.Second.IsAlive() || !s.First.IsAlive() })

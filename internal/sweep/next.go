@@ -92,6 +92,7 @@ type Situation struct {
 	HasInput, HasGroup                 bool
 	Connected, Ready, Fetched, Settled bool // see stage.Snapshot
 	Reached                            bool // the fault has happened
+	Unassigned                         bool // a second instance has ended, and the first has got no assignment since
 
 	Quiet       time.Duration
 	SinceInput  time.Duration // since the program last got records
@@ -164,7 +165,7 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 		return Done
 	case atEnd && p.holdsBack(t) && s.MayFlush && s.Quiet >= t.Flush:
 		return Flush
-	case atEnd && s.Settled && s.HasInput:
+	case atEnd && s.Settled && s.HasInput && !s.Unassigned: // else work may wait in a partition that is no input, as in Kafka Streams
 		if s.Quiet >= p.patience(t.Lost) {
 			return GiveUp
 		}

@@ -51,6 +51,8 @@ type player struct {
 	meter meter
 	marks []int // of the proxies, when the input began
 	rec   Recording
+
+	dueAssignments int // with so many, the partitions of the second instance have come back
 }
 
 // An ended is the error with which a script ends early. It is a fact about the program, and no failure of the run.

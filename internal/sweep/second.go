@@ -8,7 +8,10 @@ import (
 
 // This file has the steps of the faults with two instances.
 
-const secondInstance = "a second instance"
+const (
+	secondInstance = "a second instance"
+	noPartition    = "a second instance gets no partition"
+)
 
 // whyOneInstance returns why no second instance runs, or nil.
 func (l *Load) whyOneInstance() []Untried {
@@ -32,7 +35,11 @@ func (p *player) startSecond() {
 	s := p.stage
 	s.Second.Start()
 	isIn := func(v *stage.Snapshot) bool { return v.Current(2).Assigned > 0 }
-	v := p.awaitFor(p.base.Pace.stallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return isIn(v) || !s.Second.IsAlive() })
+	limit, isDecided := p.base.Pace.stallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return isIn(v) || !s.Second.IsAlive() }
+	v := p.awaitFor(limit, isDecided)
+	if len(v.Current(2).Members) > 0 { // in a consumer or Streams group, a partition moves only after a heartbeat of each member
+		v = p.awaitFor(limit, isDecided)
+	}
 	const help = "; if it needs a port or a directory of its own, give it {port:NAME}, or {instance} with --instances 2; if it never runs twice, use --instances 1"
 	switch {
 	case isIn(v):
@@ -40,6 +47,8 @@ func (p *player) startSecond() {
 		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group", s.Second.ExitCode()) + help)
 	case !v.Current(2).Connected:
 		p.abandon("a second instance does not connect to the brokers that it is given" + help)
+	case len(v.Current(2).Members) > 0:
+		p.abandon(noPartition)
 	default:
 		p.abandon("a second instance does not join the group" + help)
 	}
@@ -52,5 +61,14 @@ func (p *player) endSecond() {
 	}
 	if !p.failed() {
 		p.bury(p.stage.Second, tick)
+		p.dueAssignments = assignments(p.stage.Snapshot()) + 1
 	}
+}
+
+// assignments returns how often groups have given any instance an assignment.
+func assignments(v *stage.Snapshot) (n int) {
+	for _, l := range v.Lives {
+		n += l.Assigned
+	}
+	return n
 }
