@@ -94,7 +94,8 @@ var allowedImports = map[string][]string{
 	// Examples use only what users can import.
 	"examples/go/order-service": {""},
 
-	"integration/frameworks/share": nil,
+	"integration/frameworks/share":      nil,
+	"integration/frameworks/configured": nil,
 
 	"bench":                       {"internal/testkit/kafkatest", "internal/producer", "internal/recordbatch"},
 	"docs":                        nil,

@@ -1,0 +1,53 @@
+# shellcheck shell=bash disable=SC2034
+# Sourced by the scripts of this directory, which are in it by then.
+source ../../examples/billing/sweeps.sh
+
+here=$PWD
+cache=$(cd ../../.cache && pwd)
+built=$cache/frameworks
+orders=(--input "orders=$here/../../examples/billing/orders.jsonl")
+lines=(--input "lines=$here/streams/lines.txt" --last counts)
+lost=$(names_order lost) twice=$(names_order duplicated)
+
+python=$cache/python/bin/python
+java=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC '-Djava.io.tmpdir={dir}')
+word_count=("${java[@]}" -cp "$cache/clients/java/jars/*:$built/streams" WordCount)
+listener=("${java[@]}" -cp "$built/spring/jars/*:$built/spring/classes" billing.Listener)
+
+build_streams() { javac -cp "$cache/clients/java/jars/*" -d "$built/streams" "$here"/streams/*.java; }
+
+build_spring() {
+  if ! cmp -s "$here/spring/pom.xml" "$built/spring/stamp"; then
+    rm -rf "$built/spring"
+    mvn -q -B -Dmaven.repo.local="$cache/examples/m2" -f "$here/spring" dependency:copy-dependencies -DoutputDirectory="$built/spring/jars"
+    cp "$here/spring/pom.xml" "$built/spring/stamp"
+  fi
+  javac -proc:none -cp "$built/spring/jars/*" -d "$built/spring/classes" "$here/spring/src/main/java/billing/Listener.java"
+}
+
+fail() { printf 'FAILED: %s\n' "$1" >&2 && exit 1; }
+
+# sweep_reaches CELLS ARG... is sweep_passes, and wants these cells to be reached. A sweep also passes if its second instance cannot start.
+sweep_reaches() {
+  local report cell code=0
+  report=$(sweep_passes "${@:2}") || code=$?
+  printf '%s\n\n' "$report"
+  [ $code = 0 ] || exit $code
+  for cell in $1; do
+    grep -Eq "^ +(exactly once|duplicated) +$cell/first" <<<"$report" || fail "$cell/first was not reached"
+  done
+}
+
+# run_parts PARTS [NAME...] builds fencepost, and calls the functions with these names, or all parts.
+run_parts() {
+  local all=$1 name
+  shift
+  # shellcheck disable=SC2086 # one word for each part
+  [ $# -gt 0 ] || set -- $all
+  for name in "$@"; do
+    [[ " $all " = *" $name "* ]] || { echo "usage: integration/frameworks/${0##*/} [${all// /|} ...]" >&2 && exit 2; }
+  done
+  go build -o "$built/bin/fencepost" ../../cmd/fencepost
+  PATH=$built/bin:$PATH
+  for name in "$@"; do "$name"; done
+}

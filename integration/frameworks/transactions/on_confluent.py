@@ -1,0 +1,42 @@
+"""Writes an invoice for each order, in a transaction with its offset. After any error it exits, and starts again at the committed offsets.
+
+python3 on_confluent.py TRANSACTIONAL_ID classic|consumer
+"""
+
+import os
+import sys
+
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+
+# In seconds. After a lost connection, librdkafka 2.16.0 may never send the offsets, and by default it waits for ever.
+TIMEOUT = 5
+
+
+def main(transactional_id: str, protocol: str) -> None:
+    brokers = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
+    producer = Producer({**brokers, "transactional.id": transactional_id})
+    producer.init_transactions()
+    consumer = Consumer({**brokers, "group.id": "billing", "group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False})
+    consumer.subscribe(["orders"])
+    while True:
+        message = consumer.poll(1)
+        if message is None:
+            continue
+        if message.error():
+            print(message.error(), file=sys.stderr)
+            continue
+        # The generation in which the record was read: the group rejects it once the partition has moved.
+        generation = consumer.consumer_group_metadata()
+        producer.begin_transaction()
+        try:
+            producer.produce("invoices", message.value(), message.key())
+            producer.send_offsets_to_transaction([TopicPartition("orders", message.partition(), message.offset() + 1)], generation, TIMEOUT)
+            producer.commit_transaction()
+        except KafkaException as error:
+            if error.args[0].txn_requires_abort():
+                producer.abort_transaction()
+            raise
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], sys.argv[2])
