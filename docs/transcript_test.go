@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 const (
@@ -178,6 +179,9 @@ func (s *transcript) write(t *testing.T, name, text string) {
 func (s *transcript) run(t *testing.T, b block) {
 	all := commands(b.lines)
 	s.require(t, all)
+	if slices.ContainsFunc(all, func(c command) bool { return strings.Contains(c.text, "$DATABASE_URL") }) {
+		s.env = append(s.env, "DATABASE_URL="+servertest.StartPostgres(t).NewDatabase(t, ""))
+	}
 	for _, c := range all {
 		got, code := s.runCommand(t, c)
 		if code != c.code {

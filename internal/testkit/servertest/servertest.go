@@ -1,5 +1,3 @@
-//go:build unix
-
 // Package servertest starts a real PostgreSQL or Redis on loopback, and stops it when the test ends. If the server is not
 // installed, the test is skipped, or fails with CI=true.
 package servertest
@@ -16,7 +14,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"strconv"
 	"sync/atomic"
@@ -132,7 +129,7 @@ func StartPostgres(t testing.TB) *Postgres {
 	owner := prepareDir(t, p.Dir, map[string][]byte{"password": []byte(Password), "server.crt": certificate, "server.key": key})
 	command := func(path string, args ...string) *exec.Cmd {
 		cmd := exec.Command(path, append(args, "-D", "data")...)
-		cmd.Dir, cmd.SysProcAttr = p.Dir, &syscall.SysProcAttr{Credential: owner}
+		cmd.Dir, cmd.SysProcAttr = p.Dir, owner
 		return cmd
 	}
 	if out, err := command(initdb, "-U", Admin, "--pwfile=password", "-A", "scram-sha-256", "-E", "UTF8", "--no-locale", "--no-sync").CombinedOutput(); err != nil {
@@ -147,22 +144,14 @@ func StartPostgres(t testing.TB) *Postgres {
 	return p
 }
 
-// prepareDir writes files, and returns the user who runs the server. That is nil unless we are root, which PostgreSQL rejects.
-func prepareDir(t testing.TB, dir string, files map[string][]byte) (owner *syscall.Credential) {
+// prepareDir writes files, and returns the attributes of the server's processes.
+func prepareDir(t testing.TB, dir string, files map[string][]byte) *syscall.SysProcAttr {
 	paths := []string{dir}
 	for name, content := range files {
 		paths = append(paths, filepath.Join(dir, name))
 		must(0, os.WriteFile(filepath.Join(dir, name), content, 0o600))(t)
 	}
-	if os.Geteuid() != 0 {
-		return nil
-	}
-	nobody := must(user.Lookup("nobody"))(t)
-	uid, gid := must(strconv.Atoi(nobody.Uid))(t), must(strconv.Atoi(nobody.Gid))(t)
-	for _, path := range paths {
-		must(0, os.Chown(path, uid, gid))(t)
-	}
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+	return otherUser(t, paths)
 }
 
 func selfSigned(t testing.TB) (certificate, key []byte) {
