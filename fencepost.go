@@ -225,7 +225,11 @@ func (b *Broker) Close() error {
 }
 
 // Version returns the module version of the binary, or the revision that it was built from.
-func Version() string {
+func Version() string { return version() }
+
+var version = sync.OnceValue(readVersion)
+
+func readVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "unknown"

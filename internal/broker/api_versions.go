@@ -1,8 +1,7 @@
 package broker
 
 import (
-	"regexp"
-
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,7 +18,7 @@ import (
 // Difference from Apache Kafka: the response lists only the features that clients look at.
 
 // softwareName matches valid names and versions of client software (KIP-511).
-var softwareName = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`)
+var softwareName = text.Regexp(`^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$`)
 
 // features are those of Apache Kafka 4.4 that change what clients do, with their versions.
 var features = []struct {
@@ -57,7 +56,7 @@ func (b *Broker) apiVersions(node int32, release wire.Release, r *kmsg.ApiVersio
 func (b *Broker) checkClient(node int32, r *kmsg.ApiVersionsRequest) *kerr.Error {
 	const noNode = -1
 	switch {
-	case r.Version >= 3 && (!softwareName.MatchString(r.ClientSoftwareName) || !softwareName.MatchString(r.ClientSoftwareVersion)):
+	case r.Version >= 3 && (!softwareName().MatchString(r.ClientSoftwareName) || !softwareName().MatchString(r.ClientSoftwareVersion)):
 		return kerr.InvalidRequest
 	case r.Version < 5 || r.ClusterID == nil && r.NodeID == noNode:
 		return nil

@@ -293,7 +293,7 @@ func (p *parser) values(k *key) ([]token, error) {
 		}
 		if t = p.next(); k.hasUnit {
 			t = p.withUnit(p.withCommas(t))
-		} else if !k.list && thousands.MatchString(p.text[t.offset:]) {
+		} else if !k.list && thousands().MatchString(p.text[t.offset:]) {
 			t = p.withCommas(t)
 		}
 		values = append(values, t)

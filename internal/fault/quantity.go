@@ -2,7 +2,6 @@ package fault
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,13 +22,13 @@ var unitWords = map[string]string{
 
 var (
 	// A numberAndUnit is 5, 5s or 1.5 seconds.
-	numberAndUnit = regexp.MustCompile(`^([0-9]*\.?[0-9]+)[\s\pZ]*(\pL*)$`)
+	numberAndUnit = text.Regexp(`^([0-9]*\.?[0-9]+)[\s\pZ]*(\pL*)$`)
 	// A number with commas between its thousands is 1,000 or 12,500,000, and then its unit or the rest of a range.
-	thousands = regexp.MustCompile(`^[1-9][0-9]{0,2}(,[0-9]{3})+($|[^0-9,])`)
+	thousands = text.Regexp(`^[1-9][0-9]{0,2}(,[0-9]{3})+($|[^0-9,])`)
 	// In a list, 1,500 is two numbers. But nobody writes the second of two numbers as 000 or 050.
-	thousandsInList = regexp.MustCompile(`(^|[^0-9])[1-9][0-9]{0,2}(,[0-9]{3})*,0[0-9]{2}($|[^0-9])`)
+	thousandsInList = text.Regexp(`(^|[^0-9])[1-9][0-9]{0,2}(,[0-9]{3})*,0[0-9]{2}($|[^0-9])`)
 	// A separator is a comma before three digits.
-	separator = regexp.MustCompile(`,([0-9]{3})\b`)
+	separator = text.Regexp(`,([0-9]{3})\b`)
 )
 
 func beginsWithDigit(t token) bool {
@@ -64,7 +63,7 @@ func (p *parser) withUnit(t token) token {
 
 // withoutCommas returns what a number with commas was meant to be: 1000 for 1,000, and 1.5 for 1,5.
 func withoutCommas(number string) string {
-	if thousands.MatchString(number) {
+	if thousands().MatchString(number) {
 		return strings.ReplaceAll(number, ",", "")
 	}
 	return strings.Replace(number, ",", ".", 1)
@@ -84,7 +83,7 @@ func parseDuration(word, unit string) (time.Duration, error) {
 
 // shortDuration returns 5s for 5 seconds, and other words as they are.
 func shortDuration(word string) string {
-	if m := numberAndUnit.FindStringSubmatch(word); m != nil && unitWords[strings.ToLower(m[2])] != "" {
+	if m := numberAndUnit().FindStringSubmatch(word); m != nil && unitWords[strings.ToLower(m[2])] != "" {
 		return m[1] + unitWords[strings.ToLower(m[2])]
 	}
 	return word
@@ -92,7 +91,7 @@ func shortDuration(word string) string {
 
 func durationError(word, defaultUnit string) error {
 	err := &valueError{strconv.Quote(word) + " is not a duration", "a number with its unit, such as 100ms or 2s", ""}
-	m := numberAndUnit.FindStringSubmatch(withoutCommas(word))
+	m := numberAndUnit().FindStringSubmatch(withoutCommas(word))
 	if m == nil {
 		return err
 	}
@@ -128,10 +127,10 @@ func (p *parser) commaError(k *key, values []token) error {
 	}
 	suggestion := withoutCommas(t.text)
 	if k.list {
-		if t.text = p.text[t.offset : last.offset+len(last.text)]; !thousandsInList.MatchString(t.text) {
+		if t.text = p.text[t.offset : last.offset+len(last.text)]; !thousandsInList().MatchString(t.text) {
 			return nil
 		}
-		suggestion = separator.ReplaceAllString(t.text, "$1")
+		suggestion = separator().ReplaceAllString(t.text, "$1")
 	} else if suggestion == t.text || k.parse(new(Rule), suggestion) != nil {
 		return nil
 	}

@@ -3,7 +3,6 @@ package scenario
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -118,14 +117,14 @@ func tokenize(source string) (token.Tokens, error) {
 }
 
 // oddSpace matches a character that looks like a space, where YAML needs a real one. Web pages and chats have them.
-var oddSpace = regexp.MustCompile(`^(?: *|[^#]*?[:,-] *)([\x{a0}\x{2000}-\x{200b}\x{202f}\x{3000}])`)
+var oddSpace = text.Regexp(`^(?: *|[^#]*?[:,-] *)([\x{a0}\x{2000}-\x{200b}\x{202f}\x{3000}])`)
 
 // explainSpaces puts the first odd space before the errors, because they are about its consequences.
 func (d *decoder) explainSpaces() {
 	number := 0
 	for line := range strings.Lines(d.source) {
 		number++
-		at := oddSpace.FindStringSubmatchIndex(line)
+		at := oddSpace().FindStringSubmatchIndex(line)
 		if at == nil {
 			continue
 		}

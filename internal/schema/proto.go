@@ -3,11 +3,10 @@ package schema
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -67,9 +66,7 @@ func hasUnknownFields(m protoreflect.Message) bool {
 	return found
 }
 
-var protoPrefix = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^proto:[ \x{a0}](?:syntax error )?(?:\(line 1:(\d+)\): )?`)
-})
+var protoPrefix = text.Regexp(`^proto:[ \x{a0}](?:syntax error )?(?:\(line 1:(\d+)\): )?`)
 
 // protoError returns an error of the library without its prefix, and with the field that the column in it points to.
 func protoError(err error, plain []byte) error {

@@ -3,7 +3,6 @@ package text
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -17,10 +16,10 @@ const shellQuote = `(?:'\\''|'"'"')`
 
 var (
 	// userinfo matches up to the last @ of the authority, as parsers of URLs do.
-	userinfo = regexp.MustCompile(`(://[^\s:/?#'"]*:)(?:` + shellQuote + `|[^\s/'"]|\b'\b)+@`)
+	userinfo = Regexp(`(://[^\s:/?#'"]*:)(?:` + shellQuote + `|[^\s/'"]|\b'\b)+@`)
 
 	// passwordParameter matches password=, sslpassword=, PGPASSWORD= and so on, with a value. The value may be in quotes.
-	passwordParameter = regexp.MustCompile(`(?i)((?:password|passwd|[?&;]pwd)=)(?:` +
+	passwordParameter = Regexp(`(?i)((?:password|passwd|[?&;]pwd)=)(?:` +
 		`(` + shellQuote + `)[^'\n]*` + shellQuote +
 		`|(')(?:[^'\\\s]|\\.)(?:[^'\\\n]|\\.)*'` +
 		`|(\\")[^"\n]*\\"` +
@@ -53,9 +52,9 @@ func (r *Redactor) Redact(s string) string {
 			s = replaceWord(s, secret)
 		}
 	}
-	s = userinfo.ReplaceAllString(s, "${1}"+redacted+"@")
+	s = userinfo().ReplaceAllString(s, "${1}"+redacted+"@")
 	const quote = "${2}${3}${4}${5}"
-	return passwordParameter.ReplaceAllString(s, "${1}"+quote+redacted+quote)
+	return passwordParameter().ReplaceAllString(s, "${1}"+quote+redacted+quote)
 }
 
 func replaceWord(s, word string) string {

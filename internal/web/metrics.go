@@ -22,7 +22,7 @@ var requestBuckets = []float64{
 type metrics struct {
 	seconds *prometheus.HistogramVec
 	in, out *prometheus.CounterVec
-	handler http.Handler
+	handler func() http.Handler // made at the first request, because most brokers get none
 
 	// apis has the metrics by API name, so that Observe needs neither a lock nor an allocation.
 	// The first request of an API replaces the map, with mu locked.
@@ -46,17 +46,19 @@ func newMetrics(o *Options) *metrics {
 		out: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "fencepost_response_bytes_total", Help: "Bytes of Kafka responses."}, api),
 	}
 	m.apis.Store(&map[string]*apiMetrics{})
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(m.seconds, m.in, m.out, newCollector(o),
-		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	m.handler = promhttp.HandlerFor(registry, promhttp.HandlerOpts{
-		ErrorLog: stdLog(o.Log), ErrorHandling: promhttp.HTTPErrorOnError,
+	m.handler = sync.OnceValue(func() http.Handler {
+		registry := prometheus.NewRegistry()
+		registry.MustRegister(m.seconds, m.in, m.out, newCollector(o),
+			collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+		return promhttp.HandlerFor(registry, promhttp.HandlerOpts{
+			ErrorLog: stdLog(o.Log), ErrorHandling: promhttp.HTTPErrorOnError,
+		})
 	})
 	return m
 }
 
 func (m *metrics) serve(w http.ResponseWriter, r *http.Request) error {
-	m.handler.ServeHTTP(w, r)
+	m.handler().ServeHTTP(w, r)
 	return nil
 }
 

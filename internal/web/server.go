@@ -11,6 +11,7 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
@@ -105,7 +106,8 @@ func New(o Options) *Server {
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.metrics = newMetrics(&s.o)
-	s.handler = secure(s.authenticate(newRouter(s.routes())))
+	router := sync.OnceValue(func() http.Handler { return newRouter(s.routes()) }) // Kafka clients need not wait for it
+	s.handler = secure(s.authenticate(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { router().ServeHTTP(w, r) })))
 	s.http = newHTTPServer(s.handler, o.Log)
 	return s
 }

@@ -2,9 +2,9 @@ package wire
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -21,11 +21,11 @@ var releaseNames = []string{Kafka44: "4.4", Kafka39: "3.9"}
 
 func (r Release) String() string { return releaseNames[r] }
 
-var patchNumber = regexp.MustCompile(`^(\d+\.\d+)\.\d+$`)
+var patchNumber = text.Regexp(`^(\d+\.\d+)\.\d+$`)
 
 // ParseRelease returns the release with a name such as 3.9 or 3.9.1.
 func ParseRelease(name string) (Release, error) {
-	i := slices.Index(releaseNames, patchNumber.ReplaceAllString(name, "$1"))
+	i := slices.Index(releaseNames, patchNumber().ReplaceAllString(name, "$1"))
 	if i < 0 {
 		return 0, fmt.Errorf("invalid Kafka version %q: want %s, or %s for clients that are made for Kafka 3 or older", name, Kafka44, Kafka39)
 	}

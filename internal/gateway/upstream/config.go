@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -63,12 +62,12 @@ func Read(file, seeds string) (*Config, error) {
 }
 
 // scheme is the name of a protocol or a listener before an address. Kafka's clients ignore it, too.
-var scheme = regexp.MustCompile(`^[\w%.-]*://`)
+var scheme = text.Regexp(`^[\w%.-]*://`)
 
 // splitAddresses splits at commas, and at spaces as librdkafka does.
 func splitAddresses(list string) (all []string) {
 	for a := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
-		all = append(all, scheme.ReplaceAllString(a, ""))
+		all = append(all, scheme().ReplaceAllString(a, ""))
 	}
 	return all
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"io/fs"
-	"regexp"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -24,15 +23,15 @@ func read(p property) ([]byte, error) {
 	}
 	data, err := text.ReadFile(p.value, maxStoreSize)
 	// Instead of a name, the value may be a key without its first line, or the rest of the properties file.
-	if e, ok := errors.AsType[*fs.PathError](err); ok && (!strings.HasSuffix(p.name, ".location") || mayBeSecret.MatchString(p.value)) {
+	if e, ok := errors.AsType[*fs.PathError](err); ok && (!strings.HasSuffix(p.name, ".location") || mayBeSecret().MatchString(p.value)) {
 		return nil, errors.New("the value is neither PEM nor a file: " + e.Err.Error())
 	}
 	return tidyPEM(data), err
 }
 
 var (
-	mayBeSecret = regexp.MustCompile(`=|[A-Za-z0-9+/]{60}`)
-	pemBlock    = regexp.MustCompile(`-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\s]*)-----END [A-Z0-9 ]+-----`)
+	mayBeSecret = text.Regexp(`=|[A-Za-z0-9+/]{60}`)
+	pemBlock    = text.Regexp(`-----BEGIN ([A-Z0-9 ]+)-----([A-Za-z0-9+/=\s]*)-----END [A-Z0-9 ]+-----`)
 )
 
 // tidyPEM returns PEM with the line ends that Go needs. Java takes any white space, and the continuation lines of a
@@ -42,8 +41,8 @@ func tidyPEM(data []byte) []byte {
 	if err != nil || !isPEM([]byte(s)) {
 		return data
 	}
-	return []byte(pemBlock.ReplaceAllStringFunc(s, func(block string) string {
-		m := pemBlock.FindStringSubmatch(block)
+	return []byte(pemBlock().ReplaceAllStringFunc(s, func(block string) string {
+		m := pemBlock().FindStringSubmatch(block)
 		content, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(m[2]), ""))
 		if err != nil {
 			return block

@@ -2,7 +2,6 @@ package upstream
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -163,15 +162,15 @@ func (f *properties) user() (user, pass string, isToken bool) {
 }
 
 // jaasOption is an option of a login module. Its value may be in quotes.
-var jaasOption = regexp.MustCompile(`([\w.-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+))`)
+var jaasOption = text.Regexp(`([\w.-]+)\s*=\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|([^\s;"']+))`)
 
-var jaasEscape = regexp.MustCompile(`\\(.)`)
+var jaasEscape = text.Regexp(`\\(.)`)
 
 // parseJAAS returns the options of a login module.
 func parseJAAS(text string) map[string]string {
 	options := make(map[string]string)
-	for _, m := range jaasOption.FindAllStringSubmatch(text, -1) {
-		options[m[1]] = jaasEscape.ReplaceAllString(m[2]+m[3], "$1") + m[4]
+	for _, m := range jaasOption().FindAllStringSubmatch(text, -1) {
+		options[m[1]] = jaasEscape().ReplaceAllString(m[2]+m[3], "$1") + m[4]
 	}
 	return options
 }
@@ -179,7 +178,7 @@ func parseJAAS(text string) map[string]string {
 // credentialsHint says what may be wrong with credentials that a broker rejects, or returns "".
 func (f *properties) credentialsHint() string {
 	for _, name := range []string{"sasl.password", "sasl.username"} {
-		if isQuoted.MatchString(f.values[name].value) {
+		if isQuoted().MatchString(f.values[name].value) {
 			return name + " without the quotes around it: in a properties file they are part of the value"
 		}
 	}
@@ -192,13 +191,13 @@ func (f *properties) credentialsHint() string {
 }
 
 var (
-	isQuoted  = regexp.MustCompile(`^["'“„‘].*["'”“’]$`)
-	firstWord = regexp.MustCompile(`^["']?[\pL\d_-]{0,30}["';.,]?`)
+	isQuoted  = text.Regexp(`^["'“„‘].*["'”“’]$`)
+	firstWord = text.Regexp(`^["']?[\pL\d_-]{0,30}["';.,]?`)
 )
 
 // invalid adds an error that lists the valid values of a property.
 func (f *properties) invalid(p property, choices ...string) {
-	word := firstWord.FindString(p.value)
+	word := firstWord().FindString(p.value)
 	shown := word
 	if word != p.value { // the rest may be further settings, with a password
 		shown += "..."
