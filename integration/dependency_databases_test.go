@@ -88,7 +88,7 @@ func TestDependencyGrowth(t *testing.T) {
 			INSERT INTO accounts SELECT 'old-' || n, n FROM generate_series(1, %[1]d) n;
 			INSERT INTO inbox SELECT 'old-' || n FROM generate_series(1, %[1]d) n;
 			INSERT INTO ledger (order_id, cents) SELECT 'old-' || n, n FROM generate_series(1, %[1]d) n`, rows/3))
-		flags := []string{"--dependency", "DATABASE_URL=" + database, "--only", "DATABASE_URL/after/cut/*", "--parallel", "2"}
+		flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + database, "--only", "DATABASE_URL/after/cut/*", "--parallel", "2"}
 		r, p := sweepProcess(t, nil, flags, service(t, "sql-balance", "retries-commit"))
 		wantFinding(t, r, sweeps.WrongValue, `accounts.balance of "cem" is 100028, and 100026 without faults`)
 		state := p.cmd.ProcessState

@@ -27,14 +27,14 @@ func TestDrivers(t *testing.T) {
 		"--", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djava.io.tmpdir={dir}", "-cp", cache + "/drivers/spring/jars/*:" + cache + "/drivers/spring/classes",
 		"billing.Accounts", "--spring.kafka.bootstrap-servers={brokers}", "--spring.kafka.consumer.auto-offset-reset=earliest",
 	}
-	dependency := func(t *testing.T, driver string) []string {
-		database := newBilling(t, pg)
+	flagsFor := func(t *testing.T, driver string) []string {
+		database, input := newBilling(t, pg), "orders="+ordersFile(t)
 		if driver != "spring" {
-			return []string{"--dependency", "DATABASE_URL=" + database}
+			return []string{"--input", input, "--dependency", "DATABASE_URL=" + database}
 		}
 		u, _ := url.Parse(database)
 		query := url.Values{"user": {servertest.User}, "password": {servertest.Password}}
-		return []string{"--dependency", "SPRING_DATASOURCE_URL=jdbc:postgresql://" + u.Host + u.Path + "?" + query.Encode()}
+		return []string{"--input", input, "--dependency", "SPRING_DATASOURCE_URL=jdbc:postgresql://" + u.Host + u.Path + "?" + query.Encode()}
 	}
 	for _, c := range []struct {
 		driver      string
@@ -47,10 +47,10 @@ func TestDrivers(t *testing.T) {
 		{"spring", java, "--wrong=true", "SPRING_DATASOURCE_URL/after/cut/4"},
 	} {
 		t.Run("wrong/"+c.driver, func(t *testing.T) {
-			r := sweepOrders(t, env, append(dependency(t, c.driver), "--only", c.cell), append(slices.Clone(c.command), c.wrong))
+			r := sweepCommand(t, env, append(flagsFor(t, c.driver), "--only", c.cell), append(slices.Clone(c.command), c.wrong))
 			wantFinding(t, r, sweeps.WrongValue, `accounts.balance of "cem" is 100024, and 100026 without faults`, "COMMIT")
 		})
-		t.Run("right/"+c.driver, func(t *testing.T) { wantPass(t, sweepOrders(t, env, dependency(t, c.driver), c.command)) })
+		t.Run("right/"+c.driver, func(t *testing.T) { wantPass(t, sweepCommand(t, env, flagsFor(t, c.driver), c.command)) })
 	}
 	wantNoCopies(t, pg)
 }

@@ -35,10 +35,11 @@ func newBilling(t *testing.T, pg *servertest.Postgres) string {
 
 // dependencyFlags returns the flags that a design needs. None has --effects.
 func dependencyFlags(t *testing.T, pg *servertest.Postgres, design string) []string {
+	flags := []string{"--input", "orders=" + ordersFile(t)}
 	if design == "payments" {
-		return []string{"--dependency", "PAYMENTS_URL=stub", "--calls", "POST /charges"}
+		return append(flags, "--dependency", "PAYMENTS_URL=stub", "--calls", "POST /charges")
 	}
-	flags := []string{"--dependency", "DATABASE_URL=" + newBilling(t, pg)}
+	flags = append(flags, "--dependency", "DATABASE_URL="+newBilling(t, pg))
 	switch design {
 	case "sql-cache":
 		redis := servertest.Find(t, "redis-server", "redis-server")
@@ -49,8 +50,8 @@ func dependencyFlags(t *testing.T, pg *servertest.Postgres, design string) []str
 	return flags
 }
 
-// sweepOrders sweeps a command, which begins with --, with the orders as its input.
-func sweepOrders(t *testing.T, env, flags, command []string) sweeps.Result {
+// sweepCommand sweeps a command, which begins with --. Its output must not have the password.
+func sweepCommand(t *testing.T, env, flags, command []string) sweeps.Result {
 	t.Helper()
 	r, _ := sweepProcess(t, env, flags, command)
 	return r
@@ -58,7 +59,7 @@ func sweepOrders(t *testing.T, env, flags, command []string) sweeps.Result {
 
 func sweepProcess(t *testing.T, env, flags, command []string) (r sweeps.Result, p *process) {
 	t.Helper()
-	args := slices.Concat([]string{"sweep", "--output", "json", "--input", "orders=" + ordersFile(t)}, flags, command)
+	args := slices.Concat([]string{"sweep", "--output", "json"}, flags, command)
 	p = start(t, env, "", fencepostCommand(t), args...)
 	<-p.ended
 	if err := json.Unmarshal([]byte(p.out.String()), &r); err != nil || p.wait(t) != min(1, r.Broken) {
@@ -132,7 +133,7 @@ func TestDependencyPairs(t *testing.T) {
 				needsAllPairs(t)
 			}
 			t.Parallel()
-			r := sweepOrders(t, nil, append(dependencyFlags(t, pg, c.design), "--only", c.cell), service(t, c.design, c.bug))
+			r := sweepCommand(t, nil, append(dependencyFlags(t, pg, c.design), "--only", c.cell), service(t, c.design, c.bug))
 			wantFinding(t, r, c.outcome, c.words...)
 		})
 	}
@@ -149,7 +150,7 @@ func TestDependencyPairs(t *testing.T) {
 			if !*allPairs {
 				flags = append(flags, "--only", c.quickCell)
 			}
-			wantPass(t, sweepOrders(t, nil, flags, service(t, c.design, "")))
+			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")))
 		})
 	}
 	t.Cleanup(func() { wantNoCopies(t, pg) })
