@@ -331,11 +331,16 @@ func (e *evidence) atDependency() string {
 func (e *evidence) offerIgnore() string {
 	switch _, name := compare.SplitSink(e.finding.Sink); {
 	case e.finding.Kind == compare.WrongValue:
-		return "if that column may differ, use --ignore " + name + "." + e.finding.Subjects[0].Column
+		return "if that column may differ, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Column)
 	case e.sink == compare.TableSink && !e.isLoss():
-		return "if that table may differ, use --ignore " + name
+		return "if that table may differ, use " + ignoreFlag(name)
 	}
 	return ""
+}
+
+// ignoreFlag returns the flag, as a shell needs it, whose pattern matches only one name.
+func ignoreFlag(name string) string {
+	return "--ignore " + stage.ShellWord(strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name))
 }
 
 // markCommit marks the event of a commit, which may be nil.

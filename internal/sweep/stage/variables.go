@@ -106,6 +106,14 @@ var plainWord = regexp.MustCompile(`^[A-Za-z0-9@%+=:,./_-]*$`)
 
 func needsQuotes(word string) bool { return !plainWord.MatchString(word) }
 
+// ShellWord returns a text as one word of a shell line.
+func ShellWord(text string) string {
+	if needsQuotes(text) {
+		return quoteFor(0, text)
+	}
+	return text
+}
+
 // openQuote returns the quote that is open at the end of the beginning of a shell line, or 0.
 func openQuote(line string) (quote byte) {
 	for i := 0; i < len(line); i++ {
