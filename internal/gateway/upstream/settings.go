@@ -203,8 +203,8 @@ func (f *properties) invalid(p property, choices ...string) {
 		shown += "..."
 	}
 	s := fmt.Sprintf("invalid %s %q: want %s", p.name, shown, text.JoinOr(choices))
-	if s := text.Suggest(word, choices); s != "" {
-		s += fmt.Sprintf("; did you mean %q?", s)
+	if near := text.Suggest(word, choices); near != "" {
+		s += fmt.Sprintf("; did you mean %q?", near)
 	}
 	f.errorAt(p.line, "%s", s)
 }
