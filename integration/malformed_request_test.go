@@ -26,7 +26,7 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 )
 
-// A malformedRequest is a row of the table in docs/reliability.md.
+// A malformedRequest is a request that the broker must survive. Its limit is a row of a table in docs/reliability.md.
 type malformedRequest struct {
 	name       string
 	bytes      []byte
@@ -221,9 +221,11 @@ func TestMalformedRequestPage(t *testing.T) {
 	if !found || !ended {
 		t.Fatalf("%s has no table of malformed requests", file)
 	}
-	want := "| request | result | limit |\n|---|---|---|\n"
+	want := "| limit | if it is exceeded |\n|---|---|\n"
 	for _, tt := range malformedRequests() {
-		want += fmt.Sprintf("| %s | %s | %s |\n", tt.name, tt.result, tt.limit)
+		if row := fmt.Sprintf("| %s | %s |\n", tt.limit, tt.result); tt.limit != "" && !strings.Contains(want, row) {
+			want += row
+		}
 	}
 	if *update {
 		if err := os.WriteFile(file, []byte(before+start+want+end+after), 0o644); err != nil {

@@ -27,7 +27,7 @@ type page struct {
 	seen map[string]*table
 }
 
-// A table has a cell for each row and column.
+// A table has a cell for each row and column. On the page, equal rows are one with all their names, and so are equal columns.
 type table struct {
 	corner        string
 	columns, rows []string
@@ -66,7 +66,7 @@ func (p *page) complete(t *testing.T) {
 				want = append(want, c.name)
 			}
 		}
-		if diff := cmp.Diff(want, known); diff != "" {
+		if diff := cmp.Diff(slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(known))); diff != "" {
 			t.Errorf("the clients in the tests (-) and in the table %s of %s (+):\n%s", name, pageFile, diff)
 		}
 	}
@@ -119,21 +119,40 @@ func (p *page) close(t *testing.T) {
 
 func readTable(text string) *table {
 	tb := &table{cells: map[[2]string]string{}}
+	var header []string
 	for i, line := range strings.Split(strings.TrimSpace(text), "\n") {
 		cells := strings.Split(strings.Trim(line, "| "), "|")
 		for j := range cells {
 			cells[j] = strings.TrimSpace(cells[j])
 		}
-		switch {
-		case i == 0:
-			tb.corner, tb.columns = cells[0], cells[1:]
-		case i > 1:
-			for j, column := range tb.columns[:min(len(tb.columns), len(cells)-1)] {
-				tb.set(cells[0], column, cells[j+1])
+		if i == 0 {
+			tb.corner, header = cells[0], cells
+		}
+		for j := 1; i > 1 && j < min(len(header), len(cells)); j++ {
+			for row := range strings.SplitSeq(cells[0], nameSeparator) {
+				for column := range strings.SplitSeq(header[j], nameSeparator) {
+					tb.set(row, column, cells[j])
+				}
 			}
 		}
 	}
 	return tb
+}
+
+const nameSeparator = "; "
+
+// merge groups the names whose cells are equal across the other dimension.
+func merge(names, across []string, cell func(name, other string) string) (groups [][]string) {
+	for _, name := range names {
+		i := slices.IndexFunc(groups, func(g []string) bool {
+			return !slices.ContainsFunc(across, func(other string) bool { return cell(name, other) != cell(g[0], other) })
+		})
+		if i < 0 {
+			i, groups = len(groups), append(groups, nil)
+		}
+		groups[i] = append(groups[i], name)
+	}
+	return groups
 }
 
 func (tb *table) set(row, column, value string) {
@@ -151,14 +170,33 @@ func (tb *table) text(order []string) string {
 	compareOrder := func(a, b string) int { return slices.Index(order, a) - slices.Index(order, b) }
 	slices.SortStableFunc(tb.rows, compareOrder)
 	slices.SortStableFunc(tb.columns, compareOrder)
+	cell := func(row, column string) string { return tb.cells[[2]string{row, column}] }
+	columns := merge(tb.columns, tb.rows, func(column, row string) string { return cell(row, column) })
 	var s strings.Builder
-	fmt.Fprintf(&s, "| %s | %s |\n|%s\n", tb.corner, strings.Join(tb.columns, " | "), strings.Repeat(" --- |", len(tb.columns)+1))
-	for _, row := range tb.rows {
-		fmt.Fprintf(&s, "| %s |", row)
-		for _, column := range tb.columns {
-			fmt.Fprintf(&s, " %s |", tb.cells[[2]string{row, column}])
+	fmt.Fprintf(&s, "| %s |", tb.corner)
+	for _, names := range columns {
+		fmt.Fprintf(&s, " %s |", strings.Join(names, nameSeparator))
+	}
+	fmt.Fprintf(&s, "\n|%s\n", strings.Repeat("---|", len(columns)+1))
+	for _, rows := range merge(tb.rows, tb.columns, cell) {
+		fmt.Fprintf(&s, "| %s |", strings.Join(rows, nameSeparator))
+		for _, names := range columns {
+			fmt.Fprintf(&s, " %s |", cell(rows[0], names[0]))
 		}
 		s.WriteByte('\n')
 	}
 	return s.String()
+}
+
+// TestPageTables checks that a table keeps all its cells when equal rows and columns are merged.
+func TestPageTables(t *testing.T) {
+	const whole = "| x | a | b | c |\n|---|---|---|---|\n| 1 | p | q | p |\n| 2 | p | r | p |\n| 3 | p | q | p |\n"
+	const merged = "| x | a; c | b |\n|---|---|---|\n| 1; 3 | p | q |\n| 2 | p | r |\n"
+	if diff := cmp.Diff(merged, readTable(whole).text(nil)); diff != "" {
+		t.Errorf("the merged table differs (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(readTable(whole).cells, readTable(merged).cells); diff != "" {
+		t.Errorf("the cells differ (-whole +merged):\n%s", diff)
+	}
+	openPage(t).complete(t)
 }
