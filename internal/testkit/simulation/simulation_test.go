@@ -2,6 +2,19 @@
 // They know what they meant to write and what they learned about it, and the log shows what is stored. Every verdict is
 // compared with that. So are the responses of brokers that crash and of leaders that move.
 //
+// The oracle reads the fields of a verdict, and knows none of its texts or time limits. It has two rules:
+//
+//  1. A pass without doubts is right: each record that reached a broker is visible once, its program knows that, and no consumer
+//     skipped input. A record that the program aborted on purpose is not visible.
+//  2. A finding without "probably" is right: something is wrong with the records that it names.
+//
+// The programs produce with and without idempotence or transactions, give up, write again, and copy the habits of real clients.
+// A fifth of the histories have a consumer that may die or reset its position. Many have equal records on purpose. A fifth have an
+// identity, and nearly as many the number of records. A deleted topic has a verdict of its own.
+//
+// Each way to differ from the truth has a name and a ceiling. -run TestVerdicts -v -show 'silent pass' prints the counts, and the
+// shrunk histories with that exception.
+//
 // A history follows from its seed, except for the order of goroutines that run at the
 // same instant. So a seed that failed may pass: repeat it with -count.
 //

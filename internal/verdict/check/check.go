@@ -11,6 +11,14 @@
 //  6. Skipped: groups.go
 //  7. Truth: truth.go
 //
+// There are two constants: no client gives up within 90 ms, and no application within 400 ms. So a response is late after 90 ms if a
+// fault rule held it up, and otherwise after 400 ms.
+//
+// Rule 2 matches one to one, as many sends as possible, and those with the same timestamp first. Rule 4 needs one of the Reasons. It holds
+// only if it explains all equal records of the topic, with at most maxCopies each. Rule 5 needs that the group went on, that no input
+// was read again, that no later transaction has the same offsets, and that the key never came again. In rule 7, the right number of records
+// refutes a guess, unless a copy may stand in for another record: one failed, or a group has skipped input or has a lag.
+//
 // A history that the rules cannot decide is a doubt, not a reason for another rule.
 package check
 
