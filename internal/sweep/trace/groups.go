@@ -34,12 +34,28 @@ func (t *Trace) membershipLocked(x *exchange) Event {
 		if req.MemberEpoch == 0 && resp.MemberID != nil {
 			t.addMemberLocked(x, req.Group, *resp.MemberID, req.InstanceID != nil)
 		}
-		if resp.Assignment != nil && len(resp.Assignment.Topics) > 0 && resp.MemberEpoch != req.MemberEpoch {
+		if hasNewAssignment(req, resp) {
 			t.state.Active = time.Now()
 			return Event{Kind: Joined, Text: "joins group " + req.Group}
 		}
 	}
 	return Event{}
+}
+
+// hasNewAssignment reports whether a member of a consumer group gets partitions. A partition that another member had to give up first comes
+// without a new epoch. A request that has all fields gets the assignment again, also if that has not changed.
+func hasNewAssignment(req *kmsg.ConsumerGroupHeartbeatRequest, resp *kmsg.ConsumerGroupHeartbeatResponse) bool {
+	if resp.Assignment == nil {
+		return false
+	}
+	owned, assigned := 0, 0
+	for _, topic := range req.Topics {
+		owned += len(topic.Partitions)
+	}
+	for _, topic := range resp.Assignment.Topics {
+		assigned += len(topic.Partitions)
+	}
+	return assigned > owned || assigned > 0 && resp.MemberEpoch != req.MemberEpoch
 }
 
 func (t *Trace) streamsHeartbeatLocked(x *exchange, req *kmsg.StreamsGroupHeartbeatRequest, resp *kmsg.StreamsGroupHeartbeatResponse) Event {
