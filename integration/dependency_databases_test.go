@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -20,8 +21,9 @@ func TestDependencyDatabases(t *testing.T) {
 	t.Parallel()
 	pg := servertest.StartPostgres(t)
 	database := newBilling(t, pg)
-	sweep := func(t *testing.T, url, script string) *process {
-		return start(t, nil, "", fencepostCommand(t), "sweep", "--input", "orders="+ordersFile(t), "--dependency", "DATABASE_URL="+url, "--", "sh", "-c", script)
+	sweep := func(t *testing.T, url, script string, flags ...string) *process {
+		args := []string{"sweep", "--parallel", "1", "--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + url}
+		return start(t, nil, "", fencepostCommand(t), slices.Concat(args, flags, []string{"--", "sh", "-c", script})...)
 	}
 	// writing starts a sweep, and returns when its program has written to the database.
 	writing := func(t *testing.T) *process {
@@ -60,6 +62,16 @@ func TestDependencyDatabases(t *testing.T) {
 		wantError(t, sweep(t, database, `echo "cannot use $DATABASE_URL"; exit 3`), "cannot use postgres://billing:", "127.0.0.1:"+pg.Port)
 		wantNoCopies(t, pg)
 	})
+	t.Run("one database twice", func(t *testing.T) {
+		wantError(t, sweep(t, database, "exit 3", "--dependency", "READ_URL="+database), "name the same database", "READ_URL={DATABASE_URL}")
+		wantNoCopies(t, pg)
+	})
+	t.Run("a service that does not read the variable", func(t *testing.T) {
+		if runtime.GOOS != "linux" {
+			t.Skip("only Linux shows the connections of a program")
+		}
+		wantError(t, sweep(t, database, "sleep 60 | psql "+pg.URL(servertest.User, "postgres")), "connects to 127.0.0.1:"+pg.Port+" itself")
+	})
 	t.Run("Ctrl-C", func(t *testing.T) {
 		writing(t).signal(t, syscall.SIGINT)
 		wantNoCopies(t, pg)
@@ -74,6 +86,51 @@ func TestDependencyDatabases(t *testing.T) {
 	})
 	if got := servertest.MustQuery(t, database, "SELECT count(*) FROM accounts"); got[0] != "4" {
 		t.Errorf("the user's table has %s rows, want 4", got[0])
+	}
+}
+
+// TestDependencyTables has a right service whose database counts and logs each update. --setup creates these tables.
+func TestDependencyTables(t *testing.T) {
+	needsAllPairs(t)
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	migration := writeFile(t, "migration.sql", `
+		ALTER TABLE latest ADD "Re vision" int DEFAULT 0, ADD entry bigint;
+		CREATE SCHEMA audit; CREATE TABLE audit."Log ""1""" (id serial PRIMARY KEY, order_id text);
+		CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+			NEW."Re vision" = OLD."Re vision" + NEW.cents;
+			INSERT INTO audit."Log ""1""" (order_id) VALUES (NEW.order_id) RETURNING id INTO NEW.entry;
+			RETURN NEW;
+		END $$;
+		CREATE TRIGGER audit BEFORE UPDATE ON latest FOR EACH ROW EXECUTE FUNCTION audit()`)
+	sweep := func(flags ...string) sweeps.Result {
+		flags = append(flags, "--setup", `psql -v ON_ERROR_STOP=1 "$DATABASE_URL" -f `+migration, "--only", "offset_commit/before/kill/last")
+		return sweepCommand(t, nil, append(dependencyFlags(t, pg, "sql-latest"), flags...), service(t, "sql-latest", "overwrites"))
+	}
+	r := sweep()
+	wantFinding(t, r, sweeps.Duplicated, "o-12", `--ignore 'audit.Log "1"'`)
+	wantFinding(t, r, sweeps.WrongValue, `--ignore 'latest.Re vision'`)
+	// The column entry has a serial id, and differs without a flag. With two databases, a table has the name of its own.
+	r = sweep("--dependency", "OTHER_URL="+newBilling(t, pg), "--ignore", `DATABASE_URL.audit.Log "1"`, "--ignore", "DATABASE_URL.latest.Re vision")
+	if !r.Passed() || len(r.Cells) != 1 || !slices.ContainsFunc(r.NotTried, func(u sweeps.Untried) bool { return u.What == "faults at OTHER_URL" }) {
+		t.Errorf("%d of %d cells break; not tried: %v", r.Broken, len(r.Cells), r.NotTried)
+	}
+}
+
+// TestDependencyThatIsSlow has a database that takes longer for a repeated order than a sweep waits for a silent service.
+func TestDependencyThatIsSlow(t *testing.T) {
+	needsAllPairs(t)
+	t.Parallel()
+	migration := writeFile(t, "migration.sql", `
+		CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+			PERFORM pg_sleep(55) FROM latest WHERE order_id = NEW.order_id;
+			RETURN NEW;
+		END $$;
+		CREATE TRIGGER slow BEFORE INSERT ON latest FOR EACH ROW EXECUTE FUNCTION slow()`)
+	flags := dependencyFlags(t, servertest.StartPostgres(t), "sql-latest")
+	flags = append(flags, "--setup", `psql -v ON_ERROR_STOP=1 "$DATABASE_URL" -f `+migration, "--only", "offset_commit/before/kill/first")
+	if c := sweepCommand(t, nil, flags, service(t, "sql-latest", "")).Cells[0]; c.Outcome != sweeps.ExactlyOnce || c.Restarts != 1 {
+		t.Errorf("%s with %d restarts, want exactly once with 1\n%s", c.Outcome, c.Restarts, c.Report)
 	}
 }
 

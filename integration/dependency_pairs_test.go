@@ -145,9 +145,9 @@ func TestDependencyPairs(t *testing.T) {
 			if c.quickCell == "" {
 				needsAllPairs(t)
 			}
-			t.Parallel()
 			flags := dependencyFlags(t, pg, c.design)
-			if !*allPairs {
+			if !*allPairs { // a whole sweep takes the machine for its own
+				t.Parallel()
 				flags = append(flags, "--only", c.quickCell)
 			}
 			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")))

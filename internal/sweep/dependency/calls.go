@@ -9,6 +9,9 @@ import (
 // maxCalls is the number of calls that a Proxy remembers at least. Older ones are forgotten.
 const maxCalls = 10_000
 
+// slowCall is how long a call takes at least for Activity.Waited.
+const slowCall = 500 * time.Millisecond
+
 // A Call is one statement, one HTTP request, or one exchange of bytes.
 type Call struct {
 	Instance     int
@@ -24,7 +27,8 @@ type Call struct {
 
 // An Activity says whether the service is working with a dependency. Ignored calls are no work.
 type Activity struct {
-	InFlight    [instances + 1]int // by instance
+	InFlight    [instances + 1]int // by instance; also connections that start, and a driver's own queries
+	Waited      time.Time          // when the last of those ended that was slow
 	Last        time.Time          // when a call last began or ended
 	Connections int                // the most that were open at one time
 	Changes     int                // how many calls have ended; of the ignored ones those that write
@@ -34,6 +38,7 @@ type Activity struct {
 type call struct {
 	Call
 	number int
+	chore  bool  // it only counts as in flight
 	trap   *Trap // does not change
 }
 
@@ -47,12 +52,14 @@ type callLog struct {
 	inFlight                     map[*call]bool
 	ignored                      []string
 	traps                        []*Trap
-	last                         time.Time
+	last, waited                 time.Time
 	connections, mostConnections int
 	err                          error
 }
 
-func (l *callLog) isIgnoredLocked(c *call) bool { return slices.Contains(l.ignored, c.Shape) }
+func (l *callLog) isIgnoredLocked(c *call) bool {
+	return !c.chore && slices.Contains(l.ignored, c.Shape)
+}
 
 // begin records a call that the client has sent.
 func (l *callLog) begin(instance int, shape, text string, writes bool) *call {
@@ -60,10 +67,7 @@ func (l *callLog) begin(instance int, shape, text string, writes bool) *call {
 	defer l.mu.Unlock()
 	c := &call{Call: Call{Instance: instance, Began: time.Now(), Shape: shape, Text: shorten(text), Writes: writes}}
 	c.trap = l.matchLocked(shape)
-	if l.inFlight == nil {
-		l.inFlight = map[*call]bool{}
-	}
-	l.inFlight[c] = true
+	l.sendLocked(c)
 	if l.isIgnoredLocked(c) {
 		return c
 	}
@@ -74,6 +78,22 @@ func (l *callLog) begin(instance int, shape, text string, writes bool) *call {
 	l.calls = append(l.calls, c)
 	l.count++
 	return c
+}
+
+// beginChore records that the client waits for the server, but not for a call.
+func (l *callLog) beginChore(instance int) *call {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := &call{Call: Call{Instance: instance, Began: time.Now()}, chore: true}
+	l.sendLocked(c)
+	return c
+}
+
+func (l *callLog) sendLocked(c *call) {
+	if l.inFlight == nil {
+		l.inFlight = map[*call]bool{}
+	}
+	l.inFlight[c] = true
 }
 
 func (l *callLog) deliver(c *call) {
@@ -98,7 +118,10 @@ func (l *callLog) end(c *call, answered bool) {
 	}
 	delete(l.inFlight, c)
 	c.Ended, c.Answered = time.Now(), answered
-	ended, isWork := c.Call, !l.isIgnoredLocked(c) || c.Fault != ""
+	ended, isWork := c.Call, !c.chore && !l.isIgnoredLocked(c) || c.Fault != ""
+	if (isWork || c.chore) && c.Ended.Sub(c.Began) >= slowCall {
+		l.waited = c.Ended
+	}
 	if isWork {
 		l.last = c.Ended
 	}
@@ -140,12 +163,12 @@ func (l *callLog) Mark() int {
 	return l.count
 }
 
-// CallsSince returns the calls that have begun since a mark, in that order.
+// CallsSince returns the calls that have begun since a mark, and earlier ones that are still in flight, such as a long poll.
 func (l *callLog) CallsSince(mark int) (calls []Call) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, c := range l.calls {
-		if c.number >= mark {
+		if c.number >= mark || l.inFlight[c] {
 			calls = append(calls, c.Call)
 		}
 	}
@@ -163,7 +186,7 @@ func (l *callLog) Ignore(shapes []string) {
 func (l *callLog) Activity() Activity {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	a := Activity{Last: l.last, Connections: l.mostConnections, Changes: l.changes}
+	a := Activity{Last: l.last, Waited: l.waited, Connections: l.mostConnections, Changes: l.changes}
 	for c := range l.inFlight {
 		if !l.isIgnoredLocked(c) {
 			a.InFlight[c.Instance]++

@@ -106,8 +106,12 @@ func (h *postgresHandler) vars(port string) map[string]string {
 
 func (h *postgresHandler) serve(listener net.Listener, instance int) {
 	h.proxy.accept(listener, instance, func(l *link) {
-		if h.startUp(l) {
-			newSession(l).serve()
+		if first, ok := h.startUp(l); ok {
+			starting := l.beginChore(instance)
+			defer l.end(starting, false)
+			if h.send(l, first) {
+				newSession(l, starting).serve()
+			}
 		}
 	})
 }

@@ -64,10 +64,10 @@ const (
 	copyEnded
 )
 
-func newSession(l *link) *session {
+func newSession(l *link, starting *call) *session {
 	return &session{
 		link: l, statements: map[string]postgres.Statement{}, portals: map[string]postgres.Statement{},
-		waiting: []request{{kind: msgSync}}, // the startup message
+		waiting: []request{{msgSync, starting}}, // the startup message ends with ReadyForQuery, too
 	}
 }
 
@@ -175,7 +175,7 @@ func remember(known map[string]postgres.Statement, name string, statement postgr
 
 func (s *session) beginCall(statement postgres.Statement) *call {
 	if statement.Shape == "" {
-		return nil
+		return s.beginChore(s.instance)
 	}
 	shape, writes := statement.Shape, statement.Writes
 	if statement.Ends { // the COMMIT of a handler is not that of a relay which polls
@@ -196,6 +196,8 @@ func (s *session) expect(kind byte, c *call) bool {
 	case msgSync:
 		if s.copy == copying {
 			return false
+		} else if len(s.waiting) == 0 { // it ends the preparation of a statement, or commits a pipeline
+			c = s.beginChore(s.instance)
 		}
 	case msgQuery, msgExecute, msgFunctionCall:
 		s.copy = noCopy

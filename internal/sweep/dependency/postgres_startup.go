@@ -16,20 +16,20 @@ const (
 	cancelRequest, sslRequest, gssRequest = 80877102, 80877103, 80877104
 )
 
-// startUp declines encryption, and connects the link to the run's clone. It reports whether a session follows.
-func (h *postgresHandler) startUp(l *link) bool {
+// startUp declines encryption, and returns the startup message for the run's clone. It reports whether a session follows.
+func (h *postgresHandler) startUp(l *link) (message []byte, ok bool) {
 	for {
 		header, err := l.fromClient.Peek(8)
 		if err != nil {
-			return false
+			return nil, false
 		}
 		size, kind := binary.BigEndian.Uint32(header), binary.BigEndian.Uint32(header[4:])
 		if size < 8 || size > maxStartup {
-			return false
+			return nil, false
 		}
-		message := make([]byte, size)
+		message = make([]byte, size)
 		if _, err := io.ReadFull(l.fromClient, message); err != nil {
-			return false
+			return nil, false
 		}
 		switch kind {
 		case sslRequest, gssRequest:
@@ -38,14 +38,14 @@ func (h *postgresHandler) startUp(l *link) bool {
 			if h.send(l, message) {
 				io.Copy(io.Discard, l.server) // the client waits until the server has closed the connection
 			}
-			return false
+			return nil, false
 		default:
 			if message, err = h.redirect(message); err != nil {
 				h.proxy.setErr(fmt.Errorf("%s: %w", h.proxy.name(), err))
 				reject(l, "08004", err)
-				return false
+				return nil, false
 			}
-			return h.send(l, message)
+			return message, true
 		}
 	}
 }

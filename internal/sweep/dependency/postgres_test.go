@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -235,6 +236,20 @@ func testOtherMessages(t *testing.T, server *Server) {
 		roundTrip[*pgproto3.CommandComplete](t, conn, &pgproto3.Parse{Query: "DELETE FROM accounts"}, &pgproto3.Bind{}, &pgproto3.Execute{}, &pgproto3.Flush{})
 		if c := last(t); !c.Answered || c.Text != "DELETE FROM accounts" {
 			t.Errorf("the call is %+v", c)
+		}
+	})
+	t.Run("a connection that starts is in flight", func(t *testing.T) {
+		config, err := pgconn.ParseConfig(p.Vars(2)["DB"])
+		check(t, err)
+		conn, err := net.Dial("tcp", net.JoinHostPort(config.Host, fmt.Sprint(config.Port)))
+		check(t, err)
+		defer conn.Close()
+		f := pgproto3.NewFrontend(conn, conn)
+		f.Send(&pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": config.User, "database": config.Database}})
+		check(t, f.Flush())
+		offer, err := f.Receive()
+		if sasl, ok := offer.(*pgproto3.AuthenticationSASL); !ok || !slices.Equal(sasl.AuthMechanisms, []string{"SCRAM-SHA-256"}) || p.Activity().InFlight[2] != 1 {
+			t.Errorf("the offer is %+v, error %v, activity %+v", offer, err, p.Activity())
 		}
 	})
 	t.Run("TLS is declined", func(t *testing.T) {

@@ -29,6 +29,9 @@ type Snapshot struct {
 // maxCallsAlone is how long calls to a dependency count as work without any other sign of it. A program may poll for ever.
 const maxCallsAlone = 10 * time.Second
 
+// maxWaitAlone is the same for a server that is slow to respond. A call may wait for a lock for ever.
+const maxWaitAlone = 90 * time.Second
+
 // Snapshot returns the state of the run.
 func (s *Stage) Snapshot() *Snapshot {
 	v := &Snapshot{State: s.Kafka.Trace.State()}
@@ -46,9 +49,7 @@ func (s *Stage) Snapshot() *Snapshot {
 		v.Fired += d.Fired()
 	}
 	v.Active = s.lastWork(&v.State)
-	if limit := v.Active.Add(maxCallsAlone); len(s.Proxies) > 0 {
-		v.followCalls(s.Proxies, aside, limit)
-	}
+	v.followCalls(s.Proxies, aside)
 	if isPaused := aside == 0 && s.First.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
 		v.Idle = time.Since(v.Active)
 	}
@@ -85,21 +86,18 @@ func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int
 	}
 }
 
-// followCalls counts calls as work until a time.
-func (v *Snapshot) followCalls(proxies []*Proxy, aside int, limit time.Time) {
+// followCalls counts calls as work, for a limited time after the last other sign of it.
+func (v *Snapshot) followCalls(proxies []*Proxy, aside int) {
+	callsEnd, waitsEnd := v.Active.Add(maxCallsAlone), v.Active.Add(maxWaitAlone)
+	earlier := func(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
 	for _, p := range proxies {
 		a := p.Calls.Activity()
 		for instance, n := range a.InFlight {
-			if instance != aside && time.Now().Before(limit) {
+			if instance != aside && time.Now().Before(waitsEnd) {
 				v.InFlight += n
 			}
 		}
-		if a.Last.After(limit) {
-			a.Last = limit
-		}
-		if a.Last.After(v.Active) {
-			v.Active = a.Last
-		}
+		v.Active = slices.MaxFunc([]time.Time{v.Active, earlier(a.Last, callsEnd), earlier(a.Waited, waitsEnd)}, time.Time.Compare)
 	}
 }
 

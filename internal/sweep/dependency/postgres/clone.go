@@ -129,6 +129,8 @@ func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (table
 			}
 			if err := readRows(ctx, conn, &table, sql, &size); code(err) == lockNotAvailable {
 				return fmt.Errorf("%w: %q", ErrLocked, table.Name)
+			} else if err != nil && ctx.Err() != nil {
+				return err
 			} else if err != nil {
 				return fmt.Errorf("cannot read table %q: %s; --ignore leaves a table out", table.Name, reason(err))
 			}
@@ -138,6 +140,8 @@ func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (table
 	})
 	if code(err) == lockNotAvailable {
 		err = ErrLocked
+	} else if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		err = errors.New("the server is too slow to return its tables in time; try a lower --parallel")
 	}
 	if err != nil {
 		return nil, err
