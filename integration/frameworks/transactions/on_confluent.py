@@ -8,13 +8,11 @@ import sys
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
-# In seconds. After a lost connection, librdkafka 2.16.0 may never send the offsets, and by default it waits for ever.
-TIMEOUT = 5
-
 
 def main(transactional_id: str, protocol: str) -> None:
     brokers = {"bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"]}
-    producer = Producer({**brokers, "transactional.id": transactional_id})
+    # If librdkafka 2.16.0 bootstraps again after a lost connection, its next send_offsets_to_transaction hangs.
+    producer = Producer({**brokers, "transactional.id": transactional_id, "metadata.recovery.strategy": "none"})
     producer.init_transactions()
     consumer = Consumer({**brokers, "group.id": "billing", "group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False})
     consumer.subscribe(["orders"])
@@ -30,7 +28,7 @@ def main(transactional_id: str, protocol: str) -> None:
         producer.begin_transaction()
         try:
             producer.produce("invoices", message.value(), message.key())
-            producer.send_offsets_to_transaction([TopicPartition("orders", message.partition(), message.offset() + 1)], generation, TIMEOUT)
+            producer.send_offsets_to_transaction([TopicPartition("orders", message.partition(), message.offset() + 1)], generation)
             producer.commit_transaction()
         except KafkaException as error:
             if error.args[0].txn_requires_abort():
