@@ -1,7 +1,6 @@
-// Billing writes a ledger row to PostgreSQL and an invoice to Kafka for each order. The variables PGHOST, PGUSER and so on
-// say where the server is.
+// Billing writes a ledger row to the PostgreSQL of DATABASE_URL and an invoice to Kafka for each order.
 //
-//	billing [-wrong] DATABASE
+//	billing [-wrong]
 //
 // A Kafka transaction commits the invoices together with the offsets. The wrong version relies on it for the ledger, too.
 // But an abort does not undo the rows, so it writes them again.
@@ -34,11 +33,11 @@ func main() {
 	if *wrong {
 		insert = insertAlways
 	}
-	log.Fatal(run(context.Background(), flag.Arg(0), insert))
+	log.Fatal(run(context.Background(), insert))
 }
 
-func run(ctx context.Context, database, insert string) error {
-	db, err := sql.Open("postgres", "dbname="+database)
+func run(ctx context.Context, insert string) error {
+	db, err := sql.Open("postgres", os.Getenv("DATABASE_URL"))
 	if err != nil {
 		return err
 	}

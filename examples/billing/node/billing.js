@@ -1,6 +1,6 @@
-// Writes a ledger row to PostgreSQL for each order. The variables PGHOST, PGUSER and so on say where the server is.
+// Writes a ledger row for each order to the PostgreSQL of DATABASE_URL.
 //
-//   node billing.js DATABASE [--wrong]
+//   node billing.js [--wrong]
 //
 // kafkajs commits an offset when the handler has returned. The wrong version returns at once, and writes the rows once a second.
 // If it dies in between, nobody reads these orders again.
@@ -9,7 +9,7 @@ const { Pool } = require('pg')
 
 /** @typedef {{ id: string, cents: number }} Order */
 
-const db = new Pool({ database: process.argv[2] })
+const db = new Pool({ connectionString: process.env.DATABASE_URL })
 
 /**
  * Orders that are read again after a restart have their rows already.
