@@ -79,7 +79,7 @@ func (f *finisher) situation(v *stage.Snapshot) Situation {
 	s := Situation{
 		Goal: p.trial.fault.Goal, HasInput: p.spec.input.Len() > 0, HasGroup: len(v.Groups) > 0,
 		Connected: v.Connected, Ready: v.Ready, Fetched: v.Fetched, Settled: v.Settled, Reached: p.reached(),
-		Quiet: v.Quiet, SinceInput: sinceInput(p.stage, v), SinceCommit: min(time.Since(f.progress), time.Since(started)),
+		Quiet: v.Quiet, SinceInput: sinceInput(p.stage, v), SinceCommit: min(time.Since(f.progress), time.Since(started), time.Since(v.Starting)),
 		Unassigned: assignments(v) < p.dueAssignments, MayFlush: f.flushed != v.Fired, Stalled: p.rec.Stalled,
 	}
 	if f.lookedAt.After(v.Active) {

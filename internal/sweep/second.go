@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -35,11 +36,14 @@ func (p *player) startSecond() {
 	s := p.stage
 	s.Second.Start()
 	isIn := func(v *stage.Snapshot) bool { return v.Current(2).Assigned > 0 }
-	limit, isDecided := p.base.Pace.stallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return isIn(v) || !s.Second.IsAlive() }
-	v := p.awaitFor(limit, isDecided)
-	if len(v.Current(2).Members) > 0 { // in a consumer or Streams group, a partition moves only after a heartbeat of each member
-		v = p.awaitFor(limit, isDecided)
-	}
+	began := time.Now()
+	v := p.await(func(v *stage.Snapshot) bool {
+		limit := p.base.Pace.stallTime(p.spec.Timers, false)
+		if len(v.Current(2).Members) > 0 { // in a consumer or Streams group, a partition moves only after a heartbeat of each member
+			limit *= 2
+		}
+		return isIn(v) || !s.Second.IsAlive() || min(time.Since(began), time.Since(v.Starting)) >= limit
+	})
 	const help = "; if it needs a port or a directory of its own, give it {port:NAME}, or {instance} with --instances 2; if it never runs twice, use --instances 1"
 	switch {
 	case isIn(v):

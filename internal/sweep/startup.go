@@ -13,24 +13,17 @@ import (
 
 // This file says why a program fails without faults.
 
-// busyCPU is the CPU time in one second above which a program counts as busy.
-const busyCPU = 30 * time.Millisecond
-
 // awaitReady waits until the program reads its input for the first time, for as long as it is busy. A JVM on a busy machine takes long, but
 // does not wait.
 func (p *player) awaitReady() {
 	s := p.stage
-	var cpu time.Duration
-	busy, sampled := time.Now(), time.Now()
+	waited := time.Now() // when it last had a reason to wait
 	v := p.await(func(v *stage.Snapshot) bool {
-		if time.Since(sampled) >= time.Second {
-			u, known := s.First.Measure()
-			if sampled = time.Now(); !known || u.CPU-cpu > busyCPU || v.Joining > 0 {
-				busy = sampled
-			}
-			cpu = u.CPU
+		busy, known := s.First.LastBusy()
+		if !known || v.Joining > 0 {
+			waited = time.Now()
 		}
-		return v.Ready && v.Connected || p.spec.Timeout == 0 && time.Since(busy) >= p.spec.Timers.Stalled
+		return v.Ready && v.Connected || p.spec.Timeout == 0 && min(time.Since(busy), time.Since(waited)) >= p.spec.Timers.Stalled
 	})
 	started, _, _ := s.First.Times()
 	if v.Ready && v.Connected {

@@ -41,6 +41,7 @@ type Instance struct {
 	kafka    *Kafka
 	lives    []Life
 	usage    process.Usage
+	watch    cpuWatch
 
 	mu        sync.Mutex
 	state     State
@@ -116,6 +117,7 @@ func (in *Instance) Start() {
 		return
 	}
 	in.group, in.signal, in.state, in.started, in.changed = g, signal, Running, time.Now(), time.Now()
+	in.watch = cpuWatch{sampled: in.started}
 	switch in.lives = append(in.lives, Life{Index: index}); {
 	case len(in.lives) > 1:
 		in.Note(trace.Started, "", "the program starts again")

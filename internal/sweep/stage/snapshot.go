@@ -21,9 +21,10 @@ type Snapshot struct {
 	InFlight  int  // writes and calls without a response
 	Fired     int  // faults so far
 
-	Active time.Time     // the last sign of work
-	Idle   time.Duration // since then; 0 while a request waits
-	Quiet  time.Duration // the part of Idle in which the effects are known not to have changed
+	Starting time.Time     // when an instance was last busy with its start
+	Active   time.Time     // the last sign of work
+	Idle     time.Duration // since then; 0 while a request waits
+	Quiet    time.Duration // the part of Idle in which the effects are known not to have changed
 }
 
 // maxCallsAlone is how long calls to a dependency count as work without any other sign of it. A program may poll for ever.
@@ -48,7 +49,8 @@ func (s *Stage) Snapshot() *Snapshot {
 	for _, d := range s.Commands.Variables.dependencies {
 		v.Fired += d.Fired()
 	}
-	v.Active = s.lastWork(&v.State)
+	v.Starting = s.lastStarting(&v.State)
+	v.Active = slices.MaxFunc([]time.Time{v.Starting, s.lastWork(&v.State)}, time.Time.Compare)
 	v.followCalls(s.Proxies, aside)
 	if isPaused := aside == 0 && s.First.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
 		v.Idle = time.Since(v.Active)
