@@ -9,7 +9,9 @@ BROKERS = "localhost:9092"
 
 def main(early: bool) -> None:
     producer = KafkaProducer(bootstrap_servers=BROKERS)
-    consumer = KafkaConsumer("orders", bootstrap_servers=BROKERS, group_id="billing", auto_offset_reset="earliest", enable_auto_commit=False)
+    consumer = KafkaConsumer(
+        "orders", bootstrap_servers=BROKERS, group_id="billing", auto_offset_reset="earliest", enable_auto_commit=False
+    )
     while True:
         records = [record for batch in consumer.poll(1000).values() for record in batch]
         if records and early:

@@ -14,7 +14,8 @@ def main(transactional_id: str, protocol: str) -> None:
     # If librdkafka 2.16.0 bootstraps again after a lost connection, its next send_offsets_to_transaction hangs.
     producer = Producer({**brokers, "transactional.id": transactional_id, "metadata.recovery.strategy": "none"})
     producer.init_transactions()
-    consumer = Consumer({**brokers, "group.id": "billing", "group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False})
+    group = {"group.id": "billing", "group.protocol": protocol}
+    consumer = Consumer({**brokers, **group, "auto.offset.reset": "earliest", "enable.auto.commit": False})
     consumer.subscribe(["orders"])
     while True:
         message = consumer.poll(1)
