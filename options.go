@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/server/client"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -390,3 +391,9 @@ const stateOverhead = 384 << 20
 // MemoryOverhead returns the most memory that the process uses in addition to the stored records
 // and ConnectionOverhead for each connection, in bytes.
 func MemoryOverhead() int64 { return wire.MaxMemory() + stateOverhead }
+
+type registryConfig struct {
+	on      bool
+	address string // "" for a free port
+	flags   schema.Flags
+}

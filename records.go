@@ -121,3 +121,22 @@ func (b *Broker) withMemory(what string, do func(*broker.Broker) error) error {
 	}
 	return do(m)
 }
+
+// DecodedRecords is Records with JSON in place of the keys and values whose schema is in the registry or was given with Schema.
+func (b *Broker) DecodedRecords(topic string) ([]Record, error) {
+	all, err := b.Records(topic)
+	for i := range all {
+		all[i] = b.registry.schemas.DecodeRecord(topic, all[i])
+	}
+	return all, err
+}
+
+// write writes records without a producer, and encodes the JSON in them if the topic has a schema.
+func (b *Broker) write(ctx context.Context, topic string, records []Record) (_ []Record, err error) {
+	for i := range records {
+		if records[i], err = b.registry.schemas.EncodeRecord(topic, records[i]); err != nil {
+			return nil, fmt.Errorf("record %d: %w", i+1, err)
+		}
+	}
+	return b.inside.Write(ctx, topic, records)
+}

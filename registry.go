@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 
@@ -42,12 +41,6 @@ func KeySchema(spec string) Option {
 	return func(c *config) error { c.registry.flags.Keys = append(c.registry.flags.Keys, spec); return nil }
 }
 
-type registryConfig struct {
-	on      bool
-	address string // "" for a free port
-	flags   schema.Flags
-}
-
 // A registry has the schemas of a broker. Tests that share a broker share it, too, because clients remember the ids.
 type registry struct {
 	schemas *schema.Registry // nil without a registry and schemas
@@ -67,7 +60,7 @@ func (b *Broker) startRegistry(c *registryConfig) error {
 	address := cmp.Or(c.address, "127.0.0.1:0")
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		return &ListenError{Address: address, Registry: true, Err: err}
+		return &listener.ListenError{Address: address, Registry: true, Err: err}
 	}
 	b.registry.url = "http://" + listener.ReachableAddr(l.Addr())
 	b.registry.server = web.NewFor(b.registry.schemas, b.passwordCheck(), b.log)
@@ -90,22 +83,3 @@ func (r *registry) close(ctx context.Context) {
 
 // RegistryURL returns the URL of the schema registry, such as "http://127.0.0.1:8081", or "" without the option Registry.
 func (b *Broker) RegistryURL() string { return b.registry.url }
-
-// DecodedRecords is Records with JSON in place of the keys and values whose schema is in the registry or was given with Schema.
-func (b *Broker) DecodedRecords(topic string) ([]Record, error) {
-	all, err := b.Records(topic)
-	for i := range all {
-		all[i] = b.registry.schemas.DecodeRecord(topic, all[i])
-	}
-	return all, err
-}
-
-// write writes records without a producer, and encodes the JSON in them if the topic has a schema.
-func (b *Broker) write(ctx context.Context, topic string, records []Record) (_ []Record, err error) {
-	for i := range records {
-		if records[i], err = b.registry.schemas.EncodeRecord(topic, records[i]); err != nil {
-			return nil, fmt.Errorf("record %d: %w", i+1, err)
-		}
-	}
-	return b.inside.Write(ctx, topic, records)
-}
