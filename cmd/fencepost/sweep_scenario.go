@@ -35,10 +35,10 @@ func (f *sweepFlags) applyScenario(changed func(string) bool) error {
 	return nil
 }
 
-// inDir returns values whose end is a path, with that path relative to a directory. The first group of split is what comes before the path.
-func inDir(dir string, split *regexp.Regexp, values []string) (all []string) {
+// inDir returns values whose end is a path, with that path relative to a directory. The first group of the regular expression split is what comes before the path.
+func inDir(dir string, split string, values []string) (all []string) {
 	for _, value := range values {
-		if m := split.FindStringSubmatch(value); m != nil && !filepath.IsAbs(value[len(m[1]):]) {
+		if m := regexp.MustCompile(split).FindStringSubmatch(value); m != nil && !filepath.IsAbs(value[len(m[1]):]) {
 			value = m[1] + filepath.Join(dir, value[len(m[1]):])
 		}
 		all = append(all, value)
@@ -46,11 +46,11 @@ func inDir(dir string, split *regexp.Regexp, values []string) (all []string) {
 	return all
 }
 
-var (
-	beforeInput    = regexp.MustCompile(`^([^=]*=)`)
-	beforeTemplate = regexp.MustCompile(`^()`)
-	beforeSchema   = regexp.MustCompile(`^([^=]*=(?:bare:)?).*\.`) // a key may have a type such as long instead
-	beforeStub     = regexp.MustCompile(`^([^=]*=stub:)`)
+const (
+	beforeInput    = `^([^=]*=)`
+	beforeTemplate = `^()`
+	beforeSchema   = `^([^=]*=(?:bare:)?).*\.` // a key may have a type such as long instead
+	beforeStub     = `^([^=]*=stub:)`
 )
 
 func (f *sweepFlags) applySweepSection(s *scenario.Sweep, dir string, changed func(string) bool) {

@@ -115,12 +115,14 @@ type missedKillError struct{ client, topic string }
 
 func (e *missedKillError) Error() string {
 	return fmt.Sprintf("the program is dead, but its client %s goes on reading %s: the service is not a child of the command, as behind docker run or a "+
-		"build daemon. Run it directly, or reach it with --signal. That service is still running; %s", quote(e.client), quote(e.topic), See("a-kill-misses"))
+		"build daemon. Run it directly, or reach it with --signal. The service may still be running; %s", quote(e.client), quote(e.topic), See("a-kill-misses"))
 }
 
 func (p *player) checkSurvivor(v *stage.Snapshot) {
-	if p.stage.Input.IsInput(v.Survivor.Topic) {
-		p.stage.Fail(&missedKillError{v.Survivor.Client, p.stage.Outputs.PlainName(v.Survivor.Topic)})
+	for _, s := range v.Survivors {
+		if p.stage.Input.IsInput(s.Topic) {
+			p.stage.Fail(&missedKillError{s.Client, p.stage.Outputs.PlainName(s.Topic)})
+		}
 	}
 }
 

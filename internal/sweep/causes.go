@@ -36,14 +36,14 @@ type evidence struct {
 	input  *stage.Location // nil if no record is named
 	gotBy  []int           // the lives that have got it
 	commit *trace.Commit   // the first one past it, or nil
-	reread bool            // input was delivered twice
+	reread bool            // it was delivered twice; without a record, any input was
 }
 
 func newEvidence(r *Recording, b *Baseline, f *compare.Finding) *evidence {
 	kind, name := compare.SplitSink(f.Sink)
 	e := &evidence{rec: r, base: b, finding: f, sink: kind, isAggregate: b.Spec.aggregates[name] != nil, allowsDuplicates: b.allowsDuplicates(f.Sink)}
 	for _, at := range r.Fed {
-		e.reread = e.reread || r.Trace.Inputs[at.Partition].Repeated
+		e.reread = e.reread || len(r.Trace.Inputs[at.Partition].Repeated) > 0
 	}
 	i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool {
 		return s.Input != compare.NoInput && !s.Shared && r.Fed[s.Input].Offset >= 0
@@ -52,6 +52,8 @@ func newEvidence(r *Recording, b *Baseline, f *compare.Finding) *evidence {
 		return e
 	}
 	e.input = &r.Fed[f.Subjects[i].Input]
+	in := r.Trace.Inputs[e.input.Partition]
+	e.reread = in.WasRepeated(e.input.Offset)
 	if commit, ok := r.Trace.CommitPast(e.input.Partition, e.input.Offset); ok {
 		e.commit = &commit
 	}
@@ -123,7 +125,7 @@ func (e *evidence) orAllow() string {
 	return "; if duplicates are allowed, use --expect at-least-once"
 }
 
-const shareEarliest = "set the group config share.auto.offset.reset=earliest, because a new share group otherwise begins at the end"
+const shareEarliest = "set the group config share.auto.offset.reset=earliest, here with --group-config, because a new share group otherwise begins at the end"
 
 // neverHandled returns the cause of a lost record that the program has rejected or has never got, or nil.
 func (e *evidence) neverHandled() *cause {

@@ -24,6 +24,7 @@ type finisher struct {
 
 // finish feeds the rest of the input, waits until the run is over, stops the program, and reads its outputs.
 func (p *player) finish() {
+	p.await(func(*stage.Snapshot) bool { return true }) // starts the program again if the script has killed it
 	p.stage.Input.FeedRest()
 	f := &finisher{player: p, flushed: -1, progress: time.Now()}
 	for interrupted := 0; !p.failed(); p.restart() {

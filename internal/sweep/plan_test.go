@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -105,6 +106,53 @@ func TestParallelism(t *testing.T) {
 		c.b.Spec = &Spec{}
 		if got, _ := c.b.parallelism(2, c.memory); got != c.want {
 			t.Errorf("%s: %d runs at a time, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+// TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
+func TestGentleCells(t *testing.T) {
+	usual := Load{Workload: Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: dynamicGroup, Records: 12, Partitions: 2, HasWords: true}
+	const all = "pause handover overtaken ahead tombstone garbage gaps"
+	for name, c := range map[string]struct {
+		change    func(*Load)
+		selection Selection
+		want      string
+	}{
+		"a member of a group":       {func(*Load) {}, Selection{}, all},
+		"kills are skipped":         {func(*Load) {}, Selection{Skip: []string{"kill"}}, ""},
+		"a real cluster":            {func(l *Load) { l.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
+		"one instance":              {func(l *Load) { l.Instances = 1 }, Selection{}, "overtaken ahead tombstone garbage gaps"},
+		"a static member":           {func(l *Load) { l.Group = staticGroup }, Selection{}, "overtaken ahead tombstone garbage gaps"},
+		"two static members":        {func(l *Load) { l.Group, l.Instances = staticGroup, 2 }, Selection{}, all},
+		"no group":                  {func(l *Load) { l.Group, l.Commits = noGroup, 0 }, Selection{}, "tombstone garbage gaps"},
+		"an aggregate":              {func(l *Load) { l.HasTotals, l.HasWords = true, false }, Selection{}, "pause handover overtaken"},
+		"one partition":             {func(l *Load) { l.Partitions = 1 }, Selection{}, "pause overtaken ahead tombstone garbage gaps"},
+		"a member of a share group": {func(l *Load) { l.Commits, l.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps"},
+	} {
+		l := usual
+		c.change(&l)
+		trials, left := l.plan()
+		var faults []string
+		for _, trial := range trials {
+			if trial.fault.isGentle(trial.Cell) && c.selection.includesService(&l, trial) {
+				faults = appendNew(faults, trial.Fault)
+			}
+		}
+		if got := strings.Join(faults, " "); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+		if isPlanned := c.want == all || c.selection.Skip != nil || l.Upstream; !isPlanned && left == nil {
+			t.Errorf("%s: no reason for what is left out", name)
+		}
+	}
+}
+
+func TestNewKey(t *testing.T) {
+	taken := []string{"o-09", "o-08", "ana", "\x00\x00\x00\x01", "\x00\x00\x00~"}
+	for like, want := range map[string]string{"o-08": "o-07", "ana": "anb", "\x00\x00\x00\x01": "\x00\x00\x00}", "": "fencepost"} {
+		if got := newKey([]byte(like), func(key []byte) bool { return slices.Contains(taken, string(key)) }); string(got) != want {
+			t.Errorf("like %q: got %q, want %q", like, got, want)
 		}
 	}
 }

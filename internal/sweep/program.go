@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -68,7 +67,7 @@ const (
 	maxWait         = 24 * time.Hour
 )
 
-var envEntry = regexp.MustCompile(`^[^=\x00]+=[^\x00]*$`)
+var envEntry = text.Regexp(`^[^=\x00]+=[^\x00]*$`)
 
 func (p *Program) check() error {
 	switch {
@@ -92,7 +91,7 @@ func (p *Program) check() error {
 		return errors.New("invalid --signal: want a command with {signal}, such as 'docker kill --signal {signal} billing-{run}-{instance}'")
 	}
 	for _, entry := range p.Env {
-		if name, _, _ := strings.Cut(entry, "="); !envEntry.MatchString(entry) {
+		if name, _, _ := strings.Cut(entry, "="); !envEntry().MatchString(entry) {
 			return fmt.Errorf("invalid --env %q: want NAME=VALUE, such as 'BROKERS={brokers}'", name)
 		}
 	}

@@ -56,8 +56,9 @@ func (r *Result) describe(b *Baseline) {
 	}
 }
 
-// addNotes adds the notes of the runs without faults and of the cells. Of those about Teardown, one is enough.
-func (r *Result) addNotes(b *Baseline, forbidden []string) {
+// conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
+func (r *Result) conclude(b *Baseline, left []Untried, forbidden []string) {
+	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(unseen(b), notReached(r.Cells), left))
 	all := b.Notes
 	for _, c := range r.Cells {
 		all = append(slices.Clip(all), c.notes...)

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -48,7 +49,10 @@ func (p *player) startSecond() {
 	switch {
 	case isIn(v):
 	case !s.Second.IsAlive():
-		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group", s.Second.ExitCode()) + help)
+		s.Second.Reap()
+		lines := strings.Split(strings.TrimSpace(s.Commands.Output()), "\n")
+		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Second.ExitCode(), quote(lines[len(lines)-1])) +
+			"; the first may hold a lock" + help)
 	case !v.Current(2).Connected:
 		p.abandon("a second instance does not connect to the brokers that it is given" + help)
 	case len(v.Current(2).Members) > 0:

@@ -3,12 +3,12 @@ package sweep
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file says why a program fails without faults.
@@ -67,13 +67,13 @@ func (p *player) notReady(v *stage.Snapshot, waited time.Duration) error {
 }
 
 // usualAddress matches an address at one of Kafka's usual ports in the output of a program. A connection that is refused is gone too soon to be seen.
-var usualAddress = regexp.MustCompile(`[A-Za-z0-9][A-Za-z0-9._-]{0,99}:[12]?909[234]\b`)
+var usualAddress = text.Regexp(`[A-Za-z0-9][A-Za-z0-9._-]{0,99}:[12]?909[234]\b`)
 
 // notConnected returns the error for a program that has not found the broker, with the remedies.
 func notConnected(what string, strangers []string, output string, more ...string) error {
 	if len(strangers) > 0 {
 		what += ", and tries " + strings.Join(strangers, ", ") + " instead"
-	} else if address := usualAddress.FindString(output); address != "" {
+	} else if address := usualAddress().FindString(output); address != "" {
 		what += ", and its output names " + address
 	}
 	remedies := slices.Concat([]string{

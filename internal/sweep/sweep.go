@@ -112,8 +112,7 @@ func run(ctx context.Context, o Options, r *Result) error {
 		return err
 	}
 	err = s.runCells(ctx, b, trials, r)
-	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(unseen(b), notReached(r.Cells), left))
-	r.addNotes(b, o.Forbid)
+	r.conclude(b, left, o.Forbid)
 	return err
 }
 

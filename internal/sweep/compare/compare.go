@@ -10,10 +10,10 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Record is an input record, an output record, or a line of the effects as a value.
@@ -298,7 +298,7 @@ func Has(findings []Finding, kind Kind) bool {
 }
 
 // deadLetterName matches the usual names of dead letter topics, such as orders.DLT and orders-dead-letter.
-var deadLetterName = regexp.MustCompile(`(?i)(^|[._-])(dlq|dlt|dead[._-]?letters?)($|[._-])`)
+var deadLetterName = text.Regexp(`(?i)(^|[._-])(dlq|dlt|dead[._-]?letters?)($|[._-])`)
 
 // IsDeadLetterName reports whether a topic is named like a dead letter topic.
-func IsDeadLetterName(topic string) bool { return deadLetterName.MatchString(topic) }
+func IsDeadLetterName(topic string) bool { return deadLetterName().MatchString(topic) }

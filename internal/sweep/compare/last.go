@@ -5,9 +5,10 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // last expects the last value of each key to be as without faults. A smaller number means that input was lost, and a
@@ -44,11 +45,11 @@ func lastValues(part Part, lines bool, outputs []Record) *last {
 	return l
 }
 
-var negative = regexp.MustCompile(`(^|[\s:,=|"\[(])-[0-9]`)
+var negative = text.Regexp(`(^|[\s:,=|"\[(])-[0-9]`)
 
 func expectLast(part Part, lines bool, x *Index, a, b []Record) (l *last, problem string) {
 	l = lastValues(part, lines, a)
-	l.swings = l.swings || slices.ContainsFunc(x.input, func(in Input) bool { return negative.Match(in.Value) })
+	l.swings = l.swings || slices.ContainsFunc(x.input, func(in Input) bool { return negative().Match(in.Value) })
 	if len(l.values) == 0 && slices.ContainsFunc(a, func(r Record) bool { return r.Value != nil }) && !hasPart(part, a) {
 		return l, "no record has the field of --last"
 	}
@@ -98,7 +99,7 @@ func kindOfValue(want, got []byte) Kind {
 	return Duplicated
 }
 
-var decimal = regexp.MustCompile(`-?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+)?`)
+var decimal = text.Regexp(`-?[0-9]+(\.[0-9]+)?([eE][-+]?[0-9]+)?`)
 
 // numbers returns the numbers in a value: those of Kafka's serializers for long and int, or all decimal ones.
 func numbers(value []byte) (all []float64) {
@@ -110,7 +111,7 @@ func numbers(value []byte) (all []float64) {
 	case binaryValue:
 		return nil
 	}
-	for _, text := range decimal.FindAll(value, -1) {
+	for _, text := range decimal().FindAll(value, -1) {
 		n, _ := strconv.ParseFloat(string(text), 64) // infinite if it is too large
 		all = append(all, n)
 	}
@@ -121,7 +122,7 @@ func numbers(value []byte) (all []float64) {
 const maxShown = 60
 
 func readable(value []byte) string {
-	if n := numbers(value); len(n) == 1 && (isBinary(value) || len(decimal.Find(value)) == len(value)) {
+	if n := numbers(value); len(n) == 1 && (isBinary(value) || len(decimal().Find(value)) == len(value)) {
 		return strconv.FormatFloat(n[0], 'f', -1, 64)
 	}
 	if len(value) > maxShown {

@@ -55,7 +55,7 @@ func (g groups) sum(id string, c Column) *big.Rat {
 const maxExponent = 4
 
 func parseNumber(s string) (*big.Rat, bool) {
-	if _, exponent, _ := strings.Cut(strings.ToLower(s), "e"); len(exponent) > maxExponent || decimal.FindString(s) != s {
+	if _, exponent, _ := strings.Cut(strings.ToLower(s), "e"); len(exponent) > maxExponent || decimal().FindString(s) != s {
 		return nil, false
 	}
 	return new(big.Rat).SetString(s)

@@ -72,7 +72,7 @@ func merged(all []trace.Event) (events []trace.Event) {
 // fate says what became of a request, "" if nothing special.
 func fate(e trace.Event) string {
 	switch {
-	case e.Error != "" && e.Request == trace.Delivered && e.Fault != "":
+	case e.Error != "" && e.Request == trace.Delivered && e.Fault != "" && !strings.HasPrefix(e.Fault, "hold"): // a request that was held gets its true response
 		return "handled, but " + e.Error + " is returned"
 	case e.Error != "":
 		return e.Error

@@ -5,9 +5,10 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // PlaceholderRun is the only placeholder that is replaced in the names of topics, too.
@@ -21,7 +22,7 @@ func NewRunName() string { return "r" + strings.ToLower(rand.Text()[:9]) }
 func InRun(text, run string) string { return strings.ReplaceAll(text, PlaceholderRun, run) }
 
 // placeholder matches {name}, and the shell's own ${name}, which stays as it is.
-var placeholder = regexp.MustCompile(`\$?\{[A-Za-z_][A-Za-z0-9_.:-]{0,127}\}`)
+var placeholder = text.Regexp(`\$?\{[A-Za-z_][A-Za-z0-9_.:-]{0,127}\}`)
 
 // Variables are the placeholders and the environment of the commands of a run. Instance 0 stands for the commands that are not the program.
 type Variables struct {
@@ -85,7 +86,7 @@ func (v *Variables) Expand(text string, instance int) string {
 func expand(text string, isShellLine bool, value func(name string) (string, bool)) string {
 	var out strings.Builder
 	done := 0
-	for _, at := range placeholder.FindAllStringIndex(text, -1) {
+	for _, at := range placeholder().FindAllStringIndex(text, -1) {
 		if text[at[0]] == '$' {
 			continue
 		}
@@ -102,9 +103,9 @@ func expand(text string, isShellLine bool, value func(name string) (string, bool
 	return out.String() + text[done:]
 }
 
-var plainWord = regexp.MustCompile(`^[A-Za-z0-9@%+=:,./_-]*$`)
+var plainWord = text.Regexp(`^[A-Za-z0-9@%+=:,./_-]*$`)
 
-func needsQuotes(word string) bool { return !plainWord.MatchString(word) }
+func needsQuotes(word string) bool { return !plainWord().MatchString(word) }
 
 // ShellWord returns a text as one word of a shell line.
 func ShellWord(text string) string {

@@ -47,7 +47,12 @@ func (t *Trace) deliveredLocked(l *Life, tp Partition, r Range) {
 	in, at := t.state.Inputs[tp], l.Positions[tp]
 	l.Delivered, in.waiting = time.Now(), cmp.Or(in.waiting, time.Now())
 	put(l.Positions, tp, Position{at.First, max(at.Fetched, r.End)})
-	in.Repeated, in.Delivered = in.Repeated || in.WasDelivered(r.First), slices.Clone(in.Delivered)
+	for _, earlier := range in.Delivered {
+		if both := (Range{max(r.First, earlier.First), min(r.End, earlier.End)}); both.First < both.End && len(in.Repeated) < maxRanges {
+			in.Repeated = append(slices.Clip(in.Repeated), both)
+		}
+	}
+	in.Delivered = slices.Clone(in.Delivered)
 	// One process reads without gaps, unless it seeks.
 	if n := len(in.Delivered); n == maxRanges || n > 0 && in.Delivered[n-1].End >= at.First && in.Delivered[n-1].First <= r.First {
 		in.Delivered[n-1].End = max(in.Delivered[n-1].End, r.End)

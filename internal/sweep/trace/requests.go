@@ -64,6 +64,7 @@ func (t *Trace) beginLocked(x *exchange) {
 		return
 	}
 	l.Connected = true
+	t.recognizeLocked(x)
 	if fetch, ok := req.Body.(*kmsg.FetchRequest); ok { // now, because the response may take seconds
 		for tp, offset := range wire.FetchOffsets(fetch) {
 			t.fetchingLocked(l, Partition(tp), offset)

@@ -91,8 +91,8 @@ func (t *Trace) acknowledgedLocked(x *exchange) Event {
 	for _, a := range all {
 		tp := t.partition(a.TopicID, a.Partition)
 		texts = append(texts, fmt.Sprintf("%s %s%s", tp, Range{a.First, a.Last + 1}, typesText(a.Types)))
-		e.setError(acknowledgeError(x.reply.Response, a))
-		if progress := t.shares[tp]; progress != nil && x.reply.Result != nil && acknowledgeError(x.reply.Result, a) == 0 {
+		e.setError(a.ErrorCode(x.reply.Response))
+		if progress := t.shares[tp]; progress != nil && x.reply.Result != nil && a.ErrorCode(x.reply.Result) == 0 {
 			t.rejectedLocked(tp, progress.acknowledge(a))
 			changed[tp] = progress
 		}
@@ -143,28 +143,4 @@ func (t *Trace) rejectedLocked(tp Partition, offsets []int64) {
 		}
 	}
 	put(t.state.Inputs, tp, in)
-}
-
-func acknowledgeError(resp kmsg.Response, a wire.Acknowledgement) int16 {
-	switch resp := resp.(type) {
-	case *kmsg.ShareFetchResponse:
-		for _, topic := range resp.Topics {
-			for i := range topic.Partitions {
-				if p := &topic.Partitions[i]; topic.TopicID == a.TopicID && p.Partition == a.Partition && resp.ErrorCode == 0 {
-					return p.AcknowledgeErrorCode
-				}
-			}
-		}
-		return resp.ErrorCode
-	case *kmsg.ShareAcknowledgeResponse:
-		for _, topic := range resp.Topics {
-			for _, p := range topic.Partitions {
-				if topic.TopicID == a.TopicID && p.Partition == a.Partition {
-					return p.ErrorCode
-				}
-			}
-		}
-		return resp.ErrorCode
-	}
-	return 0
 }

@@ -29,9 +29,8 @@ type State struct {
 	Failures []Failure // the first ones
 	// CommitLag is the longest time from a fetch to its commit.
 	CommitLag time.Duration
-	// Survivor describes a client that has gone on fetching after its life had ended, and Survivor.Topic is "" if there is none.
-	Survivor Survivor
-	Active   time.Time `json:"-"` // when a group or a transaction last changed
+	Survivors []Survivor
+	Active    time.Time `json:"-"` // when a group or a transaction last changed
 }
 
 // A Partition is a partition of a topic. It can be a key in JSON.
@@ -117,7 +116,7 @@ type Failure struct {
 	Rejected bool    // with an error code
 }
 
-// A Survivor is a client that fetches on a connection of a life that has ended.
+// A Survivor is a client that goes on reading a topic after its life has ended.
 type Survivor struct{ Client, Topic string }
 
 // A Count is a number of requests.
@@ -139,7 +138,7 @@ type Topic struct {
 type Input struct {
 	Committed int64
 	Delivered []Range // to any life; never changed
-	Repeated  bool    // a record was delivered twice
+	Repeated  []Range // delivered more than once; never changed
 	Rejected  []Range // by a share consumer; never changed
 
 	waiting time.Time // when the oldest record without a commit was delivered
@@ -158,6 +157,9 @@ func (r Range) String() string {
 
 // WasDelivered reports whether any life has got the record at an offset.
 func (in *Input) WasDelivered(offset int64) bool { return covers(in.Delivered, offset) }
+
+// WasRepeated reports whether the record at an offset was delivered more than once.
+func (in *Input) WasRepeated(offset int64) bool { return covers(in.Repeated, offset) }
 
 // WasRejected reports whether a share consumer has rejected the record at an offset.
 func (in *Input) WasRejected(offset int64) bool { return covers(in.Rejected, offset) }

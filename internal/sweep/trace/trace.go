@@ -6,7 +6,6 @@ package trace
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,8 +35,8 @@ type Trace struct {
 // A lifeEnd is what is known about a life that has ended.
 type lifeEnd struct {
 	at       time.Time
-	lastConn int64    // the newest connection at that time
-	fetcher  Survivor // that has fetched since
+	lastConn int64      // the newest connection at that time
+	fetchers []Survivor // that have fetched since
 }
 
 // New returns a Trace in front of next.
@@ -135,36 +134,6 @@ func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 		t.endLocked(&x)
 		return reply
 	})
-}
-
-// survivalTime is how long after the end of a life the broker may still read requests that the life has sent.
-const survivalTime = 500 * time.Millisecond
-
-// readerRequests are what a consumer sends for as long as it lives.
-var readerRequests = []kmsg.Key{
-	kmsg.Fetch, kmsg.ShareFetch, kmsg.Heartbeat, kmsg.JoinGroup, kmsg.ConsumerGroupHeartbeat, kmsg.ShareGroupHeartbeat, kmsg.StreamsGroupHeartbeat,
-}
-
-// afterEndLocked looks at a request of a life that has ended. Its client has survived if it has fetched a partition of that life again,
-// and is still sending requests.
-func (t *Trace) afterEndLocked(x *exchange) {
-	end, positions := &t.ends[x.life], t.state.Lives[x.life].Positions
-	switch body := x.req.Body.(type) {
-	case *kmsg.FetchRequest:
-		for tp := range wire.FetchOffsets(body) {
-			if _, ok := positions[Partition(tp)]; ok {
-				end.fetcher = Survivor{x.req.Client, tp.Topic}
-			}
-		}
-	case *kmsg.ShareFetchRequest:
-		for tp := range positions { // a share session leaves its partitions out
-			end.fetcher = Survivor{x.req.Client, tp.Topic}
-		}
-	}
-	isLate := x.req.Arrived.Sub(end.at) > survivalTime && !x.req.Estimated
-	if isLate && end.fetcher.Topic != "" && slices.Contains(readerRequests, kmsg.Key(x.req.Body.Key())) {
-		t.state.Survivor = end.fetcher
-	}
 }
 
 // decoded returns a response with its content. The gateway passes on most responses without reading them.

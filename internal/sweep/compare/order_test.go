@@ -1,0 +1,46 @@
+package compare
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestOrder(t *testing.T) {
+	// keyed returns outputs such as ana:o-1.
+	keyed := func(outputs string) Run {
+		var all []Record
+		for output := range strings.FieldsSeq(outputs) {
+			key, value, _ := strings.Cut(output, ":")
+			all = append(all, Record{Key: []byte(key), Value: []byte(value)})
+		}
+		return Run{"out": all}
+	}
+	const usual = "ana:o-1 bob:o-2 ana:o-3 bob:o-4"
+	for _, c := range []struct {
+		name, second, run string
+		elsewhere         int // the input record that is in another partition
+		keys              int
+		want              string
+	}{
+		{"another order between keys", usual, "bob:o-2 bob:o-4 ana:o-1 ana:o-3", -1, 2, ""},
+		{"a late record", usual, "bob:o-2 ana:o-3 bob:o-4 ana:o-1", -1, 2, "reordered out o-1"},
+		{"a late second copy", usual, usual + " ana:o-1", -1, 2, "duplicated out o-1"},
+		{"a lost record", usual, "bob:o-2 ana:o-3 bob:o-4", -1, 2, "lost out o-1"},
+		{"the input of the key is in two partitions", usual, "bob:o-2 ana:o-3 bob:o-4 ana:o-1", 2, 1, ""},
+		{"the order differs without faults", "ana:o-3 ana:o-1 bob:o-2 bob:o-4", "bob:o-2 ana:o-3 bob:o-4 ana:o-1", -1, 1, ""},
+	} {
+		rules := Rules{Input: index("o-1", "o-2", "o-3", "o-4"), Partition: func(input int) int32 {
+			if input == c.elsewhere {
+				return 1
+			}
+			return 0
+		}}
+		r, err := NewReference(rules, keyed(usual), keyed(c.second))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := summary(r.Compare(keyed(c.run))); got != c.want || r.Sinks()[0].Ordered != c.keys {
+			t.Errorf("%s: got %q with %d keys, want %q with %d", c.name, got, r.Sinks()[0].Ordered, c.want, c.keys)
+		}
+	}
+}

@@ -1,0 +1,16 @@
+package sweep
+
+// ResultOf returns the result of a sweep that has these recordings.
+func ResultOf(b *Baseline, recordings []*Recording) *Result {
+	r := &Result{Command: []string{"billing"}, Planned: len(recordings)}
+	r.describe(b)
+	for _, rec := range recordings {
+		c := Judge(rec, b)
+		c.finish(nil)
+		r.Cells = append(r.Cells, c)
+	}
+	_, left := b.Load.plan()
+	r.conclude(b, left, nil)
+	r.summarize()
+	return r
+}

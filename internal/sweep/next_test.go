@@ -1,0 +1,153 @@
+package sweep
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+var stepNames = map[Step]string{Look: "look", Abort: "abort", Done: "done", Flush: "flush", Restart: "restart", GiveUp: "give up", Block: "block"}
+
+// decide lets a virtual clock run while a program is quiet, and returns the steps up to the first that stops it, such as: look at 1s, done at 1s.
+// A look shows the outputs of the situation, and an abort ends its transaction.
+func decide(s Situation, p Pace, t Timers, isQuiet bool) string {
+	var steps []string
+	outputs := s.Outputs
+	s.Outputs = Outdated
+	for now := time.Duration(0); now < 3*time.Minute; {
+		if s.SinceInput, s.SinceCommit = now, now; isQuiet {
+			s.Quiet = now
+		}
+		step := Next(s, p, t)
+		switch step {
+		case Wait:
+			now += 500 * time.Millisecond
+			continue
+		case Look:
+			s.Outputs = outputs
+		case Abort:
+			s.MayAbort, s.Transaction = false, NoTransaction
+		}
+		if steps = append(steps, fmt.Sprintf("%s at %s", stepNames[step], now)); step >= Done {
+			break
+		}
+	}
+	return strings.Join(steps, ", ")
+}
+
+func TestNext(t *testing.T) {
+	const s = time.Second
+	// fetched is a member of a group that has got all its input after the fault.
+	fetched := func(goal Goal, outputs Outputs, changes ...func(*Situation)) Situation {
+		at := Situation{Goal: goal, Outputs: outputs, HasInput: true, HasGroup: true, Connected: true, Ready: true, Fetched: true, Reached: true, MayFlush: true}
+		for _, change := range changes {
+			change(&at)
+		}
+		return at
+	}
+	var (
+		committed = func(at *Situation) { at.Settled = true }
+		behind    = func(at *Situation) { at.Fetched = false }
+		starting  = func(at *Situation) { at.Fetched, at.Ready = false, false }
+		early     = func(at *Situation) { at.Reached = false }
+		restarted = func(at *Situation) { at.Stalled = 10 * s }
+		flushed   = func(at *Situation) { at.MayFlush = false }
+		alone     = func(at *Situation) { at.HasGroup = false }
+		noInput   = func(at *Situation) { at.HasInput, at.HasGroup, at.Settled = false, false, true }
+		open      = func(at *Situation) { at.Transaction = Open }
+		orphaned  = func(at *Situation) { at.Transaction = Orphaned }
+		mayAbort  = func(at *Situation) { at.MayAbort = true }
+		down      = func(at *Situation) { at.Connected = false }
+	)
+	streams, commits := Pace{Silence: 30 * s, Startup: 4 * s}, Pace{Commits: true}
+	for _, c := range []struct {
+		name string
+		at   Situation
+		pace Pace
+		want string
+	}{
+		{"nothing is missing", fetched(SameOutputs, Whole), Pace{}, "look at 1s, done at 1s"},
+		{"the fault may still hit a commit", fetched(SameOutputs, Whole, early), Pace{}, "look at 1s, done at 3s"},
+		{"a committed record is missing", fetched(SameOutputs, Some, committed), Pace{}, "look at 1s, give up at 5s"},
+		{"a slow program gets more time", fetched(SameOutputs, Some, committed), Pace{Silence: 8 * s}, "look at 1s, give up at 12s"},
+		{"a record without a commit is missing", fetched(SameOutputs, Some), Pace{}, "look at 1s, restart at 10s"},
+		{"it is still missing after the restart", fetched(SameOutputs, Some, restarted), Pace{}, "look at 1s, give up at 25s"},
+		{"the effects cannot be read", fetched(SameOutputs, Unreadable, committed), Pace{}, "look at 1s, give up at 5s"},
+		{"a rejected record may overwrite a later one", fetched(SameOutputs, Doubtful, committed), Pace{}, "look at 1s, done at 5s"},
+		{"the same without commits", fetched(SameOutputs, Doubtful, alone), Pace{}, "look at 1s, done at 5s"},
+		{"input is not read", fetched(SameOutputs, Whole, behind), Pace{}, "restart at 10s"},
+		{"a JVM starts", fetched(SameOutputs, Whole, starting), Pace{Startup: 4 * s}, "restart at 22s"},
+		{"Kafka Streams holds outputs back", fetched(SameOutputs, Some), streams, "look at 1s, flush at 3s"},
+		{"it is stopped for that only once", fetched(SameOutputs, Some, flushed), streams, "look at 1s, restart at 45s"},
+		{"an outbox without input", fetched(SameOutputs, Some, noInput), Pace{}, "look at 1s, restart at 10s"},
+
+		{"its own transaction stays open", fetched(SameOutputs, Whole, open), Pace{}, "restart at 10s"},
+		{"a dead process has left one open", fetched(SameOutputs, Whole, orphaned, mayAbort), Pace{}, "abort at 3s, look at 3s, done at 3s"},
+		{"it is not aborted before the next process is there", fetched(SameOutputs, Whole, orphaned, mayAbort, down), Pace{}, ""},
+		{"nor in the run that counts", fetched(SameOutputs, Whole, orphaned), Pace{}, ""},
+
+		{"gaps: all is committed", fetched(SameCommits, Whole, committed), commits, "look at 1s, done at 1s"},
+		{"gaps: the commits stop", fetched(SameCommits, Whole), commits, "look at 1s, block at 10s"},
+		{"gaps: it never commits", fetched(SameCommits, Whole), Pace{}, "look at 1s, done at 1s"},
+		{"a bad record is skipped", fetched(PastBadRecord, Whole, committed), commits, "look at 1s, done at 1s"},
+		{"others are skipped with it", fetched(PastBadRecord, Some, committed), commits, "look at 1s, give up at 5s"},
+		{"it blocks its partition", fetched(PastBadRecord, Some), commits, "look at 1s, block at 10s"},
+
+		{"without faults: each record has an output", fetched(AnyOutputs, Whole, committed), Pace{}, "look at 1s, done at 1s"},
+		{"without faults: the commit does not come", fetched(AnyOutputs, Whole), Pace{}, "look at 1s, done at 35s"},
+		{"without faults: there is no group", fetched(AnyOutputs, Whole, alone), Pace{}, "look at 1s, done at 1s"},
+		{"without faults: records are filtered out", fetched(AnyOutputs, Some, committed), Pace{}, "look at 1s, done at 3s"},
+		{"without faults: the same without a group", fetched(AnyOutputs, Some, alone), Pace{}, "look at 1s, done at 5s"},
+		{"without faults: no input", fetched(AnyOutputs, Whole, noInput), Pace{}, "look at 1s, done at 3s"},
+		{"without faults: no input and no output", fetched(AnyOutputs, None, noInput), Pace{}, "look at 1s, done at 35s"},
+		{"without faults: input is not read", fetched(AnyOutputs, Whole, behind), Pace{}, "give up at 35s"},
+		{"without faults: a transaction is open", fetched(AnyOutputs, Whole, open), Pace{}, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if got := decide(c.at, c.pace, DefaultTimers, true); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+	t.Run("outputs come late", func(t *testing.T) {
+		timers := DefaultTimers
+		timers.Late = 8 * s
+		if got, want := decide(fetched(SameOutputs, Whole, committed), Pace{}, timers, true), "look at 8s, done at 8s"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+	t.Run("a program that is never quiet", func(t *testing.T) {
+		for goal, want := range map[Goal]string{SameOutputs: "", PastBadRecord: "block at 15s"} {
+			if got := decide(fetched(goal, Some), Pace{Commits: true, CommitLag: 10 * s}, DefaultTimers, false); got != want {
+				t.Errorf("goal %d: got %q, want %q", goal, got, want)
+			}
+		}
+	})
+}
+
+func TestAfterExit(t *testing.T) {
+	for name, c := range map[string]struct {
+		exit Exit
+		want Reaction
+	}{
+		"killed":                         {Exit{State: stage.Killed, Code: 137, Failures: maxFailures}, StartAgain},
+		"an error in a cell":             {Exit{State: stage.Exited, Code: 1}, StartAgain},
+		"errors again and again":         {Exit{State: stage.Exited, Code: 1, Failures: maxFailures}, EndCrashing},
+		"done after a restart":           {Exit{State: stage.Exited, AtEnd: true, Restarts: 1}, Rest},
+		"done before any restart":        {Exit{State: stage.Exited, AtEnd: true}, StartAgain},
+		"twice at a bad record":          {Exit{Goal: PastBadRecord, State: stage.Exited, Code: 1, Exits: 2}, StartAgain},
+		"three times at a bad record":    {Exit{Goal: PastBadRecord, State: stage.Exited, Code: 1, Exits: 3}, EndStuck},
+		"a program that ends":            {Exit{Goal: AnyOutputs, State: stage.Exited, Connected: true}, EndExited},
+		"an error without faults":        {Exit{Goal: AnyOutputs, State: stage.Exited, Code: 1, Service: true, Connected: true}, EndExited},
+		"an error after the user's rule": {Exit{Goal: AnyOutputs, State: stage.Exited, Code: 1, Service: true, Connected: true, Provoked: true}, StartAgain},
+		"a service that never connects":  {Exit{Goal: AnyOutputs, State: stage.Exited, Service: true}, EndExited},
+		"a service that exits when idle": {Exit{Goal: AnyOutputs, State: stage.Exited, Service: true, Connected: true, AtEnd: true}, Rest},
+	} {
+		if got := AfterExit(c.exit); got != c.want {
+			t.Errorf("%s: got reaction %d, want %d", name, got, c.want)
+		}
+	}
+}

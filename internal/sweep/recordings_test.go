@@ -1,0 +1,222 @@
+package sweep_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/google/go-cmp/cmp"
+)
+
+var (
+	record = flag.Bool("record", false, "run the programs of integration/service again, and save their recordings")
+	update = flag.Bool("update", false, "save the reports")
+)
+
+// A recordedSweep is a sweep of a program of integration/service. testdata/NAME.jsonl has its runs, and testdata/NAME.txt its report.
+type recordedSweep struct {
+	design, bug string
+	effects     bool
+	last        string
+	ordered     bool
+	only        []string
+	// want has the outcome and the cause of each finding, or the name of each note.
+	want []string
+}
+
+var recordedSweeps = []recordedSweep{
+	{design: "ledger", bug: "commits-first", effects: true, only: []string{"offset_commit/*/kill", "ahead"}, want: []string{"lost: committed before the effect was stored"}},
+	{design: "ledger", bug: "not-idempotent", effects: true, only: []string{"offset_commit/before/*"}, want: []string{
+		"duplicated: the effect happened again, because the input was read again", "duplicated: the effect happened again, because both instances handled the input",
+	}},
+	{design: "ledger", bug: "latest", effects: true, only: []string{"backlog"}, want: []string{"lost: no effect, because the consumer began at a later offset"}},
+	{design: "ledger", bug: "commits-its-offset", effects: true, only: []string{"tombstone"}, want: []string{"uncommitted", "blocked"}},
+	{design: "relay", bug: "logs-errors", only: []string{"fatal"}, want: []string{`lost: not in "invoices", and committed after a write had failed`}},
+	{design: "relay", bug: "no-idempotence", only: []string{"disconnect", "fatal"}, want: []string{`duplicated: written to "invoices" again after an error or a lost response`}},
+	{design: "timer", bug: "does-not-flush", only: []string{"overtaken", "fatal"}, want: []string{`lost: committed before "invoices" had the output`}},
+	{design: "position", bug: "stores-first", effects: true, only: []string{"kill"}, want: []string{"lost: no effect, because the consumer began at a later offset after the restart"}},
+	{design: "totals", bug: "forgets", last: "totals", only: []string{"produce/before/kill"}, want: []string{`lost: smaller in "totals" after the program went on from its committed offsets`}},
+	{design: "batch", bug: "skips-the-rest", effects: true, only: []string{"garbage"}, want: []string{"lost: no effect, and committed together with a bad record"}},
+	{design: "forward", bug: "retries-later", ordered: true, only: []string{"fatal"}, want: []string{`reordered: out of order in "invoices", after a write had failed`}},
+	{design: "txn", only: []string{"end_txn/before/*"}},
+}
+
+func (s *recordedSweep) name() string { return strings.TrimSuffix(s.design+"-"+s.bug, "-") }
+
+func (s *recordedSweep) program() sweep.Program {
+	p := sweep.Program{Service: true, Inputs: []string{"orders=testdata/orders.jsonl"}}
+	if s.effects {
+		p.Effects = "cat {dir}/ledger*"
+	}
+	if s.last != "" {
+		p.Last = []string{s.last}
+	}
+	if s.ordered {
+		p.InputKey = "customer"
+	}
+	return p
+}
+
+// record runs the sweep, and saves the two runs without faults and the first run of each cell.
+func (s *recordedSweep) record(t *testing.T, service string) {
+	var mu sync.Mutex
+	var all []*sweep.Recording
+	o := sweep.Options{Program: s.program(), Selection: sweep.Selection{Only: s.only}}
+	o.Command = []string{service, s.design, "{dir}", s.bug}
+	o.Recorded = func(r *sweep.Recording) {
+		mu.Lock()
+		defer mu.Unlock()
+		if r.Survey != nil {
+			r.Events = nil
+		} else if slices.ContainsFunc(all, func(other *sweep.Recording) bool { return other.Cell == r.Cell }) {
+			return
+		}
+		all = append(all, r)
+	}
+	o.Start = func(l stage.Launch) (sweep.Broker, error) {
+		options := []fencepost.Option{fencepost.Seed(42), fencepost.CountWorkload(), fencepost.OnKill(l.Kill)}
+		for _, address := range l.Listen {
+			options = append(options, fencepost.Listen(address))
+		}
+		if l.Rule != "" {
+			options = append(options, fencepost.Fault(l.Rule))
+		}
+		if s.ordered {
+			options = append(options, fencepost.Ordered())
+		}
+		return fencepost.Run(options...)
+	}
+	if _, err := sweep.Run(context.Background(), o); err != nil {
+		t.Fatal(err)
+	}
+	slices.SortStableFunc(all, func(a, b *sweep.Recording) int { return strings.Compare(a.Cell.Name(), b.Cell.Name()) })
+	var lines bytes.Buffer
+	for _, r := range all {
+		if err := json.NewEncoder(&lines).Encode(r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.WriteFile("testdata/"+s.name()+".jsonl", lines.Bytes(), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s *recordedSweep) load(t *testing.T) (spec *sweep.Spec, all []*sweep.Recording) {
+	data, err := os.ReadFile("testdata/" + s.name() + ".jsonl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range bytes.Lines(data) {
+		r := new(sweep.Recording)
+		if err := json.Unmarshal(line, r); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, r)
+	}
+	if spec, err = sweep.NewSpec(s.program(), sweep.Timers{}, 0, func(string) {}); err != nil {
+		t.Skip(err) // the system cannot run services
+	}
+	return spec, all
+}
+
+func judge(t *testing.T, spec *sweep.Spec, all []*sweep.Recording) *sweep.Result {
+	t.Helper()
+	b, err := sweep.Calibrate(spec, true, all[0], all[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sweep.ResultOf(b, all[2:])
+}
+
+func TestRecordings(t *testing.T) {
+	service := filepath.Join(t.TempDir(), "service")
+	if *record {
+		if out, err := exec.Command("go", "build", "-o", service, "../../integration/service").CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	for _, s := range recordedSweeps {
+		t.Run(s.name(), func(t *testing.T) {
+			if t.Parallel(); *record {
+				s.record(t, service)
+			}
+			spec, all := s.load(t)
+			r := judge(t, spec, all)
+			var got []string
+			for _, f := range r.Findings {
+				got = append(got, string(f.Outcome)+": "+f.Cause)
+			}
+			for _, n := range r.Notes {
+				got = append(got, n.Name)
+			}
+			if diff := cmp.Diff(s.want, got); diff != "" {
+				t.Errorf("findings and notes (-want +got):\n%s", diff)
+			}
+			checkReport(t, "testdata/"+s.name()+".txt", r)
+		})
+	}
+}
+
+func checkReport(t *testing.T, golden string, r *sweep.Result) {
+	var text bytes.Buffer
+	if err := report.Write(&text, r, report.Text, false); err != nil {
+		t.Fatal(err)
+	}
+	if *record || *update {
+		if err := os.WriteFile(golden, text.Bytes(), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(golden)
+	if diff := cmp.Diff(string(want), text.String()); diff != "" {
+		t.Errorf("%s (-want +got; -update saves it): %v\n%s", golden, err, diff)
+	}
+}
+
+// TestCauseNeedsEvidence takes out of a recording what shows its cause.
+func TestCauseNeedsEvidence(t *testing.T) {
+	for _, c := range []struct {
+		sweep  recordedSweep
+		remove func(*sweep.Recording)
+	}{
+		{recordedSweep{design: "relay", bug: "logs-errors"}, func(r *sweep.Recording) { r.Trace.Failures = nil }},
+		{recordedSweep{design: "relay", bug: "no-idempotence"}, func(r *sweep.Recording) { r.Trace.Failures, r.Events = nil, nil }},
+		{recordedSweep{design: "ledger", bug: "commits-first", effects: true}, func(r *sweep.Recording) { r.Lives, r.Restarts = nil, 0 }},
+	} {
+		spec, all := c.sweep.load(t)
+		for _, r := range all[2:] {
+			c.remove(r)
+		}
+		r := judge(t, spec, all)
+		var text strings.Builder
+		if err := report.Write(&text, r, report.Text, false); err != nil {
+			t.Fatal(err)
+		}
+		if r.Broken == 0 || !strings.Contains(text.String(), "cause unknown") || strings.Contains(text.String(), "to do:") {
+			t.Errorf("%s: want a broken cell without advice:\n%s", c.sweep.name(), &text)
+		}
+	}
+}
+
+func TestTopicOfOneRun(t *testing.T) {
+	spec, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
+	topic := all[1].Trace.Topics["invoices"]
+	topic.Client = "left-over"
+	all[1].Trace.Topics["audit"], all[1].Outputs["audit"] = topic, all[1].Outputs["invoices"]
+	_, err := sweep.Calibrate(spec, true, all[0], all[1])
+	if want := `disagree about "audit": only one run has it, from the client "left-over"`; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
