@@ -32,7 +32,7 @@ func TestSweepErrors(t *testing.T) {
 		{"no such command", with("--", "no-such-service"), "cannot run no-such-service"},
 		{"it dies at once", with("--", "sh", "-c", "echo no database; exit 3"), "even without faults the program ended with exit code 3:\n  no database"},
 		{"it ends without connecting", with("--", "true"), "does it read KAFKA_BOOTSTRAP_SERVERS?"},
-		{"it never connects", with("--", "sleep", "600"), "the program has not connected within 1"},
+		{"it never connects", with("--", "sh", "-c", "echo cannot reach kafka:9092; exec sleep 600"), "s, and its output names kafka:9092; does it read KAFKA_BOOTSTRAP_SERVERS?\n  if it reads another variable"},
 		{"another topic", slices.Concat([]string{"--input", "order=" + ordersFile(t), "--topic", "orders"}, service(t, "ledger", "")), `has not fetched from partition order-0 within`},
 		{"no effect", ledger(), "no effect that can be compared; if it writes to a database or a file, let --effects"},
 		{"effects fail", ledger("--effects", "echo no table >&2; exit 4"), "--effects ended with exit code 4:\n  no table"},
@@ -46,6 +46,14 @@ func TestSweepErrors(t *testing.T) {
 		{"no input file", []string{"--input", "orders=nowhere", "--", "true"}, "nowhere"},
 		{"input without a topic", []string{"--input", "orders.jsonl", "--", "true"}, "want TOPIC=FILE"},
 		{"one topic of a real cluster for all runs", ledger("--upstream", fencepost.RunT(t).Addr()), "orders-{run}"},
+		{"a note", with("--forbid", "block", "--", "true"), `invalid --forbid "block": want unserved`},
+		{"a variable", with("--env", "BROKERS", "--", "true"), `invalid --env "BROKERS": want NAME=VALUE`},
+		{"a template", with("--template", "nowhere.yaml", "--", "true"), "--template: "},
+		{"a signal", with("--signal", "docker kill billing", "--", "true"), "want a command with {signal}"},
+		{"a promise", with("--expect", "ledger=twice", "--", "true"), `invalid --expect "ledger=twice"`},
+		{"a promise for no output", slices.Concat(input, []string{"--expect", "invoice=at-least-once"}, service(t, "txn", "")), `--expect invoice: the program writes nothing there`},
+		{"one address for several runs", with("--listen", "127.0.0.1:9092", "--parallel", "2", "--", "true"), "only one run at a time"},
+		{"three instances", with("--instances", "3", "--", "true"), "want 1 or 2"},
 		{"a shard", with("--shard", "3/2", "--", "true"), `invalid --shard "3/2"`},
 		{"a report", with("--report", "/nowhere/report.html", "--", "true"), "--report: "},
 	} {
@@ -85,14 +93,22 @@ func TestServiceInterrupted(t *testing.T) {
 		t.Run(s.String(), func(t *testing.T) {
 			t.Parallel()
 			temp, program := t.TempDir(), service(t, "ledger", "commits-first")[1:]
-			args := slices.Concat([]string{"sweep", "--setup", "touch {dir}/log; tail -f {dir}/log &"}, flagsOf(t, "ledger"),
+			runs, junit := writeFile(t, "runs", ""), writeFile(t, "report.xml", "old")
+			args := slices.Concat([]string{"sweep", "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
 				[]string{"--", "sh", "-c", `"$@"; true`, "sh"}, program)
 			p := start(t, []string{"TMPDIR=" + temp}, "", fencepostCommand(t), args...)
-			p.find(t, &p.errors, `\[1/6\]`)
+			p.find(t, &p.errors, `\[ 1/12\]`)
 			if code := p.signal(t, s); code != 1 || !strings.Contains(p.errors.String(), "interrupted after") {
 				t.Errorf("exit code %d", code)
 			}
 			checkNothingLeft(t, temp)
+			ended := strings.Count(p.errors.String(), "\n[")
+			if n := strings.Count(readFile(t, runs), "\n"); n <= 2+ended {
+				t.Errorf("--teardown ran %d times, want it also for the runs that were interrupted after %d cells", n, ended)
+			}
+			if report := readFile(t, junit); !strings.Contains(report, "<error") {
+				t.Errorf("the report has no error: %s", report)
+			}
 		})
 	}
 }
@@ -107,7 +123,7 @@ func TestSweepScenario(t *testing.T) {
   input-key: id
   setup: test -f orders.jsonl
   effects: cat {dir}/ledger
-  only: offset_commit
+  only: offset_commit/*/kill
 `, service(t, "", "")[1])
 	file := filepath.Join(dir, "sweep.yaml")
 	if err := os.WriteFile(file, []byte(scenario), 0o600); err != nil {

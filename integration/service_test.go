@@ -15,6 +15,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
@@ -64,8 +65,12 @@ func flagsOf(t *testing.T, design string) []string {
 	}
 	flags := []string{"--input", "orders=" + ordersFile(t)}
 	switch design {
-	case "ledger", "position", "buffer", "job", "queue":
+	case "ledger", "position", "buffer", "job", "queue", "noisy", "client", "reminder":
 		return append(flags, "--effects", "cat {dir}/ledger")
+	case "inbox", "cooperative", "batch", "tracker", "token":
+		return append(flags, "--effects", "cat {dir}/ledger*")
+	case "forward":
+		return append(flags, "--input-key", "customer")
 	case "totals":
 		return append(flags, "--last", "totals")
 	}
@@ -87,8 +92,9 @@ func sweepService(t *testing.T, env []string, design, bug string, flags ...strin
 }
 
 var (
-	disturb      = []string{"--disturb", "touch {dir}/down; sleep 2; rm {dir}/down"}
-	threeBrokers = []string{"--brokers", "3"}
+	disturb       = []string{"--disturb", "touch {dir}/down; sleep 2; rm {dir}/down"}
+	threeBrokers  = []string{"--brokers", "3"}
+	twoPartitions = []string{"--topic", "orders:2"}
 )
 
 // TestServiceBugs runs each bug in the cell that is there to find it. TestRightServices has the corrected programs.
@@ -128,6 +134,18 @@ func TestServiceBugs(t *testing.T) {
 		{"relay", "no-idempotence", "produce/after/crash/first", threeBrokers, sweeps.Duplicated, "o-01", "enable.idempotence=true"},
 		{"relay", "no-idempotence", "produce/after/move/first", threeBrokers, sweeps.Duplicated, "o-01", "enable.idempotence=true"},
 		{"ledger", "reads-aborted", "input/before/aborted/first", nil, sweeps.Unexpected, "o-07", "read_committed"},
+
+		{"inbox", "checks-first", "fetch/after/pause/first", nil, sweeps.Duplicated, "o-01", "a unique constraint"},
+		{"relay", "", "produce/before/pause/first", nil, sweeps.Duplicated, "o-01", "the group's generation in the transaction"},
+		{"cooperative", "forgets-late", "fetch/after/handover/first", twoPartitions, sweeps.Lost, "", "partitions that are revoked now"},
+		{"timer", "does-not-flush", "produce/before/overtaken/first", nil, sweeps.Lost, "o-01", "only after the output is acknowledged"},
+		{"ledger", "commits-first", "offset_commit/after/ahead/first", nil, sweeps.Lost, "o-02", "only after the effect is stored"}, // at o-01, --effects still fails
+		{"batch", "skips-the-rest", "input/before/tombstone/first", nil, sweeps.Lost, "o-02", "go on with the rest of the batch"},
+		{"batch", "skips-the-rest", "input/before/garbage/first", nil, sweeps.Lost, "o-12", "go on with the rest of the batch"},
+		{"token", "skips-without-token", "start/before/disturb/first", disturb, sweeps.Lost, "o-01", "do not commit past it"},
+		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, sweeps.Reordered, "o-01", "hold the later records of its key back"},
+		{"forward", "retries-later", "produce/before/fatal/first", []string{"--last", "invoices=cents"}, sweeps.Lost, "bob", "wait for the result of each send"},
+		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, sweeps.Lost, "o-01", "only after the output is acknowledged"},
 	} {
 		t.Run(c.design+" "+c.bug+" "+c.cell, func(t *testing.T) {
 			t.Parallel()
@@ -136,7 +154,7 @@ func TestServiceBugs(t *testing.T) {
 				t.Fatalf("%d cells and %d findings, want one of each", len(r.Cells), len(r.Findings))
 			}
 			f := r.Findings[0]
-			if f.Outcome != c.outcome || !slices.Contains(f.Names, c.record) || !strings.Contains(f.Advice, c.advice) {
+			if f.Outcome != c.outcome || c.record != "" && !slices.Contains(f.Names, c.record) || !strings.Contains(f.Advice, c.advice) {
 				t.Errorf("%s %s\nto do: %s\nwant %s %s, and %q", f.Outcome, f.Text, f.Advice, c.outcome, c.record, c.advice)
 			}
 			if r.Cells[0].BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+c.cell+" --") {
@@ -155,23 +173,32 @@ func TestRightServices(t *testing.T) {
 		}
 		return flags
 	}
+	blocked := map[string]sweeps.Outcome{"input/before/tombstone/first": sweeps.Blocked, "input/before/garbage/first": sweeps.Blocked}
 	for _, c := range []struct {
 		name, design string
 		flags        []string
 		cells        int
 		others       map[string]sweeps.Outcome // than exactly once
 	}{
-		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 8, nil},
-		{"a position in a file", "position", nil, 3, nil},
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 15, blocked},
+		{"a position in a file", "position", nil, 6, blocked},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
-		{"transactions", "txn", []string{"--topic", "orders:3"}, 13, nil},
-		{"a share group", "queue", nil, 5, nil},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 21, blocked},
+		{"a share group", "queue", nil, 10, blocked},
 		{"an aggregate", "totals", nil, 8, nil},
 		{"idempotence and a dead letter topic", "relay", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 7,
 			map[string]sweeps.Outcome{"produce/before/fatal/first": sweeps.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
 			map[string]sweeps.Outcome{"produce/after/kill/first": sweeps.Duplicated, "produce/after/kill/last": sweeps.Duplicated}},
 		{"an outbox", "outbox", only("produce"), 5, map[string]sweeps.Outcome{"produce/after/kill/first": sweeps.Duplicated}},
+		{"a zombie", "inbox", only("pause"), 2, nil},
+		{"a cooperative queue", "cooperative", append(only("handover"), twoPartitions...), 1, nil},
+		{"a commit on a timer", "timer", only("overtaken", "ahead"), 2, nil},
+		{"bad input", "batch", only("tombstone", "garbage"), 2, nil},
+		{"gaps", "tracker", only("gaps"), 1, nil},
+		{"a token", "token", append(only("start/before/disturb"), disturb...), 1, nil},
+		{"order", "forward", append(only("fatal"), "--ordered"), 1, nil},
+		{"timers in a file", "reminder", append(only("offset_commit/after/kill"), "--wait", "5s"), 1, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -196,16 +223,34 @@ func TestServiceThatStalls(t *testing.T) {
 	}
 }
 
-// TestAbortTransactions has a service whose next process cannot end the transaction of a killed one, which stays open for a minute.
+func TestServiceThatWaitsAtGap(t *testing.T) {
+	t.Parallel()
+	r := sweepService(t, nil, "tracker", "counts-offsets", "--only", "gaps")
+	if c := r.Cells[0]; c.Outcome != sweeps.Stalled || !c.Breaks || !strings.Contains(r.Findings[0].Advice, "do not wait for the next offset") {
+		t.Errorf("%s, breaks is %v: %s", c.Outcome, c.Breaks, c.Report)
+	}
+}
+
+// TestAbortTransactions has services whose next process cannot end the transaction of a killed one, which stays open for a minute.
 func TestAbortTransactions(t *testing.T) {
 	t.Parallel()
-	flags := []string{"--only", "produce/after/kill/first", "--timeout", "15s"}
-	for want, flags := range map[sweeps.Outcome][]string{sweeps.Hung: flags, sweeps.ExactlyOnce: append(flags, "--abort-transactions")} {
-		t.Run(string(want), func(t *testing.T) {
+	const abort = "the sweep aborts transaction"
+	for _, c := range []struct {
+		name, bug string
+		flags     []string
+		want      sweeps.Outcome
+		aborts    bool // in the run that counts
+	}{
+		{"once the new process is quiet", "new-transactional-id", nil, sweeps.ExactlyOnce, true},
+		{"at once", "new-transactional-id", []string{"--abort-transactions"}, sweeps.ExactlyOnce, false},
+		{"not in the run that counts for a cell that breaks", "new-id-and-offsets-first", nil, sweeps.Hung, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			c := sweepService(t, nil, "txn", "new-transactional-id", flags...).Cells[0]
-			if c.Outcome != want || strings.Contains(c.Note, "--abort-transactions") != (want == sweeps.Hung) {
-				t.Errorf("%s with the note %q", c.Outcome, c.Note)
+			cell := sweepService(t, nil, "txn", c.bug, append(c.flags, "--only", "produce/after/kill/first", "--timeout", "15s")...).Cells[0]
+			aborts := slices.ContainsFunc(cell.Events, func(e trace.Event) bool { return strings.HasPrefix(e.Text, abort) })
+			if cell.Outcome != c.want || aborts != c.aborts || strings.Contains(cell.Note, "--abort-transactions") != (c.want == sweeps.Hung) {
+				t.Errorf("%s with the note %q; aborts is %v", cell.Outcome, cell.Note, aborts)
 			}
 		})
 	}
@@ -254,11 +299,12 @@ func TestKillInSingleRun(t *testing.T) {
 	}{
 		{"a right service", "txn", "", "kill after end_txn", 0, "each input record has its output (12)"},
 		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "each input record has its output (12)"},
-		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02": committed before the effect was stored`},
-		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02": not in "audit"`},
+		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02" (line 2): committed before the effect was stored`},
+		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02" (line 2): not in "audit"`},
 		{"a consumer that begins at the end", "ledger", "latest", "kill after offset_commit", 2, "use --service"},
 		{"a share group that begins at the end", "queue", "", "kill after share_acknowledge", 2, "share.auto.offset.reset=earliest"},
-		{"records without an output", "ledger", "filters-and-commits-first", "kill after end_txn", 1, `no output names 2 of the 12 input records (orders "o-01", "o-02")`},
+		{"records without an output", "ledger", "filters-and-commits-first", "kill after end_txn", 1, `no output names 2 of the 12 input records: orders "o-01" (line 1), "o-02" (line 2)`},
+		{"a pause", "ledger", "", "pause 2s after fetch", 0, "each input record has its output (12)"},
 		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, `lost  orders "o-03"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

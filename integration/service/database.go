@@ -39,6 +39,10 @@ func ledger() {
 					check(bill(r))
 				}
 				continue
+			case "commits-its-offset":
+				check(bill(r))
+				check(client.CommitRecords(ctx, &kgo.Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset - 1, LeaderEpoch: r.LeaderEpoch}))
+				continue
 			case "pool":
 				pool <- r
 			case "skips-failures":

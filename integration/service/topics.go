@@ -51,12 +51,16 @@ func reject(client *kgo.Client, r *kgo.Record, err error) {
 	}
 }
 
-func newSession() *kgo.GroupTransactSession {
+func transactionOptions() []kgo.Opt {
 	id := name("billing")
-	if bug == "new-transactional-id" {
+	if bug == "new-transactional-id" || bug == "new-id-and-offsets-first" {
 		id += strconv.FormatInt(time.Now().UnixNano(), 10)
 	}
-	session, err := kgo.NewGroupTransactSession(append(consumerOptions(), kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute))...)
+	return []kgo.Opt{kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute)}
+}
+
+func newSession() *kgo.GroupTransactSession {
+	session, err := kgo.NewGroupTransactSession(append(consumerOptions(), transactionOptions()...)...)
 	check(err)
 	_, _, err = session.Client().ProducerID(ctx) // aborts the transaction of an earlier process
 	check(err)
@@ -65,7 +69,7 @@ func newSession() *kgo.GroupTransactSession {
 
 // txn writes an invoice for each order, exactly once.
 func txn() {
-	if bug == "offsets-outside" || bug == "no-rewind" {
+	if bug == "offsets-outside" || bug == "no-rewind" || bug == "new-id-and-offsets-first" {
 		txnByHand()
 	}
 	session := newSession()
@@ -87,9 +91,12 @@ func txn() {
 // txnByHand commits its offsets after each transaction instead of in it. After an error it aborts and goes on.
 func txnByHand() {
 	consumer := newClient(consumerOptions(), kgo.DisableAutoCommit())
-	producer := newClient(producerOptions(), kgo.TransactionalID(name("billing")))
+	producer := newClient(producerOptions(), transactionOptions()...)
 	for {
 		for r := range consumer.PollFetches(ctx).RecordsAll() {
+			if bug == "new-id-and-offsets-first" {
+				check(consumer.CommitRecords(ctx, r))
+			}
 			check(producer.BeginTransaction())
 			err := producer.ProduceSync(ctx, invoice(orderOf(r).ID)).FirstErr()
 			check(producer.EndTransaction(context.Background(), err == nil))

@@ -1,0 +1,79 @@
+package main
+
+import (
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// The designs of this file do a part of their work later.
+
+func init() { designs["timer"], designs["forward"], designs["reminder"] = timer, forward, reminder }
+
+// timer sends invoices without waiting, exits if one fails, and commits once a second.
+func timer() {
+	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	var sent []*kgo.Record
+	for due := time.Now(); ; {
+		for _, r := range pollFor(client, 50*time.Millisecond) {
+			if len(sent) == 0 {
+				due = time.Now().Add(time.Second)
+			}
+			client.Produce(ctx, invoice(orderOf(r).ID), func(_ *kgo.Record, err error) { check(err) })
+			sent = append(sent, r)
+		}
+		if len(sent) == 0 || time.Now().Before(due) {
+			continue
+		}
+		if bug != "does-not-flush" {
+			check(client.Flush(ctx))
+		}
+		commit(client, sent...)
+		sent = nil
+	}
+}
+
+// forward writes each order with its customer as the key, and tries again after an error.
+func forward() {
+	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	var send func(r *kgo.Record)
+	send = func(r *kgo.Record) {
+		switch err := client.ProduceSync(ctx, &kgo.Record{Key: []byte(orderOf(r).Customer), Value: r.Value}).FirstErr(); {
+		case err == nil:
+		case bug == "retries-later":
+			time.AfterFunc(4*time.Second, func() { send(r) })
+		default:
+			send(r)
+		}
+	}
+	for {
+		for r := range client.PollFetches(ctx).RecordsAll() {
+			send(r)
+			commit(client, r)
+		}
+	}
+}
+
+// reminder bills each order at once, and writes an invoice three seconds later. It keeps the pending ones in files.
+func reminder() {
+	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	remind := func(id string) {
+		time.AfterFunc(3*time.Second, func() {
+			check(client.ProduceSync(ctx, invoice(id)).FirstErr())
+			appendLines("reminded", id)
+		})
+	}
+	for _, id := range readLines("ledger") {
+		if bug != "timers-in-memory" && !slices.Contains(readLines("reminded"), id) {
+			remind(id)
+		}
+	}
+	for {
+		for r := range client.PollFetches(ctx).RecordsAll() {
+			check(bill(r))
+			remind(orderOf(r).ID)
+			commit(client, r)
+		}
+	}
+}
