@@ -29,7 +29,8 @@ var (
 		"--input", "orders=examples/billing/orders.jsonl", "--effects", `sqlite3 {dir}/db "select order_id from ledger"`,
 		"--", python, "examples/billing/python/billing.py", "{dir}/db",
 	}
-	producer = []string{"--", python, "examples/python/order_service.py", "3"}
+	oneInstance = []string{"--only", "kill", "--only", "rebalance", "--only", "sigterm", "--only", "backlog"}
+	producer    = []string{"--", python, "examples/python/order_service.py", "3"}
 )
 
 func main() {
@@ -48,7 +49,8 @@ func run(rounds int, earlier string) error {
 	}
 	defer os.RemoveAll(dir)
 	binary := filepath.Join(dir, "fencepost")
-	if out, err := exec.Command("go", "build", "-o", binary, "./cmd/fencepost").CombinedOutput(); err != nil {
+	transactional := []string{"--input", "orders=examples/billing/orders.jsonl", "--", filepath.Join(dir, "service"), "txn", "{dir}", "new-transactional-id"}
+	if out, err := exec.Command("go", "build", "-o", dir, "./cmd/fencepost", "./integration/service").CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
 	var t table
@@ -61,9 +63,10 @@ func run(rounds int, earlier string) error {
 		t.add("sweep of the Python service, against `--parallel 1`: s", seconds, serial)
 		t.add("the same, against one run without faults: s", seconds, r.BaselineSeconds)
 		if earlier != "" {
-			now, _ := t.sweep(binary, producer...)
-			before, _ := t.sweep(earlier, producer...)
-			t.add("sweep of the Python producer, against the earlier release: s", now, before)
+			t.against(earlier, binary, "sweep of the Python service", service)
+			t.against(earlier, binary, "its kills, rebalance, SIGTERM and backlog", append(slices.Clone(oneInstance), service...))
+			t.against(earlier, binary, "sweep of a service with a new transactional id at each start", transactional)
+			t.against(earlier, binary, "sweep of the Python producer", producer)
 		}
 	}
 	if t.err == nil {
@@ -87,6 +90,13 @@ func (t *table) add(name string, a, b float64) {
 		t.names = append(t.names, name)
 	}
 	t.pairs[name] = append(t.pairs[name], [2]float64{a, b})
+}
+
+// against measures a sweep with two builds.
+func (t *table) against(earlier, binary, name string, args []string) {
+	now, _ := t.sweep(binary, args...)
+	before, _ := t.sweep(earlier, args...)
+	t.add(name+", against the earlier release: s", now, before)
 }
 
 // print prints the pair with the median ratio of each row.
