@@ -49,18 +49,19 @@ func TestNext(t *testing.T) {
 		return at
 	}
 	var (
-		committed = func(at *Situation) { at.Settled = true }
-		behind    = func(at *Situation) { at.Fetched = false }
-		starting  = func(at *Situation) { at.Fetched, at.Ready = false, false }
-		early     = func(at *Situation) { at.Reached = false }
-		restarted = func(at *Situation) { at.Stalled = 10 * s }
-		flushed   = func(at *Situation) { at.MayFlush = false }
-		alone     = func(at *Situation) { at.HasGroup = false }
-		noInput   = func(at *Situation) { at.HasInput, at.HasGroup, at.Settled = false, false, true }
-		open      = func(at *Situation) { at.Transaction = Open }
-		orphaned  = func(at *Situation) { at.Transaction = Orphaned }
-		mayAbort  = func(at *Situation) { at.MayAbort = true }
-		down      = func(at *Situation) { at.Connected = false }
+		committed  = func(at *Situation) { at.Settled = true }
+		unassigned = func(at *Situation) { at.Unassigned = true }
+		behind     = func(at *Situation) { at.Fetched = false }
+		starting   = func(at *Situation) { at.Fetched, at.Ready = false, false }
+		early      = func(at *Situation) { at.Reached = false }
+		restarted  = func(at *Situation) { at.Stalled = 10 * s }
+		flushed    = func(at *Situation) { at.MayFlush = false }
+		alone      = func(at *Situation) { at.HasGroup = false }
+		noInput    = func(at *Situation) { at.HasInput, at.HasGroup, at.Settled = false, false, true }
+		open       = func(at *Situation) { at.Transaction = Open }
+		orphaned   = func(at *Situation) { at.Transaction = Orphaned }
+		mayAbort   = func(at *Situation) { at.MayAbort = true }
+		down       = func(at *Situation) { at.Connected = false }
 	)
 	streams, commits := Pace{Silence: 30 * s, Startup: 4 * s}, Pace{Commits: true}
 	for _, c := range []struct {
@@ -72,6 +73,8 @@ func TestNext(t *testing.T) {
 		{"nothing is missing", fetched(SameOutputs, Whole), Pace{}, "look at 1s, done at 1s"},
 		{"the fault may still hit a commit", fetched(SameOutputs, Whole, early), Pace{}, "look at 1s, done at 3s"},
 		{"a committed record is missing", fetched(SameOutputs, Some, committed), Pace{}, "look at 1s, give up at 5s"},
+		{"the partitions of the second instance have not come back", fetched(SameOutputs, Some, committed, unassigned), Pace{}, "look at 1s, restart at 10s"},
+		{"a whole result does not wait for them", fetched(SameOutputs, Whole, committed, unassigned), Pace{}, "look at 1s, done at 1s"},
 		{"a slow program gets more time", fetched(SameOutputs, Some, committed), Pace{Silence: 8 * s}, "look at 1s, give up at 12s"},
 		{"a record without a commit is missing", fetched(SameOutputs, Some), Pace{}, "look at 1s, restart at 10s"},
 		{"it is still missing after the restart", fetched(SameOutputs, Some, restarted), Pace{}, "look at 1s, give up at 25s"},
