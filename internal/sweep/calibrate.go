@@ -24,10 +24,12 @@ func (c calibrator) run(ctx context.Context) (*Baseline, error) {
 	if s.mayServe() {
 		c.at.Baseline = &Baseline{Spec: s, Service: true}
 		a, b, err := c.playTwo(ctx, inWaves, atOnce)
-		if err != nil {
+		ends := func(r *Recording) bool { return r.Ending == Exited && failureOf(s, r) == nil }
+		switch {
+		case ctx.Err() == nil && (ends(a) || ends(b)):
+		case err != nil:
 			return nil, err
-		}
-		if a.Ending != Exited && b.Ending != Exited {
+		default:
 			return c.calibrateService(ctx, a, b)
 		}
 	}

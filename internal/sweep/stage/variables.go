@@ -44,7 +44,7 @@ func (v *Variables) value(name string, instance int) (string, bool) {
 		return v.config.Name, true
 	case name == "instance":
 		return strconv.Itoa(max(instance, 1)), v.config.NumbersInstances
-	case name == "port" || strings.HasPrefix(name, "port:"):
+	case portName().MatchString(name):
 		return strconv.Itoa(v.port(name, instance)), true
 	}
 	for _, d := range v.dependencies {
@@ -54,6 +54,9 @@ func (v *Variables) value(name string, instance int) (string, bool) {
 	}
 	return "", false
 }
+
+// portName matches port and port:NAME. A name begins with a letter, because {port:8080} is an object in JavaScript and jq.
+var portName = text.Regexp(`^port(:[A-Za-z].*)?$`)
 
 // maxPorts is the number of ports that the commands of a run may name.
 const maxPorts = 100

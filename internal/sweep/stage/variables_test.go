@@ -40,3 +40,15 @@ func TestRunName(t *testing.T) {
 		}
 	}
 }
+
+func TestNamedPorts(t *testing.T) {
+	v := &Variables{status: newStatus(t.Context()), config: &Config{Managed: true, Setup: "cache --port {port:cache} &"}, ports: map[string]int{}}
+	for text, isShared := range map[string]bool{"{port}": true, "{port:cache}": true, "{port:http}": false} {
+		if first, second := v.Expand(text, 1), v.Expand(text, 2); first == text || (first == second) != isShared || v.Expand(text, 0) != first {
+			t.Errorf("%s is %s and %s in the two instances", text, first, second)
+		}
+	}
+	if text := "{port:8080} {instance}"; v.Expand(text, 1) != text {
+		t.Errorf("%s has become %s", text, v.Expand(text, 1))
+	}
+}
