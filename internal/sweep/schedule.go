@@ -134,6 +134,9 @@ func (s *scheduler) try(ctx context.Context, t Trial) (CellResult, *Recording, e
 	at, b := s.at, s.at.Baseline
 	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }
 	rec, err := Play(ctx, at, t)
+	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // on a busy machine, the sweep's own requests may take seconds
+		rec, err = Play(ctx, at, t)
+	}
 	if _, isFatal := errors.AsType[*missedKillError](err); isFatal {
 		return CellResult{}, rec, err
 	}
