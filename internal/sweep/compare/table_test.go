@@ -76,6 +76,9 @@ func TestTables(t *testing.T) {
 		{"a counter of deliveries, a time, a foreign key and a worker", "order key, tries:int, at:int, parent:int, worker", "",
 			"o-1 1 1700000000 1 first; o-2 1 1700000001 2 first; o-3 1 1700000001 3 first", "o-1 1 1700000000 1001 first; o-2 1 1700000001 1002 first; o-3 1 1700000001 1003 first",
 			ByWords, "", 0, map[string]string{"o-1 2 1700000007 4 second; o-2 1 1700000008 5 first; o-3 1 1700000009 6 first": ""}},
+		{"a stock that ends the same in all rows", "item key, qty:int", "nut 1000; bolt 1000; cog 1000", "nut 986; bolt 986; cog 986", "", ByValues, "qty", 0, map[string]string{
+			"nut 983; bolt 986; cog 986": `qty of "nut" is 983, and 986 without faults`,
+		}},
 		{"a total", "total:int", "0", "1212", "", ByValues, "total", 0, map[string]string{"1612": "total is 1612, and 1212 without faults: duplicated o-4"}},
 		{"binary payloads", "payload, at", "", "\x00\x03o-1 t1; \x00\x03o-2 t1", "\x00\x03o-1 t2; \x00\x03o-2 t2", ByWords, "", 0, map[string]string{"\x00\x03o-1 t3": "lost o-2"}},
 		{"a row for each start", "id:serial key, at", "1 t1", "1 t1", "1001 t2", NotAtAll, "", 0, map[string]string{"1 t3; 2 t4": ""}},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
@@ -90,7 +91,7 @@ func expectValues(x *Index, columns []Column, early, a, b []Record) *values {
 		case c.Generated || slices.Contains(v.identity, c):
 		case !c.Numeric && v.isState(c, other):
 			v.states = append(v.states, c)
-		case c.Numeric && !isConstantCounter(c, a) && !isTime(c, a) && !slices.ContainsFunc(v.want.ids, disagree):
+		case c.Numeric && !isConstantCounter(c, early, a) && !isTime(c, a) && !slices.ContainsFunc(v.want.ids, disagree):
 			v.amounts = append(v.amounts, c)
 		}
 	}
@@ -140,10 +141,22 @@ func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
 // minConstantRows is the number of rows from which equal integers are no amounts.
 const minConstantRows = 3
 
-// isConstantCounter reports whether a column has one integer in all rows, as a counter of deliveries has without faults.
-func isConstantCounter(c Column, rows []Record) bool {
+// isConstantCounter reports whether a column has one integer in all rows, which the input has raised by at most 1. A counter of deliveries
+// has that without faults. A greater change is an amount, also if it is the same in all rows.
+func isConstantCounter(c Column, early, rows []Record) bool {
 	differs := func(row Record) bool { return string(cell(&row, c.Name)) != string(cell(&rows[0], c.Name)) }
-	return c.Integer && len(rows) >= minConstantRows && !slices.ContainsFunc(rows, differs)
+	if !c.Integer || len(rows) < minConstantRows || slices.ContainsFunc(rows, differs) {
+		return false
+	}
+	value := func(row *Record) int64 {
+		n, _ := strconv.ParseInt(string(cell(row, c.Name)), 10, 64) // 0 for NULL
+		return n
+	}
+	change := value(&rows[0])
+	if len(early) > 0 {
+		change -= value(&early[0])
+	}
+	return change == 0 || change == 1
 }
 
 // The Unix times, in seconds, of the years 2017 to 2096.
