@@ -21,6 +21,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/admin"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/gateway"
+	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/server/backend"
 	"github.com/fencepostmq/fencepost/internal/server/client"
@@ -31,6 +32,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/fencepostmq/fencepost/internal/wire/fetchsession"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/zap"
 )
 
@@ -178,7 +180,13 @@ func (b *Broker) newSweepAccess() sweepAccess {
 		declared = append(declared, t.Name)
 	}
 	return stage.NewAccess(stage.Internals{
-		Upstream: b.backend.IsReal(), Trace: b.trace, Criteria: b.journal.Criteria, ReadBack: b.journal.ReadBack, Write: b.inside.Write, WithClient: b.inside.With,
+		Upstream: b.backend.IsReal(), Trace: b.trace, Criteria: b.journal.Criteria, ReadBack: b.journal.ReadBack,
+		Write: func(ctx context.Context, topic string, records []readback.Record) ([]readback.Record, error) {
+			return b.inside.Write(client.Patient(ctx), topic, records)
+		},
+		WithClient: func(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error {
+			return b.inside.With(client.Patient(ctx), use, options...)
+		},
 		Attached: b.tests.inSweep, Ordered: b.config.ordered, Declared: declared, Unserved: b.server.Unserved, Listeners: b.host.Listeners, PartitionOf: b.inside.PartitionOf,
 		Registry: func() (*schema.Registry, bool) { return b.registry.schemas, b.registry.url != "" },
 		Topics: func() (names []string) {

@@ -26,10 +26,21 @@ type Client struct {
 // clientTimeout is how long With may take.
 const clientTimeout = 5 * time.Second
 
+// patientTimeout replaces clientTimeout in a context from Patient.
+const patientTimeout = 30 * time.Second
+
+type patientKey struct{}
+
+// Patient returns a context for calls that nobody waits for at a page or in a test. A sweep keeps all processors busy.
+func Patient(ctx context.Context) context.Context {
+	return context.WithValue(ctx, patientKey{}, patientTimeout)
+}
+
 // With calls use with a client for the broker's own requests, such as reading the groups for the web page or writing
 // records that a test needs. They bypass the journal and the fault rules, so they do not change what a test sees.
 func (c *Client) With(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error {
-	ctx, cancel := context.WithTimeout(ctx, clientTimeout)
+	timeout, _ := ctx.Value(patientKey{}).(time.Duration)
+	ctx, cancel := context.WithTimeout(ctx, max(timeout, clientTimeout))
 	defer cancel()
 	client, closeClient, err := c.Backend.OpenClient(options...)
 	if err != nil {
