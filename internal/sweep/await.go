@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -55,7 +56,11 @@ func (p *player) pause(v *stage.Snapshot) {
 	switch running := time.Since(c.began); {
 	case c.began.IsZero():
 	case time.Since(c.restarted) > c.limit+paused:
-		p.end(TimedOut, p.busyWith(v))
+		detail := p.busyWith(v)
+		if strings.HasPrefix(detail, stillWrites) {
+			detail += ": if that is no output, use --ignore"
+		}
+		p.end(TimedOut, detail)
 	case c.waiting != nil && running > max(longWait, 2*c.told, 2*p.base.Length):
 		c.told = running
 		c.waiting(fmt.Sprintf("after %s, %s", running.Round(time.Second), p.busyWith(v)))
@@ -126,12 +131,14 @@ func (p *player) checkSurvivor(v *stage.Snapshot) {
 	}
 }
 
+const stillWrites = "it is writing to "
+
 // busyWith says what keeps a run from ending.
 func (p *player) busyWith(v *stage.Snapshot) string {
 	s, t := p.stage, p.spec.Timers
 	for _, name := range slices.Sorted(maps.Keys(v.Topics)) {
 		if topic := v.Topics[name]; topic.Starts != nil && v.Fetched && p.base.Service && s.Outputs.IsOutput(name) && time.Since(topic.Active) < t.Quiet {
-			return fmt.Sprintf("it keeps writing to %s: if that is no output, use --ignore", quote(name))
+			return stillWrites + quote(name)
 		}
 	}
 	switch {

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -81,7 +82,7 @@ func (e *evidence) mayBeRepeat() bool {
 
 // cause returns only what the recording shows.
 func (e *evidence) cause(f *Fault) *cause {
-	c := e.neverHandled()
+	c := cmp.Or(e.partialTransaction(), e.neverHandled())
 	if c == nil && f.Cause != nil && e.finding.Kind != compare.Moved {
 		c = f.Cause(e)
 	}
@@ -126,6 +127,25 @@ func (e *evidence) orAllow() string {
 }
 
 const shareEarliest = "set the group config share.auto.offset.reset=earliest, here with --group-config, because a new share group otherwise begins at the end"
+
+// partialTransaction returns the cause if the program has committed a transaction after one of its writes was rejected for good, or nil.
+func (e *evidence) partialTransaction() *cause {
+	isRejected := false
+	for _, event := range e.rec.Events {
+		switch {
+		case event.Kind == trace.Written && event.Error != "" && e.rec.Cell.Fault == faultFatal:
+			isRejected = true
+		case event.Kind == trace.Started || event.Text == trace.AbortText:
+			isRejected = false
+		case event.Text == trace.CommitText && event.Error == "" && isRejected && e.sink == compare.TopicSink && e.finding.Kind != compare.Moved:
+			return &cause{
+				text: "the transaction was committed although one of its writes had failed", key: "partial",
+				advice: "check the result of each send before the commit, and abort the transaction if one has failed",
+			}
+		}
+	}
+	return nil
+}
 
 // neverHandled returns the cause of a lost record that the program has rejected or has never got, or nil.
 func (e *evidence) neverHandled() *cause {

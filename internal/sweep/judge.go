@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O. The user's allowances come after it.
@@ -68,10 +69,14 @@ func problemsOfEnding(r *Recording, b *Baseline, findings []compare.Finding) []P
 	case r.Ending == Stuck:
 		return []Problem{stuckAtGap(r)}
 	case r.Stalled > 0 && !compare.Has(findings, compare.Lost): // else it had nothing left to do
-		return []Problem{{
+		p := Problem{
 			Outcome: Stalled, Breaks: b.Survey.Criteria.Strict, Advice: "let the program exit after a fatal error, or fail its health check",
 			Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
-		}}
+		}
+		if !slices.ContainsFunc(r.Events, func(e trace.Event) bool { return e.Error != "" }) {
+			p.Advice = "it got no error, so it probably waits in a call: give its calls a timeout, and see docs/clients.md#advice-for-each-client for clients that hang"
+		}
+		return []Problem{p}
 	}
 	return nil
 }

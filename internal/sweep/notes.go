@@ -38,7 +38,7 @@ func notesOf(service bool, a, b *Recording) (notes []Note) {
 		add(noteEmptyTopic, "%s stays empty: does the input reach all of the program, or do outputs come late (--wait)?", topicList(topics))
 	}
 	if behind := uncommitted(a); service && behind != "" && uncommitted(b) != "" {
-		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s, so each restart repeats work", behind)
+		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s; unless the program stores its position itself, each restart repeats work", behind)
 	}
 	return slices.Concat(notes, teardownNote(a), teardownNote(b))
 }

@@ -12,11 +12,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -218,5 +220,24 @@ func TestTopicOfOneRun(t *testing.T) {
 	_, err := sweep.Calibrate(spec, true, all[0], all[1])
 	if want := `disagree about "audit": only one run has it, from the client "left-over"`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+// TestPartialTransaction lets a recorded program commit a transaction after its write was rejected, and abort one.
+func TestPartialTransaction(t *testing.T) {
+	for end, want := range map[string]string{trace.CommitText: "check the result of each send before the commit", trace.AbortText: "seek back"} {
+		spec, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
+		all[2].Events = append(all[2].Events, trace.Event{Kind: trace.Committed, Text: end}, trace.Event{Kind: trace.Committed, Text: trace.CommitText})
+		if advice := judge(t, spec, all).Findings[0].Advice; !strings.Contains(advice, want) {
+			t.Errorf("after %s: %q, want %q", end, advice, want)
+		}
+	}
+}
+
+func TestStallWithoutError(t *testing.T) {
+	spec, all := (&recordedSweep{design: "txn"}).load(t)
+	all[2].Stalled = 10 * time.Second
+	if f := judge(t, spec, all[:3]).Findings[0]; f.Outcome != sweep.Stalled || strings.Contains(f.Advice, "fatal error") {
+		t.Errorf("%s: %s", f.Outcome, f.Advice)
 	}
 }

@@ -67,7 +67,7 @@ func (s *Spec) open(ctx context.Context, notice func(string)) error {
 	for _, spec := range s.specs {
 		server, err := dependency.Open(ctx, spec, dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice})
 		if err != nil {
-			return err
+			return fmt.Errorf("%w\n%s", err, See("a-dependency-fails"))
 		}
 		same := slices.IndexFunc(s.servers, server.SharesDatabase)
 		if s.servers = append(s.servers, server); same >= 0 { // each would get a clone of its own

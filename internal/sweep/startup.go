@@ -96,11 +96,11 @@ func failureOf(s *Spec, r *Recording) error {
 	}
 	switch {
 	case r.Ending == Exited && r.ExitCode != 0:
-		return fail("even without faults the program ended with exit code %d", r.ExitCode)
+		return fmt.Errorf("%w\n%s", fail("even without faults the program ended with exit code %d", r.ExitCode), See("it-exits"))
 	case r.Ending == Exited && s.Service:
 		return notConnected("the program ended before it had connected", nil, r.Output)
 	case r.Ending == Crashing:
-		return fail("even without faults the program exits again and again, last with exit code %d", r.ExitCode)
+		return fail("even without faults the program exits again and again, last with exit code %d; %s", r.ExitCode, See("it-exits"))
 	case r.Ending == TimedOut:
 		return fail("even without faults the program was not done within --timeout %s; %s; %s", s.timeout(&Baseline{Service: true}), r.Detail, See("it-is-never-done"))
 	}

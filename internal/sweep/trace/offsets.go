@@ -131,10 +131,16 @@ func (t *Trace) committedInTxnLocked(x *exchange, req *kmsg.TxnOffsetCommitReque
 	return e
 }
 
+// The texts of the events that end a transaction.
+const (
+	CommitText = "EndTxn commit"
+	AbortText  = "EndTxn abort"
+)
+
 func (t *Trace) endedTxnLocked(x *exchange, req *kmsg.EndTxnRequest) Event {
-	e := Event{Kind: Committed, Text: "EndTxn abort"}
+	e := Event{Kind: Committed, Text: AbortText}
 	if req.Commit {
-		e.Text = "EndTxn commit"
+		e.Text = CommitText
 	}
 	if resp, ok := x.reply.Response.(*kmsg.EndTxnResponse); ok {
 		e.setError(resp.ErrorCode)
