@@ -87,14 +87,13 @@ func cooperative() {
 				forget(assigned[name("orders")])
 			}
 		}))
-	for {
-		time.Sleep(2 * slowWork)
+	for due := time.Now(); ; {
 		records := pollFor(client, 10*time.Millisecond)
 		mu.Lock()
-		if queue = append(queue, records...); len(queue) > 0 {
+		if queue = append(queue, records...); len(queue) > 0 && time.Now().After(due) {
 			billOnce(orderOf(queue[0]))
 			commit(client, queue[0])
-			queue = queue[1:]
+			queue, due = queue[1:], time.Now().Add(2*slowWork)
 		}
 		mu.Unlock()
 		client.AllowRebalance()
