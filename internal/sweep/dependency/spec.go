@@ -42,7 +42,7 @@ func Parse(text string) (Spec, error) {
 	if file, isStub := s.stub(); !isStub {
 		_, err = parseAddress(placeholder().ReplaceAllString(address, "1"))
 	} else if file == "" && address != "stub" {
-		err = errors.New("missing file after stub:")
+		err = errors.New("missing file: want stub or stub:FILE")
 	}
 	if err != nil {
 		return Spec{}, fmt.Errorf("%s: %w", name, err)
