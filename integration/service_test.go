@@ -256,6 +256,15 @@ func TestAbortTransactions(t *testing.T) {
 	}
 }
 
+// TestAbortPendingOffsets has a killed process whose open transaction keeps the next one from reading its offsets.
+func TestAbortPendingOffsets(t *testing.T) {
+	t.Parallel()
+	c := sweepService(t, nil, "txn", "new-transactional-id", "--only", "end_txn/before/kill/first").Cells[0]
+	if c.Outcome != sweeps.ExactlyOnce || c.Restarts != 1 || c.Note != "" {
+		t.Errorf("%s after %d restarts, with the note %q; want no wait for the transaction", c.Outcome, c.Restarts, c.Note)
+	}
+}
+
 // TestSweepOfJob has a program that only consumes, and ends.
 func TestSweepOfJob(t *testing.T) {
 	t.Parallel()

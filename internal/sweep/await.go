@@ -99,8 +99,10 @@ func (p *player) awaitFetched(idle time.Duration) {
 	p.await(func(v *stage.Snapshot) bool { return v.Fetched && v.Idle >= idle || p.hasStalled(v) })
 }
 
+// hasStalled reports whether a script should stop waiting. The transaction of a dead process can keep the next one from reading its offsets.
 func (p *player) hasStalled(v *stage.Snapshot) bool {
-	return v.Idle >= p.base.Pace.stallTime(p.spec.Timers, v.Ready)
+	t := p.spec.Timers
+	return v.Idle >= p.base.Pace.stallTime(t, v.Ready) || v.Idle >= t.Flush && len(v.Abandoned()) > 0
 }
 
 // follow polls the effects from time to time, and measures a run without faults.

@@ -111,6 +111,7 @@ func (t *Trace) EndTransaction(id string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.setTxnLocked(t.state.Transactions[id].Life, id, false)
+	t.state.Active = time.Now() // the program may have been waiting for that
 }
 
 // Handle passes a request on and records it.
