@@ -195,6 +195,11 @@ func (b *Broker) newSweepAccess() sweepAccess {
 			}
 			return names
 		},
+		Pipe: func(port int32) (net.Conn, error) {
+			at := backend.Piped
+			at.Port = port
+			return backend.Pipe(b.server, at)
+		},
 		DisableCompaction: b.backend.DisableCompaction,
 		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
 			err := b.backend.CreateTopic(name, partitions, configs)

@@ -40,6 +40,9 @@ func (s *httpServer) host() (host, port string) { return s.address.hostPort() }
 func (s *httpServer) close() error              { return nil }
 
 func (s *httpServer) start(_ context.Context, p *Proxy) (handler, error) {
+	if p.run.Stub != nil {
+		s = localHTTP(p.run.Stub, s.options)
+	}
 	return &httpHandler{server: s, proxy: p, accepted: newAccepted(s.options, s.address.path, p.run)}, nil
 }
 

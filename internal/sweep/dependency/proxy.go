@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"strconv"
 	"sync"
@@ -24,6 +25,14 @@ type Run struct {
 	IsInputWord func(word string) bool // such words are not part of a shape
 	SkipTable   func(name string) bool // Tables does not read these
 	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
+
+	Listen func() (net.Listener, error) // opens a port of the proxy
+	Stub   http.Handler                 // responds in place of a stub; it has tables if it is a Database
+}
+
+// A Database is a server whose tables are outputs.
+type Database interface {
+	Tables(ctx context.Context, skip func(name string) bool) ([]Table, error)
 }
 
 // The tables of a PostgreSQL database.
@@ -75,7 +84,7 @@ func (p *Proxy) listen(ctx context.Context) (err error) {
 		return err
 	}
 	for instance := 1; instance <= instances; instance++ {
-		l, err := net.Listen("tcp", net.JoinHostPort(loopback, "0"))
+		l, err := p.run.listen()
 		if err != nil {
 			return err
 		}
@@ -83,6 +92,13 @@ func (p *Proxy) listen(ctx context.Context) (err error) {
 		p.tasks.Go(func() { p.handler.serve(l, instance) })
 	}
 	return nil
+}
+
+func (r Run) listen() (net.Listener, error) {
+	if r.Listen != nil {
+		return r.Listen()
+	}
+	return net.Listen("tcp", net.JoinHostPort(loopback, "0"))
 }
 
 func (p *Proxy) name() string { return p.server.spec.Name }
@@ -119,11 +135,14 @@ func (p *Proxy) RaiseSequences(ctx context.Context) error {
 
 // Tables returns one snapshot of a PostgreSQL database, and nil for other kinds. It does not wait for a lock: see ErrLocked.
 func (p *Proxy) Tables(ctx context.Context) ([]Table, error) {
-	h, ok := p.handler.(*postgresHandler)
-	if !ok {
+	db, _ := p.run.Stub.(Database)
+	if h, ok := p.handler.(*postgresHandler); ok {
+		db = h.clone
+	}
+	if db == nil {
 		return nil, nil
 	}
-	tables, err := h.clone.Tables(ctx, p.run.SkipTable)
+	tables, err := db.Tables(ctx, p.run.SkipTable)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", p.name(), err)
 	}

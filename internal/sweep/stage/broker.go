@@ -2,6 +2,7 @@ package stage
 
 import (
 	"context"
+	"net"
 	"os"
 	"time"
 
@@ -53,7 +54,9 @@ type Internals struct {
 	PartitionOf func(topic string, key []byte, partitions int) int
 	// Listeners returns the address of each broker, for each Listen option.
 	Listeners func() [][]string
-	ReadBack  func(topic string, committed bool) *readback.Topic
+	// Pipe connects to broker 1 without a network, as if it listened at a port.
+	Pipe     func(port int32) (net.Conn, error)
+	ReadBack func(topic string, committed bool) *readback.Topic
 	// DisableCompaction lets the brokers in memory keep all records.
 	DisableCompaction func(reason error)
 	// CreateTopic succeeds if the topic exists.
@@ -63,11 +66,14 @@ type Internals struct {
 	WithClient func(ctx context.Context, use func(context.Context, *kgo.Client) error, options ...kgo.Opt) error
 }
 
-// Access hands Internals to this package, and to no other.
+// Access hands Internals to this package, and keeps them out of the public API.
 type Access struct{ in *Internals }
 
 // NewAccess returns the Access to the parts of a broker.
 func NewAccess(in Internals) Access { return Access{&in} }
+
+// InternalsOf returns the parts of a broker. A simulation replaces some before the run begins.
+func InternalsOf(b Broker) *Internals { return b.internals() }
 
 //lint:ignore U1000 the root package embeds Access, and so implements Broker
 func (a Access) internals() *Internals { return a.in }

@@ -22,12 +22,13 @@ type Commands struct {
 
 	status  *Status
 	config  *Config
+	machine Machine
 	output  process.Tail
-	helpers []*process.Group // of Setup and the like, whose children live until the run ends
+	helpers []Process // of Setup and the like, whose children live until the run ends
 }
 
 func newCommands(s *Status, c *Config, k *Kafka) *Commands {
-	return &Commands{status: s, config: c, Variables: &Variables{status: s, config: c, dependencies: []Dependency{k}, ports: map[string]int{}}}
+	return &Commands{status: s, config: c, machine: machineOf(k.Broker), Variables: &Variables{status: s, config: c, dependencies: []Dependency{k}, ports: map[string]int{}}}
 }
 
 func (c *Commands) prepare() {
@@ -75,11 +76,11 @@ func (c *Commands) writeTemplates(instance int) {
 }
 
 // Start starts a command line, whose children live until the run ends. It returns nil if the run has failed.
-func (c *Commands) Start(line string) *process.Group {
+func (c *Commands) Start(line string) Process {
 	if c.status.Err() != nil {
 		return nil
 	}
-	g, err := c.command(process.Shell(line), 0, nil).Start()
+	g, err := c.machine.Start(c.command(process.Shell(line), 0, nil))
 	if c.status.Fail(err); err == nil {
 		c.helpers = append(c.helpers, g)
 	}
@@ -87,7 +88,7 @@ func (c *Commands) Start(line string) *process.Group {
 }
 
 // Check fails the run unless the command line of a flag has succeeded.
-func (c *Commands) Check(flag string, g *process.Group) {
+func (c *Commands) Check(flag string, g Process) {
 	if c.status.Err() != nil {
 		return
 	}
@@ -113,12 +114,12 @@ func (c *Commands) setUp() {
 }
 
 // finish runs a command to its end, also if the run is interrupted. The error has what the command printed.
-func finish(flag string, cmd process.Command, timeout time.Duration) error {
+func (c *Commands) finish(flag string, cmd process.Command, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	output := &process.Tail{}
 	cmd.Stdout, cmd.Stderr = output, output
-	switch code, err := cmd.Run(ctx); {
+	switch code, err := c.machine.Run(ctx, cmd); {
 	case err != nil:
 		return err
 	case ctx.Err() != nil:
@@ -136,7 +137,7 @@ func (c *Commands) tearDown() error {
 	if c.config.Teardown == "" || c.Variables.dir == "" {
 		return nil
 	}
-	return finish("--teardown", c.command(process.Shell(c.config.Teardown), 0, nil), commandTimeout)
+	return c.finish("--teardown", c.command(process.Shell(c.config.Teardown), 0, nil), commandTimeout)
 }
 
 // signalCommand returns a function that runs Signal for an instance, or nil if there is no such command. Any goroutine may call it.
@@ -148,7 +149,7 @@ func (c *Commands) signalCommand(instance int) func(signal string) error {
 	for _, signal := range []string{"KILL", "TERM", "STOP", "CONT"} {
 		commands[signal] = c.command(process.Shell(c.config.Signal), instance, map[string]string{"signal": signal, "instance": strconv.Itoa(instance)})
 	}
-	return func(signal string) error { return finish("--signal "+signal, commands[signal], commandTimeout) }
+	return func(signal string) error { return c.finish("--signal "+signal, commands[signal], commandTimeout) }
 }
 
 // helperGrace is how long a server that Setup has started may take to shut down.
@@ -163,7 +164,7 @@ func (c *Commands) close() {
 	if c.config.Managed {
 		ctx, cancel := context.WithTimeout(context.Background(), helperGrace)
 		defer cancel()
-		process.EndTagged(ctx, runTag(c.config.Name))
+		c.machine.EndTagged(ctx, runTag(c.config.Name))
 	}
 	for _, port := range c.Variables.ports {
 		ports.release(port)

@@ -144,7 +144,7 @@ func (c *Commands) readEffects(ctx context.Context) (Effects, error) {
 	stdout, stderr := &limitedBuffer{limit: maxEffects, exceeded: exceeded}, &process.Tail{}
 	cmd := c.command(process.Shell(c.config.Effects), 0, nil)
 	cmd.Stdout, cmd.Stderr = stdout, stderr
-	switch code, err := cmd.Run(limited); {
+	switch code, err := c.machine.Run(limited, cmd); {
 	case err != nil:
 		return Effects{}, err
 	case len(stdout.data) > maxEffects:

@@ -45,7 +45,7 @@ type Instance struct {
 
 	mu        sync.Mutex
 	state     State
-	group     *process.Group
+	group     Process
 	signal    func(name string) error // nil if signals go to the group
 	signalErr error                   // the first
 	started   time.Time
@@ -112,7 +112,7 @@ func (in *Instance) Start() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	index := in.kafka.Trace.BeginLife(in.Number)
-	g, err := cmd.Start()
+	g, err := in.commands.machine.Start(cmd)
 	if in.status.Fail(err); err != nil {
 		return
 	}
