@@ -58,17 +58,7 @@ func TestSweepNotes(t *testing.T) {
 func TestServiceBehindDaemon(t *testing.T) {
 	t.Parallel()
 	sweep := func(t *testing.T, flags ...string) (int, *process) {
-		dir, err := os.MkdirTemp("", "daemon") // the path of a socket must be short
-		if err != nil {
-			t.Fatal(err)
-		}
-		daemon := start(t, nil, "", service(t, "", "")[1], "daemon", dir)
-		t.Cleanup(func() {
-			daemon.signal(t, syscall.SIGTERM) // it ends the services that a kill has missed
-			os.RemoveAll(dir)
-		})
-		daemon.find(t, &daemon.out, "listening")
-		return runCommand(t, slices.Concat([]string{"sweep", "--env", "DAEMON=" + filepath.Join(dir, "socket")}, flags, flagsOf(t, "client"), service(t, "client", "commits-first"))...)
+		return runCommand(t, slices.Concat([]string{"sweep"}, startDaemon(t), flags, flagsOf(t, "client"), service(t, "client", "commits-first"))...)
 	}
 	t.Run("a kill that misses is an error", func(t *testing.T) {
 		t.Parallel()

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,7 +19,7 @@ import (
 // A daemon runs a design for a client, as the Docker engine does: the service is no child of the client.
 //
 //	service daemon DIR      listens at the socket DIR/socket
-//	service client DIR BUG  runs the design ledger with the daemon at the socket in DAEMON
+//	service client DIR BUG  runs the design in DESIGN, or ledger, with the daemon at the socket in DAEMON
 //
 // The process id of the service is in the file pid-INSTANCE of the client's DIR.
 
@@ -59,7 +60,7 @@ func daemonClient() {
 	conn, err := net.Dial("unix", os.Getenv("DAEMON"))
 	check(err)
 	env := []string{"KAFKA_BOOTSTRAP_SERVERS=" + os.Getenv("KAFKA_BOOTSTRAP_SERVERS")}
-	check(json.NewEncoder(conn).Encode(request{[]string{"ledger", dir, bug}, env}))
+	check(json.NewEncoder(conn).Encode(request{[]string{cmp.Or(os.Getenv("DESIGN"), "ledger"), dir, bug}, env}))
 	var pid int
 	_, err = fmt.Fscanln(conn, &pid)
 	check(err)

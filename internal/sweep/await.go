@@ -117,22 +117,6 @@ func (p *player) follow(v *stage.Snapshot) {
 	}
 }
 
-// A missedKillError ends a whole sweep, because no cell would show anything.
-type missedKillError struct{ client, topic string }
-
-func (e *missedKillError) Error() string {
-	return fmt.Sprintf("the program is dead, but its client %s goes on reading %s: the service is not a child of the command, as behind docker run or a "+
-		"build daemon. Run it directly, or reach it with --signal. The service may still be running; %s", quote(e.client), quote(e.topic), See("a-kill-misses"))
-}
-
-func (p *player) checkSurvivor(v *stage.Snapshot) {
-	for _, s := range v.Survivors {
-		if p.stage.Input.IsInput(s.Topic) {
-			p.stage.Fail(&missedKillError{s.Client, p.stage.Outputs.PlainName(s.Topic)})
-		}
-	}
-}
-
 const stillWrites = "it is writing to "
 
 // busyWith says what keeps a run from ending.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -213,29 +212,4 @@ func appendNew[T comparable](list []T, value T) []T {
 		return list
 	}
 	return append(list, value)
-}
-
-// redact removes passwords from everything that comes from the user's commands.
-func (r *Result) redact(secrets *text.Redactor) {
-	r.Command = slices.Clone(r.Command)
-	texts := []*string{&r.Error}
-	for i := range r.Command {
-		texts = append(texts, &r.Command[i])
-	}
-	for i := range r.Notes {
-		texts = append(texts, &r.Notes[i].Text)
-	}
-	for i := range r.Cells {
-		c := &r.Cells[i]
-		texts = append(texts, &c.Output, &c.FirstOutput)
-		if c.Outcome == CouldNotRun || c.Outcome == NotReached { // their texts may have the output of a command
-			texts = append(texts, &c.Report, &c.Note)
-			for j := range c.Problems {
-				texts = append(texts, &c.Problems[j].Text)
-			}
-		}
-	}
-	for _, s := range texts {
-		*s = secrets.Redact(*s)
-	}
 }

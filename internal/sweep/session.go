@@ -34,33 +34,6 @@ func (s *session) close() {
 	}
 }
 
-// Redactor removes the passwords that the options have.
-func (o *Options) Redactor() *text.Redactor {
-	specs, _ := o.dependencies() // Run reports the error
-	secrets := slices.Clone(o.Secrets)
-	for _, d := range specs {
-		secrets = append(secrets, d.Secrets()...)
-	}
-	return text.NewRedactor(secrets...)
-}
-
-// A redactedError has a text without passwords.
-type redactedError struct {
-	text  string
-	cause error
-}
-
-func (e *redactedError) Error() string { return e.text }
-
-func (e *redactedError) Unwrap() error { return e.cause }
-
-func (s *session) redacted(err error) error {
-	if err == nil || s.redactor.Redact(err.Error()) == err.Error() {
-		return err
-	}
-	return &redactedError{s.redactor.Redact(err.Error()), err}
-}
-
 func (s *session) report(p Progress) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

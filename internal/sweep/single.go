@@ -53,7 +53,9 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (Broker, er
 	if result.Input == 0 || ctx.Err() != nil {
 		return result, nil
 	}
-	return result, s.judgeSingle(ctx, r, result)
+	err = s.judgeSingle(ctx, r, result)
+	result.redact(s.redactor)
+	return result, err
 }
 
 func (s *session) judgeSingle(ctx context.Context, r *Recording, result *SingleResult) error {

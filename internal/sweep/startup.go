@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -43,12 +44,11 @@ func (p *player) notReady(v *stage.Snapshot, waited time.Duration) error {
 		p.meter.sample(s)
 		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.strangers, s.Commands.Output(), "if it only needs longer, set --timeout")
 	}
-	var missing, others []string
+	var others []string
 	positions := v.Current(1).Positions
-	for partition := range s.Input.Ends() {
-		if _, ok := positions[partition]; !ok {
-			missing = append(missing, partition.String())
-		}
+	missing, isMissing := firstUnread(s.Input.Ends(), positions)
+	if !isMissing { // it has become ready since the wait ended
+		return s.Commands.Errorf("the program was ready only after %s; if it needs that long, raise --timeout", waited)
 	}
 	for partition := range positions {
 		if !s.Input.IsInput(partition.Topic) {
@@ -63,7 +63,17 @@ func (p *player) notReady(v *stage.Snapshot, waited time.Duration) error {
 		hints = append(hints, "it asks for "+topicList(unknown)+", which --topic creates")
 	}
 	hints = append(append(hints, s.Kafka.Unserved()...), See("it-does-not-read-its-input"))
-	return s.Commands.Errorf("the program has connected, but has not fetched from partition %s within %s; %s", slices.Min(missing), waited, strings.Join(hints, "; "))
+	return s.Commands.Errorf("the program has connected, but has not fetched from partition %s within %s; %s", missing, waited, strings.Join(hints, "; "))
+}
+
+// firstUnread returns the first partition of the input that has no position, and reports whether there is one.
+func firstUnread(input map[trace.Partition]int64, positions map[trace.Partition]trace.Position) (first string, found bool) {
+	for partition := range input {
+		if _, isRead := positions[partition]; !isRead && (!found || partition.String() < first) {
+			first, found = partition.String(), true
+		}
+	}
+	return first, found
 }
 
 // usualAddress matches an address at one of Kafka's usual ports in the output of a program. A connection that is refused is gone too soon to be seen.

@@ -108,6 +108,7 @@ func (p *player) bury(in *stage.Instance, pause time.Duration) {
 		in.Note(trace.Exited, "", exitText(in.ExitCode()))
 	}
 	s.Sleep(pause) // meanwhile the broker reads what the program sent last
+	p.awaitDisconnect(in)
 	members := in.Bury().Members
 	if isAlone := in == s.First && !p.single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
 		s.Kafka.EmptyGroups()

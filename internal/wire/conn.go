@@ -67,6 +67,7 @@ type Conn struct {
 	crashed       atomic.Pointer[Firing] // what crashed the broker; nil if it has not crashed
 	upstreamEnded atomic.Bool            // see EndUpstream
 	clientGone    atomic.Bool            // see EndIfClosed
+	endedAs       atomic.Int32           // a ConnState; see State
 
 	// Set by fault rules.
 	dropResponses bool

@@ -23,6 +23,7 @@ var errShutdown = closeWith(ReasonShutdown, "the broker is shutting down")
 
 // end writes the last responses, closes the connection, and logs why. f ended the reading of requests.
 func (c *Conn) end(f *failure) {
+	c.recordEnd()
 	f = c.endInFlight(f)
 	if err := c.out.flush(); err != nil && f.reason != ReasonShutdown {
 		f = writeFailure(err)

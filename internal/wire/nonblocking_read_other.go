@@ -60,6 +60,9 @@ func (r *frameReader) appendAvailable(buf []byte, limit int) []byte {
 // readAvailable is never called on this system, because appendAvailable reads through TLS with a deadline.
 func readAvailable(syscall.RawConn, []byte) int { return 0 }
 
+// detectsClose reports whether isClosed works on this system.
+const detectsClose = false
+
 // isClosed returns false, because on this system only a read detects the end of a connection.
 func isClosed(syscall.RawConn) bool { return false }
 

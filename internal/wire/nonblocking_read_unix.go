@@ -100,6 +100,9 @@ func (w *responseWriter) writeConn(p []byte) (int, error) {
 // pollRDHUP is POLLRDHUP of Linux: the client has closed the connection, maybe after further requests.
 const pollRDHUP = 0x2000
 
+// detectsClose reports whether isClosed works on this system.
+const detectsClose = true
+
 // isClosed reports whether the client has closed or reset a connection. macOS reports a closed connection as POLLHUP, and only if events has it.
 func isClosed(raw syscall.RawConn) bool { return poll(raw, pollRDHUP|unix.POLLHUP) }
 

@@ -37,6 +37,17 @@ func (s *sockets) peers(t *tree) []netip.AddrPort {
 	return slices.SortedFunc(maps.Keys(s.remote), netip.AddrPort.Compare)
 }
 
+// localAddresses returns the own address of each TCP socket that a tree has open.
+func localAddresses(t *tree) (all []netip.AddrPort) {
+	inodes := new(sockets).newSockets(t.members())
+	for _, c := range slices.Concat(readConnections("/proc/net/tcp"), readConnections("/proc/net/tcp6")) {
+		if inodes[c.inode] {
+			all = append(all, c.local)
+		}
+	}
+	return all
+}
+
 // newSockets returns the inodes of the open TCP sockets that are not known, and forgets those that were closed.
 func (s *sockets) newSockets(all []member) map[string]bool {
 	known, inodes := make(map[string]bool), make(map[string]bool)

@@ -7,3 +7,5 @@ import "net/netip"
 type sockets struct{}
 
 func (*sockets) peers(*tree) []netip.AddrPort { return nil }
+
+func localAddresses(*tree) []netip.AddrPort { return nil }

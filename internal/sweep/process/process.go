@@ -239,6 +239,9 @@ func (g *Group) Usage() (u Usage, known bool) {
 // themselves. Only Linux knows them.
 func (g *Group) Peers() []netip.AddrPort { return g.sockets.peers(&g.tree) }
 
+// LocalAddresses returns the own address of each TCP socket that the group has open. Only Linux knows them.
+func (g *Group) LocalAddresses() []netip.AddrPort { return localAddresses(&g.tree) }
+
 // Run runs the program until it exits or ctx ends, then kills its children, and returns its exit code.
 func (c Command) Run(ctx context.Context) (int, error) {
 	g, err := c.Start()

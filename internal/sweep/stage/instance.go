@@ -146,6 +146,7 @@ func (in *Instance) Kill() {
 	defer in.mu.Unlock()
 	if in.isAliveLocked() {
 		in.state = Killed
+		in.kafka.Trace.SignalLife(in.Number)
 		in.sendLocked("KILL")
 		in.group.Kill()
 	}
@@ -192,7 +193,11 @@ func (in *Instance) Stop(grace time.Duration) {
 	ctx, cancel := context.WithTimeout(in.status.Context(), grace)
 	defer cancel()
 	in.mu.Lock()
-	sent := in.isAliveLocked() && in.sendLocked("TERM")
+	sent := false
+	if in.isAliveLocked() {
+		in.kafka.Trace.SignalLife(in.Number)
+		sent = in.sendLocked("TERM")
+	}
 	in.mu.Unlock()
 	if sent {
 		in.status.SleepUntil(grace, in.group.Exited(), nil)

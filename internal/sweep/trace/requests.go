@@ -59,8 +59,11 @@ func (t *Trace) beginLocked(x *exchange) {
 		c.Arrived++
 		t.state.Requests[key] = c
 	}
+	conn := t.useConnLocked(x)
 	if l.Ended {
-		t.afterEndLocked(x)
+		if !conn.isBystander {
+			t.afterEndLocked(x)
+		}
 		return
 	}
 	l.Connected = true

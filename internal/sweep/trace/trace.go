@@ -27,6 +27,7 @@ type Trace struct {
 	isSecond func(*wire.Conn) bool // nil if there is only one instance
 	state    State
 	ends     []lifeEnd                      // for each of State.Lives
+	conns    []lifeConns                    // for each of State.Lives
 	pending  map[string]map[Partition]int64 // offsets of open transactions, by transactional id
 	shares   map[Partition]*shareProgress
 	events   timeline
@@ -103,6 +104,7 @@ func (t *Trace) lifeLocked(instance int, conn int64) int {
 	}
 	t.state.Lives = append(t.state.Lives, Life{Instance: instance, Positions: map[Partition]Position{}})
 	t.ends = append(t.ends, lifeEnd{})
+	t.conns = append(t.conns, lifeConns{all: map[*wire.Conn]*connUse{}})
 	return len(t.ends) - 1
 }
 
