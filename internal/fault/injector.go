@@ -58,13 +58,14 @@ type Injector struct {
 
 	// mu guards the fields below. It is never held during a delay or while the next handler
 	// runs.
-	mu          sync.Mutex
-	rules       []*activeRule
-	targets     []target        // reused from request to request
-	delaysEnded context.Context // done while delays are suspended, see SuspendDelays
-	endDelays   context.CancelFunc
-	suspensions int           // calls of SuspendDelays that resume has not undone yet
-	changed     chan struct{} // closed when a rule fires or is removed; nil if nobody waits for that
+	mu               sync.Mutex
+	asked, askedText string // the last argument of findLocked, and its normal form
+	rules            []*activeRule
+	targets          []target        // reused from request to request
+	delaysEnded      context.Context // done while delays are suspended, see SuspendDelays
+	endDelays        context.CancelFunc
+	suspensions      int           // calls of SuspendDelays that resume has not undone yet
+	changed          chan struct{} // closed when a rule fires or is removed; nil if nobody waits for that
 }
 
 // A Cluster has the brokers and leaders that rules with the actions crash and move change.
@@ -140,12 +141,14 @@ func (in *Injector) Remove(nameOrRule string) error {
 
 // findLocked returns a rule by its name or its text; of equal rules, the first.
 func (in *Injector) findLocked(nameOrRule string) (*activeRule, error) {
-	text := nameOrRule
-	if r, err := Parse(nameOrRule); err == nil {
-		text = r.String()
+	if nameOrRule != in.asked { // a sweep asks for the same rule many times a second
+		in.asked, in.askedText = nameOrRule, nameOrRule
+		if r, err := Parse(nameOrRule); err == nil {
+			in.askedText = r.String()
+		}
 	}
 	for _, a := range in.rules {
-		if a.text == text || a.rule.Name == nameOrRule && nameOrRule != "" {
+		if a.text == in.askedText || a.rule.Name == nameOrRule && nameOrRule != "" {
 			return a, nil
 		}
 	}
