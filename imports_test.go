@@ -112,6 +112,7 @@ var allowedImports = map[string][]string{
 	"internal/testkit/surface":    nil,
 	"internal/testkit/simtest":    {anyInternal},
 	"internal/testkit/simulation": nil,
+	"internal/testkit/services":   nil,
 }
 
 func TestImports(t *testing.T) {

@@ -1,0 +1,98 @@
+// Package services measures how often a sweep is wrong. It sweeps a model service in virtual time. The seed chooses the design, and so says
+// whether it is correct, and a ledger says what each run has really lost or doubled.
+package services
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+)
+
+func TestMain(m *testing.M) { simtest.Main(m) }
+
+// A mistake is a kind of result that is counted.
+type mistake string
+
+const (
+	correctFails mistake = "correct services that fail"
+	wrongPasses  mistake = "wrong services that pass"
+	falseBreak   mistake = "cells that break although nothing is lost or doubled"
+	missedLoss   mistake = "cells that pass although a record is lost"
+	missedRepeat mistake = "cells that pass although a record is doubled"
+	undecided    mistake = "cells that are undecided"
+)
+
+// mistakeOf returns what is wrong with the result of a cell, or "".
+func mistakeOf(c *sweep.CellResult, truth *ledger) mistake {
+	switch {
+	case c.Breaks && !truth.isBroken():
+		return falseBreak
+	case c.Breaks:
+	case c.Outcome == "undecided":
+		return undecided
+	case len(truth.Lost) > 0:
+		return missedLoss
+	case len(truth.Doubled) > 0:
+		return missedRepeat
+	}
+	return ""
+}
+
+// A tally adds up sweeps.
+type tally struct {
+	mu       sync.Mutex
+	counts   map[mistake]int
+	cells    int
+	services []timed
+}
+
+type timed struct {
+	seed    uint64
+	seconds float64
+}
+
+func (all *tally) add(t *testing.T, seed uint64, s *swept) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	found := map[mistake][]string{}
+	for i := range s.Cells {
+		c := &s.Cells[i]
+		if m := mistakeOf(c, s.truth(c)); m != "" {
+			found[m] = append(found[m], c.Name()+"="+string(c.Outcome))
+		}
+	}
+	switch flaws := s.design.flaws(); {
+	case flaws == nil && !s.Passed():
+		found[correctFails] = []string{fmt.Sprintf("%.100q", s.Error)}
+	case flaws != nil && s.Passed():
+		found[wrongPasses] = []string{string(flaws[0])}
+	}
+	for m, what := range found {
+		all.counts[m] += len(what)
+		t.Logf("seed %d: %s: %s: %s", seed, m, what, s.design)
+	}
+	all.cells, all.services = all.cells+len(s.Cells), append(all.services, timed{seed, s.Seconds})
+}
+
+func TestServices(t *testing.T) {
+	all := &tally{counts: map[mistake]int{}}
+	simtest.Each(t, simtest.Count(20), func(t *testing.T, seed uint64) bool {
+		s := sweepDesign(t, designOf(seed), nil)
+		if all.add(t, seed, s); simtest.OneSeed() {
+			t.Log(s)
+		}
+		return true
+	})
+	n := len(all.services)
+	slices.SortFunc(all.services, func(a, b timed) int { return cmp.Compare(b.seconds, a.seconds) })
+	t.Logf("%d services, %d cells; a sweep takes %.0f s in the median, and %.0f s at the 90th percentile; the slowest seeds: %v",
+		n, all.cells, all.services[n/2].seconds, all.services[n/10].seconds, all.services[:min(n, 8)])
+	for _, m := range []mistake{correctFails, wrongPasses, falseBreak, missedLoss, missedRepeat, undecided} {
+		t.Logf("%5d  %s", all.counts[m], m)
+	}
+}

@@ -1,0 +1,192 @@
+package services
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+)
+
+// A design has the choices that the author of a service makes.
+type design struct {
+	Commits     commits
+	CommitEvery time.Duration // on a timer
+	Works       works
+	BatchSize   int
+	FlushAfter  time.Duration // of a batch with a timer
+	Key         bool          // the sink drops a repeated write
+	OnFailure   onFailure
+	RetryAfter  time.Duration
+	OnBad       onBad
+	Counts      bool // a second group only counts the records
+	Latest      bool // a group without a commit begins at the end
+	Sink        sink
+	RelayEvery  time.Duration // of an outbox
+	Startup     time.Duration
+
+	WorkTime    time.Duration // of one record
+	Graceful    bool          // it finishes its work at SIGTERM
+	NewTxnID    bool          // at each start
+	Filters     bool          // every fifth order has no output
+	Joins       bool          // an order needs its customer, from a second input
+	AtLeastOnce bool          // what it promises
+
+	Records, Partitions int
+}
+
+type commits string
+
+const (
+	beforeWork    commits = "before-the-work"
+	afterRecord   commits = "after-each-record"
+	afterBatch    commits = "after-a-batch"
+	timerDone     commits = "timer"         // what is done
+	timerFetched  commits = "timer-fetched" // what is fetched, as librdkafka does by default
+	inTransaction commits = "in-a-transaction"
+	oneShort      commits = "one-short"
+	never         commits = "never"
+)
+
+type works string
+
+const (
+	inLine       works = "in-line"
+	inPool       works = "pool"
+	fullBatches  works = "full-batches"
+	timedBatches works = "timed-batches"
+)
+
+type onFailure string
+
+const (
+	exitsAtFailure onFailure = "exits"
+	retries        onFailure = "retries"
+	retriesLater   onFailure = "retries-later"
+	retriesAside   onFailure = "retries-aside" // later, and commits meanwhile
+	skipsFailure   onFailure = "skips"
+	movesFailure   onFailure = "dead-letter"
+	staysStuck     onFailure = "stuck"
+)
+
+type onBad string
+
+const (
+	skipsBad   onBad = "skips"
+	dropsBatch onBad = "drops-the-batch"
+	stopsAtBad onBad = "stops"
+	exitsAtBad onBad = "exits"
+	movesBad   onBad = "dead-letter"
+)
+
+type sink string
+
+const (
+	toTopic        sink = "topic"
+	toTable        sink = "table"
+	toFile         sink = "file" // that --effects reads; its writes do not fail
+	toAPI          sink = "api"
+	toOutbox       sink = "outbox"        // a table, and from there a topic; the relay deletes the rows
+	toMarkedOutbox sink = "marked-outbox" // the relay marks them as sent
+)
+
+func (d *design) hasOutbox() bool { return d.Sink == toOutbox || d.Sink == toMarkedOutbox }
+
+func (d *design) String() string { return strings.TrimSpace(simtest.Settings(*d)) }
+
+// A flaw is a choice with which some fault breaks the promise.
+type flaw string
+
+// flaws returns what is wrong with a design. It goes by the choices alone.
+func (d *design) flaws() (all []flaw) {
+	commits := d.Commits != never // otherwise the next start reads everything again
+	canFail := d.Sink != toFile && commits
+	for _, f := range []struct {
+		flaw
+		has bool
+	}{
+		{"commits before the work", d.Commits == beforeWork},
+		{"commits what is fetched", d.Commits == timerFetched},
+		{"commits while a retry waits", d.OnFailure == retriesAside && canFail},
+		{"skips a failed write", d.OnFailure == skipsFailure && canFail},
+		{"drops the batch of a bad record", d.OnBad == dropsBatch && commits},
+		{"begins at the end", d.Latest},
+		{"repeats work", !d.AtLeastOnce && !d.Key && d.Commits != inTransaction},
+	} {
+		if f.has {
+			all = append(all, f.flaw)
+		}
+	}
+	return all
+}
+
+// designOf returns a correct design for an even seed, and one with a single flaw for an odd seed, because several are easier to find.
+func designOf(seed uint64) *design {
+	r := rand.New(rand.NewPCG(seed, 0))
+	for {
+		if d := anyDesign(r); len(d.flaws()) == int(seed%2) {
+			return d
+		}
+	}
+}
+
+func anyDesign(r *rand.Rand) *design {
+	between := func(least, most time.Duration) time.Duration {
+		return (least + time.Duration(r.Int64N(int64(most-least)))).Round(100 * time.Millisecond)
+	}
+	oneIn := func(n int) bool { return r.IntN(n) == 0 }
+	const s = time.Second
+	d := &design{
+		Commits:   simtest.OneOf(r, beforeWork, afterRecord, afterBatch, timerDone, timerFetched, inTransaction, oneShort, never),
+		Works:     simtest.OneOf(r, inLine, inLine, inPool, fullBatches, timedBatches),
+		OnFailure: simtest.OneOf(r, exitsAtFailure, retries, retriesLater, retriesAside, skipsFailure, movesFailure, staysStuck),
+		OnBad:     simtest.OneOf(r, skipsBad, dropsBatch, stopsAtBad, exitsAtBad, movesBad),
+		Sink:      simtest.OneOf(r, toTopic, toTopic, toTable, toTable, toFile, toAPI, toOutbox, toMarkedOutbox),
+		Startup:   simtest.OneOf(r, between(0, s), between(0, s), between(s, 10*s), between(10*s, 40*s)),
+		WorkTime:  simtest.OneOf(r, time.Millisecond, 10*time.Millisecond, 50*time.Millisecond, 300*time.Millisecond),
+		Key:       oneIn(2), Counts: oneIn(5), Latest: oneIn(8), Graceful: oneIn(2), Filters: oneIn(4), Joins: oneIn(12), AtLeastOnce: oneIn(2),
+		Records: 10 + r.IntN(6), Partitions: 1 + r.IntN(3),
+	}
+	if d.Commits == inTransaction {
+		d.Sink, d.NewTxnID = toTopic, oneIn(3)
+	}
+	if d.Sink == toTopic {
+		d.Key = false
+	}
+	if d.Commits == timerDone || d.Commits == timerFetched {
+		d.CommitEvery = simtest.OneOf(r, s, 5*s, 5*s, 30*s)
+	}
+	if d.Works == fullBatches || d.Works == timedBatches {
+		d.BatchSize = 3 + r.IntN(3)
+	}
+	if d.Works == timedBatches {
+		d.FlushAfter = between(s/2, 10*s)
+	}
+	if d.OnFailure == retriesLater || d.OnFailure == retriesAside {
+		d.RetryAfter = between(s, simtest.OneOf(r, 10*s, 60*s))
+	}
+	if d.hasOutbox() {
+		d.RelayEvery = between(s/10, 5*s)
+	}
+	return d
+}
+
+// An order is an input record.
+type order struct {
+	ID       string `json:"id"`
+	Customer string `json:"customer"`
+	Cents    int    `json:"cents"`
+	Test     bool   `json:"test"` // a service may filter it out
+}
+
+var customers = []string{"ana", "bob", "cem", "dia"}
+
+func (d *design) orders() (all []order) {
+	for i := 1; i <= d.Records; i++ {
+		all = append(all, order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: 100*i + 7, Test: i%5 == 3})
+	}
+	return all
+}
+
+func (d *design) wants(o order) bool { return !d.Filters || !o.Test }

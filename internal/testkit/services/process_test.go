@@ -1,0 +1,191 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+)
+
+// A proc is a process whose threads are goroutines. Only one runs at a time, so the service needs no locks. They take turns when they wait.
+type proc struct {
+	world *world
+	env   map[string]string
+	out   io.Writer
+
+	turn   chan struct{} // has a value while a thread runs
+	exited chan struct{}
+	onTerm func() // is called in a thread
+
+	mu     sync.Mutex
+	code   int
+	paused chan struct{} // is closed by Resume; nil unless the process is paused
+	conns  map[net.Conn]bool
+}
+
+// spawn starts a thread.
+func (p *proc) spawn(run func()) {
+	p.world.threads.Go(func() {
+		p.takeTurn()
+		run()
+		<-p.turn
+	})
+}
+
+// takeTurn ends the thread if the process is dead, and waits while it is paused.
+func (p *proc) takeTurn() {
+	select {
+	case p.turn <- struct{}{}:
+	case <-p.exited:
+	}
+	p.mu.Lock()
+	paused := p.paused
+	p.mu.Unlock()
+	if paused != nil {
+		select {
+		case <-paused:
+		case <-p.exited:
+		}
+	}
+	if _, isDead := p.ExitCode(); isDead {
+		runtime.Goexit()
+	}
+}
+
+// block lets the other threads run during a call that waits.
+func (p *proc) block(wait func()) {
+	<-p.turn
+	wait()
+	p.takeTurn()
+}
+
+func (p *proc) sleep(d time.Duration) {
+	p.block(func() {
+		select {
+		case <-time.After(d):
+		case <-p.exited:
+		}
+	})
+}
+
+// A signal wakes the threads that wait for a condition.
+type signal struct{ changed chan struct{} }
+
+func (s *signal) notify() {
+	if s.changed != nil {
+		close(s.changed)
+		s.changed = nil
+	}
+}
+
+func (p *proc) waitUntil(s *signal, done func() bool) {
+	for !done() {
+		if s.changed == nil {
+			s.changed = make(chan struct{})
+		}
+		changed := s.changed
+		p.block(func() {
+			select {
+			case <-changed:
+			case <-p.exited:
+			}
+		})
+	}
+}
+
+// hang never returns.
+func (p *proc) hang() { p.block(func() { <-p.exited }) }
+
+func (p *proc) logf(format string, args ...any) { fmt.Fprintf(p.out, format+"\n", args...) }
+
+// exit ends the process from one of its threads.
+func (p *proc) exit(code int) {
+	p.die(code)
+	runtime.Goexit()
+}
+
+func (p *proc) die(code int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.conns == nil {
+		return
+	}
+	p.code = code
+	close(p.exited)
+	for c := range p.conns {
+		c.Close()
+	}
+	p.conns = nil
+}
+
+// own closes a connection when the process dies.
+func (p *proc) own(c net.Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.conns == nil {
+		c.Close()
+	} else {
+		p.conns[c] = true
+	}
+}
+
+// The exit codes after signals.
+const (
+	killed     = 137
+	terminated = 143
+)
+
+func (p *proc) Exited() <-chan struct{}      { return p.exited }
+func (p *proc) Kill()                        { p.die(killed) }
+func (p *proc) Usage() (process.Usage, bool) { return process.Usage{}, false }
+func (p *proc) Peers() []netip.AddrPort      { return nil }
+
+func (p *proc) ExitCode() (int, bool) {
+	select {
+	case <-p.exited:
+		return p.code, true
+	default:
+		return 0, false
+	}
+}
+
+func (p *proc) Pause() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.paused == nil {
+		p.paused = make(chan struct{})
+	}
+}
+
+func (p *proc) Resume() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.paused != nil {
+		close(p.paused)
+		p.paused = nil
+	}
+}
+
+func (p *proc) isPaused() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.paused != nil && p.conns != nil
+}
+
+func (p *proc) Terminate(ctx context.Context) bool {
+	defer p.Kill()
+	p.Resume()
+	p.spawn(p.onTerm)
+	select {
+	case <-p.exited:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -1,0 +1,326 @@
+package services
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// A service writes an invoice for each order, as its design says.
+type service struct {
+	*design
+	*client
+	start    int // how many processes the run had before
+	consumer *consumer
+	producer *producer
+
+	open       []*kgo.Record // taken, and not done
+	taken      offsets       // after the last record that it has taken
+	committed  offsets
+	buffer     []*kgo.Record
+	bufferedAt time.Time
+	workers    int
+	workerDone signal
+	stopping   bool
+
+	known     map[string]bool // the customers of a join
+	knownUpTo offsets
+
+	retrying  map[string]int // the orders whose write it is going to repeat
+	locksFile atomic.Int32
+}
+
+func newService(p *proc, start int) *service {
+	s := &service{
+		design: p.world.design, client: &client{proc: p}, start: start,
+		taken: offsets{}, committed: offsets{}, known: map[string]bool{}, knownUpTo: offsets{0: 0}, retrying: map[string]int{},
+	}
+	p.onTerm = func() {
+		if s.stopping = true; !s.Graceful || s.consumer == nil {
+			p.exit(terminated)
+		}
+	}
+	return s
+}
+
+func (s *service) main() {
+	s.sleep(s.Startup)
+	s.producer = s.newProducer(s.transactionalID())
+	s.consumer = s.subscribe(mainGroup, s.Latest, s.release)
+	if s.Counts {
+		s.spawn(s.count)
+	}
+	if s.hasOutbox() {
+		s.spawn(s.relay)
+	}
+	if s.CommitEvery > 0 {
+		s.spawn(s.commitOnTimer)
+	}
+	for s.catchUp(); !s.stopping; {
+		s.handle(s.consumer.poll())
+		if s.Works == timedBatches && time.Since(s.bufferedAt) >= s.FlushAfter {
+			s.flush()
+		}
+		if s.Commits == afterBatch || s.Commits == inTransaction {
+			s.awaitWorkers(0)
+			s.commit()
+		}
+	}
+	s.release()
+	s.consumer.leave()
+	s.exit(0)
+}
+
+func (s *service) transactionalID() *string {
+	switch {
+	case s.Commits != inTransaction:
+		return nil
+	case s.NewTxnID:
+		return new(fmt.Sprint("billing-start-", s.start))
+	}
+	return new("billing-" + s.env["FENCEPOST_INSTANCE"])
+}
+
+// release gives the partitions up. It finishes what it has begun, and drops a batch that has to be full.
+func (s *service) release() {
+	if s.Works == timedBatches {
+		s.flush()
+	}
+	s.awaitWorkers(0)
+	s.commit()
+	s.open, s.buffer, s.taken, s.committed = nil, nil, offsets{}, offsets{}
+}
+
+// count is the second group.
+func (s *service) count() {
+	for c := s.subscribe("metrics", false, func() {}); ; {
+		if len(c.poll()) > 0 {
+			c.commit(c.positions)
+		}
+	}
+}
+
+// catchUp reads the customers from the start, without a group.
+func (s *service) catchUp() {
+	if !s.Joins {
+		return
+	}
+	records, next := s.fetch(customersTopic, s.knownUpTo, 0)
+	maps.Copy(s.knownUpTo, next)
+	for _, r := range records {
+		if customer, ok := parse(r); ok {
+			s.known[customer.ID] = true
+		}
+	}
+}
+
+const poolSize = 3
+
+func (s *service) handle(records []*kgo.Record) {
+	if s.Commits == beforeWork {
+		s.commit()
+	}
+	s.catchUp()
+	isDropped := false
+	for _, r := range records {
+		s.open, s.taken[r.Partition] = append(s.open, r), r.Offset+1
+		switch o, ok := parse(r); {
+		case !ok && !isDropped:
+			s.reject(r)
+			isDropped = s.OnBad == dropsBatch
+		case isDropped || !s.wants(o) || s.Joins && !s.known[o.Customer]:
+			s.done(r)
+		case s.Works == inLine:
+			s.work(r)
+		case s.Works == inPool:
+			s.awaitWorkers(poolSize - 1)
+			s.workers++
+			s.spawn(func() {
+				s.work(r)
+				s.workers--
+				s.workerDone.notify()
+			})
+		default:
+			s.collect(r)
+		}
+	}
+}
+
+func (s *service) awaitWorkers(most int) {
+	s.waitUntil(&s.workerDone, func() bool { return s.workers <= most })
+}
+
+func (s *service) collect(r *kgo.Record) {
+	if s.buffer == nil {
+		s.bufferedAt = time.Now()
+	}
+	if s.buffer = append(s.buffer, r); len(s.buffer) == s.BatchSize {
+		s.flush()
+	}
+}
+
+func (s *service) flush() {
+	batch := s.buffer
+	s.buffer = nil
+	for _, r := range batch {
+		s.work(r)
+	}
+}
+
+// reject handles a bad record.
+func (s *service) reject(r *kgo.Record) {
+	s.logf("bad record at offset %d", r.Offset)
+	switch s.OnBad {
+	case stopsAtBad:
+		s.hang()
+	case exitsAtBad:
+		s.exit(1)
+	case movesBad:
+		s.deadLetter(r.Value)
+	}
+	s.done(r)
+}
+
+func (s *service) work(r *kgo.Record) {
+	o, _ := parse(r)
+	s.sleep(s.WorkTime)
+	s.attempt(o, func() error { return s.write(o) })
+	s.done(r)
+}
+
+func (s *service) write(o order) error {
+	switch {
+	case s.Sink == toTopic:
+		return s.publish(o)
+	case s.Sink == toFile:
+		s.locksFile.Add(1)
+		s.sleep(5 * latency)
+		s.world.store.write(o)
+		s.locksFile.Add(-1)
+		return nil
+	case s.Sink == toAPI && s.Key:
+		return s.call(postCharge, o.ID, o, nil)
+	case s.Sink == toAPI:
+		return s.call(postCharge, "", o, nil)
+	}
+	return s.call(insertInvoice, "", o, nil)
+}
+
+func (s *service) publish(o order) error {
+	value, _ := json.Marshal(o)
+	return s.produce(invoicesTopic, value)
+}
+
+// produce exits if the producer is fenced.
+func (s *service) produce(topic string, value []byte) error {
+	err := s.producer.produce(topic, value)
+	if err != nil && !errors.Is(err, kerr.InvalidRecord) {
+		s.logf("produce: %v", err)
+		s.exit(1)
+	}
+	return err
+}
+
+func (s *service) deadLetter(value []byte) {
+	for s.produce(deadTopic, value) != nil {
+		s.sleep(backoff)
+	}
+}
+
+// attempt makes a write, and returns when the service takes it for done.
+func (s *service) attempt(o order, write func() error) {
+	err := write()
+	if err == nil {
+		return
+	}
+	s.logf("%s: %v", o.ID, err)
+	retry := func() {
+		s.retrying[o.ID]++
+		s.sleep(max(s.RetryAfter, backoff))
+		s.retrying[o.ID]--
+		s.attempt(o, write)
+	}
+	switch s.OnFailure {
+	case exitsAtFailure:
+		s.exit(1)
+	case retries, retriesLater:
+		retry()
+	case retriesAside:
+		s.spawn(retry)
+	case movesFailure:
+		value, _ := json.Marshal(o)
+		s.deadLetter(value)
+	case staysStuck:
+		s.hang()
+	}
+}
+
+// relay sends the rows of the outbox.
+func (s *service) relay() {
+	for {
+		s.sleep(s.RelayEvery)
+		var rows []message
+		if s.call(selectOutbox, "", nil, &rows) != nil {
+			continue
+		}
+		for _, m := range rows {
+			s.attempt(m.Order, func() error { return s.publish(m.Order) })
+			if s.call(updateOutbox, "", m, nil) != nil {
+				break
+			}
+		}
+	}
+}
+
+func (s *service) done(r *kgo.Record) {
+	s.open = slices.DeleteFunc(s.open, func(other *kgo.Record) bool { return other == r })
+	if s.Commits == afterRecord || s.Commits == oneShort {
+		s.commit()
+	}
+}
+
+func (s *service) commitOnTimer() {
+	for {
+		s.sleep(s.CommitEvery)
+		s.commit()
+	}
+}
+
+// commit commits the offsets that have advanced.
+func (s *service) commit() {
+	next := s.nextOffsets()
+	maps.DeleteFunc(next, func(p int32, offset int64) bool { return offset <= s.committed[p] })
+	maps.Copy(s.committed, next)
+	switch {
+	case s.Commits == never || len(next) == 0:
+	case s.Commits != inTransaction:
+		s.consumer.commit(next)
+	case s.producer.commit(s.consumer, next) != nil:
+		s.producer.end(false)
+		s.logf("the transaction has failed")
+		s.exit(1)
+	}
+}
+
+func (s *service) nextOffsets() offsets {
+	if s.Commits == beforeWork || s.Commits == timerFetched {
+		return maps.Clone(s.consumer.positions)
+	}
+	next := maps.Clone(s.taken)
+	for _, r := range s.open {
+		next[r.Partition] = min(next[r.Partition], r.Offset)
+	}
+	for p := range next {
+		if s.Commits == oneShort {
+			next[p]--
+		}
+	}
+	return next
+}

@@ -1,0 +1,176 @@
+package services
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// The names that the service and the sweep's flags agree on.
+const (
+	ordersTopic    = "orders"
+	customersTopic = "customers"
+	invoicesTopic  = "invoices"
+	deadTopic      = "orders.DLT"
+	mainGroup      = "billing"
+	storeVariable  = "STORE"
+)
+
+// A world is the broker, the machine and the store of one run.
+type world struct {
+	*fencepost.Broker
+	design *design
+	name   string
+	store  *store
+
+	threads sync.WaitGroup
+	closing sync.Once
+	ledger  ledger // is set by Close
+
+	mu        sync.Mutex
+	services  []*service // in the order of their starts
+	listeners []*listener
+}
+
+// firstBrokerPort is where the first instance connects. The second has the next port.
+const firstBrokerPort = 9092
+
+func newWorld(d *design, l stage.Launch) (*world, error) {
+	options := []fencepost.Option{
+		fencepost.InMemory(), fencepost.Seed(42), fencepost.CountWorkload(), fencepost.OnKill(l.Kill),
+		fencepost.Topic(ordersTopic, d.Partitions), fencepost.Topic(deadTopic, 1),
+	}
+	if d.Sink == toTopic || d.hasOutbox() {
+		options = append(options, fencepost.Topic(invoicesTopic, 1))
+	}
+	if d.AtLeastOnce {
+		options = append(options, fencepost.Expect("at-least-once"))
+	}
+	if l.Rule != "" {
+		options = append(options, fencepost.Fault(l.Rule))
+	}
+	b, err := fencepost.Run(options...)
+	if err != nil {
+		return nil, err
+	}
+	stage.InternalsOf(b).Listeners = func() (all [][]string) {
+		for i := range l.Listen {
+			all = append(all, []string{fmt.Sprint("fencepost:", firstBrokerPort+i)})
+		}
+		return all
+	}
+	return &world{Broker: b, design: d, name: l.Run, store: &store{design: d}}, nil
+}
+
+// Start starts the service.
+func (w *world) Start(c process.Command) (stage.Process, error) {
+	p := &proc{world: w, env: map[string]string{}, out: c.Stdout, turn: make(chan struct{}, 1), exited: make(chan struct{}), conns: map[net.Conn]bool{}}
+	for _, entry := range c.Env {
+		name, value, _ := strings.Cut(entry, "=")
+		p.env[name] = value
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s := newService(p, len(w.services))
+	w.services = append(w.services, s)
+	p.logf("run %s", w.name)
+	p.spawn(s.main)
+	return p, nil
+}
+
+// Run is the command of --effects. It fails while a paused process has the file locked, as with SQLite.
+func (w *world) Run(_ context.Context, c process.Command) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range w.services {
+		if s.isPaused() && s.locksFile.Load() > 0 {
+			fmt.Fprintln(c.Stderr, "the file is locked")
+			return 1, nil
+		}
+	}
+	for _, o := range w.store.written() {
+		fmt.Fprintf(c.Stdout, "%s|%d\n", o.ID, o.Cents)
+	}
+	return 0, nil
+}
+
+func (w *world) EndTagged(context.Context, string) {}
+
+func (w *world) Stub(string) http.Handler {
+	if w.design.Sink == toAPI {
+		return w.store
+	}
+	return database{w.store}
+}
+
+// Close ends the run, and draws up its ledger.
+func (w *world) Close() error {
+	w.closing.Do(func() {
+		w.threads.Wait()
+		w.ledger = w.audit()
+	})
+	return w.Broker.Close()
+}
+
+// A listener is a port of a proxy.
+type listener struct {
+	port    int
+	conns   chan net.Conn
+	closed  chan struct{}
+	closing sync.Once
+}
+
+const firstProxyPort = 20000
+
+func (w *world) Listen() (net.Listener, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := &listener{port: firstProxyPort + len(w.listeners), conns: make(chan net.Conn), closed: make(chan struct{})}
+	w.listeners = append(w.listeners, l)
+	return l, nil
+}
+
+func (l *listener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: l.port} }
+
+func (l *listener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conns:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *listener) Close() error {
+	l.closing.Do(func() { close(l.closed) })
+	return nil
+}
+
+// dial connects to the port at the end of an address or a URL.
+func (w *world) dial(address string) (net.Conn, error) {
+	var port int
+	if _, err := fmt.Sscan(address[strings.LastIndexByte(address, ':')+1:], &port); err != nil {
+		return nil, err
+	}
+	if port < firstProxyPort {
+		return stage.InternalsOf(w.Broker).Pipe(int32(port))
+	}
+	w.mu.Lock()
+	l := w.listeners[port-firstProxyPort]
+	w.mu.Unlock()
+	near, far := net.Pipe()
+	select {
+	case l.conns <- far:
+		return near, nil
+	case <-l.closed:
+		return nil, errors.New("connection refused")
+	}
+}
