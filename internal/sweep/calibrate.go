@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -26,7 +24,7 @@ func (c calibrator) run(ctx context.Context) (*Baseline, error) {
 		a, b, err := c.playTwo(ctx, inWaves, atOnce)
 		ends := func(r *Recording) bool { return r.Ending == Exited && failureOf(s, r) == nil }
 		switch {
-		case ctx.Err() == nil && (ends(a) || ends(b)):
+		case ctx.Err() == nil && !isBypass(err) && (ends(a) || ends(b)):
 		case err != nil:
 			return nil, err
 		default:
@@ -97,13 +95,12 @@ func (e *InterruptedError) Unwrap() error { return e.cause }
 
 // playTwo runs the program twice. The runs are at the same time if cells will be, because that shows a shared directory or port.
 func (c calibrator) playTwo(ctx context.Context, first, second *Fault) (a, b *Recording, err error) {
-	hasDatabase := slices.ContainsFunc(c.at.Spec.specs, func(d dependency.Spec) bool { return d.Kind() == dependency.PostgreSQL })
 	var errB error
 	var wg sync.WaitGroup
 	playSecond := func() {
 		quiet := c
 		quiet.at.Waiting = nil
-		b, errB = quiet.play(ctx, Trial{fault: second, otherIDs: hasDatabase})
+		b, errB = quiet.play(ctx, Trial{fault: second, otherIDs: c.at.Spec.hasDatabase()})
 	}
 	if !c.serially {
 		wg.Go(playSecond)
@@ -115,7 +112,9 @@ func (c calibrator) playTwo(ctx context.Context, first, second *Fault) (a, b *Re
 	}
 	wg.Wait()
 	switch {
-	case err != nil && (errB != nil || ctx.Err() != nil), err == nil && errB == nil:
+	case isBypass(errB):
+		return a, b, errB
+	case isBypass(err), err != nil && (errB != nil || ctx.Err() != nil), err == nil && errB == nil:
 		return a, b, err
 	case ctx.Err() != nil:
 		return a, b, errB

@@ -18,10 +18,11 @@ const (
 	noteBlocked      = "blocked"
 	noteStale        = "stale"
 	noteTeardown     = "teardown"
+	noteBypass       = "bypass"
 )
 
 // NoteNames lists the notes that can be forbidden.
-var NoteNames = []string{noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown}
+var NoteNames = []string{noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass}
 
 // notesOf returns what the user should know about two runs without faults.
 func notesOf(service bool, a, b *Recording) (notes []Note) {
@@ -39,6 +40,9 @@ func notesOf(service bool, a, b *Recording) (notes []Note) {
 	}
 	if behind := uncommitted(a); service && behind != "" && uncommitted(b) != "" {
 		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s; unless the program stores its position itself, each restart repeats work", behind)
+	}
+	for _, sentence := range slices.Concat(a.Bypasses, b.Bypasses) {
+		add(noteBypass, "%s", sentence)
 	}
 	return slices.Concat(notes, teardownNote(a), teardownNote(b))
 }

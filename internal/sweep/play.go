@@ -85,7 +85,7 @@ func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 		p.rec.Teardown = err.Error()
 	}
 	p.rec.Seconds = time.Since(began).Seconds()
-	return &p.rec, err
+	return &p.rec, cmp.Or(p.checkDatabases(ctx), err)
 }
 
 const anyPort = "127.0.0.1:0"

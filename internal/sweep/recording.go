@@ -39,6 +39,8 @@ type Recording struct {
 	FirstOutput string `json:",omitempty"` // the same of its first process
 	Teardown    string `json:",omitempty"` // its error
 
+	Bypasses []string `json:",omitempty"` // what has reached the user's databases so far, see checkDatabases
+
 	Verdict *verdict.Report `json:"-"`          // of a program that ends
 	Unfired []string        `json:",omitempty"` // why the rules have not fired
 	Survey  *Survey         `json:",omitempty"` // of a run without faults

@@ -73,7 +73,9 @@ func (s *session) judgeSingle(ctx context.Context, r *Recording, result *SingleR
 	}
 	s.notice("running the program without faults, to compare its outputs")
 	b, err := s.calibrate(ctx)
-	if err != nil {
+	if isBypass(err) {
+		return err
+	} else if err != nil {
 		result.Note = "the outputs cannot be compared: " + err.Error()
 		return ctx.Err()
 	}

@@ -64,8 +64,9 @@ func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s
 // open checks the servers of the dependencies, and copies their databases. The caller has to call close, also after an error.
 func (s *Spec) open(ctx context.Context, notice func(string)) error {
 	var repeated []string
+	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + stage.NewRunName()}
 	for _, spec := range s.specs {
-		server, err := dependency.Open(ctx, spec, dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice})
+		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {
 			return fmt.Errorf("%w\n%s", err, See("a-dependency-fails"))
 		}
@@ -105,6 +106,11 @@ func (s *Spec) timeout(b *Baseline) time.Duration {
 		return DefaultServiceTimeout + 4*(b.Pace.Silence+b.Pace.Startup+s.Wait)
 	}
 	return DefaultTimeout
+}
+
+// hasDatabase reports whether a dependency is PostgreSQL.
+func (s *Spec) hasDatabase() bool {
+	return slices.ContainsFunc(s.servers, func(d *dependency.Server) bool { return d.Kind() == dependency.PostgreSQL })
 }
 
 func (s *Spec) aggregateNames() []string { return slices.Sorted(maps.Keys(s.aggregates)) }

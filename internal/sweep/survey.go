@@ -146,6 +146,7 @@ func (p *player) survey() {
 	v.Pace, v.Strangers, v.Unserved, v.Tables = p.meter.pace, p.meter.strangers, s.Kafka.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.First.Lives(), func(l stage.Life) bool { return l.Stubborn })
 	v.Usage, _ = s.First.Measure()
+	s.CompleteEarly(v.Early)
 	for i := range v.Calls {
 		proxy := s.Proxies[i]
 		v.Calls[i].Connections = proxy.Calls.Activity().Connections

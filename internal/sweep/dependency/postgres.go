@@ -31,10 +31,10 @@ type postgresServer struct {
 	dropping sync.WaitGroup
 }
 
-// openPostgres copies the database, unless only one clone will be made.
-func openPostgres(ctx context.Context, name string, a address, notice func(string), forOneRun bool) (upstream, error) {
+// postgresURL returns an address as pgx reads it, with the parameters that say where the server is, and some others.
+func postgresURL(a address, params []string) string {
 	own := a.keeping(func(key string) bool {
-		return key != "hostaddr" && slices.Contains(slices.Concat(placeParams, secureParams, ownParams), key)
+		return key != "hostaddr" && slices.Contains(slices.Concat(placeParams, params), key)
 	})
 	own.scheme = "postgres"
 	for i, p := range own.params {
@@ -42,25 +42,31 @@ func openPostgres(ctx context.Context, name string, a address, notice func(strin
 			own.params[i] = strings.ReplaceAll(p, "+", "%20")
 		}
 	}
-	s := &postgresServer{address: a}
+	return own.String()
+}
+
+// openPostgres copies the database, unless only one clone will be made.
+func (s *Server) openPostgres(ctx context.Context, a address, forOneRun bool) (upstream, error) {
+	name, notice := s.spec.Name, s.options.Notice
+	db := &postgresServer{address: a}
 	err := waitUntilUp(ctx, postgres.IsDown, func(ctx context.Context) (err error) {
-		s.source, err = postgres.Open(ctx, own.String())
+		db.source, err = postgres.Open(ctx, postgresURL(a, slices.Concat(secureParams, ownParams)), s.touched)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	if forOneRun {
-		return s, nil
+		return db, nil
 	}
-	if left, _ := s.source.Leftovers(ctx); len(left) > 0 && notice != nil {
+	if left, _ := db.source.Leftovers(ctx); len(left) > 0 && notice != nil {
 		notice(text.Printable(fmt.Sprintf("%s: a sweep that was killed left %s. To drop them: %s",
-			name, text.Plural(len(left), "database"), s.source.DropCommand(left))))
+			name, text.Plural(len(left), "database"), db.source.DropCommand(left))))
 	}
-	if err := s.source.Copy(ctx); err != nil {
-		return nil, errors.Join(err, s.source.Close())
+	if err := db.source.Copy(ctx); err != nil {
+		return nil, errors.Join(err, db.source.Close())
 	}
-	return s, nil
+	return db, nil
 }
 
 func (s *postgresServer) host() (host, port string) {

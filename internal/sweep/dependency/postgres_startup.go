@@ -2,9 +2,11 @@ package dependency
 
 import (
 	"cmp"
+	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 )
@@ -15,6 +17,25 @@ const (
 	// The first messages that are not a startup message have these numbers in the place of the protocol's version.
 	cancelRequest, sslRequest, gssRequest = 80877102, 80877103, 80877104
 )
+
+// probeTimeout is how long a server of an unknown kind has to show that it is PostgreSQL.
+const probeTimeout = time.Second
+
+// speaksPostgres asks the server for TLS as PostgreSQL's clients do, and reports whether it responds with a yes or a no of one byte.
+func (s tcpServer) speaksPostgres(ctx context.Context, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := s.dial(ctx)
+	if err != nil {
+		return false
+	}
+	context.AfterFunc(ctx, func() { conn.Close() })
+	request, _ := new(pgproto3.SSLRequest).Encode(nil)
+	conn.Write(request)
+	var response [2]byte
+	n, _ := conn.Read(response[:])
+	return n == 1 && (response[0] == 'S' || response[0] == 'N')
+}
 
 // startUp declines encryption, and returns the startup message for the run's clone. It reports whether a session follows.
 func (h *postgresHandler) startUp(l *link) (message []byte, ok bool) {

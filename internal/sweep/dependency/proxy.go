@@ -2,7 +2,6 @@ package dependency
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -25,6 +24,8 @@ type Run struct {
 	IsInputWord func(word string) bool // such words are not part of a shape
 	SkipTable   func(name string) bool // Tables does not read these
 	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
+	// LocalPorts returns those of the service's open connections to some addresses. Any goroutine calls it.
+	LocalPorts func(remote []netip.AddrPort) []uint16
 
 	Listen func() (net.Listener, error) // opens a port of the proxy
 	Stub   http.Handler                 // responds in place of a stub; it has tables if it is a Database
@@ -48,7 +49,7 @@ var ErrLocked = postgres.ErrLocked
 type Proxy struct {
 	callLog
 	server    *Server
-	ownServer bool
+	release   func() // ends what the run has at its Server
 	run       Run
 	handler   handler
 	listeners []net.Listener
@@ -56,14 +57,14 @@ type Proxy struct {
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 	tasks  sync.WaitGroup
-	close  func() error
+	close  func()
 }
 
 // Start clones a PostgreSQL database, and listens. The context bounds only the start.
 func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
-	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe}}
+	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe}, release: func() {}}
 	if s.upstream == nil {
-		p.server, p.ownServer = &Server{spec: s.spec, options: s.options}, true
+		p.server, p.release = &Server{spec: s.spec, options: s.options, touched: s.touched}, func() { s.closeOwn(p.server) }
 		if run.Expand != nil {
 			p.server.spec.URL = run.Expand(s.spec.URL)
 		}
@@ -71,10 +72,14 @@ func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
 			return nil, err
 		}
 	}
+	if s.guard != nil {
+		p.release = s.guard.add(p)
+	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
-	p.close = sync.OnceValue(p.shutDown)
+	p.close = sync.OnceFunc(p.shutDown)
 	if err := p.listen(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", s.spec.Name, err), p.Close())
+		p.close()
+		return nil, fmt.Errorf("%s: %w", s.spec.Name, err)
 	}
 	return p, nil
 }
@@ -117,6 +122,9 @@ func (p *Proxy) Vars(instance int) map[string]string {
 	return p.handler.vars(strconv.Itoa(int(addressOf(p.listeners[max(instance, 1)-1]).Port())))
 }
 
+// Server returns the server behind the proxy. If that belongs to the run, its URL has no placeholders.
+func (p *Proxy) Server() *Server { return p.server }
+
 // Addresses returns those of the proxy, and those of the server.
 func (p *Proxy) Addresses() (own, server []netip.AddrPort) {
 	for _, l := range p.listeners {
@@ -149,6 +157,19 @@ func (p *Proxy) Tables(ctx context.Context) ([]Table, error) {
 	return tables, nil
 }
 
+// Originals returns some tables of a PostgreSQL database as they were when the run began.
+func (p *Proxy) Originals(ctx context.Context, names []string) ([]Table, error) {
+	db, ok := p.server.upstream.(*postgresServer)
+	if !ok || len(names) == 0 {
+		return nil, nil
+	}
+	tables, err := db.source.Originals(ctx, names)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", p.name(), err)
+	}
+	return tables, nil
+}
+
 // Accepted returns the HTTP calls that count, for each pattern of Options.Calls. Each has its method, target and body.
 func (p *Proxy) Accepted() map[string][]string {
 	if h, ok := p.handler.(*httpHandler); ok {
@@ -157,10 +178,13 @@ func (p *Proxy) Accepted() map[string][]string {
 	return nil
 }
 
-// Close closes all connections, and drops the run's database.
-func (p *Proxy) Close() error { return p.close() }
+// Close closes all connections, and drops the run's database. It returns nil: the Close of its Server reports a drop that fails.
+func (p *Proxy) Close() error {
+	p.close()
+	return nil
+}
 
-func (p *Proxy) shutDown() error {
+func (p *Proxy) shutDown() {
 	p.cancel()
 	for _, l := range p.listeners {
 		l.Close()
@@ -169,10 +193,5 @@ func (p *Proxy) shutDown() error {
 	if p.handler != nil {
 		p.handler.close()
 	}
-	if p.ownServer {
-		if err := p.server.Close(); !postgres.IsDown(err) { // the run may have stopped its server
-			return err
-		}
-	}
-	return nil
+	p.release()
 }

@@ -4,14 +4,17 @@ package dependency
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -27,6 +30,8 @@ type Options struct {
 	Calls    []string     // patterns of the HTTP calls that are effects
 	CallsKey string       // the header that makes a repeated call count once, besides Idempotency-Key
 	Notice   func(string) // gets what the user should know, such as the databases that a killed sweep left
+
+	Application string // a name for the service's sessions that no other sweep has
 }
 
 // An upstream is the server behind the proxies, for one kind.
@@ -53,6 +58,12 @@ type Server struct {
 	options   Options
 	upstream  upstream // nil if each run has its own
 	addresses []netip.AddrPort
+	guard     *guard // of the user's database; nil for others
+	notes     noteList
+	touched   *postgres.Touched
+
+	mu       sync.Mutex
+	closeErr error // of the servers of runs
 }
 
 // Open waits until the server is up, and copies a PostgreSQL database. For a URL with placeholders, Start does that.
@@ -60,12 +71,22 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 	if err := CheckCalls(options.Calls); err != nil {
 		return nil, err
 	}
-	s := &Server{spec: spec, options: options}
+	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(postgres.Touched)}
 	if spec.BelongsToRun() {
 		return s, nil
 	}
 	if err := s.open(ctx, false); err != nil {
 		return nil, err
+	}
+	switch u := s.upstream.(type) {
+	case *postgresServer:
+		s.guard = startGuard(ctx, s, u.source)
+	case tcpServer:
+		if defaultPort(u.address.protocol()) == "" && u.speaksPostgres(ctx, probeTimeout) {
+			s.notes.add("shared", fmt.Sprintf("the server is PostgreSQL, but the URL does not say so. All runs share its real database, and write to it. "+
+				"Each run gets a clone with --dependency %[1]s=postgres://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
+				spec.Name, net.JoinHostPort(u.host())))
+		}
 	}
 	return s, nil
 }
@@ -99,7 +120,7 @@ func (s *Server) connect(ctx context.Context, forOneRun bool) (upstream, error) 
 		return nil, err
 	}
 	if a.kind() == PostgreSQL {
-		return openPostgres(ctx, s.spec.Name, a, s.options.Notice, forOneRun)
+		return s.openPostgres(ctx, a, forOneRun)
 	}
 	server := tcpServer{a}
 	err = waitUntilUp(ctx, func(error) bool { return true }, func(ctx context.Context) error {
@@ -109,6 +130,9 @@ func (s *Server) connect(ctx context.Context, forOneRun bool) (upstream, error) 
 		}
 		return err
 	})
+	if err == nil && a.protocol() == ecto && server.speaksPostgres(ctx, startTimeout) {
+		return s.openPostgres(ctx, a, forOneRun)
+	}
 	if a.kind() == HTTP {
 		return remoteHTTP(a, s.options), err
 	}
@@ -143,6 +167,14 @@ func waitUntilUp(ctx context.Context, isDown func(error) bool, try func(context.
 
 // Spec returns the name and the URL of the dependency.
 func (s *Server) Spec() Spec { return s.spec }
+
+// Kind returns the protocol of the server. One with Ecto's URL counts as PostgreSQL until it has shown that it is another.
+func (s *Server) Kind() Kind {
+	if _, isTCP := s.upstream.(tcpServer); !isTCP && splitAddress(s.spec.URL).protocol() == ecto {
+		return PostgreSQL
+	}
+	return s.spec.Kind()
+}
 
 // Describe names the server that gets repeated calls, without a password. It returns "" for one in this process.
 func (s *Server) Describe() string {
@@ -183,13 +215,29 @@ func (s *Server) MaxRuns(connections int) int {
 	return 0
 }
 
-// Close drops the databases that this sweep has created.
+// Close drops the databases that this sweep has created. The error names each that is left, also of a Proxy that is closed.
 func (s *Server) Close() error {
+	if s.guard != nil {
+		s.guard.stop()
+	}
 	if s.upstream == nil {
-		return nil
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.closeErr
 	}
 	if err := s.upstream.close(); err != nil {
 		return fmt.Errorf("%s: %w", s.spec.Name, err)
 	}
 	return nil
+}
+
+// closeOwn closes the server of a run, and keeps the error for Close. A server that the run has started may have stopped with it.
+func (s *Server) closeOwn(own *Server) {
+	err := own.Close()
+	if postgres.IsDown(err) && s.spec.hasOwnServer() {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.closeErr = errors.Join(s.closeErr, err)
 }

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 )
 
 // A Kind is the protocol with which a dependency's calls are read.
@@ -57,6 +59,26 @@ func (s Spec) stub() (file string, ok bool) {
 
 // BelongsToRun reports whether the URL has placeholders. Then each run has a server of its own.
 func (s Spec) BelongsToRun() bool { return placeholder().MatchString(s.URL) }
+
+// hasOwnServer reports whether a placeholder says where the server is, and not only what the database is called.
+func (s Spec) hasOwnServer() bool {
+	a := splitAddress(s.URL).keeping(func(key string) bool { return slices.Contains(placeParams, key) })
+	a.user, a.path = "", ""
+	return placeholder().MatchString(a.String())
+}
+
+// Vars returns the values of NAME, NAME.host, NAME.port and NAME.database for the URL as it is. The server may not exist yet.
+func (s Spec) Vars() map[string]string {
+	a := splitAddress(s.URL)
+	host, port := a.hostPort()
+	database := strings.TrimPrefix(a.path, "/")
+	if a.kind() == PostgreSQL {
+		host, port, database = postgres.Locate(postgresURL(a, []string{"user", "dbname"}))
+	}
+	all := vars(s.Name, a, host, port, database)
+	all[s.Name] = s.URL
+	return all
+}
 
 // Kind returns the protocol of the URL.
 func (s Spec) Kind() Kind {
@@ -133,9 +155,12 @@ func (a address) protocol() string {
 	return strings.ToLower(name)
 }
 
+// ecto is the scheme that Elixir's services have for any database.
+const ecto = "ecto"
+
 func (a address) kind() Kind {
 	switch a.protocol() {
-	case "postgres", "postgresql":
+	case "postgres", "postgresql", "pgsql", "postgis", "timescale", "timescalegis":
 		return PostgreSQL
 	case "http", "https":
 		return HTTP
@@ -146,7 +171,7 @@ func (a address) kind() Kind {
 func defaultPort(protocol string) string {
 	return map[string]string{
 		"http": "80", "https": "443", "redis": "6379", "valkey": "6379", "mysql": "3306", "mariadb": "3306", "mongodb": "27017",
-		"smtp": "25", "amqp": "5672", "nats": "4222", "memcached": "11211",
+		"smtp": "25", "amqp": "5672", "nats": "4222", "memcached": "11211", ecto: "5432",
 	}[protocol]
 }
 

@@ -9,3 +9,5 @@ type sockets struct{}
 func (*sockets) peers(*tree) []netip.AddrPort { return nil }
 
 func localAddresses(*tree) []netip.AddrPort { return nil }
+
+func localPorts(*tree, []netip.AddrPort) []uint16 { return nil }

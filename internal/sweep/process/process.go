@@ -242,6 +242,9 @@ func (g *Group) Peers() []netip.AddrPort { return g.sockets.peers(&g.tree) }
 // LocalAddresses returns the own address of each TCP socket that the group has open. Only Linux knows them.
 func (g *Group) LocalAddresses() []netip.AddrPort { return localAddresses(&g.tree) }
 
+// LocalPorts returns those of the open TCP connections from the program and its children to some addresses. Only Linux knows them.
+func (g *Group) LocalPorts(remote []netip.AddrPort) []uint16 { return localPorts(&g.tree, remote) }
+
 // Run runs the program until it exits or ctx ends, then kills its children, and returns its exit code.
 func (c Command) Run(ctx context.Context) (int, error) {
 	g, err := c.Start()

@@ -2,10 +2,10 @@ package stage
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -26,6 +26,9 @@ type Proxy struct {
 	prefix  string // of the names of tables, if the program has several databases
 	ignores func(name string) bool
 
+	untouched []string  // the large tables that were not read at some poll
+	bypassed  time.Time // when the program was first seen to connect to the server itself
+
 	mu     sync.Mutex
 	failed []FailedCall
 }
@@ -41,14 +44,15 @@ type FailedCall struct {
 
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	c := s.config
-	p := &Proxy{name: server.Spec().Name, Kind: server.Spec().Kind(), ignores: s.Outputs.ignores}
-	if slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Spec().Kind() == dependency.PostgreSQL }) {
+	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores}
+	if slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind() == dependency.PostgreSQL }) {
 		p.prefix = p.name + "."
 	}
 	calls, err := server.Start(s.Context(), dependency.Run{
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
 		IsInputWord: c.Input.Index.HasWord,
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
+		LocalPorts:  s.localPorts,
 		Listen:      s.Commands.machine.Listen,
 		Stub:        s.Commands.machine.Stub(p.name),
 		Observe:     func(call dependency.Call) { p.observe(s.Kafka.Trace, call) },
@@ -56,7 +60,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Calls = calls
+	p.Calls, p.Kind = calls, calls.Server().Kind()
 	calls.Ignore(c.Polls[p.name])
 	return p, nil
 }
@@ -66,18 +70,6 @@ func (s *Stage) RaiseSequences() {
 	for _, p := range s.Proxies {
 		if s.config.OtherIDs && s.Err() == nil {
 			s.Fail(p.Calls.RaiseSequences(s.Context()))
-		}
-	}
-}
-
-// CheckBypass ends the run if the program connects to a PostgreSQL server only past its proxy. Then each run would write to the user's database.
-func (s *Stage) CheckBypass(strangers []string) {
-	for _, p := range s.Proxies {
-		_, server := p.Calls.Addresses()
-		i := slices.IndexFunc(server, func(a netip.AddrPort) bool { return slices.Contains(strangers, a.String()) })
-		if i >= 0 && p.Kind == dependency.PostgreSQL && p.Calls.Activity().Connections == 0 {
-			s.Fail(fmt.Errorf("the program connects to %s itself, where it may change your database, and not to the address in %[2]s: "+
-				"let it read that variable, or give it {%[2]s.host} and {%[2]s.port}", server[i], p.name))
 		}
 	}
 }
@@ -169,9 +161,13 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 	}
 	e := Effects{Outputs: compare.Run{}, Tables: map[string][]compare.Column{}}
 	for _, t := range tables {
-		t.Name = p.prefix + t.Name
-		sink := compare.TableSink.Named(t.Name)
-		e.Tables[sink], e.Outputs[sink] = rowsOf(t, p.ignores)
+		sink, columns, rows := p.sinkOf(t)
+		e.Tables[sink] = columns
+		if !t.Untouched {
+			e.Outputs[sink] = rows
+		} else if !slices.Contains(p.untouched, t.Name) {
+			p.untouched = append(p.untouched, t.Name)
+		}
 	}
 	for pattern, calls := range p.Calls.Accepted() {
 		sink := compare.CallsSink.Named(pattern)
@@ -180,6 +176,32 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 		}
 	}
 	return e, nil
+}
+
+func (p *Proxy) sinkOf(t dependency.Table) (sink string, columns []compare.Column, rows []compare.Record) {
+	t.Name = p.prefix + t.Name
+	columns, rows = rowsOf(t, p.ignores)
+	return compare.TableSink.Named(t.Name), columns, rows
+}
+
+// CompleteEarly adds to the outputs from before the input the large tables that were untouched then, and are read by now.
+func (s *Stage) CompleteEarly(early compare.Run) {
+	if early == nil {
+		return
+	}
+	for _, p := range s.Proxies {
+		missing := slices.DeleteFunc(slices.Clone(p.untouched), func(name string) bool {
+			sink := compare.TableSink.Named(p.prefix + name)
+			_, wasRead := early[sink]
+			return wasRead || !slices.ContainsFunc(s.Outputs.sources, func(from *source) bool { return from.last.Outputs[sink] != nil })
+		})
+		tables, err := p.Calls.Originals(s.Context(), missing)
+		s.Fail(err)
+		for _, t := range tables {
+			sink, _, rows := p.sinkOf(t)
+			early[sink] = rows
+		}
+	}
 }
 
 // rowsOf leaves out the columns that the user ignores, and generated ones that are no key.

@@ -64,6 +64,7 @@ var errCompaction = errors.New("a sweep compares all records that the program wr
 // Open starts the broker and the proxies, and runs Setup. The caller has to close the stage unless it is nil, also if it has an error.
 func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s := &Stage{Status: newStatus(ctx), config: c}
+	s.alarm = c.bypassError
 	s.First, s.Second = &Instance{Number: 1}, &Instance{Number: 2}
 	l := c.Launch
 	if l.Run = c.Name; process.ErrCannotSupervise == nil {
@@ -83,7 +84,9 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	if c.Managed || !s.Kafka.Criteria().Identity.Empty() { // then the outputs are read back
 		s.Kafka.DisableCompaction(errCompaction)
 	}
+	s.Fail(s.alarm())
 	s.Commands.prepare()
+	s.Commands.Variables.announceServers()
 	s.Input.createTopics()
 	s.startProxies(false)
 	s.Commands.setUp()
@@ -139,7 +142,7 @@ func (s *Stage) Close() error {
 	s.Second.close()
 	err := s.Commands.tearDown()
 	for _, d := range s.Commands.Variables.dependencies[1:] {
-		d.Close() //nolint:errcheck // Server.Close drops what is left
+		d.Close() //nolint:errcheck // Server.Close reports a drop that fails
 	}
 	s.Commands.close()
 	s.Kafka.Close() //nolint:errcheck // it does not fail
@@ -151,10 +154,11 @@ type Status struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	err    error
+	alarm  func() error // an error from outside the run, which ends it after a wait
 }
 
 func newStatus(ctx context.Context) *Status {
-	s := new(Status)
+	s := &Status{alarm: func() error { return nil }}
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	return s
 }
@@ -197,6 +201,7 @@ func (s *Status) SleepUntil(d time.Duration, a, b <-chan struct{}) {
 	case <-s.ctx.Done():
 		s.Fail(s.ctx.Err())
 	}
+	s.Fail(s.alarm())
 }
 
 // makeDir creates the directory of a run. Its path needs no quotes in a shell line, nor in a URL.

@@ -3,6 +3,7 @@ package stage
 import (
 	"crypto/rand"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"strconv"
@@ -30,7 +31,19 @@ type Variables struct {
 	config       *Config
 	dir          string
 	dependencies []Dependency
-	ports        map[string]int // by the placeholder; with its instance, unless it belongs to the run
+	ports        map[string]int    // by the placeholder; with its instance, unless it belongs to the run
+	announced    map[string]string // the placeholders of servers, until those have a proxy
+}
+
+// announceServers gives Setup the URLs that have placeholders. Their proxies start later, because Setup may start the servers.
+func (v *Variables) announceServers() {
+	v.announced = map[string]string{}
+	for _, server := range v.config.Servers {
+		if spec := server.Spec(); spec.BelongsToRun() {
+			spec.URL = v.Expand(spec.URL, 0)
+			maps.Copy(v.announced, spec.Vars())
+		}
+	}
 }
 
 // value returns the value of a placeholder, and reports whether there is one with this name.
@@ -52,7 +65,8 @@ func (v *Variables) value(name string, instance int) (string, bool) {
 			return value, true
 		}
 	}
-	return "", false
+	value, ok := v.announced[name]
+	return value, ok
 }
 
 // portName matches port and port:NAME. A name begins with a letter, because {port:8080} is an object in JavaScript and jq.
@@ -147,6 +161,11 @@ func quoteFor(open byte, value string) string {
 
 // Env returns the environment variables of an instance. Those of the user come last, and so replace the others.
 func (v *Variables) Env(instance int) (env []string) {
+	for _, server := range v.config.Servers {
+		if url, ok := v.announced[server.Spec().Name]; ok {
+			env = append(env, server.Spec().Name+"="+url)
+		}
+	}
 	for _, d := range v.dependencies {
 		env = append(env, d.Env(instance)...)
 	}
@@ -156,7 +175,10 @@ func (v *Variables) Env(instance int) (env []string) {
 	for _, entry := range v.config.Env {
 		env = append(env, v.Expand(entry, instance))
 	}
-	return env
+	if instance == 0 {
+		return env
+	}
+	return v.protect(env, instance)
 }
 
 // nameOf returns an address with the placeholder of its port, if it has one, because that is the same in every run.

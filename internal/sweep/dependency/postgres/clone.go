@@ -36,12 +36,15 @@ type Table struct {
 	Name    string // with its schema, unless that is public
 	Columns []Column
 	Rows    [][]*string
+	// Untouched is for a large table that no run has changed. Its rows are not read.
+	Untouched bool
 }
 
 // A Clone is the database of one run.
 type Clone struct {
 	Name   string
 	source *Source
+	large  *largeTables
 
 	mu   sync.Mutex
 	conn *pgconn.PgConn
@@ -113,30 +116,8 @@ ORDER BY n.nspname, c.relname, a.attnum`
 // Tables returns one snapshot of the tables, except those that skip selects. Instead of waiting for a lock it returns ErrLocked.
 func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (tables []Table, err error) {
 	err = c.with(ctx, func(conn *pgconn.PgConn) error {
-		if err := execute(ctx, conn, beginSnapshot); err != nil {
-			return err
-		}
-		columns, err := query(ctx, conn, columnsQuery, fmt.Sprint(moneyOID))
-		if err != nil {
-			return err
-		}
-		var size tableSize
-		for len(columns) > 0 {
-			table, sql := describeTable(columns)
-			columns = columns[len(table.Columns):]
-			if skip != nil && skip(table.Name) {
-				continue
-			}
-			if err := readRows(ctx, conn, &table, sql, &size); code(err) == lockNotAvailable {
-				return fmt.Errorf("%w: %q", ErrLocked, table.Name)
-			} else if err != nil && ctx.Err() != nil {
-				return err
-			} else if err != nil {
-				return fmt.Errorf("cannot read table %q: %s; --ignore leaves a table out", table.Name, reason(err))
-			}
-			tables = append(tables, table)
-		}
-		return execute(ctx, conn, "ROLLBACK")
+		tables, err = readTables(ctx, conn, skip, func(t relation) (bool, error) { return c.isUntouched(ctx, conn, t) })
+		return err
 	})
 	if code(err) == lockNotAvailable {
 		err = ErrLocked
@@ -149,28 +130,78 @@ func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (table
 	return tables, nil
 }
 
-// describeTable returns the first table in the rows of columnsQuery, and the statement that reads it.
-func describeTable(columns [][]string) (table Table, sql string) {
-	schema, name, kind := columns[0][0], columns[0][1], columns[0][2]
-	if table.Name = name; schema != "public" {
-		table.Name = schema + "." + name
+// readTables reads one snapshot. It does not read the rows of a table that isUntouched selects.
+func readTables(ctx context.Context, conn *pgconn.PgConn, skip func(table string) bool, isUntouched func(relation) (bool, error)) (tables []Table, err error) {
+	if err := execute(ctx, conn, beginSnapshot); err != nil {
+		return nil, err
 	}
-	separator := "SELECT "
+	relations, err := listRelations(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	var size tableSize
+	for _, r := range relations {
+		if skip != nil && skip(r.Name) {
+			continue
+		}
+		table := r.Table
+		table.Untouched, err = isUntouched(r)
+		if err == nil && !table.Untouched {
+			err = readRows(ctx, conn, &table, r.selectAll(), &size)
+		}
+		switch {
+		case code(err) == lockNotAvailable:
+			return nil, fmt.Errorf("%w: %q", ErrLocked, table.Name)
+		case err != nil && ctx.Err() != nil:
+			return nil, err
+		case err != nil:
+			return nil, fmt.Errorf("cannot read table %q: %s; --ignore leaves a table out", table.Name, reason(err))
+		}
+		tables = append(tables, table)
+	}
+	return tables, execute(ctx, conn, "ROLLBACK")
+}
+
+// A relation is a table without rows, and the parts of the statement that reads them.
+type relation struct {
+	Table
+	columns, from string
+}
+
+func (r relation) selectAll() string {
+	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", r.columns, r.from, maxRows+1)
+}
+
+func listRelations(ctx context.Context, conn *pgconn.PgConn) (all []relation, err error) {
+	columns, err := query(ctx, conn, columnsQuery, fmt.Sprint(moneyOID))
+	for err == nil && len(columns) > 0 {
+		r := firstRelation(columns)
+		all, columns = append(all, r), columns[len(r.Columns):]
+	}
+	return all, err
+}
+
+// firstRelation returns the first table in the rows of columnsQuery.
+func firstRelation(columns [][]string) (r relation) {
+	schema, name, kind := columns[0][0], columns[0][1], columns[0][2]
+	if r.Name = name; schema != "public" {
+		r.Name = schema + "." + name
+	}
+	separator := ""
 	for _, c := range columns {
 		if c[0] != schema || c[1] != name {
 			break
 		}
-		table.Columns = append(table.Columns, Column{Name: c[3], Generated: c[4] == "t", Key: c[5] == "t"})
-		sql, separator = sql+separator+quote(c[3]), ", "
+		r.Columns = append(r.Columns, Column{Name: c[3], Generated: c[4] == "t", Key: c[5] == "t"})
+		r.columns, separator = r.columns+separator+quote(c[3]), ", "
 		if isMoney := c[6] == "t"; isMoney {
-			sql += "::numeric"
+			r.columns += "::numeric"
 		}
 	}
-	sql += " FROM "
-	if kind == "r" {
-		sql += "ONLY " // a table that inherits from it is read by itself
+	if r.from = quote(schema) + "." + quote(name); kind == "r" {
+		r.from = "ONLY " + r.from // a table that inherits from it is read by itself
 	}
-	return table, fmt.Sprintf("%s%s.%s LIMIT %d", sql, quote(schema), quote(name), maxRows+1)
+	return r
 }
 
 type tableSize struct{ rows, bytes int }

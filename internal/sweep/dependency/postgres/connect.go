@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -81,6 +82,15 @@ func parseConfig(url string) (*pgconn.Config, error) {
 	return config, nil
 }
 
+// Locate returns the host, the port and the database of a URL, with the defaults of libpq. They are empty for an invalid URL.
+func Locate(url string) (host, port, database string) {
+	config, err := parseConfig(url)
+	if err != nil {
+		return "", "", ""
+	}
+	return config.Host, strconv.Itoa(int(config.Port)), config.Database
+}
+
 func (s *Source) connect(ctx context.Context, database string) (*pgconn.PgConn, error) {
 	config := s.config.Copy()
 	config.Database = database
@@ -140,12 +150,15 @@ func (s *Source) Dial(ctx context.Context) (conn net.Conn, err error) {
 }
 
 // query returns the rows of a statement as text. NULL is "".
-func query(ctx context.Context, conn *pgconn.PgConn, sql string, args ...string) (rows [][]string, err error) {
+func query(ctx context.Context, conn *pgconn.PgConn, sql string, args ...string) ([][]string, error) {
 	var values [][]byte
 	for _, a := range args {
 		values = append(values, []byte(a))
 	}
-	result := conn.ExecParams(ctx, sql, values, nil, nil, nil)
+	return textRows(conn.ExecParams(ctx, sql, values, nil, nil, nil))
+}
+
+func textRows(result *pgconn.ResultReader) (rows [][]string, err error) {
 	for result.NextRow() {
 		var row []string
 		for _, value := range result.Values() {

@@ -21,8 +21,8 @@ const (
 	dropTimeout = time.Minute
 	// dropAttempts allows for an autovacuum worker, which only a superuser may end.
 	dropAttempts = 3
-	// spareConnections are left for the copies, and for commands such as --setup.
-	spareConnections = 4
+	// spareConnections are left for the copies, for the Observer, and for commands such as --setup.
+	spareConnections = 6
 )
 
 // A Source is a user's database, and the databases that were made from it.
@@ -34,11 +34,13 @@ type Source struct {
 	id       string
 	settings [][]string // of the user's database, which CREATE DATABASE does not copy: name and value
 	free     int        // connections
+	touched  *Touched
 
-	creating sync.Mutex // guards the next three
+	creating sync.Mutex // guards the next four
 	conn     *pgconn.PgConn
 	template string
 	count    int
+	large    *largeTables // nil before the first clone
 
 	dropping sync.Mutex // is locked while a database is dropped
 	mu       sync.Mutex // guards created
@@ -46,14 +48,14 @@ type Source struct {
 }
 
 // Open connects to the server of a URL, and checks that its database can be copied.
-func Open(ctx context.Context, url string) (*Source, error) {
+func Open(ctx context.Context, url string, touched *Touched) (*Source, error) {
 	config, err := parseConfig(url)
 	if err != nil {
 		return nil, err
 	}
 	var id [6]byte
 	rand.Read(id[:])
-	s := &Source{config: config, id: fmt.Sprintf("fencepost_%x", id), template: config.Database}
+	s := &Source{config: config, id: fmt.Sprintf("fencepost_%x", id), template: config.Database, touched: touched}
 	config.RuntimeParams["application_name"] = s.id
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -186,6 +188,9 @@ func (s *Source) createLocked(ctx context.Context) (name string, err error) {
 func (s *Source) Clone(ctx context.Context) (*Clone, error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
+	if s.large == nil {
+		s.large = s.findLargeLocked(ctx)
+	}
 	name, err := s.createLocked(ctx)
 	if err != nil {
 		return nil, err
@@ -195,7 +200,7 @@ func (s *Source) Clone(ctx context.Context) (*Clone, error) {
 			return nil, fmt.Errorf("cannot copy the setting %s of database %q: %s", setting[0], s.config.Database, reason(err))
 		}
 	}
-	return &Clone{Name: name, source: s}, nil
+	return &Clone{Name: name, source: s, large: s.large}, nil
 }
 
 // copySettingLocked sets a value in the session first, because a list such as search_path has its own quoting.
@@ -217,6 +222,9 @@ func (s *Source) drop(name string) error {
 		return s.explainConnect(err)
 	}
 	defer disconnect(conn)
+	if err := s.rollBackPrepared(ctx, conn, name); err != nil {
+		return fmt.Errorf("cannot roll back a prepared transaction: %s", reason(err))
+	}
 	sql := "DROP DATABASE IF EXISTS " + quote(name)
 	err = execute(ctx, conn, sql+" WITH (FORCE)")
 	for n := 1; err != nil && n < dropAttempts; n++ {
@@ -228,6 +236,25 @@ func (s *Source) drop(name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.created = slices.DeleteFunc(s.created, func(n string) bool { return n == name })
+	return nil
+}
+
+// rollBackPrepared ends the prepared transactions of a database, because even FORCE does not drop it with one.
+func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, database string) error {
+	statements, err := query(ctx, outside, "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $1", database)
+	if err != nil || len(statements) == 0 {
+		return err
+	}
+	conn, err := s.connect(ctx, database)
+	if err != nil {
+		return err
+	}
+	defer disconnect(conn)
+	for _, statement := range statements {
+		if err := execute(ctx, conn, statement[0]); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

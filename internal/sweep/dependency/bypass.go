@@ -1,0 +1,307 @@
+package dependency
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+const (
+	// lookInterval is the time between two looks at the user's database. A shorter session may only be counted.
+	lookInterval = 20 * time.Millisecond
+	// lookTimeout bounds a look, which waits while another sweep copies the database.
+	lookTimeout = 10 * time.Second
+	// countDelay is how long the server may take to count the writes of a session that has ended.
+	countDelay = time.Second
+)
+
+// A BypassError says that the service has changed the user's database.
+type BypassError struct{ text string }
+
+func (e *BypassError) Error() string { return e.text }
+
+// A guard watches the user's database for as long as a sweep lasts.
+//
+// The server counts the writes to each table, but does not say whose they are. So the guard blames the service only if
+// that has a session there, and the session shows a write or nobody else has had one.
+type guard struct {
+	name        string // of the dependency
+	application string // of the service's sessions
+	source      *postgres.Source
+	observer    *postgres.Observer
+	notes       *noteList
+	stop        func()
+
+	// Only the goroutine that looks uses these.
+	last           postgres.Activity
+	versions       map[string]string
+	writes         int64           // last.Writes when versions was read
+	owned          map[string]bool // by PID, whether a session of last is the service's
+	known          int64           // of last.Opened, the sessions that the guard has seen, opened, or found missing
+	service, other time.Time       // when each last had a session in the database
+	serviceWrote   time.Time
+	turnover       time.Time // when a session last came or went
+
+	mu        sync.Mutex
+	proxies   map[*Proxy]bool
+	looked    chan struct{} // is closed after the next look that begins
+	connected bool          // the service has a session in the database
+	seen      bool          // it has had one
+	err       error
+}
+
+// startGuard begins to watch. Nobody else is connected to the database, because it has just been copied.
+func startGuard(ctx context.Context, s *Server, source *postgres.Source) *guard {
+	g := &guard{
+		name: s.spec.Name, application: s.Application(), source: source, observer: source.Observer(), notes: &s.notes,
+		proxies: map[*Proxy]bool{}, looked: make(chan struct{}),
+	}
+	g.look(ctx)
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	g.stop = sync.OnceFunc(func() {
+		g.settle(ctx)
+		cancel()
+		<-done
+	})
+	go func() {
+		defer close(done)
+		defer g.observer.Close()
+		for ctx.Err() == nil {
+			g.look(context.Background()) // to cancel a statement takes longer than to wait for it
+			select {
+			case <-time.After(lookInterval):
+			case <-ctx.Done():
+			}
+		}
+	}()
+	return g
+}
+
+// look skips what fails, because the counters still show a change at the next look.
+func (g *guard) look(ctx context.Context) {
+	g.mu.Lock()
+	looked := g.looked
+	g.looked = make(chan struct{})
+	g.mu.Unlock()
+	defer close(looked)
+	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	defer cancel()
+
+	since := time.Now().Add(-countDelay)
+	if g.lookAtSessions(ctx) != nil || g.versions != nil && g.last.Writes == g.writes {
+		return
+	}
+	versions, err := g.observer.Versions(ctx)
+	if err != nil {
+		return
+	}
+	g.known++
+	writes := g.last.Writes
+	if g.lookAtSessions(ctx) != nil { // another client may have come and written meanwhile
+		return
+	}
+	if table, isChanged := firstChange(g.versions, versions); isChanged && g.versions != nil {
+		g.blame(table, since)
+	}
+	g.versions, g.writes = versions, writes
+}
+
+// firstChange returns a table that was written, created or dropped.
+func firstChange(before, now map[string]string) (table string, ok bool) {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(now))
+	if names = slices.DeleteFunc(names, func(name string) bool { return before[name] == now[name] }); len(names) == 0 {
+		return "", false
+	}
+	return slices.Min(names), true
+}
+
+func (g *guard) lookAtSessions(ctx context.Context) error {
+	a, err := g.observer.Activity(ctx)
+	if err != nil {
+		return err
+	}
+	now, before := time.Now(), g.owned
+	if before == nil {
+		g.known = a.Opened
+	}
+	g.noteSessions(now) // they may have lasted until now
+	if before == nil || !slices.EqualFunc(a.Sessions, g.last.Sessions, func(a, b postgres.Session) bool { return a.PID == b.PID }) {
+		g.owned, g.turnover = g.owners(a.Sessions), now
+	}
+	g.last = a
+	connected := g.noteSessions(now)
+	for _, s := range a.Sessions {
+		if _, isOld := before[s.PID]; s.InDatabase && !isOld && before != nil {
+			g.known++
+		}
+	}
+	if a.Opened > g.known || a.Opened < 0 { // a session has come and gone between two looks, or may have
+		g.known, g.other, g.turnover = a.Opened, now, now
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.connected, g.seen = connected, g.seen || connected
+	return nil
+}
+
+// noteSessions records who was in the database at the last look, and reports whether the service was.
+func (g *guard) noteSessions(now time.Time) (connected bool) {
+	for _, s := range g.last.Sessions {
+		switch {
+		case !s.InDatabase:
+		case !g.owned[s.PID]:
+			g.other = now
+			g.notes.add("other", fmt.Sprintf("a client is connected to your database %q, and the sweep cannot tell whether it is the program. If it is, %s",
+				g.source.Database(), g.remedy()))
+		default:
+			g.service, connected = now, true
+			if s.Writes {
+				g.serviceWrote = now
+			}
+			g.notes.add("service", fmt.Sprintf("the program connects to your database %q past the proxy. These calls get no faults, and a write ends the sweep: %s",
+				g.source.Database(), g.remedy()))
+		}
+	}
+	return connected
+}
+
+// owners returns whether each session is the service's. A session shows that by its name or by its port.
+func (g *guard) owners(sessions []postgres.Session) map[string]bool {
+	owned := make(map[string]bool, len(sessions))
+	var ports []uint16
+	if slices.ContainsFunc(sessions, func(s postgres.Session) bool { return s.InDatabase && s.Application != g.application }) {
+		ports = g.servicePorts()
+	}
+	for _, s := range sessions {
+		owned[s.PID] = g.owned[s.PID] || s.Application == g.application || slices.Contains(ports, s.Port)
+	}
+	return owned
+}
+
+// servicePorts returns the local ports of the connections that the service has to the server in all runs.
+func (g *guard) servicePorts() (ports []uint16) {
+	g.mu.Lock()
+	proxies := slices.Collect(maps.Keys(g.proxies))
+	g.mu.Unlock()
+	for _, p := range proxies {
+		if p.run.LocalPorts != nil {
+			ports = append(ports, p.run.LocalPorts(p.server.addresses)...)
+		}
+	}
+	return ports
+}
+
+// isForwarded reports whether all sessions are the service's, although they have other ports, as those of a server in a container do.
+// They are if none has come or gone lately, and the service has as many connections.
+func (g *guard) isForwarded(since time.Time) bool {
+	isInDatabase := func(s postgres.Session) bool { return s.InDatabase }
+	return g.turnover.Before(since) && slices.ContainsFunc(g.last.Sessions, isInDatabase) && len(g.servicePorts()) == len(g.last.Sessions)
+}
+
+// blame reports a change that was made after some time.
+func (g *guard) blame(table string, since time.Time) {
+	changed := fmt.Sprintf("your database %q has been changed, first in table %q", g.source.Database(), table)
+	isAlone := g.service.After(since) && g.other.Before(since)
+	if !isAlone && !g.serviceWrote.After(since) && !g.isForwarded(since) {
+		g.notes.add("changed", changed+", and the sweep cannot tell by whom. If it was the program, "+g.remedy())
+		return
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.err == nil {
+		g.err = &BypassError{fmt.Sprintf("%s: %s: the program writes to it past the proxy. To keep it out, %s", g.name, changed, g.remedy())}
+	}
+}
+
+func (g *guard) remedy() string {
+	return fmt.Sprintf("give each of its connections the proxy's URL, as with --env 'OTHER_URL={%s}', or {%[1]s.host} and {%[1]s.port}", g.name)
+}
+
+// add makes the connections of a run's service known, until the function that it returns is called.
+func (g *guard) add(p *Proxy) (remove func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.proxies[p] = true
+	return func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		delete(g.proxies, p)
+	}
+}
+
+// settle waits for a look after the service's sessions have ended. It waits no longer than the server needs to count their
+// writes, because those of other runs go on.
+func (g *guard) settle(ctx context.Context) {
+	for end := time.Now().Add(countDelay); ; {
+		g.mu.Lock()
+		looked, connected := g.looked, g.connected
+		g.mu.Unlock()
+		select {
+		case <-looked:
+		case <-ctx.Done():
+			return
+		}
+		if !connected || time.Now().After(end) {
+			return
+		}
+	}
+}
+
+// Application returns the application name by which the service's sessions are known. All servers of a sweep have the same.
+func (s *Server) Application() string { return cmp.Or(s.options.Application, "fencepost-service") }
+
+// Bypass returns a *BypassError if the service has changed the user's database. It also reports whether the service has had a
+// session in that database, whose writes would be noticed.
+func (s *Server) Bypass() (isWatched bool, err error) {
+	if s.guard == nil {
+		return false, nil
+	}
+	s.guard.mu.Lock()
+	defer s.guard.mu.Unlock()
+	return s.guard.seen, s.guard.err
+}
+
+// CheckBypass is Bypass after the end of a run. It also returns what else has reached the user's database so far.
+func (s *Server) CheckBypass(ctx context.Context) (notes []string, err error) {
+	if s.guard != nil {
+		s.guard.settle(ctx)
+	}
+	_, err = s.Bypass()
+	return s.notes.list(), err
+}
+
+// A noteList has the first note of each kind about a dependency. The user gets each at once, too.
+type noteList struct {
+	name   string
+	notice func(string) // may be nil
+
+	mu           sync.Mutex
+	kinds, texts []string
+}
+
+func (l *noteList) add(kind, note string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if slices.Contains(l.kinds, kind) {
+		return
+	}
+	note = text.Printable(l.name + ": " + note)
+	l.kinds, l.texts = append(l.kinds, kind), append(l.texts, note)
+	if l.notice != nil {
+		l.notice(note)
+	}
+}
+
+func (l *noteList) list() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Clone(l.texts)
+}

@@ -1,0 +1,85 @@
+package stage
+
+import (
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+)
+
+// This file keeps the program out of the user's databases.
+
+// protect completes the environment of an instance. Each variable with the URL of a PostgreSQL dependency gets the proxy's, also one of
+// this process. Most drivers give their sessions the name in PGAPPNAME, by which those past the proxy are known.
+func (v *Variables) protect(env []string, instance int) []string {
+	values := map[string]string{}
+	for _, entry := range slices.Concat(os.Environ(), env) {
+		name, value, _ := strings.Cut(entry, "=")
+		values[name] = value
+	}
+	for _, d := range v.dependencies {
+		p, ok := d.(*Proxy)
+		if !ok || p.Kind != dependency.PostgreSQL {
+			continue
+		}
+		server := p.Calls.Server()
+		for name, value := range values {
+			if value == server.Spec().URL {
+				env = append(env, name+"="+p.Calls.Vars(instance)[p.name])
+			}
+		}
+		if values["PGAPPNAME"] == "" {
+			env = append(env, "PGAPPNAME="+server.Application())
+		}
+	}
+	return env
+}
+
+// localPorts returns those of the program's open connections to some addresses. Any goroutine may call it.
+func (s *Stage) localPorts(remote []netip.AddrPort) (ports []uint16) {
+	for _, in := range []*Instance{s.First, s.Second} {
+		in.mu.Lock()
+		group, ok := in.group.(interface {
+			LocalPorts([]netip.AddrPort) []uint16
+		})
+		in.mu.Unlock()
+		if ok {
+			ports = append(ports, group.LocalPorts(remote)...)
+		}
+	}
+	return ports
+}
+
+// bypassError returns an error if the program has changed a database of the user, in any run.
+func (c *Config) bypassError() error {
+	for _, server := range c.Servers {
+		if _, err := server.Bypass(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// bypassGrace is how long a program has to connect to the proxy, after it has connected to the server.
+const bypassGrace = time.Second
+
+// CheckBypass ends the run if the program connects to a PostgreSQL server only past its proxy, and its writes there would not be noticed.
+func (s *Stage) CheckBypass(strangers []string) {
+	for _, p := range s.Proxies {
+		_, server := p.Calls.Addresses()
+		i := slices.IndexFunc(server, func(a netip.AddrPort) bool { return slices.Contains(strangers, a.String()) })
+		isWatched, _ := p.Calls.Server().Bypass()
+		switch {
+		case i < 0 || p.Kind != dependency.PostgreSQL || p.Calls.Activity().Connections > 0 || isWatched:
+		case p.bypassed.IsZero():
+			p.bypassed = time.Now()
+		case time.Since(p.bypassed) >= bypassGrace:
+			s.Fail(fmt.Errorf("the program connects to %s itself, where it may change your database, and not to the address in %[2]s: "+
+				"let it read that variable, or give it {%[2]s.host} and {%[2]s.port}", server[i], p.name))
+		}
+	}
+}
