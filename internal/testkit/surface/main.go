@@ -31,6 +31,7 @@ var kinds = []kind{
 	{"http", httpSurface},
 	{"scenario", scenarioSurface},
 	{"stored", storedSurface},
+	{"report", reportSurface},
 	{"metrics", metricsSurface},
 	{"python", pythonSurface},
 	{"node", nodeSurface},

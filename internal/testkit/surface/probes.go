@@ -23,6 +23,8 @@ func commandSurface(t *tree) ([]string, error) {
 	return t.probeCommand("command")
 }
 
+func reportSurface(t *tree) ([]string, error) { return t.probeCommand("report") }
+
 func metricsSurface(t *tree) ([]string, error) { return t.probeCommand("metrics") }
 
 func pythonSurface(t *tree) ([]string, error) {

@@ -5,16 +5,24 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"context"
+	"encoding"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"reflect"
 	"regexp"
 	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,12 +36,58 @@ func init() {
 		root.InitDefaultVersionFlag()
 		probeCommand("fencepost", root)
 		os.Exit(0)
+	case "report":
+		probeExit(probeReport())
 	case "metrics":
-		if err := probeMetrics(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
+		probeExit(probeMetrics())
+	}
+}
+
+func probeExit(err error) {
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	os.Exit(0)
+}
+
+// probeReport prints the fields of a sweep's JSON report with their types: those that each report has, and all that a result may have.
+func probeReport() error {
+	var text bytes.Buffer
+	var fields map[string]any
+	if err := errors.Join(report.Write(&text, new(sweep.Result), report.JSON, false), json.Unmarshal(text.Bytes(), &fields)); err != nil {
+		return err
+	}
+	for name := range fields {
+		fmt.Printf(".%s is always there\n", name)
+	}
+	probeJSON("", reflect.TypeFor[sweep.Result]())
+	return nil
+}
+
+func probeJSON(path string, t reflect.Type) {
+	switch kind := t.Kind(); {
+	case t.Implements(reflect.TypeFor[encoding.TextMarshaler]()), kind == reflect.String:
+		fmt.Println(path + ": string")
+	case kind == reflect.Bool:
+		fmt.Println(path + ": boolean")
+	case kind == reflect.Pointer:
+		probeJSON(path, t.Elem())
+	case kind == reflect.Slice, kind == reflect.Array:
+		probeJSON(path+"[]", t.Elem())
+	case kind == reflect.Map:
+		probeJSON(path+".*", t.Elem())
+	case kind == reflect.Struct:
+		for f := range t.Fields() {
+			switch name, _, _ := strings.Cut(f.Tag.Get("json"), ","); {
+			case f.Anonymous && name == "":
+				probeJSON(path, f.Type)
+			case f.IsExported() && name != "-":
+				probeJSON(path+"."+cmp.Or(name, f.Name), f.Type)
+			}
 		}
-		os.Exit(0)
+	default:
+		fmt.Println(path + ": number")
 	}
 }
 
