@@ -84,10 +84,16 @@ func protoError(err error, plain []byte) error {
 	return errors.New(problem)
 }
 
+// mayLackIndex reports whether what follows the schema's id may be a message without its index, as kafkajs's registry client writes it.
+// A message begins with the tag of a field, which is 8 or more.
+func mayLackIndex(data []byte) bool { return len(data) == 0 || data[0] >= 8 }
+
 // messageAt returns the message of a file that the index in the registry's framing names, or nil.
 func messageAt(file protoreflect.FileDescriptor, index []int) (m protoreflect.MessageDescriptor) {
 	for messages := file.Messages(); len(index) > 0; messages, index = m.Messages(), index[1:] {
 		switch i, declared := index[0], declaredMessages(messages); {
+		case i < 0:
+			return nil
 		case i < len(declared):
 			m = declared[i]
 		case i < messages.Len(): // Python's serializer counts the entries of maps

@@ -145,16 +145,23 @@ func (s *store) newDecoder(stored sr.Schema) decoder {
 	return func([]byte) ([]byte, error) { return nil, err }
 }
 
-// decode decodes a message that follows its index.
+// decode decodes a message that follows its index. Without an index, it is the first message of the file.
 func (f *protoFile) decode(data []byte) ([]byte, error) {
 	index, body, err := header.DecodeIndex(data, MaxDepth)
-	m := messageAt(f, index)
-	// kafkajs's registry client writes no index. A message begins with the tag of a field, which is 8 or more.
-	if m == nil && (len(data) == 0 || data[0] >= 8) {
-		m, body = messageAt(f, []int{0}), data
+	var plain []byte
+	if err == nil {
+		plain, err = f.decodeAt(index, body)
 	}
+	if err != nil && mayLackIndex(data) {
+		return f.decodeAt([]int{0}, data)
+	}
+	return plain, err
+}
+
+func (f *protoFile) decodeAt(index []int, body []byte) ([]byte, error) {
+	m := messageAt(f, index)
 	if m == nil {
-		return nil, errors.Join(errors.New("there is no such message"), err)
+		return nil, errors.New("there is no such message")
 	}
 	return protoCodec{m, f.types}.decode(body)
 }

@@ -158,7 +158,7 @@ func (b *binding) body(data []byte) ([]byte, error) {
 		if b.source == nil {
 			return data, nil
 		}
-		if b.index != nil {
+		if b.index != nil && !b.lacksIndex(body) {
 			_, body, err = header.DecodeIndex(body, MaxDepth)
 		}
 		return body, err
@@ -182,6 +182,14 @@ func (b *binding) body(data []byte) ([]byte, error) {
 		}
 	}
 	return nil, err
+}
+
+func (b *binding) lacksIndex(body []byte) bool {
+	if !mayLackIndex(body) {
+		return false
+	}
+	_, err := b.codec.decode(body)
+	return err == nil
 }
 
 // withImports returns all schemas that s needs, each once and after its own imports, and then s.
