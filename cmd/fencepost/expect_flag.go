@@ -27,6 +27,16 @@ func (f *expectFlag) Set(value string) error {
 	return nil
 }
 
+// setDefault takes the promise for all outputs from a scenario file unless it is given, and likewise those for single ones.
+func (f *expectFlag) setDefault(values []string) {
+	var file expectFlag
+	for _, value := range values {
+		file.Set(value) //nolint:errcheck // it does not fail
+	}
+	setDefault(f.all != "", &f.all, file.all)
+	setDefault(len(f.outputs) > 0, &f.outputs, file.outputs)
+}
+
 // GetSlice returns the values as they can be given again.
 func (f *expectFlag) GetSlice() []string {
 	if f.all == "" {

@@ -30,6 +30,8 @@ type sweepFlags struct {
 	output    string
 	reports   []string
 	exitOnEOF bool
+
+	hasSection bool // the scenario file has the section sweep, which a single run does not read
 }
 
 func newSweep() *cobra.Command {

@@ -17,7 +17,8 @@ var notRepeated = []string{"only", "allow", "shard", "output", "report", "progre
 // repeatCommand returns the command that repeats a cell: a sweep of this cell if outputs are compared, otherwise a
 // single run with its rule.
 func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep.Result, c *sweep.CellResult) string {
-	if len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "") || len(args) == 0 || r.Attached {
+	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
+	if isCompared || f.hasSection || r.Attached {
 		words := slices.Concat([]string{"fencepost", "sweep", "--only", c.Name()}, givenFlags(flags, notRepeated...))
 		if len(args) > 0 {
 			words = slices.Concat(words, []string{"--"}, args)

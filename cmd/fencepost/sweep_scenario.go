@@ -3,6 +3,8 @@ package main
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/scenario"
@@ -20,6 +22,7 @@ func (f *sweepFlags) applyScenario(changed func(string) bool) error {
 		return err
 	}
 	s, p, dir := file.Sweep, &f.program, filepath.Dir(f.scenario)
+	f.hasSection = s != nil
 	if s == nil {
 		s = new(scenario.Sweep)
 	}
@@ -60,20 +63,20 @@ func (f *sweepFlags) applySweepSection(s *scenario.Sweep, dir string, changed fu
 	setDefault(changed("template"), &p.Templates, inDir(dir, beforeTemplate, s.Template))
 	setDefault(changed("schema"), &f.schemas.Values, inDir(dir, beforeSchema, s.Schema))
 	setDefault(changed("key-schema"), &f.schemas.Keys, inDir(dir, beforeSchema, s.KeySchema))
-	setDefault(changed("dependency"), &p.Dependencies, inDir(absolute, beforeStub, s.Dependency))
+	p.Dependencies = mergeByName(inDir(absolute, beforeStub, s.Dependency), p.Dependencies)
 	setDefault(changed("input-format"), &p.InputFormat, s.InputFormat)
 	setDefault(changed("calls"), &p.Calls, s.Calls)
 	setDefault(changed("calls-key"), &p.CallsKey, s.CallsKey)
 	setDefault(changed("teardown"), &p.Teardown, s.Teardown)
 	setDefault(changed("signal"), &p.Signal, s.Signal)
-	setDefault(changed("env"), &p.Env, s.Env)
+	p.Env = mergeByName(s.Env, p.Env)
 	setDefault(changed("listen"), &p.Listen, s.Listen)
 	setDefault(changed("instances"), &p.Instances, s.Instances)
 	setDefault(changed("wait"), &p.Wait, time.Duration(s.Wait))
 	setDefault(changed("ordered"), &f.ordered, s.Ordered)
 	setDefault(changed("forbid"), &f.forbid, s.Forbid)
 	setDefault(changed("fail-fast"), &f.failFast, s.FailFast)
-	setDefault(len(f.expect.outputs) > 0, &f.expect.outputs, s.Expect)
+	f.expect.setDefault(s.Expect)
 	setDefault(changed("input-key"), &p.InputKey, s.InputKey)
 	setDefault(changed("service"), &p.Service, s.Service)
 	setDefault(changed("setup"), &p.Setup, s.Setup)
@@ -85,6 +88,15 @@ func (f *sweepFlags) applySweepSection(s *scenario.Sweep, dir string, changed fu
 	setDefault(changed("parallel"), &f.parallel, s.Parallel)
 	setDefault(changed("only"), &f.only, s.Only)
 	setDefault(changed("allow"), &f.allow, s.Allow)
+}
+
+// mergeByName returns the NAME=VALUE entries of a file whose names are not given, and then the given ones.
+func mergeByName(file, given []string) []string {
+	name := func(entry string) string { return strings.SplitN(entry, "=", 2)[0] }
+	isGiven := func(entry string) bool {
+		return slices.ContainsFunc(given, func(other string) bool { return name(other) == name(entry) })
+	}
+	return append(slices.DeleteFunc(slices.Clone(file), isGiven), given...)
 }
 
 func setDefault[T any](given bool, flag *T, value T) {

@@ -1,0 +1,111 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"github.com/spf13/pflag"
+)
+
+// parseSweep returns the checked flags of a sweep whose scenario file, in the current directory, has this section sweep.
+func parseSweep(t *testing.T, section string, args ...string) (*sweepFlags, *pflag.FlagSet) {
+	t.Helper()
+	if err := os.WriteFile("s.yaml", []byte("sweep: {"+section+"}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	f, cmd := new(sweepFlags), newSweep()
+	cmd.ResetFlags()
+	f.register(cmd)
+	f.program.Command = []string{"./billing"}
+	err := cmd.ParseFlags(append([]string{"--scenario", "s.yaml"}, args...))
+	if err == nil {
+		err = f.applyScenario(cmd.Flags().Changed)
+	}
+	if err == nil {
+		err = f.check(cmd.Flags().Changed)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f, cmd.Flags()
+}
+
+func diffFlags(want, got *sweepFlags) string {
+	return cmp.Diff(want, got, cmp.Exporter(func(reflect.Type) bool { return true }), cmpopts.EquateEmpty())
+}
+
+// TestScenarioKeys checks that each key under sweep does what its flag does.
+func TestScenarioKeys(t *testing.T) {
+	t.Chdir(t.TempDir())
+	values := map[string][]string{
+		"service": {"true"}, "abort-transactions": {"true"}, "ordered": {"true"}, "fail-fast": {"true"},
+		"input": {"orders=orders.jsonl", "refunds=refunds.jsonl"}, "input-key": {"customer"}, "input-format": {"rpk"},
+		"schema": {"orders=order.avsc", "invoices=bare:shop.proto:shop.Invoice"}, "key-schema": {"orders=long", "invoices=key.avsc"},
+		"setup": {"./migrate {dir}"}, "teardown": {"./clean"}, "effects": {"cat {dir}/ledger"}, "disturb": {"./restart"}, "signal": {"./send {signal}"},
+		"dependency": {"DB=postgres://localhost/billing", "PAYMENTS=stub"}, "calls": {"POST /charges", "PUT /*"}, "calls-key": {"X-Request-Id"},
+		"env": {"A=1,2", "B={brokers}"}, "template": {"a.toml", "b.toml"}, "listen": {"127.0.0.1:9092"}, "instances": {"2"},
+		"timeout": {"5m"}, "wait": {"10s"}, "parallel": {"4"}, "last": {"totals=sum", "counts"},
+		"expect": {"at-least-once", "ledger=exactly-once"}, "only": {"kill", "pause"}, "allow": {"*/outage", "kill=duplicated"}, "forbid": {"stale", "blocked"},
+	}
+	none, _ := parseSweep(t, "")
+	for field := range reflect.TypeFor[scenario.Sweep]().Fields() {
+		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if key == "command" || key == "-" { // it has no flag
+			continue
+		}
+		t.Run(key, func(t *testing.T) {
+			if values[key] == nil {
+				t.Fatal("the test has no value for this key")
+			}
+			var args []string
+			for i, value := range values[key] {
+				args = append(args, "--"+key+"="+value)
+				text, _ := json.Marshal(values[key][:i+1])
+				if i == 0 { // without a list
+					text = fmt.Appendf(nil, "%q", value)
+				}
+				withFlag, _ := parseSweep(t, "", args...)
+				withKey, _ := parseSweep(t, key+": "+string(text))
+				if diff := diffFlags(withFlag, withKey); diff != "" || diffFlags(none, withKey) == "" {
+					t.Errorf("%s has no effect, or another one (-flag +key):\n%s", text, diff)
+				}
+			}
+		})
+	}
+}
+
+func TestScenarioWithFlags(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, c := range []struct{ name, section, flags, want string }{
+		{"env is merged", "env: [A=1, AB=2, C=3]", "--env A=4 --env D=5", "--env AB=2 --env C=3 --env A=4 --env D=5"},
+		{"dependencies are merged", "dependency: [A=stub, B=stub]", "--dependency B=localhost:1", "--dependency A=stub --dependency B=localhost:1"},
+		{"the promise for all outputs", "expect: [at-least-once, a=at-least-once]", "--expect exactly-once", "--expect exactly-once --expect a=at-least-once"},
+		{"the promise for one output", "expect: at-least-once", "--expect a=exactly-once", "--expect at-least-once --expect a=exactly-once"},
+		{"other lists are replaced", "only: [kill, pause]", "--only backlog", "--only backlog"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got, _ := parseSweep(t, c.section, strings.Fields(c.flags)...)
+			want, _ := parseSweep(t, "", strings.Fields(c.want)...)
+			if diff := diffFlags(want, got); diff != "" {
+				t.Errorf("(-want +got)\n%s", diff)
+			}
+		})
+	}
+	t.Run("the command that repeats a cell reads the section", func(t *testing.T) {
+		f, flags := parseSweep(t, "expect: at-least-once")
+		cell := &sweep.CellResult{Cell: sweep.Cell{API: "produce"}, Problems: []sweep.Problem{{Verdict: "missing"}}}
+		words := strings.Fields(f.repeatCommand(flags, f.program.Command, new(sweep.Result), cell))
+		if words[1] != "sweep" || !slices.Contains(words, "s.yaml") {
+			t.Errorf("got %q", words)
+		}
+	})
+}
