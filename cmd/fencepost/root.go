@@ -118,7 +118,8 @@ func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fenc
 			return nil, err
 		}
 	}
-	options = append(options, fencepost.CommandFlags(pageFlags(cmd.Flags())...))
+	program := s.flags.program.options(&s.flags.commonFlags)
+	options = append(options, fencepost.CommandFlags(pageFlags(cmd.Flags(), program.Redactor())...))
 	b, err := fencepost.Run(append(options, more...)...)
 	if err != nil {
 		return nil, err

@@ -211,7 +211,8 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	result, err := sweep.Run(ctx, o)
 	p.clear()
 	for i := range result.Findings {
-		result.Findings[i].Repeat = o.Redactor().Redact(f.repeatCommand(cmd.Flags(), args, result, result.Cell(&result.Findings[i])))
+		words := f.repeatCommand(cmd.Flags(), args, result, result.Cell(&result.Findings[i]))
+		result.Findings[i].Repeat = report.ShellQuote(o.Redactor().RedactCommand(words)...)
 	}
 	return f.conclude(cmd, result, err)
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/spf13/pflag"
 )
 
@@ -16,14 +15,14 @@ var notRepeated = []string{"only", "allow", "shard", "output", "report", "progre
 
 // repeatCommand returns the command that repeats a cell: a sweep of this cell if outputs are compared, otherwise a
 // single run with its rule.
-func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep.Result, c *sweep.CellResult) string {
+func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep.Result, c *sweep.CellResult) []string {
 	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
 	if isCompared || f.hasSection || r.Attached {
 		words := slices.Concat([]string{"fencepost", "sweep", "--only", c.Name()}, givenFlags(flags, notRepeated...))
 		if len(args) > 0 {
 			words = slices.Concat(words, []string{"--"}, args)
 		}
-		return report.ShellQuote(words...)
+		return words
 	}
 	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances"})...)...)
 	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
@@ -31,7 +30,7 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep
 			words = append(words, "--records", fmt.Sprintf("%s=%d", topic, r.Workload.Records[topic]))
 		}
 	}
-	return report.ShellQuote(slices.Concat(words, []string{"--fault", c.Rule, "--"}, args)...)
+	return slices.Concat(words, []string{"--fault", c.Rule, "--"}, args)
 }
 
 // givenFlags returns the flags of the command line, without passwords.

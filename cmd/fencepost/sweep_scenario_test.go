@@ -103,7 +103,7 @@ func TestScenarioWithFlags(t *testing.T) {
 	t.Run("the command that repeats a cell reads the section", func(t *testing.T) {
 		f, flags := parseSweep(t, "expect: at-least-once")
 		cell := &sweep.CellResult{Cell: sweep.Cell{API: "produce"}, Problems: []sweep.Problem{{Verdict: "missing"}}}
-		words := strings.Fields(f.repeatCommand(flags, f.program.Command, new(sweep.Result), cell))
+		words := f.repeatCommand(flags, f.program.Command, new(sweep.Result), cell)
 		if words[1] != "sweep" || !slices.Contains(words, "s.yaml") {
 			t.Errorf("got %q", words)
 		}

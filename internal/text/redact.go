@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -27,15 +28,49 @@ var (
 		`|(?:` + shellQuote + `|\\[^\s"]|[^\s&;'"\\])+)`)
 )
 
-// A Redactor removes passwords from text. The nil Redactor knows no secrets, and removes those in URLs.
-type Redactor struct{ secrets []string }
+var (
+	// secretName matches the name of a variable whose value is a secret.
+	secretName = Regexp(`(?i)(?:token|key|secret|pass(?:word|wd|phrase)?|_pwd|credentials?|authorization)[_\d]*$|(?:^|_)secret_`)
+
+	// secretLabel matches the end of a text after which a secret follows, as in TOKEN=, "password": " or --password.
+	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|pass(?:word)?) )[\s"'\\]*$`)
+
+	// plainWord matches a secret that may be an ordinary word, too.
+	plainWord = Regexp(`^[a-z]{1,12}$`)
+
+	// ellipsis matches where a text was shortened.
+	ellipsis = Regexp(`"? ?\.\.\.`)
+)
+
+const (
+	// maxLabel is how many bytes before a secret may be its label.
+	maxLabel = 64
+	// minPart is the length from which a part of a secret is hidden: a line of it, or what is left after it was shortened.
+	minPart = 8
+)
+
+// IsSecretName reports whether the value of a variable is a secret, as with API_TOKEN.
+func IsSecretName(name string) bool { return secretName().MatchString(name) }
+
+// A Redactor removes secrets from text. The nil Redactor knows no secrets, and removes the passwords in URLs.
+type Redactor struct {
+	secrets []string
+	public  []string // see Public
+}
 
 // NewRedactor returns a Redactor that also removes these secrets. It ignores empty ones.
 func NewRedactor(secrets ...string) *Redactor {
 	r := new(Redactor)
 	for _, s := range secrets {
-		if s != "" {
-			r.secrets = append(r.secrets, s, url.QueryEscape(s), strings.ReplaceAll(s, "'", `'\''`), strings.ReplaceAll(s, "'", `'"'"'`))
+		if s == "" {
+			continue
+		}
+		quoted := strconv.Quote(s)
+		r.secrets = append(r.secrets, s, url.QueryEscape(s), quoted[1:len(quoted)-1], strings.ReplaceAll(s, "'", `'\''`), strings.ReplaceAll(s, "'", `'"'"'`))
+		for line := range strings.Lines(s) { // a report indents each line
+			if line = strings.TrimSpace(line); len(line) >= minPart {
+				r.secrets = append(r.secrets, line)
+			}
 		}
 	}
 	// The longest is first, because it may contain another.
@@ -44,12 +79,22 @@ func NewRedactor(secrets ...string) *Redactor {
 	return r
 }
 
+// Public returns a Redactor that hides a secret only after a label such as password= if it is one of these words. To hide the user
+// of postgres:postgres would show what the password is.
+func (r *Redactor) Public(words ...string) *Redactor {
+	return &Redactor{r.secrets, slices.Concat(r.public, words)}
+}
+
 // Redact writes *** for the password of a URL, for the value of password=, and for a secret that is not a part of a
 // longer word. Quotes stay balanced, so a shell command is still one.
 func (r *Redactor) Redact(s string) string {
 	if r != nil {
 		for _, secret := range r.secrets {
-			s = replaceWord(s, secret)
+			if slices.Contains(r.public, secret) {
+				s = replaceWord(s, secret, endsWithLabel)
+			} else {
+				s = replaceShortened(replaceWord(s, secret, func(string) bool { return true }), secret)
+			}
 		}
 	}
 	s = userinfo().ReplaceAllString(s, "${1}"+redacted+"@")
@@ -57,7 +102,24 @@ func (r *Redactor) Redact(s string) string {
 	return passwordParameter().ReplaceAllString(s, "${1}"+quote+redacted+quote)
 }
 
-func replaceWord(s, word string) string {
+// RedactCommand returns the words of a command without secrets. A secret that is a plain word, such as test, is hidden only after
+// a label, because elsewhere it is probably the name of a file or a topic.
+func (r *Redactor) RedactCommand(words []string) []string {
+	r = r.Public(slices.DeleteFunc(slices.Clone(r.secrets), func(s string) bool { return !plainWord().MatchString(s) })...)
+	all := make([]string, len(words))
+	for i, word := range words {
+		all[i] = r.Redact(word)
+		if i > 0 && slices.Contains(r.secrets, word) && endsWithLabel(words[i-1]+" ") {
+			all[i] = redacted
+		}
+	}
+	return all
+}
+
+func endsWithLabel(s string) bool { return secretLabel().MatchString(s[max(0, len(s)-maxLabel):]) }
+
+// replaceWord hides a word wherever hides reports true for the text before it.
+func replaceWord(s, word string, hides func(before string) bool) string {
 	var b strings.Builder
 	done := 0
 	for from := 0; ; {
@@ -66,11 +128,27 @@ func replaceWord(s, word string) string {
 			return b.String() + s[done:]
 		}
 		start, end := from+i, from+i+len(word)
-		if from = start + 1; !joins(s[:start], word) && !joins(word, s[end:]) {
+		if from = start + 1; !joins(s[:start], word) && !joins(word, s[end:]) && hides(s[:start]) {
 			b.WriteString(s[done:start] + redacted)
 			from, done = end, end
 		}
 	}
+}
+
+// replaceShortened hides the beginning of a secret at the end of a text that was shortened.
+func replaceShortened(s, secret string) string {
+	if len(secret) <= minPart || !strings.Contains(s, secret[:minPart]) {
+		return s
+	}
+	for _, at := range slices.Backward(ellipsis().FindAllStringIndex(s, -1)) {
+		for n := min(at[0], len(secret)); n >= minPart && at[0] <= len(s); n-- {
+			if strings.HasSuffix(s[:at[0]], secret[:n]) {
+				s = s[:at[0]-n] + redacted + s[at[0]:]
+				break
+			}
+		}
+	}
+	return s
 }
 
 // joins reports whether a word goes on from the end of a to the start of b.

@@ -1,6 +1,9 @@
 package text
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestRedact(t *testing.T) {
 	r := NewRedactor("s3cret", "", "it's", "s3cret-2", "a b&c")
@@ -28,5 +31,41 @@ func TestRedact(t *testing.T) {
 	}
 	if got := (*Redactor)(nil).Redact("s3cret mysql://a:b@c?password=d"); got != "s3cret mysql://a:***@c?password=***" {
 		t.Errorf("nil: got %s", got)
+	}
+}
+
+func TestRedactSecrets(t *testing.T) {
+	r := NewRedactor("postgres", "tok-0123456789", `a"b`, "first line\nsecond line").Public("postgres")
+	for in, want := range map[string]string{
+		`postgres://postgres:postgres@db/postgres as "postgres"`: `postgres://postgres:***@db/postgres as "postgres"`,
+		`{"user": "postgres", "PGPASSWORD": "postgres"}`:         `{"user": "postgres", "PGPASSWORD": "***"}`,
+		`POST /hooks/tok-01234 ... and "tok-0123456"...`:         `POST /hooks/*** ... and "***"...`,
+		`tok ... {"a": "a\"b"}`:                                  `tok ... {"a": "***"}`,
+		"  first line\n  second line":                            "  ***\n  ***",
+	} {
+		if got := r.Redact(in); got != want {
+			t.Errorf("%s\nbecame %s\nwant   %s", in, got, want)
+		}
+	}
+}
+
+func TestRedactCommand(t *testing.T) {
+	const command = "--input orders=test/in --input-key test --env API_TOKEN=test --env A=tok-123 -- ./test --password test -p tok-123"
+	const want = "--input orders=test/in --input-key test --env API_TOKEN=*** --env A=*** -- ./test --password *** -p ***"
+	if got := strings.Join(NewRedactor("test", "tok-123").RedactCommand(strings.Fields(command)), " "); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestIsSecretName(t *testing.T) {
+	for names, want := range map[string]bool{
+		"API_TOKEN apiKey PGPASSWORD DB_PASS CLIENT_SECRET SECRET_KEY_BASE MYSQL_PWD TOKEN_2": true,
+		"REGION PWD KEY_FIELD TOKEN_URL": false,
+	} {
+		for name := range strings.FieldsSeq(names) {
+			if IsSecretName(name) != want {
+				t.Errorf("%s: want %t", name, want)
+			}
+		}
 	}
 }
