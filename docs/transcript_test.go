@@ -82,13 +82,32 @@ func onPath(name string) func() bool {
 	}
 }
 
-// missing returns a message if a client of the commands is not installed.
-func missing(commands []command) string {
-	for _, c := range clients {
-		for _, command := range commands {
-			if c.word.MatchString(command.text) && !c.installed() {
-				return fmt.Sprintf("%s is not installed: run %s", c.name, c.install)
+// needed returns the clients that commands run, directly or through a file of the page that they name, such as a scenario.
+func needed(commands []command, files map[string]string) []client {
+	var text string
+	for _, c := range commands {
+		text += c.text + "\n"
+		for name, content := range files {
+			if strings.Contains(c.text, name) {
+				text += content + "\n"
 			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(clients), func(c client) bool { return !c.word.MatchString(text) })
+}
+
+func TestNeeded(t *testing.T) {
+	files := map[string]string{"billing.yaml": "sweep: {command: python3 billing.py}", "other.yaml": "sweep: {command: node app.js}"}
+	if got := needed([]command{{text: "fencepost sweep --scenario billing.yaml"}}, files); len(got) != 1 || got[0].name != "confluent-kafka" {
+		t.Errorf("got %v", got)
+	}
+}
+
+// missing returns a message if one of the clients is not installed.
+func missing(clients []client) string {
+	for _, c := range clients {
+		if !c.installed() {
+			return fmt.Sprintf("%s is not installed: run %s", c.name, c.install)
 		}
 	}
 	return ""
@@ -99,6 +118,7 @@ func missing(commands []command) string {
 type transcript struct {
 	dir    string
 	env    []string
+	files  map[string]string // that the page has written, by name
 	server *server
 	missed string // why a block was skipped
 
@@ -119,7 +139,7 @@ func newTranscript(t *testing.T) *transcript {
 		t.Fatal(err)
 	}
 	cache := filepath.Join(root, ".cache")
-	s := &transcript{dir: t.TempDir(), env: append(os.Environ(),
+	s := &transcript{dir: t.TempDir(), files: map[string]string{}, env: append(os.Environ(),
 		"PATH="+strings.Join([]string{bin, cache + "/examples/python/bin", os.Getenv("PATH")}, string(os.PathListSeparator)),
 		"MAVEN_OPTS=-Dmaven.repo.local="+cache+"/examples/m2",
 		"NODE_PATH="+cache+"/examples/node/node_modules",
@@ -170,6 +190,7 @@ func (s *transcript) copyExamples(root, cache string) error {
 // write writes a file that a page shows.
 func (s *transcript) write(t *testing.T, name, text string) {
 	t.Helper()
+	s.files[name] = text
 	if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +218,7 @@ func (s *transcript) run(t *testing.T, b block) {
 // skipped. If CI=true, it fails instead.
 func (s *transcript) require(t *testing.T, commands []command) {
 	t.Helper()
-	why := missing(commands)
+	why := missing(needed(commands, s.files))
 	starts := slices.ContainsFunc(commands, func(c command) bool { return strings.HasSuffix(c.text, " &") })
 	if why == "" && (s.server != nil || s.serverMissed && !starts) {
 		why = s.missed
@@ -236,8 +257,11 @@ func (s *transcript) bash(t *testing.T, text string) (output string, code int) {
 	if err != nil && !errors.As(err, &exit) && !errors.Is(err, exec.ErrWaitDelay) || ctx.Err() != nil {
 		t.Fatalf("$ %s: %v (%v)\n%s", text, err, ctx.Err(), out)
 	}
-	return s.server.shown(string(out)), cmd.ProcessState.ExitCode()
+	return s.server.shown(goDownload.ReplaceAllString(string(out), "")), cmd.ProcessState.ExitCode()
 }
+
+// goDownload matches what the go command prints only if its cache lacks a module.
+var goDownload = regexp.MustCompile(`(?m)^go: downloading .*\n`)
 
 var goCommand = regexp.MustCompile(`\bgo (test|run) `)
 
