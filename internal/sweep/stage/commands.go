@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -40,25 +38,18 @@ func (c *Commands) prepare() {
 	}
 }
 
-var shells = []string{"sh", "bash", "dash", "zsh"}
-
 // command returns a command for an instance. own has further placeholders, and may be nil.
 func (c *Commands) command(args []string, instance int, own map[string]string) process.Command {
-	cmd := process.Command{
-		Args: slices.Clone(args), Dir: c.config.Dir, Env: c.Variables.Env(instance), Tag: runTag(c.config.Name),
-		Stdout: cmp.Or[io.Writer](c.config.Stdout, &c.output), Stderr: cmp.Or[io.Writer](c.config.Stderr, &c.output),
-	}
-	value := func(name string) (string, bool) {
+	args, values := expandCommand(args, func(name string) (string, bool) {
 		if v, ok := own[name]; ok {
 			return v, true
 		}
 		return c.Variables.value(name, instance)
+	})
+	return process.Command{
+		Args: args, Dir: c.config.Dir, Env: append(c.Variables.Env(instance), values...), Tag: runTag(c.config.Name),
+		Stdout: cmp.Or[io.Writer](c.config.Stdout, &c.output), Stderr: cmp.Or[io.Writer](c.config.Stderr, &c.output),
 	}
-	for i, arg := range args {
-		isShellLine := i == 2 && args[1] == "-c" && slices.Contains(shells, filepath.Base(args[0]))
-		cmd.Args[i] = expand(arg, isShellLine, value)
-	}
-	return cmd
 }
 
 // program returns the command of an instance, after it has written the templates for that.

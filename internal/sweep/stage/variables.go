@@ -96,11 +96,11 @@ func (v *Variables) port(name string, instance int) int {
 
 // Expand replaces the placeholders in a text.
 func (v *Variables) Expand(text string, instance int) string {
-	return expand(text, false, func(name string) (string, bool) { return v.value(name, instance) })
+	return expand(text, func(name string) (string, bool) { return v.value(name, instance) }, func(_, value string) string { return value })
 }
 
-// expand replaces placeholders. In a shell line it quotes each value as its position needs, so that the value stays one word.
-func expand(text string, isShellLine bool, value func(name string) (string, bool)) string {
+// expand replaces each placeholder that has a value with the result of write, which also gets the text before the placeholder.
+func expand(text string, value func(name string) (string, bool), write func(before, value string) string) string {
 	var out strings.Builder
 	done := 0
 	for _, at := range placeholder().FindAllStringIndex(text, -1) {
@@ -111,52 +111,10 @@ func expand(text string, isShellLine bool, value func(name string) (string, bool
 		if !ok {
 			continue
 		}
-		if isShellLine && needsQuotes(v) {
-			v = quoteFor(openQuote(text[:at[0]]), v)
-		}
-		out.WriteString(text[done:at[0]] + v)
+		out.WriteString(text[done:at[0]] + write(text[:at[0]], v))
 		done = at[1]
 	}
 	return out.String() + text[done:]
-}
-
-var plainWord = text.Regexp(`^[A-Za-z0-9@%+=:,./_-]*$`)
-
-func needsQuotes(word string) bool { return !plainWord().MatchString(word) }
-
-// ShellWord returns a text as one word of a shell line.
-func ShellWord(text string) string {
-	if needsQuotes(text) {
-		return quoteFor(0, text)
-	}
-	return text
-}
-
-// openQuote returns the quote that is open at the end of the beginning of a shell line, or 0.
-func openQuote(line string) (quote byte) {
-	for i := 0; i < len(line); i++ {
-		switch c := line[i]; {
-		case c == '\\' && quote != '\'':
-			i++
-		case c == quote:
-			quote = 0
-		case quote == 0 && (c == '\'' || c == '"'):
-			quote = c
-		}
-	}
-	return quote
-}
-
-var inDoubleQuotes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`")
-
-func quoteFor(open byte, value string) string {
-	switch open {
-	case '"':
-		return inDoubleQuotes.Replace(value)
-	case '\'':
-		return strings.ReplaceAll(value, "'", `'\''`)
-	}
-	return "'" + quoteFor('\'', value) + "'"
 }
 
 // Env returns the environment variables of an instance. Those of the user come last, and so replace the others.

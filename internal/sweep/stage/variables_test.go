@@ -3,7 +3,6 @@
 package stage
 
 import (
-	"os/exec"
 	"testing"
 	"unicode"
 )
@@ -16,19 +15,8 @@ func TestExpand(t *testing.T) {
 		"${port} {other} {} {{port}}": "${port} {other} {} {15000}",
 		`{"dir": "{dir}"}`:            `{"dir": "/my files"}`,
 	} {
-		if got := expand(text, false, value); got != want {
+		if got, _ := expandCommand([]string{text}, value); got[0] != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)
-		}
-	}
-}
-
-// TestExpandInShell lets a real shell print a value that stands without quotes, in single and in double ones.
-func TestExpandInShell(t *testing.T) {
-	for _, v := range []string{"plain", "my files", "postgres://a:p$w`x`@h/db?a=1&b=2;c", `it's "so" \ $(exit 1) *`, "two\nlines"} {
-		line := expand(`printf '%s|' {v} '<{v}>' "it's \"{v}" \'{v}`, true, func(string) (string, bool) { return v, true })
-		got, err := exec.Command("sh", "-c", line).Output()
-		if want := v + "|<" + v + `>|it's "` + v + "|'" + v + "|"; string(got) != want {
-			t.Errorf("%s prints %q, want %q: %v", line, got, want, err)
 		}
 	}
 }
