@@ -3,6 +3,7 @@
 package integration
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -155,4 +156,42 @@ func TestDependencyGrowth(t *testing.T) {
 	if memory[1] > 12*memory[0] || memory[2] > 12*memory[1] {
 		t.Errorf("the memory grows as %v", memory)
 	}
+}
+
+// TestDependencyLargeTable has a table that the service never touches, and one in which it changes three rows of many.
+func TestDependencyLargeTable(t *testing.T) {
+	pg := servertest.StartPostgres(t)
+	database, rows := newBilling(t, pg), 5_000
+	flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + database}
+	if *allPairs {
+		rows = 950_000
+	} else {
+		t.Parallel()
+		flags = append(flags, "--only", "DATABASE_URL/after/cut/5")
+	}
+	servertest.MustQuery(t, database, fmt.Sprintf(`
+		CREATE TABLE history AS SELECT n AS id, 'old-' || n AS name, n %% 100 AS cents, 'paid' AS status FROM generate_series(1, %d) n;
+		INSERT INTO accounts SELECT 'old-' || n, n FROM generate_series(1, 2000) n`, rows))
+	limit := "ulimit -v 4000000; "
+	if runtime.GOOS != "linux" {
+		limit = ""
+	}
+	args := slices.Concat([]string{"-c", limit + `exec "$0" "$@"`, fencepostCommand(t), "sweep", "--output", "json"}, flags, service(t, "sql-balance", "retries-commit"))
+	p := start(t, nil, "", "sh", args...)
+	<-p.ended
+	var r sweeps.Result
+	if err := json.Unmarshal([]byte(p.out.String()), &r); err != nil || p.wait(t) != 1 {
+		t.Fatalf("exit code %d, want 1: %v", p.wait(t), err)
+	}
+	wantFinding(t, r, sweeps.WrongValue, `accounts.balance of "cem" is 100028, and 100026 without faults`)
+	kilobytes := p.cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss
+	t.Logf("%d rows: %d cells in %.0f s, maximum RSS %d", rows, len(r.Cells), r.Seconds, kilobytes)
+	if runtime.GOOS == "linux" && kilobytes > 300_000_000/1024 {
+		t.Errorf("the sweep has used %d KiB, want at most 300 MB", kilobytes)
+	}
+	if got := servertest.MustQuery(t, database, "SELECT count(*) FROM history")[0]; got != fmt.Sprint(rows) {
+		t.Errorf("the user's table has %s rows, want %d", got, rows)
+	}
+	wantRows(t, database, "0")
+	wantNoCopies(t, pg)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -16,7 +17,7 @@ import (
 func init() {
 	for name, handle := range map[string]func(*kgo.Client, order) error{
 		"sql-cache": sqlCache, "sql-inbox": sqlInbox, "sql-balance": sqlBalance, "sql-transfer": sqlTransfer, "sql-latest": sqlLatest,
-		"sql-outbox": sqlOutbox,
+		"sql-outbox": sqlOutbox, "sql-pools": sqlPools,
 	} {
 		designs[name] = func() {
 			var err error
@@ -126,6 +127,30 @@ func sqlInbox(_ *kgo.Client, o order) error {
 		return nil
 	}
 	return once(o, addRow(o))
+}
+
+// second is the pool of REPORTING_URL.
+var second = sync.OnceValue(func() *pgxpool.Pool {
+	pool, err := pgxpool.New(ctx, os.Getenv("REPORTING_URL"))
+	check(err)
+	return pool
+})
+
+// sqlPools writes a row of the ledger, and one of the table latest with a second pool.
+func sqlPools(_ *kgo.Client, o order) (err error) {
+	const insert = "INSERT INTO latest VALUES ($1, $1, $2) ON CONFLICT DO NOTHING"
+	switch {
+	case bug == "reads", bug == "writes-in-cells" && os.Getenv("FENCEPOST_CELL") == "none":
+		_, err = second().Exec(ctx, "SELECT FROM latest")
+	case bug == "transacts":
+		err = pgx.BeginFunc(ctx, second(), func(tx pgx.Tx) error {
+			_, err := tx.Exec(ctx, insert, o.ID, o.Cents)
+			return err
+		})
+	default:
+		_, err = second().Exec(ctx, insert, o.ID, o.Cents)
+	}
+	return errors.Join(err, once(o, addRow(o)))
 }
 
 // sqlBalance raises the customer's balance, and survives a lost connection.

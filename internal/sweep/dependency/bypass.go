@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const (
@@ -47,7 +46,7 @@ type guard struct {
 	known          int64           // of last.Opened, the sessions that the guard has seen, opened, or found missing
 	service, other time.Time       // when each last had a session in the database
 	serviceWrote   time.Time
-	turnover       time.Time // when a session last came or went
+	rejected       time.Time // when versions could last not be read
 
 	mu        sync.Mutex
 	proxies   map[*Proxy]bool
@@ -55,12 +54,17 @@ type guard struct {
 	connected bool          // the service has a session in the database
 	seen      bool          // it has had one
 	err       error
+	reported  bool // a run has ended with err
 }
 
 // startGuard begins to watch. Nobody else is connected to the database, because it has just been copied.
-func startGuard(ctx context.Context, s *Server, source *postgres.Source) *guard {
+func startGuard(ctx context.Context, s *Server, source *postgres.Source) (*guard, error) {
+	observer, err := source.Observer(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", s.spec.Name, err)
+	}
 	g := &guard{
-		name: s.spec.Name, application: s.Application(), source: source, observer: source.Observer(), notes: &s.notes,
+		name: s.spec.Name, application: s.Application(), source: source, observer: observer, notes: &s.notes,
 		proxies: map[*Proxy]bool{}, looked: make(chan struct{}),
 	}
 	g.look(ctx)
@@ -82,7 +86,7 @@ func startGuard(ctx context.Context, s *Server, source *postgres.Source) *guard 
 			}
 		}
 	}()
-	return g
+	return g, nil
 }
 
 // look skips what fails, because the counters still show a change at the next look.
@@ -96,11 +100,13 @@ func (g *guard) look(ctx context.Context) {
 	defer cancel()
 
 	since := time.Now().Add(-countDelay)
-	if g.lookAtSessions(ctx) != nil || g.versions != nil && g.last.Writes == g.writes {
+	if g.lookAtSessions(ctx) != nil || g.versions != nil && g.last.Writes == g.writes || g.rejected.After(since) {
 		return
 	}
 	versions, err := g.observer.Versions(ctx)
 	if err != nil {
+		g.rejected = time.Now()
+		g.notes.add("rejected", fmt.Sprintf("the sweep cannot see whether your database %q is changed: %v", g.source.Database(), err))
 		return
 	}
 	g.known++
@@ -128,24 +134,24 @@ func (g *guard) lookAtSessions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	now, before := time.Now(), g.owned
-	if before == nil {
-		g.known = a.Opened
-	}
-	g.noteSessions(now) // they may have lasted until now
-	if before == nil || !slices.EqualFunc(a.Sessions, g.last.Sessions, func(a, b postgres.Session) bool { return a.PID == b.PID }) {
-		g.owned, g.turnover = g.owners(a.Sessions), now
-	}
-	g.last = a
-	connected := g.noteSessions(now)
+	now := time.Now()
 	for _, s := range a.Sessions {
-		if _, isOld := before[s.PID]; s.InDatabase && !isOld && before != nil {
+		if s.InDatabase && g.isNew(s) {
 			g.known++
 		}
 	}
-	if a.Opened > g.known || a.Opened < 0 { // a session has come and gone between two looks, or may have
-		g.known, g.other, g.turnover = a.Opened, now, now
+	if g.owned == nil { // the first look
+		g.known = a.Opened
 	}
+	if a.Opened > g.known || a.Opened < 0 { // a session has come and gone between two looks, or may have
+		g.known, g.other = a.Opened, now
+	}
+	g.noteSessions(now) // those of the last look may have lasted until now
+	if g.owned == nil || slices.ContainsFunc(a.Sessions, g.isNew) || len(a.Sessions) != len(g.owned) {
+		g.owned = g.owners(a)
+	}
+	g.last = a
+	connected := g.noteSessions(now)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.connected, g.seen = connected, g.seen || connected
@@ -173,17 +179,26 @@ func (g *guard) noteSessions(now time.Time) (connected bool) {
 	return connected
 }
 
-// owners returns whether each session is the service's. A session shows that by its name or by its port.
-func (g *guard) owners(sessions []postgres.Session) map[string]bool {
-	owned := make(map[string]bool, len(sessions))
+// owners returns whether each session is the service's. A session shows that by its name or by its port. If the server's port is
+// forwarded, as that of a container is, all sessions are the service's as long as that has as many connections.
+func (g *guard) owners(a postgres.Activity) map[string]bool {
 	var ports []uint16
-	if slices.ContainsFunc(sessions, func(s postgres.Session) bool { return s.InDatabase && s.Application != g.application }) {
+	if slices.ContainsFunc(a.Sessions, func(s postgres.Session) bool { return s.InDatabase && s.Application != g.application }) {
 		ports = g.servicePorts()
 	}
-	for _, s := range sessions {
-		owned[s.PID] = g.owned[s.PID] || s.Application == g.application || slices.Contains(ports, s.Port)
+	ownsAll := a.Forwarded && len(ports) == len(a.Sessions)
+	mustRecount := a.Forwarded && slices.ContainsFunc(a.Sessions, g.isNew)
+	owned := make(map[string]bool, len(a.Sessions))
+	for _, s := range a.Sessions {
+		isKnown := s.Application == g.application || slices.Contains(ports, s.Port)
+		owned[s.PID] = isKnown || ownsAll || g.owned[s.PID] && !mustRecount
 	}
 	return owned
+}
+
+func (g *guard) isNew(s postgres.Session) bool {
+	_, isOld := g.owned[s.PID]
+	return !isOld
 }
 
 // servicePorts returns the local ports of the connections that the service has to the server in all runs.
@@ -199,18 +214,11 @@ func (g *guard) servicePorts() (ports []uint16) {
 	return ports
 }
 
-// isForwarded reports whether all sessions are the service's, although they have other ports, as those of a server in a container do.
-// They are if none has come or gone lately, and the service has as many connections.
-func (g *guard) isForwarded(since time.Time) bool {
-	isInDatabase := func(s postgres.Session) bool { return s.InDatabase }
-	return g.turnover.Before(since) && slices.ContainsFunc(g.last.Sessions, isInDatabase) && len(g.servicePorts()) == len(g.last.Sessions)
-}
-
 // blame reports a change that was made after some time.
 func (g *guard) blame(table string, since time.Time) {
 	changed := fmt.Sprintf("your database %q has been changed, first in table %q", g.source.Database(), table)
 	isAlone := g.service.After(since) && g.other.Before(since)
-	if !isAlone && !g.serviceWrote.After(since) && !g.isForwarded(since) {
+	if !isAlone && !g.serviceWrote.After(since) {
 		g.notes.add("changed", changed+", and the sweep cannot tell by whom. If it was the program, "+g.remedy())
 		return
 	}
@@ -271,37 +279,23 @@ func (s *Server) Bypass() (isWatched bool, err error) {
 
 // CheckBypass is Bypass after the end of a run. It also returns what else has reached the user's database so far.
 func (s *Server) CheckBypass(ctx context.Context) (notes []string, err error) {
-	if s.guard != nil {
-		s.guard.settle(ctx)
+	if g := s.guard; g != nil {
+		g.settle(ctx)
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		err = g.err
+		g.reported = g.reported || err != nil && ctx.Err() == nil
 	}
-	_, err = s.Bypass()
 	return s.notes.list(), err
 }
 
-// A noteList has the first note of each kind about a dependency. The user gets each at once, too.
-type noteList struct {
-	name   string
-	notice func(string) // may be nil
-
-	mu           sync.Mutex
-	kinds, texts []string
-}
-
-func (l *noteList) add(kind, note string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if slices.Contains(l.kinds, kind) {
-		return
+// close returns the error that no run has reported, as after an interruption.
+func (g *guard) close() error {
+	g.stop()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.reported {
+		return nil
 	}
-	note = text.Printable(l.name + ": " + note)
-	l.kinds, l.texts = append(l.kinds, kind), append(l.texts, note)
-	if l.notice != nil {
-		l.notice(note)
-	}
-}
-
-func (l *noteList) list() []string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.Clone(l.texts)
+	return g.err
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http/httptest"
 	"os"
 	osexec "os/exec"
 	"path"
@@ -157,5 +158,108 @@ func testTables(t *testing.T, pg *servertest.Postgres) {
 	check(t, exec(conn, "CREATE UNLOGGED TABLE big AS SELECT NULL::int FROM generate_series(1, 1000000)"))
 	if _, err := p.Tables(t.Context()); err == nil || !strings.Contains(err.Error(), "more than 1000000 rows") {
 		t.Errorf("error %v, want the limit", err)
+	}
+}
+
+func testLargeTables(t *testing.T, pg *servertest.Postgres) {
+	changes := map[string]string{
+		"inserted": "INSERT INTO %s VALUES (0)", "updated": "UPDATE %s SET n = 0 WHERE n = 1", "deleted": "DELETE FROM %s WHERE n = 1",
+		"replaced": "DELETE FROM %s WHERE n = 1; INSERT INTO %[1]s VALUES (0)", "altered": "ALTER TABLE %s ADD m int DEFAULT 1", "emptied": "TRUNCATE %s",
+		"same": "SELECT FROM %s FOR UPDATE; BEGIN; INSERT INTO %[1]s VALUES (0); ROLLBACK",
+	}
+	schema := "CREATE TABLE small (n int); CREATE TABLE wide AS SELECT string_agg(md5(n::text), '') FROM generate_series(1, 40000) n;"
+	for name := range changes {
+		schema += fmt.Sprintf("CREATE TABLE %s AS SELECT generate_series(1, 2000) n;", name)
+	}
+	url := pg.NewDatabase(t, schema)
+	wantUntouched := func(p *Proxy, want ...string) {
+		t.Helper()
+		tables, err := p.Tables(t.Context())
+		check(t, err)
+		var got []string
+		for _, table := range tables {
+			if table.Untouched && table.Rows == nil {
+				got = append(got, table.Name)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the tables %q are not read, want %q", got, want)
+		}
+	}
+	for _, spec := range []string{url, strings.Replace(url, pg.Port, "{port}", 1)} {
+		server, run := open(t, "DB="+spec, Options{}), Run{Expand: strings.NewReplacer("{port}", pg.Port).Replace}
+		p := start(t, server, run)
+		wantUntouched(p, "altered", "deleted", "emptied", "inserted", "replaced", "same", "updated", "wide")
+		for name, change := range changes {
+			servertest.MustQuery(t, p.Vars(1)["DB"], fmt.Sprintf(change, name))
+		}
+		wantUntouched(p, "same", "wide")
+		if tables, err := p.Originals(t.Context(), []string{"emptied"}); err != nil || len(tables) != 1 || len(tables[0].Rows) != 2000 {
+			t.Errorf("%d original tables, want one with 2000 rows: %v", len(tables), err)
+		}
+		wantUntouched(start(t, server, run), "same", "wide") // a later run is compared with this one
+		check(t, p.Close())
+	}
+}
+
+func testDrops(t *testing.T, pg *servertest.Postgres) {
+	url, admin := pg.NewDatabase(t, accounts), pg.URL(servertest.Admin, "postgres")
+	before := databases(t, pg)
+	for _, spec := range []string{url, strings.Replace(url, path.Base(url), "{run}", 1)} {
+		// runWith returns the error of a sweep with one run.
+		runWith := func(sql string) (clone string, err error) {
+			server, err := Open(t.Context(), Spec{"DB", spec}, Options{})
+			check(t, err)
+			p := start(t, server, Run{Expand: strings.NewReplacer("{run}", path.Base(url)).Replace})
+			clone = p.Vars(1)["DB.database"]
+			servertest.MustQuery(t, p.Vars(1)["DB"], strings.ReplaceAll(sql, "CLONE", clone))
+			check(t, p.Close())
+			return clone, server.Close()
+		}
+		_, err := runWith("BEGIN; DELETE FROM accounts; PREPARE TRANSACTION 'it''s'")
+		if diff := cmp.Diff(before, databases(t, pg)); err != nil || diff != "" {
+			t.Errorf("after a prepared transaction: error %v, and the databases have changed: %s", err, diff)
+		}
+		clone, err := runWith("ALTER DATABASE CLONE IS_TEMPLATE true")
+		if err == nil || !strings.Contains(err.Error(), "cannot drop a template database. To drop them later: for d in "+clone+";") {
+			t.Errorf("error %v, want the database that is left", err)
+		}
+		servertest.MustQuery(t, admin, "ALTER DATABASE "+clone+" IS_TEMPLATE false")
+		servertest.MustQuery(t, admin, "DROP DATABASE "+clone)
+	}
+	if got := servertest.MustQuery(t, url, "SELECT count(*) FROM accounts"); got[0] != "1" {
+		t.Errorf("the user's table has %s rows, want 1", got[0])
+	}
+}
+
+func testOtherNames(t *testing.T, pg *servertest.Postgres) {
+	url := pg.NewDatabase(t, accounts)
+	var notices []string
+	options := Options{Notice: func(s string) { notices = append(notices, s) }}
+	for _, scheme := range []string{"postgis", "pgsql", "timescale", "timescalegis", "ecto"} {
+		server := open(t, "DB="+strings.Replace(url, "postgres", scheme, 1), Options{})
+		p := start(t, server, Run{})
+		rest, hasScheme := strings.CutPrefix(p.Vars(1)["DB"], scheme+":")
+		servertest.MustQuery(t, "postgres:"+rest, "DELETE FROM accounts")
+		if got := servertest.MustQuery(t, url, "SELECT count(*) FROM accounts"); got[0] != "1" || !hasScheme || server.Kind() != PostgreSQL {
+			t.Errorf("%s: the user's table has %s rows, and the service gets %s of kind %s", scheme, got[0], p.Vars(1)["DB"], server.Kind())
+		}
+	}
+	other := httptest.NewUnstartedServer(nil)
+	other.Config.ReadTimeout = 10 * time.Millisecond
+	other.Start()
+	defer other.Close()
+	for _, scheme := range []string{"ecto://", ""} {
+		notices = nil
+		if server := open(t, "DB="+scheme+other.Listener.Addr().String(), options); server.Kind() != TCP || notices != nil {
+			t.Errorf("%s: another server is of kind %s, with the notices %q", scheme, server.Kind(), notices)
+		}
+	}
+	for _, spec := range []string{"127.0.0.1:" + pg.Port, strings.Replace(url, "postgres", "sql", 1)} {
+		notices = nil
+		open(t, "DB="+spec, options)
+		if len(notices) != 1 || !strings.Contains(notices[0], "All runs share its real database") || !strings.Contains(notices[0], "DB=postgres://USER@127.0.0.1:"+pg.Port) {
+			t.Errorf("%s: notices %q", spec, notices)
+		}
 	}
 }

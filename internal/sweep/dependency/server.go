@@ -80,7 +80,11 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 	}
 	switch u := s.upstream.(type) {
 	case *postgresServer:
-		s.guard = startGuard(ctx, s, u.source)
+		guard, err := startGuard(ctx, s, u.source)
+		if err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+		s.guard = guard
 	case tcpServer:
 		if defaultPort(u.address.protocol()) == "" && u.speaksPostgres(ctx, probeTimeout) {
 			s.notes.add("shared", fmt.Sprintf("the server is PostgreSQL, but the URL does not say so. All runs share its real database, and write to it. "+
@@ -217,8 +221,9 @@ func (s *Server) MaxRuns(connections int) int {
 
 // Close drops the databases that this sweep has created. The error names each that is left, also of a Proxy that is closed.
 func (s *Server) Close() error {
+	var bypass error
 	if s.guard != nil {
-		s.guard.stop()
+		bypass = s.guard.close()
 	}
 	if s.upstream == nil {
 		s.mu.Lock()
@@ -226,9 +231,9 @@ func (s *Server) Close() error {
 		return s.closeErr
 	}
 	if err := s.upstream.close(); err != nil {
-		return fmt.Errorf("%s: %w", s.spec.Name, err)
+		return errors.Join(bypass, fmt.Errorf("%s: %w", s.spec.Name, err))
 	}
-	return nil
+	return bypass
 }
 
 // closeOwn closes the server of a run, and keeps the error for Close. A server that the run has started may have stopped with it.

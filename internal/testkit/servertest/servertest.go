@@ -135,7 +135,7 @@ func StartPostgres(t testing.TB) *Postgres {
 	if out, err := command(initdb, "-U", Admin, "--pwfile=password", "-A", "scram-sha-256", "-E", "UTF8", "--no-locale", "--no-sync").CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
-	cmd := command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300",
+	cmd := command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300", "--max_prepared_transactions=10",
 		"--ssl=on", "--ssl_cert_file=../server.crt", "--ssl_key_file=../server.key")
 	serve(t, cmd, syscall.SIGQUIT, func() error {
 		_, err := Query(p.URL(Admin, "postgres"), fmt.Sprintf("CREATE ROLE %s LOGIN CREATEDB PASSWORD '%s'", User, Password))

@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"context"
+	"errors"
+	"net"
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -9,7 +11,8 @@ import (
 
 // An Activity is what happens on the server outside the sweeps' databases.
 type Activity struct {
-	Sessions []Session
+	Sessions  []Session
+	Forwarded bool // the server sees other ports than its clients have
 	// These count for the user's database, since the server's statistics began.
 	Opened int64 // sessions; -1 before PostgreSQL 14
 	Writes int64 // rows, also of the catalog and of temporary tables
@@ -29,7 +32,7 @@ const maxSessions = 1000
 
 const activityQuery = `
 SELECT coalesce((to_jsonb(d) ->> 'sessions')::bigint, -1), d.tup_inserted + d.tup_updated + d.tup_deleted,
-	a.pid, a.datid = d.datid, a.application_name, a.client_port, a.query ~* '^\s*(insert|update|delete|merge|truncate)\M'
+	a.pid, a.datid = d.datid, a.application_name, a.client_port, a.query ~* '^\s*(insert|update|delete|merge|truncate)\M', inet_client_port()
 FROM pg_stat_database d LEFT JOIN pg_stat_activity a ON a.usesysid IS NOT NULL AND coalesce(a.backend_type, 'client backend') = 'client backend'
 	AND a.datname !~ '^fencepost_[0-9a-f]{12}_[0-9]+$' AND a.application_name !~ '^fencepost_[0-9a-f]{12}$'
 WHERE d.datname = $1 ORDER BY 4 DESC, 3 LIMIT $2`
@@ -37,11 +40,20 @@ WHERE d.datname = $1 ORDER BY 4 DESC, 3 LIMIT $2`
 // An Observer looks at the user's database. One goroutine uses it.
 type Observer struct {
 	source *Source
+	home   string // an empty database, because a lasting connection to any other would keep that from being copied
 	conn   *pgconn.PgConn
 }
 
-// Observer returns an Observer, which the caller has to close.
-func (s *Source) Observer() *Observer { return &Observer{source: s} }
+// Observer returns an Observer, which the caller has to close before the Source.
+func (s *Source) Observer(ctx context.Context) (*Observer, error) {
+	s.creating.Lock()
+	defer s.creating.Unlock()
+	home, err := s.createLocked(ctx, "template0")
+	if err != nil {
+		return nil, err
+	}
+	return &Observer{source: s, home: home}, nil
+}
 
 // Close closes the connection.
 func (o *Observer) Close() { disconnect(o.conn) }
@@ -62,6 +74,8 @@ func (o *Observer) Activity(ctx context.Context) (a Activity, err error) {
 	for _, row := range rows {
 		a.Opened, _ = strconv.ParseInt(row[0], 10, 64)
 		a.Writes, _ = strconv.ParseInt(row[1], 10, 64)
+		local, isTCP := o.conn.Conn().LocalAddr().(*net.TCPAddr)
+		a.Forwarded = isTCP && strconv.Itoa(local.Port) != row[7]
 		port, _ := strconv.ParseUint(row[5], 10, 16)
 		if row[2] != "" {
 			a.Sessions = append(a.Sessions, Session{PID: row[2], InDatabase: row[3] == "t", Application: row[4], Port: uint16(port), Writes: row[6] == "t"})
@@ -71,7 +85,7 @@ func (o *Observer) Activity(ctx context.Context) (a Activity, err error) {
 }
 
 func (o *Observer) connect(ctx context.Context) (err error) {
-	if o.conn, err = o.source.connectOutside(ctx); err != nil {
+	if o.conn, err = o.source.connect(ctx, o.home); err != nil {
 		return err
 	}
 	if _, err = o.conn.Prepare(ctx, "activity", activityQuery, nil); err != nil {
@@ -92,7 +106,7 @@ WHERE c.relkind IN ('r', 'p', 'm') AND n.nspname !~ '^pg_' AND n.nspname <> 'inf
 func (o *Observer) Versions(ctx context.Context) (map[string]string, error) {
 	conn, err := o.source.connect(ctx, o.source.Database())
 	if err != nil {
-		return nil, err
+		return nil, errors.New(reason(err))
 	}
 	defer disconnect(conn)
 	rows, err := query(ctx, conn, versionsQuery)

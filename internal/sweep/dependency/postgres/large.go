@@ -21,9 +21,11 @@ type Touched struct{ names sync.Map }
 
 // largeTables describes the large tables of a template.
 type largeTables struct {
-	nextXID string            // each row that is written in a clone has at least this xmin
-	rows    map[string]string // the number of rows, by relation.selectAll, which differs if the columns do
+	nextXID string // each row that is written in a clone has at least this xmin
+	byName  map[string]largeTable
 }
+
+type largeTable struct{ columns, rows string }
 
 // count returns the number of rows of a table, and reports whether one is newer than the template. No row leaves the server.
 func (l *largeTables) count(ctx context.Context, conn *pgconn.PgConn, r relation) (rows string, hasNew bool, err error) {
@@ -36,7 +38,7 @@ func (l *largeTables) count(ctx context.Context, conn *pgconn.PgConn, r relation
 
 // findLargeLocked leaves out a table after an error. Then Tables reads it, and reports the error unless the table is skipped.
 func (s *Source) findLargeLocked(ctx context.Context) *largeTables {
-	l := &largeTables{rows: map[string]string{}}
+	l := &largeTables{byName: map[string]largeTable{}}
 	conn, err := s.connect(ctx, s.template)
 	if err != nil {
 		return l
@@ -54,7 +56,7 @@ func (s *Source) findLargeLocked(ctx context.Context) *largeTables {
 			continue
 		}
 		if rows, _, err := l.count(ctx, conn, r); err == nil {
-			l.rows[r.selectAll()] = rows
+			l.byName[r.Name] = largeTable{r.columns, rows}
 		}
 	}
 	return l
@@ -64,7 +66,7 @@ func (s *Source) findLargeLocked(ctx context.Context) *largeTables {
 // and a delete fewer rows.
 func (c *Clone) isUntouched(ctx context.Context, conn *pgconn.PgConn, r relation) (bool, error) {
 	touched := &c.source.touched.names
-	want, isLarge := c.large.rows[r.selectAll()]
+	want, isLarge := c.large.byName[r.Name]
 	if _, isTouched := touched.Load(r.Name); isTouched || !isLarge {
 		return false, nil
 	}
@@ -72,7 +74,7 @@ func (c *Clone) isUntouched(ctx context.Context, conn *pgconn.PgConn, r relation
 	if err != nil {
 		return false, err
 	}
-	if rows != want || hasNew {
+	if hasNew || want != (largeTable{r.columns, rows}) {
 		touched.Store(r.Name, true)
 		return false, nil
 	}

@@ -142,7 +142,7 @@ func (s *Source) DropCommand(names []string) string {
 func (s *Source) Copy(ctx context.Context) error {
 	s.creating.Lock()
 	defer s.creating.Unlock()
-	name, err := s.createLocked(ctx)
+	name, err := s.createLocked(ctx, s.template)
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func (s *Source) Copy(ctx context.Context) error {
 	return nil
 }
 
-func (s *Source) createLocked(ctx context.Context) (name string, err error) {
+func (s *Source) createLocked(ctx context.Context, template string) (name string, err error) {
 	if execute(ctx, s.conn, ";") != nil && ctx.Err() == nil { // the server may close idle connections
 		conn, err := s.connect(ctx, s.template)
 		if err != nil {
@@ -167,7 +167,7 @@ func (s *Source) createLocked(ctx context.Context) (name string, err error) {
 	}
 	name = fmt.Sprintf("%s_%d", s.id, s.count)
 	s.count++
-	err = execute(ctx, s.conn, fmt.Sprintf("CREATE DATABASE %s TEMPLATE %s", quote(name), quote(s.template)))
+	err = execute(ctx, s.conn, fmt.Sprintf("CREATE DATABASE %s TEMPLATE %s", quote(name), quote(template)))
 	if code(err) != duplicateDatabase && code(err) != objectInUse { // after other errors it may exist
 		s.mu.Lock()
 		s.created = append(s.created, name)
@@ -179,9 +179,9 @@ func (s *Source) createLocked(ctx context.Context) (name string, err error) {
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
 	case code(err) == objectInUse:
-		return "", fmt.Errorf("cannot copy database %q while others are connected to it: close their connections", s.template)
+		return "", fmt.Errorf("cannot copy database %q while others are connected to it: close their connections", template)
 	}
-	return "", fmt.Errorf("cannot copy database %q: %s", s.template, reason(err))
+	return "", fmt.Errorf("cannot copy database %q: %s", template, reason(err))
 }
 
 // Clone creates a database for one run.
@@ -191,7 +191,7 @@ func (s *Source) Clone(ctx context.Context) (*Clone, error) {
 	if s.large == nil {
 		s.large = s.findLargeLocked(ctx)
 	}
-	name, err := s.createLocked(ctx)
+	name, err := s.createLocked(ctx, s.template)
 	if err != nil {
 		return nil, err
 	}
