@@ -68,6 +68,9 @@ func TestDependencyBypass(t *testing.T) {
 	t.Parallel()
 	pg := servertest.StartPostgres(t)
 	t.Cleanup(func() { wantNoCopies(t, pg) })
+	if version := servertest.MustQuery(t, pg.URL(servertest.User, "postgres"), "SHOW server_version_num")[0]; version < "14" {
+		t.Skip("PostgreSQL 13 does not count sessions")
+	}
 	run := func(name string, isQuick bool, test func(t *testing.T, database string)) {
 		t.Run(name, func(t *testing.T) {
 			if !isQuick {
@@ -152,11 +155,13 @@ func TestDependencyBypass(t *testing.T) {
 			t.Errorf("exit codes %d and %d, want 0 and a note", p.wait(t), other.wait(t))
 		}
 	})
-	t.Run("a forwarded port", func(t *testing.T) {
+	t.Run("sessions that can only be counted", func(t *testing.T) {
 		needsAllPairs(t)
 		needsLinux(t)
 		pg := servertest.StartPostgres(t) // without the sessions of other tests
-		database := strings.Replace(newBilling(t, pg), "127.0.0.1:"+pg.Port, forwardPort(t, pg.Port), 1)
+		database := newBilling(t, pg)
+		wantStop(t, database, sweep, oneCell(t, database), reporting(database+"?application_name=reports&host="+pg.Dir), service(t, "sql-pools", "transacts"))
+		database = strings.Replace(newBilling(t, pg), "127.0.0.1:"+pg.Port, forwardPort(t, pg.Port), 1)
 		wantStop(t, database, sweep, oneCell(t, database), reporting(database+"?application_name=reports"), service(t, "sql-pools", "transacts"))
 	})
 

@@ -179,41 +179,6 @@ func (g *guard) noteSessions(now time.Time) (connected bool) {
 	return connected
 }
 
-// owners returns whether each session is the service's. A session shows that by its name or by its port. If the server's port is
-// forwarded, as that of a container is, all sessions are the service's as long as that has as many connections.
-func (g *guard) owners(a postgres.Activity) map[string]bool {
-	var ports []uint16
-	if slices.ContainsFunc(a.Sessions, func(s postgres.Session) bool { return s.InDatabase && s.Application != g.application }) {
-		ports = g.servicePorts()
-	}
-	ownsAll := a.Forwarded && len(ports) == len(a.Sessions)
-	mustRecount := a.Forwarded && slices.ContainsFunc(a.Sessions, g.isNew)
-	owned := make(map[string]bool, len(a.Sessions))
-	for _, s := range a.Sessions {
-		isKnown := s.Application == g.application || slices.Contains(ports, s.Port)
-		owned[s.PID] = isKnown || ownsAll || g.owned[s.PID] && !mustRecount
-	}
-	return owned
-}
-
-func (g *guard) isNew(s postgres.Session) bool {
-	_, isOld := g.owned[s.PID]
-	return !isOld
-}
-
-// servicePorts returns the local ports of the connections that the service has to the server in all runs.
-func (g *guard) servicePorts() (ports []uint16) {
-	g.mu.Lock()
-	proxies := slices.Collect(maps.Keys(g.proxies))
-	g.mu.Unlock()
-	for _, p := range proxies {
-		if p.run.LocalPorts != nil {
-			ports = append(ports, p.run.LocalPorts(p.server.addresses)...)
-		}
-	}
-	return ports
-}
-
 // blame reports a change that was made after some time.
 func (g *guard) blame(table string, since time.Time) {
 	changed := fmt.Sprintf("your database %q has been changed, first in table %q", g.source.Database(), table)

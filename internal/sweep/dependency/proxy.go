@@ -24,8 +24,9 @@ type Run struct {
 	IsInputWord func(word string) bool // such words are not part of a shape
 	SkipTable   func(name string) bool // Tables does not read these
 	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
-	// LocalPorts returns those of the service's open connections to some addresses. Any goroutine calls it.
-	LocalPorts func(remote []netip.AddrPort) []uint16
+	// Connections returns the local ports of the service's open connections to some addresses, and the paths of the unix sockets
+	// to which it is connected. Any goroutine calls it.
+	Connections func(remote []netip.AddrPort) (ports []uint16, paths []string)
 
 	Listen func() (net.Listener, error) // opens a port of the proxy
 	Stub   http.Handler                 // responds in place of a stub; it has tables if it is a Database

@@ -48,33 +48,17 @@ func localAddresses(t *tree) (all []netip.AddrPort) {
 	return all
 }
 
-func localPorts(t *tree, remote []netip.AddrPort) (ports []uint16) {
-	inodes := new(sockets).newSockets(t.members())
-	for _, c := range slices.Concat(readConnections("/proc/net/tcp"), readConnections("/proc/net/tcp6")) {
-		if inodes[c.inode] && slices.Contains(remote, c.remote) {
-			ports = append(ports, c.local.Port())
-		}
-	}
-	return ports
-}
-
 // newSockets returns the inodes of the open TCP sockets that are not known, and forgets those that were closed.
 func (s *sockets) newSockets(all []member) map[string]bool {
 	known, inodes := make(map[string]bool), make(map[string]bool)
 	for _, m := range all {
-		dir := procPath(m.pid, "fd/")
-		entries, _ := os.ReadDir(dir)
-		for _, e := range entries {
-			target, _ := os.Readlink(dir + e.Name())
-			inode, isSocket := strings.CutPrefix(strings.TrimSuffix(target, "]"), "socket:[")
-			switch {
-			case !isSocket:
-			case s.known[inode] || !mayBeTCP(dir+e.Name()):
+		eachSocket(m, func(inode, link string) {
+			if s.known[inode] || !mayBeTCP(link) {
 				known[inode] = true
-			default:
+			} else {
 				inodes[inode] = true
 			}
-		}
+		})
 	}
 	s.known = known
 	return inodes

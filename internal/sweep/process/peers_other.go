@@ -10,4 +10,4 @@ func (*sockets) peers(*tree) []netip.AddrPort { return nil }
 
 func localAddresses(*tree) []netip.AddrPort { return nil }
 
-func localPorts(*tree, []netip.AddrPort) []uint16 { return nil }
+func connections(*tree, []netip.AddrPort) ([]uint16, []string) { return nil, nil }

@@ -242,8 +242,11 @@ func (g *Group) Peers() []netip.AddrPort { return g.sockets.peers(&g.tree) }
 // LocalAddresses returns the own address of each TCP socket that the group has open. Only Linux knows them.
 func (g *Group) LocalAddresses() []netip.AddrPort { return localAddresses(&g.tree) }
 
-// LocalPorts returns those of the open TCP connections from the program and its children to some addresses. Only Linux knows them.
-func (g *Group) LocalPorts(remote []netip.AddrPort) []uint16 { return localPorts(&g.tree, remote) }
+// Connections returns the open connections of the program and its children: the local port of each to one of some TCP addresses, and
+// the server's path of each unix socket. Only Linux knows them.
+func (g *Group) Connections(remote []netip.AddrPort) (ports []uint16, paths []string) {
+	return connections(&g.tree, remote)
+}
 
 // Run runs the program until it exits or ctx ends, then kills its children, and returns its exit code.
 func (c Command) Run(ctx context.Context) (int, error) {

@@ -39,19 +39,23 @@ func (v *Variables) protect(env []string, instance int) []string {
 	return env
 }
 
-// localPorts returns those of the program's open connections to some addresses. Any goroutine may call it.
-func (s *Stage) localPorts(remote []netip.AddrPort) (ports []uint16) {
+// A connected is a Process whose connections are known, as those of a process.Group are.
+type connected interface {
+	Connections(remote []netip.AddrPort) (ports []uint16, paths []string)
+}
+
+// connections returns those of both instances. Any goroutine may call it.
+func (s *Stage) connections(remote []netip.AddrPort) (ports []uint16, paths []string) {
 	for _, in := range []*Instance{s.First, s.Second} {
 		in.mu.Lock()
-		group, ok := in.group.(interface {
-			LocalPorts([]netip.AddrPort) []uint16
-		})
+		group, ok := in.group.(connected)
 		in.mu.Unlock()
 		if ok {
-			ports = append(ports, group.LocalPorts(remote)...)
+			tcp, unix := group.Connections(remote)
+			ports, paths = append(ports, tcp...), append(paths, unix...)
 		}
 	}
-	return ports
+	return ports, paths
 }
 
 // bypassError returns an error if the program has changed a database of the user, in any run.

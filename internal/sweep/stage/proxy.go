@@ -52,7 +52,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
 		IsInputWord: c.Input.Index.HasWord,
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
-		LocalPorts:  s.localPorts,
+		Connections: s.connections,
 		Listen:      s.Commands.machine.Listen,
 		Stub:        s.Commands.machine.Stub(p.name),
 		Observe:     func(call dependency.Call) { p.observe(s.Kafka.Trace, call) },
