@@ -44,6 +44,10 @@ type Rules struct {
 	Partition func(input int) int32
 	// OnlyWords is for runs whose input has other offsets: an identity or a column may be an offset. Sinks without words are not compared.
 	OnlyWords bool
+	// Passages are the tables through which records only pass, such as an outbox.
+	Passages []string
+	// LeftOut has the input records that may have an output or none. Only words can leave them out.
+	LeftOut map[int]bool
 }
 
 // A Kind is a kind of finding.
@@ -57,10 +61,11 @@ const (
 	WrongValue Kind = "wrong value"  // another value in a table
 	Reordered  Kind = "reordered"    // the outputs of a key come in another order
 	Moved      Kind = "moved"        // lost in one sink, and found in a dead letter topic
+	Waiting    Kind = "waiting"      // lost in one sink, and found in one of Rules.Passages
 )
 
 // Kinds lists the kinds of findings, the worst first.
-var Kinds = []Kind{Lost, Unexpected, Duplicated, WrongValue, Reordered, Moved}
+var Kinds = []Kind{Lost, Unexpected, Duplicated, WrongValue, Reordered, Moved, Waiting}
 
 // NoInput is Subject.Input if the input record is unknown.
 const NoInput = -1
@@ -82,7 +87,7 @@ type Finding struct {
 	Sink     string
 	Records  int       // how many records differ
 	Subjects []Subject // those that can be named, in the order of the run without faults
-	MovedTo  string    // the dead letter topic, for Moved
+	MovedTo  string    // the sink that has them, for Moved and Waiting
 }
 
 // A Method is how the outputs of a sink are compared.
@@ -107,6 +112,10 @@ type Sink struct {
 	Values []string `json:"values,omitempty"`
 	// Ordered is the number of keys whose order is compared.
 	Ordered int `json:"ordered,omitempty"`
+	// PerRecord has the least and the most outputs of an input record that has any. It is nil unless words show that.
+	PerRecord []int `json:"per_record,omitempty"`
+	// Twice says that each output has an equal one.
+	Twice bool `json:"twice,omitempty"`
 }
 
 // An expectation is what one sink holds without faults.
@@ -173,6 +182,7 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 		if problem != "" {
 			return nil, &Disagreement{sink, problem}
 		}
+		s.Twice = s.PerRecord != nil && areAllRepeated(rules.readable(sink, a[sink]))
 		r.sinks, r.expectations[sink] = append(r.sinks, s), e
 	}
 	return r, nil
@@ -188,13 +198,13 @@ func (r *Rules) expect(s *Sink, a, b []Record) (e expectation, problem string) {
 		return expectLast(part, s.Name == Effects, r.Input, a, b)
 	}
 	early := len(r.Early[s.Name])
-	w, problem := expectWords(r.Input, a, b, early == 0)
+	w, problem := r.expectWords(a, b, early == 0)
 	switch part := partOf(r.Identity, s.Name); {
 	case part != nil && hasPart(part, a) && !r.OnlyWords:
 		s.Method = ByIdentity
 		e, problem = expectIdentities(part, r.Input, a, b)
 	case w != nil:
-		s.Method, e = ByWords, w
+		s.Method, s.PerRecord, e = ByWords, w.perRecord(), w
 	case early >= len(a) && len(a) > 0:
 		s.Method, e = NotAtAll, anything{}
 	default:
@@ -225,6 +235,15 @@ func differentCounts(a, b []Record) string {
 	return fmt.Sprintf("%d records in one run and %d in the other", len(a), len(b))
 }
 
+// areAllRepeated reports whether each of some outputs has the key and the value of another one.
+func areAllRepeated(outputs []Record) bool {
+	copies := make(map[[2]string]int, len(outputs)/2)
+	for _, r := range outputs {
+		copies[[2]string{string(r.Key), string(r.Value)}]++
+	}
+	return !slices.Contains(slices.Collect(maps.Values(copies)), 1)
+}
+
 // count expects a number of outputs.
 type count int
 
@@ -240,11 +259,12 @@ func (r *Reference) Sinks() []Sink { return r.sinks }
 
 // Compare returns the differences of a run, the worst kind first.
 func (r *Reference) Compare(run Run) (all []Finding) {
-	dead := r.deadLetters(run)
+	waiting, dead := r.straysIn(run, r.isPassage, Waiting), r.straysIn(run, r.takesDeadLetters, Moved)
 	for _, sink := range r.sinks {
 		d := differences{}
 		r.expectations[sink.Name].compare(run[sink.Name], d)
-		dead.move(d)
+		dead.explain(d)
+		waiting.explain(d)
 		if IsDeadLetterName(sink.Name) {
 			delete(d, Unexpected)
 		}

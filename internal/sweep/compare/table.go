@@ -106,17 +106,17 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 	}
 	v := expectValues(r.Input, columns, early, a, b)
 	t := &table{labels: where(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
-	t.words, problem = expectWords(r.Input, asText(a, t.labels), asText(b, t.labels), len(early) == 0)
+	t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	if t.words == nil && len(v.identity) == 0 {
 		t.labels = columns
-		t.words, problem = expectWords(r.Input, asText(a, t.labels), asText(b, t.labels), len(early) == 0)
+		t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	}
 	if !r.OnlyWords {
 		t.values, s.Values = v, v.names()
 	}
 	switch {
 	case t.words != nil:
-		s.Method = ByWords
+		s.Method, s.PerRecord = ByWords, t.words.perRecord()
 		return t, problem
 	case len(s.Values) > 0:
 		s.Method = ByValues

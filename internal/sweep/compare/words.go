@@ -108,7 +108,9 @@ func (x *Index) subject(id int32) int32 {
 
 // expectWords returns nil if the outputs do not have words of the input. steady means that the program writes
 // nothing here only because it starts.
-func expectWords(x *Index, a, b []Record, steady bool) (w *words, problem string) {
+func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem string) {
+	x := r.Input
+	isLeftOut := func(s sighting) bool { return x.words[s.word].tier != shared && r.LeftOut[int(x.words[s.word].input)] }
 	ta, tb := x.tally(a), x.tally(b)
 	tier := x.bestTier(&ta)
 	if tier == unused {
@@ -116,11 +118,11 @@ func expectWords(x *Index, a, b []Record, steady bool) (w *words, problem string
 	}
 	x.keepBestFields(&ta)
 	w = &words{index: x, tier: tier, known: make(map[int32]bool, len(a)), outputs: len(a), untraced: len(a) - ta.traced[tier]}
-	w.counted = steady && len(a) == len(b) && ta.traced[tier] == tb.traced[tier]
+	w.counted = steady && len(r.LeftOut) == 0 && len(a) == len(b) && ta.traced[tier] == tb.traced[tier]
 	position := make(map[int32]int, len(a)) // in w.records, by subject
 	for _, seen := range w.sorted(ta) {
 		subject, n := x.subject(seen.word), ta.counts[seen]
-		if w.known[subject] = true; n != tb.counts[seen] {
+		if w.known[subject] = true; n != tb.counts[seen] || isLeftOut(seen) {
 			continue
 		}
 		// A word in many outputs is weaker evidence than one in few: it may be a constant of the program.
@@ -134,15 +136,31 @@ func expectWords(x *Index, a, b []Record, steady bool) (w *words, problem string
 			w.records[i].sightings = append(w.records[i].sightings, seen)
 		}
 	}
-	if tier == numeric {
+	if tier == distinct {
+		for input := range r.LeftOut {
+			w.known[int32(input)] = true
+		}
+	}
+	if tier == numeric && len(r.LeftOut) > 0 {
+		return w, ""
+	} else if tier == numeric {
 		return w, differentCounts(a, b)
 	}
 	for _, seen := range slices.Concat(w.sorted(ta), w.sorted(tb)) {
-		if _, ok := position[x.subject(seen.word)]; !ok {
+		if _, ok := position[x.subject(seen.word)]; !ok && !isLeftOut(seen) {
 			return w, fmt.Sprintf("%q is in %d records in one run and in %d in the other", x.words[seen.word].text, ta.counts[seen], tb.counts[seen])
 		}
 	}
 	return w, ""
+}
+
+// perRecord returns Sink.PerRecord.
+func (w *words) perRecord() []int {
+	if w.tier == shared || len(w.records) == 0 {
+		return nil
+	}
+	byOutputs := func(a, b evidence) int { return cmp.Compare(a.outputs, b.outputs) }
+	return []int{int(slices.MinFunc(w.records, byOutputs).outputs), int(slices.MaxFunc(w.records, byOutputs).outputs)}
 }
 
 // sorted returns the sightings of the tier in the order of the input.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -22,6 +21,8 @@ type Input struct {
 	Index   *compare.Index   // of the records as people read them
 	Records []compare.Record // the same as they are sent
 	Topics  []string         // in the user's order
+	// Lead is 0 if the records of the topics alternate. Otherwise each topic is whole before the next, and so many records precede the last one.
+	Lead int
 	// Describe names the records from one index up to another, for the timeline.
 	Describe func(from, to int) string
 }
@@ -29,8 +30,8 @@ type Input struct {
 // Len returns the number of records.
 func (in *Input) Len() int { return len(in.Records) }
 
-// Thirds returns how many records the first n thirds have. The first third is never empty.
-func (in *Input) Thirds(n int) int { return min(in.Len(), max(1, in.Len()*n/3)) }
+// Thirds returns how many records the first n thirds have. The first third is never empty. The lead comes before them.
+func (in *Input) Thirds(n int) int { return min(in.Len(), in.Lead+max(1, (in.Len()-in.Lead)*n/3)) }
 
 // A Location is where an input record is stored.
 type Location struct {
@@ -88,14 +89,16 @@ func (f *Feeder) createTopics() {
 	if f.status.Err() != nil {
 		return
 	}
+	earlier := make(map[string]int32) // records, by topic
 	for i, r := range in.Records {
 		p := trace.Partition{Topic: InRun(in.Index.Input(i).Topic, f.config.Name), Partition: r.Partition}
 		if n := f.partitions[p.Topic]; r.Partition == recordfile.AnyPartition && r.Key == nil { // these take the partitions in turn
-			p.Partition = int32(i) % n
+			p.Partition = earlier[p.Topic] % n
 		} else if r.Partition == recordfile.AnyPartition {
 			p.Partition = int32(f.kafka.PartitionOf(p.Topic, r.Key, int(n)))
 		}
 		f.locations = append(f.locations, Location{p, -1})
+		earlier[p.Topic]++
 	}
 }
 
@@ -210,7 +213,8 @@ const writeSize = 10_000
 
 func (f *Feeder) write(all []parcel) {
 	for chunk := range slices.Chunk(all, writeSize) {
-		for _, topic := range slices.Sorted(maps.Keys(f.partitions)) {
+		for _, name := range f.config.Input.Topics {
+			topic := InRun(name, f.config.Name)
 			f.writeTopic(topic, slices.DeleteFunc(slices.Clone(chunk), func(p parcel) bool { return p.topic != topic }))
 		}
 	}

@@ -13,16 +13,20 @@ import (
 // A Snapshot is the state of a run at one moment. It is about the instances that work: one that is paused does not count while the other lives.
 type Snapshot struct {
 	trace.State
-	Connected bool // one has sent a request
-	Ready     bool // they read all partitions of the input
-	Fetched   bool // they have also got the last records
-	Settled   bool // they have also committed them
-	Joining   int  // requests that wait for a group
-	InFlight  int  // writes and calls without a response
-	Fired     int  // faults so far
+	Connected bool  // one has sent a request
+	Ready     bool  // they read all partitions of the input
+	Fetched   bool  // they have also got the last records
+	Settled   bool  // they have also committed them
+	Behind    int64 // the offsets of the input that are not committed
+	OneShort  bool  // each partition is committed up to its last record, or further
+	Awaited   bool  // a group reads a partition of the input, and has committed nothing there
+	Joining   int   // requests that wait for a group
+	InFlight  int   // writes and calls without a response
+	Fired     int   // faults so far
 
 	Starting time.Time     // when an instance was last busy with its start
-	Active   time.Time     // the last sign of work
+	Worked   time.Time     // the last sign of work at the broker or in the outputs
+	Active   time.Time     // the same, or a call to a dependency
 	Idle     time.Duration // since then; 0 while a request waits
 	Quiet    time.Duration // the part of Idle in which the effects are known not to have changed
 }
@@ -50,7 +54,8 @@ func (s *Stage) Snapshot() *Snapshot {
 		v.Fired += d.Fired()
 	}
 	v.Starting = s.lastStarting(&v.State)
-	v.Active = slices.MaxFunc([]time.Time{v.Starting, s.lastWork(&v.State)}, time.Time.Compare)
+	v.Worked = slices.MaxFunc([]time.Time{v.Starting, s.lastWork(&v.State)}, time.Time.Compare)
+	v.Active = v.Worked
 	v.followCalls(s.Proxies, aside)
 	if isPaused := aside == 0 && s.First.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
 		v.Idle = time.Since(v.Active)
@@ -76,7 +81,7 @@ func (s *Stage) working(state *trace.State) (lives []*trace.Life, aside int) {
 }
 
 func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int64) {
-	v.Ready, v.Fetched, v.Settled = true, true, true
+	v.Ready, v.Fetched, v.Settled, v.OneShort = true, true, true, len(v.Commits) > 0
 	for p, end := range ends {
 		committed, fetching, fetched, settled := v.Inputs[p].Committed, false, false, false
 		for _, l := range lives {
@@ -85,6 +90,12 @@ func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int
 			}
 		}
 		v.Ready, v.Fetched, v.Settled = v.Ready && fetching, v.Fetched && fetched, v.Settled && settled
+		if !settled && end > 0 {
+			v.Behind, v.OneShort = v.Behind+max(0, end-committed), v.OneShort && committed >= end-1
+		}
+		for _, offset := range v.Inputs[p].Groups {
+			v.Awaited = v.Awaited || end > 0 && offset == 0
+		}
 	}
 }
 

@@ -95,9 +95,11 @@ func (t *Trace) endLocked(x *exchange) {
 	case *kmsg.ShareAcknowledgeRequest:
 		e = t.acknowledgedLocked(x)
 	case *kmsg.OffsetCommitRequest:
-		e = t.committedLocked(x, body)
+		e = t.committedLocked(x)
 	case *kmsg.TxnOffsetCommitRequest:
 		e = t.committedInTxnLocked(x, body)
+	case *kmsg.OffsetFetchRequest:
+		t.askedLocked(body)
 	case *kmsg.EndTxnRequest:
 		e = t.endedTxnLocked(x, body)
 	case *kmsg.InitProducerIDRequest:
@@ -159,7 +161,7 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 		texts = append(texts, fmt.Sprintf("%s to %s", text.Plural(records[name], "record"), name))
 	}
 	if resp, ok := x.reply.Result.(*kmsg.ProduceResponse); ok {
-		t.storedLocked(resp)
+		t.storedLocked(x.req, resp)
 		if req.TransactionID != nil {
 			t.setTxnLocked(x.life, *req.TransactionID, true)
 		}
@@ -195,12 +197,22 @@ func (t *Trace) describedLocked(x *exchange) {
 	}
 }
 
-func (t *Trace) storedLocked(resp *kmsg.ProduceResponse) {
+func (t *Trace) storedLocked(req *wire.Request, resp *kmsg.ProduceResponse) {
+	sizes := map[Partition]int64{}
+	for i := range req.Batches {
+		b := &req.Batches[i]
+		sizes[Partition{Topic: b.Topic, Partition: b.Partition}] += int64(b.Header.NumRecords)
+	}
 	for i := range resp.Topics {
 		name := resp.Topics[i].Topic
 		for _, p := range resp.Topics[i].Partitions {
 			topic, known := t.state.Topics[name]
-			if start, ok := topic.Starts[p.Partition]; known && p.ErrorCode == 0 && p.BaseOffset >= 0 && (!ok || p.BaseOffset < start) {
+			if !known || p.ErrorCode != 0 || p.BaseOffset < 0 {
+				continue
+			}
+			tp := Partition{Topic: name, Partition: p.Partition}
+			put(t.state.Written, tp, max(t.state.Written[tp], p.BaseOffset+sizes[tp]))
+			if start, ok := topic.Starts[p.Partition]; !ok || p.BaseOffset < start {
 				starts := map[int32]int64{}
 				maps.Copy(starts, topic.Starts)
 				starts[p.Partition], topic.Starts = p.BaseOffset, starts

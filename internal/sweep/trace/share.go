@@ -98,7 +98,7 @@ func (t *Trace) acknowledgedLocked(x *exchange) Event {
 		}
 	}
 	for tp, progress := range changed {
-		t.commitLocked(x, map[Partition]int64{tp: slices.Min(append(slices.Collect(maps.Keys(progress.open)), progress.end))})
+		t.commitLocked(x, map[reader]int64{{partition: tp}: slices.Min(append(slices.Collect(maps.Keys(progress.open)), progress.end))})
 	}
 	e.Text = "acknowledges " + list(texts)
 	return e

@@ -19,8 +19,9 @@ type State struct {
 	Requests map[kmsg.Key]Count
 	Topics   map[string]Topic
 	Inputs   map[Partition]Input
-	Groups   map[string]bool // that it has joined
-	Unknown  map[string]bool // topics that did not exist when it last asked for them
+	Written  map[Partition]int64 `json:",omitempty"` // the offset after the last record that it has written
+	Groups   map[string]bool     // that it has joined
+	Unknown  map[string]bool     // topics that did not exist when it last asked for them
 	// Transactions has the transactional ids that the program has used.
 	Transactions map[string]Transaction
 
@@ -136,12 +137,12 @@ type Topic struct {
 
 // An Input is how far the program has come in a partition that it reads.
 type Input struct {
-	Committed int64
-	Delivered []Range // to any life; never changed
-	Repeated  []Range // delivered more than once; never changed
-	Rejected  []Range // by a share consumer; never changed
-
-	waiting time.Time // when the oldest record without a commit was delivered
+	Committed int64 // by all groups that count, see Trace.CountGroups
+	// Groups has the offset of each group that reads or commits here, 0 without a commit. It is never changed.
+	Groups    map[string]int64 `json:",omitempty"`
+	Delivered []Range          // to any life; never changed
+	Repeated  []Range          // delivered more than once; never changed
+	Rejected  []Range          // by a share consumer; never changed
 }
 
 // A Range is the offsets from First up to End, which is not included.
@@ -184,6 +185,11 @@ func (s *State) Abandoned() (ids []string) {
 	return ids
 }
 
+// Reads reports whether any life has fetched from a partition.
+func (s *State) Reads(p Partition) bool {
+	return slices.ContainsFunc(s.Lives, func(l Life) bool { _, ok := l.Positions[p]; return ok })
+}
+
 // IsShareConsumer reports whether the program reads as a member of a share group.
 func (s *State) IsShareConsumer() bool { return s.Requests[kmsg.ShareFetch].Arrived > 0 }
 
@@ -192,7 +198,7 @@ func (s *State) clone() State {
 	c := *s
 	c.Requests, c.Topics, c.Inputs = maps.Clone(s.Requests), maps.Clone(s.Topics), maps.Clone(s.Inputs)
 	c.Groups, c.Unknown, c.Transactions = maps.Clone(s.Groups), maps.Clone(s.Unknown), maps.Clone(s.Transactions)
-	c.Lives = slices.Clone(s.Lives)
+	c.Written, c.Lives = maps.Clone(s.Written), slices.Clone(s.Lives)
 	for i := range c.Lives {
 		if l := &c.Lives[i]; !l.Ended {
 			l.Positions = maps.Clone(l.Positions)

@@ -26,9 +26,11 @@ type Trace struct {
 	mu       sync.Mutex
 	isSecond func(*wire.Conn) bool // nil if there is only one instance
 	state    State
-	ends     []lifeEnd                      // for each of State.Lives
-	conns    []lifeConns                    // for each of State.Lives
-	pending  map[string]map[Partition]int64 // offsets of open transactions, by transactional id
+	ends     []lifeEnd                   // for each of State.Lives
+	conns    []lifeConns                 // for each of State.Lives
+	pending  map[string]map[reader]int64 // offsets of open transactions, by transactional id
+	waits    map[Partition]commitWaits
+	groupsOf func(Partition) []string // see CountGroups
 	shares   map[Partition]*shareProgress
 	events   timeline
 }
@@ -56,13 +58,13 @@ func (t *Trace) Reset() {
 	defer t.mu.Unlock()
 	t.state = State{
 		Requests: map[kmsg.Key]Count{}, Topics: map[string]Topic{}, Inputs: map[Partition]Input{}, Groups: map[string]bool{},
-		Unknown: map[string]bool{}, Transactions: map[string]Transaction{}, Lives: t.state.Lives,
+		Written: map[Partition]int64{}, Unknown: map[string]bool{}, Transactions: map[string]Transaction{}, Lives: t.state.Lives,
 	}
 	for i, l := range t.state.Lives {
 		t.state.Lives[i] = Life{Instance: l.Instance, Ended: l.Ended, Joining: l.Joining, InFlight: l.InFlight, Positions: map[Partition]Position{}}
 	}
-	t.shares = map[Partition]*shareProgress{}
-	t.pending, t.events = map[string]map[Partition]int64{}, timeline{began: time.Now()}
+	t.shares, t.waits = map[Partition]*shareProgress{}, map[Partition]commitWaits{}
+	t.pending, t.events = map[string]map[reader]int64{}, timeline{began: time.Now()}
 }
 
 // State returns a copy of the state.

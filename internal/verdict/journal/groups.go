@@ -97,54 +97,29 @@ func (j *Journal) offsetsRead(r *request, fetch *kmsg.OffsetFetchRequest, resp *
 
 // committed records an OffsetCommit request.
 func (j *Journal) committed(r *request, commit *kmsg.OffsetCommitRequest, reply *wire.Reply) {
-	type key struct {
-		topic     string
-		id        [16]byte
-		partition int32
-	}
-	keyOf := func(topic string, id [16]byte, partition int32) key {
-		if id != [16]byte{} {
-			topic = ""
-		}
-		return key{topic, id, partition}
-	}
-	succeeded := func(response kmsg.Response) map[key]bool {
-		all := map[key]bool{}
-		if resp, ok := response.(*kmsg.OffsetCommitResponse); ok {
-			for _, t := range resp.Topics {
-				for _, p := range t.Partitions {
-					all[keyOf(t.Topic, t.TopicID, p.Partition)] = p.ErrorCode == 0
-				}
-			}
-		}
-		return all
-	}
-	done, confirmed := succeeded(reply.Result), succeeded(reply.Response)
+	commits := wire.Commits(commit, reply.Result, reply.Response)
 	e := facts.GroupEvent{At: r.responded, Rule: firedRules(reply.Fired)}
 	if len(reply.Fired) > 0 && reply.Fired[0].After {
 		e.At = r.at
 	}
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	for _, t := range commit.Topics {
-		for _, p := range t.Partitions {
-			in, ok := j.inputLocked(commit.Group, t.Topic, p.Partition)
-			if !ok || r.state != j.state {
-				continue
+	for _, c := range commits {
+		in, ok := j.inputLocked(c.Group, c.Topic, c.Partition)
+		if !ok || r.state != j.state {
+			continue
+		}
+		e.Input, e.To = in, c.Offset
+		if c.Stored {
+			reader := j.consumers.asked(r.req.Client, c.Group, c.TopicPartition)
+			own := c.Offset >= reader.committed && c.Offset <= reader.next // of a consumer that assigns its partitions itself
+			if e.Kind, reader.committed = facts.Committed, c.Offset; commit.Generation < 0 && !own {
+				e.Kind = facts.Moved
 			}
-			e.Input, e.To = in, p.Offset
-			k := keyOf(t.Topic, t.TopicID, p.Partition)
-			if done[k] {
-				reader := j.consumers.asked(r.req.Client, commit.Group, wire.TopicPartition{Topic: t.Topic, Partition: p.Partition})
-				own := p.Offset >= reader.committed && p.Offset <= reader.next // of a consumer that assigns its partitions itself
-				if e.Kind, reader.committed = facts.Committed, p.Offset; commit.Generation < 0 && !own {
-					e.Kind = facts.Moved
-				}
-				j.addGroupEventLocked(e)
-			}
-			if e.Kind = facts.CommitFailed; !confirmed[k] || r.status != Returned {
-				j.addGroupEventLocked(e)
-			}
+			j.addGroupEventLocked(e)
+		}
+		if e.Kind = facts.CommitFailed; !c.Confirmed || r.status != Returned {
+			j.addGroupEventLocked(e)
 		}
 	}
 }

@@ -91,11 +91,9 @@ func (j *Journal) offsetsLocked(fact *facts.TxnRequest, req *wire.Request) *txnO
 		x.ending = true
 		return x
 	}
-	for _, t := range r.Topics {
-		for _, p := range t.Partitions {
-			if in, ok := j.inputLocked(r.Group, t.Topic, p.Partition); ok {
-				fact.Offsets = append(fact.Offsets, facts.Position{Input: in, Offset: p.Offset})
-			}
+	for _, c := range wire.Commits(r, nil, nil) {
+		if in, ok := j.inputLocked(c.Group, c.Topic, c.Partition); ok {
+			fact.Offsets = append(fact.Offsets, facts.Position{Input: in, Offset: c.Offset})
 		}
 	}
 	if x == nil || x.ending || x.Producer != fact.Producer {
