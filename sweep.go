@@ -107,7 +107,11 @@ func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker
 }
 
 func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, cell Cell, test func(t T, b *Broker)) {
-	b := RunT(t, append([]Option{Fault(cell.Rule)}, c.options...)...) // first, so that no other rule hides a request
+	options := []Option{Fault(cell.Rule)} // first, so that no other rule hides a request
+	if sweep.AcceptsUnknown(cell) {
+		options = append(options, UnknownProducer("accept"))
+	}
+	b := RunT(t, append(options, c.options...)...)
 	t.Cleanup(func() {
 		if fired, err := b.Fired(cell.Rule); err == nil && fired == 0 {
 			t.Logf("not reached: the test sent fewer requests than without faults")

@@ -179,6 +179,9 @@ func (p *Program) inputs(dir string) (inputs []string, err error) {
 // launch starts the broker of one run. The seed is fixed as in the command, so that two sweeps give the same result.
 func (c *sweepConfig) launch(l stage.Launch) (sweep.Broker, error) {
 	options := []Option{Seed(42), CountWorkload(), OnKill(l.Kill), OnPause(l.Pause), HTTP("127.0.0.1:0")}
+	if l.AcceptsUnknown {
+		options = append(options, UnknownProducer("accept"))
+	}
 	if l.Rule != "" {
 		options = append(options, Fault(l.Rule))
 	}

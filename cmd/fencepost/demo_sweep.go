@@ -20,7 +20,11 @@ import (
 )
 
 // demoTimers are shorter than the default, because the service of the demo is known to be quick.
-var demoTimers = sweep.Timers{Quiet: 300 * time.Millisecond, Flush: time.Second, Lost: time.Second, Stalled: 10 * time.Second, Silent: 35 * time.Second}
+func demoTimers() sweep.Timers {
+	t := sweep.DefaultTimers
+	t.Quiet, t.Flush, t.Lost = 300*time.Millisecond, time.Second, time.Second
+	return t
+}
 
 // showSweep sweeps the service of newDemoService in two cells.
 func showSweep(ctx context.Context, out io.Writer) error {
@@ -43,7 +47,7 @@ func showSweep(ctx context.Context, out io.Writer) error {
 	fmt.Fprint(out, "\nA billing service commits each order before it writes its ledger. The sweep kills it around the commit:\n\n")
 	result, err := sweep.Run(ctx, sweep.Options{
 		Program:   sweep.Program{Command: []string{self, "demo", "service"}, Inputs: []string{"orders=" + input}, Effects: `cat "$FENCEPOST_DIR/ledger"`},
-		Selection: sweep.Selection{Only: []string{"offset_commit/*/kill"}}, Timers: demoTimers,
+		Selection: sweep.Selection{Only: []string{"offset_commit/*/kill"}}, Timers: demoTimers(),
 		Start: func(l stage.Launch) (sweep.Broker, error) {
 			return new(commonFlags).launch(l, func(string) bool { return false }, fencepost.Seed(defaultSweepSeed))
 		},

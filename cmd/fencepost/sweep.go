@@ -155,6 +155,9 @@ func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults
 		o = append(o, fencepost.Listen(address))
 	}
 	o = append(o, f.schemas.options("", l.Run)...)
+	if l.AcceptsUnknown {
+		o = append(o, fencepost.UnknownProducer("accept"))
+	}
 	if l.Rule != "" { // before those of a scenario
 		o = append(o, fencepost.Fault(l.Rule))
 	}

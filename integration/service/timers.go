@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -34,24 +35,36 @@ func timer() {
 	}
 }
 
-// forward writes each order with its customer as the key, and tries again after an error.
+// forward writes each order with its customer as the key, and tries again after an error. It commits a batch when all of it is written.
 func forward() {
 	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	var retries sync.WaitGroup
 	var send func(r *kgo.Record)
 	send = func(r *kgo.Record) {
 		switch err := client.ProduceSync(ctx, &kgo.Record{Key: []byte(orderOf(r).Customer), Value: r.Value}).FirstErr(); {
 		case err == nil:
 		case bug == "retries-later":
-			time.AfterFunc(4*time.Second, func() { send(r) })
+			retries.Go(func() {
+				time.Sleep(4 * time.Second)
+				send(r)
+			})
 		default:
 			send(r)
 		}
 	}
-	for {
-		for r := range client.PollFetches(ctx).RecordsAll() {
-			send(r)
-			commit(client, r)
+	batches := make(chan []*kgo.Record, 100)
+	go func() {
+		for batch := range batches {
+			retries.Wait()
+			commit(client, batch...)
 		}
+	}()
+	for {
+		batch := client.PollFetches(ctx).Records()
+		for _, r := range batch {
+			send(r)
+		}
+		batches <- batch
 	}
 }
 

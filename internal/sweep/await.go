@@ -13,8 +13,8 @@ import (
 const (
 	// tick is how often a run looks at its program.
 	tick = 20 * time.Millisecond
-	// wavePause is how long a program is idle before it gets the next wave of input, or before its effects are read.
-	wavePause = 200 * time.Millisecond
+	// slowTick replaces it while the program is quiet.
+	slowTick = 100 * time.Millisecond
 	// longWait is after how long a run says what it waits for. It says so again whenever the time has doubled.
 	longWait = 8 * time.Second
 )
@@ -65,7 +65,11 @@ func (p *player) pause(v *stage.Snapshot) {
 		c.told = running
 		c.waiting(fmt.Sprintf("after %s, %s", running.Round(time.Second), p.busyWith(v)))
 	}
-	p.stage.SleepUntil(tick, p.stage.First.Exited(), sprung)
+	interval := tick
+	if time.Since(v.Active) > p.spec.Timers.Quiet+slowTick {
+		interval = slowTick
+	}
+	p.stage.SleepUntil(interval, p.stage.First.Exited(), sprung)
 }
 
 // await waits until done reports true, and returns the last snapshot. Meanwhile it starts the program again whenever it ends. While a
@@ -93,16 +97,31 @@ func (p *player) awaitFor(limit time.Duration, done func(*stage.Snapshot) bool) 
 	return p.await(func(v *stage.Snapshot) bool { return done(v) || time.Now().After(end) })
 }
 
-// awaitFetched waits until the program has got the input so far, and has then been idle for some time. It does not wait for a
-// program that has stalled.
-func (p *player) awaitFetched(idle time.Duration) {
-	p.await(func(v *stage.Snapshot) bool { return v.Fetched && v.Idle >= idle || p.hasStalled(v) })
+// revive starts the program again if the script has killed it.
+func (p *player) revive() { p.await(func(*stage.Snapshot) bool { return true }) }
+
+// situation returns what Next needs for the goals of a script.
+func (p *player) situation(g Goal, v *stage.Snapshot) Situation {
+	return Situation{
+		Goal: g, HasInput: p.spec.input.Len() > 0, HasGroup: len(v.Groups) > 0, HasOrphans: len(v.Abandoned()) > 0, HasSecond: p.stage.Second.IsAlive(),
+		Connected: v.Connected, Ready: v.Ready, Fetched: v.Fetched, Settled: v.Settled, OneShort: v.OneShort, Awaited: v.Awaited, Joining: v.Joining > 0, Behind: v.Behind,
+		Idle: v.Idle, Quiet: v.Quiet, SinceActive: time.Since(v.Active), SinceWork: time.Since(v.Worked),
+	}
 }
 
-// hasStalled reports whether a script should stop waiting. The transaction of a dead process can keep the next one from reading its offsets.
-func (p *player) hasStalled(v *stage.Snapshot) bool {
-	t := p.spec.Timers
-	return v.Idle >= p.base.Pace.stallTime(t, v.Ready) || v.Idle >= t.Flush && len(v.Abandoned()) > 0
+// has reports whether the program has come to a goal of a script.
+func (p *player) has(g Goal, v *stage.Snapshot) bool {
+	return Next(p.situation(g, v), p.base.Pace, p.spec.Timers) == Done
+}
+
+// awaitGoal waits until the program has come to a goal of a script.
+func (p *player) awaitGoal(g Goal) *stage.Snapshot {
+	return p.await(func(v *stage.Snapshot) bool { return p.has(g, v) })
+}
+
+// awaitTrap waits until the program has come to the trap, or to a goal.
+func (p *player) awaitTrap(g Goal) {
+	p.await(func(v *stage.Snapshot) bool { return p.sprung() || p.has(g, v) })
 }
 
 // follow polls the effects from time to time, and measures a run without faults.
@@ -112,7 +131,7 @@ func (p *player) follow(v *stage.Snapshot) {
 		p.meter.follow(s, v)
 	}
 	isDue := s.Outputs.Polled().Before(s.Input.FedAt()) || time.Since(s.Outputs.Polled()) >= p.spec.Timers.Quiet+tick
-	if s.Outputs.HasEffects() && s.Input.FedAll() && v.Idle >= wavePause && isDue {
+	if s.Outputs.HasEffects() && s.Input.FedAll() && v.Idle >= p.spec.Timers.Wave && isDue {
 		s.Outputs.Poll()
 	}
 }

@@ -32,6 +32,15 @@ type Baseline struct {
 	Reference *compare.Reference
 	Words     *compare.Reference // for runs whose input has other offsets
 	Effective []int              // the input records with all effects
+	Outputs   []string           // see Result.WithoutFaults
+
+	Passages       []string     // the topics through which records only pass
+	Tail           map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
+	HasSilentGroup bool         // a group reads the input and commits nothing, while another commits
+
+	leftOut       map[int]bool // the Tail of both runs
+	passageTables []string
+	groups        map[trace.Partition][]string // that commit, see commonGroups
 }
 
 // Calibrate compares two runs without faults. They may be the same for a program that ends and whose outputs are not compared.
@@ -42,19 +51,35 @@ func Calibrate(s *Spec, service bool, a, b *Recording) (*Baseline, error) {
 		Load: loadOf(s, service, a), Notes: notesOf(service, a, b),
 		Pace: Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
-			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Stubborn: x.Stubborn || y.Stubborn,
+			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Behind: max(x.Behind, y.Behind),
+			Stubborn: x.Stubborn || y.Stubborn,
 		},
 	}
 	for _, address := range b.Survey.Strangers {
 		base.Survey.Strangers = appendNew(slices.Clip(base.Survey.Strangers), address)
 	}
+	base.groups, base.HasSilentGroup = commonGroups(a, b)
 	if a == b {
 		return base, nil
+	}
+	if service {
+		base.findWaiting(a, b)
 	}
 	if err := base.setReference(a, b); err != nil && base.compares() { // otherwise the verdict decides alone
 		return nil, err
 	}
 	return base, nil
+}
+
+// findWaiting sets where records may wait, and which calls are polls.
+func (b *Baseline) findWaiting(x, y *Recording) {
+	b.Passages, b.passageTables = passageTopics(x, y), passageTables(x, y)
+	b.Tail, b.leftOut = x.standing().batchTail(b.Spec.input.Index), make(map[int]bool)
+	maps.Copy(b.leftOut, b.Tail)
+	maps.Copy(b.leftOut, y.standing().batchTail(b.Spec.input.Index))
+	for i := range min(len(b.Load.Calls), len(y.Survey.Calls)) {
+		b.Load.Calls[i].Idle = slices.Concat(b.Load.Calls[i].Idle, y.Survey.Calls[i].Idle)
+	}
 }
 
 // compares reports whether the comparison decides about records instead of the verdict.
@@ -90,7 +115,7 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 			l.Group = max(l.Group, dynamicGroup)
 		}
 		for p := range life.Positions {
-			if slices.Contains(l.Inputs, plainName(p.Topic, r)) {
+			if slices.Contains(l.Inputs, plainName(p.Topic, r.Name)) {
 				l.Partitions = max(l.Partitions, int(p.Partition)+1)
 			}
 		}
@@ -104,14 +129,12 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 	return l
 }
 
-// plainName returns the name of a topic with {run} in place of the name of a run.
-func plainName(topic string, r *Recording) string {
-	return strings.ReplaceAll(topic, r.Name, stage.PlaceholderRun)
-}
+// plainName returns the name of a topic or a group with {run} in place of the name of a run.
+func plainName(name, run string) string { return strings.ReplaceAll(name, run, stage.PlaceholderRun) }
 
 func (b *Baseline) rules(a *Recording) compare.Rules {
 	rules := compare.Rules{
-		Input: b.Spec.input.Index, Early: a.Survey.Early, Tables: a.Survey.Tables,
+		Input: b.Spec.input.Index, Early: a.Survey.Early, Tables: a.Survey.Tables, Passages: b.passageTables, LeftOut: b.leftOut,
 		Last: func(sink string) compare.Part { return b.Spec.aggregates[userName(sink)] },
 		Identity: func(sink string) compare.Part {
 			if id, ok := b.Survey.Criteria.Identity.For(userName(sink)); ok {
@@ -131,12 +154,16 @@ func (b *Baseline) setReference(x, y *Recording) error {
 	rules := b.rules(x)
 	reference, err := compare.NewReference(rules, x.Outputs, y.Outputs)
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
-		return b.disagreement(d, x, y)
+		return disagreementError{b.disagreement(d, x, y)}
 	}
 	if err := b.checkSinks(reference.Sinks(), x); err != nil {
 		return err
 	}
 	b.Reference, b.Effective = reference, reference.Effective()
+	if i, _ := slices.BinarySearch(b.Effective, b.Spec.input.Lead); i < len(b.Effective) { // faults come after the lead
+		b.Effective = b.Effective[i:]
+	}
+	b.Outputs, b.Notes = b.describeOutputs(x), append(b.Notes, twiceNotes(reference.Sinks())...)
 	if len(b.Effective) > 0 {
 		b.Load.Prelude = b.Effective[0]
 	}
@@ -179,7 +206,14 @@ func (b *Baseline) checkSinks(sinks []compare.Sink, r *Recording) error {
 	return nil
 }
 
+// A disagreementError says that the two runs without faults have different outputs.
+type disagreementError struct{ error }
+
 func (b *Baseline) disagreement(d *compare.Disagreement, x, y *Recording) error {
+	if dropped := b.droppedInOneRun(x, y); len(dropped) > 0 {
+		return fmt.Errorf("two runs without faults disagree about %s: %s: committed in both, but with an output in only one. The program either loses records "+
+			"without any fault, or chooses them by time, order or chance; %s", sinkName(d.Sink), b.inputsText(dropped), See("two-runs-disagree"))
+	}
 	kind, name := compare.SplitSink(d.Sink)
 	help := []string{"if runs share state, give each its own with {dir}, {port} and --setup, or use --parallel 1"}
 	switch _, isAggregate := b.Spec.aggregates[name]; {

@@ -101,12 +101,7 @@ func (e *evidence) cause(f *Fault) *cause {
 	return c
 }
 
-func (e *evidence) missing() string {
-	if e.sink == compare.EffectsSink {
-		return "no effect"
-	}
-	return "not in " + sinkName(e.finding.Sink)
-}
+func (e *evidence) missing() string { return missingIn(e.finding.Sink) }
 
 func (e *evidence) again() string {
 	switch e.sink {

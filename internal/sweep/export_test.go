@@ -5,9 +5,7 @@ func ResultOf(b *Baseline, recordings []*Recording) *Result {
 	r := &Result{Command: []string{"billing"}, Planned: len(recordings)}
 	r.describe(b)
 	for _, rec := range recordings {
-		c := Judge(rec, b)
-		c.finish(nil)
-		r.Cells = append(r.Cells, c)
+		r.Cells = append(r.Cells, Judge(rec, b, nil))
 	}
 	_, left := b.Load.plan()
 	r.conclude(b, left, nil)

@@ -34,7 +34,8 @@ func playAhead(p *player) {
 	p.arm()
 	s.Input.Feed(max(p.base.Load.Prelude+1, p.spec.input.Thirds(2)))
 	for looks := 1; ; looks++ {
-		if p.await(func(v *stage.Snapshot) bool { return p.sprung() || p.isPastTrap(v) }); !p.sprung() || p.failed() {
+		p.awaitTrap(PastTrap)
+		if !p.sprung() || p.failed() {
 			break
 		}
 		s.First.Pause()
@@ -63,14 +64,8 @@ func (p *player) isAhead() bool {
 	if !s.Outputs.Peek() {
 		return false
 	}
-	isCommitted := func(subject compare.Subject) bool {
-		if subject.Input == compare.NoInput {
-			return false
-		}
-		at := s.Input.Locations()[subject.Input]
-		return at.Offset >= 0 && v.Inputs[at.Partition].Committed > at.Offset
-	}
+	at := standing{fed: s.Input.Locations(), trace: &v.State}
 	return slices.ContainsFunc(p.base.Words.Compare(s.Outputs.Look()), func(f compare.Finding) bool {
-		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return !s.Shared && isCommitted(s) })
+		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return isNamed(s) && at.isCommitted(s.Input) })
 	})
 }

@@ -55,7 +55,7 @@ func badInputFault(name string, value []byte) *Fault {
 // lostByWords returns the named records that are missing. The bad record may have outputs of its own.
 func lostByWords(b *Baseline, outputs compare.Run) (lost []compare.Finding) {
 	for _, f := range b.Words.Compare(outputs) {
-		if f.Records = len(f.Subjects); f.Kind == compare.Lost && f.Records > 0 {
+		if f.Records = len(f.Subjects); (f.Kind == compare.Lost || f.Kind == compare.Waiting) && f.Records > 0 {
 			lost = append(lost, f)
 		}
 	}

@@ -53,7 +53,7 @@ func (l *Load) atCalls(phase, fault string, action stage.Action, chosen func(*Ca
 func playCall(p *player) {
 	p.begin()
 	p.spring()
-	p.awaitFetched(wavePause)
+	p.awaitGoal(NextWave)
 	p.finish()
 }
 
@@ -61,7 +61,7 @@ func playCall(p *player) {
 func (p *player) warmUp(input int) {
 	if p.stage.Input.Fed() < input {
 		p.stage.Input.Feed(input)
-		p.awaitFetched(p.base.Pace.patience(p.spec.Timers.Quiet))
+		p.awaitGoal(Rested)
 	}
 }
 

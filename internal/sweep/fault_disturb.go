@@ -34,7 +34,7 @@ func playDisturb(p *player) {
 	p.begin()
 	if p.trial.API == "input" && p.spec.input.Len() > 0 { // without input, the program is at work now
 		p.feedWaves(1)
-		p.awaitFetched(wavePause)
+		p.awaitGoal(NextWave)
 	}
 	g := s.Commands.Start(p.spec.Disturb)
 	if g == nil {
@@ -43,7 +43,7 @@ func playDisturb(p *player) {
 	p.reach()
 	p.note(trace.Disturbed, "--disturb begins")
 	hasEnded := func(*stage.Snapshot) bool { _, exited := g.ExitCode(); return exited }
-	p.awaitFor(2*wavePause, hasEnded)
+	p.awaitFor(2*p.spec.Timers.Wave, hasEnded)
 	s.Input.Feed(p.spec.input.Thirds(2))
 	p.await(hasEnded)
 	s.Commands.Check("--disturb", g)

@@ -36,17 +36,12 @@ func playHandover(p *player) {
 		p.abandon(noPartition)
 	}
 	s.Input.Feed(records / 4)
-	v := p.await(func(v *stage.Snapshot) bool { return p.isQuiet(v) || !s.Second.IsAlive() || !s.First.IsAlive() })
+	v := p.await(func(v *stage.Snapshot) bool { return p.has(Handled, v) || !s.Second.IsAlive() || !s.First.IsAlive() })
 	p.endSecond()
 	p.awaitFor(limit, func(now *stage.Snapshot) bool {
-		return (now.Current(1).Assigned > v.Current(1).Assigned || p.rec.Restarts > 0) && now.Ready && now.Idle >= wavePause
+		return (now.Current(1).Assigned > v.Current(1).Assigned || p.rec.Restarts > 0) && now.Ready && now.Idle >= p.spec.Timers.Wave
 	})
 	p.rebalance(max(1, records*3/4))
-	p.await(p.isQuiet)
+	p.awaitGoal(Handled)
 	p.finish()
-}
-
-// isQuiet reports whether the program seems to have handled its input so far.
-func (p *player) isQuiet(v *stage.Snapshot) bool {
-	return v.Settled && v.Idle >= wavePause || v.Fetched && v.Idle >= p.spec.Timers.Quiet || p.hasStalled(v)
 }

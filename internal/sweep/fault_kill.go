@@ -39,10 +39,8 @@ func playKill(p *player) {
 		}
 	} else {
 		// A program that holds its outputs back comes to the request sooner when it is stopped.
-		t := p.spec.Timers
-		mayFlush := func(v *stage.Snapshot) bool { return v.Fetched && !v.Settled && p.base.Pace.holdsBack(t) }
-		v := p.awaitRule(func(v *stage.Snapshot) bool { return mayFlush(v) && v.Idle >= t.Flush })
-		if !p.reached() && mayFlush(v) {
+		v := p.awaitRule(func(v *stage.Snapshot) bool { return p.has(HeldBack, v) })
+		if !p.reached() && p.has(HeldBack, v) {
 			p.stop(stopFlush)
 			p.restart()
 		}

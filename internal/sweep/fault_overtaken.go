@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"slices"
-	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -48,9 +47,6 @@ func (l *Load) whyNoCommit() string {
 	return "it commits no offsets"
 }
 
-// minHold gives a program that commits at once the time to do so.
-const minHold = 500 * time.Millisecond
-
 func playOvertaken(p *player) {
 	s := p.stage
 	p.begin()
@@ -60,7 +56,7 @@ func playOvertaken(p *player) {
 	}
 	at := s.Input.Locations()[input]
 	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
-	hold := min(max(p.base.Pace.CommitLag*3/2, minHold), p.spec.Timers.Silent)
+	hold := min(max(p.base.Pace.CommitLag*3/2, p.spec.Timers.Hold), p.spec.Timers.Silent)
 	if v := p.awaitFor(hold, isPassed); isPassed(v) && p.rec.Restarts == 0 {
 		s.First.Kill()
 		p.trap.Drop()

@@ -31,9 +31,6 @@ func pauseCells(l *Load) ([]Trial, []Untried) {
 	return append(all, l.atCalls(before, faultPause, stage.Hold, func(*Calls, dependency.Point) bool { return true })...), nil
 }
 
-// handlerTime is how long after a Fetch the program is probably in its handler.
-const handlerTime = 50 * time.Millisecond
-
 func playPause(p *player) {
 	s, t := p.stage, p.spec.Timers
 	p.begin()
@@ -43,8 +40,8 @@ func playPause(p *player) {
 		p.feedPrelude()
 		fed := time.Now()
 		s.Input.Feed(max(p.base.Load.Prelude+1, p.spec.input.Thirds(1)))
-		v := p.await(func(v *stage.Snapshot) bool { return v.Current(1).Delivered.After(fed) || p.hasStalled(v) })
-		s.Sleep(time.Until(v.Current(1).Delivered.Add(handlerTime)))
+		v := p.await(func(v *stage.Snapshot) bool { return v.Current(1).Delivered.After(fed) || p.has(Idle, v) })
+		s.Sleep(time.Until(v.Current(1).Delivered.Add(t.Handler)))
 	}
 	if p.failed() {
 		return
@@ -60,7 +57,7 @@ func playPause(p *player) {
 	p.reach()
 	// The second instance gets all input, so that no later record repairs an old value.
 	s.Input.FeedRest()
-	p.await(p.hasTakenOver)
+	p.awaitGoal(TakenOver)
 	if p.failed() {
 		return
 	}
@@ -68,18 +65,9 @@ func playPause(p *player) {
 	if s.First.Resume(); p.trap != nil {
 		p.trap.Release()
 	}
-	p.awaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Idle >= 2*wavePause })
+	p.awaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Idle >= 2*t.Wave })
 	p.endSecond()
 	p.finish()
-}
-
-// hasTakenOver reports whether the second instance is done, or does not get on. A call that waits for a lock is no work.
-func (p *player) hasTakenOver(v *stage.Snapshot) bool {
-	limit := 2 * p.spec.Timers.Quiet
-	if !v.Ready {
-		limit += p.base.Pace.Startup
-	}
-	return !p.stage.Second.IsAlive() || v.Settled && v.Idle >= wavePause || v.Joining == 0 && time.Since(v.Active) >= limit
 }
 
 func causeOfZombie(e *evidence) *cause {

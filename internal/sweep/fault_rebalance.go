@@ -43,7 +43,7 @@ func (l *Load) whyNoRebalance() string {
 // so one is held until then.
 func (p *player) rebalance(records int) {
 	s, t := p.stage, p.spec.Timers
-	v := p.await(func(v *stage.Snapshot) bool { return v.Fetched || p.hasStalled(v) })
+	v := p.awaitGoal(GotInput)
 	heartbeat := "heartbeat"
 	if v.Requests[kmsg.StreamsGroupHeartbeat].Arrived > 0 {
 		heartbeat = "streams_group_heartbeat"
@@ -54,7 +54,7 @@ func (p *player) rebalance(records int) {
 	p.awaitFor(t.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
 	s.Input.Feed(records)
 	p.awaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Fetched })
-	if s.Sleep(wavePause / 2); p.failed() { // meanwhile the client passes the records to the program
+	if s.Sleep(t.Wave / 2); p.failed() { // meanwhile the client passes the records to the program
 		return
 	}
 	v = s.Snapshot()
@@ -66,7 +66,7 @@ func (p *player) rebalance(records int) {
 	joins := func(v *stage.Snapshot) int {
 		return v.Requests[kmsg.SyncGroup].Handled + v.Requests[kmsg.OffsetFetch].Handled
 	}
-	p.awaitFor(p.base.Pace.stallTime(t, v.Ready), func(now *stage.Snapshot) bool { return joins(now) > joins(v) && now.Idle >= wavePause })
+	p.awaitFor(p.base.Pace.stallTime(t, v.Ready), func(now *stage.Snapshot) bool { return joins(now) > joins(v) && now.Idle >= t.Wave })
 }
 
 func causeOfRebalance(e *evidence) *cause {

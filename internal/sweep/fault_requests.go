@@ -93,5 +93,5 @@ func (p *player) awaitRule(enough func(*stage.Snapshot) bool) *stage.Snapshot {
 		p.stage.Input.Feed(p.base.Load.Prelude + 1)
 	}
 	p.feedWaves(2)
-	return p.await(func(v *stage.Snapshot) bool { return p.reached() && v.InFlight == 0 || p.isPastTrap(v) || enough(v) })
+	return p.await(func(v *stage.Snapshot) bool { return p.reached() && v.InFlight == 0 || p.has(PastTrap, v) || enough(v) })
 }

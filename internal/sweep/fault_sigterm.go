@@ -14,8 +14,8 @@ var sigtermFault = &Fault{
 	Script: func(p *player) {
 		p.begin()
 		p.feedWaves(2)
-		p.awaitFetched(0)
-		p.stage.Sleep(wavePause / 4) // the client passes the records to the program
+		p.awaitGoal(GotInput)
+		p.stage.Sleep(p.spec.Timers.Handler) // the client passes the records to the program
 		p.reach()
 		p.terminate(p.stage.First, faultSigterm, "as in a deployment")
 		p.restart()

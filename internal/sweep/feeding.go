@@ -7,9 +7,20 @@ func (p *player) feedWaves(n int) {
 	for wave := 1; wave <= n; wave++ {
 		if in, to := p.stage.Input, p.spec.input.Thirds(wave); in.Fed() < to {
 			if in.Fed() > 0 {
-				p.awaitFetched(wavePause)
+				p.awaitGoal(NextWave)
 			}
 			in.Feed(to)
+		}
+	}
+}
+
+// feedLead feeds all topics but the last, if they are fed in order: each after the program has handled the one before.
+func (p *player) feedLead() {
+	in := p.spec.input
+	for n := p.stage.Input.Fed() + 1; n <= in.Lead; n++ {
+		if in.Index.Input(n).Topic != in.Index.Input(n-1).Topic {
+			p.stage.Input.Feed(n)
+			p.awaitGoal(Handled)
 		}
 	}
 }
@@ -18,7 +29,7 @@ func (p *player) feedWaves(n int) {
 func (p *player) feedPrelude() {
 	if n := p.base.Load.Prelude; n > 0 {
 		p.stage.Input.Feed(n)
-		p.awaitFetched(wavePause)
+		p.awaitGoal(NextWave)
 	}
 }
 
@@ -39,20 +50,12 @@ func (p *player) spring() (input int) {
 	for _, n := range steps {
 		if !p.sprung() && p.stage.Input.Fed() < min(n, in.Len()) {
 			p.stage.Input.Feed(n)
-			p.await(func(v *stage.Snapshot) bool {
-				return p.sprung() || v.Fetched && v.Idle >= p.spec.Timers.Quiet || p.hasStalled(v)
-			})
+			p.awaitTrap(Idle)
 		}
 	}
-	p.await(func(v *stage.Snapshot) bool { return p.sprung() || p.isPastTrap(v) })
+	p.awaitTrap(PastTrap)
 	if !p.sprung() {
 		p.abandon("")
 	}
 	return input
-}
-
-// isPastTrap reports whether the program has done all that it is going to do with its input so far.
-func (p *player) isPastTrap(v *stage.Snapshot) bool {
-	t := p.spec.Timers
-	return v.Settled && v.Idle >= t.Quiet && p.spec.input.Len() > 0 || v.Idle >= p.base.Pace.patience(t.Flush)
 }

@@ -24,17 +24,18 @@ type finisher struct {
 
 // finish feeds the rest of the input, waits until the run is over, stops the program, and reads its outputs.
 func (p *player) finish() {
-	p.await(func(*stage.Snapshot) bool { return true }) // starts the program again if the script has killed it
+	p.revive()
 	p.stage.Input.FeedRest()
 	f := &finisher{player: p, flushed: -1, progress: time.Now()}
 	for interrupted := 0; !p.failed(); p.restart() {
 		step, v := f.await()
-		if survey := p.rec.Survey; survey != nil {
-			survey.Settled = v.Settled
+		if p.rec.Survey != nil {
+			p.surveyEnd(v)
 		}
 		if step == GiveUp && p.trial.fault.Goal == AnyOutputs {
 			p.stage.Fail(p.stage.Commands.Errorf("the program stopped reading its input, and was silent for %s", v.Idle.Round(time.Second)))
 		}
+		p.rec.Silence, p.rec.Terminated = v.Idle, p.stage.First.IsAlive()
 		p.stop(cmp.Or(map[Step]string{Flush: stopFlush, Restart: stopStalled}[step], stopDone))
 		p.lookLast()
 		after := p.stage.Snapshot()
@@ -44,8 +45,8 @@ func (p *player) finish() {
 			break
 		}
 	}
-	if p.trial.fault.Goal == PastBadRecord && p.hasEnded(Stuck) {
-		p.lookLast()
+	if p.trial.fault.Goal != AnyOutputs {
+		p.lookAtRemains()
 	}
 }
 
@@ -60,6 +61,10 @@ func (f *finisher) await() (step Step, v *stage.Snapshot) {
 			s.Outputs = f.outputs
 			step = Next(s, p.base.Pace, p.spec.Timers)
 		}
+		if step == Kill {
+			p.rec.Killed = true
+			p.stage.First.Kill()
+		}
 		if step == Abort {
 			for _, id := range p.stage.Kafka.AbortAbandoned() {
 				p.rec.Aborted = true
@@ -71,30 +76,49 @@ func (f *finisher) await() (step Step, v *stage.Snapshot) {
 	return step, v
 }
 
+// situation adds what only the end of a run depends on.
 func (f *finisher) situation(v *stage.Snapshot) Situation {
 	p := f.player
 	if len(v.Commits) != f.commits {
 		f.commits, f.progress = len(v.Commits), time.Now()
 	}
 	started, _, _ := p.stage.First.Times()
-	s := Situation{
-		Goal: p.trial.fault.Goal, HasInput: p.spec.input.Len() > 0, HasGroup: len(v.Groups) > 0,
-		Connected: v.Connected, Ready: v.Ready, Fetched: v.Fetched, Settled: v.Settled, Reached: p.reached(),
-		Quiet: v.Quiet, SinceInput: sinceInput(p.stage, v), SinceCommit: min(time.Since(f.progress), time.Since(started), time.Since(v.Starting)),
-		Unassigned: assignments(v) < p.dueAssignments, MayFlush: f.flushed != v.Fired, Stalled: p.rec.Stalled,
+	s := p.situation(p.trial.fault.Goal, v)
+	s.Reached, s.HasTables = p.reached(), p.stage.Outputs.HasTables()
+	if ago, ok := p.lastFailure(v); ok { // the wait leaves most of a short --timeout to the restart
+		s.HadFailure, s.MayRetry = true, ago < min(p.spec.Timers.Silent, p.clock.limit/3)
 	}
+	s.SinceInput, s.SinceCommit = sinceInput(p.stage, v), min(time.Since(f.progress), time.Since(started), time.Since(v.Starting))
+	s.Unassigned, s.MayFlush, s.Stalled = assignments(v) < p.dueAssignments, f.flushed != v.Fired, p.rec.Stalled
+	s.MayKill = p.trial.mayKill && !p.rec.Killed
 	if f.lookedAt.After(v.Active) {
 		s.Outputs = f.outputs
 	}
-	hasOrphans := len(v.Abandoned()) > 0
-	s.MayAbort = hasOrphans && s.Goal != AnyOutputs && !p.trial.keepOrphans
+	s.MayAbort = s.HasOrphans && s.Goal != AnyOutputs && !p.trial.keepOrphans
 	if v.Quiet >= p.spec.Timers.Quiet && p.stage.Outputs.HasOpenTransaction(&v.State) {
-		if s.Transaction = Open; hasOrphans {
+		if s.Transaction = Open; s.HasOrphans {
 			f.orphaned = cmp.Or(f.orphaned, time.Now())
 			s.Transaction, p.rec.Waited = Orphaned, time.Since(f.orphaned)
 		}
 	}
 	return s
+}
+
+// lastFailure returns how long ago a call or a write of the running process has failed, and reports whether one has.
+func (p *player) lastFailure(v *stage.Snapshot) (ago time.Duration, ok bool) {
+	s, last := p.stage, -1.0
+	for _, proxy := range s.Proxies {
+		for _, c := range proxy.Failed() {
+			last = max(last, c.Seconds)
+		}
+	}
+	for _, f := range v.Failures {
+		if !v.Lives[f.Life].Ended {
+			last = max(last, f.Seconds)
+		}
+	}
+	started, _, _ := s.First.Times()
+	return time.Duration((s.Kafka.Trace.Seconds(time.Now()) - last) * float64(time.Second)), last >= s.Kafka.Trace.Seconds(started)
 }
 
 // sinceInput returns for how long the program has got no records, or since when it runs.
@@ -113,20 +137,21 @@ func (f *finisher) isOver(step Step, v, after *stage.Snapshot) bool {
 	if p.failed() || step == Done {
 		return true
 	}
-	isWhole := v.Fetched && p.assess(&after.State) >= Doubtful
-	switch {
-	case step == Block && isWhole && (after.Settled || p.trial.fault.Goal == PastBadRecord):
-	case step == Block:
+	s := p.situation(p.trial.fault.Goal, after)
+	s.Fetched, s.Outputs, s.Stalled = v.Fetched, p.assess(&after.State), p.rec.Stalled
+	_, s.HadFailure = p.lastFailure(after)
+	switch AfterStop(step, s, p.base.Pace) {
+	case EndStuck:
 		p.rec.Stalled = v.Idle
 		p.end(Stuck, "the program does not get on")
-	case step == GiveUp && !v.Fetched:
+	case EndHung:
 		p.end(TimedOut, p.busyWith(v))
-	case step == GiveUp || isWhole:
-	case step == Flush:
-		f.flushed = v.Fired
-		return false
-	default:
-		p.rec.Stalled = v.Idle
+	case StartAgain:
+		if step == Flush {
+			f.flushed = v.Fired
+		} else {
+			p.rec.Stalled = v.Idle
+		}
 		return false
 	}
 	return true
@@ -141,13 +166,30 @@ func (p *player) lookLast() {
 	}
 }
 
+// lookAtRemains stops a program that has not come to its end, and reads its outputs, because they may prove a loss. If they cannot be
+// read, the ending says enough.
+func (p *player) lookAtRemains() {
+	s := p.stage
+	if !slices.ContainsFunc([]Ending{Stuck, Crashing, TimedOut}, p.hasEnded) {
+		return
+	}
+	for _, in := range []*stage.Instance{s.Second, s.First} {
+		if in.IsAlive() {
+			p.rec.Silence, p.rec.Terminated = 0, true
+			p.terminate(in, "", stopDone)
+		}
+	}
+	p.lookLast()
+	p.rec.Hidden = s.Outputs.HasOpenTransaction(new(s.Kafka.Trace.State()))
+	if p.failed() && s.Context().Err() == nil {
+		s.Recover() //nolint:errcheck // the ending is the result
+		p.rec.Outputs = nil
+	}
+}
+
 // assess says whether the outputs of the last look may still change for the better.
 func (p *player) assess(state *trace.State) Outputs {
-	outputs, hasAggregates := p.rec.Outputs, len(p.spec.aggregates) > 0
-	mayHeal := func(f compare.Finding) bool {
-		isBookedTwice := !slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return s.Means != compare.Duplicated })
-		return f.Kind == compare.Lost || f.Kind == compare.Unexpected && hasAggregates || f.Kind == compare.WrongValue && !isBookedTwice
-	}
+	outputs := p.rec.Outputs
 	switch fault := p.trial.fault; {
 	case p.stage.Outputs.Unreadable() != nil:
 		return Unreadable
@@ -155,12 +197,15 @@ func (p *player) assess(state *trace.State) Outputs {
 		return None
 	case fault.Goal == AnyOutputs && len(p.spec.input.Index.Trace(outputs).None) == 0:
 		return Whole
-	case fault.Goal == AnyOutputs, fault.EndsAtCommit, slices.ContainsFunc(fault.differences(p.base, outputs), mayHeal):
+	case fault.Goal == AnyOutputs, fault.EndsAtCommit:
 		return Some
-	case hasAggregates && slices.ContainsFunc(state.Failures, func(f trace.Failure) bool { return f.Rejected }):
+	}
+	outlook := newShortfall(standing{p.rec.Name, p.stage.Input.Locations(), state, outputs}, p.base, p.trial.fault).outlook()
+	isRejected := slices.ContainsFunc(state.Failures, func(f trace.Failure) bool { return f.Rejected })
+	if outlook == Whole && isRejected && len(p.spec.aggregates) > 0 {
 		return Doubtful
 	}
-	return Whole
+	return outlook
 }
 
 func countOutputs(outputs compare.Run) (n int) {

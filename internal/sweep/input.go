@@ -26,15 +26,25 @@ func (p *Program) readInput(notice func(string)) (*stage.Input, error) {
 	if err != nil {
 		return nil, err
 	}
-	in := &stage.Input{Topics: p.inputTopics()}
-	var all []inputRecord
-	for _, topic := range in.Topics {
+	var inOrder []inputRecord
+	topics, lead := p.inputTopics(), 0
+	for _, topic := range topics {
+		lead = len(inOrder)
 		for i, r := range byTopic[topic] {
 			r.at = float64(i) / float64(len(byTopic[topic]))
-			all = append(all, r)
+			inOrder = append(inOrder, r)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b inputRecord) int { return cmp.Compare(a.at, b.at) })
+	if lead == 0 {
+		return p.newInput(inOrder, 0), nil
+	}
+	in := p.newInput(slices.SortedStableFunc(slices.Values(inOrder), func(a, b inputRecord) int { return cmp.Compare(a.at, b.at) }), 0)
+	in.InOrder = func() *stage.Input { return p.newInput(inOrder, lead) }
+	return in, nil
+}
+
+func (p *Program) newInput(all []inputRecord, lead int) *stage.Input {
+	in := &stage.Input{Topics: p.inputTopics(), Lead: lead}
 	// The timestamps are the same in every run, so that records are in the same windows.
 	start := time.Now().Truncate(time.Millisecond).Add(-time.Duration(len(all)) * time.Millisecond)
 	plain := make([]compare.Input, len(all))
@@ -44,7 +54,17 @@ func (p *Program) readInput(notice func(string)) (*stage.Input, error) {
 	}
 	in.Index = compare.NewIndex(plain)
 	in.Describe = func(from, to int) string { return describeInput(in.Index, from, to, len(p.Last) > 0) }
-	return in, nil
+	return in
+}
+
+// inOrder returns the same program with each input file whole before the next, or nil if that changes nothing.
+func (s *Spec) inOrder() *Spec {
+	if s.input.InOrder == nil {
+		return nil
+	}
+	other := *s
+	other.input = s.input.InOrder()
+	return &other
 }
 
 func (p *Program) readFiles(notice func(string)) (map[string][]inputRecord, error) {

@@ -3,24 +3,93 @@ package sweep
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// Judge decides whether a run breaks its cell, and why. It has no clock and no I/O. The user's allowances come after it.
-func Judge(r *Recording, b *Baseline) CellResult {
+// Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
+func Judge(r *Recording, b *Baseline, allowed []Allowance) CellResult {
 	c := CellResult{
 		Cell: r.Cell, Outcome: ExactlyOnce, ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds,
 		Events: slices.Clone(r.Events), Output: r.Output, FirstOutput: r.FirstOutput, Call: b.Load.callOf(r.Cell), notes: teardownNote(r),
 	}
-	if b.Service {
+	isGentle := b.Service && faultNamed(r.Cell.Fault).isGentle(r.Cell)
+	switch {
+	case r.Error != "":
+		judgeError(&c, r, isGentle)
+	case b.Service:
 		judgeService(&c, r, b)
-	} else {
+	default:
 		judgeEnded(&c, r, b)
 	}
+	c.conclude(b.Load.allowancesFor(isGentle, allowed))
 	return c
+}
+
+// JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
+func JudgeInOrder(first, again CellResult) CellResult {
+	first.Seconds += again.Seconds
+	if again.Breaks {
+		first.BrokeAgain = new(true)
+	}
+	if again.Breaks || again.Outcome == NotReached {
+		return first
+	}
+	for i, p := range first.Problems {
+		if p.Breaks && dependsOnOrder(p) {
+			first.Problems[i] = Problem{
+				Outcome: Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, key: "order",
+				Text:   p.Text + "; the cell passes if each input file is whole before the next",
+				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, this cell is no concern",
+			}
+		}
+	}
+	first.Report, first.Breaks = "", false
+	first.conclude(nil)
+	return first
+}
+
+// dependsOnOrder reports whether the order of several inputs can explain a problem.
+func dependsOnOrder(p Problem) bool { return p.Outcome == Lost || p.Outcome == Unexpected }
+
+// conclude applies the allowances. It sets the outcome to that of the first problem that breaks the cell, or else leaves it undecided, or else of any.
+func (c *CellResult) conclude(allowed []Allowance) {
+	var lines []string
+	for i := range c.Problems {
+		p := &c.Problems[i]
+		p.Breaks = p.Breaks && !allows(allowed, c.Cell, p.Outcome)
+		if i == 0 || !c.Breaks && (p.Breaks || p.Outcome == Undecided) {
+			c.Outcome, c.Breaks = p.Outcome, p.Breaks
+		}
+		if p.Text != "" {
+			lines = append(lines, string(p.Outcome)+"  "+p.Text)
+		}
+		if p.Evidence != "" {
+			lines = append(lines, "  "+p.Evidence)
+		}
+		if p.Advice != "" && !strings.Contains(c.Report, p.Advice) {
+			lines = append(lines, "  to do: "+p.Advice)
+		}
+	}
+	c.Report = strings.Trim(c.Report+"\n"+strings.Join(lines, "\n"), "\n")
+}
+
+// judgeError judges a run in which the sweep itself has failed.
+func judgeError(c *CellResult, r *Recording, isGentle bool) {
+	switch {
+	case !isGentle:
+		c.Problems = []Problem{{Outcome: CouldNotRun, Breaks: true, Text: r.Error}}
+	case r.Reached:
+		c.Problems = []Problem{{
+			Outcome: Undecided, Text: "the fault has happened, but the run could not be finished: " + r.Error,
+			Advice: "let the commands of the sweep work after this fault, too: --effects may have to wait for a lock",
+		}}
+	default:
+		c.Outcome, c.Note = NotReached, "could not be set up: "+r.Error
+	}
 }
 
 func judgeService(c *CellResult, r *Recording, b *Baseline) {
@@ -32,18 +101,12 @@ func judgeService(c *CellResult, r *Recording, b *Baseline) {
 		c.Note = r.Detail
 		return
 	}
-	var findings []compare.Finding
+	var v ruling
 	if r.Outputs != nil {
-		findings = f.differences(b, r.Outputs)
+		v = rule(newShortfall(r.standing(), b, f), r, f)
+		c.notes = append(c.notes, newTopicNotes(b, r, v.findings)...)
 	}
-	ending := problemsOfEnding(r, b, findings)
-	if f.Goal == PastBadRecord {
-		findings, ending = judgeBadRecord(c, r, findings, ending)
-	}
-	if r.Ending != Completed { // what is missing may still come
-		findings = slices.DeleteFunc(findings, func(f compare.Finding) bool { return f.Kind != compare.Duplicated })
-	}
-	c.Problems = append(explain(c, r, b, f, findings), ending...)
+	c.Problems = slices.Concat(explain(c, r, b, f, v.findings), v.doubts, problemsOfEnding(c, r, b, f, &v))
 	for i := range c.Problems {
 		p := &c.Problems[i]
 		if f.isGentle(r.Cell) && f.Breaks != nil && !slices.Contains(f.Breaks, p.Outcome) {
@@ -56,9 +119,103 @@ func judgeService(c *CellResult, r *Recording, b *Baseline) {
 	}
 }
 
-// problemsOfEnding returns what is wrong with how a run has ended.
-func problemsOfEnding(r *Recording, b *Baseline, findings []compare.Finding) []Problem {
+// A ruling sorts the differences of a run.
+type ruling struct {
+	findings []compare.Finding // that hold
+	doubts   []Problem         // that are undecided
+	lacks    bool              // some record is missing
+	isBehind bool              // some record is missing that the program has still to handle
+}
+
+// A doubt is why a missing record is not called lost, and what would decide it.
+type doubt struct{ why, advice string }
+
+// rule decides which differences hold. A duplicate and a proven loss do, however the run has ended.
+func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
+	for _, f := range m.findings {
+		if !m.mayHeal(f) {
+			if r.Ending == Completed || f.Kind == compare.Duplicated {
+				v.findings = append(v.findings, f)
+			}
+			continue
+		}
+		holds, doubts := compare.Finding{Kind: f.Kind, Sink: f.Sink}, make(map[doubt]*compare.Finding)
+		var order []doubt
+		for i, fate := range m.fatesOf(f) {
+			to := &holds
+			switch d := m.doubtAbout(fate, f, r, fault.Goal); {
+			case fate == inBatch && len(m.base.Tail) > 0:
+				continue
+			case d != nil && doubts[*d] == nil:
+				to, order = &compare.Finding{Sink: f.Sink}, append(order, *d)
+				doubts[*d] = to
+			case d != nil:
+				to = doubts[*d]
+			case fate >= inBatch && (r.Ending != Completed || fault.Goal == PastBadRecord && !m.isSettled()):
+				v.isBehind = true
+				continue
+			}
+			if to.Records++; i < len(f.Subjects) {
+				to.Subjects = append(to.Subjects, f.Subjects[i])
+			}
+		}
+		if holds.Records > 0 {
+			v.findings = append(v.findings, holds)
+		}
+		for _, d := range order {
+			v.doubts = append(v.doubts, undecided(m.base, doubts[d], d))
+		}
+	}
+	v.lacks = len(v.doubts) > 0 || compare.Has(v.findings, compare.Lost)
+	return v
+}
+
+// doubtAbout returns why a run cannot tell whether a record is lost, or nil.
+func (m *shortfall) doubtAbout(fate fate, f compare.Finding, r *Recording, g Goal) *doubt {
 	switch {
+	case fate == inPassage && f.Kind == compare.Waiting:
+		return waitsIn(f.MovedTo)
+	case fate == inPassage:
+		return waitsIn(m.behindIn)
+	case fate == inBatch && r.Ending == Completed:
+		return &doubt{"and not committed, also after a restart", "if the program writes only full batches, let it write the rest after some time"}
+	case fate == unproven && (r.Ending != Completed || g == PastBadRecord):
+		return &doubt{"but a group that reads it never commits, so it may still be waiting", "let each group commit its offsets"}
+	case r.Ending == Completed || fate >= inBatch:
+		return nil
+	case r.Hidden:
+		return &doubt{"but an open transaction hides a part of the outputs", "use --abort-transactions, or raise --timeout above the transaction's timeout"}
+	case fate == stored:
+		return &doubt{"but stored elsewhere, and the program did not run to its end", "let the program get past what has stopped it, so that it can finish its work"}
+	}
+	return nil
+}
+
+func waitsIn(sink string) *doubt {
+	return &doubt{
+		"but records still wait in " + sinkName(sink) + ", through which they only pass without faults",
+		"find out why nothing takes them from " + sinkName(sink) + "; if that only takes longer, use --wait",
+	}
+}
+
+func undecided(b *Baseline, f *compare.Finding, d doubt) Problem {
+	cause := missingIn(f.Sink) + ", " + d.why
+	return Problem{
+		Outcome: Undecided, Sink: userName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: cause, Advice: d.advice,
+		Text: recordsText(b.Spec.input.Index, f) + ": " + cause,
+	}
+}
+
+// problemsOfEnding returns what is wrong with how a run has ended.
+func problemsOfEnding(c *CellResult, r *Recording, b *Baseline, f *Fault, v *ruling) []Problem {
+	switch {
+	case f.Goal == PastBadRecord && (r.Ending == Stuck || v.isBehind):
+		text := badRecords[r.Cell.Fault] + " blocks its partition"
+		if r.Restarts > 0 && r.ExitCode != 0 {
+			text += fmt.Sprintf(": the program exits with code %d again and again", r.ExitCode)
+		}
+		c.notes = append(c.notes, Note{Name: noteBlocked, Text: text})
+		return []Problem{{Outcome: Blocked, Text: text}}
 	case r.Ending == Crashing:
 		return []Problem{{
 			Outcome: ProgramFailed, Breaks: true, Advice: "read its output: the fault is over, so the program should recover",
@@ -68,12 +225,12 @@ func problemsOfEnding(r *Recording, b *Baseline, findings []compare.Finding) []P
 		return []Problem{{Outcome: Hung, Breaks: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}
 	case r.Ending == Stuck:
 		return []Problem{stuckAtGap(r)}
-	case r.Stalled > 0 && !compare.Has(findings, compare.Lost): // else it had nothing left to do
+	case r.Stalled > 0 && !v.lacks: // else it had nothing left to do
 		p := Problem{
-			Outcome: Stalled, Breaks: b.Survey.Criteria.Strict, Advice: "let the program exit after a fatal error, or fail its health check",
+			Outcome: Stalled, Breaks: b.Survey.Criteria.Strict, Advice: "let the program exit after a fatal error, or fail its health check; if it retries later, use --wait",
 			Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
 		}
-		if !slices.ContainsFunc(r.Events, func(e trace.Event) bool { return e.Error != "" }) {
+		if !r.gotError() {
 			p.Advice = "it got no error, so it probably waits in a call: give its calls a timeout, and see docs/clients.md#advice-for-each-client for clients that hang"
 		}
 		return []Problem{p}
@@ -81,43 +238,33 @@ func problemsOfEnding(r *Recording, b *Baseline, findings []compare.Finding) []P
 	return nil
 }
 
-// judgeBadRecord keeps only the losses of committed records. If others are missing, the bad record blocks them.
-func judgeBadRecord(c *CellResult, r *Recording, findings []compare.Finding, ending []Problem) ([]compare.Finding, []Problem) {
-	var lost []compare.Finding
-	isBlocked := r.Ending == Stuck
-	for _, f := range findings {
-		f.Subjects = slices.DeleteFunc(f.Subjects, func(s compare.Subject) bool { return s.Shared && r.Ending == Stuck || !r.isCommitted(s.Input) })
-		if isBlocked, f.Records = isBlocked || len(f.Subjects) < f.Records, len(f.Subjects); f.Records > 0 {
-			lost = append(lost, f)
-		}
-	}
-	if !isBlocked {
-		return lost, ending
-	}
-	text := badRecords[r.Cell.Fault] + " blocks its partition"
-	if r.Restarts > 0 && r.ExitCode != 0 {
-		text += fmt.Sprintf(": the program exits with code %d again and again", r.ExitCode)
-	}
-	c.notes = append(c.notes, Note{Name: noteBlocked, Text: text})
-	return lost, []Problem{{Outcome: Blocked, Text: text}}
-}
-
 // maxNames is the number of records that a Problem lists.
 const maxNames = 100
+
+func namesOf(f *compare.Finding) (names []string) {
+	for _, s := range f.Subjects[:min(maxNames, len(f.Subjects))] {
+		names = append(names, s.Name)
+	}
+	return names
+}
 
 // explain turns the findings of the comparison into problems, and marks their causes in the timeline of the cell.
 func explain(c *CellResult, r *Recording, b *Baseline, fault *Fault, findings []compare.Finding) (all []Problem) {
 	for i := range findings {
 		f := &findings[i]
+		if f.Kind == compare.Waiting {
+			all = append(all, undecided(b, f, *waitsIn(f.MovedTo)))
+			continue
+		}
 		e := newEvidence(r, b, f)
 		why := e.cause(fault)
 		p := Problem{
-			Outcome: Outcome(f.Kind), Sink: userName(f.Sink), Records: f.Records, Cause: why.text, Because: why.because, Advice: why.advice, key: why.key,
+			Outcome: Outcome(f.Kind), Sink: userName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.text, Because: why.because, Advice: why.advice, key: why.key,
 			Breaks: f.Kind != compare.Moved && why.note == nil && !(e.allowsDuplicates && e.mayBeRepeat()),
 			Text:   problemText(b.Spec.input.Index, f, why.text),
 		}
-		for _, s := range f.Subjects[:min(maxNames, len(f.Subjects))] {
-			p.Names = append(p.Names, s.Name)
+		if f.Kind == compare.Lost && b.Service {
+			p.Evidence = evidenceOfLoss(r)
 		}
 		if why.note != nil {
 			c.notes = appendNew(c.notes, *why.note)
@@ -128,4 +275,24 @@ func explain(c *CellResult, r *Recording, b *Baseline, fault *Fault, findings []
 		all = append(all, p)
 	}
 	return all
+}
+
+// evidenceOfLoss says how long the sweep has waited for a record, and how the program was stopped.
+func evidenceOfLoss(r *Recording) string {
+	var steps []string
+	if r.Killed {
+		steps = append(steps, "a kill", "a restart")
+	}
+	if r.Stalled > 0 && r.Ending == Completed {
+		steps = append(steps, "a silence of "+r.Stalled.Round(time.Second).String(), "a restart")
+	}
+	if silence := r.Silence.Round(time.Second); silence > 0 {
+		steps = append(steps, "a silence of "+silence.String())
+	}
+	if r.Terminated {
+		steps = append(steps, "SIGTERM")
+	} else {
+		steps = append(steps, "the program's exit")
+	}
+	return "still missing after " + text.JoinAnd(steps) + "; if the program writes it later than that, use --wait"
 }

@@ -124,6 +124,14 @@ func userName(sink string) string {
 	return name
 }
 
+// missingIn says that a sink lacks a record.
+func missingIn(sink string) string {
+	if sink == compare.Effects {
+		return "no effect"
+	}
+	return "not in " + sinkName(sink)
+}
+
 // sinkName returns the name of a sink in a sentence.
 func sinkName(sink string) string {
 	switch kind, name := compare.SplitSink(sink); kind {

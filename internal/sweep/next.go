@@ -6,51 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// This file decides when a run is over. It has no clock and no I/O.
-
-// Timers say how long a program has to be quiet before a sweep draws a conclusion.
-type Timers struct {
-	Quiet   time.Duration // the result is whole
-	Flush   time.Duration // the program may hold outputs back until it is stopped, or wait for the transaction of a dead process
-	Lost    time.Duration // something is missing, and all input is committed
-	Stalled time.Duration // the program does not get on
-	Silent  time.Duration // something is missing, and there is no commit
-	Late    time.Duration // after its last input, whatever the result
-}
-
-// DefaultTimers are slow to say "lost", because Kafka Streams is silent for 30 s between its commits.
-var DefaultTimers = Timers{Quiet: time.Second, Flush: 3 * time.Second, Lost: 5 * time.Second, Stalled: 10 * time.Second, Silent: 35 * time.Second}
-
-// A Pace is how a program behaves in time without faults.
-type Pace struct {
-	Startup   time.Duration // until it reads its input
-	Silence   time.Duration // the longest between two signs of work
-	CommitLag time.Duration // the longest from a fetch to its commit
-	Commits   bool          // it commits all its input while it runs
-	Stubborn  bool          // it ignores SIGTERM
-}
-
-// patience returns a time to wait, or more if the program is slow.
-func (p Pace) patience(d time.Duration) time.Duration { return max(d, p.Silence*3/2) }
-
-// grace returns how long the program may take to shut down.
-func (p Pace) grace(t Timers) time.Duration {
-	if p.Stubborn {
-		return t.Quiet
-	}
-	return t.Stalled + 3*p.Startup
-}
-
-// stallTime returns after which silence a program counts as stalled. It is ready if it reads all its input.
-func (p Pace) stallTime(t Timers, ready bool) time.Duration {
-	if ready {
-		return p.patience(t.Stalled)
-	}
-	return p.patience(t.Stalled) + 3*p.Startup
-}
-
-// holdsBack reports whether the program keeps its outputs for a long time, and probably writes them when it is stopped.
-func (p Pace) holdsBack(t Timers) bool { return p.Silence > t.Stalled }
+// This file decides when a run is over, and when a script goes on. It has no clock and no I/O.
 
 // A Goal is what a run waits for.
 type Goal uint8
@@ -61,6 +17,16 @@ const (
 	AnyOutputs                // there is nothing to compare with yet
 	SameCommits               // SameOutputs without a restart, and all input is committed if it is without faults
 	PastBadRecord             // SameOutputs, or the program does not get past a record
+
+	// A script waits for these before its next step. They do not wait for a program that has stalled.
+	GotInput  // the program has fetched its input so far
+	NextWave  // it has also been idle for a moment
+	Handled   // it has committed that input, or is quiet
+	Idle      // it is quiet, whatever it has committed
+	Rested    // it is quiet for longer than between two steps without faults
+	PastTrap  // it has done all that it is going to do, so it does not come to the trap
+	TakenOver // the second instance is done, or does not get on
+	HeldBack  // it may hold its outputs back until it is stopped
 )
 
 // Outputs says what the last look at the outputs has shown.
@@ -71,7 +37,11 @@ const (
 	Outdated   Outputs = iota // the program has worked since
 	Unreadable                // the effects cannot be read
 	None
-	Some
+	Some     // are missing, and the program may still handle their records
+	Underway // the missing records may wait in a table or topic through which records only pass
+	Stored   // they are committed, but a table or the effects have some
+	Gone     // they are committed, and nothing holds them
+	Batched  // they may wait for a full batch, as some do without faults
 	Doubtful // they look whole, but a rejected record may still come and overwrite a later one
 	Whole    // nothing is missing; with AnyOutputs, each input record has an output
 )
@@ -89,18 +59,27 @@ const (
 // A Situation is a run at one moment.
 type Situation struct {
 	Goal                               Goal
-	HasInput, HasGroup                 bool
-	Connected, Ready, Fetched, Settled bool // see stage.Snapshot
-	Reached                            bool // the fault has happened
-	Unassigned                         bool // a second instance has ended, and the first has got no assignment since
+	HasInput, HasGroup, HasTables      bool
+	Connected, Ready, Fetched, Settled bool  // see stage.Snapshot
+	OneShort, Awaited, Joining         bool  // the same
+	Behind                             int64 // the same
+	HadFailure                         bool  // a call or a write of the running process has failed
+	MayRetry                           bool  // so recently that the sweep waits for its retry
+	HasOrphans                         bool  // a dead process has left a transaction open
+	HasSecond                          bool  // a second instance lives
+	Reached                            bool  // the fault has happened
+	Unassigned                         bool  // a second instance has ended, and the first has got no assignment since
 
-	Quiet       time.Duration
+	Idle, Quiet time.Duration // see stage.Snapshot
+	SinceActive time.Duration // as Idle, but also while a request waits
+	SinceWork   time.Duration // the same, without calls to dependencies
 	SinceInput  time.Duration // since the program last got records
 	SinceCommit time.Duration // or since its input or its start
 
 	Outputs     Outputs
 	Transaction Transaction
-	MayAbort    bool          // a dead process has left a transaction open, and the sweep may abort it
+	MayAbort    bool          // the sweep may abort the transactions of dead processes
+	MayKill     bool          // the program has not been killed yet, and the user has not excused it from kills
 	MayFlush    bool          // the program has not been stopped for that since the last fault
 	Stalled     time.Duration // how long it had been silent when it was started again; 0 if it was not
 }
@@ -112,6 +91,7 @@ type Step uint8
 const (
 	Wait    Step = iota
 	Look         // at the outputs, and ask again
+	Kill         // the program has committed a record whose write has failed, so only its memory may have it
 	Abort        // the transactions of dead processes
 	Done         // nothing is missing
 	Flush        // the program may hold the rest back, and starts again if it does not write it
@@ -123,7 +103,9 @@ const (
 // Next decides between "lost" and "not yet".
 func Next(s Situation, p Pace, t Timers) Step {
 	switch {
-	case s.SinceInput < t.Late:
+	case s.Goal >= GotInput && hasComeTo(s, p, t):
+		return Done
+	case s.Goal >= GotInput, s.SinceInput < t.Late:
 		return Wait
 	case s.Goal == PastBadRecord && isBlocked(s, p, t):
 		return Block
@@ -145,30 +127,71 @@ func Next(s Situation, p Pace, t Timers) Step {
 	return step
 }
 
+// hasComeTo reports whether a script goes on.
+func hasComeTo(s Situation, p Pace, t Timers) bool {
+	// The transaction of a dead process can keep the next one from reading its offsets.
+	isStalled := s.Idle >= p.stallTime(t, s.Ready) || s.Idle >= t.Flush && s.HasOrphans
+	isCommitted := s.Settled && s.Idle >= t.Wave
+	isFetched := func(idle time.Duration) bool { return s.Fetched && s.Idle >= idle }
+	switch s.Goal {
+	case PastTrap:
+		return s.Settled && s.HasInput && s.Idle >= t.Quiet || s.Idle >= p.patience(t.Flush)
+	case HeldBack:
+		return s.Fetched && !s.Settled && p.holdsBack(t) && s.Idle >= t.Flush
+	case TakenOver: // a call that waits for a lock is no work
+		limit := 2 * t.Quiet
+		if !s.Ready {
+			limit += p.Startup
+		}
+		return !s.HasSecond || isCommitted || !s.Joining && s.SinceActive >= limit
+	case Handled:
+		return isStalled || isCommitted || isFetched(t.Quiet)
+	case Rested: // a long silence is usually the wait for a commit
+		return isStalled || isFetched(p.patience(t.Quiet)) || s.Settled && isFetched(t.Lost+t.Quiet)
+	case Idle:
+		return isStalled || isFetched(t.Quiet)
+	case NextWave:
+		return isStalled || isFetched(t.Wave)
+	}
+	return isStalled || s.Fetched
+}
+
 // isBlocked goes by commits if the program makes any, because one that reads a record again and again is never quiet.
 func isBlocked(s Situation, p Pace, t Timers) bool {
 	limit := p.stallTime(t, s.Ready)
 	if p.Commits {
-		return !s.Settled && s.SinceCommit >= max(limit, p.CommitLag*3/2)
+		return !s.Settled && s.SinceCommit >= max(limit, p.Startup+p.CommitLag*3/2)
 	}
 	return !s.Settled && s.Quiet >= limit
 }
 
+// owesCommit reports whether the program has committed less than it does without faults.
+func owesCommit(s Situation, p Pace) bool { return s.Behind > p.Behind }
+
 func nextCompared(s Situation, p Pace, t Timers) Step {
 	atEnd := s.Fetched && s.Transaction == NoTransaction
-	isWhole := s.Outputs == Whole || s.Outputs == Doubtful && s.Quiet >= p.patience(t.Lost)
-	owesCommit := s.Goal == SameCommits && p.Commits && !s.Settled
+	isWhole := s.Outputs == Whole || s.Outputs == Doubtful && s.Quiet >= p.patience(t.Lost) || s.Outputs == Batched && s.Quiet >= p.stallTime(t, true)
+	awaitsCommit := s.Goal == SameCommits && p.Commits && !s.Settled
+	// A retry may still write a record, or write it again.
+	awaitsRetry := s.MayRetry && (owesCommit(s, p) || s.Outputs == Underway)
+	isDone := isWhole && !awaitsCommit && !(s.HadFailure && owesCommit(s, p))
 	// A fault at a commit that the program makes on a timer may still come.
 	awaitsFault := !s.Reached && !s.Settled && s.Quiet < p.patience(t.Flush)
+	// While partitions are unassigned, work may wait in one that is no input, as in Kafka Streams.
+	isCommitted := (s.Outputs == Gone || s.Outputs == Stored || s.Settled && s.Outputs != Underway) && s.HasInput && !s.Unassigned
 	switch {
-	case atEnd && isWhole && !owesCommit && !awaitsFault:
+	case atEnd && isDone && !awaitsFault:
 		return Done
 	case atEnd && p.holdsBack(t) && s.MayFlush && s.Quiet >= t.Flush:
 		return Flush
-	case atEnd && s.Settled && s.HasInput && !s.Unassigned: // else work may wait in a partition that is no input, as in Kafka Streams
-		if s.Quiet >= p.patience(t.Lost) {
-			return GiveUp
-		}
+	case atEnd && s.Outputs == Gone && s.HadFailure && s.MayKill:
+		return Kill
+	case atEnd && isCommitted && s.Quiet < p.patience(t.Lost):
+	case atEnd && isCommitted && s.Outputs == Stored && s.Stalled == 0:
+		return Restart
+	case atEnd && isCommitted:
+		return GiveUp
+	case awaitsRetry:
 	case s.Stalled == 0 && s.Quiet >= p.stallTime(t, s.Ready):
 		return Restart
 	case s.Transaction == NoTransaction && s.Quiet >= max(p.patience(t.Silent)-s.Stalled, p.stallTime(t, s.Ready)):
@@ -179,28 +202,49 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 
 // nextAlone ends a run whose result is not known beforehand.
 func nextAlone(s Situation, t Timers) Step {
-	done := false
+	done, isCommitted := false, s.Settled && !s.Awaited
 	switch {
 	case s.Quiet >= t.Silent && !s.Fetched:
 		return GiveUp
 	case s.Quiet >= t.Silent:
 		done = true
 	case !s.Fetched:
+	case s.HasTables && s.SinceWork < t.Lost+t.Quiet: // a relay may poll them
 	case s.Outputs == Unreadable:
 		done = s.Quiet >= t.Lost
 	case !s.HasInput:
 		done = s.Quiet >= t.Flush && s.Outputs != None
 	case s.Outputs == Whole: // wait for the commit of a group, because cells need to know how long it takes
-		done = s.Settled || !s.HasGroup
+		done = isCommitted || !s.HasGroup || s.OneShort && !s.Awaited && s.Quiet >= t.Lost
 	case !s.HasGroup && s.Outputs == Some: // there may never be a commit
 		done = s.Quiet >= t.Lost
 	default:
-		done = s.Settled && s.Quiet >= t.Flush
+		done = isCommitted && s.Quiet >= t.Flush
 	}
 	if done {
 		return Done
 	}
 	return Wait
+}
+
+// AfterStop decides whether a run is over, once the program is stopped for a step and its outputs are read.
+func AfterStop(step Step, s Situation, p Pace) Reaction {
+	isWhole := s.Fetched && s.Outputs >= Batched
+	switch {
+	case step == Block && isWhole && (s.Settled || s.Goal == PastBadRecord || !p.Commits):
+		return Rest
+	case step == Block:
+		return EndStuck
+	case step == GiveUp && !s.Fetched:
+		return EndHung
+	case step == Restart && s.HadFailure && owesCommit(s, p): // only the next process shows whether the work is repeated
+		return StartAgain
+	case step == GiveUp && s.Stalled == 0 && (s.Outputs == Stored || s.Outputs == Underway): // the shutdown has stored some
+		return StartAgain
+	case step == GiveUp || isWhole:
+		return Rest
+	}
+	return StartAgain
 }
 
 // An Exit is the end of a process, and what the run knows then.
@@ -217,7 +261,7 @@ type Exit struct {
 	Failures  int // those in a row without any work, before this one
 }
 
-// A Reaction is what a run does after an Exit.
+// A Reaction is what a run does after the program has ended.
 type Reaction uint8
 
 // The reactions.
@@ -227,6 +271,7 @@ const (
 	EndExited
 	EndCrashing
 	EndStuck
+	EndHung
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-var stepNames = map[Step]string{Look: "look", Abort: "abort", Done: "done", Flush: "flush", Restart: "restart", GiveUp: "give up", Block: "block"}
+var stepNames = map[Step]string{Look: "look", Kill: "kill", Abort: "abort", Done: "done", Flush: "flush", Restart: "restart", GiveUp: "give up", Block: "block"}
 
 // decide lets a virtual clock run while a program is quiet, and returns the steps up to the first that stops it, such as: look at 1s, done at 1s.
 // A look shows the outputs of the situation, and an abort ends its transaction.
@@ -19,8 +19,9 @@ func decide(s Situation, p Pace, t Timers, isQuiet bool) string {
 	s.Outputs = Outdated
 	for now := time.Duration(0); now < 3*time.Minute; {
 		if s.SinceInput, s.SinceCommit = now, now; isQuiet {
-			s.Quiet = now
+			s.Idle, s.Quiet, s.SinceActive, s.SinceWork = now, now, now, now
 		}
+		s.MayRetry = s.HadFailure && now < t.Silent
 		step := Next(s, p, t)
 		switch step {
 		case Wait:
@@ -28,6 +29,8 @@ func decide(s Situation, p Pace, t Timers, isQuiet bool) string {
 			continue
 		case Look:
 			s.Outputs = outputs
+		case Kill:
+			s.MayKill = false
 		case Abort:
 			s.MayAbort, s.Transaction = false, NoTransaction
 		}
@@ -61,6 +64,13 @@ func TestNext(t *testing.T) {
 		open       = func(at *Situation) { at.Transaction = Open }
 		orphaned   = func(at *Situation) { at.Transaction = Orphaned }
 		mayAbort   = func(at *Situation) { at.MayAbort = true }
+		failed     = func(at *Situation) { at.HadFailure = true }
+		owing      = func(at *Situation) { at.Behind = 3 }
+		mayKill    = func(at *Situation) { at.MayKill = true }
+		short      = func(at *Situation) { at.OneShort = true }
+		awaited    = func(at *Situation) { at.Awaited = true }
+		tables     = func(at *Situation) { at.HasTables = true }
+		second     = func(at *Situation) { at.HasSecond = true }
 		down       = func(at *Situation) { at.Connected = false }
 	)
 	streams, commits := Pace{Silence: 30 * s, Startup: 4 * s}, Pace{Commits: true}
@@ -87,6 +97,18 @@ func TestNext(t *testing.T) {
 		{"it is stopped for that only once", fetched(SameOutputs, Some, flushed), streams, "look at 1s, restart at 45s"},
 		{"an outbox without input", fetched(SameOutputs, Some, noInput), Pace{}, "look at 1s, restart at 10s"},
 
+		{"all that is missing is committed", fetched(SameOutputs, Gone), Pace{}, "look at 1s, give up at 5s"},
+		{"a table has it", fetched(SameOutputs, Stored, committed), Pace{}, "look at 1s, restart at 5s"},
+		{"a table still has it after the restart", fetched(SameOutputs, Stored, committed, restarted), Pace{}, "look at 1s, give up at 5s"},
+		{"it waits in an outbox", fetched(SameOutputs, Underway, committed), Pace{}, "look at 1s, restart at 10s"},
+		{"it waits for a full batch", fetched(SameOutputs, Batched), Pace{}, "look at 1s, done at 10s"},
+
+		{"after a failure: the commit is owed", fetched(SameOutputs, Whole, failed, owing), commits, "look at 1s, restart at 35s"},
+		{"after a failure: so is the output", fetched(SameOutputs, Some, failed, owing), commits, "look at 1s, restart at 35s"},
+		{"after a failure: it owes no more than without faults", fetched(SameOutputs, Whole, failed, owing), Pace{Behind: 3}, "look at 1s, done at 1s"},
+		{"after a failure: a relay may retry", fetched(SameOutputs, Underway, failed, committed), commits, "look at 1s, restart at 35s"},
+		{"after a failure: the record is committed", fetched(SameOutputs, Gone, failed, committed, mayKill), commits, "look at 1s, kill at 1s, give up at 5s"},
+
 		{"its own transaction stays open", fetched(SameOutputs, Whole, open), Pace{}, "restart at 10s"},
 		{"a dead process has left one open", fetched(SameOutputs, Whole, orphaned, mayAbort), Pace{}, "abort at 3s, look at 3s, done at 3s"},
 		{"it is not aborted before the next process is there", fetched(SameOutputs, Whole, orphaned, mayAbort, down), Pace{}, ""},
@@ -108,6 +130,21 @@ func TestNext(t *testing.T) {
 		{"without faults: no input and no output", fetched(AnyOutputs, None, noInput), Pace{}, "look at 1s, done at 35s"},
 		{"without faults: input is not read", fetched(AnyOutputs, Whole, behind), Pace{}, "give up at 35s"},
 		{"without faults: a transaction is open", fetched(AnyOutputs, Whole, open), Pace{}, ""},
+		{"without faults: it commits one offset short", fetched(AnyOutputs, Whole, short), Pace{}, "look at 1s, done at 5s"},
+		{"without faults: only one of two groups has committed", fetched(AnyOutputs, Whole, committed, awaited), Pace{}, "look at 1s, done at 35s"},
+		{"without faults: a relay may poll a table", fetched(AnyOutputs, Whole, committed, tables), Pace{}, "look at 1s, done at 6s"},
+
+		{"script: the input is fetched", fetched(GotInput, Some), Pace{}, "done at 0s"},
+		{"script: it stalls instead", fetched(GotInput, Some, behind), Pace{}, "done at 10s"},
+		{"script: the next wave", fetched(NextWave, Some), Pace{}, "done at 500ms"},
+		{"script: the input is committed", fetched(Handled, Some, committed), Pace{}, "done at 500ms"},
+		{"script: a commit does not show that it is idle", fetched(Idle, Some, committed), Pace{}, "done at 1s"},
+		{"script: a slow program rests", fetched(Rested, Some), streams, "done at 45s"},
+		{"script: the same once it has committed", fetched(Rested, Some, committed), streams, "done at 6s"},
+		{"script: it does not come to the trap", fetched(PastTrap, Some), Pace{}, "done at 3s"},
+		{"script: the second instance does not get on", fetched(TakenOver, Some, second), Pace{}, "done at 2s"},
+		{"script: outputs are held back", fetched(HeldBack, Some), streams, "done at 3s"},
+		{"script: a quick program holds none back", fetched(HeldBack, Some), Pace{}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if got := decide(c.at, c.pace, DefaultTimers, true); got != c.want {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -19,10 +20,15 @@ const (
 	noteStale        = "stale"
 	noteTeardown     = "teardown"
 	noteBypass       = "bypass"
+	noteTwice        = "twice"
+	noteNewTopic     = "new-topic"
+	noteUndecided    = string(Undecided) // only if it is forbidden
 )
 
 // NoteNames lists the notes that can be forbidden.
-var NoteNames = []string{noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass}
+var NoteNames = []string{
+	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
+}
 
 // notesOf returns what the user should know about two runs without faults.
 func notesOf(service bool, a, b *Recording) (notes []Note) {
@@ -41,10 +47,23 @@ func notesOf(service bool, a, b *Recording) (notes []Note) {
 	if behind := uncommitted(a); service && behind != "" && uncommitted(b) != "" {
 		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s; unless the program stores its position itself, each restart repeats work", behind)
 	}
+	if a.Survey.Replays || b.Survey.Replays {
+		add(noteUncommitted, "the program has no group, and reads its whole input again at each start")
+	}
 	for _, sentence := range slices.Concat(a.Bypasses, b.Bypasses) {
 		add(noteBypass, "%s", sentence)
 	}
 	return slices.Concat(notes, teardownNote(a), teardownNote(b))
+}
+
+// newTopicNotes names the topics that get records only with a fault, unless records were moved there.
+func newTopicNotes(b *Baseline, r *Recording, findings []compare.Finding) (notes []Note) {
+	for _, topic := range b.Reference.NewTopics(r.Outputs) {
+		if !slices.ContainsFunc(findings, func(f compare.Finding) bool { return f.MovedTo == topic }) {
+			notes = append(notes, Note{Name: noteNewTopic, Text: "topic " + quote(topic) + " gets records only with a fault, so they are not compared"})
+		}
+	}
+	return notes
 }
 
 // teardownNote returns the error of a run's Teardown, if it has one.
@@ -78,13 +97,13 @@ func uncommitted(r *Recording) string {
 	for _, name := range slices.Sorted(maps.Keys(ends)) {
 		at := r.Fed[ends[name]]
 		switch committed := r.Trace.Inputs[at.Partition].Committed; {
-		case r.isCommitted(ends[name]) || len(r.Trace.Groups)+len(r.Trace.Commits) == 0:
+		case r.standing().isCommitted(ends[name]) || len(r.Trace.Groups)+len(r.Trace.Commits) == 0:
 		case committed == 0:
-			return plainName(name, r) + " has no commit"
+			return plainName(name, r.Name) + " has no commit"
 		case committed == at.Offset:
-			return fmt.Sprintf("%s is committed at %d, the offset of its last record and not the next one", plainName(name, r), committed)
+			return fmt.Sprintf("%s is committed at %d, the offset of its last record and not the next one", plainName(name, r.Name), committed)
 		default:
-			return fmt.Sprintf("%s is committed at %d of %d", plainName(name, r), committed, at.Offset+1)
+			return fmt.Sprintf("%s is committed at %d of %d", plainName(name, r.Name), committed, at.Offset+1)
 		}
 	}
 	return ""

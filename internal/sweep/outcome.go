@@ -23,7 +23,8 @@ const (
 	Reordered             = Outcome(compare.Reordered)
 	Blocked       Outcome = "blocked" // by a bad record
 	Moved                 = Outcome(compare.Moved)
-	InDoubt       Outcome = "in doubt" // with --strict
+	Undecided     Outcome = "undecided" // the run cannot be judged
+	InDoubt       Outcome = "in doubt"  // with --strict
 	Stalled       Outcome = "stalled"
 	ProgramFailed Outcome = "program failed"
 	Hung          Outcome = "hung"
@@ -39,7 +40,7 @@ func outcomeNames() []string {
 	for _, k := range verdict.Kinds {
 		all = append(all, string(outcomeOfKind(k)))
 	}
-	for _, o := range []Outcome{Lost, Unexpected, WrongValue, Moved, Blocked, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun} {
+	for _, o := range []Outcome{Lost, Unexpected, WrongValue, Moved, Blocked, Undecided, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun} {
 		all = append(all, string(o))
 	}
 	return all
@@ -118,10 +119,10 @@ func allows(all []Allowance, c Cell, o Outcome) bool {
 	return slices.ContainsFunc(all, func(a Allowance) bool { return c.Matches(a.pattern) && (a.outcome == "" || a.outcome == o) })
 }
 
-// allowancesFor returns the allowances of a trial. One that matches a kill covers a gentle cell, too.
-func (l *Load) allowancesFor(t Trial, all []Allowance) []Allowance {
+// allowancesFor returns the allowances of a cell. One that matches a kill covers a gentle cell, too.
+func (l *Load) allowancesFor(isGentle bool, all []Allowance) []Allowance {
 	for _, a := range all {
-		if t.fault.isGentle(t.Cell) && l.matchesKill(a.pattern) {
+		if isGentle && l.matchesKill(a.pattern) {
 			all = append(slices.Clip(all), Allowance{"*", a.outcome})
 		}
 	}

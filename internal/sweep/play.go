@@ -22,6 +22,7 @@ type Trial struct {
 	atLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
 
 	otherIDs    bool // see stage.Config
+	mayKill     bool // see Situation
 	keepOrphans bool // the sweep does not abort the transactions of a dead process on its own
 }
 
@@ -74,6 +75,9 @@ func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 	if p.stage, err = stage.Open(ctx, config); err != nil {
 		return &p.rec, err
 	}
+	if t.fault.Goal != AnyOutputs {
+		p.stage.Kafka.Trace.CountGroups(p.base.groupsIn(p.rec.Name))
+	}
 	if t.atLaunch {
 		p.arm()
 	}
@@ -97,7 +101,7 @@ func (p *player) config(at Setting) *stage.Config {
 		Setup: s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.templates, NumbersInstances: s.Instances > 0,
 		Input: s.input, Aggregates: s.aggregateNames(), Servers: s.servers, Polls: at.Baseline.polls(), OtherIDs: t.otherIDs,
 		SharesTopic: !at.Single, Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
-		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}},
+		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, AcceptsUnknown: AcceptsUnknown(t.Cell)},
 	}
 	if t.fault.TwoInstances {
 		c.Launch.Listen = append(c.Launch.Listen, anyPort)

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -19,14 +20,19 @@ type Recording struct {
 
 	Ending   Ending
 	Detail   string `json:",omitempty"` // what the run was waiting for, or why the fault was not reached
+	Error    string `json:",omitempty"` // of the sweep itself
 	Reached  bool   // the fault has happened
 	ExitCode int    // of the last exit by the program itself
 	Restarts int
 	Failures int // exits in a row without any work, at the end
 
-	Stalled time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that
-	Waited  time.Duration `json:",omitempty"` // for the transactions of a dead process
-	Aborted bool          `json:",omitempty"` // the sweep has aborted such a transaction without being asked to
+	Stalled    time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that
+	Silence    time.Duration `json:",omitempty"` // the same before its last stop
+	Terminated bool          `json:",omitempty"` // that stop was SIGTERM, and no exit of its own
+	Killed     bool          `json:",omitempty"` // because it had committed a record after its write had failed
+	Hidden     bool          `json:",omitempty"` // the run has not come to its end, and an open transaction hides outputs
+	Waited     time.Duration `json:",omitempty"` // for the transactions of a dead process
+	Aborted    bool          `json:",omitempty"` // the sweep has aborted such a transaction without being asked to
 
 	Lives       []stage.Life // of both instances
 	Trace       trace.State
@@ -70,11 +76,13 @@ type Survey struct {
 	Pace    Pace
 	Usage   process.Usage
 	Settled bool // the program has committed all input before it was stopped
+	Replays bool `json:",omitempty"` // it has no group, and its next process began at the first record
 
-	Early   compare.Run                 `json:",omitempty"` // the outputs before there was any input
-	Tables  map[string][]compare.Column `json:",omitempty"`
-	Written []string                    // the topics of Outputs, sorted
-	Skipped []string                    `json:",omitempty"` // other topics that the program writes
+	Early         compare.Run                 `json:",omitempty"` // the outputs before there was any input
+	Tables        map[string][]compare.Column `json:",omitempty"`
+	WrittenTables []string                    `json:",omitempty"` // those of Tables that its writes name
+	Written       []string                    // the topics of Outputs, sorted
+	Skipped       []string                    `json:",omitempty"` // other topics that the program writes
 
 	Unserved  []string `json:",omitempty"`
 	Unknown   []string `json:",omitempty"` // topics that it has asked for, and that do not exist
@@ -104,8 +112,9 @@ func (r *Recording) life(index int) stage.Life {
 	return stage.Life{Index: index}
 }
 
-// isCommitted reports whether an input record is committed in the end.
-func (r *Recording) isCommitted(input int) bool {
-	at := r.Fed[input]
-	return at.Offset >= 0 && r.Trace.Inputs[at.Partition].Committed > at.Offset
+func (r *Recording) standing() standing { return standing{r.Name, r.Fed, &r.Trace, r.Outputs} }
+
+// gotError reports whether a request or a call of the program has failed.
+func (r *Recording) gotError() bool {
+	return len(r.FailedCalls)+len(r.Trace.Failures) > 0 || slices.ContainsFunc(r.Events, func(e trace.Event) bool { return e.Error != "" })
 }

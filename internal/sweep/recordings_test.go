@@ -193,7 +193,7 @@ func TestCauseNeedsEvidence(t *testing.T) {
 		sweep  recordedSweep
 		remove func(*sweep.Recording)
 	}{
-		{recordedSweep{design: "relay", bug: "logs-errors"}, func(r *sweep.Recording) { r.Trace.Failures = nil }},
+		{recordedSweep{design: "relay", bug: "logs-errors"}, func(r *sweep.Recording) { r.Trace.Failures, r.Lives, r.Restarts = nil, nil, 0 }},
 		{recordedSweep{design: "relay", bug: "no-idempotence"}, func(r *sweep.Recording) { r.Trace.Failures, r.Events = nil, nil }},
 		{recordedSweep{design: "ledger", bug: "commits-first", effects: true}, func(r *sweep.Recording) { r.Lives, r.Restarts = nil, 0 }},
 	} {
@@ -227,7 +227,8 @@ func TestTopicOfOneRun(t *testing.T) {
 func TestPartialTransaction(t *testing.T) {
 	for end, want := range map[string]string{trace.CommitText: "check the result of each send before the commit", trace.AbortText: "seek back"} {
 		spec, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
-		all[2].Events = append(all[2].Events, trace.Event{Kind: trace.Committed, Text: end}, trace.Event{Kind: trace.Committed, Text: trace.CommitText})
+		kill := slices.IndexFunc(all[2].Events, func(e trace.Event) bool { return e.Kind == trace.Killed })
+		all[2].Events = slices.Insert(all[2].Events, kill, trace.Event{Kind: trace.Committed, Text: end}, trace.Event{Kind: trace.Committed, Text: trace.CommitText})
 		if advice := judge(t, spec, all).Findings[0].Advice; !strings.Contains(advice, want) {
 			t.Errorf("after %s: %q, want %q", end, advice, want)
 		}

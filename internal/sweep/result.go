@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -28,10 +28,15 @@ type Result struct {
 	Compared    []compare.Sink `json:"compared,omitempty"`
 	NotCompared []string       `json:"not_compared,omitempty"` // topics that the program writes
 
+	// WithoutFaults says how many outputs the records have in those runs, each a phrase.
+	WithoutFaults []string `json:"without_faults,omitempty"`
+	InOrder       bool     `json:"in_order,omitempty"` // each input file is fed whole before the next
+
 	Tried    []string  `json:"tried"` // each a phrase, such as: kills at 3 requests
 	NotTried []Untried `json:"not_tried"`
 	Notes    []Note    `json:"notes"`
 
+	Undecided   int      `json:"undecided,omitempty"`     // cells
 	CouldNotRun int      `json:"could_not_run,omitempty"` // cells; Broken counts them, too
 	NotRun      []string `json:"not_run,omitempty"`       // the planned cells that have no result
 	Interrupted bool     `json:"interrupted,omitempty"`
@@ -51,7 +56,7 @@ func (r *Result) describe(b *Baseline) {
 	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Load.Workload, b.Service, b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
 	if r.Input, r.InputTopics = b.Load.Records, b.Load.Inputs; b.Reference != nil {
-		r.Compared, r.NotCompared = b.Reference.Sinks(), b.Survey.Skipped
+		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.input.Lead > 0
 	}
 }
 
@@ -61,6 +66,12 @@ func (r *Result) conclude(b *Baseline, left []Untried, forbidden []string) {
 	all := b.Notes
 	for _, c := range r.Cells {
 		all = append(slices.Clip(all), c.notes...)
+		if c.Outcome == Undecided {
+			r.Undecided++
+		}
+	}
+	if r.Undecided > 0 && slices.Contains(forbidden, noteUndecided) {
+		all = append(all, Note{Name: noteUndecided, Text: text.Plural(r.Undecided, "cell is undecided", "cells are undecided")})
 	}
 	for _, n := range all {
 		isKnown := func(other Note) bool { return other.Name == n.Name && (other.Text == n.Text || n.Name == noteTeardown) }
@@ -112,16 +123,17 @@ type CellResult struct {
 
 // A Problem is one thing that is wrong in a cell, or that is worth knowing.
 type Problem struct {
-	Outcome Outcome  `json:"outcome"`
-	Breaks  bool     `json:"breaks"`
-	Sink    string   `json:"sink,omitempty"` // a topic, or effects
-	Records int      `json:"records,omitempty"`
-	Names   []string `json:"names,omitempty"` // of the first records
-	Text    string   `json:"text,omitempty"`  // the records and the cause
-	Cause   string   `json:"cause,omitempty"`
-	Because string   `json:"because,omitempty"` // what the program did at a dependency, if the recording shows it
-	Advice  string   `json:"advice,omitempty"`  // "" if the cause is unknown
-	Verdict string   `json:"verdict,omitempty"` // its text, if the verdict has found the problem
+	Outcome  Outcome  `json:"outcome"`
+	Breaks   bool     `json:"breaks"`
+	Sink     string   `json:"sink,omitempty"` // a topic, or effects
+	Records  int      `json:"records,omitempty"`
+	Names    []string `json:"names,omitempty"` // of the first records
+	Text     string   `json:"text,omitempty"`  // the records and the cause
+	Cause    string   `json:"cause,omitempty"`
+	Because  string   `json:"because,omitempty"`  // what the program did at a dependency, if the recording shows it
+	Evidence string   `json:"evidence,omitempty"` // for a loss, how long the sweep has waited
+	Advice   string   `json:"advice,omitempty"`   // "" if the cause is unknown
+	Verdict  string   `json:"verdict,omitempty"`  // its text, if the verdict has found the problem
 
 	key string // is equal for problems with one cause; "" to go by Cause and Advice
 }
@@ -129,28 +141,6 @@ type Problem struct {
 // causeKey is equal for the problems that are one finding.
 func (p *Problem) causeKey() string {
 	return fmt.Sprint(p.Outcome, "\n", p.Breaks, "\n", cmp.Or(p.key, p.Cause+"\n"+p.Advice))
-}
-
-// finish applies the allowances, and sets the outcome to that of the first problem that breaks the cell, or of any.
-func (c *CellResult) finish(allowed []Allowance) {
-	var lines []string
-	for i := range c.Problems {
-		p := &c.Problems[i]
-		if p.Outcome == CouldNotRun && p.Verdict == "" {
-			p.Breaks = true
-		}
-		p.Breaks = p.Breaks && !allows(allowed, c.Cell, p.Outcome)
-		if i == 0 || p.Breaks && !c.Breaks {
-			c.Outcome, c.Breaks = p.Outcome, p.Breaks
-		}
-		if p.Text != "" {
-			lines = append(lines, string(p.Outcome)+"  "+p.Text)
-		}
-		if p.Advice != "" && !strings.Contains(c.Report, p.Advice) {
-			lines = append(lines, "  to do: "+p.Advice)
-		}
-	}
-	c.Report = strings.Trim(c.Report+"\n"+strings.Join(lines, "\n"), "\n")
 }
 
 // A Finding is the problems of all cells that have one cause. Its Problem is that of the first cell.
@@ -166,7 +156,7 @@ func (r *Result) Cell(f *Finding) *CellResult {
 	return &r.Cells[slices.IndexFunc(r.Cells, func(c CellResult) bool { return c.Name() == f.Cells[0] })]
 }
 
-// summarize counts the broken cells, and groups their problems by cause. A stall is a finding even if it breaks nothing.
+// summarize counts the broken cells, and groups their problems by cause. A stall and what is undecided are findings, although they may break nothing.
 func (r *Result) summarize() {
 	cells := slices.Clone(r.Cells)
 	slices.SortStableFunc(cells, func(a, b CellResult) int { return a.flakiness() - b.flakiness() }) // to be repeated, a reliable one
@@ -178,7 +168,7 @@ func (r *Result) summarize() {
 			r.CouldNotRun++
 		}
 		for _, p := range c.Problems {
-			if !p.Breaks && p.Outcome != Stalled {
+			if !p.Breaks && p.Outcome != Stalled && p.Outcome != Undecided {
 				continue
 			}
 			i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.causeKey() == p.causeKey() })

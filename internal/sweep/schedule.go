@@ -16,6 +16,8 @@ type scheduler struct {
 	failFast bool
 	recorded func(*Recording)  // may be nil
 	done     func(*CellResult) // is called one at a time
+	// inOrder returns what the program does with each input file whole before the next. It is nil unless the files are fed side by side.
+	inOrder func() (*Baseline, error)
 
 	mu       sync.Mutex
 	repeated map[string]bool // the causes for which a cell runs a second time, or has broken again
@@ -81,9 +83,9 @@ const maxTries = 3
 
 // runCell plays a trial as often as its result needs. An error ends the whole sweep.
 func (s *scheduler) runCell(ctx context.Context, t Trial) (CellResult, error) {
-	r, rec, err := s.try(ctx, t)
+	r, rec, err := s.try(ctx, s.at.Baseline, t)
 	for try := 1; try < maxTries && r.Outcome == NotReached && !s.at.Baseline.Service && ctx.Err() == nil; try++ {
-		r, rec, err = s.try(ctx, t)
+		r, rec, err = s.try(ctx, s.at.Baseline, t)
 	}
 	isWrong := slices.ContainsFunc(r.Problems, func(p Problem) bool {
 		return p.Breaks || p.Outcome == Stalled || p.Outcome == Hung || p.Outcome == ProgramFailed
@@ -92,13 +94,15 @@ func (s *scheduler) runCell(ctx context.Context, t Trial) (CellResult, error) {
 	case err != nil || ctx.Err() != nil:
 	case rec.Aborted && isWrong: // the abort may have done that, because Flink commits such transactions after its restart
 		first := r
-		r, _, err = s.try(ctx, t)
+		r, _, err = s.try(ctx, s.at.Baseline, t)
 		if r.Seconds += first.Seconds; r.Breaks {
 			r.BrokeAgain = new(first.Breaks)
 		}
+	case s.inOrder != nil && slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.Breaks && dependsOnOrder(p) }):
+		return s.tryInOrder(ctx, t, r)
 	case r.needsRepeat() && s.claim(&r):
 		var again CellResult
-		again, _, err = s.try(ctx, t)
+		again, _, err = s.try(ctx, s.at.Baseline, t)
 		if r.BrokeAgain, r.Seconds = new(again.Breaks), r.Seconds+again.Seconds; !again.Breaks {
 			s.unclaim(&r)
 		}
@@ -106,8 +110,28 @@ func (s *scheduler) runCell(ctx context.Context, t Trial) (CellResult, error) {
 	return r, err
 }
 
-// needsRepeat reports whether a second run tells more about a cell.
-func (c *CellResult) needsRepeat() bool { return c.Breaks && c.compared && c.Outcome != Hung }
+// needsRepeat reports whether a second run tells more about a cell. A program that fails has already done so many times.
+func (c *CellResult) needsRepeat() bool {
+	return c.Breaks && c.compared && c.Outcome != Hung && c.Outcome != ProgramFailed
+}
+
+// tryInOrder plays a trial again with each input file whole before the next. The first result stands if the program cannot be swept so.
+func (s *scheduler) tryInOrder(ctx context.Context, t Trial, first CellResult) (CellResult, error) {
+	b, err := s.inOrder()
+	if isBypass(err) {
+		return first, err
+	} else if err != nil {
+		return first, nil
+	}
+	trials, _ := b.Load.plan()
+	i := slices.IndexFunc(trials, func(other Trial) bool { return other.Name() == t.Name() })
+	if i < 0 {
+		return first, nil
+	}
+	trials[i].mayKill = t.mayKill
+	again, _, err := s.try(ctx, b, trials[i])
+	return JudgeInOrder(first, again), err
+}
 
 // claim reports whether a cell is the first with one of its causes.
 func (s *scheduler) claim(c *CellResult) (isFirst bool) {
@@ -130,29 +154,24 @@ func (s *scheduler) unclaim(c *CellResult) {
 	}
 }
 
-func (s *scheduler) try(ctx context.Context, t Trial) (CellResult, *Recording, error) {
-	at, b := s.at, s.at.Baseline
+func (s *scheduler) try(ctx context.Context, b *Baseline, t Trial) (CellResult, *Recording, error) {
+	at := s.at
+	at.Spec, at.Baseline = b.Spec, b
 	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }
 	rec, err := Play(ctx, at, t)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // on a busy machine, the sweep's own requests may take seconds
 		rec, err = Play(ctx, at, t)
 	}
-	if _, isFatal := errors.AsType[*missedKillError](err); isFatal {
-		return CellResult{}, rec, err
-	}
-	r := CellResult{Cell: t.Cell, Outcome: CouldNotRun, Seconds: rec.Seconds, Output: rec.Output, Events: rec.Events, Call: b.Load.callOf(t.Cell)}
+	_, hasMissedKill := errors.AsType[*missedKillError](err)
 	switch {
-	case err != nil && t.fault.isGentle(t.Cell):
-		r.Outcome, r.Note = NotReached, "could not be set up: "+err.Error()
+	case hasMissedKill || isBypass(err):
+		return CellResult{}, rec, err
 	case err != nil:
-		r.Problems = []Problem{{Outcome: CouldNotRun, Text: err.Error()}}
-	default:
-		if r = Judge(rec, b); s.recorded != nil {
-			s.recorded(rec)
-		}
+		rec.Error = err.Error()
+	case s.recorded != nil:
+		s.recorded(rec)
 	}
-	r.finish(b.Load.allowancesFor(t, s.allowed))
-	return r, rec, nil
+	return Judge(rec, b, s.allowed), rec, nil
 }
 
 // Limits of the number of runs at a time. A real cluster serves them all.

@@ -4,10 +4,30 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
+
+// TestRunThatFails has --effects fail at the end of a run.
+func TestRunThatFails(t *testing.T) {
+	for _, c := range []struct {
+		fault   string
+		reached bool
+		want    Outcome
+	}{
+		{faultPause, true, Undecided},
+		{faultPause, false, NotReached},
+		{faultKill, true, CouldNotRun},
+	} {
+		rec := &Recording{Cell: newCell("fetch", after, c.fault, first, ""), Reached: c.reached, Error: "--effects ended with exit code 5"}
+		r := Judge(rec, &Baseline{Service: true}, nil)
+		if r.Outcome != c.want || r.Breaks != (c.want == CouldNotRun) || !strings.Contains(r.Report+r.Note, rec.Error) {
+			t.Errorf("%s, reached=%v: got %s, breaks=%v: %s", c.fault, c.reached, r.Outcome, r.Breaks, r.Report)
+		}
+	}
+}
 
 func TestCellThatCannotRun(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -19,11 +39,11 @@ func TestCellThatCannotRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			runs := 0
-			s := scheduler{at: Setting{Spec: &Spec{}, Baseline: &Baseline{}, Start: func(stage.Launch) (Broker, error) {
+			s := scheduler{at: Setting{Start: func(stage.Launch) (Broker, error) {
 				runs++
 				return nil, c.err
 			}}}
-			r, _, err := s.try(t.Context(), Trial{Cell: newCell("start", before, faultBacklog, first, ""), fault: backlogFault})
+			r, _, err := s.try(t.Context(), &Baseline{Spec: &Spec{}}, Trial{Cell: newCell("start", before, faultBacklog, first, ""), fault: backlogFault})
 			if err != nil || r.Outcome != CouldNotRun || runs != c.runs {
 				t.Errorf("got %q and error %v after %d runs, want %q after %d", r.Outcome, err, runs, CouldNotRun, c.runs)
 			}

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -67,12 +68,35 @@ func (s *session) start(l stage.Launch) (Broker, error) {
 	}
 }
 
-func (s *session) setting(b *Baseline) Setting {
-	return Setting{Spec: s.spec, Baseline: b, Start: s.start, Waiting: func(what string) { s.report(Progress{Waiting: what}) }}
+func (s *session) setting(spec *Spec, b *Baseline) Setting {
+	return Setting{Spec: spec, Baseline: b, Start: s.start, Waiting: func(what string) { s.report(Progress{Waiting: what}) }}
 }
 
+// calibrate runs the program without faults. If those runs disagree, it tries them with the input files in order.
 func (s *session) calibrate(ctx context.Context) (*Baseline, error) {
-	c := calibrator{at: s.setting(nil), serially: s.options.Parallel == 1 || s.spec.Listen != "", recorded: s.options.Recorded}
+	b, err := s.calibrateWith(ctx, s.spec)
+	if _, disagrees := errors.AsType[disagreementError](err); !disagrees {
+		return b, err
+	}
+	inOrder, errInOrder := s.calibrateInOrder(ctx)
+	if inOrder == nil && !isBypass(errInOrder) {
+		return nil, err
+	}
+	return inOrder, errInOrder
+}
+
+// calibrateInOrder returns nil without an error if there is only one input.
+func (s *session) calibrateInOrder(ctx context.Context) (*Baseline, error) {
+	spec := s.spec.inOrder()
+	if spec == nil {
+		return nil, nil
+	}
+	s.notice("running the program without faults again, with each input file whole before the next")
+	return s.calibrateWith(ctx, spec)
+}
+
+func (s *session) calibrateWith(ctx context.Context, spec *Spec) (*Baseline, error) {
+	c := calibrator{at: s.setting(spec, nil), serially: s.options.Parallel == 1 || spec.Listen != "", recorded: s.options.Recorded}
 	b, err := c.run(ctx)
 	return b, s.redacted(err)
 }

@@ -72,7 +72,7 @@ func (s *session) judgeSingle(ctx context.Context, r *Recording, result *SingleR
 		return nil
 	}
 	s.notice("running the program without faults, to compare its outputs")
-	b, err := s.calibrate(ctx)
+	b, err := s.calibrateWith(ctx, s.spec)
 	if isBypass(err) {
 		return err
 	} else if err != nil {
@@ -91,7 +91,7 @@ var once = &Fault{Goal: AnyOutputs, Script: func(p *player) {
 	case p.spec.Service:
 		p.beginSurvey()
 		p.feedWaves(2)
-		p.awaitFetched(p.spec.Timers.Quiet)
+		p.awaitGoal(Idle)
 		p.finish()
 	case p.spec.mayServe(): // it may end as soon as it has read what is there
 		s.Input.FeedRest()

@@ -14,6 +14,7 @@ func (p *player) begin() {
 	p.clock.start()
 	p.stage.First.Start()
 	p.await(func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
+	p.feedLead()
 }
 
 // handleExit starts the program again, or ends the run.
@@ -70,12 +71,6 @@ func (p *player) terminate(in *stage.Instance, fault, reason string) {
 	in.Stop(p.base.Pace.grace(p.spec.Timers))
 }
 
-// The pause before a restart doubles with each exit that follows no work.
-const (
-	minBackoff = 100 * time.Millisecond
-	maxBackoff = 2 * time.Second
-)
-
 // restart starts a program again that has ended. The rest of the input arrives while it is down, so that only the new
 // process can make the result whole.
 func (p *player) restart() {
@@ -90,7 +85,7 @@ func (p *player) restart() {
 		r.ExitCode = s.First.ExitCode()
 		r.Failures++
 	}
-	p.bury(s.First, min(minBackoff<<min(r.Failures, 10), maxBackoff))
+	p.bury(s.First, min(p.spec.Timers.MinBackoff<<min(r.Failures, 10), p.spec.Timers.MaxBackoff))
 	s.Input.FeedRest()
 	r.Restarts++
 	s.First.Start()

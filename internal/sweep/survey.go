@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,21 +16,22 @@ import (
 
 // The two runs of a service without faults get their input differently, so that they agree only on what does not depend on that.
 var (
-	inWaves = withoutFaults(func(p *player) { p.feedWaves(3) })
+	inWaves = withoutFaults(func(p *player) { p.feedWaves(3) }, func(*player) {})
 	atOnce  = withoutFaults(func(p *player) {
 		if p.trial.otherIDs { // so that running totals differ, as ids do
-			p.stage.Input.FeedBackwards(func() { p.awaitFetched(wavePause) })
+			p.stage.Input.FeedBackwards(func() { p.awaitGoal(NextWave) })
 		}
-	})
+	}, (*player).surveyReplay)
 )
 
-func withoutFaults(feed func(*player)) *Fault {
+func withoutFaults(feed, then func(*player)) *Fault {
 	return &Fault{Goal: AnyOutputs, Script: func(p *player) {
 		p.beginSurvey()
 		feed(p)
 		p.finish()
 		p.checkCounts()
 		p.survey()
+		then(p)
 	}}
 }
 
@@ -42,11 +44,14 @@ type meter struct {
 	written    int // the most records that it had written to a topic at an exit
 }
 
+// sampleInterval is how often a meter looks at the connections of the program.
+const sampleInterval = 100 * time.Millisecond
+
 // maxStrangers is the number of addresses that a meter keeps.
 const maxStrangers = 20
 
 func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
-	if time.Since(m.sampled) >= wavePause/2 {
+	if time.Since(m.sampled) >= sampleInterval {
 		m.sample(s)
 	}
 	if !v.Active.After(m.lastActive) {
@@ -81,9 +86,6 @@ func (m *meter) hasWorked(v *stage.Snapshot, started time.Time) (worked bool) {
 	return worked
 }
 
-// idleTime is how long a program with a dependency runs without input, so that the calls that it repeats on its own are seen.
-const idleTime = 1200 * time.Millisecond
-
 // beginSurvey is begin for a program that nothing is known about.
 func (p *player) beginSurvey() {
 	s := p.stage
@@ -96,7 +98,7 @@ func (p *player) beginSurvey() {
 	s.RaiseSequences() // the program may have created its tables
 	marks := s.Marks()
 	if len(p.spec.specs) > 0 && p.spec.input.Len() > 0 && s.Input.Fed() == 0 {
-		p.awaitFor(idleTime, func(*stage.Snapshot) bool { return false })
+		p.awaitFor(p.spec.Timers.Polls, func(*stage.Snapshot) bool { return false })
 	}
 	for i, proxy := range s.Proxies {
 		c := Calls{Dependency: proxy.Name(), Kind: proxy.Kind, Idle: proxy.Calls.CallsSince(marks[i])}
@@ -107,6 +109,7 @@ func (p *player) beginSurvey() {
 	if p.spec.input.Len() > 0 && s.Input.Fed() == 0 {
 		p.lookEarly()
 	}
+	p.feedLead()
 }
 
 func shapesOf(calls []dependency.Call) (shapes []string) {
@@ -136,6 +139,35 @@ func (p *player) checkCounts() {
 	}
 }
 
+// surveyEnd measures a program that is about to be stopped. The calls that it has made since it was done are polls, too.
+func (p *player) surveyEnd(v *stage.Snapshot) {
+	survey := p.rec.Survey
+	survey.Settled, p.meter.pace.Behind = v.Settled, v.Behind
+	for i := 0; i < len(survey.Calls) && !p.failed() && p.spec.input.Len() > 0; i++ {
+		isWork := func(c dependency.Call) bool { return c.Began.Before(v.Worked.Add(p.spec.Timers.Quiet)) }
+		survey.Calls[i].Idle = append(survey.Calls[i].Idle, slices.DeleteFunc(p.stage.Proxies[i].Calls.CallsSince(p.marks[i]), isWork)...)
+	}
+}
+
+// surveyReplay starts a program without a group once more, after it has handled all its input, to see where it begins.
+func (p *player) surveyReplay() {
+	s := p.stage
+	state := s.Kafka.Trace.State()
+	if p.failed() || p.spec.input.Len() == 0 || len(state.Groups)+len(state.Commits) > 0 || s.First.State() != stage.Stopped {
+		return
+	}
+	p.restart()
+	v := p.awaitFor(p.meter.pace.stallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
+	at := standing{fed: s.Input.Locations(), trace: &v.State}
+	p.rec.Survey.Replays = v.Ready && v.Connected
+	for input := range at.fed {
+		p.rec.Survey.Replays = p.rec.Survey.Replays && !at.isSkipped(input)
+	}
+	if _, hasEnded := errors.AsType[ended](s.Err()); hasEnded {
+		s.Recover() //nolint:errcheck // the cells show a program that does not start again
+	}
+}
+
 // survey completes the survey of a run that has ended.
 func (p *player) survey() {
 	if p.failed() {
@@ -150,11 +182,30 @@ func (p *player) survey() {
 	for i := range v.Calls {
 		proxy := s.Proxies[i]
 		v.Calls[i].Connections = proxy.Calls.Activity().Connections
-		if points := dependency.Points(nil, proxy.Calls.CallsSince(p.marks[i])); proxy.Name() == stage.RegistryVariable {
+		calls := proxy.Calls.CallsSince(p.marks[i])
+		v.WrittenTables = append(v.WrittenTables, writtenTables(v.Tables, slices.Concat(v.Calls[i].Idle, calls))...)
+		if points := dependency.Points(nil, calls); proxy.Name() == stage.RegistryVariable {
 			v.Calls[i].Points = points[:min(1, len(points))]
 		}
 	}
 	p.surveyTopics()
+}
+
+// writtenTables returns the tables that the writes among some calls name.
+func writtenTables(tables map[string][]compare.Column, calls []dependency.Call) (sinks []string) {
+	statements := make(map[string]bool)
+	for _, c := range calls {
+		statements[c.Text] = statements[c.Text] || c.Writes
+	}
+	for statement, writes := range statements {
+		for sink := range tables {
+			if writes && namesTable(statement, userName(sink)) {
+				sinks = appendNew(sinks, sink)
+			}
+		}
+	}
+	slices.Sort(sinks)
+	return sinks
 }
 
 func (p *player) surveyTopics() {

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -127,6 +128,9 @@ func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) 
 	}
 	if slices.ContainsFunc(all, includes) {
 		chosen = o.choose(all, possible, includes)
+		for i := range chosen {
+			chosen[i].mayKill = o.expectsKills(l)
+		}
 		return chosen, append(left, leftOut(b, all, chosen)...), nil
 	}
 	hint := ""
@@ -140,6 +144,11 @@ func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) 
 		w.Produces, w.Inits, w.Commits, w.TxnEnds, hint)
 }
 
+// expectsKills reports whether the user holds a service to its promise when it is killed.
+func (o *Options) expectsKills(l *Load) bool {
+	return !slices.ContainsFunc(o.Skip, l.matchesKill) && !slices.ContainsFunc(o.Allow, func(a Allowance) bool { return l.matchesKill(a.pattern) })
+}
+
 // runCells runs the trials, and adds their results in their order.
 func (s *session) runCells(ctx context.Context, b *Baseline, trials []Trial, r *Result) error {
 	o := &s.options
@@ -151,10 +160,14 @@ func (s *session) runCells(ctx context.Context, b *Baseline, trials []Trial, r *
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials))
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel})
 	done := 0
-	results, err := (&scheduler{at: s.setting(b), allowed: o.Allow, failFast: o.FailFast, recorded: o.Recorded, done: func(c *CellResult) {
+	cells := &scheduler{at: s.setting(b.Spec, b), allowed: o.Allow, failFast: o.FailFast, recorded: o.Recorded, done: func(c *CellResult) {
 		done++
 		s.report(Progress{Done: done, Planned: r.Planned, Cell: c})
-	}}).run(ctx, trials, parallel, gap)
+	}}
+	if b.Service && b.Spec.input.InOrder != nil {
+		cells.inOrder = sync.OnceValues(func() (*Baseline, error) { return s.calibrateInOrder(ctx) })
+	}
+	results, err := cells.run(ctx, trials, parallel, gap)
 	for i, c := range results {
 		if c == nil {
 			r.NotRun = append(r.NotRun, trials[i].Name())

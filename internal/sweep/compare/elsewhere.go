@@ -43,7 +43,7 @@ func (r *Reference) straysIn(run Run, isChosen func(sink string) bool, kind Kind
 			all.sink = sink
 		}
 		outputs, identity := r.rules.readable(sink, run[sink]), partOf(r.rules.Identity, sink)
-		for input := range r.rules.Input.inputsIn(outputs) {
+		for input := range r.rules.Input.inputsIn(outputs, shared) {
 			all.inputs[input] = sink
 		}
 		for i := 0; identity != nil && i < len(outputs); i++ {
@@ -63,12 +63,14 @@ func (r *Rules) readable(sink string, outputs []Record) []Record {
 	return outputs
 }
 
-// inputsIn returns the input records of which some outputs have a word.
-func (x *Index) inputsIn(outputs []Record) map[int]bool {
+// inputsIn returns the input records of which some outputs have a word, up to a tier.
+func (x *Index) inputsIn(outputs []Record, weakest tier) map[int]bool {
 	inputs, s := make(map[int]bool), scanner{index: x}
 	for i := range outputs {
 		for _, seen := range s.sightings(&outputs[i]) {
-			inputs[int(x.words[seen.word].input)] = true
+			if w := &x.words[seen.word]; w.tier <= weakest {
+				inputs[int(w.input)] = true
+			}
 		}
 	}
 	return inputs
@@ -110,7 +112,7 @@ func (r *Reference) Stored(run Run, except string) map[int]string {
 	stored := make(map[int]string)
 	for _, s := range r.sinks {
 		if kind, _ := SplitSink(s.Name); (kind == TableSink || kind == EffectsSink) && s.Name != except && s.Method != NotAtAll {
-			for input := range r.rules.Input.inputsIn(r.rules.readable(s.Name, run[s.Name])) {
+			for input := range r.rules.Input.inputsIn(r.rules.readable(s.Name, run[s.Name]), numeric) {
 				stored[input] = s.Name
 			}
 		}

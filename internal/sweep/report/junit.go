@@ -121,7 +121,7 @@ func casesOfCells(r *sweep.Result) (cases []junitCase) {
 		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name()), strings.TrimSpace(cellReport(c)+"\n"+c.Note))
 		if c.Breaks {
 			jc.Failure = m
-		} else if c.Outcome == sweep.NotReached {
+		} else if c.Outcome == sweep.NotReached || c.Outcome == sweep.Undecided {
 			jc.Skipped = m
 		}
 		cases = append(cases, jc)

@@ -39,11 +39,11 @@ func outcomeOfSweep(r *sweep.Result) string {
 	case r.Error != "":
 		return "the sweep of " + name + " failed" + progress(r)
 	case broken > 0:
-		return fmt.Sprintf("%s broke its promise, %s, in %d of %s", name, promise(r), broken, cells) + also(couldNotRun(r))
+		return fmt.Sprintf("%s broke its promise, %s, in %d of %s", name, promise(r), broken, cells) + also(couldNotRun(r), undecided(r))
 	case r.CouldNotRun > 0:
 		return fmt.Sprintf("the sweep of %s failed: %d of %s could not run", name, r.CouldNotRun, cells)
 	case forbidden(r) != "":
-		return name + " did not pass: " + forbidden(r)
+		return name + " did not pass: " + forbidden(r) + also(undecided(r))
 	case len(r.NotRun) > 0:
 		return "the sweep of " + name + " ended" + progress(r)
 	case len(r.Cells) == 0:
@@ -61,12 +61,13 @@ func outcomeOfPass(r *sweep.Result) string {
 			kept++
 		case c.Outcome == sweep.NotReached:
 			notReached++
+		case c.Outcome == sweep.Undecided:
 		default:
 			allowed++
 		}
 	}
 	cells := text.Plural(len(r.Cells), "cell")
-	others := also(counted(allowed, "has another outcome, which is allowed", "have other outcomes, which are allowed"), counted(notReached, "was not reached", "were not reached"))
+	others := also(undecided(r), counted(allowed, "has another outcome, which is allowed", "have other outcomes, which are allowed"), counted(notReached, "was not reached", "were not reached"))
 	switch {
 	case kept == 0:
 		return fmt.Sprintf("%s broke 0 of %s%s", program(r), cells, others)
@@ -114,6 +115,8 @@ func couldNotRun(r *sweep.Result) string {
 	return counted(r.CouldNotRun, "cell could not run", "cells could not run")
 }
 
+func undecided(r *sweep.Result) string { return counted(r.Undecided, "is undecided", "are undecided") }
+
 // forbidden names the forbidden notes, or returns "".
 func forbidden(r *sweep.Result) string {
 	var names []string
@@ -154,6 +157,7 @@ func overview(r *sweep.Result) (rows []row) {
 	}
 	add("compared", false, compared(r)...)
 	add("not compared", false, notCompared(r)...)
+	add("no faults", false, withoutFaults(r)...)
 	add("tried", false, r.Tried...)
 	add("not tried", false, notTried(r)...)
 	if cells := text.Plural(len(r.NotRun), "cell"); len(r.NotRun) > 0 && r.FailedFast {
@@ -219,6 +223,14 @@ func compared(r *sweep.Result) []string {
 		items = append(items, "duplicates are allowed")
 	}
 	return items
+}
+
+// withoutFaults says what the runs without faults have shown.
+func withoutFaults(r *sweep.Result) []string {
+	if !r.InOrder {
+		return r.WithoutFaults
+	}
+	return append([]string{"the two runs agree only if each input file is whole before the next, so all cells are fed in that way"}, r.WithoutFaults...)
 }
 
 // method says how a sink is compared.

@@ -15,7 +15,7 @@ func results() map[string]*sweep.Result {
 	interrupted := passing()
 	interrupted.Interrupted, interrupted.Planned, interrupted.NotRun = true, 4, []string{"produce/after/kill/first", "fetch/after/handover/first"}
 	return map[string]*sweep.Result{
-		"green": passing(), "zombie": zombie(), "unknown": unknownCause(), "interrupted": interrupted,
+		"green": passing(), "zombie": zombie(), "unknown": unknownCause(), "interrupted": interrupted, "undecided": undecidedCell(),
 		"failed": {Command: []string{"billing"}, Error: "the program fails without faults:\n  no table ledger"},
 		"shard":  {Command: []string{"python3", "a b.py"}, Seed: 42, Seconds: 0.5, Workload: sweep.Workload{Produces: 3}},
 	}
@@ -53,6 +53,16 @@ func breakCell(r *sweep.Result, name string, p sweep.Problem, events ...trace.Ev
 	r.Cells = append(r.Cells, c)
 	r.Findings = append(r.Findings, sweep.Finding{Problem: p, Cells: []string{name}, Moments: []string{"at " + c.Fault}, Repeat: "fencepost sweep --only " + name})
 	return &r.Cells[len(r.Cells)-1]
+}
+
+func undecidedCell() *sweep.Result {
+	r := passing()
+	c := breakCell(r, "produce/before/fatal/first", sweep.Problem{
+		Outcome: sweep.Undecided, Text: `orders "o-01" (line 1): not in "invoices", but records still wait in table "outbox"`, Advice: "find out why nothing takes them",
+	})
+	c.Breaks, c.Problems[0].Breaks, r.Findings[0].Breaks, r.Broken, r.Undecided = false, false, false, 0, 1
+	r.WithoutFaults, r.InOrder = []string{`1 output for each record in "invoices"`}, true
+	return r
 }
 
 func request(instance int, kind trace.Kind, text string) trace.Event {

@@ -129,7 +129,8 @@ var headlines = map[sweep.Outcome]string{
 	sweep.Lost: "the program loses records", sweep.Duplicated: "the program handles records twice",
 	sweep.Unexpected: "the program writes what it should not", sweep.Stalled: "the program stalls",
 	sweep.ProgramFailed: "the program fails", sweep.Hung: "the program does not finish", sweep.CouldNotRun: "a cell could not run",
-	"reordered": "the program writes records out of order", "wrong value": "the program stores a wrong value",
+	sweep.Undecided: "the sweep cannot tell whether the program loses records",
+	"reordered":     "the program writes records out of order", "wrong value": "the program stores a wrong value",
 }
 
 func headline(r *sweep.Result, f *sweep.Finding) string {
@@ -189,6 +190,9 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 	}
 	if f.Because != "" {
 		line(depth, text.PrintableLines(f.Because))
+	}
+	if f.Evidence != "" {
+		line(depth, text.Printable(f.Evidence))
 	}
 	line(depth, where(r, f))
 	c := r.Cell(f)

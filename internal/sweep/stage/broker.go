@@ -83,6 +83,8 @@ type Launch struct {
 	Run    string   // replaces {run} in the names of topics
 	Rule   string   // a fault rule that comes before all others, or ""
 	Listen []string // an address for each instance, by which the broker tells their connections apart
+	// AcceptsUnknown makes it the default to accept a first batch that does not begin at sequence 0.
+	AcceptsUnknown bool
 
 	Kill  func()              // for the fault action kill
 	Pause func(time.Duration) // for the fault action pause

@@ -23,6 +23,8 @@ type Input struct {
 	Topics  []string         // in the user's order
 	// Lead is 0 if the records of the topics alternate. Otherwise each topic is whole before the next, and so many records precede the last one.
 	Lead int
+	// InOrder returns the same records with a Lead. It is nil unless the records of several topics alternate.
+	InOrder func() *Input
 	// Describe names the records from one index up to another, for the timeline.
 	Describe func(from, to int) string
 }

@@ -41,6 +41,11 @@ func newReader(s *Status, k *Kafka, commands *Commands, input *Feeder, c *Config
 	return r
 }
 
+// HasTables reports whether the last poll has read any table.
+func (r *Reader) HasTables() bool {
+	return slices.ContainsFunc(r.sources, func(s *source) bool { return len(s.last.Tables) > 0 })
+}
+
 // PlainName returns the name of a topic with {run} in place of the name of the run.
 func (r *Reader) PlainName(topic string) string {
 	return strings.ReplaceAll(topic, r.config.Name, PlaceholderRun)

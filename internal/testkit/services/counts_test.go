@@ -27,13 +27,24 @@ const (
 	undecided    mistake = "cells that are undecided"
 )
 
+// fullRun is the number of services of docs/reliability.md.
+const fullRun = 1000
+
+// ceilings has the most mistakes of each kind in a full run, and in one with the first few seeds.
+var ceilings = []struct {
+	mistake
+	inFullRun, inShortRun int
+}{
+	{correctFails, 3, 0}, {wrongPasses, 25, 1}, {falseBreak, 60, 0}, {missedLoss, 300, 4}, {missedRepeat, 200, 10}, {undecided, 400, 4},
+}
+
 // mistakeOf returns what is wrong with the result of a cell, or "".
 func mistakeOf(c *sweep.CellResult, truth *ledger) mistake {
 	switch {
 	case c.Breaks && !truth.isBroken():
 		return falseBreak
 	case c.Breaks:
-	case c.Outcome == "undecided":
+	case c.Outcome == sweep.Undecided:
 		return undecided
 	case len(truth.Lost) > 0:
 		return missedLoss
@@ -92,7 +103,10 @@ func TestServices(t *testing.T) {
 	slices.SortFunc(all.services, func(a, b timed) int { return cmp.Compare(b.seconds, a.seconds) })
 	t.Logf("%d services, %d cells; a sweep takes %.0f s in the median, and %.0f s at the 90th percentile; the slowest seeds: %v",
 		n, all.cells, all.services[n/2].seconds, all.services[n/10].seconds, all.services[:min(n, 8)])
-	for _, m := range []mistake{correctFails, wrongPasses, falseBreak, missedLoss, missedRepeat, undecided} {
-		t.Logf("%5d  %s", all.counts[m], m)
+	for _, c := range ceilings {
+		t.Logf("%5d  %s", all.counts[c.mistake], c.mistake)
+		if limit := max(c.inShortRun, c.inFullRun*n/fullRun); all.counts[c.mistake] > limit && !simtest.OneSeed() {
+			t.Errorf("%d %s, want at most %d; -seed=N shows one sweep", all.counts[c.mistake], c.mistake, limit)
+		}
 	}
 }

@@ -34,6 +34,12 @@ type design struct {
 	AtLeastOnce bool          // what it promises
 
 	Records, Partitions int
+
+	// No seed chooses these.
+	Assigns       bool // it reads all partitions from their start, without a group
+	WritesTwice   bool
+	RejectsRepeat bool // with a Key, a repeated write fails
+	LateCustomer  bool // the second order is the first of the second customer
 }
 
 type commits string
@@ -101,7 +107,7 @@ type flaw string
 // flaws returns what is wrong with a design. It goes by the choices alone.
 func (d *design) flaws() (all []flaw) {
 	commits := d.Commits != never // otherwise the next start reads everything again
-	canFail := d.Sink != toFile && commits
+	canFail := d.Sink != toFile && commits || d.hasOutbox() && d.Key
 	for _, f := range []struct {
 		flaw
 		has bool
@@ -184,7 +190,11 @@ var customers = []string{"ana", "bob", "cem", "dia"}
 
 func (d *design) orders() (all []order) {
 	for i := 1; i <= d.Records; i++ {
-		all = append(all, order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: 100*i + 7, Test: i%5 == 3})
+		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: 100*i + 7, Test: i%5 == 3}
+		if d.LateCustomer {
+			o.Customer = customers[min(1, i-1)]
+		}
+		all = append(all, o)
 	}
 	return all
 }

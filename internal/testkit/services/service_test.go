@@ -53,7 +53,11 @@ func newService(p *proc, start int) *service {
 func (s *service) main() {
 	s.sleep(s.Startup)
 	s.producer = s.newProducer(s.transactionalID())
-	s.consumer = s.subscribe(mainGroup, s.Latest, s.release)
+	if s.Assigns {
+		s.consumer = &consumer{client: s.client, positions: offsets{0: 0}}
+	} else {
+		s.consumer = s.subscribe(mainGroup, s.Latest, s.release)
+	}
 	if s.Counts {
 		s.spawn(s.count)
 	}
@@ -192,6 +196,9 @@ func (s *service) work(r *kgo.Record) {
 	o, _ := parse(r)
 	s.sleep(s.WorkTime)
 	s.attempt(o, func() error { return s.write(o) })
+	if s.WritesTwice {
+		s.attempt(o, func() error { return s.write(o) })
+	}
 	s.done(r)
 }
 

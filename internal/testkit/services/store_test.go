@@ -27,17 +27,18 @@ type message struct {
 	Sent   bool
 }
 
-// write stores an invoice, and in the same transaction its message.
-func (s *store) write(o order) {
+// write stores an invoice, and in the same transaction its message. It reports false for a repeat that the key drops.
+func (s *store) write(o order) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.design.Key && slices.Contains(s.invoices, o) {
-		return
+		return false
 	}
 	s.invoices = append(s.invoices, o)
 	if s.design.hasOutbox() {
 		s.outbox = append(s.outbox, message{Order: o, Serial: len(s.invoices)})
 	}
+	return true
 }
 
 func (s *store) written() []order {
@@ -76,8 +77,8 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			s.markSent(m.Serial)
 		}
 	default:
-		if json.NewDecoder(r.Body).Decode(&m.Order) == nil {
-			s.write(m.Order)
+		if json.NewDecoder(r.Body).Decode(&m.Order) == nil && !s.write(m.Order) && s.design.RejectsRepeat {
+			w.WriteHeader(http.StatusConflict)
 		}
 	}
 }

@@ -1,0 +1,134 @@
+package services
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+)
+
+// plain completes a design with the simplest choices.
+func plain(d design) *design {
+	d.Commits, d.Works, d.Sink = cmp.Or(d.Commits, afterRecord), cmp.Or(d.Works, inLine), cmp.Or(d.Sink, toAPI)
+	d.OnFailure, d.OnBad = cmp.Or(d.OnFailure, retries), cmp.Or(d.OnBad, skipsBad)
+	d.WorkTime, d.Records, d.Partitions = cmp.Or(d.WorkTime, 10*time.Millisecond), cmp.Or(d.Records, 12), cmp.Or(d.Partitions, 1)
+	return &d
+}
+
+func only(patterns ...string) func(*sweep.Options) {
+	return func(o *sweep.Options) { o.Only = patterns }
+}
+
+// TestRules has a service for each rule of the manual, in the cell that needs the rule.
+func TestRules(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		name, cell string
+		design     design
+		want       sweep.Outcome
+		breaks     bool
+		says       string
+	}{
+		{"a second group commits what the first has not done", "garbage", design{Counts: true, OnBad: stopsAtBad, Key: true}, sweep.Blocked, false, ""},
+		{"the same after a failed call", "STORE/before/cut/1", design{Counts: true, OnFailure: retriesLater, RetryAfter: 8 * s, Key: true}, sweep.ExactlyOnce, false, ""},
+		{"only the second group commits", "garbage", design{Counts: true, Commits: never, OnBad: stopsAtBad, Key: true}, sweep.Undecided, false, "never commits"},
+
+		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, sweep.ExactlyOnce, false, ""},
+		{"a retry after a minute", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 60 * s, Key: true}, sweep.Stalled, false, "if it retries later"},
+		{"a retry after 3 s charges twice", "STORE/after/cut/1", design{Works: inPool, OnFailure: retriesLater, RetryAfter: 3 * s}, sweep.Duplicated, true, "after a call had failed"},
+		{"so does a restart", "STORE/after/cut/1", design{Works: inPool, OnFailure: staysStuck}, sweep.Duplicated, true, "read again"},
+		{"a retry from memory", "STORE/before/cut/1", design{OnFailure: retriesAside, RetryAfter: 3 * s, Key: true}, sweep.Lost, true, "after a kill, a restart, a silence of 5s and SIGTERM"},
+
+		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, sweep.Stalled, false, ""},
+		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, sweep.Stalled, false, ""},
+		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, sweep.Undecided, false, `wait in table "outbox"`},
+		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, sweep.Lost, true, "a restart"},
+		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, sweep.ExactlyOnce, false, `1 output for each record in "invoices"`},
+		{"a dead letter", "STORE/before/cut/1", design{Sink: toTable, OnFailure: movesFailure, Key: true}, sweep.Moved, false, ""},
+
+		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, sweep.Lost, true, `"o-02" to "o-11"`},
+		{"an exit at a bad record, and a start at the end", "garbage", design{Commits: afterBatch, Latest: true, OnBad: exitsAtBad, Key: true}, sweep.Lost, true, "began at a later offset"},
+
+		{"the last batch is not full", "gaps", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, sweep.ExactlyOnce, false, "may wait for a full batch"},
+		{"the same after a kill", "fetch/after/kill", design{Works: fullBatches, BatchSize: 5, Partitions: 2, Commits: afterBatch, Key: true}, sweep.ExactlyOnce, false, ""},
+		{"only a kill leaves a rest", "offset_commit/after/kill", design{Works: fullBatches, BatchSize: 4, Key: true}, sweep.Undecided, false, "only full batches"},
+		{"records are filtered out", "backlog", design{Filters: true, Key: true}, sweep.ExactlyOnce, false, `no output names orders "o-03" (line 3), "o-08" (line 8)`},
+		{"each record is written twice", "backlog", design{WritesTwice: true}, sweep.ExactlyOnce, false, "(--forbid twice)"},
+		{"no group", "backlog", design{Assigns: true, Commits: never, Key: true}, sweep.ExactlyOnce, false, "reads its whole input again at each start (--forbid uncommitted)"},
+
+		{"a join", "ahead", design{Joins: true, Key: true}, sweep.ExactlyOnce, false, "each input file is whole before the next"},
+		{"a join that commits first", "offset_commit/after/kill", design{Joins: true, Commits: beforeWork, Key: true}, sweep.Lost, true, ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			r := sweepDesign(t, plain(c.design), only(c.cell))
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || !strings.Contains(r.String(), c.says) {
+				t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
+			}
+		})
+	}
+}
+
+func TestForbidUndecided(t *testing.T) {
+	r := sweepDesign(t, plain(design{Works: fullBatches, BatchSize: 4, Key: true}), func(o *sweep.Options) {
+		o.Only, o.Forbid = []string{"offset_commit/*/kill"}, []string{"undecided"}
+	})
+	if r.Passed() || r.Broken > 0 || r.Undecided != 1 || !strings.Contains(r.String(), "did not pass: the note undecided is forbidden; 1 is undecided") {
+		t.Error(r)
+	}
+}
+
+// TestExcusedFromKills has a retry from memory, which only a kill loses.
+func TestExcusedFromKills(t *testing.T) {
+	allowance, err := sweep.ParseAllowance("kill")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := sweepDesign(t, plain(design{OnFailure: retriesAside, RetryAfter: 3 * time.Second, Key: true}), func(o *sweep.Options) {
+		o.Only, o.Allow = []string{"STORE/before/cut/1"}, []sweep.Allowance{allowance}
+	})
+	if !r.Passed() || r.Cells[0].Restarts > 0 {
+		t.Error(r)
+	}
+}
+
+// TestInputOrder has a join whose runs without faults agree, because each wave has the customers of its orders.
+func TestInputOrder(t *testing.T) {
+	t.Run("a cell feeds an order before its customer", func(t *testing.T) {
+		r := sweepDesign(t, plain(design{Joins: true, Key: true, LateCustomer: true, Partitions: 2}), only("handover"))
+		if !r.Passed() || r.InOrder || r.Cells[0].Outcome != sweep.Undecided || !strings.Contains(r.String(), "passes if each input file is whole before the next") {
+			t.Error(r)
+		}
+	})
+	t.Run("the files are in the wrong order", func(t *testing.T) {
+		r := sweepDesign(t, plain(design{Joins: true, Key: true}), func(o *sweep.Options) {
+			o.Only = []string{"backlog"}
+			slices.Reverse(o.Inputs)
+		})
+		if !strings.Contains(r.Error, "committed in both, but with an output in only one") {
+			t.Error(r)
+		}
+	})
+}
+
+// TestSlowSweeps holds the virtual time of two sweeps that end late.
+func TestSlowSweeps(t *testing.T) {
+	for name, c := range map[string]struct {
+		design  design
+		want    sweep.Outcome
+		seconds float64
+	}{
+		"the end is not committed": {design{Commits: oneShort, OnFailure: skipsFailure, Sink: toTopic, AtLeastOnce: true}, sweep.Lost, 40},
+		"a crash loop":             {design{Sink: toTable, Key: true, RejectsRepeat: true, OnFailure: exitsAtFailure, Startup: 10 * time.Second}, sweep.ProgramFailed, 170},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := sweepDesign(t, plain(c.design), nil)
+			if t.Logf("%.0f s", r.Seconds); len(r.Findings) == 0 || r.Findings[0].Outcome != c.want || r.Seconds > c.seconds {
+				t.Errorf("want %s within %.0f s:\n%s", c.want, c.seconds, r)
+			}
+		})
+	}
+}
