@@ -56,11 +56,13 @@ const (
 )
 
 type unixDiagRequest struct {
-	header              unix.NlMsghdr
-	family, protocol    uint8
-	_                   uint16
-	states, inode, show uint32
-	cookie              [2]uint32
+	header unix.NlMsghdr
+	family uint8
+	_      [3]byte // protocol and padding
+	states uint32
+	_      uint32 // inode
+	show   uint32
+	_      [2]uint32 // cookie
 }
 
 // readUnixSockets returns the connected unix sockets, or none if the kernel does not list them. /proc/net/unix has no peers.
