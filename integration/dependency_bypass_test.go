@@ -129,6 +129,14 @@ func TestDependencyBypass(t *testing.T) {
 	run("a single run", quick, func(t *testing.T, database string) {
 		wantStop(t, database, oneCell(t, database)[:4], reporting(database+"?sslmode=disable"), service(t, "sql-pools", ""))
 	})
+	run("a pool that writes only in cells", !quick, func(t *testing.T, database string) {
+		flags := oneCell(t, database, "--only", "offset_commit/before/kill/last", "--parallel", "1")
+		p := start(t, nil, "", fencepostCommand(t), slices.Concat(sweep, flags, reporting(database+"?sslmode=disable"), service(t, "sql-pools", "writes-in-cells"))...)
+		<-p.ended
+		if output := p.out.String() + p.errors.String(); p.wait(t) != 2 || !strings.Contains(output, "the program writes to it") || strings.Contains(output, "[1/") {
+			t.Errorf("exit code %d, want 2 in the first cell", p.wait(t))
+		}
+	})
 	run("a program that ends", quick, func(t *testing.T, database string) {
 		migration := `psql "$REPORTING_URL" -c "INSERT INTO latest VALUES ('{run}')" -c 'SELECT pg_sleep(0.5)'`
 		wantStop(t, database, sweep, oneCell(t, database)[2:4], reporting(database+"?sslmode=disable"), []string{"--", "sh", "-c", migration})
