@@ -59,6 +59,11 @@ type Program struct {
 	Wait     time.Duration // for outputs that come late
 	Forbid   []string      // the notes that fail the test
 	FailFast bool          // end at the first cell that breaks twice
+
+	Baseline string // the file with the JSON report of an earlier sweep; only new bugs fail the test
+	Report   string // a file that gets the report: JSON for .json, JUnit for .xml, a page for .html, else text
+	Repeat   int    // how often each cell runs
+	List     bool   // stop after the runs without faults, and log the cells
 }
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
@@ -78,6 +83,11 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 	}
 	for i, f := range result.Findings {
 		result.Findings[i].Repeat = fmt.Sprintf("fencepost.SweepOnly(%q)", f.Cells[0])
+	}
+	if p.Report != "" {
+		if err := report.WriteFile(p.Report, result); err != nil {
+			t.Errorf("fencepost: %v", err)
+		}
 	}
 	var text strings.Builder
 	report.Write(&text, result, report.Text, false) //nolint:errcheck // a Builder does not fail
@@ -115,6 +125,9 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 	if len(p.Command) == 0 {
 		return nil, errors.New("missing Command in the Program")
 	}
+	if err := report.CheckBaseline(p.Baseline, p.Report); err != nil {
+		return nil, err
+	}
 	broker, err := newConfig(c.options)
 	if err != nil {
 		return nil, err
@@ -141,7 +154,7 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 	}
 	return sweep.Run(ctx, sweep.Options{
 		Program: program, Selection: c.Selection, Forbid: p.Forbid, FailFast: p.FailFast, Secrets: broker.users.Passwords(),
-		Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel, Start: c.launch,
+		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel, Start: c.launch,
 	})
 }
 

@@ -203,9 +203,9 @@ func TestDemo(t *testing.T) {
 		t.Fatalf("demo.svg has no text: %v", err)
 	}
 	want := string(start)
-	timeline := regexp.MustCompile(`^ +[\d.]+ s  `) // it differs from run to run
+	batch := regexp.MustCompile(`fetched with`) // its size differs from run to run
 	duration := regexp.MustCompile(`\([\d.]+ s\)$`)
-	for _, line := range slices.DeleteFunc(picture.Lines, timeline.MatchString) {
+	for _, line := range slices.DeleteFunc(picture.Lines, batch.MatchString) {
 		want += "...\n" + duration.ReplaceAllString(line, "(... s)") + "\n"
 	}
 	got, code := newTranscript(t).bash(t, "fencepost demo")

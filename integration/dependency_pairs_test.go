@@ -76,7 +76,7 @@ func wantFinding(t *testing.T, r sweeps.Result, outcome sweeps.Outcome, words ..
 	t.Helper()
 	var found []string
 	for _, f := range r.Findings {
-		text := strings.Join(append(f.Moments, f.Text, f.Because), "\n")
+		text := strings.Join(append(f.Moments, f.Text, f.Because, f.Advice), "\n")
 		if f.Breaks && f.Outcome == outcome && !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) }) {
 			return
 		}
@@ -85,15 +85,17 @@ func wantFinding(t *testing.T, r sweeps.Result, outcome sweeps.Outcome, words ..
 	t.Errorf("want %s with %q, got:\n%s", outcome, words, strings.Join(found, "\n\n"))
 }
 
-// wantPass fails unless the sweep has passed, and has reached each cell at a call.
-func wantPass(t *testing.T, r sweeps.Result) {
+// wantPass fails unless the sweep has passed, and has reached each cell at a call. Each cell that it has reached must be exactly once, or have
+// one of the other outcomes.
+func wantPass(t *testing.T, r sweeps.Result, others ...sweeps.Outcome) {
 	t.Helper()
 	calls := 0
 	for _, c := range r.Cells {
 		if c.Call != "" {
 			calls++
 		}
-		if c.Breaks || c.Call != "" && c.Outcome == sweeps.NotReached {
+		isExpected := c.Outcome == sweeps.ExactlyOnce || c.Outcome == sweeps.NotReached && c.Call == "" || slices.Contains(others, c.Outcome)
+		if c.Breaks || !isExpected {
 			t.Errorf("%s: %s\n%s", c.Name(), c.Outcome, c.Report)
 		}
 	}
@@ -114,15 +116,16 @@ func TestDependencyPairs(t *testing.T) {
 		words             []string
 		quick             bool
 	}{
-		{"sql-cache", "marks-first", "REDIS_URL/after/cut/1", sweeps.Lost, []string{"o-02", "SETNX seen"}, quick},
+		{"sql-cache", "marks-first", "REDIS_URL/after/cut/1", sweeps.Lost, []string{"o-02", "SETNX seen", "takes the record for done"}, quick},
 		{"sql-inbox", "two-transactions", "DATABASE_URL/after/cut/2", sweeps.Duplicated, []string{"o-02", "ledger", "INSERT INTO ledger"}, !quick},
 		{"sql-inbox", "checks-first", "DATABASE_URL/before/pause/2", sweeps.Duplicated, []string{"o-02", "ledger"}, !quick},
 		{"sql-inbox", "swallows-errors", "DATABASE_URL/before/cut/2", sweeps.Lost, []string{"o-02"}, !quick},
 		{"sql-balance", "retries-commit", "DATABASE_URL/after/cut/5", sweeps.WrongValue,
 			[]string{`accounts.balance of "cem" is 100028, and 100026 without faults`, "o-02", "commit", "UPDATE accounts SET balance"}, quick},
 		{"sql-balance", "no-inbox", "DATABASE_URL/after/kill/1", sweeps.WrongValue, []string{"accounts.balance", "o-02"}, !quick},
+		{"sql-balance", "charges-a-fee", "DATABASE_URL/after/kill/2", sweeps.WrongValue, []string{`"o-02" (line 2) was booked twice`, "make the effect idempotent"}, !quick},
 		{"sql-transfer", "two-statements", "DATABASE_URL/before/cut/6", sweeps.WrongValue, []string{`accounts.balance of "shop" is 76, and 78`}, !quick},
-		{"sql-latest", "overwrites", "DATABASE_URL/before/pause/1", sweeps.WrongValue, []string{`latest.cents of "cem" is 2, and 11 without faults`}, !quick},
+		{"sql-latest", "overwrites", "DATABASE_URL/before/pause/1", sweeps.WrongValue, []string{`latest.cents of "cem" is 2, and 11 without faults`, "a paused instance wrote"}, !quick},
 		{"sql-outbox", "no-outbox", "DATABASE_URL/after/cut/5", sweeps.Lost, []string{"o-02", "invoices"}, !quick},
 		{"payments", "no-key", "PAYMENTS_URL/after/cut/1", sweeps.Duplicated, []string{"o-02", "POST /charges"}, !quick},
 		{"payments", "new-key", "PAYMENTS_URL/after/cut/1", sweeps.Duplicated, []string{"o-02", "POST /charges"}, quick},
@@ -150,7 +153,11 @@ func TestDependencyPairs(t *testing.T) {
 				t.Parallel()
 				flags = append(flags, "--only", c.quickCell)
 			}
-			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")))
+			var others []sweeps.Outcome
+			if c.design == "sql-outbox" { // its relay may send an invoice again
+				others = append(others, sweeps.Duplicated)
+			}
+			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")), others...)
 		})
 	}
 	t.Cleanup(func() { wantNoCopies(t, pg) })

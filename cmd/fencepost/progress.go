@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
@@ -15,7 +16,11 @@ import (
 type progress struct {
 	w      io.Writer
 	broken int
+	waited time.Time // when it last said what a run waits for
 }
+
+// waitingInterval is the least time between two lines about a long wait, unless they replace each other on a terminal.
+const waitingInterval = 30 * time.Second
 
 func (p *progress) show(step sweep.Progress) {
 	if step.Cell != nil && step.Cell.Breaks {
@@ -25,7 +30,9 @@ func (p *progress) show(step sweep.Progress) {
 	case step.Note != "":
 		p.clear()
 		fmt.Fprintln(p.w, "fencepost:", text.PrintableLines(step.Note))
+	case step.Waiting != "" && !isTerminal(p.w) && time.Since(p.waited) < waitingInterval:
 	case step.Waiting != "":
+		p.waited = time.Now()
 		p.line("still waiting: " + text.Printable(step.Waiting))
 	case step.Cell == nil && step.Planned == 0:
 		p.line("running without faults")

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +27,9 @@ type sweepFlags struct {
 	allow     []string
 	forbid    []string
 	failFast  bool
+	baseline  string
+	repeat    int
+	list      bool
 	shard     string
 	output    string
 	reports   []string
@@ -97,6 +101,9 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.allow, "allow", nil, "allow cells to break, as `PATTERN[=OUTCOME]`, such as 'produce/*/fatal/*=missing'; repeatable")
 	flags.StringArrayVar(&f.forbid, "forbid", nil, "fail if the report has a note with this `NAME`: "+text.JoinOr(sweep.NoteNames)+"; repeatable")
 	flags.BoolVar(&f.failFast, "fail-fast", false, "end at the first cell that breaks, once a second run has confirmed it")
+	flags.StringVar(&f.baseline, "baseline", "", "compare with the JSON report in `FILE`: list the bugs as gone, still there or new, and fail only for new ones")
+	flags.IntVar(&f.repeat, "repeat", 0, "run each cell `N` times, and say how often it breaks")
+	flags.BoolVar(&f.list, "list", false, "stop after the runs without faults, and print what is compared and the cells")
 	flags.IntVar(&f.parallel, "parallel", 0, "number of runs at a time (default: from the CPU time and the memory of the run without faults)")
 	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8 on the second of eight machines")
 	flags.DurationVar(&f.delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must be longer than the request timeout of the program")
@@ -114,6 +121,12 @@ func (f *sweepFlags) check(changed func(string) bool) error {
 	if changed("timeout") && f.program.timeout <= 0 {
 		return errors.New("invalid --timeout: want more than 0")
 	}
+	if changed("repeat") && f.repeat < 1 {
+		return fmt.Errorf("invalid --repeat %d: want 1 to %d", f.repeat, sweep.MaxRepeat)
+	}
+	if changed("baseline") && f.baseline == "" {
+		return errors.New("invalid --baseline: want the file of a JSON report")
+	}
 	if changed("instances") && f.program.Instances == 0 {
 		return errors.New("invalid --instances 0: want 1 or 2")
 	}
@@ -130,6 +143,7 @@ func (f *sweepFlags) check(changed func(string) bool) error {
 func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, err error) {
 	o = f.program.options(&f.commonFlags)
 	o.Only, o.Forbid, o.FailFast, o.Parallel, o.Delay = f.only, f.forbid, f.failFast, f.parallel, f.delay
+	o.Earlier, o.Repeat, o.List = f.baseline, f.repeat, f.list
 	for _, spec := range f.allow {
 		a, err := sweep.ParseAllowance(spec, f.program.DependencyNames()...)
 		if err != nil {
@@ -191,10 +205,8 @@ func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 // sweep runs the program without faults, then once for each cell, and prints the result.
 func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	f.program.Command = args
-	if err := f.clearReports(); err != nil {
-		return err
-	}
-	if err := f.applyScenario(cmd.Flags().Changed); err != nil {
+	errScenario := f.applyScenario(cmd.Flags().Changed)
+	if err := cmp.Or(f.clearReports(), errScenario); err != nil {
 		return err
 	}
 	if err := f.check(cmd.Flags().Changed); err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // notRepeated are the flags that choose cells or say where the report goes.
-var notRepeated = []string{"only", "allow", "shard", "output", "report", "progress", "exit-on-eof", "forbid", "fail-fast"}
+var notRepeated = []string{"only", "allow", "shard", "output", "report", "progress", "exit-on-eof", "forbid", "fail-fast", "baseline"}
 
 // repeatCommand returns the command that repeats a cell: a sweep of this cell if outputs are compared, otherwise a
 // single run with its rule.
@@ -24,7 +24,7 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep
 		}
 		return words
 	}
-	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances"})...)...)
+	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat"})...)...)
 	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
 		if !strings.Contains(topic, r.RunName) { // else the topic has another name in each run
 			words = append(words, "--records", fmt.Sprintf("%s=%d", topic, r.Workload.Records[topic]))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -14,7 +15,7 @@ import (
 // would publish if this one is killed.
 func (f *sweepFlags) clearReports() error {
 	for _, name := range f.reports {
-		if err := checkReportFile(name); err != nil {
+		if err := cmp.Or(report.CheckBaseline(f.baseline, name), checkReportFile(name)); err != nil {
 			return err
 		}
 		if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() {
@@ -32,7 +33,7 @@ func (f *sweepFlags) conclude(cmd *cobra.Command, r *sweep.Result, sweepErr erro
 		err = report.Write(cmd.OutOrStdout(), r, format, hasColor(cmd.OutOrStdout()))
 	}
 	for _, name := range f.reports {
-		err = errors.Join(err, writeReport(name, r))
+		err = errors.Join(err, report.WriteFile(name, r))
 	}
 	_, hasOutput := errors.AsType[*sweep.InterruptedError](sweepErr)
 	switch {
@@ -49,17 +50,6 @@ func (f *sweepFlags) conclude(cmd *cobra.Command, r *sweep.Result, sweepErr erro
 		return exitCode(exitFailed)
 	}
 	return err
-}
-
-func writeReport(name string, r *sweep.Result) error {
-	f, err := os.Create(name)
-	if err == nil {
-		err = errors.Join(report.Write(f, r, report.FormatOf(name), false), f.Close())
-	}
-	if err != nil {
-		return fmt.Errorf("--report: %w", err)
-	}
-	return nil
 }
 
 // checkReportFile fails before the run if the file of --report cannot be written.

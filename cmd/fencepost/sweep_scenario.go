@@ -76,6 +76,11 @@ func (f *sweepFlags) applySweepSection(s *scenario.Sweep, dir string, changed fu
 	setDefault(changed("ordered"), &f.ordered, s.Ordered)
 	setDefault(changed("forbid"), &f.forbid, s.Forbid)
 	setDefault(changed("fail-fast"), &f.failFast, s.FailFast)
+	if s.Baseline != "" {
+		setDefault(changed("baseline"), &f.baseline, inDir(dir, beforeTemplate, []string{s.Baseline})[0])
+	}
+	setDefault(changed("repeat"), &f.repeat, s.Repeat)
+	setDefault(changed("list"), &f.list, s.List)
 	f.expect.setDefault(s.Expect)
 	setDefault(changed("input-key"), &p.InputKey, s.InputKey)
 	setDefault(changed("service"), &p.Service, s.Service)

@@ -104,8 +104,8 @@ func TestSweepUpstream(t *testing.T) {
 				if code := run(t.Context(), args, &stdout, &stderr); code != tt.code {
 					t.Errorf("exit code %d, want %d: %s%s", code, tt.code, &stdout, &stderr)
 				}
-				table, _, _ = strings.Cut(stdout.String(), "\n\nproduce/") // the findings of each cell have offsets and times
-				_, table, _ = strings.Cut(table, "\n\n")                   // the overview has a time
+				table, _, _ = strings.Cut(stdout.String(), "\n\n1. produce/") // the findings of each cell have offsets and times
+				_, table, _ = strings.Cut(table, "\n\n")                      // the overview has a time
 				return table
 			}
 			cluster := fencepost.RunT(t)

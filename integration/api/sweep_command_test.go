@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"runtime"
 	"strings"
@@ -64,12 +65,22 @@ func TestSweepCommand(t *testing.T) {
 	t.Run("exactly once", func(t *testing.T) {
 		t.Parallel()
 		var failing fakeT
-		fencepost.SweepCommand(&failing, service, fencepost.SweepOnly(cell))
-		for _, want := range []string{"duplicated", `"o-11"`, `fencepost.SweepOnly("` + cell + `")`} {
+		first, second := service, service
+		first.Report, first.Repeat = filepath.Join(t.TempDir(), "known.json"), 2
+		fencepost.SweepCommand(&failing, first, fencepost.SweepOnly(cell))
+		second.Baseline = first.Report
+		fencepost.SweepCommand(t, second, fencepost.SweepOnly(cell))
+		for _, want := range []string{"broke in 2 of 2 runs", "duplicated", `"o-11"`, `fencepost.SweepOnly("` + cell + `")`} {
 			if got := strings.Join(failing.errors, "\n"); !strings.Contains(got, want) {
 				t.Errorf("the report lacks %s:\n%s", want, got)
 			}
 		}
+	})
+	t.Run("only the list", func(t *testing.T) {
+		t.Parallel()
+		listed := service
+		listed.List = true
+		fencepost.SweepCommand(t, listed) // its kill would break
 	})
 	t.Run("at least once", func(t *testing.T) {
 		t.Parallel()

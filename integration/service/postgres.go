@@ -159,6 +159,8 @@ func sqlBalance(_ *kgo.Client, o order) error {
 	switch bug {
 	case "no-inbox":
 		return raise.run()
+	case "charges-a-fee":
+		return transact(statement{"INSERT INTO inbox (order_id) VALUES ($1) ON CONFLICT DO NOTHING", o.ID}, addAmount(o.Customer, 50))
 	case "retries-commit":
 		mark := statement{"INSERT INTO inbox (order_id) VALUES ($1) ON CONFLICT DO NOTHING", o.ID}
 		return unless("inbox", o, func() error { return withRetries(func() error { return transact(raise, mark) }) })

@@ -43,6 +43,10 @@ type Sweep struct {
 	Expect      []string `json:"expect,omitempty"`
 	Forbid      []string `json:"forbid,omitempty"`
 	FailFast    bool     `json:"fail-fast,omitempty"`
+
+	Baseline string `json:"baseline,omitempty"`
+	Repeat   int    `json:"repeat,omitempty"`
+	List     bool   `json:"list,omitempty"`
 }
 
 // MarshalJSON writes the command as the file has it.
@@ -65,6 +69,9 @@ func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d)
 
 // maxParallel is far more runs at a time than a sweep has cells.
 const maxParallel = 1000
+
+// maxRepeat is the limit of the flag --repeat.
+const maxRepeat = 1000
 
 func (d *decoder) sweep(n ast.Node) *Sweep {
 	s := new(Sweep)
@@ -105,6 +112,7 @@ func (d *decoder) sweep(n ast.Node) *Sweep {
 		several("env", &s.Env), several("template", &s.Template), one("listen", &s.Listen), duration("wait", &s.Wait),
 		flag("ordered", &s.Ordered), several("expect", &s.Expect), several("forbid", &s.Forbid), flag("fail-fast", &s.FailFast),
 		field{"instances", func(n ast.Node) { s.Instances = int(d.integer(n, 1, 2)) }},
+		one("baseline", &s.Baseline), flag("list", &s.List), field{"repeat", func(n ast.Node) { s.Repeat = int(d.integer(n, 1, maxRepeat)) }},
 	)
 	return s
 }
@@ -157,5 +165,8 @@ func (s *Sweep) describe() (lines []string) {
 	add("expect", s.Expect...)
 	add("forbid", s.Forbid...)
 	add("fail-fast", strconv.FormatBool(s.FailFast))
+	add("baseline", s.Baseline)
+	add("repeat", strconv.Itoa(s.Repeat))
+	add("list", strconv.FormatBool(s.List))
 	return lines
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -38,6 +39,10 @@ type Baseline struct {
 	Tail           map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
 	HasSilentGroup bool         // a group reads the input and commits nothing, while another commits
 
+	CommitsOneShort bool // it commits the offset of its last record instead of the next one
+
+	usual         *story.Run // the acts of the run that Survey is from, or nil
+	usualFed      []stage.Location
 	leftOut       map[int]bool // the Tail of both runs
 	passageTables []string
 	groups        map[trace.Partition][]string // that commit, see commonGroups
@@ -58,6 +63,8 @@ func Calibrate(s *Spec, service bool, a, b *Recording) (*Baseline, error) {
 	for _, address := range b.Survey.Strangers {
 		base.Survey.Strangers = appendNew(slices.Clip(base.Survey.Strangers), address)
 	}
+	base.usual, base.usualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
+	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
 	base.groups, base.HasSilentGroup = commonGroups(a, b)
 	if a == b {
 		return base, nil

@@ -10,8 +10,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A cause is why a finding has come about. Its text names no number of records, because findings are grouped by it.
@@ -24,64 +24,14 @@ type cause struct {
 	note    *Note  // that the finding becomes
 }
 
-// evidence is what a recording shows about a finding, mostly about its first record.
-type evidence struct {
-	rec     *Recording
-	base    *Baseline
-	finding *compare.Finding
-
-	sink             compare.SinkKind
-	isAggregate      bool
-	allowsDuplicates bool
-
-	input  *stage.Location // nil if no record is named
-	gotBy  []int           // the lives that have got it
-	commit *trace.Commit   // the first one past it, or nil
-	reread bool            // it was delivered twice; without a record, any input was
-}
-
-func newEvidence(r *Recording, b *Baseline, f *compare.Finding) *evidence {
-	kind, name := compare.SplitSink(f.Sink)
-	e := &evidence{rec: r, base: b, finding: f, sink: kind, isAggregate: b.Spec.aggregates[name] != nil, allowsDuplicates: b.allowsDuplicates(f.Sink)}
-	for _, at := range r.Fed {
-		e.reread = e.reread || len(r.Trace.Inputs[at.Partition].Repeated) > 0
-	}
-	i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool {
-		return s.Input != compare.NoInput && !s.Shared && r.Fed[s.Input].Offset >= 0
-	})
-	if i < 0 {
-		return e
-	}
-	e.input = &r.Fed[f.Subjects[i].Input]
-	in := r.Trace.Inputs[e.input.Partition]
-	e.reread = in.WasRepeated(e.input.Offset)
-	if commit, ok := r.Trace.CommitPast(e.input.Partition, e.input.Offset); ok {
-		e.commit = &commit
-	}
-	for life := range r.Trace.Lives {
-		if r.Trace.Lives[life].Got(e.input.Partition, e.input.Offset) {
-			e.gotBy = append(e.gotBy, life)
-		}
-	}
-	return e
-}
-
-// means reports whether the finding is of a kind, or is a wrong value that means the same.
-func (e *evidence) means(kind compare.Kind) bool {
-	return e.finding.Kind == kind || slices.ContainsFunc(e.finding.Subjects, func(s compare.Subject) bool { return s.Means == kind })
-}
-
-func (e *evidence) isLoss() bool { return e.means(compare.Lost) }
-
-func (e *evidence) isRepeat() bool { return e.means(compare.Duplicated) && !e.isLoss() }
-
-// mayBeRepeat reports whether work that is done twice can explain the finding.
-func (e *evidence) mayBeRepeat() bool {
-	return e.finding.Kind == compare.Duplicated || e.finding.Kind == compare.WrongValue && !e.isLoss()
-}
-
 // cause returns only what the recording shows.
 func (e *evidence) cause(f *Fault) *cause {
+	if e.isGuess() && !e.reread && len(e.rec.FailedCalls) == 0 && !e.isLoss() { // nothing was done twice
+		return e.withContext(e.causeOfDifference())
+	}
+	if e.isLoss() && e.input != nil && len(e.rec.Trace.Inputs[e.input.Partition].Groups) > 1 { // nothing shows which group does the work
+		return e.withContext(cmp.Or(e.partialTransaction(), e.afterFailure(), &cause{text: e.missing()}))
+	}
 	c := cmp.Or(e.partialTransaction(), e.neverHandled())
 	if c == nil && f.Cause != nil && e.finding.Kind != compare.Moved {
 		c = f.Cause(e)
@@ -97,6 +47,10 @@ func (e *evidence) cause(f *Fault) *cause {
 	default:
 		c = e.causeOfDifference()
 	}
+	return e.withContext(c)
+}
+
+func (e *evidence) withContext(c *cause) *cause {
 	c.because = strings.Join(slices.DeleteFunc([]string{e.atDependency(), e.offerIgnore()}, func(s string) bool { return s == "" }), "; ")
 	return c
 }
@@ -121,143 +75,6 @@ func (e *evidence) orAllow() string {
 	return "; if duplicates are allowed, use --expect at-least-once"
 }
 
-const shareEarliest = "set the group config share.auto.offset.reset=earliest, here with --group-config, because a new share group otherwise begins at the end"
-
-// partialTransaction returns the cause if the program has committed a transaction after one of its writes was rejected for good, or nil.
-func (e *evidence) partialTransaction() *cause {
-	isRejected := false
-	for _, event := range e.rec.Events {
-		switch {
-		case event.Kind == trace.Written && event.Error != "" && e.rec.Cell.Fault == faultFatal:
-			isRejected = true
-		case event.Kind == trace.Started || event.Text == trace.AbortText:
-			isRejected = false
-		case event.Text == trace.CommitText && event.Error == "" && isRejected && e.sink == compare.TopicSink && e.finding.Kind != compare.Moved:
-			return &cause{
-				text: "the transaction was committed although one of its writes had failed", key: "partial",
-				advice: "check the result of each send before the commit, and abort the transaction if one has failed",
-			}
-		}
-	}
-	return nil
-}
-
-// neverHandled returns the cause of a lost record that the program has rejected or has never got, or nil.
-func (e *evidence) neverHandled() *cause {
-	if !e.isLoss() || e.input == nil {
-		return nil
-	}
-	t, offset := &e.rec.Trace, e.input.Offset
-	in := t.Inputs[e.input.Partition]
-	last, isRead := t.Current(1).Positions[e.input.Partition]
-	isPassed := isRead && last.First > offset && e.rec.Restarts > 0
-	switch {
-	case in.WasRejected(offset):
-		return &cause{
-			text:   e.missing() + ", because the program rejected the input",
-			advice: "reject only what can never be processed: a restart raises the delivery count of every record that was in memory",
-		}
-	case e.commit != nil && len(e.gotBy) > 0:
-		return nil
-	case isPassed && in.WasDelivered(offset) && len(t.Groups) == 0 && t.Requests[kmsg.OffsetFetch].Arrived == 0:
-		return &cause{text: e.missing() + ", because the consumer began at a later offset after the restart", advice: "do not store the position before the work is done"}
-	case !in.WasDelivered(offset) || isPassed:
-		return e.skipped()
-	}
-	return nil
-}
-
-// beganLate reports whether the first process has not begun at the first input record.
-func (e *evidence) beganLate() bool {
-	in := e.rec.Trace.Inputs[e.rec.Fed[0].Partition]
-	return !in.WasDelivered(e.rec.Fed[0].Offset)
-}
-
-func (e *evidence) skipped() *cause {
-	c := &cause{
-		text: e.missing() + ", because the consumer began at a later offset", key: "skipped",
-		advice: "set auto.offset.reset=earliest, because a group without a committed offset otherwise begins at the end",
-	}
-	if e.rec.Trace.IsShareConsumer() {
-		c.advice = shareEarliest
-	}
-	return c
-}
-
-// failedBefore reports whether the process that has committed the record knew of a failed write then. Without a commit, any process counts.
-func (e *evidence) failedBefore() bool {
-	if e.commit == nil {
-		return slices.ContainsFunc(e.rec.Trace.Failures, func(f trace.Failure) bool { return f.Rejected })
-	}
-	return slices.ContainsFunc(e.rec.Trace.Failures, func(f trace.Failure) bool { return f.Life == e.commit.Life && f.Seconds <= e.commit.Seconds })
-}
-
-// wasSkippedLater reports whether a process has committed the record that an earlier one had got, too.
-func (e *evidence) wasSkippedLater() bool {
-	return e.commit != nil && slices.Contains(e.gotBy, e.commit.Life) && e.gotBy[0] != e.commit.Life && e.rec.life(e.gotBy[0]).End != ""
-}
-
-const retryOrExit = "retry the record or exit, and do not commit past it"
-
-func (e *evidence) causeOfLoss() *cause {
-	r := e.rec
-	callFailed := len(r.FailedCalls) > 0
-	switch {
-	case e.commit != nil && e.wasSkippedLater():
-		return &cause{
-			text: e.missing() + ", although the input was read again after the restart", key: "marked", mark: "without the work",
-			advice: "the program takes the record for done: mark work as done in the same database transaction as the work, and send outputs from an outbox",
-		}
-	case e.failedBefore() && e.sink == compare.TopicSink:
-		return e.wentOn()
-	case e.commit != nil && callFailed && r.FailedCalls[0].Seconds <= e.commit.Seconds:
-		return &cause{text: e.missing() + ", and committed after a call had failed", key: "swallowed", mark: "after the failure", advice: retryOrExit}
-	case e.commit != nil && (r.life(e.commit.Life).End != "" || callFailed || len(r.Trace.Failures) > 0):
-		return e.committedEarly()
-	case e.isAggregate && r.Restarts > 0 && len(r.Trace.Commits) > 0:
-		return &cause{
-			text:   "smaller in " + sinkName(e.finding.Sink) + " after the program went on from its committed offsets",
-			advice: "keep no state only in memory: store it before the commit, or build it again from the start of the input",
-		}
-	case len(r.Fed) == 0 && r.Restarts > 0:
-		return &cause{text: e.missing() + ", and not written after the restart", advice: "mark work as done only after the output is acknowledged"}
-	}
-	return &cause{text: e.missing()}
-}
-
-func (e *evidence) wentOn() *cause {
-	c := &cause{
-		text: e.missing() + ", and committed after a write had failed", key: "went on", mark: "after the failure",
-		advice: "wait for the result of each send and do not commit past a failure; after an aborted transaction, seek back to the committed offsets",
-	}
-	if e.commit == nil {
-		c.text, c.mark = e.missing()+", and not written again after a write had failed", ""
-	}
-	if e.rec.Trace.IsShareConsumer() {
-		c.advice = "wait for the result of each send, and release the record if it fails"
-	}
-	return c
-}
-
-func (e *evidence) committedEarly() *cause {
-	c, done := &cause{key: "early", mark: "too early"}, sinkName(e.finding.Sink)+" had the output"
-	switch t := &e.rec.Trace; {
-	case e.sink != compare.TopicSink:
-		c.advice = "commit offsets only after the effect is stored. A crash then repeats the record: make the effect idempotent, or use --expect at-least-once"
-		if e.sink == compare.EffectsSink {
-			done = "the effect was stored"
-		}
-	case len(t.Transactions) > 0 && t.Requests[kmsg.TxnOffsetCommit].Arrived == 0:
-		c.advice = "commit the offsets in the transaction that writes the output"
-	default:
-		c.advice = "commit offsets only after the output is acknowledged. A crash then repeats the output: write both in a transaction, or use --expect at-least-once"
-	}
-	if c.text = "committed before " + done; e.rec.Trace.IsShareConsumer() {
-		c.text, c.advice = "acknowledged before "+done, "acknowledge a record only after its work is done, and make that idempotent, or use --expect at-least-once"
-	}
-	return c
-}
-
 func (e *evidence) causeOfRepeat() *cause {
 	r, reread := e.rec, e.again()+", because the input was read again"
 	idempotent := "make the effect idempotent, for example with a unique key, or store the offset in the same database transaction"
@@ -274,7 +91,9 @@ func (e *evidence) causeOfRepeat() *cause {
 		c.advice = "commit the offsets in the transaction that writes the output: in Kafka Streams, processing.guarantee=exactly_once_v2"
 	case e.reread:
 		c.advice = "commit the offsets in the transaction that writes the output"
-	case r.Restarts > 0:
+	case r.Restarts > 0 && e.path.Find(func(s *story.Step) bool {
+		return s.Role == story.Request && s.Fault == string(dependency.Cut)
+	}) == nil:
 		c.text, c.advice = e.again()+" after a restart", "after a start, look at what is already written, or let readers drop repeated ids"
 	case len(r.FailedCalls) > 0:
 		c.text, c.advice = e.again()+" after a call had failed", "a call that fails may have had its effect: "+idempotent
@@ -289,6 +108,17 @@ func (e *evidence) causeOfRepeat() *cause {
 	return c
 }
 
+// oneShort returns the cause of a repeat after an orderly stop, if the program commits the offset of a record instead of the next one.
+func (e *evidence) oneShort() *cause {
+	if !e.base.CommitsOneShort {
+		return nil
+	}
+	return &cause{
+		text:   e.again() + ", because the last record of each commit is read again",
+		advice: "commit the offset after the last record that is done, not the offset of that record" + e.orAllow(),
+	}
+}
+
 func hasFailed(e trace.Event) bool { return e.Error != "" || e.Response == trace.NotDelivered }
 
 func (e *evidence) causeOfDifference() *cause {
@@ -301,6 +131,8 @@ func (e *evidence) causeOfDifference() *cause {
 		}
 	case e.finding.Kind == compare.Reordered:
 		return &cause{text: "out of order in " + sink}
+	case e.finding.Kind == compare.WrongValue && e.reread:
+		return &cause{text: "another value in " + sink + ", after input was read again"}
 	case e.finding.Kind == compare.WrongValue:
 		return &cause{text: "another value in " + sink}
 	case e.isAggregate:
@@ -338,7 +170,7 @@ func (e *evidence) atDependency() string {
 	what := e.rec.Cell.moment(points[n-1].Text)
 	_, name := compare.SplitSink(e.finding.Sink)
 	i := slices.IndexFunc(points, func(p dependency.Point) bool { return p.Writes && strings.Contains(p.Text, name) })
-	if i >= 0 && e.isRepeat() {
+	if i >= 0 && e.isRepeat() && e.path != nil && e.path.Written() > e.usual.Written() {
 		return what + ", and the program ran " + quote(points[i].Text) + " again"
 	}
 	return what
@@ -347,9 +179,10 @@ func (e *evidence) atDependency() string {
 // offerIgnore names the flag for a table that may differ on purpose. Only the user knows that.
 func (e *evidence) offerIgnore() string {
 	switch _, name := compare.SplitSink(e.finding.Sink); {
+	case e.finding.Kind == compare.WrongValue && (e.shown != "" || e.reread): // a repeat may have changed it
 	case e.finding.Kind == compare.WrongValue:
 		return "if that column may differ, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Column)
-	case e.sink == compare.TableSink && !e.isLoss():
+	case e.sink == compare.TableSink && !e.isLoss() && len(e.base.Reference.Sinks()) > 1:
 		return "if that table may differ, use " + ignoreFlag(name)
 	}
 	return ""

@@ -5,7 +5,7 @@ func ResultOf(b *Baseline, recordings []*Recording) *Result {
 	r := &Result{Command: []string{"billing"}, Planned: len(recordings)}
 	r.describe(b)
 	for _, rec := range recordings {
-		r.Cells = append(r.Cells, Judge(rec, b, nil))
+		r.Cells = append(r.Cells, Judge(rec, b, Excuses{}))
 	}
 	_, left := b.Load.plan()
 	r.conclude(b, left, nil)

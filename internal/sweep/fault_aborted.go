@@ -6,7 +6,7 @@ const faultAborted = "aborted"
 
 // abortedFault writes one input record only in an aborted transaction.
 var abortedFault = &Fault{
-	Name: faultAborted, Moment: "an input record was in an aborted transaction", Tried: "aborted input",
+	Name: faultAborted, Trouble: troubleInput, Moment: "an input record was in an aborted transaction", Tried: "aborted input",
 	OnRequest:    func(*Load) bool { return true }, // Java's consumer reads aborted records by default
 	EndsAtCommit: true,
 	Cells: func(l *Load) ([]Trial, []Untried) {

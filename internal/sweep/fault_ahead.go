@@ -12,7 +12,7 @@ const faultAhead = "ahead"
 // aheadFault pauses the program at its commits, and kills it at the first one that is ahead of its outputs. It only chooses the moment, so
 // a loss is real.
 var aheadFault = &Fault{
-	Name: faultAhead, Moment: "killed at a commit that was ahead of the outputs", Tried: "commits that are ahead", Script: playAhead, Gentle: always, Breaks: losses,
+	Name: faultAhead, Trouble: troubleStop, Moment: "killed at a commit that was ahead of the outputs", Tried: "commits that are ahead", Script: playAhead, Gentle: always, Breaks: losses,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		switch {
 		case l.Records == 0 || l.Commits == 0:

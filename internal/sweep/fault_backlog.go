@@ -6,7 +6,7 @@ const faultBacklog = "backlog"
 
 // backlogFault lets input wait before the first start.
 var backlogFault = &Fault{
-	Name: faultBacklog, Moment: "input was waiting before the first start", Tried: "a backlog",
+	Name: faultBacklog, Trouble: troubleStop, Moment: "input was waiting before the first start", Tried: "a backlog",
 	// Where a share group begins is a config of the user's cluster, which the service cannot set.
 	OnRequest: (*Load).isShareConsumer,
 	Cells: func(l *Load) ([]Trial, []Untried) {

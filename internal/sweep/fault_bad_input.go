@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // These faults put one more record among the input. A program may stop at it, but must not skip others.
@@ -20,7 +21,8 @@ var badRecords = map[string]string{"tombstone": "a record without a value", "gar
 func badInputFault(name string, value []byte) *Fault {
 	what := badRecords[name]
 	return &Fault{
-		Name: name, Moment: "the input had " + what, Tried: "bad input", Goal: PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: losses,
+		Name: name, Moment: "the input had " + what, Tried: "bad input", Trouble: troubleInput,
+		Goal: PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: losses,
 		Cells: func(l *Load) ([]Trial, []Untried) {
 			switch {
 			case l.Records == 0:
@@ -41,7 +43,7 @@ func badInputFault(name string, value []byte) *Fault {
 			p.finish()
 		},
 		Cause: func(e *evidence) *cause {
-			if e.commit == nil || e.rec.life(e.commit.Life).End != "" {
+			if e.commit == nil || e.commitsEarly() || e.rec.life(e.commit.Life).End == stage.Exited {
 				return nil
 			}
 			return &cause{

@@ -11,7 +11,7 @@ import (
 // The faults of this file hit a call to a dependency. So do kill, pause and overtaken.
 
 var cutFault = &Fault{
-	Name: string(dependency.Cut), Moment: "the connection was cut {}", Script: playCall,
+	Name: string(dependency.Cut), Trouble: troubleFailure, Moment: "the connection was cut {}", Script: playCall,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		const cut = dependency.Cut
 		all := func(*Calls, dependency.Point) bool { return true }
@@ -26,7 +26,7 @@ var cutFault = &Fault{
 }
 
 var unavailableFault = &Fault{
-	Name: string(dependency.Unavailable), Moment: "status 503 {}", Script: playCall,
+	Name: string(dependency.Unavailable), Trouble: troubleFailure, Moment: "status 503 {}", Script: playCall,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		const status = dependency.Unavailable
 		return l.atCalls(before, string(status), stage.Action(status), func(c *Calls, _ dependency.Point) bool { return c.Kind == dependency.HTTP }), nil

@@ -10,7 +10,7 @@ const faultDisturb = "disturb"
 // disturbFault feeds input while the user's command breaks a dependency: after the first third, and before the first record. Later, a schema or
 // a token may be in a cache.
 var disturbFault = &Fault{
-	Name: faultDisturb, Moment: "--disturb broke a dependency", Tried: "--disturb", Script: playDisturb,
+	Name: faultDisturb, Trouble: troubleFailure, Moment: "--disturb broke a dependency", Tried: "--disturb", Script: playDisturb,
 	Gentle: func(c Cell) bool { return c.API == "start" }, Breaks: damage,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		switch {
@@ -22,7 +22,7 @@ var disturbFault = &Fault{
 		return append(scripted("input", before, faultDisturb), scripted("start", before, faultDisturb)...), nil
 	},
 	Cause: func(e *evidence) *cause {
-		if !e.isLoss() || e.commit == nil || e.wasSkippedLater() || e.rec.life(e.commit.Life).End != "" {
+		if !e.isLoss() || e.commit == nil || e.commitsEarly() || e.wasSkippedLater() || e.rec.life(e.commit.Life).End != "" {
 			return nil
 		}
 		return &cause{text: e.missing() + ", and committed although a dependency was broken", advice: retryOrExit}

@@ -9,7 +9,7 @@ const faultHandover = "handover"
 // handoverFault moves partitions to a second instance and back, and then lets the group rebalance. A cooperative member that is alone never
 // gives a partition up.
 var handoverFault = &Fault{
-	Name: faultHandover, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
+	Name: faultHandover, Trouble: troubleStop, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
 	Cells: handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
 }
 

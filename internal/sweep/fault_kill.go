@@ -11,7 +11,7 @@ import (
 const faultKill = "kill"
 
 // killFault sends SIGKILL before and after each kind of write.
-var killFault = &Fault{Name: faultKill, Moment: "killed {}", Tried: "kills at {}", Cells: killCells, Script: playKill}
+var killFault = &Fault{Name: faultKill, Trouble: troubleStop, Moment: "killed {}", Tried: "kills at {}", Cells: killCells, Script: playKill}
 
 // killInFlight keeps a Produce request in flight before the kill, so that a program that does not wait for the
 // acknowledgement has the time to commit.

@@ -12,7 +12,7 @@ const faultOvertaken = "overtaken"
 // overtakenFault holds the first write for longer than a commit takes. If a commit passes its record meanwhile, the program is killed, and
 // the write is dropped.
 var overtakenFault = &Fault{
-	Name: faultOvertaken, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: "a slow write",
+	Name: faultOvertaken, Trouble: troubleStop, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: "a slow write",
 	Cells: overtakenCells, Script: playOvertaken, Slow: true, Gentle: always, Breaks: losses,
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -14,7 +15,7 @@ const faultPause = "pause"
 
 // pauseFault makes a zombie: an instance is paused, another takes over its partitions, and the first goes on where it was.
 var pauseFault = &Fault{
-	Name: faultPause, Moment: "paused {} while a second instance took over", Tried: secondInstance, Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
+	Name: faultPause, Trouble: troublePause, Moment: "paused {} while a second instance took over", Tried: secondInstance, Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
 	TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
 }
 
@@ -74,15 +75,27 @@ func causeOfZombie(e *evidence) *cause {
 	const advice = "an instance that was paused does not know that its partitions have moved, so let the store reject its writes: " +
 		"with a unique constraint, with a version in the update, or with the group's generation in the transaction (sendOffsetsToTransaction with the group metadata)"
 	bothGot := e.input == nil || slices.ContainsFunc(e.gotBy, func(life int) bool { return e.rec.Trace.Lives[life].Instance == 2 }) && len(e.gotBy) > 1
+	isOtherValue := e.isAggregate && e.finding.Kind != compare.Duplicated || e.finding.Kind == compare.WrongValue && e.input == nil
 	switch {
-	case e.isRepeat() && e.reread && bothGot:
-		return &cause{text: e.again() + ", because both instances handled the input", advice: advice + e.orAllow()}
-	case e.reread && (e.isAggregate && e.finding.Kind != compare.Duplicated || e.finding.Kind == compare.WrongValue && e.input == nil):
+	case e.isOverwritten() || e.reread && isOtherValue:
 		c := &cause{text: "another value in " + sinkName(e.finding.Sink) + ", after both instances had handled the input", advice: advice}
 		if e.allowsDuplicates {
 			c.note = &Note{Name: noteStale, Text: "an instance that was paused can overwrite a newer value in " + sinkName(e.finding.Sink)}
 		}
 		return c
+	case e.isRepeat() && e.reread && bothGot:
+		return &cause{text: e.again() + ", because both instances handled the input", advice: advice + e.orAllow()}
+	case e.isLoss() && e.wasWrittenBeforeResume():
+		return &cause{text: e.missing() + ", although it was written there before the paused instance went on", advice: advice}
 	}
 	return nil
+}
+
+// wasWrittenBeforeResume reports whether the second instance has written the record, and the first has written to the same output afterwards.
+func (e *evidence) wasWrittenBeforeResume() bool {
+	written := e.path.Find(func(s *story.Step) bool { return s.ToSink && s.Took && s.Instance == 2 })
+	isSink := writesTo(e.finding.Sink, e.rec.Name)
+	return written != nil && slices.ContainsFunc(e.rec.Acts, func(a trace.Act) bool {
+		return a.Instance == 1 && a.Ended > written.Ended && a.Writes && a.Applied && isSink(&a)
+	})
 }

@@ -1,6 +1,8 @@
 package sweep
 
 import (
+	"cmp"
+
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -10,7 +12,7 @@ const faultRebalance = "rebalance"
 
 // rebalanceFault lets the group rebalance while records are in memory.
 var rebalanceFault = &Fault{
-	Name: faultRebalance, Moment: "the group rebalanced while records were in memory", Tried: "a rebalance", Slow: true, Cause: causeOfRebalance,
+	Name: faultRebalance, Trouble: troubleStop, Moment: "the group rebalanced while records were in memory", Tried: "a rebalance", Slow: true, Cause: causeOfRebalance,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		if why := l.whyNoRebalance(); why != "" {
 			return nil, untried("a rebalance", why, "")
@@ -71,16 +73,16 @@ func (p *player) rebalance(records int) {
 
 func causeOfRebalance(e *evidence) *cause {
 	switch {
-	case e.isLoss() && e.commit != nil && e.rec.Restarts == 0:
+	case e.isLoss() && e.commit != nil && e.rec.Restarts == 0 && !e.commitsEarly():
 		return &cause{
 			text:   e.missing() + ", and committed after a rebalance",
 			advice: "before partitions are revoked, finish their records or leave their offsets uncommitted; drop only the records of partitions that are revoked now",
 		}
 	case e.isRepeat() && e.reread:
-		return &cause{
+		return cmp.Or(e.oneShort(), &cause{
 			text:   e.again() + ", because the input was read again after a rebalance",
 			advice: "when partitions are revoked, commit what is done and drop the records that are still in memory" + e.orAllow(),
-		}
+		})
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
-	Name: faultFatal, Moment: "a fatal error {}", Tried: failedWrites, Script: playRule,
+	Name: faultFatal, Trouble: troubleFailure, Moment: "a fatal error {}", Tried: failedWrites, Script: playRule,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		action := stage.Action(fatal.produce)
 		return append(l.trials(l.produces(), before, faultFatal, action), l.inEachTopic(faultFatal, action)...), nil
@@ -19,7 +19,7 @@ var fatalFault = &Fault{
 }
 
 var disconnectFault = &Fault{
-	Name: faultDisconnect, Moment: "a disconnect {}", Tried: failedWrites, Script: playRule,
+	Name: faultDisconnect, Trouble: troubleFailure, Moment: "a disconnect {}", Tried: failedWrites, Script: playRule,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		at := func(t target, phase string) []Trial { return l.trials(t, phase, faultDisconnect, "disconnect") }
 		return slices.Concat(at(l.acknowledgements(), before), at(l.acknowledgements(), after), at(l.produces(), after)), nil
@@ -27,7 +27,7 @@ var disconnectFault = &Fault{
 }
 
 var outageFault = &Fault{
-	Name: faultOutage, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
+	Name: faultOutage, Trouble: troubleFailure, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		return l.trials(target{"produce", topicCondition(l.Outputs) + outageLength, min(1, l.Produces)}, before, faultOutage, outageAction), nil
 	},
@@ -36,7 +36,7 @@ var outageFault = &Fault{
 const failedBrokers = "brokers that crash"
 
 var loseFault = &Fault{
-	Name: faultLose, Moment: "a leader crashed before its followers had a batch", Tried: failedBrokers, Script: playRule,
+	Name: faultLose, Trouble: troubleFailure, Moment: "a leader crashed before its followers had a batch", Tried: failedBrokers, Script: playRule,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		if !l.canLose() {
 			return nil, nil
@@ -52,12 +52,12 @@ var loseFault = &Fault{
 }
 
 var crashFault = &Fault{
-	Name: faultCrash, Moment: "a broker crashed {}", Tried: failedBrokers, Script: playRule,
+	Name: faultCrash, Trouble: troubleFailure, Moment: "a broker crashed {}", Tried: failedBrokers, Script: playRule,
 	Cells: func(l *Load) ([]Trial, []Untried) { return l.atCluster(faultCrash), nil },
 }
 
 var moveFault = &Fault{
-	Name: faultMove, Moment: "a leader or coordinator moved {}", Tried: "leaders that move", Script: playRule,
+	Name: faultMove, Trouble: troubleFailure, Moment: "a leader or coordinator moved {}", Tried: "leaders that move", Script: playRule,
 	Cells: func(l *Load) ([]Trial, []Untried) { return l.atCluster(faultMove), nil },
 }
 

@@ -1,10 +1,12 @@
 package sweep
 
+import "cmp"
+
 const faultSigterm = "sigterm"
 
 // sigtermFault stops the program just after it has fetched records, as a deployment does.
 var sigtermFault = &Fault{
-	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM",
+	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM", Trouble: troubleStop,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		if l.Records == 0 {
 			return scripted("start", after, faultSigterm), nil
@@ -25,9 +27,9 @@ var sigtermFault = &Fault{
 		if !e.isRepeat() || !e.reread || e.rec.Trace.IsShareConsumer() {
 			return nil
 		}
-		return &cause{
+		return cmp.Or(e.oneShort(), &cause{
 			text:   e.again() + ", because the input was read again after a shutdown",
 			advice: "on SIGTERM, finish the work and commit it before the exit" + e.orAllow(),
-		}
+		})
 	},
 }

@@ -40,6 +40,8 @@ type Fault struct {
 	Moment string // what happens, in words; {} stands for the request or the call, such as: after a Produce
 	Tried  string // for the list of what was tried; faults with the same text share an entry, and {} stands for their number of requests
 
+	Trouble Trouble // see Bug
+
 	// Cells returns the cells of a program, and what does not apply to it.
 	Cells  func(*Load) ([]Trial, []Untried)
 	Script func(*player)

@@ -41,3 +41,19 @@ func (b *Baseline) groupsIn(run string) func(trace.Partition) []string {
 		return groups
 	}
 }
+
+// endsOneShort reports whether the last commit of each partition of the input that has one is the offset of its last record.
+func endsOneShort(r *Recording) (isShort bool) {
+	last := make(map[trace.Partition]int64)
+	for _, at := range r.Fed {
+		last[at.Partition] = max(last[at.Partition], at.Offset)
+	}
+	for p, offset := range last {
+		committed := r.Trace.Inputs[p].Committed
+		if committed > 0 && committed != offset {
+			return false
+		}
+		isShort = isShort || committed > 0
+	}
+	return isShort
+}

@@ -2,6 +2,8 @@ package sweep
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,6 +57,19 @@ func (p *Program) newInput(all []inputRecord, lead int) *stage.Input {
 	in.Index = compare.NewIndex(plain)
 	in.Describe = func(from, to int) string { return describeInput(in.Index, from, to, len(p.Last) > 0) }
 	return in
+}
+
+// inputHash returns a text that changes with the topics, keys, values and headers of the input.
+func (s *Spec) inputHash() string {
+	if s.input.Len() == 0 {
+		return ""
+	}
+	hash := sha256.New()
+	for i := range s.input.Len() {
+		r := s.input.Index.Input(i)
+		fmt.Fprintf(hash, "%q %q %q %q\n", r.Topic, r.Key, r.Value, r.Headers)
+	}
+	return hex.EncodeToString(hash.Sum(nil)[:8])
 }
 
 // inOrder returns the same program with each input file whole before the next, or nil if that changes nothing.

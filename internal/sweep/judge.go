@@ -7,11 +7,18 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
+// Excuses are the reasons why a problem does not break its cell.
+type Excuses struct {
+	Allowed []Allowance
+	Known   []Bug // of an earlier report
+}
+
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
-func Judge(r *Recording, b *Baseline, allowed []Allowance) CellResult {
+func Judge(r *Recording, b *Baseline, excused Excuses) CellResult {
 	c := CellResult{
 		Cell: r.Cell, Outcome: ExactlyOnce, ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds,
 		Events: slices.Clone(r.Events), Output: r.Output, FirstOutput: r.FirstOutput, Call: b.Load.callOf(r.Cell), notes: teardownNote(r),
@@ -25,21 +32,23 @@ func Judge(r *Recording, b *Baseline, allowed []Allowance) CellResult {
 	default:
 		judgeEnded(&c, r, b)
 	}
-	c.conclude(b.Load.allowancesFor(isGentle, allowed))
+	excused.Allowed = b.Load.allowancesFor(isGentle, excused.Allowed)
+	c.conclude(excused)
+	c.sightings = c.bugs()
 	return c
 }
 
 // JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
 func JudgeInOrder(first, again CellResult) CellResult {
 	first.Seconds += again.Seconds
-	if again.Breaks {
-		first.BrokeAgain = new(true)
+	if len(again.sightings) > 0 {
+		first.BrokeAgain, first.sightings = new(true), append(first.sightings, again.sightings...)
 	}
-	if again.Breaks || again.Outcome == NotReached {
+	if len(again.sightings) > 0 || again.Outcome == NotReached {
 		return first
 	}
 	for i, p := range first.Problems {
-		if p.Breaks && dependsOnOrder(p) {
+		if dependsOnOrder(p) {
 			first.Problems[i] = Problem{
 				Outcome: Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, key: "order",
 				Text:   p.Text + "; the cell passes if each input file is whole before the next",
@@ -47,34 +56,55 @@ func JudgeInOrder(first, again CellResult) CellResult {
 			}
 		}
 	}
-	first.Report, first.Breaks = "", false
-	first.conclude(nil)
+	first.Report = ""
+	first.conclude(Excuses{})
+	first.sightings = first.bugs()
 	return first
 }
 
 // dependsOnOrder reports whether the order of several inputs can explain a problem.
-func dependsOnOrder(p Problem) bool { return p.Outcome == Lost || p.Outcome == Unexpected }
+func dependsOnOrder(p Problem) bool {
+	return p.isBug() && (p.Outcome == Lost || p.Outcome == Unexpected)
+}
 
-// conclude applies the allowances. It sets the outcome to that of the first problem that breaks the cell, or else leaves it undecided, or else of any.
-func (c *CellResult) conclude(allowed []Allowance) {
-	var lines []string
+// JudgeUnconfirmed excuses the new bugs of a sweep that only one run has shown, because an earlier sweep may have missed them by chance.
+func JudgeUnconfirmed(cells []CellResult, changes *Changes) {
+	for i := range cells {
+		c := &cells[i]
+		for j := range c.Problems {
+			p := &c.Problems[j]
+			if p.Breaks && slices.ContainsFunc(changes.Bugs, func(b Change) bool { return b.Status == Unconfirmed && b.Bug == p.bug(c.Cell) }) {
+				p.Breaks, p.Unconfirmed = false, true
+			}
+		}
+		c.setOutcome()
+	}
+}
+
+// conclude applies the excuses, and sets the outcome and the report.
+func (c *CellResult) conclude(excused Excuses) {
+	lines := []string{c.Report}
 	for i := range c.Problems {
 		p := &c.Problems[i]
-		p.Breaks = p.Breaks && !allows(allowed, c.Cell, p.Outcome)
-		if i == 0 || !c.Breaks && (p.Breaks || p.Outcome == Undecided) {
-			c.Outcome, c.Breaks = p.Outcome, p.Breaks
+		p.Breaks = p.Breaks && !allows(excused.Allowed, c.Cell, p.Outcome)
+		if p.isBug() && slices.Contains(excused.Known, p.bug(c.Cell)) {
+			p.Breaks, p.Known = false, true
 		}
-		if p.Text != "" {
-			lines = append(lines, string(p.Outcome)+"  "+p.Text)
-		}
-		if p.Evidence != "" {
-			lines = append(lines, "  "+p.Evidence)
-		}
-		if p.Advice != "" && !strings.Contains(c.Report, p.Advice) {
-			lines = append(lines, "  to do: "+p.Advice)
-		}
+		lines = append(lines, p.lines(c.Report))
 	}
-	c.Report = strings.Trim(c.Report+"\n"+strings.Join(lines, "\n"), "\n")
+	c.Report = strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
+	c.setOutcome()
+}
+
+// setOutcome takes the outcome of the first problem that breaks the cell, or else is a bug, or else leaves it undecided, or else of any.
+func (c *CellResult) setOutcome() {
+	rank := func(p Problem) int {
+		return slices.Index([]bool{p.Breaks, p.isBug(), p.Outcome == Undecided, true}, true)
+	}
+	if len(c.Problems) > 0 {
+		worst := slices.MinFunc(c.Problems, func(a, b Problem) int { return rank(a) - rank(b) })
+		c.Outcome, c.Breaks = worst.Outcome, worst.Breaks
+	}
 }
 
 // judgeError judges a run in which the sweep itself has failed.
@@ -227,11 +257,11 @@ func problemsOfEnding(c *CellResult, r *Recording, b *Baseline, f *Fault, v *rul
 		return []Problem{stuckAtGap(r)}
 	case r.Stalled > 0 && !v.lacks: // else it had nothing left to do
 		p := Problem{
-			Outcome: Stalled, Breaks: b.Survey.Criteria.Strict, Advice: "let the program exit after a fatal error, or fail its health check; if it retries later, use --wait",
+			Outcome: Stalled, Breaks: b.Survey.Criteria.Strict,
 			Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
 		}
-		if !r.gotError() {
-			p.Advice = "it got no error, so it probably waits in a call: give its calls a timeout, and see docs/clients.md#advice-for-each-client for clients that hang"
+		if r.gotError() {
+			p.Advice = "it got an error before: let the program exit after a fatal one, or fail its health check; if it retries later, use --wait"
 		}
 		return []Problem{p}
 	}
@@ -250,18 +280,28 @@ func namesOf(f *compare.Finding) (names []string) {
 
 // explain turns the findings of the comparison into problems, and marks their causes in the timeline of the cell.
 func explain(c *CellResult, r *Recording, b *Baseline, fault *Fault, findings []compare.Finding) (all []Problem) {
+	var run *story.Run
+	if len(findings) > 0 {
+		run = story.NewRun(r.Acts, &r.Trace)
+	}
 	for i := range findings {
 		f := &findings[i]
 		if f.Kind == compare.Waiting {
 			all = append(all, undecided(b, f, *waitsIn(f.MovedTo)))
 			continue
 		}
-		e := newEvidence(r, b, f)
+		e := newEvidence(r, run, b, f)
 		why := e.cause(fault)
 		p := Problem{
 			Outcome: Outcome(f.Kind), Sink: userName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.text, Because: why.because, Advice: why.advice, key: why.key,
 			Breaks: f.Kind != compare.Moved && why.note == nil && !(e.allowsDuplicates && e.mayBeRepeat()),
-			Text:   problemText(b.Spec.input.Index, f, why.text),
+			Text:   problemText(e, why.text),
+		}
+		if f.Kind != compare.Moved {
+			p.Story = e.story()
+		}
+		if f.Kind == compare.WrongValue && f.Subjects[0].Excess != 0 {
+			p.Direction = direction(f.Subjects[0].Excess > 0)
 		}
 		if f.Kind == compare.Lost && b.Service {
 			p.Evidence = evidenceOfLoss(r)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-	"github.com/fencepostmq/fencepost/internal/wire"
 )
 
 // This file notices a service that lives on after its command has ended.
@@ -40,15 +39,15 @@ func (p *player) awaitDisconnect(in *stage.Instance) {
 	s := p.stage
 	for began := time.Now(); !p.failed(); s.Sleep(tick) {
 		conns := p.serviceConnections(in)
-		has := func(state wire.ConnState) bool {
+		has := func(state trace.ConnState) bool {
 			return slices.ContainsFunc(conns, func(c trace.Connection) bool { return c.State == state })
 		}
-		mayReconnect := has(wire.ConnClosedByBroker) && time.Since(began) < maxReconnect
+		mayReconnect := has(trace.ConnClosedByBroker) && time.Since(began) < maxReconnect
 		switch {
-		case has(wire.ConnClosedByClient):
+		case has(trace.ConnClosedByClient):
 			s.Kafka.Trace.MarkBystanders(in.Number)
 			return
-		case !has(wire.ConnOpen) && !mayReconnect:
+		case !has(trace.ConnOpen) && !mayReconnect:
 			return
 		case time.Since(began) >= maxDisconnect:
 			p.checkOwners(in, conns)
@@ -63,7 +62,7 @@ func (p *player) checkOwners(in *stage.Instance, conns []trace.Connection) {
 	s := p.stage
 	helpers := s.Commands.HelperAddresses()
 	for _, c := range conns {
-		if c.State == wire.ConnOpen && !slices.Contains(helpers, c.Remote) {
+		if c.State == trace.ConnOpen && !slices.Contains(helpers, c.Remote) {
 			s.Fail(&missedKillError{c.Client, s.Outputs.PlainName(p.inputOf(c))})
 		}
 	}

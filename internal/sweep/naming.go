@@ -10,19 +10,34 @@ import (
 )
 
 // problemText names the records of a finding, and their cause.
-func problemText(x *compare.Index, f *compare.Finding, cause string) string {
+func problemText(e *evidence, cause string) string {
+	x, f := e.base.Spec.input.Index, e.finding
 	if f.Kind != compare.WrongValue {
 		return recordsText(x, f) + ": " + cause
 	}
-	s := f.Subjects[0]
-	line := userName(f.Sink) + "." + s.Column + s.Detail
-	if s.Means != "" {
-		line += ": " + x.Input(s.Input).Topic + " " + label(x, s.Input) + map[compare.Kind]string{compare.Duplicated: " was booked twice", compare.Lost: " is missing"}[s.Means]
+	line := userName(f.Sink) + "." + f.Subjects[0].Column + f.Subjects[0].Detail
+	if e.record != compare.NoInput {
+		line += ": " + fmt.Sprintf(blame(e), x.Input(e.record).Topic+" "+label(x, e.record))
 	}
 	if more := f.Records - 1; more > 0 {
 		line += "; " + text.Plural(more, "more row differs", "more rows differ")
 	}
 	return line
+}
+
+// blame returns the format of what a record has to do with a wrong value.
+func blame(e *evidence) string {
+	switch {
+	case e.isOverwritten():
+		return "a paused instance wrote %s late"
+	case e.shown == compare.Duplicated:
+		return "%s was booked twice"
+	case e.shown == compare.Lost:
+		return "%s is missing"
+	case e.isLoss():
+		return "the difference fits %s, which may be missing"
+	}
+	return "the difference fits %s, which may have been booked twice"
 }
 
 // maxRuns is the number of separate records or ranges that a text names.

@@ -92,7 +92,7 @@ func TestAllow(t *testing.T) {
 			for _, o := range c.outcomes {
 				r.Problems = append(r.Problems, Problem{Outcome: o, Breaks: true})
 			}
-			if r.conclude([]Allowance{a}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
+			if r.conclude(Excuses{Allowed: []Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
 				t.Errorf("the outcome is %q, and breaks is %v; want %q", r.Outcome, r.Breaks, c.want)
 			}
 		})

@@ -125,6 +125,7 @@ func (p *player) record() error {
 		r.Ending, err = Ending(e), nil
 	}
 	r.Reached, r.Trace, r.Events, r.Fed = p.reached(), s.Kafka.Trace.State(), s.Kafka.Trace.Events(), s.Input.Locations()
+	r.Acts = s.Kafka.Trace.Acts()
 	r.Lives, r.Output = slices.Concat(s.First.Lives(), s.Second.Lives()), s.Commands.Output()
 	for _, proxy := range s.Proxies {
 		r.FailedCalls = append(r.FailedCalls, proxy.Failed()...)

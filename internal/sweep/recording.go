@@ -37,6 +37,7 @@ type Recording struct {
 	Lives       []stage.Life // of both instances
 	Trace       trace.State
 	Events      []trace.Event
+	Acts        []trace.Act        `json:",omitempty"`
 	FailedCalls []stage.FailedCall `json:",omitempty"`
 	Fed         []stage.Location   // of each input record
 	Outputs     compare.Run

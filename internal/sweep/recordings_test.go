@@ -206,8 +206,8 @@ func TestCauseNeedsEvidence(t *testing.T) {
 		if err := report.Write(&text, r, report.Text, false); err != nil {
 			t.Fatal(err)
 		}
-		if r.Broken == 0 || !strings.Contains(text.String(), "cause unknown") || strings.Contains(text.String(), "to do:") {
-			t.Errorf("%s: want a broken cell without advice:\n%s", c.sweep.name(), &text)
+		if r.Broken == 0 || strings.Contains(r.Findings[0].Cause, ",") || strings.Contains(text.String(), "to do:") {
+			t.Errorf("%s: want a broken cell without a cause and advice:\n%s", c.sweep.name(), &text)
 		}
 	}
 }
@@ -225,10 +225,13 @@ func TestTopicOfOneRun(t *testing.T) {
 
 // TestPartialTransaction lets a recorded program commit a transaction after its write was rejected, and abort one.
 func TestPartialTransaction(t *testing.T) {
-	for end, want := range map[string]string{trace.CommitText: "check the result of each send before the commit", trace.AbortText: "seek back"} {
+	for end, want := range map[trace.TxnPart]string{trace.Commits: "check the result of each send before the commit", trace.Aborts: "seek back"} {
 		spec, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
-		kill := slices.IndexFunc(all[2].Events, func(e trace.Event) bool { return e.Kind == trace.Killed })
-		all[2].Events = slices.Insert(all[2].Events, kill, trace.Event{Kind: trace.Committed, Text: end}, trace.Event{Kind: trace.Committed, Text: trace.CommitText})
+		kill := slices.IndexFunc(all[2].Acts, func(a trace.Act) bool { return a.Kind == trace.Killed })
+		ends := func(part trace.TxnPart) trace.Act {
+			return trace.Act{Event: trace.Event{Kind: trace.Committed}, Txn: part, Applied: true}
+		}
+		all[2].Acts = slices.Insert(all[2].Acts, kill, ends(end), ends(trace.Commits))
 		if advice := judge(t, spec, all).Findings[0].Advice; !strings.Contains(advice, want) {
 			t.Errorf("after %s: %q, want %q", end, advice, want)
 		}

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -25,6 +27,8 @@ type Result struct {
 	AtLeastOnce bool           `json:"at_least_once,omitempty"` // duplicates are allowed
 	Input       int            `json:"input,omitempty"`         // records
 	InputTopics []string       `json:"input_topics,omitempty"`
+	InputHash   string         `json:"input_hash,omitempty"`
+	MayRepeat   []string       `json:"may_repeat,omitempty"` // the compared outputs in which duplicates are allowed
 	Compared    []compare.Sink `json:"compared,omitempty"`
 	NotCompared []string       `json:"not_compared,omitempty"` // topics that the program writes
 
@@ -35,6 +39,9 @@ type Result struct {
 	Tried    []string  `json:"tried"` // each a phrase, such as: kills at 3 requests
 	NotTried []Untried `json:"not_tried"`
 	Notes    []Note    `json:"notes"`
+
+	Changes *Changes     `json:"baseline,omitempty"` // since the report of Options.Earlier
+	Listed  []ListedCell `json:"listed,omitzero"`    // with Options.List
 
 	Undecided   int      `json:"undecided,omitempty"`     // cells
 	CouldNotRun int      `json:"could_not_run,omitempty"` // cells; Broken counts them, too
@@ -57,6 +64,20 @@ func (r *Result) describe(b *Baseline) {
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
 	if r.Input, r.InputTopics = b.Load.Records, b.Load.Inputs; b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.input.Lead > 0
+	}
+	for _, s := range r.Compared {
+		if s.Method != compare.NotAtAll && b.allowsDuplicates(s.Name) {
+			r.MayRepeat = append(r.MayRepeat, userName(s.Name))
+		}
+	}
+}
+
+// list sets the cells of a sweep that runs none.
+func (r *Result) list(b *Baseline, trials []Trial) {
+	r.Planned, r.Listed = len(trials), []ListedCell{}
+	for _, t := range trials {
+		call := b.Load.callOf(t.Cell)
+		r.Listed = append(r.Listed, ListedCell{t.Cell, call, t.moment(call)})
 	}
 }
 
@@ -86,6 +107,13 @@ func (r *Result) Passed() bool {
 	return r.Broken == 0 && !r.Interrupted && r.Error == "" && !slices.ContainsFunc(r.Notes, func(n Note) bool { return n.Forbidden })
 }
 
+// A ListedCell is a cell that a sweep would run.
+type ListedCell struct {
+	Cell
+	Call   string `json:"call,omitempty"`
+	Moment string `json:"moment"` // what happens, in words
+}
+
 // An Untried is something that a sweep has left out.
 type Untried struct {
 	What string `json:"what"`
@@ -107,6 +135,8 @@ type CellResult struct {
 	Outcome     Outcome       `json:"outcome"`
 	Breaks      bool          `json:"breaks"`
 	BrokeAgain  *bool         `json:"broke_again,omitempty"` // nil unless the cell ran once more
+	Runs        int           `json:"runs,omitempty"`        // with Options.Repeat
+	BrokenRuns  int           `json:"broken_runs,omitempty"` // the same
 	ExitCode    int           `json:"exit_code"`
 	Restarts    int           `json:"restarts,omitempty"`
 	Seconds     float64       `json:"seconds"`
@@ -117,8 +147,9 @@ type CellResult struct {
 	Output      string        `json:"output"`                 // the end of what the program printed
 	FirstOutput string        `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
-	compared bool   // the outcome is that of the comparison
-	notes    []Note // for the result of the sweep
+	compared  bool   // the outcome is that of the comparison
+	sightings []Bug  // the bugs of each run
+	notes     []Note // for the result of the sweep
 }
 
 // A Problem is one thing that is wrong in a cell, or that is worth knowing.
@@ -135,18 +166,41 @@ type Problem struct {
 	Advice   string   `json:"advice,omitempty"`   // "" if the cause is unknown
 	Verdict  string   `json:"verdict,omitempty"`  // its text, if the verdict has found the problem
 
+	Direction string       `json:"direction,omitempty"` // of a wrong amount: too high or too low
+	Story     *story.Story `json:"story,omitempty"`     // of its first record
+
+	// With an earlier report, a problem breaks nothing if that has it, or if only one run has shown it.
+	Known       bool `json:"known,omitempty"`
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
+
 	key string // is equal for problems with one cause; "" to go by Cause and Advice
+}
+
+// lines returns a problem for the report of its cell, without advice that the report already has.
+func (p *Problem) lines(report string) string {
+	var lines []string
+	if p.Text != "" {
+		lines = append(lines, string(p.Outcome)+"  "+p.Text)
+	}
+	if p.Evidence != "" {
+		lines = append(lines, "  "+p.Evidence)
+	}
+	if p.Advice != "" && !strings.Contains(report, p.Advice) {
+		lines = append(lines, "  to do: "+p.Advice)
+	}
+	return strings.Join(lines, "\n")
 }
 
 // causeKey is equal for the problems that are one finding.
 func (p *Problem) causeKey() string {
-	return fmt.Sprint(p.Outcome, "\n", p.Breaks, "\n", cmp.Or(p.key, p.Cause+"\n"+p.Advice))
+	return fmt.Sprint(p.Outcome, "\n", p.Breaks, p.Known, p.Unconfirmed, "\n", cmp.Or(p.key, p.Cause+"\n"+p.Advice))
 }
 
 // A Finding is the problems of all cells that have one cause. Its Problem is that of the first cell.
 type Finding struct {
 	Problem
 	Cells   []string `json:"cells"`
+	Sinks   []string `json:"sinks,omitempty"`  // of all its problems
 	Moments []string `json:"moments"`          // what happened in these cells, each once
 	Repeat  string   `json:"repeat,omitempty"` // a command that repeats the first cell; the caller of Run sets it
 }
@@ -168,7 +222,7 @@ func (r *Result) summarize() {
 			r.CouldNotRun++
 		}
 		for _, p := range c.Problems {
-			if !p.Breaks && p.Outcome != Stalled && p.Outcome != Undecided {
+			if !p.Breaks && !p.isBug() && p.Outcome != Stalled && p.Outcome != Undecided {
 				continue
 			}
 			i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.causeKey() == p.causeKey() })
@@ -177,11 +231,17 @@ func (r *Result) summarize() {
 			}
 			f := &r.Findings[i]
 			f.Cells, f.Moments = appendNew(f.Cells, c.Name()), appendNew(f.Moments, c.moment(c.Call))
+			if p.Sink != "" {
+				f.Sinks = appendNew(f.Sinks, p.Sink)
+			}
 		}
 	}
 	order := append([]string{string(Lost), string(Unexpected), string(WrongValue)}, outcomeNames()...)
+	rank := func(f Finding) int {
+		return slices.Index([]bool{f.Breaks && f.isBug(), f.isBug(), f.Outcome != Undecided, true}, true)
+	}
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int {
-		return cmp.Compare(slices.Index(order, string(a.Outcome)), slices.Index(order, string(b.Outcome)))
+		return cmp.Or(rank(a)-rank(b), slices.Index(order, string(a.Outcome))-slices.Index(order, string(b.Outcome)))
 	})
 }
 

@@ -12,10 +12,12 @@ import (
 // A scheduler plays the trials of a sweep, several at a time.
 type scheduler struct {
 	at       Setting
-	allowed  []Allowance
+	excused  Excuses
 	failFast bool
+	// times is how often each trial is played. If it is 0, one cell of each cause runs a second time.
+	times    int
 	recorded func(*Recording)  // may be nil
-	done     func(*CellResult) // is called one at a time
+	done     func(*CellResult) // is called one at a time; may be nil
 	// inOrder returns what the program does with each input file whole before the next. It is nil unless the files are fed side by side.
 	inOrder func() (*Baseline, error)
 
@@ -32,8 +34,12 @@ func (s *scheduler) run(ctx context.Context, trials []Trial, parallel int, gap t
 	defer stop(nil)
 	s.repeated = make(map[string]bool)
 	results, running := make([]*CellResult, len(trials)), make(chan struct{}, parallel)
+	var order []int
+	for _, i := range startOrder(trials, s.failFast) {
+		order = append(order, slices.Repeat([]int{i}, max(1, s.times))...)
+	}
 	var wg sync.WaitGroup
-	for n, i := range startOrder(trials, s.failFast) {
+	for n, i := range order {
 		if running <- struct{}{}; ctx.Err() != nil {
 			break
 		}
@@ -45,15 +51,11 @@ func (s *scheduler) run(ctx context.Context, trials []Trial, parallel int, gap t
 			if err != nil {
 				stop(err)
 			}
-			if ctx.Err() != nil { // the program was killed
-				return
-			}
-			results[i] = &r
-			if s.done(&r); s.failFast && r.Breaks && (r.BrokeAgain != nil && *r.BrokeAgain || !r.needsRepeat()) {
+			if ctx.Err() == nil && s.addLocked(&results[i], r) { // otherwise the program was killed
 				stop(errFailFast)
 			}
 		})
-		if n+1 < len(trials) {
+		if n+1 < len(order) {
 			select {
 			case <-time.After(gap):
 			case <-ctx.Done():
@@ -62,6 +64,22 @@ func (s *scheduler) run(ctx context.Context, trials []Trial, parallel int, gap t
 	}
 	wg.Wait()
 	return results, context.Cause(ctx)
+}
+
+// addLocked adds a run to the result of its cell, and reports whether the sweep fails fast.
+func (s *scheduler) addLocked(result **CellResult, r CellResult) bool {
+	if s.times > 1 {
+		r.Runs, r.BrokenRuns = 1, min(1, len(r.bugs()))
+	}
+	if *result != nil {
+		r = (*result).join(r)
+	}
+	*result = &r
+	if s.done != nil && (s.times <= 1 || r.Runs == s.times) {
+		s.done(&r)
+	}
+	isConfirmed := r.BrokeAgain != nil && *r.BrokeAgain || r.BrokenRuns > 1 || !r.needsRepeat()
+	return s.failFast && r.Breaks && isConfirmed
 }
 
 // startOrder returns the indexes of the trials, first those that wait for a heartbeat or for a leader. To fail fast, those come last.
@@ -88,7 +106,7 @@ func (s *scheduler) runCell(ctx context.Context, t Trial) (CellResult, error) {
 		r, rec, err = s.try(ctx, s.at.Baseline, t)
 	}
 	isWrong := slices.ContainsFunc(r.Problems, func(p Problem) bool {
-		return p.Breaks || p.Outcome == Stalled || p.Outcome == Hung || p.Outcome == ProgramFailed
+		return p.isBug() || p.Outcome == Stalled || p.Outcome == Hung || p.Outcome == ProgramFailed
 	})
 	switch t.keepOrphans = true; {
 	case err != nil || ctx.Err() != nil:
@@ -98,12 +116,13 @@ func (s *scheduler) runCell(ctx context.Context, t Trial) (CellResult, error) {
 		if r.Seconds += first.Seconds; r.Breaks {
 			r.BrokeAgain = new(first.Breaks)
 		}
-	case s.inOrder != nil && slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.Breaks && dependsOnOrder(p) }):
+	case s.inOrder != nil && slices.ContainsFunc(r.Problems, dependsOnOrder):
 		return s.tryInOrder(ctx, t, r)
-	case r.needsRepeat() && s.claim(&r):
+	case s.times == 0 && r.needsRepeat() && s.claim(&r):
 		var again CellResult
 		again, _, err = s.try(ctx, s.at.Baseline, t)
-		if r.BrokeAgain, r.Seconds = new(again.Breaks), r.Seconds+again.Seconds; !again.Breaks {
+		r.BrokeAgain, r.Seconds, r.sightings = new(again.Breaks), r.Seconds+again.Seconds, append(r.sightings, again.sightings...)
+		if !again.Breaks {
 			s.unclaim(&r)
 		}
 	}
@@ -171,7 +190,7 @@ func (s *scheduler) try(ctx context.Context, b *Baseline, t Trial) (CellResult, 
 	case s.recorded != nil:
 		s.recorded(rec)
 	}
-	return Judge(rec, b, s.allowed), rec, nil
+	return Judge(rec, b, s.excused), rec, nil
 }
 
 // Limits of the number of runs at a time. A real cluster serves them all.

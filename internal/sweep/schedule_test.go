@@ -22,7 +22,7 @@ func TestRunThatFails(t *testing.T) {
 		{faultKill, true, CouldNotRun},
 	} {
 		rec := &Recording{Cell: newCell("fetch", after, c.fault, first, ""), Reached: c.reached, Error: "--effects ended with exit code 5"}
-		r := Judge(rec, &Baseline{Service: true}, nil)
+		r := Judge(rec, &Baseline{Service: true}, Excuses{})
 		if r.Outcome != c.want || r.Breaks != (c.want == CouldNotRun) || !strings.Contains(r.Report+r.Note, rec.Error) {
 			t.Errorf("%s, reached=%v: got %s, breaks=%v: %s", c.fault, c.reached, r.Outcome, r.Breaks, r.Report)
 		}

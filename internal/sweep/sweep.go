@@ -29,6 +29,9 @@ type Options struct {
 	Allow    []Allowance
 	Forbid   []string // names of notes
 	FailFast bool
+	Earlier  string   // the file with the JSON report of an earlier sweep, whose bugs break no cell
+	Repeat   int      // how often each cell runs; 0 for once, and one cell of each cause twice
+	List     bool     // no cell runs
 	Secrets  []string // passwords that appear in no result and no error
 
 	// Start starts the broker of a run. It is called concurrently.
@@ -64,11 +67,17 @@ type Progress struct {
 	Waiting       string      // what a run that takes long waits for, if Cell is nil
 }
 
+// MaxRepeat is the limit of Options.Repeat.
+const MaxRepeat = 1000
+
 func (o *Options) check() error {
 	for _, name := range o.Forbid {
 		if !slices.Contains(NoteNames, name) {
 			return fmt.Errorf("invalid --forbid %q: want %s", name, text.JoinOr(NoteNames))
 		}
+	}
+	if o.Repeat < 0 || o.Repeat > MaxRepeat {
+		return fmt.Errorf("invalid --repeat %d: want 1 to %d", o.Repeat, MaxRepeat)
 	}
 	if o.Listen != "" && o.Parallel > 1 {
 		return errors.New("--listen allows only one run at a time: leave out --parallel")
@@ -95,6 +104,13 @@ func run(ctx context.Context, o Options, r *Result) error {
 	if err := o.check(); err != nil {
 		return err
 	}
+	var earlier *Result
+	if o.Earlier != "" {
+		var err error
+		if earlier, err = readEarlier(o.Earlier); err != nil {
+			return err
+		}
+	}
 	s, err := openSession(ctx, o)
 	if s != nil {
 		defer s.close()
@@ -112,18 +128,43 @@ func run(ctx context.Context, o Options, r *Result) error {
 	if err != nil {
 		return err
 	}
-	err = s.runCells(ctx, b, trials, r)
+	r.InputHash = s.spec.inputHash()
+	if o.List {
+		r.list(b, trials)
+	} else {
+		err = s.runCells(ctx, b, trials, earlier, r)
+	}
+	if earlier != nil && !o.List {
+		r.Changes = r.changesSince(earlier, o.Earlier, o.cellNames(b), err == nil && ctx.Err() == nil && len(r.NotRun) == 0)
+		JudgeUnconfirmed(r.Cells, r.Changes)
+	}
 	r.conclude(b, left, o.Forbid)
 	return err
+}
+
+// allTrials returns all trials that a program has, and what does not apply to it.
+func (o *Options) allTrials(b *Baseline) ([]Trial, []Untried) {
+	if b.Service {
+		return b.Load.plan()
+	}
+	return endedTrials(append(StrictCells(b.Load.Workload, o.Delay), LenientCells(b.Load.Workload)...)), nil
+}
+
+func (o *Options) cellNames(b *Baseline) (names []string) {
+	trials, _ := o.allTrials(b)
+	for _, t := range trials {
+		names = append(names, t.Name())
+	}
+	return names
 }
 
 // plan returns the trials to run, and what is left out. Only a shard may have no trial.
 func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) {
 	l, w := &b.Load, b.Load.Workload
-	all, possible := endedTrials(append(StrictCells(w, o.Delay), LenientCells(w)...)), endedTrials(possibleCells(w.Brokers, w.Upstream))
+	all, left := o.allTrials(b)
+	possible := endedTrials(possibleCells(w.Brokers, w.Upstream))
 	includes, includesService := func(t Trial) bool { return o.Includes(t.Cell) }, func(t Trial) bool { return o.includesService(l, t) }
 	if b.Service {
-		all, left = l.plan()
 		possible, includes = possibleServiceTrials(w.Brokers, w.Upstream), includesService
 	}
 	if slices.ContainsFunc(all, includes) {
@@ -150,20 +191,23 @@ func (o *Options) expectsKills(l *Load) bool {
 }
 
 // runCells runs the trials, and adds their results in their order.
-func (s *session) runCells(ctx context.Context, b *Baseline, trials []Trial, r *Result) error {
+func (s *session) runCells(ctx context.Context, b *Baseline, trials []Trial, earlier *Result, r *Result) error {
 	o := &s.options
 	memory, _ := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)() // 0 if the system does not report it
 	parallel, gap := b.parallelism(runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
 	if o.Parallel > 0 || o.Listen != "" {
 		parallel, gap = cmp.Or(o.Parallel, 1), 0
 	}
-	r.Planned, r.Parallel = len(trials), min(parallel, len(trials))
+	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel})
 	done := 0
-	cells := &scheduler{at: s.setting(b.Spec, b), allowed: o.Allow, failFast: o.FailFast, recorded: o.Recorded, done: func(c *CellResult) {
-		done++
-		s.report(Progress{Done: done, Planned: r.Planned, Cell: c})
-	}}
+	cells := &scheduler{
+		at: s.setting(b.Spec, b), excused: Excuses{o.Allow, knownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded,
+		done: func(c *CellResult) {
+			done++
+			s.report(Progress{Done: done, Planned: r.Planned, Cell: c})
+		},
+	}
 	if b.Service && b.Spec.input.InOrder != nil {
 		cells.inOrder = sync.OnceValues(func() (*Baseline, error) { return s.calibrateInOrder(ctx) })
 	}
@@ -175,8 +219,33 @@ func (s *session) runCells(ctx context.Context, b *Baseline, trials []Trial, r *
 			r.Cells = append(r.Cells, *c)
 		}
 	}
+	if earlier != nil && err == nil && o.Repeat <= 1 {
+		cells.times, cells.done, cells.failFast = 1, nil, false
+		err = s.runAgain(toRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r, func(trials []Trial) ([]*CellResult, error) {
+			return cells.run(ctx, trials, parallel, gap)
+		})
+	}
 	if r.FailedFast = errors.Is(err, errFailFast) && len(r.NotRun) > 0; errors.Is(err, errFailFast) || ctx.Err() != nil {
 		return nil
+	}
+	return err
+}
+
+// runAgain runs the trials with some indexes once more, and adds those runs to their cells.
+func (s *session) runAgain(indexes []int, trials []Trial, r *Result, run func([]Trial) ([]*CellResult, error)) error {
+	if len(indexes) == 0 {
+		return nil
+	}
+	s.notice("running " + text.Plural(len(indexes), "cell") + " again, before a bug is called gone or new")
+	var again []Trial
+	for _, i := range indexes {
+		again = append(again, trials[i])
+	}
+	results, err := run(again)
+	for n, i := range indexes {
+		if results[n] != nil {
+			r.Cells[i] = r.Cells[i].join(*results[n])
+		}
 	}
 	return err
 }

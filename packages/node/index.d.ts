@@ -87,6 +87,14 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   forbid?: string | string[]
   /** Whether the sweep ends at the first cell that breaks. */
   failFast?: boolean
+  /** The file with the JSON report of an earlier sweep. Only new bugs fail. */
+  baseline?: string
+  /** Files that get the report, such as `sweep.json`. */
+  report?: string | string[]
+  /** How often each cell runs. */
+  repeat?: number
+  /** Whether the sweep stops after the runs without faults, and returns the cells. */
+  list?: boolean
   /** How long the service may be silent while it works, such as `30s`. */
   wait?: string
   /** How many instances of the service may run at a time. */

@@ -78,6 +78,7 @@ type Subject struct {
 
 	Shared bool   // other input records have the word, too, and Input is the first
 	Column string // of a wrong value
+	Excess int    // of a wrong amount, 1 if it is too high and -1 if it is too low
 	Means  Kind   // for a wrong value, Lost or Duplicated if the difference is a number of the input record
 }
 

@@ -243,6 +243,7 @@ func (v *values) inputWith(id string, more ...string) int {
 func (v *values) wrongAmount(id string, c Column, want, got *big.Rat) Subject {
 	s := v.subject(id, c, format(want), format(got))
 	excess, change := new(big.Rat).Sub(got, want), new(big.Rat).Sub(want, v.early.sum(id, c))
+	s.Excess = excess.Sign()
 	if s.Input = v.inputWith(id, format(new(big.Rat).Abs(excess))); s.Input != NoInput && change.Sign() != 0 {
 		if s.Means = Lost; excess.Sign() == change.Sign() {
 			s.Means = Duplicated

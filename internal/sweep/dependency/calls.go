@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 )
 
 // maxCalls is the number of calls that a Proxy remembers at least. Older ones are forgotten.
@@ -23,6 +25,12 @@ type Call struct {
 	Answered     bool   // the client got the response
 	Error        string // such as an SQLSTATE or an HTTP status
 	Fault        Action
+	Carries
+
+	// Only a statement has these.
+	Rows *int // that it has changed or returned, if the server has said so
+	Conn int  // is the same for the calls of one connection
+	Txn  postgres.TxnPart
 }
 
 // An Activity says whether the service is working with a dependency. Ignored calls are no work.
@@ -62,11 +70,11 @@ func (l *callLog) isIgnoredLocked(c *call) bool {
 }
 
 // begin records a call that the client has sent.
-func (l *callLog) begin(instance int, shape, text string, writes bool) *call {
+func (l *callLog) begin(sent Call) *call {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c := &call{Call: Call{Instance: instance, Began: time.Now(), Shape: shape, Text: shorten(text), Writes: writes}}
-	c.trap = l.matchLocked(shape)
+	c := &call{Call: sent}
+	c.Began, c.Text, c.trap = time.Now(), shorten(c.Text), l.matchLocked(c.Shape)
 	l.sendLocked(c)
 	if l.isIgnoredLocked(c) {
 		return c
@@ -107,6 +115,21 @@ func (l *callLog) fail(c *call, problem string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c.Error = shorten(problem)
+}
+
+// complete records the tag with which PostgreSQL has completed a statement of a call.
+func (l *callLog) complete(c *call, tag string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if rows, ok := rowsIn(tag); ok {
+		if c.Rows != nil {
+			rows += *c.Rows
+		}
+		c.Rows = &rows
+	}
+	if tag == "ROLLBACK" && c.Txn == postgres.Commits { // a statement of the transaction has failed
+		c.Txn = postgres.Aborts
+	}
 }
 
 // end records that a call is over. Only the first end of a call counts.

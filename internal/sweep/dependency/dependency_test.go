@@ -122,16 +122,16 @@ func TestPoints(t *testing.T) {
 func TestCallLog(t *testing.T) {
 	var observed int
 	l := &callLog{observe: func(Call) { observed++ }}
-	poll := l.begin(1, "poll", "", true)
+	poll := l.begin(Call{Instance: 1, Shape: "poll", Writes: true})
 	l.Ignore([]string{"poll"})
 	before := l.Activity()
 	l.end(poll, true)
-	l.begin(1, "poll", "", false)
+	l.begin(Call{Instance: 1, Shape: "poll"})
 	if a := l.Activity(); a.Last != before.Last || a.Changes != 1 || a.InFlight != [3]int{} || observed != 0 {
 		t.Errorf("polling is work: %+v, and %d calls were observed", a, observed)
 	}
 	for range 3 * maxCalls {
-		l.end(l.begin(1, "a", "\x1b"+strings.Repeat("ä", 200), false), true)
+		l.end(l.begin(Call{Instance: 1, Shape: "a", Text: "\x1b" + strings.Repeat("ä", 200)}), true)
 	}
 	calls := l.CallsSince(0)
 	if len(calls) < maxCalls || len(calls) > 2*maxCalls || observed != 3*maxCalls || len(l.CallsSince(l.Mark()-2)) != 2 {

@@ -119,7 +119,8 @@ func (h httpCaller) RoundTrip(r *http.Request) (response *http.Response, err err
 	}
 	p, gone := h.proxy, r.Context().Done()
 	writes := r.Method != http.MethodGet && r.Method != http.MethodHead && r.Method != http.MethodOptions
-	c := p.begin(h.instance, h.shape(r), r.Method+" "+r.URL.Path, writes)
+	carries := p.run.carries([]byte(unescape(r.URL.RequestURI())), []byte(readable(r, body)))
+	c := p.begin(Call{Instance: h.instance, Shape: h.shape(r), Text: r.Method + " " + r.URL.Path, Writes: writes, Carries: carries})
 	defer func() { p.end(c, err == nil) }()
 	if !c.pass(Before, gone) {
 		if c.trap.action != Unavailable {

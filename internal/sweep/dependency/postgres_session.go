@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -25,16 +26,25 @@ const (
 // matter whether a driver prepares a statement first, or how many it sends without waiting.
 type session struct {
 	*link
+	number int
 
 	// Only the goroutine of the requests uses these.
-	statements, portals map[string]postgres.Statement
-	previous            string // the shape of the last statement
-	wrote               bool   // since the last COMMIT or ROLLBACK
+	statements map[string]postgres.Statement
+	portals    map[string]portal
+	previous   string // the shape of the last statement
+	wrote      bool   // since the last COMMIT or ROLLBACK
+	inTxn      bool
 
 	mu        sync.Mutex
 	waiting   []request // for their responses, oldest first
 	completed []*call   // have a response, but the Sync that commits them has none yet
 	copy      copyState
+}
+
+// A portal is a statement with its values.
+type portal struct {
+	postgres.Statement
+	carries Carries
 }
 
 // A request is a message whose response the session waits for.
@@ -66,7 +76,7 @@ const (
 
 func newSession(l *link, starting *call) *session {
 	return &session{
-		link: l, statements: map[string]postgres.Statement{}, portals: map[string]postgres.Statement{},
+		link: l, number: int(l.sessions.Add(1)), statements: map[string]postgres.Statement{}, portals: map[string]portal{},
 		waiting: []request{{msgSync, starting}}, // the startup message ends with ReadyForQuery, too
 	}
 }
@@ -143,7 +153,7 @@ func (s *session) readRequest(kind byte, body []byte) *call {
 	switch kind {
 	case msgQuery:
 		if m := new(pgproto3.Query); m.Decode(body) == nil {
-			return s.beginCall(postgres.ReadStatement(m.String))
+			return s.beginCall(s.bind(postgres.ReadStatement(m.String), nil))
 		}
 	case msgParse:
 		if m := new(pgproto3.Parse); m.Decode(body) == nil {
@@ -151,7 +161,7 @@ func (s *session) readRequest(kind byte, body []byte) *call {
 		}
 	case msgBind:
 		if m := new(pgproto3.Bind); m.Decode(body) == nil {
-			remember(s.portals, m.DestinationPortal, s.statements[m.PreparedStatement])
+			remember(s.portals, m.DestinationPortal, s.bind(s.statements[m.PreparedStatement], boundValues(m)))
 		}
 	case msgExecute:
 		if m := new(pgproto3.Execute); m.Decode(body) == nil {
@@ -167,13 +177,20 @@ func (s *session) readRequest(kind byte, body []byte) *call {
 	return nil
 }
 
-func remember(known map[string]postgres.Statement, name string, statement postgres.Statement) {
+func (s *session) bind(statement postgres.Statement, values [][]byte) portal {
+	if statement.Constants != "" {
+		values = append(values, []byte(statement.Constants))
+	}
+	return portal{statement, s.run.carries(values...)}
+}
+
+func remember[T any](known map[string]T, name string, statement T) {
 	if delete(known, name); len(known) < maxPrepared {
 		known[name] = statement
 	}
 }
 
-func (s *session) beginCall(statement postgres.Statement) *call {
+func (s *session) beginCall(statement portal) *call {
 	if statement.Shape == "" {
 		return s.beginChore(s.instance)
 	}
@@ -182,7 +199,13 @@ func (s *session) beginCall(statement postgres.Statement) *call {
 		shape, writes = shape+" after "+s.previous, writes && s.wrote
 	}
 	s.previous, s.wrote = statement.Shape, !statement.Ends && (s.wrote || writes)
-	return s.begin(s.instance, shape, statement.Text, writes)
+	part := statement.Txn
+	if part != "" {
+		s.inTxn = statement.LeavesOpen
+	} else if s.inTxn {
+		part = postgres.Inside
+	}
+	return s.begin(Call{Instance: s.instance, Shape: shape, Text: statement.Text, Writes: writes, Carries: statement.carries, Conn: s.number, Txn: part})
 }
 
 // expect notes a message that gets a response of its own, and reports whether it is one.
@@ -263,6 +286,9 @@ func (s *session) readResponse(kind byte, body []byte) (ended []*call, withhold 
 		s.failLocked(body)
 		fallthrough
 	case kind == msgComplete || kind == msgEmpty || kind == msgSuspended:
+		if c := s.waiting[0].call; kind == msgComplete && c != nil {
+			s.complete(c, strings.TrimSuffix(string(body), "\x00"))
+		}
 		if s.waiting[0].kind != msgExecute { // a Query has more to come, at least its ReadyForQuery
 			return nil, s.waiting[0].call.trapped(After) || s.isWithholdingLocked()
 		}

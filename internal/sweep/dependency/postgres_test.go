@@ -36,6 +36,7 @@ func TestPostgres(t *testing.T) {
 	t.Run("other names", func(t *testing.T) { testOtherNames(t, pg) })
 	server := open(t, "DB="+pg.NewDatabase(t, accounts), Options{})
 	t.Run("shapes", func(t *testing.T) { testShapes(t, server) })
+	t.Run("what calls carry", func(t *testing.T) { testCarries(t, server) })
 	t.Run("faults", func(t *testing.T) { testFaults(t, server) })
 	t.Run("other messages", func(t *testing.T) { testOtherMessages(t, server) })
 }

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 )
@@ -24,6 +25,8 @@ type Run struct {
 	IsInputWord func(word string) bool // such words are not part of a shape
 	SkipTable   func(name string) bool // Tables does not read these
 	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
+	// Carries returns the input records whose words are in the values of a call; see the type Carries. Any goroutine calls it.
+	Carries func(values [][]byte) (inputs, numbers []int)
 	// Connections returns the local ports of the service's open connections to some addresses, and the paths of the unix sockets
 	// to which it is connected. Any goroutine calls it.
 	Connections func(remote []netip.AddrPort) (ports []uint16, paths []string)
@@ -54,6 +57,7 @@ type Proxy struct {
 	run       Run
 	handler   handler
 	listeners []net.Listener
+	sessions  atomic.Int64 // of PostgreSQL, so far
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc

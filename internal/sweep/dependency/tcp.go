@@ -122,7 +122,8 @@ func (e *exchanges) beginCall(data []byte) (passed bool) {
 	text := strings.Join(e.handler.describe(data), " ")
 	shape := strings.ToLower(text)
 	first, _, _ := strings.Cut(shape, " ")
-	c := e.begin(e.instance, shape, text, !slices.Contains(reads, first))
+	carries := Carries{Inputs: e.run.carries(data).Inputs} // the numbers of an unknown protocol are often lengths
+	c := e.begin(Call{Instance: e.instance, Shape: shape, Text: text, Writes: !slices.Contains(reads, first), Carries: carries})
 	if !e.passRequest(c) {
 		e.end(c, false)
 		return false

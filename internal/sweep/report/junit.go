@@ -98,7 +98,7 @@ func casesOfSweep(r *sweep.Result) (cases []junitCase) {
 		cases = append(cases, junitCase{Name: "sweep", Failure: message(line, r.Error)})
 	case r.Interrupted && (len(r.NotRun) == 0 || r.FailedFast):
 		cases = append(cases, junitCase{Name: "sweep", Error: message(conclusion(r), "")})
-	case len(r.Cells)+len(r.NotRun) == 0: // Jenkins rejects a file without cases
+	case len(r.Cells)+len(r.NotRun)+len(r.Listed) == 0: // Jenkins rejects a file without cases
 		cases = append(cases, junitCase{Name: "sweep", Skipped: message("no cell to run", "")})
 	}
 	seen := make(map[string]int)
@@ -118,13 +118,16 @@ func casesOfSweep(r *sweep.Result) (cases []junitCase) {
 func casesOfCells(r *sweep.Result) (cases []junitCase) {
 	for _, c := range r.Cells {
 		jc := junitCase{Name: c.Name(), Seconds: junitSeconds(c.Seconds), Output: text.PrintableLines(c.Output)}
-		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name()), strings.TrimSpace(cellReport(c)+"\n"+c.Note))
+		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name())+remark(&c), strings.TrimSpace(cellReport(c)+"\n"+c.Note))
 		if c.Breaks {
 			jc.Failure = m
-		} else if c.Outcome == sweep.NotReached || c.Outcome == sweep.Undecided {
+		} else if c.Outcome == sweep.NotReached || c.Outcome == sweep.Undecided || isExcused(&c) {
 			jc.Skipped = m
 		}
 		cases = append(cases, jc)
+	}
+	for _, c := range r.Listed {
+		cases = append(cases, junitCase{Name: c.Name(), Skipped: message("not run, because of --list", "")})
 	}
 	for _, name := range r.NotRun {
 		if r.FailedFast {

@@ -38,6 +38,10 @@ func outcomeOfSweep(r *sweep.Result) string {
 		return "the sweep of " + name + " was interrupted" + progress(r)
 	case r.Error != "":
 		return "the sweep of " + name + " failed" + progress(r)
+	case r.Listed != nil && forbidden(r) == "":
+		return fmt.Sprintf("%s runs without faults, and has %s; none was run", name, text.Plural(len(r.Listed), "cell"))
+	case broken > 0 && r.Changes != nil:
+		return name + " has " + text.Plural(r.Changes.Count(sweep.New), "new bug") + otherChanges(r) + also(couldNotRun(r), undecided(r))
 	case broken > 0:
 		return fmt.Sprintf("%s broke its promise, %s, in %d of %s", name, promise(r), broken, cells) + also(couldNotRun(r), undecided(r))
 	case r.CouldNotRun > 0:
@@ -48,6 +52,8 @@ func outcomeOfSweep(r *sweep.Result) string {
 		return "the sweep of " + name + " ended" + progress(r)
 	case len(r.Cells) == 0:
 		return "the sweep of " + name + " has no cell to run"
+	case r.Changes != nil && len(r.Changes.Bugs) > r.Changes.Count(sweep.NewAllowed):
+		return name + " has no new bug" + otherChanges(r) + also(undecided(r))
 	}
 	return outcomeOfPass(r)
 }
@@ -57,7 +63,7 @@ func outcomeOfPass(r *sweep.Result) string {
 	var kept, notReached, allowed int
 	for _, c := range r.Cells {
 		switch {
-		case c.Outcome == sweep.ExactlyOnce, r.AtLeastOnce && c.Outcome == sweep.Duplicated:
+		case c.Outcome == sweep.ExactlyOnce, c.Outcome == sweep.Duplicated && repeatsAsAllowed(r, &c):
 			kept++
 		case c.Outcome == sweep.NotReached:
 			notReached++
@@ -77,8 +83,18 @@ func outcomeOfPass(r *sweep.Result) string {
 	return fmt.Sprintf("%s kept its promise, %s, in %s%s", program(r), promise(r), cells, others)
 }
 
+// repeatsAsAllowed reports whether the problems of a cell are only in outputs that may repeat.
+func repeatsAsAllowed(r *sweep.Result, c *sweep.CellResult) bool {
+	return r.AtLeastOnce || len(c.Problems) > 0 && !slices.ContainsFunc(c.Problems, func(p sweep.Problem) bool { return !slices.Contains(r.MayRepeat, p.Sink) })
+}
+
+// promise says what the compared outputs are held to.
 func promise(r *sweep.Result) string {
-	if r.AtLeastOnce {
+	outputs := len(slices.DeleteFunc(slices.Clone(r.Compared), func(s compare.Sink) bool { return s.Method == compare.NotAtAll }))
+	switch repeating := len(r.MayRepeat); {
+	case repeating > 0 && repeating < outputs:
+		return "at least once in " + text.Printable(text.JoinAnd(r.MayRepeat)) + " and otherwise exactly once"
+	case repeating > 0 || r.AtLeastOnce:
 		return "at least once"
 	}
 	return "exactly once"
@@ -180,9 +196,12 @@ const maxWidth = 120
 
 // overviewText returns the first line and the table below it.
 func (p palette) overviewText(r *sweep.Result) string {
+	return p.paint(bold+";"+colorOfSweep(r), conclusion(r)) + "\n" + p.table(overview(r), len("not tried"))
+}
+
+// table returns some rows, whose labels have at least a width.
+func (p palette) table(rows []row, width int) string {
 	var s strings.Builder
-	s.WriteString(p.paint(bold+";"+colorOfSweep(r), conclusion(r)) + "\n")
-	rows, width := overview(r), len("not tried")
 	for _, row := range rows {
 		width = max(width, len(row.Label))
 	}
@@ -263,7 +282,11 @@ func notCompared(r *sweep.Result) []string {
 		sinks.add(name, "")
 	}
 	for _, s := range r.Compared {
-		if s.Method == compare.NotAtAll {
+		switch kind, _ := compare.SplitSink(s.Name); {
+		case s.Method != compare.NotAtAll:
+		case kind == compare.TableSink:
+			sinks.add(s.Name, ", whose rows do not depend on the input")
+		default:
 			sinks.add(s.Name, ", which the program writes before it has input")
 		}
 	}

@@ -3,8 +3,10 @@ package report
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -52,6 +54,28 @@ func Write(w io.Writer, r *sweep.Result, format Format, color bool) error {
 	}
 	_, err := io.WriteString(w, palette(color).report(r))
 	return err
+}
+
+// WriteFile writes a report in the format of the file's ending.
+func WriteFile(name string, r *sweep.Result) error {
+	f, err := os.Create(name)
+	if err == nil {
+		err = errors.Join(Write(f, r, FormatOf(name), false), f.Close())
+	}
+	if err != nil {
+		return fmt.Errorf("--report: %w", err)
+	}
+	return nil
+}
+
+// CheckBaseline returns an error if a report would replace the earlier one that the sweep is compared with.
+func CheckBaseline(baseline, name string) error {
+	a, errA := os.Stat(baseline)
+	b, errB := os.Stat(name)
+	if errA == nil && errB == nil && os.SameFile(a, b) {
+		return fmt.Errorf("--report %s would replace the report of --baseline, and so accept each new bug: write another file", name)
+	}
+	return nil
 }
 
 // A jsonReport is a result that begins as the other formats do. Its fields hide those of the same name in the result.

@@ -120,7 +120,7 @@ func TestUsersText(t *testing.T) {
 			t.Errorf("%s has the text as it is:\n%q", format, got)
 		}
 	}
-	if page := written(t, r, HTML, false); strings.Contains(page, "src=") || strings.Contains(page, "href=") {
+	if page := written(t, r, HTML, false); strings.Contains(page, "src=") || strings.Count(page, "href=") != strings.Count(page, `href="#`) {
 		t.Error("the page loads something")
 	}
 }

@@ -45,6 +45,7 @@ func colorOfSweep(r *sweep.Result) string {
 	switch {
 	case !passed(r):
 		return red
+	case len(bugs(r)) > 0:
 	case slices.ContainsFunc(r.Cells, func(c sweep.CellResult) bool { return c.Outcome != sweep.NotReached }):
 		return green
 	}
@@ -74,6 +75,8 @@ func (p palette) report(r *sweep.Result) string {
 	s.WriteString(p.overviewText(r))
 	if len(r.Cells) == 0 && (r.Interrupted || r.Error != "") {
 		return s.String()
+	} else if r.Listed != nil {
+		return s.String() + "\n" + listing(r)
 	}
 	s.WriteString("\n" + workload(r) + "\n")
 	width := outcomeWidth
@@ -89,17 +92,50 @@ func (p palette) report(r *sweep.Result) string {
 		if c.Call != "" {
 			label += "  " + shorten(c.Call)
 		}
-		fmt.Fprintf(&s, "%s  %s\n", p.outcome(c, width), text.Printable(label))
+		fmt.Fprintf(&s, "%s  %s%s\n", p.outcome(c, width), text.Printable(label), remark(c))
 	}
 	for i := range r.Findings {
-		s.WriteString("\n" + p.finding(r, &r.Findings[i]))
+		s.WriteString("\n" + p.finding(r, i))
 	}
 	if notes := cellNotes(r); len(notes) > 0 {
 		s.WriteString("\n" + strings.Join(notes, "\n") + "\n")
 	}
-	s.WriteString("\n")
+	s.WriteString(p.bugsText(r) + "\n")
 	for _, line := range closing(r) {
 		s.WriteString(p.paint(bold+";"+colorOfSweep(r), line) + "\n")
+	}
+	return s.String()
+}
+
+// remark returns what follows the name of a cell.
+func remark(c *sweep.CellResult) string {
+	var parts []string
+	if c.BrokenRuns > 0 {
+		parts = append(parts, brokeIn(c))
+	}
+	if isKnown(c) {
+		parts = append(parts, "known")
+	}
+	if parts == nil {
+		return ""
+	}
+	return "  (" + strings.Join(parts, "; ") + ")"
+}
+
+func brokeIn(c *sweep.CellResult) string {
+	return fmt.Sprintf("broke in %d of %d runs", c.BrokenRuns, c.Runs)
+}
+
+// listing returns the cells of a sweep that has run none.
+func listing(r *sweep.Result) string {
+	var s strings.Builder
+	width := 0
+	for _, c := range r.Listed {
+		width = max(width, len(c.Name()))
+	}
+	s.WriteString(workload(r) + "\n")
+	for _, c := range r.Listed {
+		fmt.Fprintf(&s, "  %-*s  %s\n", width, text.Printable(c.Name()), text.Printable(c.Moment))
 	}
 	return s.String()
 }
@@ -133,6 +169,14 @@ var headlines = map[sweep.Outcome]string{
 	"reordered":     "the program writes records out of order", "wrong value": "the program stores a wrong value",
 }
 
+// heading returns the headline of the finding with an index, after its number in the list of bugs.
+func heading(r *sweep.Result, i int) string {
+	if i < len(bugs(r)) {
+		return fmt.Sprintf("%d. %s%s", i+1, headline(r, &r.Findings[i]), standing(&r.Findings[i]))
+	}
+	return headline(r, &r.Findings[i])
+}
+
 func headline(r *sweep.Result, f *sweep.Finding) string {
 	if c := r.Cell(f); f.Verdict != "" {
 		return fmt.Sprintf("%s: %s (exit code %d, %.1f s)", text.Printable(c.Name()), f.Outcome, c.ExitCode, c.Seconds)
@@ -150,6 +194,8 @@ func where(r *sweep.Result, f *sweep.Finding) string {
 		moments += fmt.Sprintf("; and %d more", more)
 	}
 	switch again := r.Cell(f).BrokeAgain; {
+	case r.Cell(f).BrokenRuns > 0:
+		moments += " (" + brokeIn(r.Cell(f)) + ")"
 	case again == nil:
 	case *again:
 		moments += " (also in a second run)"
@@ -170,17 +216,18 @@ const outputLines = 4
 
 // causeUnknown reports whether the reader has to find the cause in the timeline.
 func causeUnknown(f *sweep.Finding) bool {
-	return f.Advice == "" && f.Verdict == "" && f.Outcome != sweep.CouldNotRun
+	return f.Advice == "" && f.Story == nil && f.Verdict == "" && f.Outcome != sweep.CouldNotRun
 }
 
-func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
+func (p palette) finding(r *sweep.Result, i int) string {
+	f := &r.Findings[i]
 	var s strings.Builder
 	line := func(depth int, lines string) {
 		for l := range strings.SplitSeq(lines, "\n") {
 			s.WriteString(strings.Repeat("  ", depth) + l + "\n")
 		}
 	}
-	line(0, p.paint(bold, headline(r, f)))
+	line(0, p.paint(bold, heading(r, i)))
 	depth := 2
 	if f.Verdict != "" {
 		depth = 1
@@ -196,27 +243,17 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 	}
 	line(depth, where(r, f))
 	c := r.Cell(f)
-	if len(f.Cells) > 1 && f.Verdict == "" {
-		line(depth, "the run of "+text.Printable(c.Name())+":")
+	for _, l := range p.course(f, c) {
+		line(depth, l)
 	}
-	if c.Call != "" {
-		line(depth, "the fault hit: "+text.Printable(shorten(c.Call)))
-	}
-	shown := textWindow
-	if causeUnknown(f) {
-		shown = textWideWindow
-	}
-	for _, l := range p.timeline(c.Events, shown) {
-		line(depth+1, l)
-	}
-	heading, printed := "the end of its output:", c.Output
+	title, printed := "the end of its output:", c.Output
 	if c.FirstOutput != "" && f.Outcome != sweep.Hung && f.Outcome != sweep.ProgramFailed {
 		if printed = c.FirstOutput; c.Restarts > 0 {
-			heading = "the end of its output before the restart:"
+			title = "the end of its output before the restart:"
 		}
 	}
 	if output := strings.Split(strings.TrimSpace(printed), "\n"); output[0] != "" && f.Outcome != sweep.CouldNotRun {
-		line(depth, heading)
+		line(depth, title)
 		for _, l := range output[max(0, len(output)-outputLines):] {
 			line(depth+1, p.paint(faint, shorten(text.Printable(strings.TrimSuffix(l, "\r")))))
 		}
@@ -230,6 +267,27 @@ func (p palette) finding(r *sweep.Result, f *sweep.Finding) string {
 		line(depth, "repeat with: "+text.Printable(f.Repeat))
 	}
 	return s.String()
+}
+
+// course returns the story of a finding's record, or else the timeline of its cell.
+func (p palette) course(f *sweep.Finding, c *sweep.CellResult) (lines []string) {
+	if f.Story != nil {
+		return p.story(f.Story, f.Moments[0])
+	}
+	if len(f.Cells) > 1 && f.Verdict == "" {
+		lines = append(lines, "the run of "+text.Printable(c.Name())+":")
+	}
+	if c.Call != "" {
+		lines = append(lines, "the fault hit: "+text.Printable(shorten(c.Call)))
+	}
+	shown := textWindow
+	if causeUnknown(f) {
+		shown = textWideWindow
+	}
+	for _, l := range p.timeline(c.Events, shown) {
+		lines = append(lines, "  "+l)
+	}
+	return lines
 }
 
 // maxLine is the length of the longest command, statement or line of output that is shown, in bytes.

@@ -69,27 +69,12 @@ func merged(all []trace.Event) (events []trace.Event) {
 	return events
 }
 
-// fate says what became of a request, "" if nothing special.
-func fate(e trace.Event) string {
-	switch {
-	case e.Error != "" && e.Request == trace.Delivered && e.Fault != "" && !strings.HasPrefix(e.Fault, "hold"): // a request that was held gets its true response
-		return "handled, but " + e.Error + " is returned"
-	case e.Error != "":
-		return e.Error
-	case e.Request == trace.NotDelivered:
-		return "never handled"
-	case e.Response == trace.NotDelivered:
-		return "handled, but the response is lost"
-	}
-	return ""
-}
-
 func eventText(e trace.Event) string {
 	s := shorten(e.Text)
 	if e.Dependency != "" {
 		s = e.Dependency + ": " + s
 	}
-	if f := fate(e); f != "" {
+	if f := e.Fate(); f != "" {
 		s += ": " + f
 	} else if e.Fault != "" && e.Request != "" {
 		s += ": " + e.Fault

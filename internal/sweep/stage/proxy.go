@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/netip"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -51,6 +52,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	calls, err := server.Start(s.Context(), dependency.Run{
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
 		IsInputWord: c.Input.Index.HasWord,
+		Carries:     c.Input.valuesCarry,
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
 		Connections: s.connections,
 		Listen:      s.Commands.machine.Listen,
@@ -80,7 +82,10 @@ func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
 		Kind: trace.Called, Dependency: p.name, Instance: call.Instance, Text: call.Text, Error: call.Error, Fault: string(call.Fault),
 		Request: delivery[call.Delivered], Response: delivery[call.Answered],
 	}
-	t.NoteAt(call.Began, e)
+	t.NoteAct(call.Began, trace.Act{
+		Event: e, Carries: trace.Carries(call.Carries), Writes: call.Writes, Applied: call.Delivered && call.Error == "", Rows: call.Rows,
+		Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
+	})
 	if call.Fault == dependency.Cut || call.Fault == dependency.Unavailable {
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -76,6 +76,9 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 		return nil, err
 	}
 	s.Kafka = newKafka(s.Status, broker, c.Name)
+	if c.Input.Len() > 0 {
+		s.Kafka.Trace.KeepActs(s.batchCarries)
+	}
 	s.Commands = newCommands(s.Status, c, s.Kafka)
 	s.First.connect(s.Status, s.Commands, s.Kafka)
 	s.Second.connect(s.Status, s.Commands, s.Kafka)

@@ -98,6 +98,7 @@ func offsetsOf(x *exchange) (stored map[reader]int64, e Event) {
 	stored, e.Kind = map[reader]int64{}, Committed
 	for _, c := range wire.Commits(x.req.Body, x.reply.Result, x.reply.Response) {
 		texts = append(texts, fmt.Sprintf("%s at %d", c.TopicPartition, c.Offset))
+		x.commits(Partition(c.TopicPartition), c.Offset)
 		if c.Stored {
 			stored[reader{c.Group, Partition(c.TopicPartition)}] = c.Offset
 		}
@@ -120,6 +121,7 @@ func (t *Trace) committedLocked(x *exchange) Event {
 // commitLocked reports whether any offset is new.
 func (t *Trace) commitLocked(x *exchange, offsets map[reader]int64) (advanced bool) {
 	for r, offset := range offsets {
+		x.commits(r.partition, offset)
 		before := t.state.Inputs[r.partition]
 		if offset <= before.Groups[r.group] {
 			continue
@@ -128,7 +130,7 @@ func (t *Trace) commitLocked(x *exchange, offsets map[reader]int64) (advanced bo
 		t.measureLagLocked(r, x.arrived, !before.WasDelivered(offset))
 		t.setOffsetLocked(r, offset)
 		if now := t.state.Inputs[r.partition].Committed; now > before.Committed {
-			t.state.Commits = add(t.state.Commits, Commit{r.partition, now, x.life, t.events.seconds(x.arrived)})
+			t.state.Commits = add(t.state.Commits, Commit{r.partition, now, r.group, x.life, t.events.seconds(x.arrived)})
 		}
 		t.touchLocked(r.partition.Topic)
 	}
@@ -154,6 +156,7 @@ func (t *Trace) measureLagLocked(r reader, at time.Time, isAll bool) {
 
 func (t *Trace) committedInTxnLocked(x *exchange, req *kmsg.TxnOffsetCommitRequest) Event {
 	stored, e := offsetsOf(x)
+	x.act.Conn, x.act.Txn = req.TransactionalID, Inside
 	if x.reply.Result == nil {
 		return e
 	}
@@ -166,21 +169,17 @@ func (t *Trace) committedInTxnLocked(x *exchange, req *kmsg.TxnOffsetCommitReque
 	return e
 }
 
-// The texts of the events that end a transaction.
-const (
-	CommitText = "EndTxn commit"
-	AbortText  = "EndTxn abort"
-)
-
 func (t *Trace) endedTxnLocked(x *exchange, req *kmsg.EndTxnRequest) Event {
-	e := Event{Kind: Committed, Text: AbortText}
+	e := Event{Kind: Committed, Text: "EndTxn abort"}
+	x.act.Conn, x.act.Txn = req.TransactionalID, Aborts
 	if req.Commit {
-		e.Text = CommitText
+		e.Text, x.act.Txn = "EndTxn commit", Commits
 	}
 	if resp, ok := x.reply.Response.(*kmsg.EndTxnResponse); ok {
 		e.setError(resp.ErrorCode)
 	}
 	if resp, ok := x.reply.Result.(*kmsg.EndTxnResponse); ok && resp.ErrorCode == 0 {
+		x.act.Applied = true
 		if req.Commit {
 			t.commitLocked(x, t.pending[req.TransactionalID])
 		}

@@ -14,9 +14,19 @@ import (
 type Connection struct {
 	Client string
 	Remote string // the client's address
-	State  wire.ConnState
+	State  ConnState
 	Reads  []string // the topics that were fetched on it, sorted
 }
+
+// A ConnState says whether a connection is open, and otherwise who has closed it.
+type ConnState = wire.ConnState
+
+// The states of a connection that are known.
+const (
+	ConnOpen           = wire.ConnOpen
+	ConnClosedByClient = wire.ConnClosedByClient
+	ConnClosedByBroker = wire.ConnClosedByBroker
+)
 
 // lifeConns are the connections of one life.
 type lifeConns struct {

@@ -28,7 +28,7 @@ func (t *Trace) fetchedLocked(x *exchange, req *kmsg.FetchRequest) Event {
 	var texts []string
 	for d := range x.req.Conn.Deliveries(req, resp) {
 		if tp, r := Partition(d.TopicPartition), (Range{d.First, d.End}); tp.Topic != "" {
-			t.deliveredLocked(l, tp, r)
+			t.deliveredLocked(x, tp, r)
 			texts = append(texts, fmt.Sprintf("%s %s", tp, r))
 		}
 	}
@@ -41,7 +41,9 @@ func (t *Trace) fetchedLocked(x *exchange, req *kmsg.FetchRequest) Event {
 // maxRanges is the number of separate ranges that Input.Delivered has. Later ones extend the last.
 const maxRanges = 64
 
-func (t *Trace) deliveredLocked(l *Life, tp Partition, r Range) {
+func (t *Trace) deliveredLocked(x *exchange, tp Partition, r Range) {
+	x.delivers(tp, r)
+	l := &t.state.Lives[x.life]
 	in, at := t.state.Inputs[tp], l.Positions[tp]
 	l.Delivered = time.Now()
 	t.awaitCommitLocked(tp)

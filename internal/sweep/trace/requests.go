@@ -20,6 +20,8 @@ type exchange struct {
 	life    int // an index of State.Lives
 	arrived time.Time
 	reply   wire.Reply
+	act     Act                // what the functions that read the reply have found
+	carried map[string]Carries // by the batches of each topic
 }
 
 // waitingLocked returns the counter of requests in flight that a request belongs to, or nil.
@@ -117,7 +119,7 @@ func (t *Trace) endLocked(x *exchange) {
 	}
 	if e.Kind != "" {
 		e.Request, e.Response, e.Instance = result(x), response(x), t.state.Lives[x.life].Instance
-		t.addLocked(x.arrived, e)
+		t.recordLocked(x.arrived, e, x.acts()...)
 	}
 }
 

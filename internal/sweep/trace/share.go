@@ -52,7 +52,8 @@ func (t *Trace) shareFetchedLocked(x *exchange) Event {
 	}
 	if response(x) == Delivered {
 		fetched.Request, fetched.Response, fetched.Instance = Delivered, Delivered, t.state.Lives[x.life].Instance
-		t.addLocked(time.Now(), fetched)
+		t.recordLocked(time.Now(), fetched, x.acts()...)
+		x.act.Ranges = nil
 	}
 	return e
 }
@@ -73,7 +74,7 @@ func (t *Trace) acquiredLocked(x *exchange, tp Partition, all []kmsg.ShareFetchR
 			progress.open[offset] = true
 		}
 		if progress.end = max(progress.end, r.End); response(x) == Delivered {
-			t.deliveredLocked(l, tp, r)
+			t.deliveredLocked(x, tp, r)
 		}
 		texts = append(texts, fmt.Sprintf("%s %s", tp, r))
 	}

@@ -98,16 +98,20 @@ func (s *State) Current(instance int) *Life {
 type Commit struct {
 	Partition Partition
 	Offset    int64
+	Group     string
 	Life      int     // an index of State.Lives
 	Seconds   float64 // as in its Event
 }
 
-// CommitPast returns the first commit that covers the record at an offset.
-func (s *State) CommitPast(p Partition, offset int64) (c Commit, ok bool) {
-	if i := slices.IndexFunc(s.Commits, func(c Commit) bool { return c.Partition == p && c.Offset > offset }); i >= 0 {
-		return s.Commits[i], true
+// CommitPast returns the first commit that covers the record at an offset. If several groups cover it, that is the commit of the last one.
+func (s *State) CommitPast(p Partition, offset int64) (last Commit, ok bool) {
+	var groups []string
+	for _, c := range s.Commits {
+		if c.Partition == p && c.Offset > offset && !slices.Contains(groups, c.Group) {
+			last, groups = c, append(groups, c.Group)
+		}
 	}
-	return c, false
+	return last, groups != nil
 }
 
 // A Failure is a Produce request for which a life has got an error, or no response.

@@ -3,6 +3,7 @@ package trace
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -56,6 +57,21 @@ type Event struct {
 	Mark       string `json:"mark,omitempty"`       // why the event is the cause of a problem, such as: too early
 }
 
+// Fate says what became of a request, "" if nothing special.
+func (e Event) Fate() string {
+	switch {
+	case e.Error != "" && e.Request == Delivered && e.Fault != "" && !strings.HasPrefix(e.Fault, "hold"): // a request that was held gets its true response
+		return "handled, but " + e.Error + " is returned"
+	case e.Error != "":
+		return e.Error
+	case e.Request == NotDelivered:
+		return "never handled"
+	case e.Response == NotDelivered:
+		return "handled, but the response is lost"
+	}
+	return ""
+}
+
 // A timeline has this many events before the first fault, and this many from it on.
 const (
 	maxBefore = 50
@@ -72,9 +88,7 @@ func (l *timeline) seconds(at time.Time) float64 {
 	return at.Sub(l.began).Round(100 * time.Microsecond).Seconds()
 }
 
-func (t *Trace) addLocked(at time.Time, e Event) {
-	l := &t.events
-	e.Seconds = l.seconds(at)
+func (l *timeline) add(e Event) {
 	switch {
 	case l.after == nil && e.Fault == "":
 		if l.before = append(l.before, e); len(l.before) > maxBefore {
@@ -83,16 +97,6 @@ func (t *Trace) addLocked(at time.Time, e Event) {
 	case len(l.after) < maxAfter:
 		l.after = append(l.after, e)
 	}
-}
-
-// Note adds an event that is no request.
-func (t *Trace) Note(e Event) { t.NoteAt(time.Now(), e) }
-
-// NoteAt is Note for an event that began earlier.
-func (t *Trace) NoteAt(at time.Time, e Event) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.addLocked(at, e)
 }
 
 // Seconds returns a time as an Event has it.

@@ -33,6 +33,8 @@ type Trace struct {
 	groupsOf func(Partition) []string // see CountGroups
 	shares   map[Partition]*shareProgress
 	events   timeline
+	acts     []Act
+	carries  func(*wire.Batch) Carries // see KeepActs
 }
 
 // A lifeEnd is what is known about a life that has ended.
@@ -63,6 +65,7 @@ func (t *Trace) Reset() {
 	for i, l := range t.state.Lives {
 		t.state.Lives[i] = Life{Instance: l.Instance, Ended: l.Ended, Joining: l.Joining, InFlight: l.InFlight, Positions: map[Partition]Position{}}
 	}
+	t.acts = nil
 	t.shares, t.waits = map[Partition]*shareProgress{}, map[Partition]commitWaits{}
 	t.pending, t.events = map[string]map[reader]int64{}, timeline{began: time.Now()}
 }
@@ -130,7 +133,11 @@ func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	}
 	x.life = t.lifeLocked(instance, req.Conn.ID)
 	t.beginLocked(&x)
+	carries, keepsActs := t.carries, t.keepsActsLocked()
 	t.mu.Unlock()
+	if keepsActs && len(req.Batches) > 0 {
+		x.carried = carriedBy(req, carries)
+	}
 	return t.next.Handle(ctx, req).Then(func(reply wire.Reply) wire.Reply {
 		x.reply = reply
 		x.reply.Result, x.reply.Response = decoded(reply.Result), decoded(reply.Response)

@@ -25,6 +25,8 @@ const (
 	missedLoss   mistake = "cells that pass although a record is lost"
 	missedRepeat mistake = "cells that pass although a record is doubled"
 	undecided    mistake = "cells that are undecided"
+	wrongAdvice  mistake = "findings with wrong advice"
+	noAdvice     mistake = "findings without advice"
 )
 
 // fullRun is the number of services of docs/reliability.md.
@@ -36,6 +38,7 @@ var ceilings = []struct {
 	inFullRun, inShortRun int
 }{
 	{correctFails, 3, 0}, {wrongPasses, 25, 1}, {falseBreak, 60, 0}, {missedLoss, 300, 4}, {missedRepeat, 200, 10}, {undecided, 400, 4},
+	{wrongAdvice, 20, 1}, {noAdvice, 100, 3},
 }
 
 // mistakeOf returns what is wrong with the result of a cell, or "".
@@ -59,6 +62,7 @@ type tally struct {
 	mu       sync.Mutex
 	counts   map[mistake]int
 	cells    int
+	findings int // that break a cell of a wrong service
 	services []timed
 }
 
@@ -75,6 +79,15 @@ func (all *tally) add(t *testing.T, seed uint64, s *swept) {
 		c := &s.Cells[i]
 		if m := mistakeOf(c, s.truth(c)); m != "" {
 			found[m] = append(found[m], c.Name()+"="+string(c.Outcome))
+		}
+	}
+	for i, f := range s.Findings {
+		if !f.Breaks || s.design.flaws() == nil {
+			continue
+		}
+		all.findings++
+		if m := adviceMistakeOf(&s.Findings[i], s.design); m != "" {
+			found[m] = append(found[m], fmt.Sprintf("%s=%s %.40q", f.Cells[0], f.Outcome, f.Advice))
 		}
 	}
 	switch flaws := s.design.flaws(); {
@@ -101,8 +114,8 @@ func TestServices(t *testing.T) {
 	})
 	n := len(all.services)
 	slices.SortFunc(all.services, func(a, b timed) int { return cmp.Compare(b.seconds, a.seconds) })
-	t.Logf("%d services, %d cells; a sweep takes %.0f s in the median, and %.0f s at the 90th percentile; the slowest seeds: %v",
-		n, all.cells, all.services[n/2].seconds, all.services[n/10].seconds, all.services[:min(n, 8)])
+	t.Logf("%d services, %d cells, %d findings; a sweep takes %.0f s in the median, and %.0f s at the 90th percentile; the slowest seeds: %v",
+		n, all.cells, all.findings, all.services[n/2].seconds, all.services[n/10].seconds, all.services[:min(n, 8)])
 	for _, c := range ceilings {
 		t.Logf("%5d  %s", all.counts[c.mistake], c.mistake)
 		if limit := max(c.inShortRun, c.inFullRun*n/fullRun); all.counts[c.mistake] > limit && !simtest.OneSeed() {

@@ -39,6 +39,7 @@ type design struct {
 	Assigns       bool // it reads all partitions from their start, without a group
 	WritesTwice   bool
 	RejectsRepeat bool // with a Key, a repeated write fails
+	ForgetsTable  bool // a new process reads the customers from where the last one was
 	LateCustomer  bool // the second order is the first of the second customer
 }
 

@@ -42,6 +42,9 @@ func newService(p *proc, start int) *service {
 		design: p.world.design, client: &client{proc: p}, start: start,
 		taken: offsets{}, committed: offsets{}, known: map[string]bool{}, knownUpTo: offsets{0: 0}, retrying: map[string]int{},
 	}
+	if s.ForgetsTable {
+		s.knownUpTo[0] = p.world.customersRead.Load()
+	}
 	p.onTerm = func() {
 		if s.stopping = true; !s.Graceful || s.consumer == nil {
 			p.exit(terminated)
@@ -118,6 +121,7 @@ func (s *service) catchUp() {
 	}
 	records, next := s.fetch(customersTopic, s.knownUpTo, 0)
 	maps.Copy(s.knownUpTo, next)
+	s.world.customersRead.Store(s.knownUpTo[0])
 	for _, r := range records {
 		if customer, ok := parse(r); ok {
 			s.known[customer.ID] = true

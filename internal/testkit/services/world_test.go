@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
@@ -30,6 +31,8 @@ type world struct {
 	design *design
 	name   string
 	store  *store
+
+	customersRead atomic.Int64 // by any process
 
 	threads sync.WaitGroup
 	closing sync.Once

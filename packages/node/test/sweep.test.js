@@ -1,6 +1,8 @@
 // The options and the notes of a sweep.
 const { execFileSync } = require('node:child_process')
-const { readFileSync } = require('node:fs')
+const { mkdtempSync, readFileSync, rmSync } = require('node:fs')
+const { tmpdir } = require('node:os')
+const { join } = require('node:path')
 const { test } = require('node:test')
 const assert = require('node:assert')
 const { binary, sweep } = require('..')
@@ -28,6 +30,17 @@ test('a note is a warning', async (t) => {
 })
 
 test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), /^Error: [^\n]*forbid[^]*not tried[^]*cannot drop/))
+
+test('a baseline', async (t) => {
+  t.mock.method(console, 'warn', () => {})
+  const folder = mkdtempSync(join(tmpdir(), 'baseline-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  const known = join(folder, 'known.json')
+  assert.match(await sweep(producer, { ...withNote, list: true }), /none was run/)
+  await sweep(producer, { ...withNote, report: known, repeat: 2 })
+  assert.equal(JSON.parse(readFileSync(known, 'utf8')).cells[0].runs, 2)
+  assert.match(await sweep(producer, { ...withNote, baseline: known }), /neither sweep has a bug/)
+})
 
 test('signal is an AbortSignal or the flag', async () => {
   await assert.rejects(sweep(producer, { ...withNote, signal: AbortSignal.abort() }), { name: 'AbortError' })

@@ -29,6 +29,14 @@ def test_note_is_a_warning():
     assert [warning.filename for warning in caught] == [__file__]
 
 
+@pytest.mark.filterwarnings("ignore::fencepost.FencepostWarning")
+def test_baseline(tmp_path):
+    assert "none was run" in sweep_with_note(list=True)
+    sweep_with_note(report=tmp_path / "known.json", repeat=2)
+    assert '"runs": 2' in (tmp_path / "known.json").read_text()
+    assert "neither sweep has a bug" in sweep_with_note(baseline=tmp_path / "known.json")
+
+
 def test_forbidden_note():
     with pytest.raises(AssertionError, match=r"(?s)^[^\n]*forbid.*not tried.*cannot drop"):
         sweep_with_note(forbid="teardown")

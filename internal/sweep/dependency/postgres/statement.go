@@ -10,9 +10,11 @@ const (
 	maxShapeWords = 32
 	// maxStatement is the number of bytes of a statement's text that are returned.
 	maxStatement = 1024
+	// maxConstants is the number of bytes of a statement's constants that are returned.
+	maxConstants = 64 << 10
 )
 
-// A Statement is what the text of a query says, without its values.
+// A Statement is what the text of a query says.
 type Statement struct {
 	// Shape is the same whatever the values, and however many rows the query lists. It is "" for the queries with which
 	// drivers and pools set up and check a connection, because these come at no fixed moment.
@@ -20,7 +22,24 @@ type Statement struct {
 	Text   string // has ? for each constant, and no comments
 	Writes bool
 	Ends   bool // it is only COMMIT or ROLLBACK
+
+	Constants  string  // separated by spaces
+	Txn        TxnPart // "" unless it begins or ends a transaction
+	LeavesOpen bool    // a transaction that it has begun
 }
+
+// A TxnPart says what a query does in the transaction of its connection.
+type TxnPart string
+
+// The parts.
+const (
+	Begins  TxnPart = "begins"
+	Inside  TxnPart = "inside"
+	Commits TxnPart = "commits"
+	Aborts  TxnPart = "aborts"
+)
+
+var txnParts = map[string]TxnPart{"begin": Begins, "start": Begins, "commit": Commits, "end": Commits, "rollback": Aborts, "abort": Aborts}
 
 var (
 	values   = []string{"null", "true", "false", "default"}
@@ -37,7 +56,7 @@ var (
 
 // ReadStatement reads the text of a query, which may have several statements.
 func ReadStatement(sql string) (s Statement) {
-	statements, text := split(sql)
+	statements, text, constants := split(sql)
 	var shape []string
 	for _, words := range statements {
 		if isChore(words) {
@@ -45,13 +64,18 @@ func ReadStatement(sql string) (s Statement) {
 		}
 		s.Writes = s.Writes || writes(words)
 		s.Ends = len(statements) == 1 && slices.Contains(endings, words[0]) && !slices.Contains(words, "to")
+		if part := txnParts[words[0]]; part != "" && !slices.Contains(words, "to") {
+			if s.LeavesOpen = part == Begins; s.Txn == "" || s.Txn == Begins {
+				s.Txn = part
+			}
+		}
 		for _, w := range words {
 			if len(shape) < maxShapeWords && isShapeWord(w) && !slices.Contains(shape, w) {
 				shape = append(shape, w)
 			}
 		}
 	}
-	s.Shape, s.Text = strings.Join(shape, " "), text
+	s.Shape, s.Text, s.Constants = strings.Join(shape, " "), text, constants
 	return s
 }
 
@@ -83,9 +107,9 @@ func writes(words []string) bool {
 	return slices.Contains(changes, words[0]) || slices.Contains(otherWrite, words[0])
 }
 
-// split returns the words of each statement in lower case, and the text without constants and comments.
-func split(sql string) (statements [][]string, text string) {
-	var out strings.Builder
+// split returns the words of each statement in lower case, the text without constants and comments, and the constants.
+func split(sql string) (statements [][]string, text, constants string) {
+	var out, found strings.Builder
 	var words []string
 	space := false
 	for sql != "" {
@@ -97,6 +121,9 @@ func split(sql string) (statements [][]string, text string) {
 			space = out.Len() > 0
 			continue
 		case kind == constant:
+			if left := maxConstants - found.Len(); left > 0 {
+				found.WriteString(token[:min(len(token), left)] + " ")
+			}
 			token = "?"
 		case kind == word:
 			words = append(words, strings.ToLower(strings.Trim(token, `"`)))
@@ -114,7 +141,7 @@ func split(sql string) (statements [][]string, text string) {
 	if len(words) > 0 {
 		statements = append(statements, words)
 	}
-	return statements, strings.TrimRight(out.String(), "; ")
+	return statements, strings.TrimRight(out.String(), "; "), found.String()
 }
 
 type tokenKind int

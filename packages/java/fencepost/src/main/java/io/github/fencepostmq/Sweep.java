@@ -106,6 +106,26 @@ public final class Sweep {
     return flags("--forbid=" + note);
   }
 
+  /** Compares with the JSON report of an earlier sweep, so that only new bugs fail. */
+  public Sweep baseline(Path report) {
+    return flags("--baseline=" + report);
+  }
+
+  /** Also writes the report to a file: JSON for {@code .json}, JUnit for {@code .xml}, a page for {@code .html}. */
+  public Sweep report(Path file) {
+    return flags("--report=" + file);
+  }
+
+  /** Runs each cell several times. */
+  public Sweep repeat(int times) {
+    return flags("--repeat=" + times);
+  }
+
+  /** Stops after the runs without faults. The report then has the cells. */
+  public Sweep list() {
+    return flags("--list");
+  }
+
   /** Adds other flags of the command, such as {@code --only=kill} or {@code --fail-fast}. */
   public Sweep flags(String... flags) {
     this.flags.addAll(List.of(flags));

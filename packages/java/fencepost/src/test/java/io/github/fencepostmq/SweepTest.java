@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +15,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The options and the notes of a sweep. */
 class SweepTest {
@@ -51,6 +54,15 @@ class SweepTest {
     String report = assertThrows(AssertionError.class, withNote().forbid("teardown")::run).getMessage();
     assertTrue(report.matches("(?s)[^\n]*forbid.*not tried.*cannot drop.*"), report);
     assertFalse(report.contains("kafka-clients"), report);
+  }
+
+  @Test
+  void baseline(@TempDir Path folder) throws Exception {
+    Path known = folder.resolve("known.json");
+    assertTrue(withNote().list().run().contains("none was run"));
+    withNote().report(known).repeat(2).run();
+    assertTrue(Files.readString(known).contains("\"runs\": 2"));
+    assertTrue(withNote().baseline(known).run().contains("neither sweep has a bug"));
   }
 
   @Test

@@ -1,0 +1,157 @@
+package sweep
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+)
+
+// This file compares the bugs of a sweep with those of an earlier report. It has no clock and no I/O.
+
+// Changes are the differences from an earlier report.
+type Changes struct {
+	File         string   `json:"file"`
+	InputChanged bool     `json:"input_changed,omitempty"`
+	Bugs         []Change `json:"bugs"`
+}
+
+// A Change is what has become of a bug.
+type Change struct {
+	Bug
+	Status Status   `json:"status"`
+	Cells  []string `json:"cells"` // that show it, or showed it before
+	// Untried says that the earlier sweep has tried none of these cells, or has not compared the output.
+	Untried bool `json:"not_tried_before,omitempty"`
+}
+
+// A Status says whether a bug is in the earlier sweep, in this one, or in both.
+type Status string
+
+// The statuses, in the order of a report.
+const (
+	New         Status = "new"
+	Unconfirmed Status = "not confirmed" // it is new, but only one run has shown it
+	StillThere  Status = "still there"
+	NotTried    Status = "not tried"
+	BugGone     Status = "gone"
+	NewAllowed  Status = "new, but allowed"
+)
+
+var statuses = []Status{New, Unconfirmed, StillThere, NotTried, BugGone, NewAllowed}
+
+// Count returns how many bugs have a status.
+func (c *Changes) Count(s Status) int {
+	return len(slices.DeleteFunc(slices.Clone(c.Bugs), func(b Change) bool { return b.Status != s }))
+}
+
+// A tally has the bugs of some cells.
+type tally struct {
+	order []Bug
+	cells map[Bug][]string
+}
+
+// tallyOf returns the problems that match, by bug.
+func tallyOf(cells []CellResult, matches func(*Problem) bool) tally {
+	t := tally{cells: make(map[Bug][]string)}
+	for _, c := range cells {
+		for _, p := range c.Problems {
+			if b := p.bug(c.Cell); matches(&p) {
+				t.order, t.cells[b] = appendNew(t.order, b), appendNew(t.cells[b], c.Name())
+			}
+		}
+	}
+	return t
+}
+
+func (t tally) has(b Bug) bool { return len(t.cells[b]) > 0 }
+
+// knownBugs returns the bugs of an earlier report, which may be nil.
+func knownBugs(earlier *Result) []Bug {
+	if earlier == nil {
+		return nil
+	}
+	return tallyOf(earlier.Cells, (*Problem).isBug).order
+}
+
+// isConfirmed reports whether two runs have shown a bug.
+func isConfirmed(b Bug, cells []CellResult) bool {
+	runs := 0
+	for _, c := range cells {
+		runs += len(slices.DeleteFunc(slices.Clone(c.sightings), func(other Bug) bool { return other != b }))
+	}
+	return runs >= 2
+}
+
+// maxWitnesses is the number of cells that run again for a bug that seems gone.
+const maxWitnesses = 3
+
+// witnesses returns the indexes of the cells that would show an earlier bug: those that have shown it. If the program no longer has any of
+// them, because its calls have changed, those with the same kind of trouble stand in. It returns none if a cell that has shown it was left out.
+func witnesses(b Bug, showed []string, cells []CellResult, plan []string) (indexes []int) {
+	showed = slices.DeleteFunc(slices.Clone(showed), func(name string) bool { return !slices.Contains(plan, name) })
+	for i, c := range cells {
+		if slices.Contains(showed, c.Name()) || len(showed) == 0 && troubleOf(c.Fault) == b.Trouble {
+			indexes = append(indexes, i)
+		}
+	}
+	if len(indexes) < len(showed) {
+		return nil
+	}
+	return indexes
+}
+
+// toRunAgain returns the indexes of the cells that have to run once more before a bug is called gone or new.
+func toRunAgain(earlier *Result, cells []CellResult, plan []string) (indexes []int) {
+	before, now := tallyOf(earlier.Cells, (*Problem).isBug), tallyOf(cells, (*Problem).isBug)
+	for _, b := range before.order {
+		if all := witnesses(b, before.cells[b], cells, plan); !now.has(b) {
+			indexes = append(indexes, all[:min(len(all), maxWitnesses)]...)
+		}
+	}
+	for _, b := range now.order {
+		if !before.has(b) && !isConfirmed(b, cells) {
+			indexes = append(indexes, slices.IndexFunc(cells, func(c CellResult) bool { return c.Name() == now.cells[b][0] }))
+		}
+	}
+	slices.Sort(indexes)
+	return slices.Compact(indexes)
+}
+
+// compares reports whether a sweep has compared an output. Problems without one, and those of the verdict, always count as compared.
+func (r *Result) compares(sink string) bool {
+	return sink == "" || slices.ContainsFunc(r.Compared, func(s compare.Sink) bool { return userName(s.Name) == sink && s.Method != compare.NotAtAll })
+}
+
+// changesSince compares a sweep with an earlier one. plan has the names of all cells that the program has now. isEnded says that
+// all chosen ones have run.
+func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnded bool) *Changes {
+	c := &Changes{File: file, Bugs: []Change{}}
+	c.InputChanged = r.Input != earlier.Input || !slices.Equal(r.InputTopics, earlier.InputTopics) || earlier.InputHash != "" && earlier.InputHash != r.InputHash
+	anyProblem := func(p *Problem) bool { return p.Outcome != CouldNotRun }
+	before, now, seenBefore, seenNow := tallyOf(earlier.Cells, (*Problem).isBug), tallyOf(r.Cells, (*Problem).isBug), tallyOf(earlier.Cells, anyProblem), tallyOf(r.Cells, anyProblem)
+	for _, b := range seenNow.order {
+		change := Change{Bug: b, Status: New, Cells: seenNow.cells[b]}
+		wasTried := func(c CellResult) bool { return c.isDecided() && slices.Contains(change.Cells, c.Name()) }
+		change.Untried = !earlier.compares(b.Sink) || !slices.ContainsFunc(earlier.Cells, wasTried)
+		switch {
+		case before.has(b):
+			change.Status, change.Untried = StillThere, false
+		case !now.has(b) && seenBefore.has(b):
+			continue
+		case !now.has(b):
+			change.Status = NewAllowed
+		case isEnded && !isConfirmed(b, r.Cells):
+			change.Status = Unconfirmed
+		}
+		c.Bugs = append(c.Bugs, change)
+	}
+	for _, b := range slices.DeleteFunc(before.order, seenNow.has) {
+		change := Change{Bug: b, Status: NotTried, Cells: before.cells[b]}
+		if isEnded && r.compares(b.Sink) && slices.ContainsFunc(witnesses(b, change.Cells, r.Cells, plan), func(i int) bool { return r.Cells[i].isDecided() }) {
+			change.Status = BugGone
+		}
+		c.Bugs = append(c.Bugs, change)
+	}
+	slices.SortStableFunc(c.Bugs, func(a, b Change) int { return slices.Index(statuses, a.Status) - slices.Index(statuses, b.Status) })
+	return c
+}

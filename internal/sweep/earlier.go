@@ -1,0 +1,79 @@
+package sweep
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file reads the report of --baseline. The code calls it earlier, because a Baseline is the runs without faults.
+
+// maxReport is the size of the largest report that can be read, in bytes.
+const maxReport = 256 << 20
+
+// readEarlier reads the JSON report of a sweep that has run cells.
+func readEarlier(name string) (*Result, error) {
+	data, err := text.ReadFile(name, maxReport)
+	if err != nil {
+		return nil, fmt.Errorf("--baseline: %w", err)
+	}
+	r, err := parseEarlier(data)
+	if err != nil {
+		return nil, fmt.Errorf("--baseline %s: %w; want the file that --report FILE.json writes", text.Printable(name), err)
+	}
+	return r, nil
+}
+
+func parseEarlier(data []byte) (*Result, error) {
+	content, err := text.Decode(data)
+	if err != nil {
+		return nil, err
+	}
+	var r Result
+	err = json.Unmarshal([]byte(content), &r)
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field != "" {
+		return nil, fmt.Errorf("it is no report of a sweep, because its field %s has a %s", e.Field, e.Value)
+	}
+	_, isSyntax := errors.AsType[*json.SyntaxError](err)
+	switch {
+	case isSyntax:
+		return nil, fmt.Errorf("it is not JSON: %w", err)
+	case err != nil || r.Cells == nil || slices.ContainsFunc(r.Cells, func(c CellResult) bool { return c.API == "" || c.Fault == "" || c.Outcome == "" }):
+		return nil, errors.New("it is no report of a sweep")
+	case len(r.Cells) == 0:
+		return nil, errors.New("that sweep has run no cell")
+	}
+	for _, c := range r.Cells {
+		for i := range c.Problems {
+			if p := &c.Problems[i]; p.Outcome == WrongValue && p.Direction == "" {
+				p.Direction = directionIn(p.Text)
+			}
+		}
+	}
+	return &r, nil
+}
+
+// wrongAmount matches the two amounts in the text of a wrong value.
+var wrongAmount = text.Regexp(` is (-?[0-9.]+), and (-?[0-9.]+) without faults`)
+
+// directionIn returns Problem.Direction for a report that has it only in the text.
+func directionIn(text string) string {
+	m := wrongAmount().FindStringSubmatch(text)
+	if m == nil {
+		return ""
+	}
+	got, _ := strconv.ParseFloat(m[1], 64)
+	want, _ := strconv.ParseFloat(m[2], 64)
+	return direction(got > want)
+}
+
+func direction(isHigher bool) string {
+	if isHigher {
+		return "too high"
+	}
+	return "too low"
+}

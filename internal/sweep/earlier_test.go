@@ -1,0 +1,50 @@
+package sweep
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// TestReleasedReport reads a report that commit d36e6622 has written.
+func TestReleasedReport(t *testing.T) {
+	r, err := readEarlier("testdata/report-format1.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []Bug{{WrongValue, "too high", "accounts", troublePause}, {WrongValue, "too high", "accounts", troubleFailure}}
+	if diff := cmp.Diff(want, knownBugs(r)); diff != "" {
+		t.Errorf("(-want +got)\n%s", diff)
+	}
+	var plan []string
+	for _, c := range r.Cells {
+		plan = append(plan, c.Name())
+	}
+	if c := r.changesSince(r, "", plan, true); c.InputChanged || len(c.Bugs) != 2 || c.Count(StillThere) != 2 {
+		t.Errorf("against itself: %+v", c)
+	}
+}
+
+func TestNoReport(t *testing.T) {
+	for content, want := range map[string]string{
+		"":                         "it is not JSON",
+		"0 of 13 cells break":      "it is not JSON",
+		`{"cells": [{"api": "pro`:  "it is not JSON",
+		"[]":                       "it is no report of a sweep;",
+		"null":                     "it is no report of a sweep;",
+		`{"topics": ["orders"]}`:   "it is no report of a sweep;",
+		`{"cells": [{"id": "1"}]}`: "it is no report of a sweep;",
+		`{"cells": 3}`:             "its field cells has a number",
+		`{"cells": []}`:            "has run no cell",
+	} {
+		name := t.TempDir() + "/known.json"
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := readEarlier(name); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s: got %v, want %q", content, err, want)
+		}
+	}
+}

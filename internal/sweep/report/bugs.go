@@ -1,0 +1,118 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file has the list of bugs, and what has changed since an earlier report.
+
+// bugs returns a line for each finding that is a bug. Those come first among the findings.
+func bugs(r *sweep.Result) (lines []string) {
+	for i := range r.Findings {
+		if f := &r.Findings[i]; f.Breaks && f.Outcome != sweep.CouldNotRun || f.Known || f.Unconfirmed {
+			lines = append(lines, text.Printable(bugLine(f)))
+		} else {
+			break
+		}
+	}
+	return lines
+}
+
+// maxSinks is the number of outputs that a line names.
+const maxSinks = 3
+
+// bugLine says what is wrong, why, and at which moment.
+func bugLine(f *sweep.Finding) string {
+	line := string(f.Outcome)
+	if sinks := slices.Clone(f.Sinks); len(sinks) > maxSinks {
+		line += " in " + text.JoinAnd(append(sinks[:maxSinks-1], fmt.Sprint(len(sinks)-maxSinks+1, " more")))
+	} else if len(sinks) > 0 {
+		line += " in " + text.JoinAnd(sinks)
+	}
+	if f.Cause != "" {
+		line += ": " + f.Cause
+	}
+	moment := shorten(cmp.Or(f.Moments...))
+	if more := len(f.Cells) - 1; more > 0 {
+		moment += ", and " + text.Plural(more, "more cell")
+	}
+	return line + " (" + moment + ")" + standing(f)
+}
+
+// standing says why a bug breaks nothing, after a space.
+func standing(f *sweep.Finding) string {
+	switch {
+	case f.Known:
+		return " [known]"
+	case f.Unconfirmed:
+		return " [not confirmed]"
+	}
+	return ""
+}
+
+func isKnown(c *sweep.CellResult) bool {
+	return !c.Breaks && slices.ContainsFunc(c.Problems, func(p sweep.Problem) bool { return p.Known })
+}
+
+// isExcused reports whether a cell would break without an earlier report.
+func isExcused(c *sweep.CellResult) bool {
+	return slices.ContainsFunc(c.Problems, func(p sweep.Problem) bool { return p.Known || p.Unconfirmed })
+}
+
+// otherChanges counts the bugs that are not new, for the first line.
+func otherChanges(r *sweep.Result) string {
+	c := r.Changes
+	return also(
+		counted(c.Count(sweep.StillThere), "is still there", "are still there"), counted(c.Count(sweep.BugGone), "is gone", "are gone"),
+		counted(c.Count(sweep.NotTried), "was not tried", "were not tried"), counted(c.Count(sweep.Unconfirmed), "showed in only one run", "showed in only one run"))
+}
+
+// changes returns a row for each change since an earlier report.
+func changes(r *sweep.Result) (rows []row) {
+	if r.Changes == nil {
+		return nil
+	}
+	if r.Changes.InputChanged {
+		rows = append(rows, row{Label: "input", Items: []string{"it has changed, so a bug may come or go without a change of the program"}})
+	}
+	for _, c := range r.Changes.Bugs {
+		line := string(c.Outcome)
+		if c.Direction != "" {
+			line += " (" + c.Direction + ")"
+		}
+		if c.Sink != "" {
+			line += " in " + c.Sink
+		}
+		if line += ", after " + string(c.Trouble); c.Status == sweep.Unconfirmed {
+			line += "; only one run has shown it, so try --repeat 10 --only " + c.Cells[0]
+		} else if c.Untried {
+			line += "; this was not tried before"
+		}
+		rows = append(rows, row{Label: string(c.Status), Items: []string{text.Printable(line)}, Fails: c.Status == sweep.New})
+	}
+	if rows == nil {
+		return []row{{Label: "no change", Items: []string{"neither sweep has a bug"}}}
+	}
+	return rows
+}
+
+// bugsText returns the end of a text report, apart from its last lines.
+func (p palette) bugsText(r *sweep.Result) string {
+	var s strings.Builder
+	if lines := bugs(r); len(lines) > 0 {
+		s.WriteString("\n" + p.paint(bold, "bugs") + "\n")
+		for i, line := range lines {
+			fmt.Fprintf(&s, "  %d. %s\n", i+1, line)
+		}
+	}
+	if rows := changes(r); rows != nil {
+		s.WriteString("\n" + p.paint(bold, "since "+text.Printable(r.Changes.File)) + "\n" + p.table(rows, 0))
+	}
+	return s.String()
+}

@@ -1,0 +1,147 @@
+package trace
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// An Act is an event with the facts by which it is tied to input records. Its Seconds are its beginning.
+type Act struct {
+	Event
+	Ended float64
+	Life  int // an index of State.Lives; -1 if it belongs to no process
+
+	Ranges  map[Partition]Range `json:",omitempty"` // that a fetch has delivered
+	Offsets map[Partition]int64 `json:",omitempty"` // that a commit has
+	Topic   string              `json:",omitempty"` // of a Produce, which has an act for each
+	Carries
+
+	Writes  bool `json:",omitempty"` // it may change something
+	Applied bool `json:",omitempty"` // the server has handled it without an error
+	Rows    *int `json:",omitempty"` // that a statement has changed or returned
+
+	// Conn is the connection of a call, or the transactional id of a request.
+	Conn string  `json:",omitempty"`
+	Txn  TxnPart `json:",omitempty"`
+}
+
+// Carries has the input records whose words are in a request.
+type Carries struct {
+	Inputs  []int `json:",omitempty"` // by a word that names the record
+	Numbers []int `json:",omitempty"` // by a number of the record, which the request may have by chance
+}
+
+// A TxnPart says what an act does in the transaction of its connection.
+type TxnPart string
+
+// The parts. A statement between Begins and its end is Inside, too.
+const (
+	Begins  TxnPart = "begins"
+	Inside  TxnPart = "inside"
+	Commits TxnPart = "commits"
+	Aborts  TxnPart = "aborts"
+)
+
+// MaxActs is the number of acts that a Trace keeps: the first ones.
+const MaxActs = 20_000
+
+// KeepActs begins to keep acts. carries returns the input records that a batch names, and is called concurrently.
+func (t *Trace) KeepActs(carries func(*wire.Batch) Carries) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.carries = carries
+}
+
+// Acts returns the acts, in the order in which they have ended.
+func (t *Trace) Acts() []Act {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.acts)
+}
+
+func (t *Trace) keepsActsLocked() bool { return t.carries != nil && len(t.acts) < MaxActs }
+
+// recordLocked adds an event that has just ended to the timeline, and its acts.
+func (t *Trace) recordLocked(began time.Time, e Event, acts ...Act) {
+	e.Seconds = t.events.seconds(began)
+	t.events.add(e)
+	for _, a := range acts {
+		if a.Event, a.Ended = e, t.events.seconds(time.Now()); t.keepsActsLocked() {
+			t.acts = append(t.acts, a)
+		}
+	}
+}
+
+// Note adds an event that is no request.
+func (t *Trace) Note(e Event) { t.NoteAct(time.Now(), Act{Event: e}) }
+
+// NoteAct adds an act that is no request, and has just ended.
+func (t *Trace) NoteAct(began time.Time, a Act) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	a.Life = -1
+	for i, l := range t.state.Lives {
+		if l.Instance == a.Instance {
+			a.Life = i
+		}
+	}
+	t.recordLocked(began, a.Event, a)
+}
+
+// carriedBy returns what the batches of a request carry, by topic. It runs before the broker takes ownership of them.
+func carriedBy(req *wire.Request, carries func(*wire.Batch) Carries) map[string]Carries {
+	all := make(map[string]Carries)
+	for i := range req.Batches {
+		b := &req.Batches[i]
+		c, earlier := carries(b), all[b.Topic]
+		all[b.Topic] = Carries{append(earlier.Inputs, c.Inputs...), append(earlier.Numbers, c.Numbers...)}
+	}
+	return all
+}
+
+// delivers adds records to the act of a fetch.
+func (x *exchange) delivers(p Partition, r Range) {
+	if earlier, ok := x.act.Ranges[p]; ok {
+		r = Range{min(earlier.First, r.First), max(earlier.End, r.End)}
+	} else if x.act.Ranges == nil {
+		x.act.Ranges = make(map[Partition]Range)
+	}
+	x.act.Ranges[p] = r
+}
+
+// commits adds an offset to the act of a commit.
+func (x *exchange) commits(p Partition, offset int64) {
+	if x.act.Offsets == nil {
+		x.act.Offsets = make(map[Partition]int64)
+	}
+	x.act.Offsets[p] = offset
+}
+
+// acts returns those of a request that has ended.
+func (x *exchange) acts() (all []Act) {
+	a := x.act
+	a.Life = x.life
+	produce, isProduce := x.req.Body.(*kmsg.ProduceRequest)
+	if !isProduce {
+		return []Act{a}
+	}
+	if produce.TransactionID != nil {
+		a.Conn, a.Txn = *produce.TransactionID, Inside
+	}
+	for _, topic := range slices.Sorted(maps.Keys(x.carried)) {
+		a.Topic, a.Carries, a.Writes, a.Applied = topic, x.carried[topic], true, isStored(x.reply.Result, topic)
+		all = append(all, a)
+	}
+	return all
+}
+
+func isStored(result kmsg.Response, topic string) bool {
+	resp, ok := result.(*kmsg.ProduceResponse)
+	return ok && slices.ContainsFunc(resp.Topics, func(t kmsg.ProduceResponseTopic) bool {
+		return t.Topic == topic && slices.ContainsFunc(t.Partitions, func(p kmsg.ProduceResponseTopicPartition) bool { return p.ErrorCode == 0 })
+	})
+}
