@@ -179,7 +179,10 @@ func (e *evidence) atDependency() string {
 // offerIgnore names the flag for a table that may differ on purpose. Only the user knows that.
 func (e *evidence) offerIgnore() string {
 	switch _, name := compare.SplitSink(e.finding.Sink); {
-	case e.finding.Kind == compare.WrongValue && (e.shown != "" || e.reread): // a repeat may have changed it
+	case e.isOverwritten():
+	case e.finding.Kind == compare.WrongValue && e.isLoss():
+	case e.finding.Kind == compare.WrongValue && (e.reread || e.shown != ""):
+		return "if that column only counts writes, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Column)
 	case e.finding.Kind == compare.WrongValue:
 		return "if that column may differ, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Column)
 	case e.sink == compare.TableSink && !e.isLoss() && len(e.base.Reference.Sinks()) > 1:

@@ -157,7 +157,7 @@ func (e *evidence) causeOfLoss() *cause {
 	case table != nil:
 		return table
 	case e.wasSkippedLater():
-		return &cause{text: e.missing() + ", although the input was read again after the restart", mark: "without the work"}
+		return &cause{text: e.missing() + ", although another process has fetched the record again", mark: "without the work"}
 	case failure != nil:
 		return failure
 	case e.endedAfterCommit():

@@ -28,9 +28,10 @@ type Call struct {
 	Carries
 
 	// Only a statement has these.
-	Rows *int // that it has changed or returned, if the server has said so
-	Conn int  // is the same for the calls of one connection
-	Txn  postgres.TxnPart
+	Rows   *int  // that it has changed or returned, if the server has said so
+	Answer *bool // if it has returned one row with only true or false
+	Conn   int   // is the same for the calls of one connection
+	Txn    postgres.TxnPart
 }
 
 // An Activity says whether the service is working with a dependency. Ignored calls are no work.
@@ -117,8 +118,8 @@ func (l *callLog) fail(c *call, problem string) {
 	c.Error = shorten(problem)
 }
 
-// complete records the tag with which PostgreSQL has completed a statement of a call.
-func (l *callLog) complete(c *call, tag string) {
+// complete records the tag with which PostgreSQL has completed a statement of a call. answer is that of its last row, or nil.
+func (l *callLog) complete(c *call, tag string, answer *bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if rows, ok := rowsIn(tag); ok {
@@ -126,6 +127,9 @@ func (l *callLog) complete(c *call, tag string) {
 			rows += *c.Rows
 		}
 		c.Rows = &rows
+	}
+	if c.Answer = nil; c.Rows != nil && *c.Rows == 1 {
+		c.Answer = answer
 	}
 	if tag == "ROLLBACK" && c.Txn == postgres.Commits { // a statement of the transaction has failed
 		c.Txn = postgres.Aborts

@@ -1,6 +1,7 @@
 package dependency
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -10,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// This file finds the input records that a call is about. The values themselves are not kept.
+// This file finds the input records that a call is about, and its result. The values themselves are not kept.
 
 // maxCarried is the number of bytes of a call's values in which the words of the input are looked for.
 const maxCarried = 1 << 20
@@ -68,4 +69,15 @@ func fromBinary(v []byte) []byte {
 func rowsIn(tag string) (rows int, ok bool) {
 	rows, err := strconv.Atoi(tag[strings.LastIndexByte(tag, ' ')+1:])
 	return rows, err == nil
+}
+
+// answerIn returns the value of a row that has only a boolean, as text or in binary, or nil.
+func answerIn(row []byte) *bool {
+	switch value, _ := bytes.CutPrefix(row, []byte("\x00\x01\x00\x00\x00\x01")); string(value) { // one column of one byte
+	case "t", "\x01":
+		return new(true)
+	case "f", "\x00":
+		return new(false)
+	}
+	return nil
 }

@@ -29,7 +29,7 @@ func testCarries(t *testing.T, server *Server) {
 		conn, mark := connect(t, p.Vars(1)["DB"]+"&default_query_exec_mode="+mode), p.Mark()
 		check(t, errors.Join(
 			exec(conn, "begin"), exec(conn, raise, 70123, "ana"), exec(conn, raise, 1, "o-01"), exec(conn, "commit"),
-			exec(conn, "SELECT $1::uuid FROM accounts", uuid), exec(conn, "begin"),
+			exec(conn, "SELECT $1::uuid FROM accounts", uuid), exec(conn, "SELECT EXISTS (SELECT FROM accounts WHERE balance < $1)", -1), exec(conn, "begin"),
 		))
 		if exec(conn, "SELECT 1 / 0 FROM accounts") == nil {
 			t.Fatal("the statement did not fail")
@@ -40,8 +40,11 @@ func testCarries(t *testing.T, server *Server) {
 			if got = append(got, fmt.Sprintf("%v %s", c.Inputs, c.Txn)); c.Rows != nil {
 				got[len(got)-1] += fmt.Sprint(" rows=", *c.Rows)
 			}
+			if c.Answer != nil {
+				got[len(got)-1] += fmt.Sprint(" ", *c.Answer)
+			}
 		}
-		want := []string{"[] begins", "[1] inside rows=1", "[0] inside rows=0", "[] commits", "[2]  rows=1", "[] begins", "[] inside", "[] aborts"}
+		want := []string{"[] begins", "[1] inside rows=1", "[0] inside rows=0", "[] commits", "[2]  rows=1", "[]  rows=1 false", "[] begins", "[] inside", "[] aborts"}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", mode, diff)
 		}

@@ -39,6 +39,7 @@ type session struct {
 	waiting   []request // for their responses, oldest first
 	completed []*call   // have a response, but the Sync that commits them has none yet
 	copy      copyState
+	answer    *bool // of the last row, until its statement is complete
 }
 
 // A portal is a statement with its values.
@@ -61,8 +62,8 @@ const (
 
 // The types of the server's messages.
 const (
-	msgComplete, msgEmpty, msgSuspended, msgError = 'C', 'I', 's', 'E'
-	msgReady, msgCopyIn, msgAuthentication        = 'Z', 'G', 'R'
+	msgComplete, msgEmpty, msgSuspended, msgError  = 'C', 'I', 's', 'E'
+	msgReady, msgCopyIn, msgAuthentication, msgRow = 'Z', 'G', 'R', 'D'
 )
 
 // A copyState says where a COPY FROM STDIN is, because the server ignores a Sync during one.
@@ -276,6 +277,8 @@ func (s *session) readResponse(kind byte, body []byte) (ended []*call, withhold 
 	ready := slices.IndexFunc(s.waiting, func(r request) bool { return r.kind != msgExecute })
 	switch {
 	case len(s.waiting) == 0:
+	case kind == msgRow:
+		s.answer = answerIn(body)
 	case kind == msgReady && ready >= 0:
 		s.completeLocked(ready + 1)
 		ready = -1
@@ -287,8 +290,9 @@ func (s *session) readResponse(kind byte, body []byte) (ended []*call, withhold 
 		fallthrough
 	case kind == msgComplete || kind == msgEmpty || kind == msgSuspended:
 		if c := s.waiting[0].call; kind == msgComplete && c != nil {
-			s.complete(c, strings.TrimSuffix(string(body), "\x00"))
+			s.complete(c, strings.TrimSuffix(string(body), "\x00"), s.answer)
 		}
+		s.answer = nil
 		if s.waiting[0].kind != msgExecute { // a Query has more to come, at least its ReadyForQuery
 			return nil, s.waiting[0].call.trapped(After) || s.isWithholdingLocked()
 		}

@@ -35,7 +35,10 @@ func bugLine(f *sweep.Finding) string {
 	} else if len(sinks) > 0 {
 		line += " in " + text.JoinAnd(sinks)
 	}
-	if f.Cause != "" {
+	if f.Outcome == sweep.WrongValue && f.Text != "" { // its amounts say more than its cause
+		first, _, _ := strings.Cut(f.Text, "\n")
+		line = string(f.Outcome) + ": " + first
+	} else if f.Cause != "" {
 		line += ": " + f.Cause
 	}
 	moment := shorten(cmp.Or(f.Moments...))

@@ -84,7 +84,7 @@ func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
 	}
 	t.NoteAct(call.Began, trace.Act{
 		Event: e, Carries: trace.Carries(call.Carries), Writes: call.Writes, Applied: call.Delivered && call.Error == "", Rows: call.Rows,
-		Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
+		Answer: call.Answer, Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
 	})
 	if call.Fault == dependency.Cut || call.Fault == dependency.Unavailable {
 		p.mu.Lock()

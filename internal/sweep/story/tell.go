@@ -54,10 +54,7 @@ const maxRows = 40
 
 // Tell returns the story of a record. output says where its outputs are, for a write that no step shows.
 func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
-	left, right := usual.lines(), faulty.lines()
-	for len(left) > 0 && left[len(left)-1].step.Role == Process { // the sweep's own restart at the end of that run
-		left = left[:len(left)-1]
-	}
+	left, right := withoutEnd(usual.lines(), false), withoutEnd(faulty.lines(), harm == Missing)
 	markCommit(left, usual.CommitsEarly())
 	markCommit(right, faulty.CommitsEarly() || usual.CommitsEarly() && harm == Missing)
 	rows := align(left, right)
@@ -69,6 +66,17 @@ func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
 		rows = slices.Replace(rows, maxRows/2, maxRows/2+more, Row{Faulty: Line{Text: "... " + text.Plural(more, "more step")}})
 	}
 	return &Story{Record: record, Rows: rows}
+}
+
+// withoutEnd removes the stops and starts after the last step of the record. They may explain a loss, up to where the sweep ends a second instance.
+func withoutEnd(lines []Line, isLost bool) []Line {
+	end := len(lines)
+	for end > 0 && lines[end-1].step.Role == Process {
+		end--
+	}
+	for ; isLost && end < len(lines) && (lines[end].step.Kind != trace.Stopped || lines[end].step.Instance != 2); end++ {
+	}
+	return lines[:end]
 }
 
 func markCommit(lines []Line, isEarly bool) {
@@ -169,7 +177,9 @@ func (p *Path) line(s *Step, deliveries int) Line {
 	if l.key = l.Text; s.Role == Delivery && deliveries > 0 {
 		l.Text += " again"
 	}
-	if s.Rows != nil && s.Role == Request {
+	if s.Answer != nil && s.Role == Request {
+		l.Text += fmt.Sprintf(" (%t)", *s.Answer)
+	} else if s.Rows != nil && s.Role == Request {
 		l.Text += " (" + text.Plural(*s.Rows, "row") + ")"
 	}
 	if s.Others > 0 {
@@ -183,7 +193,8 @@ func (p *Path) line(s *Step, deliveries int) Line {
 		l.Text += ": " + fate
 	case s.Fault != "" && (s.Role == Request || s.Role == OtherFault && s.Request != ""):
 		l.Text += ", which was held"
-	case s.Role == Request && s.Writes && s.Applied && !s.Took && s.Txn == trace.Inside && (s.Rows == nil || *s.Rows > 0):
+	}
+	if s.Role == Request && s.Writes && s.Applied && !s.Took && s.Txn == trace.Inside && (s.Rows == nil || *s.Rows > 0) {
 		l.Text += ", not committed"
 	}
 	if s.Role == OtherFault || s.Role == Process || s.Role == Request && (s.Writes && !s.Took || s.Request == trace.NotDelivered) {

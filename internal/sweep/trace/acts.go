@@ -20,9 +20,10 @@ type Act struct {
 	Topic   string              `json:",omitempty"` // of a Produce, which has an act for each
 	Carries
 
-	Writes  bool `json:",omitempty"` // it may change something
-	Applied bool `json:",omitempty"` // the server has handled it without an error
-	Rows    *int `json:",omitempty"` // that a statement has changed or returned
+	Writes  bool  `json:",omitempty"` // it may change something
+	Applied bool  `json:",omitempty"` // the server has handled it without an error
+	Rows    *int  `json:",omitempty"` // that a statement has changed or returned
+	Answer  *bool `json:",omitempty"` // of a statement that has returned only true or false
 
 	// Conn is the connection of a call, or the transactional id of a request.
 	Conn string  `json:",omitempty"`
