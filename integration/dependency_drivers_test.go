@@ -50,7 +50,9 @@ func TestDrivers(t *testing.T) {
 			r := sweepCommand(t, env, append(flagsFor(t, c.driver), "--only", c.cell), append(slices.Clone(c.command), c.wrong))
 			wantFinding(t, r, sweeps.WrongValue, `accounts.balance of "cem" is 100024, and 100026 without faults`, "COMMIT")
 		})
-		t.Run("right/"+c.driver, func(t *testing.T) { wantPass(t, sweepCommand(t, env, flagsFor(t, c.driver), c.command)) })
+		t.Run("right/"+c.driver, func(t *testing.T) {
+			wantPass(t, sweepCommand(t, env, flagsFor(t, c.driver), c.command), map[sweeps.Outcome][]string{sweeps.Blocked: badRecords})
+		})
 	}
 	wantNoCopies(t, pg)
 }

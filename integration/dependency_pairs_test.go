@@ -85,16 +85,18 @@ func wantFinding(t *testing.T, r sweeps.Result, outcome sweeps.Outcome, words ..
 	t.Errorf("want %s with %q, got:\n%s", outcome, words, strings.Join(found, "\n\n"))
 }
 
+var badRecords = []string{"tombstone", "garbage"}
+
 // wantPass fails unless the sweep has passed, and has reached each cell at a call. Each cell that it has reached must be exactly once, or have
-// one of the other outcomes.
-func wantPass(t *testing.T, r sweeps.Result, others ...sweeps.Outcome) {
+// an outcome that others lists for its fault.
+func wantPass(t *testing.T, r sweeps.Result, others map[sweeps.Outcome][]string) {
 	t.Helper()
 	calls := 0
 	for _, c := range r.Cells {
 		if c.Call != "" {
 			calls++
 		}
-		isExpected := c.Outcome == sweeps.ExactlyOnce || c.Outcome == sweeps.NotReached && c.Call == "" || slices.Contains(others, c.Outcome)
+		isExpected := c.Outcome == sweeps.ExactlyOnce || c.Outcome == sweeps.NotReached && c.Call == "" || slices.Contains(others[c.Outcome], c.Fault)
 		if c.Breaks || !isExpected {
 			t.Errorf("%s: %s\n%s", c.Name(), c.Outcome, c.Report)
 		}
@@ -123,7 +125,7 @@ func TestDependencyPairs(t *testing.T) {
 		{"sql-balance", "retries-commit", "DATABASE_URL/after/cut/5", sweeps.WrongValue,
 			[]string{`accounts.balance of "cem" is 100028, and 100026 without faults`, "o-02", "commit", "UPDATE accounts SET balance"}, quick},
 		{"sql-balance", "no-inbox", "DATABASE_URL/after/kill/1", sweeps.WrongValue, []string{"accounts.balance", "o-02"}, !quick},
-		{"sql-balance", "charges-a-fee", "DATABASE_URL/after/kill/2", sweeps.WrongValue, []string{`"o-02" (line 2) was booked twice`, "make the effect idempotent"}, !quick},
+		{"sql-balance", "charges-a-fee", "DATABASE_URL/after/cut/4", sweeps.WrongValue, []string{`"o-02" (line 2) was booked twice`, "make the effect idempotent"}, !quick},
 		{"sql-transfer", "two-statements", "DATABASE_URL/before/cut/6", sweeps.WrongValue, []string{`accounts.balance of "shop" is 76, and 78`}, !quick},
 		{"sql-latest", "overwrites", "DATABASE_URL/before/pause/1", sweeps.WrongValue, []string{`latest.cents of "cem" is 2, and 11 without faults`, "a paused instance wrote"}, !quick},
 		{"sql-outbox", "no-outbox", "DATABASE_URL/after/cut/5", sweeps.Lost, []string{"o-02", "invoices"}, !quick},
@@ -153,11 +155,11 @@ func TestDependencyPairs(t *testing.T) {
 				t.Parallel()
 				flags = append(flags, "--only", c.quickCell)
 			}
-			var others []sweeps.Outcome
-			if c.design == "sql-outbox" { // its relay may send an invoice again
-				others = append(others, sweeps.Duplicated)
+			others := map[sweeps.Outcome][]string{sweeps.Blocked: badRecords}
+			if c.design == "sql-outbox" { // its relay may send an invoice again, and dies with the process at a bad record
+				others[sweeps.Duplicated], others[sweeps.Undecided] = []string{"kill", "sigterm", "pause", "handover", "cut", "overtaken", "ahead"}, badRecords
 			}
-			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")), others...)
+			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")), others)
 		})
 	}
 	t.Cleanup(func() { wantNoCopies(t, pg) })

@@ -29,7 +29,7 @@ func (e *evidence) cause(f *Fault) *cause {
 	if e.isGuess() && !e.reread && len(e.rec.FailedCalls) == 0 && !e.isLoss() { // nothing was done twice
 		return e.withContext(e.causeOfDifference())
 	}
-	if e.isLoss() && e.input != nil && len(e.rec.Trace.Inputs[e.input.Partition].Groups) > 1 { // nothing shows which group does the work
+	if e.isLoss() && e.hasSeveralGroups() {
 		return e.withContext(cmp.Or(e.partialTransaction(), e.afterFailure(), &cause{text: e.missing()}))
 	}
 	c := cmp.Or(e.partialTransaction(), e.neverHandled())

@@ -167,9 +167,14 @@ func (e *evidence) isGuess() bool { return e.finding.Kind == compare.WrongValue 
 // commitsEarly reports whether a path shows a commit before the write of the record.
 func (e *evidence) commitsEarly() bool { return e.path.CommitsEarly() || e.usual.CommitsEarly() }
 
+// hasSeveralGroups reports whether more than one group reads the record. Nothing shows which of them has sent a fetch, or does the work.
+func (e *evidence) hasSeveralGroups() bool {
+	return e.input != nil && len(e.rec.Trace.Inputs[e.input.Partition].Groups) > 1
+}
+
 // story returns that of the record, or nil. The steps of one record cannot show a wrong order.
 func (e *evidence) story() *story.Story {
-	if e.path == nil || e.finding.Kind == compare.Reordered || e.isGuess() && !e.reread && e.path.Find((*story.Step).Failed) == nil {
+	if e.path == nil || e.finding.Kind == compare.Reordered || e.hasSeveralGroups() || e.isGuess() && !e.reread && e.path.Find((*story.Step).Failed) == nil {
 		return nil
 	}
 	harm := story.Other

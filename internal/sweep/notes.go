@@ -45,7 +45,7 @@ func notesOf(service bool, a, b *Recording) (notes []Note) {
 		add(noteEmptyTopic, "%s stays empty: does the input reach all of the program, or do outputs come late (--wait)?", topicList(topics))
 	}
 	if behind := uncommitted(a); service && behind != "" && uncommitted(b) != "" {
-		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s; unless the program stores its position itself, each restart repeats work", behind)
+		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s; unless the program stores its position itself or waits for a full batch, each restart repeats work", behind)
 	}
 	if a.Survey.Replays || b.Survey.Replays {
 		add(noteUncommitted, "the program has no group, and reads its whole input again at each start")

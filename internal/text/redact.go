@@ -85,14 +85,17 @@ func (r *Redactor) Public(words ...string) *Redactor {
 	return &Redactor{r.secrets, slices.Concat(r.public, words)}
 }
 
-// Redact writes *** for the password of a URL, for the value of password=, and for a secret that is not a part of a
-// longer word. Quotes stay balanced, so a shell command is still one.
+// Redact writes *** for the password of a URL, for the value of password=, and for a secret. A short one, or a plain
+// word, stays if it is a part of a longer word. Quotes stay balanced, so a shell command is still one.
 func (r *Redactor) Redact(s string) string {
 	if r != nil {
 		for _, secret := range r.secrets {
-			if slices.Contains(r.public, secret) {
+			switch {
+			case slices.Contains(r.public, secret):
 				s = replaceWord(s, secret, endsWithLabel)
-			} else {
+			case len(secret) >= minPart && !plainWord().MatchString(secret):
+				s = replaceShortened(strings.ReplaceAll(s, secret, redacted), secret)
+			default:
 				s = replaceShortened(replaceWord(s, secret, func(string) bool { return true }), secret)
 			}
 		}

@@ -40,6 +40,7 @@ func TestRedactSecrets(t *testing.T) {
 		`postgres://postgres:postgres@db/postgres as "postgres"`: `postgres://postgres:***@db/postgres as "postgres"`,
 		`{"user": "postgres", "PGPASSWORD": "postgres"}`:         `{"user": "postgres", "PGPASSWORD": "***"}`,
 		`POST /hooks/tok-01234 ... and "tok-0123456"...`:         `POST /hooks/*** ... and "***"...`,
+		"POST /bottok-0123456789x/send":                          "POST /bot***x/send",
 		`tok ... {"a": "a\"b"}`:                                  `tok ... {"a": "***"}`,
 		"  first line\n  second line":                            "  ***\n  ***",
 	} {

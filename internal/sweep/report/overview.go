@@ -47,7 +47,7 @@ func outcomeOfSweep(r *sweep.Result) string {
 	case r.CouldNotRun > 0:
 		return fmt.Sprintf("the sweep of %s failed: %d of %s could not run", name, r.CouldNotRun, cells)
 	case forbidden(r) != "":
-		return name + " did not pass: " + forbidden(r) + also(undecided(r))
+		return name + " did not pass: " + forbidden(r) + also(counted(r.Undecided, "cell is undecided", "cells are undecided"))
 	case len(r.NotRun) > 0:
 		return "the sweep of " + name + " ended" + progress(r)
 	case len(r.Cells) == 0:

@@ -121,8 +121,9 @@ func TestAdvice(t *testing.T) {
 		{"a stall after an error", "STORE/before/cut/1", design{OnFailure: staysStuck, Key: true}, "it got an error before", "waits in a call"},
 		{"a join that has lost its table", "offset_commit/after/kill", design{Joins: true, ForgetsTable: true, Key: true}, `has not read "customers" from its start`, "committed before"},
 		{"a relay that goes on", "fatal", design{Sink: toMarkedOutbox, RelayEvery: fetchWait, Commits: timerDone, CommitEvery: 10 * fetchWait, OnFailure: skipsFailure, Key: true}, "lost", "for done"},
-		{"a second instance that begins at the end", "fetch/after/pause", design{Latest: true, Commits: inTransaction, Sink: toTopic}, "auto.offset.reset=earliest", "committed before"},
+		{"a second instance that begins at the end", "txn_offset_commit/before/pause", design{Latest: true, Commits: inTransaction, Sink: toTopic}, "auto.offset.reset=earliest", "committed before"},
 		{"a second group that commits first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "lost", "to do:"},
+		{"whose fetches look like those of the first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "joins group", "fetched again"},
 		{"one output may repeat", "backlog", design{Sink: toOutbox, RelayEvery: fetchWait, Key: true}, "at least once in invoices and otherwise exactly once", "promise, exactly once"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
