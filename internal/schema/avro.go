@@ -18,11 +18,14 @@ type avroCodec struct {
 	schema *avro.Schema
 	root   *avro.SchemaNode
 	types  avroTypes
+
+	hasEmptyItems bool
 }
 
 func newAvroCodec(s *avro.Schema) *avroCodec {
-	c := &avroCodec{s, s.Root(), make(avroTypes)}
+	c := &avroCodec{schema: s, root: s.Root(), types: make(avroTypes)}
 	c.types.add(c.root)
+	c.hasEmptyItems = c.types.hasEmptyItems(c.root, make(map[*avro.SchemaNode]bool))
 	return c
 }
 
@@ -116,6 +119,9 @@ func (c *avroCodec) encode(plain []byte) ([]byte, error) {
 }
 
 func (c *avroCodec) decode(data []byte) ([]byte, error) {
+	if c.hasEmptyItems && len(data) > maxWithEmptyItems {
+		return nil, errEmptyItems
+	}
 	var native any
 	rest, err := c.schema.Decode(data, &native, avro.TaggedUnions())
 	if err != nil {
