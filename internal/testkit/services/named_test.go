@@ -76,7 +76,7 @@ func TestForbidUndecided(t *testing.T) {
 	r := sweepDesign(t, plain(design{Works: fullBatches, BatchSize: 4, Key: true}), func(o *sweep.Options) {
 		o.Only, o.Forbid = []string{"offset_commit/*/kill"}, []string{"undecided"}
 	})
-	if r.Passed() || r.Broken > 0 || r.Undecided != 1 || !strings.Contains(r.String(), "did not pass: the note undecided is forbidden; 1 is undecided") {
+	if r.Passed() || r.Broken > 0 || r.Undecided != 1 || !strings.Contains(r.String(), "did not pass: the note undecided is forbidden; 1 cell is undecided") {
 		t.Error(r)
 	}
 }
