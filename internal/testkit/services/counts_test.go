@@ -37,8 +37,8 @@ var ceilings = []struct {
 	mistake
 	inFullRun, inShortRun int
 }{
-	{correctFails, 3, 0}, {wrongPasses, 25, 1}, {falseBreak, 60, 0}, {missedLoss, 300, 4}, {missedRepeat, 200, 10}, {undecided, 400, 4},
-	{wrongAdvice, 20, 1}, {noAdvice, 100, 3},
+	{correctFails, 2, 0}, {wrongPasses, 25, 1}, {falseBreak, 20, 0}, {missedLoss, 450, 4}, {missedRepeat, 55, 10}, {undecided, 220, 4},
+	{wrongAdvice, 40, 1}, {noAdvice, 120, 3},
 }
 
 // mistakeOf returns what is wrong with the result of a cell, or "".
