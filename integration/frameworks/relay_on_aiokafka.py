@@ -20,7 +20,9 @@ async def send(producer: AIOKafkaProducer, value: bytes) -> None:
 
 
 async def main() -> None:
-    consumer = AIOKafkaConsumer("orders", bootstrap_servers=BROKERS, group_id="billing", auto_offset_reset="earliest", enable_auto_commit=False)
+    consumer = AIOKafkaConsumer(
+        "orders", bootstrap_servers=BROKERS, group_id="billing", auto_offset_reset="earliest", enable_auto_commit=False
+    )
     async with AIOKafkaProducer(bootstrap_servers=BROKERS, enable_idempotence=True) as producer, consumer:
         async for record in consumer:
             await send(producer, record.value)
