@@ -9,9 +9,11 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -158,6 +160,22 @@ func TestDependencyGrowth(t *testing.T) {
 	}
 }
 
+// peakUntilEnd waits for the end of a process, and returns its largest RSS in KiB, or 0 without /proc. The Maxrss of wait4 is at least that of
+// the test, because Linux keeps it across exec.
+func peakUntilEnd(p *process) (kilobytes int) {
+	for tick := time.Tick(20 * time.Millisecond); ; {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
+		if _, peak, ok := strings.Cut(string(status), "VmHWM:"); ok {
+			kilobytes, _ = strconv.Atoi(strings.Fields(peak)[0])
+		}
+		select {
+		case <-p.ended:
+			return kilobytes
+		case <-tick:
+		}
+	}
+}
+
 // TestDependencyLargeTable has a table that the service never touches, and one in which it changes three rows of many.
 func TestDependencyLargeTable(t *testing.T) {
 	pg := servertest.StartPostgres(t)
@@ -178,15 +196,14 @@ func TestDependencyLargeTable(t *testing.T) {
 	}
 	args := slices.Concat([]string{"-c", limit + `exec "$0" "$@"`, fencepostCommand(t), "sweep", "--output", "json"}, flags, service(t, "sql-balance", "retries-commit"))
 	p := start(t, nil, "", "sh", args...)
-	<-p.ended
+	kilobytes := peakUntilEnd(p)
 	var r sweeps.Result
 	if err := json.Unmarshal([]byte(p.out.String()), &r); err != nil || p.wait(t) != 1 {
 		t.Fatalf("exit code %d, want 1: %v", p.wait(t), err)
 	}
 	wantFinding(t, r, sweeps.WrongValue, `accounts.balance of "cem" is 100028, and 100026 without faults`)
-	kilobytes := p.cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss
 	t.Logf("%d rows: %d cells in %.0f s, maximum RSS %d", rows, len(r.Cells), r.Seconds, kilobytes)
-	if runtime.GOOS == "linux" && kilobytes > 300_000_000/1024 {
+	if runtime.GOOS == "linux" && (kilobytes == 0 || kilobytes > 300_000_000/1024) {
 		t.Errorf("the sweep has used %d KiB, want at most 300 MB", kilobytes)
 	}
 	if got := servertest.MustQuery(t, database, "SELECT count(*) FROM history")[0]; got != fmt.Sprint(rows) {
