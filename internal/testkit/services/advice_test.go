@@ -113,6 +113,7 @@ func TestStories(t *testing.T) {
 
 // TestAdvice has services for which a simpler rule would name another mistake.
 func TestAdvice(t *testing.T) {
+	skipIfShort(t)
 	for _, c := range []struct {
 		name, cell string
 		design     design

@@ -12,6 +12,7 @@ import (
 
 // TestBaseline compares sweeps with that of a service that skips failed writes.
 func TestBaseline(t *testing.T) {
+	skipIfShort(t)
 	skips := design{OnFailure: skipsFailure, Key: true}
 	cells := []string{"STORE/before/*/1", "backlog"}
 	save := func(t *testing.T, r *swept) string {

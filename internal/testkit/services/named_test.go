@@ -24,6 +24,7 @@ func only(patterns ...string) func(*sweep.Options) {
 
 // TestRules has a service for each rule of the manual, in the cell that needs the rule.
 func TestRules(t *testing.T) {
+	skipIfShort(t)
 	const s = time.Second
 	for _, c := range []struct {
 		name, cell string
@@ -97,6 +98,7 @@ func TestExcusedFromKills(t *testing.T) {
 
 // TestInputOrder has a join whose runs without faults agree, because each wave has the customers of its orders.
 func TestInputOrder(t *testing.T) {
+	skipIfShort(t)
 	t.Run("a cell feeds an order before its customer", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Joins: true, Key: true, LateCustomer: true, Partitions: 2}), only("handover"))
 		if !r.Passed() || r.InOrder || r.Cells[0].Outcome != sweep.Undecided || !strings.Contains(r.String(), "passes if each input file is whole before the next") {
@@ -116,6 +118,7 @@ func TestInputOrder(t *testing.T) {
 
 // TestSlowSweeps holds the virtual time of two sweeps that end late.
 func TestSlowSweeps(t *testing.T) {
+	skipIfShort(t)
 	for name, c := range map[string]struct {
 		design  design
 		want    sweep.Outcome
