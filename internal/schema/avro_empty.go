@@ -20,7 +20,8 @@ func (types avroTypes) hasEmptyItems(n *avro.SchemaNode, empty map[*avro.SchemaN
 }
 
 func (types avroTypes) isEmpty(n *avro.SchemaNode, empty map[*avro.SchemaNode]bool) bool {
-	if n = types.resolve(n, ""); !isRecord(n) {
+	n = types.resolve(n, "")
+	if !isRecord(n) {
 		return n.Type == "null" || n.Type == "fixed" && n.Size == 0
 	}
 	if _, isKnown := empty[n]; !isKnown {

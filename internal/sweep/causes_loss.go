@@ -222,7 +222,8 @@ func (e *evidence) committedEarly() *cause {
 	default:
 		c.advice = "commit offsets only after the output is acknowledged. A crash then repeats the output: write both in a transaction, or use --expect at-least-once"
 	}
-	if c.text = "committed before " + done; e.rec.Trace.IsShareConsumer() {
+	c.text = "committed before " + done
+	if e.rec.Trace.IsShareConsumer() {
 		c.text, c.advice = "acknowledged before "+done, "acknowledge a record only after its work is done, and make that idempotent, or use --expect at-least-once"
 	}
 	return c

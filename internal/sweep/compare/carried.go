@@ -17,7 +17,8 @@ func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 			numbers = append(numbers, int(w.input))
 		}
 	}
-	if named = slices.Compact(named); len(inputs) == 0 && len(named) == 1 {
+	named = slices.Compact(named)
+	if len(inputs) == 0 && len(named) == 1 {
 		return named, nil
 	}
 	return slices.Compact(inputs), slices.Compact(append(numbers, named...))

@@ -39,7 +39,8 @@ func (r *Reference) straysIn(run Run, isChosen func(sink string) bool, kind Kind
 		if more <= 0 || !isChosen(sink) {
 			continue
 		}
-		if all.records += more; all.sink == "" {
+		all.records += more
+		if all.sink == "" {
 			all.sink = sink
 		}
 		outputs, identity := r.rules.readable(sink, run[sink]), partOf(r.rules.Identity, sink)

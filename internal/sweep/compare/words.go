@@ -122,7 +122,8 @@ func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem strin
 	position := make(map[int32]int, len(a)) // in w.records, by subject
 	for _, seen := range w.sorted(ta) {
 		subject, n := x.subject(seen.word), ta.counts[seen]
-		if w.known[subject] = true; n != tb.counts[seen] || isLeftOut(seen) {
+		w.known[subject] = true
+		if n != tb.counts[seen] || isLeftOut(seen) {
 			continue
 		}
 		// A word in many outputs is weaker evidence than one in few: it may be a constant of the program.

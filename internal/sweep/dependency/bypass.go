@@ -123,7 +123,8 @@ func (g *guard) look(ctx context.Context) {
 // firstChange returns a table that was written, created or dropped.
 func firstChange(before, now map[string]string) (table string, ok bool) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(now))
-	if names = slices.DeleteFunc(names, func(name string) bool { return before[name] == now[name] }); len(names) == 0 {
+	names = slices.DeleteFunc(names, func(name string) bool { return before[name] == now[name] })
+	if len(names) == 0 {
 		return "", false
 	}
 	return slices.Min(names), true

@@ -128,7 +128,8 @@ func (l *callLog) complete(c *call, tag string, answer *bool) {
 		}
 		c.Rows = &rows
 	}
-	if c.Answer = nil; c.Rows != nil && *c.Rows == 1 {
+	c.Answer = nil
+	if c.Rows != nil && *c.Rows == 1 {
 		c.Answer = answer
 	}
 	if tag == "ROLLBACK" && c.Txn == postgres.Commits { // a statement of the transaction has failed

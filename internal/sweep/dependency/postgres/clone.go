@@ -184,7 +184,8 @@ func listRelations(ctx context.Context, conn *pgconn.PgConn) (all []relation, er
 // firstRelation returns the first table in the rows of columnsQuery.
 func firstRelation(columns [][]string) (r relation) {
 	schema, name, kind := columns[0][0], columns[0][1], columns[0][2]
-	if r.Name = name; schema != "public" {
+	r.Name = name
+	if schema != "public" {
 		r.Name = schema + "." + name
 	}
 	separator := ""
