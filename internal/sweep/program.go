@@ -20,12 +20,16 @@ import (
 // A Program is what a sweep runs, and what the user has said about it.
 type Program struct {
 	Command   []string
+	Processes []string // NAME=COMMAND, with a command line for a shell; in place of Command
 	Dir       string   // in which the commands run; "" for the current directory
 	Service   bool     // it does not end by itself
 	Instances int      // that may run at a time: 1 or 2; 0 if the user has not said it
 	Env       []string // NAME=VALUE
 	Templates []string // files that are copied to {dir}
 	Listen    string   // the address of the broker; "" for a free port
+
+	Requests string // a .http file, whose requests are the input
+	Retry    bool   // a request without an idempotency key is sent again, too, after no response or a 5xx
 
 	Inputs      []string // TOPIC=FILE
 	InputKey    string   // the JSON field that is the key of each input record
@@ -70,6 +74,9 @@ const (
 var envEntry = text.Regexp(`^[^=\x00]+=[^\x00]*$`)
 
 func (p *Program) check() error {
+	if err := p.checkProcesses(); err != nil {
+		return err
+	}
 	switch {
 	case len(p.Inputs) > maxInputs:
 		return fmt.Errorf("%d input files: want at most %d", len(p.Inputs), maxInputs)
