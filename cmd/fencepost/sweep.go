@@ -54,6 +54,11 @@ kind of write, and meets a second instance and bad input. Its topics, the tables
 --dependency and its --effects are compared with those without faults. See
 docs/services.md.
 
+An application (--requests, --process) gets the HTTP requests of a .http file, and may
+have several processes. Each fault hits one of them during a request. What a response
+has confirmed must be in the topics and tables, and no request may be half done. See
+docs/applications.md.
+
 A program that ends meets a disconnect, a dropped request, a retriable and a fatal
 error and a delay, before and after its requests. The verdict judges each run. The
 program may fail after a fatal error. See docs/sweep.md.
@@ -71,9 +76,10 @@ Exit codes:
   fencepost sweep --input orders=orders.jsonl --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
   fencepost sweep --input orders=orders.jsonl --effects 'sqlite3 {dir}/db "select * from ledger"' -- ./billing {dir}/db
   fencepost sweep --input lines=lines.txt --last counts -- java -jar wordcount.jar
+  fencepost sweep --requests orders.http --process api='PORT={port:web} ./api' --process worker=./worker
   fencepost sweep --only 'produce/after/*/*' --report sweep.xml -- ./my-producer`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 || len(args) == 0 && f.scenario == "" {
+			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 || len(args)+len(f.program.Processes) == 0 && f.scenario == "" {
 				return errMissingProgram
 			}
 			return nil
@@ -93,6 +99,9 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	f.program.register(flags)
+	flags.StringVar(&f.program.Requests, "requests", "", "send an application the HTTP requests of a .http `FILE`")
+	flags.StringArrayVar(&f.program.Processes, "process", nil, "run a process of an application, as `NAME=COMMAND`, in place of the program after --; repeatable")
+	flags.BoolVar(&f.program.Retry, "retry", false, "after no response or a 5xx, also retry the requests that have no idempotency key")
 	flags.StringVar(&f.program.Disturb, "disturb", "", "`COMMAND` that breaks a dependency of a service for a moment, in a cell of its own")
 	flags.IntVar(&f.program.Instances, "instances", 0, "the service may run `N` times at once, 1 or 2; with this flag, {instance} is replaced (default: 2 for a member of a group)")
 	flags.StringVar(&f.program.Listen, "listen", "", "serve Kafka at `HOST:PORT`, for a program that has this address in its code; one run at a time")

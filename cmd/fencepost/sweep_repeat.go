@@ -17,7 +17,8 @@ var notRepeated = []string{"only", "allow", "shard", "output", "report", "progre
 // single run with its rule.
 func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep.Result, c *sweep.CellResult) []string {
 	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
-	if isCompared || f.hasSection || r.Attached {
+	isApplication := f.program.Requests != "" || len(f.program.Processes) > 0 // a single run lacks these flags
+	if isCompared || isApplication || f.hasSection || r.Attached {
 		words := slices.Concat([]string{"fencepost", "sweep", "--only", c.Name()}, givenFlags(flags, notRepeated...))
 		if len(args) > 0 {
 			words = slices.Concat(words, []string{"--"}, args)

@@ -26,12 +26,12 @@ func (f *sweepFlags) applyScenario(changed func(string) bool) error {
 	if s == nil {
 		s = new(scenario.Sweep)
 	}
-	if len(p.Command) == 0 {
+	if len(p.Command)+len(p.Processes) == 0 {
 		if p.Command, p.Dir = s.Command, dir; s.CommandLine != "" {
 			p.Command = process.Shell(s.CommandLine)
 		}
 	}
-	if len(p.Command) == 0 {
+	if len(p.Command)+len(p.Processes) == 0 {
 		return errMissingProgram
 	}
 	f.applySweepSection(s, dir, changed)

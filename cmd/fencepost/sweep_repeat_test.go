@@ -1,0 +1,31 @@
+package main
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/google/go-cmp/cmp"
+)
+
+// TestRepeatApplication checks that a sweep repeats the cell of an application, also if only the verdict breaks it.
+func TestRepeatApplication(t *testing.T) {
+	for name, args := range map[string][]string{
+		"requests":  {"--requests", "orders.http", "--retry", "--", "./api"},
+		"processes": {"--process", "api=PORT={port:web} ./api a,b", "--process", "worker=./worker"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f, cmd := new(sweepFlags), newSweep()
+			cmd.ResetFlags()
+			f.register(cmd)
+			if err := cmd.ParseFlags(args); err != nil {
+				t.Fatal(err)
+			}
+			cell := &sweep.CellResult{Cell: sweep.Cell{API: "produce"}, Problems: []sweep.Problem{{Verdict: "missing"}}}
+			got := f.repeatCommand(cmd.Flags(), cmd.Flags().Args(), new(sweep.Result), cell)
+			if diff := cmp.Diff(slices.Concat([]string{"fencepost", "sweep", "--only", cell.Name()}, args), got); diff != "" {
+				t.Errorf("(-want +got)\n%s", diff)
+			}
+		})
+	}
+}
