@@ -84,6 +84,9 @@ var allowedImports = map[string][]string{
 	"internal/sweep/dependency/postgres": nil,
 	"internal/testkit/servertest":        nil,
 
+	// It reads a .http file and sends its requests.
+	"internal/sweep/httpfile": nil,
+
 	// The parts of a running broker that the root package connects.
 	"internal/server/backend":  {"internal/broker", "internal/cluster", "internal/fault", "internal/gateway", "internal/verdict/journal", "internal/producer", "internal/wire"},
 	"internal/server/listener": {"internal/server/backend", "internal/server/listener/certificate", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/wire/sasl", "internal/wire"},

@@ -1,0 +1,129 @@
+package httpfile
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+var (
+	include = text.Regexp(`^<(@\S*)?\s+(\S.*)$`)
+	// formSpace matches the spaces in a form that is written as "name = value &".
+	formSpace = text.Regexp(`\s+([=&])\s*`)
+)
+
+func (e *expander) body(lines []line, contentType, dir string) (template, error) {
+	isForm, isMultipart := strings.Contains(contentType, "x-www-form-urlencoded"), strings.HasPrefix(contentType, "multipart/")
+	separator := "\n"
+	if isForm {
+		separator = ""
+	} else if isMultipart {
+		separator = "\r\n"
+	}
+	var body template
+	size := 0
+	for i, l := range lines {
+		if nextRequest().MatchString(l.text) && !isMultipart {
+			return nil, missingSeparator(l)
+		}
+		if isForm {
+			l.text = formSpace().ReplaceAllString(l.trimmed(), "$1")
+		}
+		t, err := e.bodyLine(l, dir)
+		if err != nil {
+			return nil, err
+		}
+		if i < len(lines)-1 || isMultipart || strings.Contains(contentType, "ndjson") {
+			t = append(t, part{text: separator})
+		}
+		body = append(body, t...)
+		size += len(t.sketch())
+		if size > maxBody {
+			return nil, errorAt(l.number, "the body has more than %d MiB", maxBody>>20)
+		}
+	}
+	if isForm {
+		escapeInForm(body)
+	} else if strings.Contains(contentType, "json") {
+		escapeInJSON(body)
+	}
+	return body, nil
+}
+
+// bodyLine returns a line of a body, or the file that the line names.
+func (e *expander) bodyLine(l line, dir string) (template, error) {
+	m := include().FindStringSubmatch(l.text)
+	if m == nil {
+		return e.expand(l)
+	}
+	if len(m[1]) > 1 {
+		return nil, errorAt(l.number, `an encoding is not supported: save the file as UTF-8, and write "<@ file"`)
+	}
+	name, err := e.expand(line{l.number, m[2]})
+	if err != nil {
+		return nil, err
+	}
+	path := filepath.FromSlash(strings.ReplaceAll(name.sketch(), `\`, "/"))
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return nil, errorAt(l.number, "%s is not a regular file", path)
+	}
+	content, err := text.ReadFile(path, maxBody)
+	if err != nil {
+		return nil, errorAt(l.number, "%v", err)
+	}
+	if m[1] == "" {
+		return template{{text: string(content)}}, e.count(l.number, len(content))
+	}
+	decoded, err := text.Decode(content)
+	if err != nil {
+		return nil, errorAt(l.number, "%s: %v", path, err)
+	}
+	return e.expand(line{l.number, decoded})
+}
+
+// escapeInForm keeps each value of a run within its field. A value that follows no name may be a whole form.
+func escapeInForm(t template) {
+	hasName := false
+	for i, p := range t {
+		if !p.isUnknown() {
+			hasName = hasName || strings.Contains(p.text, "=")
+		} else if hasName {
+			t[i].escape = percentEncode
+		}
+	}
+}
+
+// escapeInJSON keeps each value of a run within the JSON string in which it is written.
+func escapeInJSON(t template) {
+	inString := false
+	for i, p := range t {
+		if p.isUnknown() {
+			if inString && p.escape == nil {
+				t[i].escape = escapeJSON
+			}
+			continue
+		}
+		for j := 0; j < len(p.text); j++ {
+			switch p.text[j] {
+			case '\\':
+				j++
+			case '"':
+				inString = !inString
+			}
+		}
+	}
+}
+
+func escapeJSON(s string) string {
+	var b strings.Builder
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(s) // a string cannot fail
+	return b.String()[1 : b.Len()-len("\"\n")]
+}

@@ -1,0 +1,93 @@
+// Package httpfile reads a .http file, as VS Code's REST Client and JetBrains IDEs write it, and sends its requests.
+// docs/http-files.md describes the format.
+//
+// It connects only to loopback addresses. It resolves no name, uses no proxy, follows no redirect and never retries.
+// No error has a secret. The package knows nothing of Kafka or of faults.
+package httpfile
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// Limits, in bytes unless they count something else.
+const (
+	maxFile     = 16 << 20 // a .http file
+	maxRequests = 10_000   // requests in a file
+	maxBody     = 16 << 20 // a body, a URL or a header, with its files and variables
+	maxResponse = 16 << 20 // a response with its headers
+	maxDepth    = 32       // variables that refer to each other
+	maxExpanded = 64 << 20 // all requests of a file, with their files and variables
+)
+
+// A File is a parsed .http file. It does not change.
+type File struct {
+	Path     string
+	Requests []Request
+
+	templates []requestTemplate // one for each request
+	secrets   secretSet
+}
+
+// A Request describes a request of a file. It has no secrets.
+type Request struct {
+	Line    int
+	Method  string
+	Address string // host:port, with {port:NAME} left in; "" if it comes from a response
+	Route   string // the method, and the path without its query and ids: POST /orders/{id}/pay
+	Writes  bool   // the method is not GET, HEAD, OPTIONS or TRACE
+	HasKey  bool   // it has a header such as Idempotency-Key
+}
+
+// String returns a text such as "POST /orders (line 12)".
+func (r Request) String() string { return fmt.Sprintf("%s (line %d)", r.Route, r.Line) }
+
+// Read reads a file. A body's "< file" is relative to it.
+func Read(path string) (*File, error) {
+	content, err := text.ReadFile(path, maxFile)
+	if err != nil {
+		return nil, err
+	}
+	return Parse(path, content)
+}
+
+// Parse parses the content of a file. Each error begins with "path:line: ".
+func Parse(path string, content []byte) (*File, error) {
+	f, err := parse(path, content)
+	if err != nil {
+		return nil, inFile(path, err)
+	}
+	return f, nil
+}
+
+func parse(path string, content []byte) (*File, error) {
+	if len(content) > maxFile {
+		return nil, errorAt(1, "the file has more than %d MiB", maxFile>>20)
+	}
+	decoded, err := text.Decode(content)
+	if err != nil {
+		return nil, err
+	}
+	s, err := split(decoded)
+	if err != nil {
+		return nil, err
+	}
+	return compile(path, s)
+}
+
+// Secrets returns the values to keep out of reports that are known before any run.
+func (f *File) Secrets() []string { return slices.Clone(f.secrets.values) }
+
+func errorAt(line int, format string, args ...any) error {
+	return &text.Error{Line: line, Problem: text.Printable(fmt.Sprintf(format, args...))}
+}
+
+func inFile(path string, err error) error {
+	if e, ok := errors.AsType[*text.Error](err); ok {
+		return fmt.Errorf("%s:%d: %s", text.Printable(path), e.Line, e.Problem)
+	}
+	return err
+}

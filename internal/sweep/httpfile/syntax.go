@@ -1,0 +1,217 @@
+package httpfile
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// A line is a text with the number of its line in the file.
+type line struct {
+	number int
+	text   string
+}
+
+// A source is a file that is split into its parts. Its variables are not yet filled in.
+type source struct {
+	variables map[string][]line // the definitions of each name, in order
+	requests  []*sourceRequest
+}
+
+type sourceRequest struct {
+	name      string
+	noCookies bool
+	method    string
+	url       []line // with its continuation lines
+	headers   []sourceHeader
+	body      []line
+}
+
+type sourceHeader struct {
+	name  string
+	value line
+}
+
+var (
+	definition     = text.Regexp(`^@([^\s={}]+)\s*=\s*(.*)$`)
+	directive      = text.Regexp(`^(?:#+|//+)\s*@([\w-]+)[\s=]*(.*)$`)
+	script         = text.Regexp(`^[<>]\s*\{%|^>\s+\S+\.js$`)
+	responseOutput = text.Regexp(`^(?:>>!?|<>)\s+\S`)
+	httpVersion    = text.Regexp(`(?i)(?:^|\s+)HTTP/\d(?:\.\d)?(?: \(Prior Knowledge\))?$`)
+	headerLine     = text.Regexp("^([\\w!#$%&'*+.^`|~-]+)\\s*:\\s*(.*)$")
+	methodAndURL   = text.Regexp(`^([A-Za-z]+)(?:\s+(.*))?$`)
+	nextRequest    = text.Regexp(`^(?:GET|POST|PUT|PATCH|DELETE)\s+(?:https?://|\{\{)`)
+)
+
+var (
+	readingMethods = []string{"GET", "HEAD", "OPTIONS", "TRACE"}
+	methods        = append([]string{"POST", "PUT", "PATCH", "DELETE", "QUERY", "COPY", "MOVE", "LOCK", "UNLOCK", "MKCOL", "PROPFIND", "PROPPATCH"}, readingMethods...)
+)
+
+const (
+	scriptProblem  = `scripts are not supported: write "# @name login" above a request, and use its response as {{login.response.body.$.token}}`
+	graphQLProblem = `the GraphQL form is not supported: write a POST with the JSON body {"query": "..."}`
+)
+
+func split(content string) (*source, error) {
+	s := &source{variables: map[string][]line{}}
+	var block []line
+	number := 0
+	for l := range strings.Lines(content + "\n###") {
+		number++
+		if !strings.HasPrefix(strings.TrimSpace(l), "###") {
+			block = append(block, line{number, strings.TrimRight(l, " \t\n")})
+			continue
+		}
+		if err := s.addBlock(block); err != nil {
+			return nil, err
+		}
+		block = nil
+	}
+	if len(s.requests) == 0 {
+		return nil, errorAt(1, "the file has no request: write one such as POST %s/orders", exampleURL)
+	}
+	return s, nil
+}
+
+// addBlock adds the lines between two separators.
+func (s *source) addBlock(lines []line) error {
+	for _, l := range lines {
+		if script().MatchString(l.trimmed()) {
+			return errorAt(l.number, scriptProblem)
+		}
+	}
+	r := new(sourceRequest)
+	for ; len(lines) > 0 && lines[0].isOutsideRequest(); lines = lines[1:] {
+		s.define(lines[0])
+		if err := r.readDirective(lines[0]); err != nil {
+			return err
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	if len(s.requests) == maxRequests {
+		return errorAt(lines[0].number, "the file has more than %d requests", maxRequests)
+	}
+	end := len(lines)
+	for lines[end-1].isOutsideRequest() {
+		end--
+	}
+	for _, l := range lines[end:] {
+		s.define(l)
+	}
+	s.requests = append(s.requests, r)
+	return r.read(slices.DeleteFunc(lines[:end], line.isComment))
+}
+
+func (s *source) define(l line) {
+	if m := definition().FindStringSubmatch(l.trimmed()); m != nil {
+		s.variables[m[1]] = append(s.variables[m[1]], line{l.number, m[2]})
+	}
+}
+
+func (l line) trimmed() string { return strings.TrimSpace(l.text) }
+
+func (l line) isComment() bool {
+	return strings.HasPrefix(l.trimmed(), "#") || strings.HasPrefix(l.trimmed(), "//")
+}
+
+func (l line) isOutsideRequest() bool {
+	return l.trimmed() == "" || l.isComment() || definition().MatchString(l.trimmed()) || responseOutput().MatchString(l.text)
+}
+
+// continuesURL reports whether a line after the request line is a part of the URL.
+func (l line) continuesURL() bool {
+	return strings.IndexAny(l.trimmed(), "?&/") == 0
+}
+
+// readDirective reads a comment such as "# @name login". It ignores those that only concern an editor.
+func (r *sourceRequest) readDirective(l line) error {
+	m := directive().FindStringSubmatch(l.trimmed())
+	if m == nil {
+		return nil
+	}
+	switch m[1] {
+	case "name":
+		r.name = m[2]
+	case "no-cookie-jar":
+		r.noCookies = true
+	case "prompt":
+		return errorAt(l.number, "@prompt is not supported: write @name = value, or @name = {{$processEnv NAME}}")
+	}
+	return nil
+}
+
+// read reads a request from its request line on.
+func (r *sourceRequest) read(lines []line) error {
+	if err := r.readRequestLine(lines[0]); err != nil {
+		return err
+	}
+	for lines = lines[1:]; len(lines) > 0 && lines[0].continuesURL(); lines = lines[1:] {
+		r.addToURL(lines[0].number, lines[0].trimmed())
+	}
+	for ; len(lines) > 0 && lines[0].trimmed() != ""; lines = lines[1:] {
+		if err := r.readHeader(lines[0]); err != nil {
+			return err
+		}
+	}
+	for len(lines) > 0 && lines[0].trimmed() == "" {
+		lines = lines[1:]
+	}
+	r.body = lines
+	return nil
+}
+
+func (r *sourceRequest) readRequestLine(l line) error {
+	m := methodAndURL().FindStringSubmatch(l.trimmed())
+	if m == nil {
+		r.method = "GET"
+		r.addToURL(l.number, l.trimmed())
+		return nil
+	}
+	r.method = strings.ToUpper(m[1])
+	switch r.method {
+	case "GRAPHQL":
+		return errorAt(l.number, graphQLProblem)
+	case "GRPC", "WEBSOCKET", "CURL":
+		return errorAt(l.number, "%s is not supported: write an HTTP request such as POST %s/orders", m[1], exampleURL)
+	}
+	if !slices.Contains(methods, r.method) {
+		return errorAt(l.number, "unknown method%s: want a request such as POST %s/orders", didYouMean(r.method, methods), exampleURL)
+	}
+	r.addToURL(l.number, m[2])
+	return nil
+}
+
+func (r *sourceRequest) addToURL(number int, s string) {
+	r.url = append(r.url, line{number, httpVersion().ReplaceAllString(s, "")})
+}
+
+func (r *sourceRequest) readHeader(l line) error {
+	m := headerLine().FindStringSubmatch(l.trimmed())
+	switch {
+	case nextRequest().MatchString(l.text):
+		return missingSeparator(l)
+	case m == nil:
+		return errorAt(l.number, `want a header such as "Content-Type: application/json", or an empty line before the body`)
+	case strings.EqualFold(m[1], "X-Request-Type") && strings.EqualFold(m[2], "GraphQL"):
+		return errorAt(l.number, graphQLProblem)
+	case strings.EqualFold(m[1], "Upgrade") && strings.EqualFold(m[2], "websocket"):
+		return errorAt(l.number, "WebSocket is not supported")
+	}
+	r.headers = append(r.headers, sourceHeader{m[1], line{l.number, m[2]}})
+	return nil
+}
+
+func missingSeparator(l line) error {
+	return errorAt(l.number, "missing ### between two requests")
+}
+
+func didYouMean(word string, candidates []string) string {
+	if s := text.Suggest(word, candidates); s != "" {
+		return " (did you mean " + s + "?)"
+	}
+	return ""
+}
