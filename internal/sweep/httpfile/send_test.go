@@ -94,7 +94,7 @@ func TestSend(t *testing.T) {
 		handler http.HandlerFunc
 		status  int
 	}{
-		{"a redirect", func(w http.ResponseWriter, r *http.Request) { http.Redirect(w, r, "http://staging.example", 307) }, 307},
+		{"a redirect", http.RedirectHandler("http://staging.example", http.StatusTemporaryRedirect).ServeHTTP, 307},
 		{"early hints", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(103); w.WriteHeader(201) }, 201},
 		{"a long error", func(w http.ResponseWriter, _ *http.Request) { http.Error(w, strings.Repeat("é", 999), 500) }, 500},
 		{"no response", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, 0},
