@@ -3,7 +3,7 @@
 //	service DESIGN DIR [BUG]
 //
 // It consumes orders. Its ledger is the file DIR/ledger, and its output the topic invoices. With SUFFIX=run, the names of
-// its topics and its group end with the name of the run.
+// its topics and its group end with the name of the run. The designs in api.go get their orders as HTTP requests.
 package main
 
 import (
