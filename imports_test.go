@@ -67,7 +67,7 @@ var allowedImports = map[string][]string{
 	// It has a Kafka client, and sees requests.
 	"internal/admin": {"internal/wire", "internal/readback", "internal/recordbatch"},
 
-	"internal/scenario": {"internal/verdict/identity", "internal/fault", "internal/cluster", "internal/broker/config"},
+	"internal/scenario": {"internal/verdict/identity", "internal/fault", "internal/cluster", "internal/broker/config", "internal/sweep/flagtable"},
 	"internal/web":      {"internal/schema", "internal/admin", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
@@ -78,6 +78,9 @@ var allowedImports = map[string][]string{
 	"internal/sweep/stage":   {"internal/recordbatch", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
 	"internal/sweep":         {"internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/stage", "internal/sweep/story", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"},
 	"internal/sweep/report":  {"internal/sweep/compare", "internal/sweep", "internal/sweep/story", "internal/sweep/trace"},
+
+	// What the command, scenario files and the Go API share.
+	"internal/sweep/flagtable": {"internal/sweep", "internal/recordfile"},
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
 	"internal/sweep/dependency":          {"internal/sweep/dependency/postgres"},

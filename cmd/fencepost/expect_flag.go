@@ -33,8 +33,10 @@ func (f *expectFlag) setDefault(values []string) {
 	for _, value := range values {
 		file.Set(value) //nolint:errcheck // it does not fail
 	}
-	setDefault(f.all != "", &f.all, file.all)
-	setDefault(len(f.outputs) > 0, &f.outputs, file.outputs)
+	f.all = cmp.Or(f.all, file.all)
+	if len(f.outputs) == 0 {
+		f.outputs = file.outputs
+	}
 }
 
 // GetSlice returns the values as they can be given again.

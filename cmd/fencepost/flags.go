@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -221,7 +222,7 @@ func (f *recordsFlag) Set(text string) error {
 // rootFlags are the flags of the root command.
 type rootFlags struct {
 	commonFlags
-	program        programFlags
+	program        flagtable.Values
 	listen         []string
 	http           string
 	registryListen string
@@ -246,7 +247,11 @@ func (f *rootFlags) register(cmd *cobra.Command) {
 	flags.SortFlags = false
 	flags.StringArrayVar(&f.faults, "fault", nil, "add a fault `RULE`, see docs/faults.md; repeatable")
 	f.commonFlags.register(flags, 0, "seed of all random choices (default: random, and printed)")
-	f.program.register(flags)
+	for _, flag := range f.program.Flags() {
+		if flag.Single {
+			declare(flags, flag)
+		}
+	}
 	flags.BoolVar(&f.check, "check", false, "connect to the cluster of --upstream, print what is missing, and end")
 	flags.StringArrayVar(&f.listen, "listen", []string{defaultListen}, "serve Kafka at `[PROTOCOL://]ADDR[=ADVERTISED]`; clients connect to ADVERTISED after the first connection; repeatable")
 	flags.StringVar(&f.http, "http", defaultHTTP, "serve the page, the HTTP API and metrics at `ADDR`, or off")

@@ -118,7 +118,7 @@ func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fenc
 			return nil, err
 		}
 	}
-	program := s.flags.program.options(&s.flags.commonFlags)
+	program := s.flags.addTo(s.flags.program.Options)
 	options = append(options, fencepost.CommandFlags(pageFlags(cmd.Flags(), program.Redactor())...))
 	b, err := fencepost.Run(append(options, more...)...)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 // runProgram runs a program against the broker. Standard output is left to the program.
 func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	p := &s.flags.program
-	if p.Command = args; p.Managed() || p.timeout > 0 || p.InputKey+p.InputFormat+p.CallsKey != "" || p.Wait != 0 || len(p.Calls) > 0 {
+	if p.Command = args; p.Managed() || p.Timeout > 0 || p.InputKey+p.InputFormat+p.CallsKey != "" || p.Wait != 0 || len(p.Calls) > 0 {
 		return s.supervise(cmd)
 	}
 	run := stage.NewRunName()
@@ -73,7 +73,7 @@ func (s session) startFailed(err error) error {
 // supervise runs a program that gets input, or that a fault rule may kill.
 func (s session) supervise(cmd *cobra.Command) error {
 	f := s.flags
-	o := f.program.options(&f.commonFlags)
+	o := f.addTo(f.program.Options)
 	o.Progress = func(p sweep.Progress) {
 		if p.Note != "" {
 			(&progress{w: s.err}).show(p)

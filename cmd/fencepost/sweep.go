@@ -8,28 +8,18 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
-	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
 )
 
 type sweepFlags struct {
 	commonFlags
-	program   programFlags
-	parallel  int
-	delay     time.Duration
-	only      []string
-	allow     []string
-	forbid    []string
-	failFast  bool
-	baseline  string
-	repeat    int
-	list      bool
+	program   flagtable.Values
 	shard     string
 	output    string
 	reports   []string
@@ -98,24 +88,15 @@ const defaultSweepSeed = 42
 func (f *sweepFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	f.program.register(flags)
-	flags.StringVar(&f.program.Requests, "requests", "", "send an application the HTTP requests of a .http `FILE`")
-	flags.StringArrayVar(&f.program.Processes, "process", nil, "run a process of an application, as `NAME=COMMAND`, in place of the program after --; repeatable")
-	flags.BoolVar(&f.program.Retry, "retry", false, "after no response or a 5xx, also retry the requests that have no idempotency key")
-	flags.StringVar(&f.program.Disturb, "disturb", "", "`COMMAND` that breaks a dependency of a service for a moment, in a cell of its own")
-	flags.IntVar(&f.program.Instances, "instances", 0, "the service may run `N` times at once, 1 or 2; with this flag, {instance} is replaced (default: 2 for a member of a group)")
-	flags.StringVar(&f.program.Listen, "listen", "", "serve Kafka at `HOST:PORT`, for a program that has this address in its code; one run at a time")
-	flags.Var(&f.expect, "expect", "expect `exactly-once|at-least-once`; at least once, duplicates do not break a cell; after OUTPUT=, only for one topic or table; repeatable")
-	flags.StringArrayVar(&f.only, "only", nil, "run only the cells that match `PATTERN`, such as 'produce/after/*/*' or kill; repeatable")
-	flags.StringArrayVar(&f.allow, "allow", nil, "allow cells to break, as `PATTERN[=OUTCOME]`, such as 'produce/*/fatal/*=missing'; repeatable")
-	flags.StringArrayVar(&f.forbid, "forbid", nil, "fail if the report has a note with this `NAME`: "+text.JoinOr(sweep.NoteNames)+"; repeatable")
-	flags.BoolVar(&f.failFast, "fail-fast", false, "end at the first cell that breaks, once a second run has confirmed it")
-	flags.StringVar(&f.baseline, "baseline", "", "compare with the JSON report in `FILE`: list the bugs as gone, still there or new, and fail only for new ones")
-	flags.IntVar(&f.repeat, "repeat", 0, "run each cell `N` times, and say how often it breaks")
-	flags.BoolVar(&f.list, "list", false, "stop after the runs without faults, and print what is compared and the cells")
-	flags.IntVar(&f.parallel, "parallel", 0, "number of runs at a time (default: from the CPU time and the memory of the run without faults)")
+	for _, flag := range f.program.Flags() {
+		if flag.Name == "expect" {
+			flags.Var(&f.expect, flag.Name, flag.Usage)
+		} else if flag.Usage != "" {
+			declare(flags, flag)
+		}
+	}
 	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8 on the second of eight machines")
-	flags.DurationVar(&f.delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must be longer than the request timeout of the program")
+	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must be longer than the request timeout of the program")
 	flags.StringVar(&f.output, "output", outputText, "print `text|json|junit|html`")
 	flags.StringArrayVar(&f.reports, "report", nil, "also write the report to `FILE`: JSON for .json, JUnit for .xml, a page for .html, else text; repeatable")
 	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end as after Ctrl-C when standard input ends, so that the sweep ends with the process that started it")
@@ -124,22 +105,22 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 
 // check returns an error for an invalid flag, before anything runs.
 func (f *sweepFlags) check(changed func(string) bool) error {
-	if f.delay <= 0 || changed("parallel") && f.parallel < 1 {
+	if f.program.Delay <= 0 || changed("parallel") && f.program.Parallel < 1 {
 		return errors.New("invalid --delay or --parallel: want more than 0")
 	}
-	if changed("timeout") && f.program.timeout <= 0 {
+	if changed("timeout") && f.program.Timeout <= 0 {
 		return errors.New("invalid --timeout: want more than 0")
 	}
-	if changed("repeat") && f.repeat < 1 {
-		return fmt.Errorf("invalid --repeat %d: want 1 to %d", f.repeat, sweep.MaxRepeat)
+	if changed("repeat") && f.program.Repeat < 1 {
+		return fmt.Errorf("invalid --repeat %d: want 1 to %d", f.program.Repeat, sweep.MaxRepeat)
 	}
-	if changed("baseline") && f.baseline == "" {
+	if changed("baseline") && f.program.Earlier == "" {
 		return errors.New("invalid --baseline: want the file of a JSON report")
 	}
 	if changed("instances") && f.program.Instances == 0 {
 		return errors.New("invalid --instances 0: want 1 or 2")
 	}
-	for _, p := range f.only {
+	for _, p := range f.program.Only {
 		if err := sweep.CheckPattern(p, f.program.DependencyNames()...); err != nil {
 			return fmt.Errorf("--only %w", err)
 		}
@@ -150,15 +131,8 @@ func (f *sweepFlags) check(changed func(string) bool) error {
 }
 
 func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, err error) {
-	o = f.program.options(&f.commonFlags)
-	o.Only, o.Forbid, o.FailFast, o.Parallel, o.Delay = f.only, f.forbid, f.failFast, f.parallel, f.delay
-	o.Earlier, o.Repeat, o.List = f.baseline, f.repeat, f.list
-	for _, spec := range f.allow {
-		a, err := sweep.ParseAllowance(spec, f.program.DependencyNames()...)
-		if err != nil {
-			return o, fmt.Errorf("--allow %w", err)
-		}
-		o.Allow = append(o.Allow, a)
+	if o, err = f.program.Parsed(); err != nil {
+		return o, err
 	}
 	if changed("shard") {
 		if o.Shard, err = sweep.ParseShard(f.shard); err != nil {
@@ -168,7 +142,7 @@ func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, e
 	o.Start = func(l stage.Launch) (sweep.Broker, error) {
 		return f.launch(l, changed, fencepost.Seed(defaultSweepSeed))
 	}
-	return o, nil
+	return f.addTo(o), nil
 }
 
 // launch starts the broker of one run. Flags override the defaults.
@@ -214,7 +188,7 @@ func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 // sweep runs the program without faults, then once for each cell, and prints the result.
 func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	f.program.Command = args
-	errScenario := f.applyScenario(cmd.Flags().Changed)
+	errScenario := f.applyScenario(cmd.Flags())
 	if err := cmp.Or(f.clearReports(), errScenario); err != nil {
 		return err
 	}

@@ -15,14 +15,9 @@ func TestRepeatApplication(t *testing.T) {
 		"processes": {"--process", "api=PORT={port:web} ./api a,b", "--process", "worker=./worker"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, cmd := new(sweepFlags), newSweep()
-			cmd.ResetFlags()
-			f.register(cmd)
-			if err := cmd.ParseFlags(args); err != nil {
-				t.Fatal(err)
-			}
+			f, flags := parseSweepFlags(t, args...)
 			cell := &sweep.CellResult{Cell: sweep.Cell{API: "produce"}, Problems: []sweep.Problem{{Verdict: "missing"}}}
-			got := f.repeatCommand(cmd.Flags(), cmd.Flags().Args(), new(sweep.Result), cell)
+			got := f.repeatCommand(flags, f.program.Command, new(sweep.Result), cell)
 			if diff := cmp.Diff(slices.Concat([]string{"fencepost", "sweep", "--only", cell.Name()}, args), got); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}

@@ -15,7 +15,7 @@ import (
 // would publish if this one is killed.
 func (f *sweepFlags) clearReports() error {
 	for _, name := range f.reports {
-		if err := cmp.Or(report.CheckBaseline(f.baseline, name), checkReportFile(name)); err != nil {
+		if err := cmp.Or(report.CheckBaseline(f.program.Earlier, name), checkReportFile(name)); err != nil {
 			return err
 		}
 		if info, err := os.Lstat(name); err == nil && info.Mode().IsRegular() {

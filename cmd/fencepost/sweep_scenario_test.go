@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/spf13/pflag"
@@ -22,20 +23,27 @@ func parseSweep(t *testing.T, section string, args ...string) (*sweepFlags, *pfl
 	if err := os.WriteFile("s.yaml", []byte("sweep: {"+section+"}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, cmd := new(sweepFlags), newSweep()
-	cmd.ResetFlags()
-	f.register(cmd)
-	f.program.Command = []string{"./billing"}
-	err := cmd.ParseFlags(append([]string{"--scenario", "s.yaml"}, args...))
+	f, flags := parseSweepFlags(t, slices.Concat([]string{"--scenario", "s.yaml"}, args, []string{"--", "./billing"})...)
+	err := f.applyScenario(flags)
 	if err == nil {
-		err = f.applyScenario(cmd.Flags().Changed)
-	}
-	if err == nil {
-		err = f.check(cmd.Flags().Changed)
+		err = f.check(flags.Changed)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	return f, flags
+}
+
+// parseSweepFlags returns the flags and the program of a command line.
+func parseSweepFlags(t *testing.T, args ...string) (*sweepFlags, *pflag.FlagSet) {
+	t.Helper()
+	f, cmd := new(sweepFlags), newSweep()
+	cmd.ResetFlags()
+	f.register(cmd)
+	if err := cmd.ParseFlags(args); err != nil {
+		t.Fatal(err)
+	}
+	f.program.Command = cmd.Flags().Args()
 	return f, cmd.Flags()
 }
 
@@ -55,11 +63,12 @@ func TestScenarioKeys(t *testing.T) {
 		"env": {"A=1,2", "B={brokers}"}, "template": {"a.toml", "b.toml"}, "listen": {"127.0.0.1:9092"}, "instances": {"2"},
 		"timeout": {"5m"}, "wait": {"10s"}, "parallel": {"4"}, "last": {"totals=sum", "counts"},
 		"expect": {"at-least-once", "ledger=exactly-once"}, "only": {"kill", "pause"}, "allow": {"*/outage", "kill=duplicated"}, "forbid": {"stale", "blocked"},
+		"requests": {"orders.http"}, "retry": {"true"},
 	}
 	none, _ := parseSweep(t, "")
-	for field := range reflect.TypeFor[scenario.Sweep]().Fields() {
-		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if key == "command" || key == "-" { // it has no flag
+	for _, flag := range none.program.Flags() {
+		key := flag.Name
+		if key == "process" { // it replaces the command, see TestScenarioProgram
 			continue
 		}
 		t.Run(key, func(t *testing.T) {
@@ -108,4 +117,47 @@ func TestScenarioWithFlags(t *testing.T) {
 			t.Errorf("got %q", words)
 		}
 	})
+}
+
+// TestScenarioProgram checks which program runs in which directory, and that paths are relative to the file.
+func TestScenarioProgram(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.Mkdir("shop", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	absolute, err := filepath.Abs("shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := func(name string) string { return filepath.Join("shop", name) }
+	for _, c := range []struct {
+		name, section, args string
+		want                sweep.Program
+	}{
+		{"a command line", "command: ./api -v", "", sweep.Program{Command: process.Shell("./api -v"), Dir: "shop"}},
+		{"one process", "process: api=./api", "", sweep.Program{Processes: []string{"api=./api"}, Dir: "shop"}},
+		{"an application", "process: [b=./b, a=./a], requests: a.http, retry: true", "",
+			sweep.Program{Processes: []string{"b=./b", "a=./a"}, Requests: in("a.http"), Retry: true, Dir: "shop"}},
+		{"--process replaces the processes", "process: [a=./a, b=./b]", "--process a=./c", sweep.Program{Processes: []string{"a=./c"}}},
+		{"--process replaces the command", "command: [./api]", "--process a=./a", sweep.Program{Processes: []string{"a=./a"}}},
+		{"a program replaces the processes", "process: a=./a", "-- ./api", sweep.Program{Command: []string{"./api"}}},
+		{"--requests replaces the key", "requests: a.http", "--requests b.http -- ./api", sweep.Program{Command: []string{"./api"}, Requests: "b.http"}},
+		{"paths", "input: a=a.jsonl, template: a.toml, dependency: [A=stub:a.json, B=stub]", "-- ./api", sweep.Program{
+			Command: []string{"./api"}, Inputs: []string{"a=" + in("a.jsonl")}, Templates: []string{in("a.toml")},
+			Dependencies: []string{"A=stub:" + filepath.Join(absolute, "a.json"), "B=stub"},
+		}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if err := os.WriteFile(in("s.yaml"), []byte("sweep: {"+c.section+"}\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			f, flags := parseSweepFlags(t, append([]string{"--scenario", in("s.yaml")}, strings.Fields(c.args)...)...)
+			if err := f.applyScenario(flags); err != nil {
+				t.Fatal(err)
+			}
+			if diff := cmp.Diff(c.want, f.program.Program, cmpopts.EquateEmpty()); diff != "" {
+				t.Errorf("(-want +got)\n%s", diff)
+			}
+		})
+	}
 }

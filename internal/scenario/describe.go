@@ -47,9 +47,7 @@ func (s *Scenario) Describe() string {
 	section("groups", s.GroupConfig...)
 	section("ignore", s.Ignore...)
 	section("identity", s.Identity.describe()...)
-	if s.Sweep != nil {
-		section("sweep", s.Sweep.describe()...)
-	}
+	section("sweep", s.Sweep.describe()...)
 	if s.Registry {
 		section("registry", "a schema registry is served")
 	}

@@ -63,7 +63,7 @@ type Scenario struct {
 	KafkaVersion    string       `json:"kafka-version,omitempty"`    // whose request versions are served
 	Partitioner     string       `json:"partitioner,omitempty"`      // the hash for the keys of input
 	Registry        bool         `json:"registry,omitempty"`         // there is a schema registry
-	Sweep           *Sweep       `json:"sweep,omitempty"`
+	Sweep           Sweep        `json:"sweep,omitzero"`
 }
 
 // Identities has values of the form [TOPIC:]IDENTITY.

@@ -1,120 +1,83 @@
 package scenario
 
 import (
-	"encoding/json"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/goccy/go-yaml/ast"
 )
 
-// A Sweep has the flags of the command sweep. Nothing else reads it, so a scenario that arrives over HTTP runs no command.
-type Sweep struct {
-	Command           []string `json:"command,omitempty"`
-	CommandLine       string   `json:"-"` // for a shell, if the command is not a list
-	Service           bool     `json:"service,omitempty"`
-	Input             []string `json:"input,omitempty"` // TOPIC=FILE
-	InputKey          string   `json:"input-key,omitempty"`
-	Setup             string   `json:"setup,omitempty"`
-	Effects           string   `json:"effects,omitempty"`
-	Disturb           string   `json:"disturb,omitempty"`
-	Last              []string `json:"last,omitempty"`
-	AbortTransactions bool     `json:"abort-transactions,omitempty"`
-	Timeout           Duration `json:"timeout,omitempty"`
-	Parallel          int      `json:"parallel,omitempty"`
-	Only              []string `json:"only,omitempty"`
-	Allow             []string `json:"allow,omitempty"`
+// A Sweep has the flags of the command sweep by name, and the key command: a line for a shell, or a list of words. A value is
+// a string, a []string, a bool or a number. Only that command reads it, so a scenario that arrives over HTTP runs no command.
+type Sweep map[string]any
 
-	InputFormat string   `json:"input-format,omitempty"`
-	Schema      []string `json:"schema,omitempty"`
-	KeySchema   []string `json:"key-schema,omitempty"`
-	Dependency  []string `json:"dependency,omitempty"`
-	Calls       []string `json:"calls,omitempty"`
-	CallsKey    string   `json:"calls-key,omitempty"`
-	Teardown    string   `json:"teardown,omitempty"`
-	Signal      string   `json:"signal,omitempty"`
-	Env         []string `json:"env,omitempty"`
-	Template    []string `json:"template,omitempty"`
-	Listen      string   `json:"listen,omitempty"`
-	Instances   int      `json:"instances,omitempty"`
-	Wait        Duration `json:"wait,omitempty"`
-	Ordered     bool     `json:"ordered,omitempty"`
-	Expect      []string `json:"expect,omitempty"`
-	Forbid      []string `json:"forbid,omitempty"`
-	FailFast    bool     `json:"fail-fast,omitempty"`
-
-	Baseline string `json:"baseline,omitempty"`
-	Repeat   int    `json:"repeat,omitempty"`
-	List     bool   `json:"list,omitempty"`
+// Texts returns the values of a key as a command line has them.
+func (s Sweep) Texts(key string) []string {
+	switch value := s[key].(type) {
+	case nil:
+		return nil
+	case []string:
+		return append([]string(nil), value...)
+	default:
+		return []string{fmt.Sprint(value)}
+	}
 }
 
-// MarshalJSON writes the command as the file has it.
-func (s Sweep) MarshalJSON() ([]byte, error) {
-	type plain Sweep
-	if s.CommandLine == "" {
-		return json.Marshal(plain(s))
+func (d *decoder) sweep(n ast.Node) Sweep {
+	s := Sweep{}
+	fields := []field{{"command", func(n ast.Node) {
+		if _, isLine := scalar(n); isLine {
+			s.set("command", d.words(n))
+		} else {
+			d.list(n, func(n ast.Node) { s.add("command", d.words(n)) })
+		}
+	}}}
+	for _, flag := range new(flagtable.Values).Flags() {
+		fields = append(fields, field{flag.Name, func(n ast.Node) { d.flag(n, &flag, s) }})
 	}
-	return json.Marshal(struct {
-		Command string `json:"command"`
-		plain
-	}{s.CommandLine, plain(s)})
-}
-
-// A Duration is written as 1m30s in JSON.
-type Duration time.Duration
-
-// MarshalText implements encoding.TextMarshaler.
-func (d Duration) MarshalText() ([]byte, error) { return []byte(time.Duration(d).String()), nil }
-
-// maxParallel is far more runs at a time than a sweep has cells.
-const maxParallel = 1000
-
-// maxRepeat is the limit of the flag --repeat.
-const maxRepeat = 1000
-
-func (d *decoder) sweep(n ast.Node) *Sweep {
-	s := new(Sweep)
-	one := func(key string, to *string) field {
-		return field{key, func(n ast.Node) { *to = d.words(n) }}
-	}
-	several := func(key string, to *[]string) field {
-		return field{key, func(n ast.Node) { d.oneOrList(n, func(n ast.Node) { *to = append(*to, d.words(n)) }) }}
-	}
-	flag := func(key string, to *bool) field {
-		return field{key, func(n ast.Node) { *to = strings.EqualFold(d.oneOf(n, "true", "false"), "true") }}
-	}
-	duration := func(key string, to *Duration) field {
-		return field{key, func(n ast.Node) {
-			text, _ := scalar(n)
-			value, err := time.ParseDuration(text)
-			if *to = Duration(value); err != nil || value <= 0 {
-				d.unexpected(n, "a number with its unit, such as 90s or 5m", "")
-			}
-		}}
-	}
-	d.mapping(n,
-		field{"command", func(n ast.Node) {
-			if _, isLine := scalar(n); isLine {
-				s.CommandLine = d.words(n)
-			} else {
-				d.list(n, func(n ast.Node) { s.Command = append(s.Command, d.words(n)) })
-			}
-		}},
-		flag("service", &s.Service), several("input", &s.Input), one("input-key", &s.InputKey),
-		one("setup", &s.Setup), one("effects", &s.Effects), one("disturb", &s.Disturb), several("last", &s.Last),
-		flag("abort-transactions", &s.AbortTransactions),
-		duration("timeout", &s.Timeout),
-		field{"parallel", func(n ast.Node) { s.Parallel = int(d.integer(n, 1, maxParallel)) }},
-		several("only", &s.Only), several("allow", &s.Allow),
-		one("input-format", &s.InputFormat), several("schema", &s.Schema), several("key-schema", &s.KeySchema), several("dependency", &s.Dependency),
-		several("calls", &s.Calls), one("calls-key", &s.CallsKey), one("teardown", &s.Teardown), one("signal", &s.Signal),
-		several("env", &s.Env), several("template", &s.Template), one("listen", &s.Listen), duration("wait", &s.Wait),
-		flag("ordered", &s.Ordered), several("expect", &s.Expect), several("forbid", &s.Forbid), flag("fail-fast", &s.FailFast),
-		field{"instances", func(n ast.Node) { s.Instances = int(d.integer(n, 1, 2)) }},
-		one("baseline", &s.Baseline), flag("list", &s.List), field{"repeat", func(n ast.Node) { s.Repeat = int(d.integer(n, 1, maxRepeat)) }},
-	)
+	d.mapping(n, fields...)
 	return s
+}
+
+// flag decodes the value of a flag into s.
+func (d *decoder) flag(n ast.Node, f *flagtable.Flag, s Sweep) {
+	switch f.Field.(type) {
+	case *string:
+		s.set(f.Name, d.words(n))
+	case *[]string:
+		d.oneOrList(n, func(n ast.Node) { s.add(f.Name, d.words(n)) })
+	case *bool:
+		s.set(f.Name, d.oneOf(n, "true", "false") == "true")
+	case *int:
+		s.set(f.Name, d.integer(n, 1, uint64(f.Max)))
+	case *time.Duration:
+		s.set(f.Name, d.duration(n).String())
+	}
+}
+
+// set stores a value, unless it is the default of its flag.
+func (s Sweep) set(key string, value any) {
+	if value != "" && value != false {
+		s[key] = value
+	}
+}
+
+// add appends a value to a list.
+func (s Sweep) add(key, value string) {
+	list, _ := s[key].([]string)
+	s[key] = append(list, value)
+}
+
+func (d *decoder) duration(n ast.Node) time.Duration {
+	text, _ := scalar(n)
+	value, err := time.ParseDuration(text)
+	if err != nil || value <= 0 {
+		d.unexpected(n, "a number with its unit, such as 90s or 5m", "")
+	}
+	return value
 }
 
 // words decodes a text.
@@ -126,47 +89,15 @@ func (d *decoder) words(n ast.Node) string {
 	return text
 }
 
-// describe returns a line for each key that is set.
-func (s *Sweep) describe() (lines []string) {
-	add := func(flag string, values ...string) {
-		for _, v := range values {
-			if v != "" && v != "false" && v != "0" && v != "0s" {
-				lines = append(lines, flag+" "+strconv.Quote(v))
-			}
+// describe returns a line for each value.
+func (s Sweep) describe() (lines []string) {
+	if command := s.Texts("command"); command != nil {
+		lines = append(lines, "command "+strconv.Quote(strings.Join(command, " ")))
+	}
+	for _, flag := range new(flagtable.Values).Flags() {
+		for _, value := range s.Texts(flag.Name) {
+			lines = append(lines, flag.Name+" "+strconv.Quote(value))
 		}
 	}
-	add("command", s.CommandLine, strings.Join(s.Command, " "))
-	add("service", strconv.FormatBool(s.Service))
-	add("input", s.Input...)
-	add("input-key", s.InputKey)
-	add("setup", s.Setup)
-	add("effects", s.Effects)
-	add("disturb", s.Disturb)
-	add("last", s.Last...)
-	add("abort-transactions", strconv.FormatBool(s.AbortTransactions))
-	add("timeout", time.Duration(s.Timeout).String())
-	add("parallel", strconv.Itoa(s.Parallel))
-	add("only", s.Only...)
-	add("allow", s.Allow...)
-	add("input-format", s.InputFormat)
-	add("schema", s.Schema...)
-	add("key-schema", s.KeySchema...)
-	add("dependency", s.Dependency...)
-	add("calls", s.Calls...)
-	add("calls-key", s.CallsKey)
-	add("teardown", s.Teardown)
-	add("signal", s.Signal)
-	add("env", s.Env...)
-	add("template", s.Template...)
-	add("listen", s.Listen)
-	add("instances", strconv.Itoa(s.Instances))
-	add("wait", time.Duration(s.Wait).String())
-	add("ordered", strconv.FormatBool(s.Ordered))
-	add("expect", s.Expect...)
-	add("forbid", s.Forbid...)
-	add("fail-fast", strconv.FormatBool(s.FailFast))
-	add("baseline", s.Baseline)
-	add("repeat", strconv.Itoa(s.Repeat))
-	add("list", strconv.FormatBool(s.List))
 	return lines
 }
