@@ -81,6 +81,7 @@ var allowedImports = map[string][]string{
 
 	// What the command, scenario files and the Go API share.
 	"internal/sweep/flagtable": {"internal/sweep", "internal/recordfile"},
+	"internal/sweep/launch":    {"internal/sweep", "internal/sweep/stage"},
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
 	"internal/sweep/dependency":          {"internal/sweep/dependency/postgres"},

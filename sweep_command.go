@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/launch"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -189,34 +190,7 @@ func (p *Program) inputs(dir string) (inputs []string, err error) {
 	return inputs, nil
 }
 
-// launch starts the broker of one run. The seed is fixed as in the command, so that two sweeps give the same result.
+// launch starts the broker of one run.
 func (c *sweepConfig) launch(l stage.Launch) (sweep.Broker, error) {
-	options := []Option{Seed(42), CountWorkload(), OnKill(l.Kill), OnPause(l.Pause), HTTP("127.0.0.1:0")}
-	if l.AcceptsUnknown {
-		options = append(options, UnknownProducer("accept"))
-	}
-	if l.Rule != "" {
-		options = append(options, Fault(l.Rule))
-	}
-	b, err := Run(slices.Concat(options, c.options, []Option{listenForInstances(l.Listen)})...)
-	if err != nil {
-		return nil, err
-	}
-	return b, nil
-}
-
-// listenForInstances gives each instance a listener. It leaves a single instance the listeners that the user has asked for.
-func listenForInstances(addresses []string) Option {
-	return func(c *config) error {
-		if len(c.listen) > 0 && len(addresses) == 1 {
-			return nil
-		}
-		c.listen = nil
-		for _, address := range addresses {
-			if err := Listen(address)(c); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
+	return startRun(l, append([]Option{Seed(launch.DefaultSeed)}, c.options...)...)
 }

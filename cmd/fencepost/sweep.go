@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
+	"github.com/fencepostmq/fencepost/internal/sweep/launch"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/spf13/cobra"
@@ -82,8 +84,7 @@ Exit codes:
 
 var errMissingProgram = errors.New("missing program after --, as in: fencepost sweep -- ./my-producer")
 
-// defaultSweepSeed is fixed, so that two sweeps give the same result.
-const defaultSweepSeed = 42
+const defaultSweepSeed = launch.DefaultSeed
 
 func (f *sweepFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
@@ -147,22 +148,11 @@ func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, e
 
 // launch starts the broker of one run. Flags override the defaults.
 func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults ...fencepost.Option) (sweep.Broker, error) {
-	o := append(defaults, fencepost.CountWorkload(), fencepost.OnKill(l.Kill), fencepost.OnPause(l.Pause), fencepost.HTTP(anyPort))
-	for _, address := range l.Listen {
-		o = append(o, fencepost.Listen(address))
-	}
-	o = append(o, f.schemas.options("", l.Run)...)
-	if l.AcceptsUnknown {
-		o = append(o, fencepost.UnknownProducer("accept"))
-	}
-	if l.Rule != "" { // before those of a scenario
-		o = append(o, fencepost.Fault(l.Rule))
-	}
-	b, err := fencepost.Run(append(o, f.options(changed, l.Run)...)...)
+	b, err := launch.Start(l, slices.Concat(defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))...)
 	if err != nil {
 		return nil, err
 	}
-	return sweptBroker{b, f}, nil
+	return sweptBroker{b.(*fencepost.Broker), f}, nil
 }
 
 // A sweptBroker is a broker whose verdict follows the flags.

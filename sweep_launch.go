@@ -1,0 +1,44 @@
+package fencepost
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/launch"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+func init() { launch.Register(startRun) }
+
+// startRun starts the broker of one run, for SweepCommand and for the command. The options override the defaults of the run.
+// Their fault rules come after that of the cell.
+func startRun(l stage.Launch, options ...Option) (sweep.Broker, error) {
+	defaults := []Option{CountWorkload(), OnKill(l.Kill), OnPause(l.Pause), HTTP("127.0.0.1:0")}
+	if l.AcceptsUnknown {
+		defaults = append(defaults, UnknownProducer("accept"))
+	}
+	if l.Rule != "" {
+		defaults = append(defaults, Fault(l.Rule))
+	}
+	b, err := Run(slices.Concat(defaults, options, []Option{listenForInstances(l.Listen)})...)
+	if err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// listenForInstances gives each instance a listener. It leaves a single instance the listeners that the user has asked for.
+func listenForInstances(addresses []string) Option {
+	return func(c *config) error {
+		if len(c.listen) > 0 && len(addresses) == 1 {
+			return nil
+		}
+		c.listen = nil
+		for _, address := range addresses {
+			if err := Listen(address)(c); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}
