@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
@@ -17,8 +18,23 @@ var (
 	otherCommands = map[string]string{"logs": "events", "report": "verdict", "status": "verdict", "check": "explain", "validate": "explain", "consume": "records", "topics": "records"}
 )
 
-// suggestFlag adds to the error for an unknown flag what the user probably meant.
+// wantedValues says what a flag takes, by the types of pflag whose errors are those of Go's parsers.
+var wantedValues = map[string]string{
+	"int": "a whole number", "int32": "a whole number", "int64": "a whole number", "uint64": "a whole number from 0 on",
+	"bool": "true or false", "duration": "a number with its unit, such as 90s or 5m",
+}
+
+// suggestFlag adds to the error for an unknown flag what the user probably meant. For an invalid value it says what the flag takes.
 func suggestFlag(cmd *cobra.Command, err error) error {
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		flag := invalid.GetFlag()
+		if errors.Is(err, strconv.ErrRange) {
+			return fmt.Errorf("invalid --%s %q: the number is out of range", flag.Name, invalid.GetValue())
+		}
+		if want := wantedValues[flag.Value.Type()]; want != "" {
+			return fmt.Errorf("invalid --%s %q: want %s", flag.Name, invalid.GetValue(), want)
+		}
+	}
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) {
 		return err

@@ -13,6 +13,10 @@ func TestSubcommandSuggestion(t *testing.T) {
 		{"faults lsit", `unknown command "lsit" for "fencepost faults"; did you mean "list"?`},
 		{"faults x", `unknown command "x" for "fencepost faults"`},
 		{"sweep --time 3s -- true", "unknown flag: --time; did you mean --timeout?"},
+		{"sweep --repeat x -- true", `invalid --repeat "x": want a whole number`},
+		{"sweep --repeat 99999999999999999999 -- true", `invalid --repeat "99999999999999999999": the number is out of range`},
+		{"sweep --wait 30 -- true", `invalid --wait "30": want a number with its unit, such as 90s or 5m`},
+		{"sweep --retry=yes -- true", `invalid --retry "yes": want true or false`},
 	} {
 		var out, errors strings.Builder
 		code := run(t.Context(), strings.Fields(c.args), &out, &errors)
