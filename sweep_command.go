@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/launch"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -65,6 +66,13 @@ type Program struct {
 	Report   string // a file that gets the report: JSON for .json, JUnit for .xml, a page for .html, else text
 	Repeat   int    // how often each cell runs
 	List     bool   // stop after the runs without faults, and log the cells
+
+	Allow []string // PATTERN[=OUTCOME] of the cells that may break
+
+	// These describe an application.
+	Requests  string            // a .http file, whose requests are the input
+	Processes map[string]string // a command line for a shell, by the name of the process; in place of Command
+	Retry     bool              // after no response or a 5xx, also retry the requests that have no idempotency key
 }
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
@@ -123,7 +131,7 @@ func sweepContext(t TB) (_ context.Context, stop func()) {
 }
 
 func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, error) {
-	if len(p.Command) == 0 {
+	if len(p.Command)+len(p.Processes) == 0 {
 		return nil, errors.New("missing Command in the Program")
 	}
 	if err := report.CheckBaseline(p.Baseline, p.Report); err != nil {
@@ -133,15 +141,13 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 	if err != nil {
 		return nil, err
 	}
-	program := sweep.Program{
-		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
-		InputKey: p.InputKey, InputFormat: p.InputFormat, Schemas: broker.registry.flags,
-		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
-		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey,
-		Last: p.Last, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
+	o, err := p.values(c).Parsed()
+	if err != nil {
+		return nil, err
 	}
+	o.Schemas, o.Secrets, o.Start = broker.registry.flags, broker.users.Passwords(), c.launch
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
-		if err := sweep.CheckPattern(pattern, program.DependencyNames()...); err != nil {
+		if err := sweep.CheckPattern(pattern, o.DependencyNames()...); err != nil {
 			return nil, err
 		}
 	}
@@ -150,13 +156,25 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	if program.Inputs, err = p.inputs(dir); err != nil {
+	if o.Inputs, err = p.inputs(dir); err != nil {
 		return nil, err
 	}
-	return sweep.Run(ctx, sweep.Options{
-		Program: program, Selection: c.Selection, Forbid: p.Forbid, FailFast: p.FailFast, Secrets: broker.users.Passwords(),
-		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel, Start: c.launch,
-	})
+	return sweep.Run(ctx, o)
+}
+
+// values returns the program as the values of the command's flags, without its input.
+func (p *Program) values(c *sweepConfig) *flagtable.Values {
+	program := sweep.Program{
+		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
+		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat,
+		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
+		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey,
+		Last: p.Last, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
+	}
+	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{
+		Program: program, Selection: c.Selection, Forbid: p.Forbid, FailFast: p.FailFast,
+		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel,
+	}}
 }
 
 // pairs returns NAME=VALUE for each entry, sorted.

@@ -1,0 +1,62 @@
+package fencepost
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestProgramHasEachFlag sets all fields of a Program, and checks that each flag of the table gets a value.
+func TestProgramHasEachFlag(t *testing.T) {
+	elsewhere := []string{
+		"input",                                     // Program.inputs writes files for it
+		"only",                                      // SweepOnly
+		"expect", "ordered", "schema", "key-schema", // SweepBroker
+	}
+	var p Program
+	for _, field := range reflect.ValueOf(&p).Elem().Fields() {
+		fill(field)
+	}
+	for _, flag := range p.values(new(sweepConfig)).Flags() {
+		if reflect.ValueOf(flag.Field).Elem().IsZero() && !slices.Contains(elsewhere, flag.Name) {
+			t.Errorf("no field of Program sets --%s", flag.Name)
+		}
+	}
+}
+
+// fill gives a field a value other than zero.
+func fill(v reflect.Value) {
+	switch t := v.Type(); v.Kind() {
+	case reflect.String:
+		v.SetString("x")
+	case reflect.Bool:
+		v.SetBool(true)
+	case reflect.Slice:
+		v.Set(reflect.MakeSlice(t, 1, 1))
+	case reflect.Map:
+		v.Set(reflect.MakeMap(t))
+		v.SetMapIndex(reflect.Zero(t.Key()), reflect.Zero(t.Elem()))
+	default:
+		v.SetInt(1)
+	}
+}
+
+func TestProgramErrors(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		program Program
+		want    string
+	}{
+		{"no program", Program{}, "missing Command"},
+		{"processes need no command", Program{Processes: map[string]string{"api": ""}}, `invalid --process "api"`},
+		{"processes and a command", Program{Command: []string{"./api"}, Processes: map[string]string{"worker": "./worker"}}, "--process replaces the command"},
+		{"an unknown outcome", Program{Command: []string{"./api"}, Allow: []string{"kill=nonsense"}}, "--allow "},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if _, err := c.program.sweep(t.Context(), new(sweepConfig)); err == nil || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("got %v, want an error with %q", err, c.want)
+			}
+		})
+	}
+}
