@@ -73,6 +73,12 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   /** For each topic the file with the schema of its values. */
   schema?: Pairs
   keySchema?: Pairs
+  /** A .http file, whose requests are the input of an application. */
+  requests?: string
+  /** For each process of an application its command line, in place of the command. */
+  process?: Pairs
+  /** Whether a request without an idempotency key is retried, too, after no response or a 5xx. */
+  retry?: boolean
   /** A command line that prints one line for each effect outside Kafka. */
   effects?: string
   /** A command line that runs before each run. */
@@ -119,6 +125,18 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   topics?: string[]
   /** Patterns of the cells to run, such as `kill`. */
   only?: string | string[]
+  /** The cells that may break, as `PATTERN[=OUTCOME]`. */
+  allow?: string | string[]
+  /** The topics that hold updates of an aggregate, as `TOPIC[=FIELD]`. */
+  last?: string | string[]
+  /** A command line that breaks a dependency for a moment. */
+  disturb?: string
+  /** Whether the open transactions of a killed program are aborted. */
+  abortTransactions?: boolean
+  /** How long one run may take, such as `5m`. */
+  timeout?: string
+  /** The number of runs at a time. */
+  parallel?: number
   /** The directory in which the commands run. */
   cwd?: string
   /** An AbortSignal ends the sweep. A string is the flag `--signal`: a command line that sends a signal to the service. */
@@ -127,6 +145,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
 
 /** Runs a program once for each kind of fault, and rejects with the report if one breaks it. Returns the report. Notes go to `console.warn`. */
 export function sweep(command: string[], options?: SweepOptions): Promise<string>
+/** The same for an application, whose processes replace the command. */
+export function sweep(options: SweepOptions & { process: Pairs }): Promise<string>
 
 /** TypeScript infers the arguments that a test runner passes, except for those of Vitest's `test`. */
 // @ts-ignore: without Vitest the type is any

@@ -7,7 +7,7 @@ const { createInterface } = require('node:readline')
 const { text } = require('node:stream/consumers')
 const { encode, StoredRecord } = require('./records.js')
 const { afterFile, deadline, now, sourceWithoutBroker } = require('./runner.js')
-const { runSweep } = require('./sweep.js')
+const { isObject, runSweep } = require('./sweep.js')
 
 // binary returns the path of the fencepost command. The environment variable FENCEPOST_BINARY overrides it.
 function binary() {
@@ -226,7 +226,7 @@ function withFencepost({ flags, ...scenario }, test) {
 }
 
 async function sweep(command, options = {}) {
-  return runSweep(binary(), command, options)
+  return isObject(command) ? runSweep(binary(), [], command) : runSweep(binary(), command, options)
 }
 
 module.exports = { Fencepost, withFencepost, sweep, binary }

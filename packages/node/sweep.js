@@ -28,8 +28,16 @@ function flagsOf(options) {
  * @returns {unknown[]}
  */
 function listOf(option) {
-  if (Object.prototype.toString.call(option) !== '[object Object]') return [option ?? []].flat()
+  if (!isObject(option)) return [option ?? []].flat()
   return Object.entries(/** @type {object} */ (option)).filter(([, value]) => value !== undefined).map(([name, value]) => `${name}=${value}`)
+}
+
+/**
+ * @param {unknown} value
+ * @returns {boolean}
+ */
+function isObject(value) {
+  return Object.prototype.toString.call(value) === '[object Object]'
 }
 
 /**
@@ -77,4 +85,4 @@ async function runSweep(binary, command, { input = {}, cwd, signal, flags = [], 
   }
 }
 
-module.exports = { runSweep }
+module.exports = { isObject, runSweep }

@@ -23,9 +23,12 @@ DURATIONS = {"timeout", "delay", "wait"}
 
 
 def sweep(
-    command: str | Sequence[str | os.PathLike[str]],
+    command: str | Sequence[str | os.PathLike[str]] = (),
     *,
     input: Mapping[str, str | os.PathLike[str] | Iterable[object]] | None = None,
+    requests: str | os.PathLike[str] | None = None,
+    process: Mapping[str, str] | str | Sequence[str] | None = None,
+    retry: bool | None = None,
     effects: str | None = None,
     expect: str | Sequence[str] | Mapping[str, str] | None = None,
     cwd: str | os.PathLike[str] | None = None,
@@ -38,6 +41,8 @@ def sweep(
     effect outside Kafka. `expect` is "exactly-once" or "at-least-once". Every other flag of `fencepost sweep` is a keyword, too:
     only=["kill"], input_key="id", fail_fast=True, or wait=90 in seconds. A flag that takes NAME=VALUE also takes a dict:
     env={"LOG": "debug"}. Each note of a sweep that passes is a FencepostWarning.
+
+    For an application, `requests` is a .http file, and `process` has a command line for each name in place of `command`.
     """
     __tracebackhide__ = True
     program = shlex.split(command) if isinstance(command, str) else [os.fspath(word) for word in command]
@@ -46,7 +51,8 @@ def sweep(
     code = None
     try:
         inputs = [f"{topic}={input_file(values, folder / f'{n}.jsonl')}" for n, (topic, values) in enumerate((input or {}).items())]
-        args = flags_of({"input": inputs, "effects": effects, "expect": expect, **options}) + [f"--report={result_file}"]
+        named = {"input": inputs, "requests": requests, "process": process, "retry": retry, "effects": effects, "expect": expect}
+        args = flags_of({**named, **options}) + [f"--report={result_file}"]
         code, report, errors = run([fencepost.binary(), "sweep", "--exit-on-eof", *args, *flags, "--", *program], cwd)
         notes = json.loads(result_file.read_bytes()).get("notes") if code == 0 else None
     finally:

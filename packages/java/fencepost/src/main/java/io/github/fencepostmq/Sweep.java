@@ -38,7 +38,7 @@ public final class Sweep {
     this.command = command;
   }
 
-  /** Returns a sweep of a program with its arguments. */
+  /** Returns a sweep of a program with its arguments. An application has none, and a {@link #process} for each of its programs. */
   public static Sweep of(String... command) {
     return new Sweep(List.of(command));
   }
@@ -74,6 +74,21 @@ public final class Sweep {
       lines.append("{\"partition\":-1,\"offset\":0,\"time\":null,\"value\":").append(Json.encode(value)).append("}\n");
     }
     return this;
+  }
+
+  /** Sets the .http file whose requests are the input of an application. */
+  public Sweep requests(Path file) {
+    return flags("--requests=" + file);
+  }
+
+  /** Adds a process of an application, with a command line for a shell. Begin with {@code Sweep.of()}. */
+  public Sweep process(String name, String commandLine) {
+    return flags("--process=" + name + "=" + commandLine);
+  }
+
+  /** After no response or a 5xx, also retries the requests that have no idempotency key. */
+  public Sweep retry() {
+    return flags("--retry");
   }
 
   /** Sets a command line that prints one line for each effect outside Kafka. */
@@ -145,9 +160,7 @@ public final class Sweep {
         files.add(file);
         all.add("--input=" + input.getKey() + "=" + Files.writeString(file, input.getValue()));
       }
-      all.addAll(flags);
-      all.add("--");
-      all.addAll(command);
+      all.addAll(arguments());
       if (!javaOptions.isEmpty()) {
         Path file = Files.createTempFile("fencepost-java-", ".txt");
         files.add(file);
@@ -162,6 +175,14 @@ public final class Sweep {
     } finally {
       files.forEach(file -> file.toFile().delete());
     }
+  }
+
+  /** Returns the flags and the command. */
+  List<String> arguments() {
+    List<String> all = new ArrayList<>(flags);
+    all.add("--");
+    all.addAll(command);
+    return all;
   }
 
   /** Writes an argument file, which java reads in the encoding of the system. */

@@ -66,6 +66,20 @@ class SweepTest {
   }
 
   @Test
+  void application() {
+    Sweep sweep = Sweep.of().requests(Path.of("orders.http")).process("worker", "./worker -v").process("api", "./api {port:web}").retry();
+    assertEquals(
+        List.of("--requests=orders.http", "--process=worker=./worker -v", "--process=api=./api {port:web}", "--retry", "--"),
+        sweep.arguments());
+  }
+
+  @Test
+  void processNeedsNoCommand() {
+    String message = assertThrows(IllegalArgumentException.class, Sweep.of().process("api", "")::run).getMessage();
+    assertTrue(message.contains("invalid --process \"api\""), message);
+  }
+
+  @Test
   void invalidDependency() {
     String message = assertThrows(IllegalArgumentException.class, withNote().dependency("DATABASE_URL", "")::run).getMessage();
     assertTrue(message.contains("DATABASE_URL"), message);
