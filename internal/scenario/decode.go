@@ -192,6 +192,14 @@ func (d *decoder) oneOf(n ast.Node, words ...string) string {
 	return s
 }
 
+// boolean also takes True and TRUE, as YAML does.
+func (d *decoder) boolean(n ast.Node) bool {
+	if b, ok := n.(*ast.BoolNode); ok {
+		return b.Value
+	}
+	return d.oneOf(n, "true", "false") == "true"
+}
+
 func (d *decoder) scenario(n ast.Node) *Scenario {
 	s := new(Scenario)
 	if n = d.resolve(n); n == nil {
@@ -217,8 +225,8 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		field{"group-config", func(n ast.Node) {
 			d.oneOrList(n, func(n ast.Node) { s.GroupConfig = append(s.GroupConfig, d.groupConfig(n)) })
 		}},
-		field{"registry", func(n ast.Node) { s.Registry = d.oneOf(n, "true", "false") == "true" }},
-		field{"strict", func(n ast.Node) { s.Strict = d.oneOf(n, "true", "false") == "true" }},
+		field{"registry", func(n ast.Node) { s.Registry = d.boolean(n) }},
+		field{"strict", func(n ast.Node) { s.Strict = d.boolean(n) }},
 		field{"unknown-producer", func(n ast.Node) { s.UnknownProducer = d.unknownProducer(n) }},
 		field{"kafka-version", func(n ast.Node) { s.KafkaVersion = d.oneOf(n, "4.4", "3.9") }},
 		field{"partitioner", func(n ast.Node) { s.Partitioner = d.oneOf(n, "murmur2", "crc32") }},

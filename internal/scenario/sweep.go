@@ -50,7 +50,7 @@ func (d *decoder) flag(n ast.Node, f *flagtable.Flag, s Sweep) {
 	case *[]string:
 		d.oneOrList(n, func(n ast.Node) { s.add(f.Name, d.words(n)) })
 	case *bool:
-		s.set(f.Name, d.oneOf(n, "true", "false") == "true")
+		s.set(f.Name, d.boolean(n))
 	case *int:
 		s.set(f.Name, d.integer(n, 1, uint64(f.Max)))
 	case *time.Duration:
