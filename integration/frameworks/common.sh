@@ -16,13 +16,26 @@ listener=("${java[@]}" -cp "$built/spring/jars/*:$built/spring/classes" billing.
 
 build_streams() { javac -cp "$cache/clients/java/jars/*" -d "$built/streams" "$here"/streams/*.java; }
 
+# build_spring [DIR] installs the libraries of the Maven project in DIR, spring by default, and compiles it.
+# shellcheck disable=SC2120
 build_spring() {
-  if ! cmp -s "$here/spring/pom.xml" "$built/spring/stamp"; then
-    rm -rf "$built/spring"
-    mvn -q -B -Dmaven.repo.local="$cache/examples/m2" -f "$here/spring" dependency:copy-dependencies -DoutputDirectory="$built/spring/jars"
-    cp "$here/spring/pom.xml" "$built/spring/stamp"
+  local project=$here/${1:-spring} dir=$built/${1:-spring}
+  if ! cmp -s "$project/pom.xml" "$dir/stamp"; then
+    rm -rf "$dir"
+    mvn -q -B -Dmaven.repo.local="$cache/examples/m2" -f "$project" dependency:copy-dependencies -DoutputDirectory="$dir/jars"
+    cp "$project/pom.xml" "$dir/stamp"
   fi
-  javac -proc:none -cp "$built/spring/jars/*" -d "$built/spring/classes" "$here/spring/src/main/java/billing/Listener.java"
+  javac -proc:none -cp "$dir/jars/*" -d "$dir/classes" "$project"/src/main/java/*/*.java
+}
+
+install_express() {
+  local dir=$built/express
+  ! cmp -s "$here/express/package-lock.json" "$dir/stamp" || return 0
+  rm -rf "$dir"
+  mkdir -p "$dir"
+  cp "$here"/express/{package.json,package-lock.json,.npmrc} "$dir"
+  (cd "$dir" && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error)
+  cp "$here/express/package-lock.json" "$dir/stamp"
 }
 
 fail() { printf 'FAILED: %s\n' "$1" >&2 && exit 1; }
