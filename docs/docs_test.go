@@ -204,8 +204,9 @@ func TestDemo(t *testing.T) {
 	}
 	want := string(start)
 	batch := regexp.MustCompile(`fetched with`) // its size differs from run to run
-	duration := regexp.MustCompile(`\([\d.]+ s\)$`)
+	duration, silence := regexp.MustCompile(`\([\d.]+ s\)$`), regexp.MustCompile(`silence of \d+s`) // both are measured
 	for _, line := range slices.DeleteFunc(picture.Lines, batch.MatchString) {
+		line = silence.ReplaceAllString(line, "silence of ...s")
 		want += "...\n" + duration.ReplaceAllString(line, "(... s)") + "\n"
 	}
 	got, code := newTranscript(t).bash(t, "fencepost demo")
