@@ -66,10 +66,12 @@ func TestConsoleGroups(t *testing.T) {
 	f.send(t, laterRecords)
 	franz := stockClients[0]
 	f.readRest(t, franz.start(t, addr, "consume", f.topic, f.topic))
-	if out := console(t, addr, "consumer.group.ConsumerGroupCommand", "--list"); !strings.Contains(out, f.topic) {
+	// The default of five seconds includes the start of the client, which takes longer on a busy machine.
+	tool := []string{"consumer.group.ConsumerGroupCommand", "--timeout", "60000"}
+	if out := console(t, addr, append(tool, "--list")...); !strings.Contains(out, f.topic) {
 		t.Errorf("group %s is not in the list:\n%s", f.topic, out)
 	}
-	out := console(t, addr, "consumer.group.ConsumerGroupCommand", "--describe", "--group", f.topic)
+	out := console(t, addr, append(tool, "--describe", "--group", f.topic)...)
 	caughtUp := 0
 	for line := range strings.Lines(out) {
 		// GROUP TOPIC PARTITION CURRENT-OFFSET LOG-END-OFFSET LAG ...
