@@ -14,6 +14,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,10 +27,10 @@ const pipelinedOrders = 10_000
 // machine makes clients repeat batches whose responses have arrived, which no broker can know.
 const retryTimeout = 3 * time.Second
 
-// TestProduceFaults compares the log and the verdict after each fault.
+// TestProduceFaults compares the log and the verdict after each fault. Only the full test has each fault with both numbers of partitions.
 func TestProduceFaults(t *testing.T) {
 	t.Parallel()
-	for _, tt := range []struct {
+	for i, tt := range []struct {
 		action, schedule string
 		retrySoon        bool
 	}{
@@ -39,14 +40,17 @@ func TestProduceFaults(t *testing.T) {
 		{"drop", "nth=5 times=2", true},
 		{"delay 4s", "nth=5 times=2", true},
 	} {
-		for _, phase := range []string{"before", "after"} {
+		for j, phase := range []string{"before", "after"} {
 			fault := fmt.Sprintf("%s %s produce attempt=1 %s", tt.action, phase, tt.schedule)
-			for _, partitions := range []int{1, 3} {
+			for k, partitions := range []int{1, 3} {
 				for _, idempotent := range []bool{true, false} {
 					for client, write := range map[string]func(b *testBroker, t *testing.T, idempotent, retrySoon bool){
 						"franz-go": (*testBroker).produceWithFranz, "kcat": (*testBroker).produceWithKcat,
 					} {
 						t.Run(fmt.Sprintf("%s/idempotence=%t/partitions=%d/%s", client, idempotent, partitions, fault), func(t *testing.T) {
+							if k != (i+j)%2 {
+								kafkatest.SkipUnlessFull(t)
+							}
 							if testing.Short() && tt.retrySoon {
 								t.Skip("waits for timeouts of the client")
 							}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -16,19 +17,27 @@ const matrixOrders = 4
 
 // TestVerdictFaultMatrix runs clients with short timeouts against all kinds of faults. It
 // compares the verdict with the log and with the results that the client printed.
+//
+// Each client, action and phase has six variants. Only the full test runs all; otherwise they take turns.
 func TestVerdictFaultMatrix(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ client, settings, idempotence string }{
+	for i, c := range []struct{ client, settings, idempotence string }{
 		{"kafkajs", `requestTimeout=500 retry={"retries":3,"initialRetryTime":50}`, "idempotent=true"},
 		{"aiokafka", "request_timeout_ms=500 retry_backoff_ms=10", "enable_idempotence=true"},
 		{"confluent-kafka", "socket.timeout.ms=500 reconnect.backoff.max.ms=100 message.timeout.ms=5000", "enable.idempotence=true"},
 	} {
-		for _, action := range []string{"disconnect", "drop", "error NOT_LEADER_OR_FOLLOWER", "error INVALID_RECORD", "delay 1200ms", "delay 700ms, disconnect"} {
-			for _, phase := range []string{"before", "after"} {
+		for j, action := range []string{"disconnect", "drop", "error NOT_LEADER_OR_FOLLOWER", "error INVALID_RECORD", "delay 1200ms", "delay 700ms, disconnect"} {
+			for k, phase := range []string{"before", "after"} {
+				variant, turn := 0, (i+j+3*k)%6
 				for _, schedule := range []string{"nth=2", "attempt=1 times=all", "nth=2 times=3"} {
 					fault := fmt.Sprintf("%s %s produce %s", action, phase, schedule)
 					for _, settings := range []string{c.settings, c.settings + " " + c.idempotence} {
+						hasTurn := variant == turn
+						variant++
 						t.Run(strings.Join([]string{c.client, settings, fault}, "/"), func(t *testing.T) {
+							if !hasTurn {
+								kafkatest.SkipUnlessFull(t)
+							}
 							t.Parallel()
 							b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(fault))
 							b.compareVerdict(t, b.runWriter(t, c.client, append([]string{fmt.Sprint(matrixOrders), "each"}, strings.Fields(settings)...)...))

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -36,6 +37,9 @@ func TestVerdictWhileRetrying(t *testing.T) {
 	for _, client := range []string{"confluent-kafka", "Java", "franz-go"} {
 		for pace, orders := range map[string]string{"100": "50", "0": "3000"} {
 			t.Run(client+" every "+pace+" ms", func(t *testing.T) {
+				if client != "franz-go" && pace != "0" { // the requests keep the processors busy for as long as the client writes
+					kafkatest.SkipUnlessFull(t)
+				}
 				t.Parallel()
 				b := startBroker(t, fencepost.Topic("orders", 3), fencepost.HTTP("127.0.0.1:0"), fencepost.Fault(loseEveryAckOnce))
 				ended := b.writeInBackground(t, client, orders, pace)

@@ -64,7 +64,12 @@ var writerPrograms = map[string]writerProgram{
 	"kafkajs":         {"clients/node/stamp", []string{"node", "kafkajs.js"}, "NODE_PATH=@/clients/node/node_modules"},
 	"aiokafka":        {"python/stamp", []string{"@/python/bin/python3", "aiokafka_writer.py"}, ""},
 	"confluent-kafka": {"python/stamp", []string{"@/python/bin/python3", "confluent_writer.py"}, ""},
-	"Java":            {"clients/java/stamp", []string{"java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", "@/clients/java/jars/*", "Writer.java"}, ""},
+	"Java":            {"clients/java/stamp", javaWriter, ""},
+}
+
+// javaWriter ends before the JVM's optimizing compiler pays off.
+var javaWriter = []string{
+	"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=off", "-cp", "@/clients/java/jars/*", "Writer.java",
 }
 
 // confluentFastRetries are settings of confluent-kafka without its pauses of up to ten

@@ -19,6 +19,7 @@ type client struct {
 	env       []string // additional environment variables; a leading @ stands for .cache
 
 	compiles         bool // librdkafka, for minutes, so integration/install --quick leaves it out
+	isSlow           bool // each start computes for seconds, so only the full tests run it
 	codecs           []string
 	missing          string   // "idempotence", "plain" if it is always idempotent, or ""
 	isTool           bool     // uses another client of the list, so errors are not tested again
@@ -36,24 +37,30 @@ var (
 	bothProtocols   = []string{"classic", "consumer"}
 )
 
-const quietJava = "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"
-
 // stockClients are all clients in the order of docs/clients.md.
 var stockClients = []*client{
 	{name: "franz-go", argv: []string{os.Args[0]}, env: []string{franzGoEnv + "=1"}, codecs: allCodecs, groups: classicProtocol, pipelined: true},
 	{name: "kcat", path: "kcat", argv: []string{"./kcat.sh"}, codecs: allCodecs, groups: classicProtocol},
 	{name: "confluent-kafka-python", installed: "python/stamp", argv: python("confluent"), codecs: allCodecs, groups: bothProtocols, pipelined: true},
-	{name: "Java", installed: "clients/java/stamp", argv: []string{"java", quietJava, "-cp", "@clients/java/jars/*:@clients/java/classes", "Client"}, codecs: allCodecs, groups: bothProtocols, pipelined: true},
-	{name: "console tools", installed: "clients/java/stamp", argv: []string{"./console.sh"}, env: []string{"TOOLS=@clients/java/jars"}, codecs: []string{"none", "gzip"}, isTool: true, groups: bothProtocols},
+	{name: "Java", installed: "clients/java/stamp", argv: java("Client"), codecs: allCodecs, groups: bothProtocols, pipelined: true},
+	{name: "console tools", isSlow: true, installed: "clients/java/stamp", argv: []string{"./console.sh"}, env: []string{"TOOLS=@clients/java/jars"}, codecs: []string{"none", "gzip"}, isTool: true, groups: bothProtocols},
 	{name: "kafkajs", installed: "clients/node/stamp", argv: []string{"node", "node/kafkajs.js"}, env: []string{"NODE_PATH=@clients/node/node_modules"}, codecs: []string{"none", "gzip", "snappy"}, groups: classicProtocol, reportsUnsent: true},
 	{name: "sarama", installed: "clients/bin/sarama", argv: []string{"@clients/bin/sarama"}, codecs: allCodecs, groups: classicProtocol},
 	{name: "kafka-go", installed: "clients/bin/kafka-go", argv: []string{"@clients/bin/kafka-go"}, codecs: allCodecs, missing: "idempotence", groups: classicProtocol},
 	{name: "aiokafka", installed: "python/stamp", argv: python("aiokafka"), codecs: allCodecs, groups: classicProtocol, pipelined: true},
 	{name: "kafka-python", installed: "python/stamp", argv: python("kafka_python"), codecs: allCodecs, groups: classicProtocol},
-	{name: "@platformatic/kafka", installed: "clients/node/stamp", argv: []string{"node", "node/platformatic.js"}, env: []string{"NODE_PATH=@clients/node/node_modules"}, codecs: []string{"none", "gzip", "snappy", "lz4"}, groups: bothProtocols, readsAgain: true, failsOnNewLeader: true, endsOnRebalance: true},
+	{name: "@platformatic/kafka", isSlow: true, installed: "clients/node/stamp", argv: []string{"node", "node/platformatic.js"}, env: []string{"NODE_PATH=@clients/node/node_modules"}, codecs: []string{"none", "gzip", "snappy", "lz4"}, groups: bothProtocols, readsAgain: true, failsOnNewLeader: true, endsOnRebalance: true},
 	{name: "confluent-kafka-go", installed: "clients/bin/confluent-kafka-go", argv: []string{"@clients/bin/confluent-kafka-go"}, codecs: allCodecs, groups: bothProtocols},
 	{name: "rust-rdkafka", compiles: true, installed: "clients/rust/debug/client", argv: []string{"@clients/rust/debug/client"}, codecs: allCodecs, groups: bothProtocols},
 	{name: "@confluentinc/kafka-javascript", compiles: true, installed: "clients/node-confluent/stamp", argv: []string{"node", "node-confluent/confluent.js"}, env: []string{"NODE_PATH=@clients/node-confluent/node_modules"}, codecs: allCodecs[:4], groups: bothProtocols},
+}
+
+// java returns the command line of a program in Java. It ends before the JVM's optimizing compiler pays off.
+func java(class string) []string {
+	return []string{
+		"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+		"-cp", "@clients/java/jars/*:@clients/java/classes", class,
+	}
 }
 
 func python(name string) []string {
@@ -70,9 +77,12 @@ func cache(t testing.TB, name string) string {
 	return path
 }
 
-// require skips the test if the client is not installed.
+// require skips the test if the client is not installed, or is left to the full tests.
 func (c *client) require(t *testing.T) {
 	t.Helper()
+	if c.isSlow && !*update {
+		kafkatest.SkipUnlessFull(t)
+	}
 	_, err := os.Stat(cache(t, c.installed))
 	installed := c.installed == "" || err == nil
 	if c.path != "" {

@@ -11,8 +11,7 @@ import (
 // each record once.
 func TestStreams(t *testing.T) {
 	t.Parallel()
-	c := &client{name: "Kafka Streams", installed: "clients/java/stamp",
-		argv: []string{"java", quietJava, "-cp", "@clients/java/jars/*:@clients/java/classes", "Streams"}}
+	c := &client{name: "Kafka Streams", installed: "clients/java/stamp", argv: java("Streams")}
 	c.require(t)
 	b := fencepost.RunT(t, fencepost.Partitions(2))
 	addr := groupBroker(t, b)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 )
 
 const repositoryRoot = "../../.."
@@ -127,6 +128,7 @@ func TestRemovalFails(t *testing.T) {
 }
 
 func TestAdditionPasses(t *testing.T) {
+	kafkatest.SkipUnlessFull(t) // it compiles the command once more
 	forEachKind(t, additions, func(t *testing.T, source *tree, k kind, lines []string) {
 		var current []string
 		remember := kind{k.name, func(source *tree) (_ []string, err error) {
