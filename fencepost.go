@@ -200,7 +200,7 @@ func (b *Broker) newSweepAccess() sweepAccess {
 			at.Port = port
 			return backend.Pipe(b.server, at)
 		},
-		DisableCompaction: b.backend.DisableCompaction,
+		DisableCompaction: b.backend.DisableCompaction, Aim: b.faults.Aim,
 		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
 			err := b.backend.CreateTopic(name, partitions, configs)
 			if err != nil && slices.ContainsFunc(b.topics(), func(t web.Topic) bool { return t.Name == name }) {

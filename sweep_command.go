@@ -147,7 +147,7 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 	}
 	o.Schemas, o.Secrets, o.Start = broker.registry.flags, broker.users.Passwords(), c.launch
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
-		if err := sweep.CheckPattern(pattern, o.DependencyNames()...); err != nil {
+		if err := o.CheckPattern(pattern); err != nil {
 			return nil, err
 		}
 	}

@@ -122,7 +122,7 @@ func (f *sweepFlags) check(changed func(string) bool) error {
 		return errors.New("invalid --instances 0: want 1 or 2")
 	}
 	for _, p := range f.program.Only {
-		if err := sweep.CheckPattern(p, f.program.DependencyNames()...); err != nil {
+		if err := f.program.CheckPattern(p); err != nil {
 			return fmt.Errorf("--only %w", err)
 		}
 	}

@@ -61,6 +61,7 @@ type Injector struct {
 	mu               sync.Mutex
 	asked, askedText string // the last argument of findLocked, and its normal form
 	rules            []*activeRule
+	aim              aim
 	targets          []target        // reused from request to request
 	delaysEnded      context.Context // done while delays are suspended, see SuspendDelays
 	endDelays        context.CancelFunc

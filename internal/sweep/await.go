@@ -69,18 +69,24 @@ func (p *player) pause(v *stage.Snapshot) {
 	if time.Since(v.Active) > p.spec.Timers.Quiet+slowTick {
 		interval = slowTick
 	}
-	p.stage.SleepUntil(interval, p.stage.First.Exited(), sprung)
+	p.stage.SleepUntil(interval, p.stage.Target.Exited(), sprung)
 }
 
 // await waits until done reports true, and returns the last snapshot. Meanwhile it starts the program again whenever it ends. While a
 // second instance lives, the first stays down: with one transactional id they would fence each other for ever.
 func (p *player) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
 	for s := p.stage; !p.failed(); {
-		if !s.First.IsAlive() && s.First.State() != stage.Finished && s.Second.State() == stage.Down {
+		if p.reviveProcess() {
+			continue
+		}
+		if !p.isSupervised() && !s.First.IsAlive() && s.First.State() != stage.Finished && s.Second.State() == stage.Down {
 			p.handleExit()
 			continue
 		}
 		v := s.Snapshot()
+		if p.spec.habits != nil && len(v.Unready) == 0 {
+			p.isStarting = false
+		}
 		p.checkSurvivor(v)
 		p.follow(v)
 		if done(v) {
@@ -147,6 +153,11 @@ func (p *player) busyWith(v *stage.Snapshot) string {
 		}
 	}
 	switch {
+	case len(v.Unready) > 0:
+		return nameOf(v.Unready[0].Name) + " has not started as it does without faults"
+	case p.spec.requests != nil && v.Idle >= t.Quiet:
+		return "it is quiet, and effects may still come"
+	case p.spec.requests != nil:
 	case !v.Connected:
 		return "it has not connected to the broker"
 	case !p.base.Service:

@@ -35,12 +35,15 @@ type Baseline struct {
 	Effective []int              // the input records with all effects
 	Outputs   []string           // see Result.WithoutFaults
 
+	App *Application // in place of those, with --requests
+
 	Passages       []string     // the topics through which records only pass
 	Tail           map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
 	HasSilentGroup bool         // a group reads the input and commits nothing, while another commits
 
 	CommitsOneShort bool // it commits the offset of its last record instead of the next one
 
+	first         *Recording // the run in which the pace of an application was learned
 	usual         *story.Run // the acts of the run that Survey is from, or nil
 	usualFed      []stage.Location
 	leftOut       map[int]bool // the Tail of both runs
@@ -113,9 +116,12 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 	l := Load{
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.input.Len(),
-		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "",
+		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry,
 	}
 	for _, life := range r.Trace.Lives {
+		if life.Instance > stage.Second {
+			continue
+		}
 		if slices.ContainsFunc(life.Members, func(m trace.Member) bool { return m.Static }) {
 			l.Group = staticGroup
 		} else if len(life.Members) > 0 {
@@ -132,6 +138,12 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 		for _, topic := range l.Outputs {
 			l.Produces = max(l.Produces, r.Trace.Topics[stage.InRun(topic, r.Name)].Produces)
 		}
+	}
+	switch names := s.instanceNames(); {
+	case len(names) > 1:
+		l.Shares = sharesOf(s, r, r.Acts)
+	case names[0] != "":
+		l.Shares = []Share{{names[0], stage.First, l.Inputs, l.Outputs, l.Produces, l.Commits, l.TxnCommits, l.TxnEnds, l.Acknowledges}}
 	}
 	return l
 }

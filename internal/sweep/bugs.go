@@ -22,12 +22,14 @@ const (
 	troubleFailure Trouble = "a failed call or write"
 	troublePause   Trouble = "a paused instance"
 	troubleInput   Trouble = "bad input"
+	troubleTwice   Trouble = "two equal requests at once"
 )
 
 // troubleOf returns the kind of a fault. The faults that no service meets are failures.
 func troubleOf(fault string) Trouble {
-	if i := slices.IndexFunc(serviceFaults, func(f *Fault) bool { return f.Name == fault }); i >= 0 {
-		return serviceFaults[i].Trouble
+	all := slices.Concat(serviceFaults, requestFaults)
+	if i := slices.IndexFunc(all, func(f *Fault) bool { return f.Name == fault }); i >= 0 {
+		return all[i].Trouble
 	}
 	return troubleFailure
 }

@@ -14,11 +14,25 @@ type calibrator struct {
 	at       Setting
 	serially bool
 	recorded func(*Recording) // may be nil
+	notice   func(string)
 }
 
 // run returns an error if the program fails without faults, because it would fail in every cell.
 func (c calibrator) run(ctx context.Context) (*Baseline, error) {
 	s := c.at.Spec
+	if s.requests != nil {
+		return c.calibrateRequests(ctx)
+	}
+	if s.isApplication() {
+		learned, _, err := c.learn(ctx, findHabits)
+		if err != nil {
+			return nil, err
+		}
+		if s, err = learned.withReaderFirst(); err != nil {
+			return nil, err
+		}
+		c.at.Spec = s
+	}
 	if s.mayServe() {
 		c.at.Baseline = &Baseline{Spec: s, Service: true}
 		a, b, err := c.playTwo(ctx, inWaves, atOnce)

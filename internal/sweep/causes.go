@@ -143,6 +143,10 @@ func (e *evidence) causeOfDifference() *cause {
 
 // callOf returns the statement or request at which a cell is, or "".
 func (l *Load) callOf(c Cell) string {
+	if c.Request != "" {
+		trials, _ := l.planRequests()
+		return trials[slices.IndexFunc(trials, func(t Trial) bool { return t.Name() == c.Name() })].callText()
+	}
 	points, n := l.pointsOf(c)
 	if n == 0 {
 		return ""

@@ -15,6 +15,9 @@ type Cell struct {
 	Position string `json:"position"` // first, middle, last or each
 	Rule     string `json:"rule"`     // the fault rule; "" if the sweep itself disturbs the program
 
+	Process string `json:"process,omitempty"` // that the fault hits, if the program has named ones
+	Request string `json:"request,omitempty"` // that the fault is at, such as POST /orders (line 12)
+
 	// Deprecated: Use Phase, Fault and Rule.
 	Place, Trouble, Sentence string `json:"-"`
 }
@@ -57,20 +60,38 @@ func newCell(api, phase, fault, position, rule string) Cell {
 	return Cell{API: api, Phase: phase, Fault: fault, Position: position, Rule: rule}.withDeprecated()
 }
 
-// Name returns api/phase/fault/position, such as produce/after/disconnect/each.
+// Name returns api/phase/fault/position, such as produce/after/disconnect/each. The name of a process comes first, as in relay:produce/after/kill/first.
 func (c Cell) Name() string {
+	if c.Process != "" {
+		return c.Process + ":" + c.nameInProcess()
+	}
+	return c.nameInProcess()
+}
+
+func (c Cell) nameInProcess() string {
 	c = c.withDeprecated()
 	return c.API + "/" + c.Phase + "/" + c.Fault + "/" + c.Position
 }
 
 // Matches reports whether a pattern matches the name of the cell, such as produce/after/*/*, the name without its
-// position, or one part of the name, such as disconnect. Patterns are those of path.Match.
+// position, or one part of the name, such as disconnect. Patterns are those of path.Match. A pattern matches in every process, unless
+// it begins with one, as relay:kill does. The name of a process matches all its cells.
 func (c Cell) Matches(pattern string) bool {
-	name := c.Name()
-	return slices.ContainsFunc(append(strings.Split(name, "/"), name, path.Dir(name)), func(part string) bool {
-		ok, _ := path.Match(pattern, part)
-		return ok
-	})
+	if process, rest, hasProcess := strings.Cut(pattern, ":"); hasProcess && c.Process != "" {
+		return matches(process, c.Process) && c.Matches(rest)
+	}
+	name := c.nameInProcess()
+	route, _, _ := strings.Cut(c.Position, ".")
+	parts := append(strings.Split(name, "/"), name, path.Dir(name))
+	if c.Request != "" {
+		parts = append(parts, route, path.Dir(name)+"/"+route)
+	}
+	return c.Process != "" && matches(pattern, c.Process) || slices.ContainsFunc(parts, func(part string) bool { return matches(pattern, part) })
+}
+
+func matches(pattern, name string) bool {
+	ok, _ := path.Match(pattern, name)
+	return ok
 }
 
 // A position is one of the requests that a program sends.

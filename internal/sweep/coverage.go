@@ -22,7 +22,7 @@ func kindOf(c Cell, call string) string {
 	if kind, ok := endedTried[c.Fault]; ok {
 		return kind
 	}
-	return faultNamed(c.Fault).Tried
+	return c.kind().Tried
 }
 
 // tried returns a phrase for each kind of fault that has happened.
@@ -31,7 +31,7 @@ func tried(cells []CellResult) (phrases []string) {
 	places := make(map[string][]string)
 	for _, c := range cells {
 		if kind := kindOf(c.Cell, c.Call); c.Outcome != NotReached && c.Outcome != CouldNotRun {
-			kinds, places[kind] = appendNew(kinds, kind), appendNew(places[kind], c.API+"/"+c.Position)
+			kinds, places[kind] = appendNew(kinds, kind), appendNew(places[kind], c.Process+":"+c.API+"/"+c.Position)
 		}
 	}
 	for _, kind := range kinds {
@@ -96,6 +96,7 @@ func unseen(b *Baseline) (left []Untried) {
 	}
 	hasOrder := b.Reference != nil && slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })
 	switch {
+	case b.App != nil:
 	case !b.Survey.Ordered && b.Load.Produces > 0:
 		left = append(left, Untried{What: "order", Flag: "--ordered"})
 	case b.Survey.Ordered && b.Service && !hasOrder:

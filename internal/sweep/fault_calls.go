@@ -41,7 +41,7 @@ func (l *Load) atCalls(phase, fault string, action stage.Action, chosen func(*Ca
 			continue
 		}
 		for n, at := range c.Points {
-			if chosen(c, at) {
+			if l.makes(at) && chosen(c, at) {
 				point := stage.Point{Dependency: c.Dependency, Phase: phase, Call: at}
 				all = append(all, Trial{Cell: newCell(c.Dependency, phase, fault, strconv.Itoa(n+1), ""), point: point, action: action})
 			}
@@ -86,7 +86,7 @@ var findPoints = &Fault{Goal: AnyOutputs, Script: func(p *player) {
 		}
 		all := p.rec.Survey.Calls
 		for i, proxy := range p.stage.Proxies {
-			points := dependency.Points(slices.Concat(all[i].Idle, p.base.Load.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
+			points := p.spec.pointsIn(slices.Concat(all[i].Idle, p.base.Load.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
 			if len(all[i].Points) == 0 || !hasWrite(all[i].Points) && hasWrite(points) {
 				all[i].Points, all[i].Record = points, input
 			}

@@ -22,7 +22,7 @@ func killCells(l *Load) (all []Trial, _ []Untried) {
 	for _, t := range l.commits() {
 		all = slices.Concat(all, l.trials(t, before, faultKill, "kill"), l.trials(t, after, faultKill, "kill"))
 	}
-	if l.Records > 0 && !l.isShareConsumer() { // not the first fetches, which are empty: the program has got records when it reads from a later offset
+	if l.Records > 0 && len(l.Inputs) > 0 && !l.isShareConsumer() { // not the first fetches, which are empty: the program has got records when it reads from a later offset
 		fetches := target{"fetch", fmt.Sprintf("%s offset=1..%d", topicCondition(l.Inputs), l.Records), 1}
 		all = append(all, l.trials(fetches, after, faultKill, "kill")...)
 	}
@@ -34,7 +34,7 @@ func playKill(p *player) {
 	p.begin()
 	if p.trial.point.Dependency != "" {
 		if p.spring(); !p.failed() {
-			p.stage.First.Kill()
+			p.stage.Target.Kill()
 			p.trap.Drop()
 		}
 	} else {

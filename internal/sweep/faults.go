@@ -69,9 +69,13 @@ func always(Cell) bool { return true }
 // damage are the outcomes in which records are lost or doubled.
 var damage = []Outcome{Lost, Unexpected, Duplicated, WrongValue, Reordered}
 
-// faultNamed returns the fault of a service's cell.
-func faultNamed(name string) *Fault {
-	return serviceFaults[slices.IndexFunc(serviceFaults, func(f *Fault) bool { return f.Name == name })]
+// kind returns the fault of a cell of a service or an application.
+func (c Cell) kind() *Fault {
+	all := serviceFaults
+	if c.Request != "" {
+		all = requestFaults
+	}
+	return all[slices.IndexFunc(all, func(f *Fault) bool { return f.Name == c.Fault })]
 }
 
 func (f *Fault) isGentle(c Cell) bool { return f.Gentle != nil && f.Gentle(c) }
@@ -157,8 +161,13 @@ var requestNames = map[string]string{
 // moment says in words what happens in a cell. call is the statement or request at a dependency, or "".
 func (c Cell) moment(call string) string {
 	moment, ok := endedMoments[c.Fault]
-	if !ok {
-		moment = faultNamed(c.Fault).Moment
+	if !ok || c.Request != "" {
+		moment = c.kind().Moment
+	}
+	if strings.Contains(moment, theProcess) {
+		moment = strings.ReplaceAll(moment, theProcess, nameOf(c.Process))
+	} else if c.Process != "" {
+		moment = c.Process + ": " + moment
 	}
 	if call != "" {
 		return strings.ReplaceAll(moment, "{}", c.Phase+" "+quote(call))

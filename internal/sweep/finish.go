@@ -63,7 +63,7 @@ func (f *finisher) await() (step Step, v *stage.Snapshot) {
 		}
 		if step == Kill {
 			p.rec.Killed = true
-			p.stage.First.Kill()
+			p.stage.Target.Kill()
 		}
 		if step == Abort {
 			for _, id := range p.stage.Kafka.AbortAbandoned() {
@@ -117,7 +117,7 @@ func (p *player) lastFailure(v *stage.Snapshot) (ago time.Duration, ok bool) {
 			last = max(last, f.Seconds)
 		}
 	}
-	started, _, _ := s.First.Times()
+	started, _, _ := s.Target.Times()
 	return time.Duration((s.Kafka.Trace.Seconds(time.Now()) - last) * float64(time.Second)), last >= s.Kafka.Trace.Seconds(started)
 }
 
@@ -173,7 +173,7 @@ func (p *player) lookAtRemains() {
 	if !slices.ContainsFunc([]Ending{Stuck, Crashing, TimedOut}, p.hasEnded) {
 		return
 	}
-	for _, in := range []*stage.Instance{s.Second, s.First} {
+	for _, in := range slices.Insert(s.Processes(), 0, s.Second) {
 		if in.IsAlive() {
 			p.rec.Silence, p.rec.Terminated = 0, true
 			p.terminate(in, "", stopDone)

@@ -59,12 +59,15 @@ func (p *Program) newInput(all []inputRecord, lead int) *stage.Input {
 	return in
 }
 
-// inputHash returns a text that changes with the topics, keys, values and headers of the input.
+// inputHash returns a text that changes with the topics, keys, values and headers of the input, or with the routes of the requests.
 func (s *Spec) inputHash() string {
-	if s.input.Len() == 0 {
+	if s.input.Len() == 0 && s.requests == nil {
 		return ""
 	}
 	hash := sha256.New()
+	for i := 0; s.requests != nil && i < len(s.requests.Requests); i++ { // not their contents, which have secrets
+		fmt.Fprintln(hash, s.requests.Requests[i].Route)
+	}
 	for i := range s.input.Len() {
 		r := s.input.Index.Input(i)
 		fmt.Fprintf(hash, "%q %q %q %q\n", r.Topic, r.Key, r.Value, r.Headers)

@@ -23,10 +23,12 @@ func Judge(r *Recording, b *Baseline, excused Excuses) CellResult {
 		Cell: r.Cell, Outcome: ExactlyOnce, ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds,
 		Events: slices.Clone(r.Events), Output: r.Output, FirstOutput: r.FirstOutput, Call: b.Load.callOf(r.Cell), notes: teardownNote(r),
 	}
-	isGentle := b.Service && faultNamed(r.Cell.Fault).isGentle(r.Cell)
+	isGentle := b.Service && r.Cell.kind().isGentle(r.Cell)
 	switch {
 	case r.Error != "":
 		judgeError(&c, r, isGentle)
+	case b.App != nil:
+		judgeRequests(&c, r, b)
 	case b.Service:
 		judgeService(&c, r, b)
 	default:
@@ -123,7 +125,7 @@ func judgeError(c *CellResult, r *Recording, isGentle bool) {
 }
 
 func judgeService(c *CellResult, r *Recording, b *Baseline) {
-	f := faultNamed(r.Cell.Fault)
+	f := r.Cell.kind()
 	if c.compared = true; !r.Reached || r.Ending == Abandoned {
 		c.Outcome = NotReached
 	}
@@ -249,7 +251,7 @@ func problemsOfEnding(c *CellResult, r *Recording, b *Baseline, f *Fault, v *rul
 	case r.Ending == Crashing:
 		return []Problem{{
 			Outcome: ProgramFailed, Breaks: true, Advice: "read its output: the fault is over, so the program should recover",
-			Text: fmt.Sprintf("the program exited %d times in a row without any work, last with exit code %d", r.Failures+1, r.ExitCode),
+			Text: fmt.Sprintf("%s exited %d times in a row without any work, last with exit code %d", nameOf(r.Crashing), r.Failures+1, r.ExitCode),
 		}}
 	case r.Ending == TimedOut:
 		return []Problem{{Outcome: Hung, Breaks: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}

@@ -22,8 +22,13 @@ type Load struct {
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
 
+	Shares   []Share       // of each process, if they have names
+	Requests []RequestLoad // that get faults; nil without --requests
+	instance int           // of the one process that a load is about, see Load.of
+
 	Instances    int // see Program
 	FixedAddress bool
+	Retries      bool // see Program.Retry
 	Disturbs     bool // there is a command that breaks a dependency
 }
 
@@ -47,6 +52,12 @@ func (l *Load) isShareConsumer() bool { return l.Acknowledges > 0 }
 
 // plan returns all trials of a service, also those that run only on request, and what does not apply to it.
 func (l *Load) plan() (all []Trial, left []Untried) {
+	switch {
+	case l.Requests != nil:
+		return l.planRequests()
+	case l.Shares != nil:
+		return l.planProcesses()
+	}
 	for _, f := range serviceFaults {
 		trials, untried := f.Cells(l)
 		for _, t := range trials {

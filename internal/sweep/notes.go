@@ -22,12 +22,16 @@ const (
 	noteBypass       = "bypass"
 	noteTwice        = "twice"
 	noteNewTopic     = "new-topic"
+	noteRepeated     = "repeated"
+	noteGivenUp      = "given-up"
+	noteStillFailing = "still-failing"
 	noteUndecided    = string(Undecided) // only if it is forbidden
 )
 
 // NoteNames lists the notes that can be forbidden.
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
+	noteRepeated, noteGivenUp, noteStillFailing,
 }
 
 // notesOf returns what the user should know about two runs without faults.

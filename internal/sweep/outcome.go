@@ -21,7 +21,9 @@ const (
 	Duplicated            = Outcome(compare.Duplicated)
 	WrongValue            = Outcome(compare.WrongValue)
 	Reordered             = Outcome(compare.Reordered)
-	Blocked       Outcome = "blocked" // by a bad record
+	HalfDone      Outcome = "half done" // a request without a good response has only some of its effects
+	GivenUp       Outcome = "given up"  // the application has recorded that a request has failed
+	Blocked       Outcome = "blocked"   // by a bad record
 	Moved                 = Outcome(compare.Moved)
 	Undecided     Outcome = "undecided" // the run cannot be judged
 	InDoubt       Outcome = "in doubt"  // with --strict
@@ -40,7 +42,7 @@ func outcomeNames() []string {
 	for _, k := range verdict.Kinds {
 		all = append(all, string(outcomeOfKind(k)))
 	}
-	for _, o := range []Outcome{Lost, Unexpected, WrongValue, Moved, Blocked, Undecided, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun} {
+	for _, o := range []Outcome{Lost, HalfDone, Unexpected, WrongValue, Moved, GivenUp, Blocked, Undecided, InDoubt, Stalled, ProgramFailed, Hung, NotReached, CouldNotRun} {
 		all = append(all, string(o))
 	}
 	return all
@@ -105,14 +107,14 @@ type Allowance struct {
 	outcome Outcome // "" for any
 }
 
-// ParseAllowance reads PATTERN[=OUTCOME]. The pattern may name one of the dependencies.
-func ParseAllowance(spec string, dependencies ...string) (Allowance, error) {
+// ParseAllowance reads PATTERN[=OUTCOME].
+func (p *Program) ParseAllowance(spec string) (Allowance, error) {
 	pattern, name, _ := strings.Cut(spec, "=")
 	o := strings.ReplaceAll(name, "-", " ")
 	if o != "" && !slices.Contains(outcomeNames(), o) {
 		return Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", spec, name, text.JoinOr(outcomeNames()))
 	}
-	return Allowance{pattern, Outcome(o)}, CheckPattern(pattern, dependencies...)
+	return Allowance{pattern, Outcome(o)}, p.CheckPattern(pattern)
 }
 
 func allows(all []Allowance, c Cell, o Outcome) bool {

@@ -84,7 +84,7 @@ func TestAllow(t *testing.T) {
 		{"an allowed loss does not hide a duplicate", "drop=lost", []Outcome{Lost, Duplicated}, Duplicated},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, err := ParseAllowance(c.allow)
+			a, err := new(Program).ParseAllowance(c.allow)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -97,7 +97,7 @@ func TestAllow(t *testing.T) {
 			}
 		})
 	}
-	_, err := ParseAllowance("drop=gone")
+	_, err := new(Program).ParseAllowance("drop=gone")
 	if want := `"drop=gone": unknown outcome "gone": want exactly once, falsely acknowledged, missing`; err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got error %v, want %s...", err, want)
 	}

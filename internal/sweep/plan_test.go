@@ -47,7 +47,7 @@ func TestCheckPattern(t *testing.T) {
 		"offset_commit/after/kill": true, "produce/before/fatal/first-in-audit": true,
 		"produce/aftr/*/*": false, "prodce": false, "": false, "[": false, "init_producer_id/after/drop/each": false,
 	} {
-		if err := CheckPattern(pattern); (err == nil) != ok {
+		if err := new(Program).CheckPattern(pattern); (err == nil) != ok {
 			t.Errorf("%q: %v", pattern, err)
 		}
 	}

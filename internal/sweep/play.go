@@ -21,6 +21,9 @@ type Trial struct {
 	action   stage.Action
 	atLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
 
+	request int   // the index of the request that the fault is at
+	leftOut []int // the requests that a run without faults does not send
+
 	otherIDs    bool // see stage.Config
 	mayKill     bool // see Situation
 	keepOrphans bool // the sweep does not abort the transactions of a dead process on its own
@@ -53,7 +56,9 @@ type player struct {
 	marks []int // of the proxies, when the input began
 	rec   Recording
 
-	dueAssignments int // with so many, the partitions of the second instance have come back
+	isStarting     bool                    // some processes of an application have not been ready yet
+	exits          map[*stage.Instance]int // in a row, see countExit
+	dueAssignments int                     // with so many, the partitions of the second instance have come back
 }
 
 // An ended is the error with which a script ends early. It is a fact about the program, and no failure of the run.
@@ -64,7 +69,7 @@ func (e ended) Error() string { return "the run has ended: " + string(e) }
 // Play runs a trial. No process and no directory of it is left when it returns. The recording is never nil.
 func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 	began := time.Now()
-	p := &player{spec: at.Spec, base: at.Baseline, trial: t, single: at.Single, rec: Recording{Cell: t.Cell, Name: stage.NewRunName()}}
+	p := &player{spec: at.Spec, base: at.Baseline, trial: t, single: at.Single, exits: map[*stage.Instance]int{}, rec: Recording{Cell: t.Cell, Name: stage.NewRunName()}}
 	p.clock = clock{limit: at.Spec.timeout(at.Baseline), waiting: at.Waiting}
 	config := p.config(at)
 	config.Start = func(l stage.Launch) (_ stage.Broker, err error) {
@@ -77,6 +82,9 @@ func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 	}
 	if t.fault.Goal != AnyOutputs {
 		p.stage.Kafka.Trace.CountGroups(p.base.groupsIn(p.rec.Name))
+	}
+	for _, topic := range p.spec.topics {
+		p.stage.Fail(p.stage.Kafka.CreateTopic(stage.InRun(topic, p.rec.Name), -1, nil))
 	}
 	if t.atLaunch {
 		p.arm()
@@ -97,14 +105,16 @@ const anyPort = "127.0.0.1:0"
 func (p *player) config(at Setting) *stage.Config {
 	s, t := at.Spec, p.trial
 	c := &stage.Config{
-		Name: p.rec.Name, Command: s.Command, Dir: s.Dir, Managed: s.Managed(), Env: s.Env,
-		Setup: s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.templates, NumbersInstances: s.Instances > 0,
+		Name: p.rec.Name, Members: s.members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env,
+		Together: s.Listen != "", Target: t.Process, Habits: s.habits, Patience: at.Baseline.Pace.stallTime(s.Timers, false),
+		KeepsActs: len(s.Inputs) > 0 || s.requests != nil || len(s.Processes) > 0,
+		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.templates, NumbersInstances: s.Instances > 0,
 		Input: s.input, Aggregates: s.aggregateNames(), Servers: s.servers, Polls: at.Baseline.polls(), OtherIDs: t.otherIDs,
 		SharesTopic: !at.Single, Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
 		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, AcceptsUnknown: AcceptsUnknown(t.Cell)},
 	}
-	if t.fault.TwoInstances {
-		c.Launch.Listen = append(c.Launch.Listen, anyPort)
+	if t.fault.TwoInstances || s.instances() > 1 {
+		c.Launch.Listen = append(c.Launch.Listen, slices.Repeat([]string{anyPort}, s.instances())...)
 	}
 	if t.atLaunch {
 		c.Launch.Rule = t.Rule
@@ -126,7 +136,10 @@ func (p *player) record() error {
 	}
 	r.Reached, r.Trace, r.Events, r.Fed = p.reached(), s.Kafka.Trace.State(), s.Kafka.Trace.Events(), s.Input.Locations()
 	r.Acts = s.Kafka.Trace.Acts()
-	r.Lives, r.Output = slices.Concat(s.First.Lives(), s.Second.Lives()), s.Commands.Output()
+	r.Output = s.Commands.Output()
+	for _, in := range s.Instances {
+		r.Lives = append(r.Lives, in.Lives()...)
+	}
 	for _, proxy := range s.Proxies {
 		r.FailedCalls = append(r.FailedCalls, proxy.Failed()...)
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -29,6 +31,8 @@ func (p *Program) checkProcesses() error {
 		return fmt.Errorf("%d processes: want at most %d", len(p.Processes), maxProcesses)
 	case len(p.Processes) > 0 && len(p.Command) > 0:
 		return errors.New("--process replaces the command: give that a name, too, as in --process api=./api")
+	case len(p.Processes) > 1 && p.Signal != "" && p.Listen == "" && !strings.Contains(p.Signal, "{process}"):
+		return errors.New("invalid --signal: with several processes, want a command with {process}, such as 'docker kill --signal {signal} {process}-{run}'")
 	}
 	names := p.ProcessNames()
 	for i, spec := range p.Processes {
@@ -42,3 +46,31 @@ func (p *Program) checkProcesses() error {
 	}
 	return nil
 }
+
+// readMembers returns the processes to run.
+func (p *Program) readMembers() (all []stage.Member) {
+	for _, spec := range p.Processes {
+		name, line, _ := strings.Cut(spec, "=")
+		all = append(all, stage.Member{Name: name, Args: process.Shell(line)})
+	}
+	if all == nil {
+		return []stage.Member{{Args: p.Command}}
+	}
+	return all
+}
+
+// isApplication reports whether the sweep learns when the program is ready, because the input does not show that.
+func (s *Spec) isApplication() bool { return len(s.members) > 1 || s.requests != nil }
+
+// instanceNames returns the names of the processes that a fault can hit alone. With --listen the broker cannot tell them apart, so they are one.
+func (s *Spec) instanceNames() (names []string) {
+	if s.Listen != "" && len(s.members) > 1 {
+		return []string{""}
+	}
+	for _, m := range s.members {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
+func (s *Spec) instances() int { return len(s.instanceNames()) }

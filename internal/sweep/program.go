@@ -57,11 +57,14 @@ type Program struct {
 // command line may have braces.
 func (p *Program) Managed() bool {
 	lists := len(p.Inputs) + len(p.Last) + len(p.Env) + len(p.Templates) + len(p.Dependencies)
-	return p.Service || lists > 0 || p.Instances > 0 || p.Setup+p.Teardown+p.Effects+p.Disturb+p.Signal != ""
+	return p.mayServe() || lists > 0 || p.Instances > 0 || p.Setup+p.Teardown+p.Effects+p.Disturb+p.Signal != ""
 }
 
 // mayServe reports whether the program is first run as a service.
-func (p *Program) mayServe() bool { return p.Service || len(p.Inputs) > 0 }
+func (p *Program) mayServe() bool { return p.isService() || len(p.Inputs) > 0 }
+
+// isService reports whether the user has said that the program does not end by itself.
+func (p *Program) isService() bool { return p.Service || len(p.Processes) > 0 || p.Requests != "" }
 
 // Limits of what describes a program.
 const (
@@ -74,7 +77,7 @@ const (
 var envEntry = text.Regexp(`^[^=\x00]+=[^\x00]*$`)
 
 func (p *Program) check() error {
-	if err := p.checkProcesses(); err != nil {
+	if err := errors.Join(p.checkProcesses(), p.checkRequests()); err != nil {
 		return err
 	}
 	switch {
@@ -159,8 +162,8 @@ func (p *Program) promises() (map[string]bool, error) {
 	return all, nil
 }
 
-// DependencyNames returns the names with which the cells at dependencies may begin.
-func (p *Program) DependencyNames() []string {
+// dependencyNames returns the names with which the cells at dependencies may begin.
+func (p *Program) dependencyNames() []string {
 	names := []string{stage.RegistryVariable}
 	for _, spec := range p.Dependencies {
 		name, _, _ := strings.Cut(spec, "=")

@@ -24,7 +24,8 @@ type Recording struct {
 	Reached  bool   // the fault has happened
 	ExitCode int    // of the last exit by the program itself
 	Restarts int
-	Failures int // exits in a row without any work, at the end
+	Failures int    // exits in a row without any work, at the end
+	Crashing string `json:",omitempty"` // the process that has made those, if it has a name
 
 	Stalled    time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that
 	Silence    time.Duration `json:",omitempty"` // the same before its last stop
@@ -34,13 +35,15 @@ type Recording struct {
 	Waited     time.Duration `json:",omitempty"` // for the transactions of a dead process
 	Aborted    bool          `json:",omitempty"` // the sweep has aborted such a transaction without being asked to
 
-	Lives       []stage.Life // of both instances
+	Lives       []stage.Life // of all instances
 	Trace       trace.State
 	Events      []trace.Event
 	Acts        []trace.Act        `json:",omitempty"`
 	FailedCalls []stage.FailedCall `json:",omitempty"`
 	Fed         []stage.Location   // of each input record
 	Outputs     compare.Run
+
+	Requests *RequestRun `json:",omitempty"` // with --requests
 
 	Output      string // the end of what the program printed
 	FirstOutput string `json:",omitempty"` // the same of its first process
@@ -73,6 +76,8 @@ type Survey struct {
 	Criteria verdict.Criteria `json:"-"`
 	Ordered  bool
 	Attached bool // the program is a test
+
+	Habits map[string]stage.Habits `json:",omitempty"` // by process, from the first run of an application
 
 	Pace    Pace
 	Usage   process.Usage

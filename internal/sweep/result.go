@@ -15,17 +15,19 @@ import (
 
 // A Result is the result of a sweep.
 type Result struct {
-	Command  []string     `json:"command"`
-	Seed     uint64       `json:"seed"`
-	Workload Workload     `json:"workload"`
-	Cells    []CellResult `json:"cells"`
-	Broken   int          `json:"broken"`
-	Planned  int          `json:"planned"` // cells, also if the sweep was interrupted
-	Findings []Finding    `json:"findings"`
+	Command   []string     `json:"command"` // or NAME=COMMAND of each process
+	Processes []string     `json:"processes,omitempty"`
+	Seed      uint64       `json:"seed"`
+	Workload  Workload     `json:"workload"`
+	Cells     []CellResult `json:"cells"`
+	Broken    int          `json:"broken"`
+	Planned   int          `json:"planned"` // cells, also if the sweep was interrupted
+	Findings  []Finding    `json:"findings"`
 
 	Service     bool           `json:"service"`
 	AtLeastOnce bool           `json:"at_least_once,omitempty"` // duplicates are allowed
 	Input       int            `json:"input,omitempty"`         // records
+	Requests    int            `json:"requests,omitempty"`      // of --requests
 	InputTopics []string       `json:"input_topics,omitempty"`
 	InputHash   string         `json:"input_hash,omitempty"`
 	MayRepeat   []string       `json:"may_repeat,omitempty"` // the compared outputs in which duplicates are allowed
@@ -53,6 +55,8 @@ type Result struct {
 	RunName  string `json:"-"` // of the run that Workload is from
 	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
 
+	secrets *text.Redactor
+
 	Parallel        int     `json:"parallel"`
 	Seconds         float64 `json:"seconds"`
 	BaselineSeconds float64 `json:"seconds_without_faults"` // of one run
@@ -64,6 +68,9 @@ func (r *Result) describe(b *Baseline) {
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
 	if r.Input, r.InputTopics = b.Load.Records, b.Load.Inputs; b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.input.Lead > 0
+	}
+	if b.App != nil {
+		r.Requests, r.Compared, r.NotCompared, r.WithoutFaults = len(b.App.requests), b.App.lens.Sinks(), b.Survey.Skipped, b.Outputs
 	}
 	for _, s := range r.Compared {
 		if s.Method != compare.NotAtAll && b.allowsDuplicates(s.Name) {
@@ -236,7 +243,7 @@ func (r *Result) summarize() {
 			}
 		}
 	}
-	order := append([]string{string(Lost), string(Unexpected), string(WrongValue)}, outcomeNames()...)
+	order := append([]string{string(Lost), string(HalfDone), string(Unexpected), string(WrongValue)}, outcomeNames()...)
 	rank := func(f Finding) int {
 		return slices.Index([]bool{f.Breaks && f.isBug(), f.isBug(), f.Outcome != Undecided, true}, true)
 	}

@@ -14,6 +14,7 @@ type scheduler struct {
 	at       Setting
 	excused  Excuses
 	failFast bool
+	serially bool
 	// times is how often each trial is played. If it is 0, one cell of each cause runs a second time.
 	times    int
 	recorded func(*Recording)  // may be nil
@@ -177,9 +178,13 @@ func (s *scheduler) try(ctx context.Context, b *Baseline, t Trial) (CellResult, 
 	at := s.at
 	at.Spec, at.Baseline = b.Spec, b
 	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }
-	rec, err := Play(ctx, at, t)
+	play := Play
+	if b.App != nil {
+		play = s.playRequests
+	}
+	rec, err := play(ctx, at, t)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // on a busy machine, the sweep's own requests may take seconds
-		rec, err = Play(ctx, at, t)
+		rec, err = play(ctx, at, t)
 	}
 	_, hasMissedKill := errors.AsType[*missedKillError](err)
 	switch {

@@ -43,7 +43,7 @@ func TestCellThatCannotRun(t *testing.T) {
 				runs++
 				return nil, c.err
 			}}}
-			r, _, err := s.try(t.Context(), &Baseline{Spec: &Spec{}}, Trial{Cell: newCell("start", before, faultBacklog, first, ""), fault: backlogFault})
+			r, _, err := s.try(t.Context(), &Baseline{Spec: &Spec{members: new(Program).readMembers()}}, Trial{Cell: newCell("start", before, faultBacklog, first, ""), fault: backlogFault})
 			if err != nil || r.Outcome != CouldNotRun || runs != c.runs {
 				t.Errorf("got %q and error %v after %d runs, want %q after %d", r.Outcome, err, runs, CouldNotRun, c.runs)
 			}

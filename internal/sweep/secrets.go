@@ -68,11 +68,20 @@ func (e *redactedError) Error() string { return e.text }
 
 func (e *redactedError) Unwrap() error { return e.cause }
 
+// secrets also removes the tokens and cookies that the requests have had so far.
+func (s *session) secrets() *text.Redactor {
+	o := s.options
+	if s.spec != nil && s.spec.requests != nil {
+		o.Secrets = slices.Concat(o.Secrets, s.spec.requests.knownSecrets())
+	}
+	return o.Redactor()
+}
+
 func (s *session) redacted(err error) error {
-	if err == nil || s.redactor.Redact(err.Error()) == err.Error() {
+	if err == nil || s.secrets().Redact(err.Error()) == err.Error() {
 		return err
 	}
-	return &redactedError{s.redactor.Redact(err.Error()), err}
+	return &redactedError{s.secrets().Redact(err.Error()), err}
 }
 
 // redact removes secrets from all texts of a result.

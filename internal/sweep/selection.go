@@ -74,13 +74,26 @@ func ParseShard(text string) (Shard, error) {
 	return Shard{i, n}, nil
 }
 
-// CheckPattern returns an error if a pattern matches no cell of any sweep with these dependencies.
-func CheckPattern(pattern string, dependencies ...string) error {
+// CheckPattern returns an error if a pattern matches no cell that a program with these flags may have.
+func (p *Program) CheckPattern(pattern string) error {
+	trials, want := slices.Concat(endedTrials(possibleCells(2, false)), possibleServiceTrials(2, false, p.dependencyNames()...)), "produce/after/disconnect/first"
 	anyTopic, _, hasTopic := strings.Cut(pattern, firstIn)
-	matches := func(t Trial) bool { return t.Matches(pattern) || hasTopic && t.Matches(anyTopic+first) }
-	if !slices.ContainsFunc(slices.Concat(endedTrials(possibleCells(2, false)), possibleServiceTrials(2, false, dependencies...)), matches) {
-		return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as produce/after/disconnect/first, with * for any, or one part such as kill; "+
-			"see docs/sweep.md and docs/services.md", pattern)
+	general := pattern
+	if hasTopic {
+		general = anyTopic + first
 	}
-	return nil
+	if p.Requests != "" {
+		trials, want, general = possibleRequestTrials(p.dependencyNames()), "produce/after/kill/POST-orders", withAnyRoute(pattern)
+	}
+	for _, t := range trials {
+		for _, t.Process = range append(p.ProcessNames(), "") {
+			if t.Matches(pattern) || t.Matches(general) {
+				return nil
+			}
+		}
+	}
+	if len(p.Processes) > 0 {
+		want += " or " + p.ProcessNames()[0] + ":" + want
+	}
+	return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as %s, with * for any, or one part such as kill; see docs/sweep.md and docs/services.md", pattern, want)
 }

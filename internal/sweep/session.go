@@ -7,14 +7,12 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A session is what a sweep and a single run have in common.
 type session struct {
-	options  Options
-	spec     *Spec
-	redactor *text.Redactor
+	options Options
+	spec    *Spec
 
 	mu   sync.Mutex
 	used map[string]bool // the addresses of the brokers so far
@@ -22,9 +20,18 @@ type session struct {
 
 // openSession reads the files of a program, and opens its dependencies. The caller has to close a session that is not nil.
 func openSession(ctx context.Context, o Options) (s *session, err error) {
-	s = &session{options: o, redactor: o.Redactor(), used: make(map[string]bool)}
+	s = &session{options: o, used: make(map[string]bool)}
 	if s.spec, err = NewSpec(o.Program, o.Timers, o.Timeout, s.notice); err != nil {
 		return nil, s.redacted(err)
+	}
+	switch why := s.spec.whySerial(); {
+	case why != "" && o.Parallel > 1:
+		return nil, errors.New(why + " allows only one run at a time: leave out --parallel")
+	case why != "" && o.Listen == "":
+		s.notice("one run at a time, because of " + why + "; with {port:web} in the URLs and in the program's settings, runs are parallel")
+	}
+	if o.Listen != "" && len(o.Processes) > 1 {
+		s.notice("with --listen the broker cannot tell the processes apart, so they are killed and started together")
 	}
 	return s, s.redacted(s.spec.open(ctx, s.notice))
 }
@@ -43,7 +50,7 @@ func (s *session) report(p Progress) {
 	}
 }
 
-func (s *session) notice(note string) { s.report(Progress{Note: s.redactor.Redact(note)}) }
+func (s *session) notice(note string) { s.report(Progress{Note: s.secrets().Redact(note)}) }
 
 // maxStarts is how often a broker is started to get ports that no earlier run has had.
 const maxStarts = 5
@@ -96,7 +103,7 @@ func (s *session) calibrateInOrder(ctx context.Context) (*Baseline, error) {
 }
 
 func (s *session) calibrateWith(ctx context.Context, spec *Spec) (*Baseline, error) {
-	c := calibrator{at: s.setting(spec, nil), serially: s.options.Parallel == 1 || spec.Listen != "", recorded: s.options.Recorded}
+	c := calibrator{at: s.setting(spec, nil), serially: s.options.Parallel == 1 || spec.whySerial() != "", notice: s.notice, recorded: s.options.Recorded}
 	b, err := c.run(ctx)
 	return b, s.redacted(err)
 }

@@ -54,7 +54,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (Broker, er
 		return result, nil
 	}
 	err = s.judgeSingle(ctx, r, result)
-	result.redact(s.redactor)
+	result.redact(s.secrets())
 	return result, err
 }
 

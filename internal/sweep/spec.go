@@ -22,6 +22,10 @@ type Spec struct {
 	Timers  Timers
 	Timeout time.Duration // of one run; 0 for the default
 
+	members    []stage.Member          // with --input, the one that reads it is first once that is known
+	habits     map[string]stage.Habits // nil until they are learned
+	topics     []string                // that each run creates
+	requests   *requestFile            // or nil
 	input      *stage.Input
 	templates  []stage.Template
 	aggregates map[string]compare.Part // by the user's name of the sink
@@ -37,6 +41,10 @@ func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s
 		return nil, process.ErrCannotSupervise
 	}
 	if err := p.check(); err != nil {
+		return nil, err
+	}
+	s.Service, s.members = p.isService(), p.readMembers()
+	if s.requests, err = p.readRequests(); err != nil {
 		return nil, err
 	}
 	if s.aggregates, err = p.aggregates(); err != nil {
@@ -106,6 +114,17 @@ func (s *Spec) timeout(b *Baseline) time.Duration {
 		return DefaultServiceTimeout + 4*(b.Pace.Silence+b.Pace.Startup+s.Wait)
 	}
 	return DefaultTimeout
+}
+
+// whySerial returns why only one run at a time is possible, or "".
+func (s *Spec) whySerial() string {
+	switch {
+	case s.Listen != "":
+		return "--listen"
+	case s.requests != nil && s.requests.fixed != "":
+		return "the fixed address " + s.requests.fixed + " in --requests"
+	}
+	return ""
 }
 
 // hasDatabase reports whether a dependency is PostgreSQL.

@@ -24,7 +24,7 @@ func (p *player) awaitReady() {
 		if !known || v.Joining > 0 {
 			waited = time.Now()
 		}
-		return v.Ready && v.Connected || p.spec.Timeout == 0 && min(time.Since(busy), time.Since(waited)) >= p.spec.Timers.Stalled
+		return v.Ready && v.Connected && !p.isStarting || !p.isStarting && p.spec.Timeout == 0 && min(time.Since(busy), time.Since(waited)) >= p.spec.Timers.Stalled
 	})
 	started, _, _ := s.First.Times()
 	if v.Ready && v.Connected {

@@ -12,8 +12,8 @@ import (
 // begin starts the program, and waits until it reads its input. Without input, it waits for the first request.
 func (p *player) begin() {
 	p.clock.start()
-	p.stage.First.Start()
-	p.await(func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
+	p.startProcesses()
+	p.await(func(v *stage.Snapshot) bool { return v.Ready && v.Connected && !p.isStarting })
 	p.feedLead()
 }
 
@@ -40,7 +40,7 @@ func (p *player) handleExit() {
 	case Rest:
 		s.First.Finish()
 	default:
-		r.ExitCode = e.Code
+		r.ExitCode, r.Crashing = e.Code, s.First.Name
 		s.First.Note(trace.Exited, "", exitText(e.Code))
 		p.end(map[Reaction]Ending{EndExited: Exited, EndCrashing: Crashing, EndStuck: Stuck}[reaction], exitText(e.Code))
 	}
@@ -55,12 +55,14 @@ const (
 	stopStalled = "because the program does nothing"
 )
 
-// stop sends SIGTERM to the first instance, and waits for its end.
+// stop sends SIGTERM to one process after the other, and waits for their ends.
 func (p *player) stop(reason string) {
 	if p.rec.Restarts == 0 && !p.failed() {
 		p.rec.FirstOutput = p.stage.Commands.Output()
 	}
-	p.terminate(p.stage.First, "", reason)
+	for _, in := range p.stage.Processes() {
+		p.terminate(in, "", reason)
+	}
 }
 
 // terminate sends SIGTERM. fault is "" unless that is the fault of the cell.
@@ -105,10 +107,10 @@ func (p *player) bury(in *stage.Instance, pause time.Duration) {
 	s.Sleep(pause) // meanwhile the broker reads what the program sent last
 	p.awaitDisconnect(in)
 	members := in.Bury().Members
-	if isAlone := in == s.First && !p.single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
+	if isAlone := in == s.First && len(s.Others()) == 0 && !p.single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
 		s.Kafka.EmptyGroups()
 	} else {
-		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in == s.First }))
+		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in != s.Second }))
 	}
 	if p.spec.AbortTransactions {
 		s.Kafka.AbortAbandoned()

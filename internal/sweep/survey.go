@@ -91,7 +91,7 @@ func (p *player) beginSurvey() {
 	s := p.stage
 	p.rec.Survey = &Survey{}
 	p.clock.start()
-	s.First.Start()
+	p.startProcesses()
 	if p.awaitReady(); p.failed() {
 		return
 	}
@@ -177,7 +177,7 @@ func (p *player) survey() {
 	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Criteria(), s.Kafka.Ordered, s.Kafka.Attached()
 	v.Pace, v.Strangers, v.Unserved, v.Tables = p.meter.pace, p.meter.strangers, s.Kafka.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.First.Lives(), func(l stage.Life) bool { return l.Stubborn })
-	v.Usage, _ = s.First.Measure()
+	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)
 	for i := range v.Calls {
 		proxy := s.Proxies[i]
@@ -210,7 +210,7 @@ func writtenTables(tables map[string][]compare.Column, calls []dependency.Call) 
 
 func (p *player) surveyTopics() {
 	s, v := p.stage, p.rec.Survey
-	state, existing := s.Kafka.Trace.State(), s.Kafka.Topics()
+	state := s.Kafka.Trace.State()
 	for _, name := range slices.Sorted(maps.Keys(state.Topics)) {
 		switch {
 		case state.Topics[name].Starts == nil:
@@ -220,11 +220,7 @@ func (p *player) surveyTopics() {
 			v.Skipped = append(v.Skipped, s.Outputs.PlainName(name))
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(state.Unknown)) {
-		if !slices.Contains(existing, name) && s.Outputs.IsOutput(name) {
-			v.Unknown = append(v.Unknown, s.Outputs.PlainName(name))
-		}
-	}
+	v.Unknown = p.unknownTopics(&state)
 	for _, name := range s.Kafka.Declared {
 		if state.Topics[name].Starts == nil && s.Outputs.IsOutput(name) && !compare.IsDeadLetterName(name) {
 			v.Empty = appendNew(v.Empty, s.Outputs.PlainName(name))

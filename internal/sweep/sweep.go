@@ -79,9 +79,6 @@ func (o *Options) check() error {
 	if o.Repeat < 0 || o.Repeat > MaxRepeat {
 		return fmt.Errorf("invalid --repeat %d: want 1 to %d", o.Repeat, MaxRepeat)
 	}
-	if o.Listen != "" && o.Parallel > 1 {
-		return errors.New("--listen allows only one run at a time: leave out --parallel")
-	}
 	return nil
 }
 
@@ -89,12 +86,12 @@ func (o *Options) check() error {
 // No process, directory or database of a run is left when Run returns.
 func Run(ctx context.Context, o Options) (*Result, error) {
 	began := time.Now()
-	r := &Result{Command: o.Command, Cells: []CellResult{}, Findings: []Finding{}}
+	r := &Result{Command: slices.Concat(o.Command, o.Processes), Processes: o.ProcessNames(), secrets: o.Redactor(), Cells: []CellResult{}, Findings: []Finding{}}
 	err := run(ctx, o, r)
 	if r.Interrupted = ctx.Err() != nil; err != nil && !r.Interrupted {
 		r.Error = err.Error()
 	}
-	r.redact(o.Redactor())
+	r.redact(r.secrets)
 	r.summarize()
 	r.Seconds = time.Since(began).Seconds()
 	return r, err
@@ -114,6 +111,7 @@ func run(ctx context.Context, o Options, r *Result) error {
 	s, err := openSession(ctx, o)
 	if s != nil {
 		defer s.close()
+		defer func() { r.secrets = s.secrets() }()
 	}
 	if err != nil {
 		return err
@@ -167,6 +165,9 @@ func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) 
 	if b.Service {
 		possible, includes = possibleServiceTrials(w.Brokers, w.Upstream), includesService
 	}
+	if b.App != nil || len(l.Shares) > 1 { // their cells depend on the program, so a shard goes by their names alone
+		possible = nil
+	}
 	if slices.ContainsFunc(all, includes) {
 		chosen = o.choose(all, possible, includes)
 		for i := range chosen {
@@ -180,6 +181,9 @@ func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) 
 	}
 	for _, u := range mergeReasons(left) {
 		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))
+	}
+	if b.App != nil {
+		return nil, nil, fmt.Errorf("no cell to run; --list without --only prints the cells%s", hint)
 	}
 	return nil, nil, fmt.Errorf("no cell to run: the program sends %d Produce, %d InitProducerId, %d OffsetCommit and %d EndTxn requests%s",
 		w.Produces, w.Inits, w.Commits, w.TxnEnds, hint)
@@ -195,14 +199,14 @@ func (s *session) runCells(ctx context.Context, b *Baseline, trials []Trial, ear
 	o := &s.options
 	memory, _ := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)() // 0 if the system does not report it
 	parallel, gap := b.parallelism(runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
-	if o.Parallel > 0 || o.Listen != "" {
+	if o.Parallel > 0 || b.Spec.whySerial() != "" {
 		parallel, gap = cmp.Or(o.Parallel, 1), 0
 	}
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel})
 	done := 0
 	cells := &scheduler{
-		at: s.setting(b.Spec, b), excused: Excuses{o.Allow, knownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded,
+		at: s.setting(b.Spec, b), excused: Excuses{o.Allow, knownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, serially: parallel == 1,
 		done: func(c *CellResult) {
 			done++
 			s.report(Progress{Done: done, Planned: r.Planned, Cell: c})

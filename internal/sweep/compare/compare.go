@@ -101,6 +101,7 @@ const (
 	ByLast     Method = "last"     // the last value of each key is compared
 	ByCount    Method = "count"    // only the outputs are counted, so a duplicate can hide a loss
 	ByValues   Method = "values"   // a table without words of the input: only Sink.Values are compared
+	ByRows     Method = "rows"     // of a whole state: the rows are counted by Sink.Values
 	NotAtAll   Method = "none"     // the outputs do not depend on the input
 )
 

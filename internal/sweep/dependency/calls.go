@@ -1,6 +1,7 @@
 package dependency
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -36,11 +37,12 @@ type Call struct {
 
 // An Activity says whether the service is working with a dependency. Ignored calls are no work.
 type Activity struct {
-	InFlight    [instances + 1]int // by instance; also connections that start, and a driver's own queries
-	Waited      time.Time          // when the last of those ended that was slow
-	Last        time.Time          // when a call last began or ended
-	Connections int                // the most that were open at one time
-	Changes     int                // how many calls have ended; of the ignored ones those that write
+	Opened      map[int]int // how many connections each instance has opened to a database or a TCP server
+	InFlight    map[int]int // by instance; also connections that start, and a driver's own queries
+	Waited      time.Time   // when the last of those ended that was slow
+	Last        time.Time   // when a call last began or ended
+	Connections int         // the most that were open at one time
+	Changes     int         // how many calls have ended; of the ignored ones those that write
 }
 
 // A call is a Call that may be in flight. The lock of its callLog guards it.
@@ -63,6 +65,8 @@ type callLog struct {
 	traps                        []*Trap
 	last, waited                 time.Time
 	connections, mostConnections int
+	opened                       map[int]int
+	rhythms                      map[string]rhythm // by shape
 	err                          error
 }
 
@@ -75,7 +79,8 @@ func (l *callLog) begin(sent Call) *call {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := &call{Call: sent}
-	c.Began, c.Text, c.trap = time.Now(), shorten(c.Text), l.matchLocked(c.Shape)
+	c.Began, c.Text, c.trap = time.Now(), shorten(c.Text), l.matchLocked(&c.Call)
+	l.timeLocked(&c.Call)
 	l.sendLocked(c)
 	if l.isIgnoredLocked(c) {
 		return c
@@ -162,6 +167,15 @@ func (l *callLog) end(c *call, answered bool) {
 	}
 }
 
+func (l *callLog) countOpened(instance int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.opened == nil {
+		l.opened = map[int]int{}
+	}
+	l.opened[instance]++
+}
+
 func (l *callLog) countConnections(change int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -214,7 +228,7 @@ func (l *callLog) Ignore(shapes []string) {
 func (l *callLog) Activity() Activity {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	a := Activity{Last: l.last, Waited: l.waited, Connections: l.mostConnections, Changes: l.changes}
+	a := Activity{Opened: maps.Clone(l.opened), InFlight: map[int]int{}, Last: l.last, Waited: l.waited, Connections: l.mostConnections, Changes: l.changes}
 	for c := range l.inFlight {
 		if !l.isIgnoredLocked(c) {
 			a.InFlight[c.Instance]++

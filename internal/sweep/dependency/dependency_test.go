@@ -127,7 +127,7 @@ func TestCallLog(t *testing.T) {
 	before := l.Activity()
 	l.end(poll, true)
 	l.begin(Call{Instance: 1, Shape: "poll"})
-	if a := l.Activity(); a.Last != before.Last || a.Changes != 1 || a.InFlight != [3]int{} || observed != 0 {
+	if a := l.Activity(); a.Last != before.Last || a.Changes != 1 || len(a.InFlight) != 0 || observed != 0 {
 		t.Errorf("polling is work: %+v, and %d calls were observed", a, observed)
 	}
 	for range 3 * maxCalls {

@@ -46,7 +46,7 @@ func TestHTTPFaults(t *testing.T) {
 		if got := send(t.Context(), "POST", p.Vars(1)["API"]+"/customers/ana/charges/17?a=1;b", strings.Repeat("x", 2*maxBody)); got != "200 /customers/ana/charges/17?a=1;b 2097152" {
 			t.Errorf("the response is %q", got)
 		}
-		point := Point{"POST customers charges", 1, "POST /customers/ana/charges/17", true}
+		point := Point{Shape: "POST customers charges", Nth: 1, Text: "POST /customers/ana/charges/17", Writes: true}
 		if diff := cmp.Diff([]Point{point}, Points(nil, p.CallsSince(0))); diff != "" {
 			t.Error(diff)
 		}

@@ -33,6 +33,7 @@ func (p *Proxy) accept(listener net.Listener, instance int, serve func(*link)) {
 			continue
 		}
 		p.tasks.Go(func() {
+			p.countOpened(instance)
 			p.countConnections(1)
 			defer p.countConnections(-1)
 			l := &link{Proxy: p, instance: instance, client: client, fromClient: bufio.NewReaderSize(client, bufferSize)}

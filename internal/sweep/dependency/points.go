@@ -1,9 +1,11 @@
 package dependency
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -17,10 +19,16 @@ const (
 
 // A Point is a call that another run can find again: the Nth of its shape since Arm, from 1.
 type Point struct {
-	Shape  string
-	Nth    int
-	Text   string
-	Writes bool
+	Shape    string
+	Nth      int
+	Text     string
+	Writes   bool
+	Instance int  `json:",omitempty"` // that makes the call; 0 for any
+	InTxn    bool `json:",omitempty"` // the call is in a transaction, and does not end it
+}
+
+func (p Point) matches(c *Call) bool {
+	return p.Shape == c.Shape && (p.Instance == 0 || p.Instance == c.Instance)
 }
 
 // Points returns the points among the calls for one record. It skips the shapes that also occur without input, and
@@ -34,8 +42,18 @@ func Points(idle, busy []Call) (points []Point) {
 	for _, c := range busy {
 		seen[c.Shape]++
 		if !skipped[c.Shape] && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
-			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Writes: c.Writes})
+			inTxn := c.Txn == postgres.Begins || c.Txn == postgres.Inside
+			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Writes: c.Writes, InTxn: inTxn})
 		}
+	}
+	return points
+}
+
+// PointsOf returns the points among the calls of one instance.
+func PointsOf(instance int, idle, busy []Call) []Point {
+	points := Points(idle, slices.DeleteFunc(slices.Clone(busy), func(c Call) bool { return c.Instance != instance }))
+	for i := range points {
+		points[i].Instance = instance
 	}
 	return points
 }

@@ -82,7 +82,10 @@ func balance(t *testing.T, p *Proxy) string {
 const updateShape = "update accounts set balance where customer"
 
 var bookPoints = []Point{
-	{"begin", 1, "begin", false}, {updateShape, 1, raise, true}, {updateShape, 2, raise, true}, {"commit after " + updateShape, 1, "commit", true},
+	{Shape: "begin", Nth: 1, Text: "begin", InTxn: true},
+	{Shape: updateShape, Nth: 1, Text: raise, Writes: true, InTxn: true},
+	{Shape: updateShape, Nth: 2, Text: raise, Writes: true, InTxn: true},
+	{Shape: "commit after " + updateShape, Nth: 1, Text: "commit", Writes: true},
 }
 
 func testShapes(t *testing.T, server *Server) {
@@ -107,7 +110,7 @@ func testShapes(t *testing.T, server *Server) {
 			}
 		}
 	}
-	if a := p.Activity(); a.InFlight != [3]int{} || a.Connections != 5 || a.Last.IsZero() {
+	if a := p.Activity(); len(a.InFlight) != 0 || a.Connections != 5 || a.Last.IsZero() {
 		t.Errorf("activity %+v, want 5 connections and nothing in flight", a)
 	}
 }
@@ -184,7 +187,7 @@ func testOtherMessages(t *testing.T, server *Server) {
 	ctx, conn := t.Context(), connect(t, p.Vars(1)["DB"])
 	last := func(t *testing.T) Call {
 		t.Helper()
-		if a := p.Activity(); a.InFlight != [3]int{} {
+		if a := p.Activity(); len(a.InFlight) != 0 {
 			t.Errorf("calls are in flight: %v", a.InFlight)
 		}
 		return p.CallsSince(p.Mark() - 1)[0]

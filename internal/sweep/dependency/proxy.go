@@ -15,12 +15,13 @@ import (
 
 const (
 	loopback = "127.0.0.1"
-	// instances is the number of instances of a service. They are numbered from 1.
-	instances = 2
+	// minInstances is the number of instances of a service with one process. They are numbered from 1.
+	minInstances = 2
 )
 
 // A Run is what a Proxy needs to know of one run of the service. Every field may be left out.
 type Run struct {
+	Instances   int                    // of all processes
 	Expand      func(string) string    // replaces the placeholders in the URL
 	IsInputWord func(word string) bool // such words are not part of a shape
 	SkipTable   func(name string) bool // Tables does not read these
@@ -93,7 +94,7 @@ func (p *Proxy) listen(ctx context.Context) (err error) {
 	if p.handler, err = p.server.upstream.start(ctx, p); err != nil {
 		return err
 	}
-	for instance := 1; instance <= instances; instance++ {
+	for instance := 1; instance <= max(minInstances, p.run.Instances); instance++ {
 		l, err := p.run.listen()
 		if err != nil {
 			return err
@@ -118,7 +119,7 @@ func addressOf(l net.Listener) netip.AddrPort {
 	return netip.AddrPortFrom(a.Addr().Unmap(), a.Port())
 }
 
-// Vars returns the values of NAME, NAME.host, NAME.port and NAME.database for instance 1 or 2. Those for instance 0 lead
+// Vars returns the values of NAME, NAME.host, NAME.port and NAME.database for an instance. Those for instance 0 lead
 // to the server itself, past the proxy.
 func (p *Proxy) Vars(instance int) map[string]string {
 	if host, _ := p.server.upstream.host(); instance == 0 && host != "" {

@@ -50,7 +50,7 @@ func TestRedis(t *testing.T) {
 	}
 	_, err := redis(p.Vars(1), "EXISTS seen:o-01", "INCR count:ana")
 	check(t, err)
-	want := []Point{{"auth", 1, "AUTH", false}, {"exists seen", 1, "EXISTS seen", false}, {"incr count", 1, "INCR count", true}}
+	want := []Point{{Shape: "auth", Nth: 1, Text: "AUTH"}, {Shape: "exists seen", Nth: 1, Text: "EXISTS seen"}, {Shape: "incr count", Nth: 1, Text: "INCR count", Writes: true}}
 	if diff := cmp.Diff(want, Points(nil, p.CallsSince(0))); diff != "" {
 		t.Error(diff)
 	}

@@ -36,7 +36,7 @@ type Trap struct {
 	released        bool // is set before decided is closed
 }
 
-// Arm sets a trap for the Nth call of a point's shape from now on, of any instance.
+// Arm sets a trap for the Nth call of a point's shape from now on.
 func (l *callLog) Arm(point Point, phase Phase, action Action) *Trap {
 	t := &Trap{log: l, point: point, phase: phase, action: action, sprung: make(chan struct{}), decided: make(chan struct{})}
 	l.mu.Lock()
@@ -46,9 +46,9 @@ func (l *callLog) Arm(point Point, phase Phase, action Action) *Trap {
 }
 
 // matchLocked counts a call, and returns its trap or nil.
-func (l *callLog) matchLocked(shape string) (match *Trap) {
+func (l *callLog) matchLocked(c *Call) (match *Trap) {
 	l.traps = slices.DeleteFunc(l.traps, func(t *Trap) bool {
-		if t.point.Shape != shape || t.isDecided() {
+		if !t.point.matches(c) || t.isDecided() {
 			return t.isDecided()
 		}
 		t.seen++

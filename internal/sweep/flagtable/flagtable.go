@@ -92,7 +92,7 @@ func (v *Values) Flags() []Flag {
 func (v *Values) Parsed() (sweep.Options, error) {
 	o := v.Options
 	for _, spec := range v.Allowed {
-		a, err := sweep.ParseAllowance(spec, v.DependencyNames()...)
+		a, err := v.ParseAllowance(spec)
 		if err != nil {
 			return o, fmt.Errorf("--allow %w", err)
 		}

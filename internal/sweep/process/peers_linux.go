@@ -37,6 +37,13 @@ func (s *sockets) peers(t *tree) []netip.AddrPort {
 	return slices.SortedFunc(maps.Keys(s.remote), netip.AddrPort.Compare)
 }
 
+func (s *sockets) listens(t *tree) int {
+	s.peers(t)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.listening)
+}
+
 // localAddresses returns the own address of each TCP socket that a tree has open.
 func localAddresses(t *tree) (all []netip.AddrPort) {
 	inodes := new(sockets).newSockets(t.members())

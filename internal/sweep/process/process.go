@@ -68,6 +68,9 @@ type Usage struct {
 	Memory int64 // in bytes
 }
 
+// Plus returns the usage of two programs together.
+func (u Usage) Plus(o Usage) Usage { return Usage{u.CPU + o.CPU, u.Memory + o.Memory} }
+
 func (u Usage) max(o Usage) Usage { return Usage{max(u.CPU, o.CPU), max(u.Memory, o.Memory)} }
 
 // A Group is a program that was started without standard input, and the processes that it starts. Its methods are
@@ -238,6 +241,9 @@ func (g *Group) Usage() (u Usage, known bool) {
 // trying to open, at this call or an earlier one. It leaves out connections that they accepted, and those among
 // themselves. Only Linux knows them.
 func (g *Group) Peers() []netip.AddrPort { return g.sockets.peers(&g.tree) }
+
+// Listens returns on how many TCP ports the group has listened, at this call or an earlier one of it or of Peers. Only Linux knows them.
+func (g *Group) Listens() int { return g.sockets.listens(&g.tree) }
 
 // LocalAddresses returns the own address of each TCP socket that the group has open. Only Linux knows them.
 func (g *Group) LocalAddresses() []netip.AddrPort { return localAddresses(&g.tree) }

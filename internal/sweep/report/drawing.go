@@ -1,16 +1,21 @@
 package report
 
 import (
+	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// A drawing is a sequence diagram of a run. The instances have the outer lanes, and the broker and the dependencies are
-// between them.
+// A drawing is a sequence diagram of a run. The first instance has the left lane. The broker and the dependencies follow, and then
+// the second instance and the other processes.
 type drawing struct {
 	Lanes []string
 	Rows  []drawnStep
+
+	others []int // the instances of the last lanes
 }
 
 // A drawnStep is a row of a drawing. Positions are in percent of its width.
@@ -43,33 +48,45 @@ func draw(events []trace.Event, w window) drawing {
 		}
 	}
 	slices.Sort(dependencies)
-	d := drawing{Lanes: append([]string{"Program", "Broker"}, dependencies...)}
-	twoInstances := hasSecondInstance(events)
-	if twoInstances {
-		d.Lanes = append(d.Lanes, "Instance 2")
-		d.Lanes[0] = "Instance 1"
+	names := map[int]string{1: ""}
+	for _, e := range events {
+		if e.Instance > 0 {
+			names[e.Instance] = e.Process
+		}
+	}
+	d := drawing{Lanes: append([]string{laneName(names, 1), "Broker"}, dependencies...), others: slices.Sorted(maps.Keys(names))[1:]}
+	for _, instance := range d.others {
+		d.Lanes = append(d.Lanes, laneName(names, instance))
 	}
 	for _, s := range w.steps(events) {
-		d.add(s, brokerLane+1+slices.Index(dependencies, s.Dependency), twoInstances)
+		d.add(s, brokerLane+1+slices.Index(dependencies, s.Dependency))
 	}
 	return d
+}
+
+// laneName returns the title of an instance's lane. names has the process of each instance.
+func laneName(names map[int]string, instance int) string {
+	if _, hasSecond := names[secondInstance]; hasSecond && instance <= secondInstance {
+		return fmt.Sprint(cmp.Or(names[instance], "Instance"), " ", instance)
+	}
+	return cmp.Or(names[instance], "Program")
 }
 
 func (d *drawing) position(lane int) float64 { return float64(100 * lane / (len(d.Lanes) - 1)) }
 
 func (d *drawing) laneOf(instance int) int {
-	if instance > 1 {
-		return len(d.Lanes) - 1
+	if i := slices.Index(d.others, instance); i >= 0 {
+		return len(d.Lanes) - len(d.others) + i
 	}
 	return 0
 }
 
 // add adds a row. server is the lane to which a request goes.
-func (d *drawing) add(s step, server int, twoInstances bool) {
+func (d *drawing) add(s step, server int) {
 	row := drawnStep{step: s, Side: "first"}
 	if s.Instance > 1 {
 		row.Side = "second"
-	} else if s.Kind == trace.Fed || s.Instance == 0 && twoInstances {
+	} else if s.Kind == trace.Fed || s.Kind == trace.Requested || s.Kind == trace.Responded || s.Instance == 0 && len(d.others) > 0 {
 		row.Side = "nobody"
 	}
 	for lane := range d.Lanes {

@@ -17,6 +17,11 @@ func passed(r *sweep.Result) bool { return r.Passed() && len(r.NotRun) == 0 }
 
 // program returns the name of the program in a report.
 func program(r *sweep.Result) string {
+	if len(r.Processes) == 1 {
+		return r.Processes[0]
+	} else if len(r.Processes) > 1 {
+		return "the application (" + shorten(strings.Join(r.Processes, ", ")) + ")"
+	}
 	return cmp.Or(shorten(text.Printable(ShellQuote(r.Command...))), "the program")
 }
 
@@ -256,6 +261,11 @@ func withoutFaults(r *sweep.Result) []string {
 func method(s compare.Sink) string {
 	var by []string
 	switch s.Method {
+	case compare.ByRows:
+		if len(s.Values) == 0 {
+			return "only by count, because no value is the same in two runs"
+		}
+		return "as whole rows"
 	case compare.ByCount:
 		by = append(by, "count")
 	case compare.ByLast:
@@ -347,6 +357,8 @@ func (all sinkGroups) items() (items []string) {
 // workload says what the program does in each cell.
 func workload(r *sweep.Result) string {
 	switch {
+	case r.Requests > 0:
+		return program(r) + " gets " + text.Plural(r.Requests, "request")
 	case r.Input > 0:
 		return fmt.Sprintf("%s gets %s of %s", program(r), text.Plural(r.Input, "record"), text.Printable(strings.Join(r.InputTopics, ", ")))
 	case r.Service:

@@ -169,6 +169,12 @@ var headlines = map[sweep.Outcome]string{
 	"reordered":     "the program writes records out of order", "wrong value": "the program stores a wrong value",
 }
 
+// requestHeadlines replace those for an application with requests.
+var requestHeadlines = map[sweep.Outcome]string{
+	sweep.Lost: "the application loses requests", sweep.HalfDone: "the application leaves requests half done",
+	sweep.Duplicated: "the application does the work of requests twice", sweep.Undecided: "the sweep cannot tell whether the state is right",
+}
+
 // heading returns the headline of the finding with an index, after its number in the list of bugs.
 func heading(r *sweep.Result, i int) string {
 	if i < len(bugs(r)) {
@@ -180,6 +186,9 @@ func heading(r *sweep.Result, i int) string {
 func headline(r *sweep.Result, f *sweep.Finding) string {
 	if c := r.Cell(f); f.Verdict != "" {
 		return fmt.Sprintf("%s: %s (exit code %d, %.1f s)", text.Printable(c.Name()), f.Outcome, c.ExitCode, c.Seconds)
+	}
+	if line, ok := requestHeadlines[f.Outcome]; ok && r.Requests > 0 {
+		return line
 	}
 	return cmp.Or(headlines[f.Outcome], string(f.Outcome))
 }

@@ -74,6 +74,11 @@ func eventText(e trace.Event) string {
 	if e.Dependency != "" {
 		s = e.Dependency + ": " + s
 	}
+	if rest, isAboutIt := strings.CutPrefix(s, "the program "); e.Process != "" && isAboutIt {
+		s = e.Process + " " + rest
+	} else if e.Process != "" {
+		s = e.Process + ": " + s
+	}
 	if f := e.Fate(); f != "" {
 		s += ": " + f
 	} else if e.Fault != "" && e.Request != "" {
@@ -85,8 +90,11 @@ func eventText(e trace.Event) string {
 	return text.Printable(s)
 }
 
+// secondInstance is the number of the first process's second instance. Higher numbers are other processes.
+const secondInstance = 2
+
 func hasSecondInstance(events []trace.Event) bool {
-	return slices.ContainsFunc(events, func(e trace.Event) bool { return e.Instance > 1 })
+	return slices.ContainsFunc(events, func(e trace.Event) bool { return e.Instance == secondInstance })
 }
 
 // maxLane is the width of the lane of the first instance, at most. A longer text runs on into the other lane.
@@ -125,9 +133,9 @@ func inLane(e trace.Event, width int) string {
 	switch s := eventText(e); {
 	case width == 0:
 		return s
-	case e.Instance == 0:
+	case e.Instance == 0, e.Instance > secondInstance:
 		return "(" + s + ")"
-	case e.Instance > 1:
+	case e.Instance == secondInstance:
 		return strings.Repeat(" ", width) + " | " + s
 	case utf8.RuneCountInString(s) > width:
 		return s

@@ -44,15 +44,17 @@ type connected interface {
 	Connections(remote []netip.AddrPort) (ports []uint16, paths []string)
 }
 
-// connections returns those of both instances. Any goroutine may call it.
+// connections returns those of all instances. Any goroutine may call it.
 func (s *Stage) connections(remote []netip.AddrPort) (ports []uint16, paths []string) {
-	for _, in := range []*Instance{s.First, s.Second} {
+	for _, in := range s.Instances {
 		in.mu.Lock()
-		group, ok := in.group.(connected)
+		parts := partsOf(in.group)
 		in.mu.Unlock()
-		if ok {
-			tcp, unix := group.Connections(remote)
-			ports, paths = append(ports, tcp...), append(paths, unix...)
+		for _, p := range parts {
+			if group, ok := p.(connected); ok {
+				tcp, unix := group.Connections(remote)
+				ports, paths = append(ports, tcp...), append(paths, unix...)
+			}
 		}
 	}
 	return ports, paths

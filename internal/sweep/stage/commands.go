@@ -52,10 +52,18 @@ func (c *Commands) command(args []string, instance int, own map[string]string) p
 	}
 }
 
-// program returns the command of an instance, after it has written the templates for that.
-func (c *Commands) program(instance int) process.Command {
-	c.writeTemplates(instance)
-	return c.command(c.config.Command, instance, nil)
+// program returns the commands of an instance, after it has written the templates for that.
+func (c *Commands) program(in *Instance) (all []process.Command) {
+	c.writeTemplates(in.Number)
+	for _, m := range in.members {
+		cmd := c.command(m.Args, in.Number, nil)
+		if m.Name != "" {
+			output := &labelWriter{to: &c.output, label: m.Name + " | "}
+			cmd.Stdout, cmd.Stderr, cmd.Env = output, output, append(cmd.Env, "FENCEPOST_PROCESS="+m.Name)
+		}
+		all = append(all, cmd)
+	}
+	return all
 }
 
 func (c *Commands) writeTemplates(instance int) {
@@ -132,13 +140,17 @@ func (c *Commands) tearDown() error {
 }
 
 // signalCommand returns a function that runs Signal for an instance, or nil if there is no such command. Any goroutine may call it.
-func (c *Commands) signalCommand(instance int) func(signal string) error {
+func (c *Commands) signalCommand(in *Instance) func(signal string) error {
 	if c.config.Signal == "" {
 		return nil
 	}
 	commands := map[string]process.Command{}
 	for _, signal := range []string{"KILL", "TERM", "STOP", "CONT"} {
-		commands[signal] = c.command(process.Shell(c.config.Signal), instance, map[string]string{"signal": signal, "instance": strconv.Itoa(instance)})
+		own := map[string]string{"signal": signal, "instance": strconv.Itoa(copyOf(in.Number))}
+		if in.Name != "" {
+			own["process"] = in.Name
+		}
+		commands[signal] = c.command(process.Shell(c.config.Signal), in.Number, own)
 	}
 	return func(signal string) error { return c.finish("--signal "+signal, commands[signal], commandTimeout) }
 }

@@ -32,9 +32,15 @@ type Life struct {
 	Stubborn bool `json:",omitempty"` // it has ignored SIGTERM
 }
 
-// An Instance is one copy of the program. Fault rules call Kill from other goroutines; only the stage's goroutine calls the other methods.
+// An Instance is one copy of a process of the program. Fault rules call Kill from other goroutines; only the stage's goroutine calls the other methods.
 type Instance struct {
 	Number int
+	Name   string // of its process, see Member
+
+	members     []Member
+	countOpened func(number int) map[string]int
+	opened      map[string]int // its connections to each dependency before its last start
+	ready       time.Time      // zero until its last process is, see Habits
 
 	status   *Status
 	commands *Commands
@@ -53,8 +59,8 @@ type Instance struct {
 	paused    time.Duration // in all, without a pause that lasts
 }
 
-func (in *Instance) connect(s *Status, c *Commands, k *Kafka) {
-	in.status, in.commands, in.kafka = s, c, k
+func (in *Instance) connect(s *Stage) {
+	in.status, in.commands, in.kafka, in.countOpened = s.Status, s.Commands, s.Kafka, s.countOpened
 }
 
 // Note adds an event of the instance to the timeline. fault is "" unless the event is the fault of a cell.
@@ -105,14 +111,15 @@ func (in *Instance) ExitCode() (code int) {
 
 // Start starts a process.
 func (in *Instance) Start() {
-	cmd, signal := in.commands.program(in.Number), in.commands.signalCommand(in.Number)
+	commands, signal := in.commands.program(in), in.commands.signalCommand(in)
 	if in.status.Err() != nil {
 		return
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	index := in.kafka.Trace.BeginLife(in.Number)
-	g, err := in.commands.machine.Start(cmd)
+	in.opened, in.ready = in.countOpened(in.Number), time.Time{}
+	g, err := startAll(in.commands.machine, commands)
 	if in.status.Fail(err); err != nil {
 		return
 	}
@@ -121,7 +128,7 @@ func (in *Instance) Start() {
 	switch in.lives = append(in.lives, Life{Index: index}); {
 	case len(in.lives) > 1:
 		in.Note(trace.Started, "", "the program starts again")
-	case in.Number == 1:
+	case in.Number != Second:
 		in.Note(trace.Started, "", "the program starts")
 	default:
 		in.Note(trace.Started, "", "a second instance starts")

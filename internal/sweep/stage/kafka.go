@@ -2,9 +2,7 @@ package stage
 
 import (
 	"context"
-	"net"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -20,29 +18,43 @@ type Kafka struct {
 
 	status  *Status
 	run     string
-	removed int // firings of rules that are gone
+	numbers map[int32]int // of the instances, by port
+	removed int           // firings of rules that are gone
 }
 
 func newKafka(s *Status, b Broker, run string) *Kafka {
-	k := &Kafka{Broker: b, Internals: b.internals(), status: s, run: run}
-	if listeners := k.Listeners(); len(listeners) > 1 {
-		var ports []int32
-		for _, address := range listeners[1] {
-			_, port, _ := net.SplitHostPort(address)
-			n, _ := strconv.Atoi(port)
-			ports = append(ports, int32(n))
-		}
-		k.Trace.SetSecondInstance(func(c *wire.Conn) bool { return slices.Contains(ports, c.Port) })
+	return &Kafka{Broker: b, Internals: b.internals(), status: s, run: run, numbers: map[int32]int{}}
+}
+
+// tellApart lets the trace know the instance of a connection by its port.
+func (k *Kafka) tellApart(instances []*Instance) {
+	var names []string
+	for _, in := range instances {
+		names = append(names, in.Name)
 	}
-	return k
+	for i, listener := range k.Listeners() {
+		for _, address := range listener {
+			if i < len(instances) {
+				k.numbers[portNumber(address)] = i + 1
+			}
+		}
+	}
+	k.Trace.SetInstances(k.numberOf, names...)
+}
+
+func (k *Kafka) numberOf(c *wire.Conn) int { return max(First, k.numbers[c.Port]) }
+
+// aim lets a rule see only the requests of one instance.
+func (k *Kafka) aim(rule string, at *Instance) error {
+	return k.Aim(rule, func(c *wire.Conn) bool { return k.numberOf(c) == at.Number })
 }
 
 // Name implements Dependency.
 func (k *Kafka) Name() string { return "" }
 
 func (k *Kafka) bootstrap(instance int) string {
-	if instance == 2 {
-		return strings.Join(k.Listeners()[1], ",")
+	if instance > First {
+		return strings.Join(k.Listeners()[instance-1], ",")
 	}
 	return k.Broker.Bootstrap()
 }

@@ -50,6 +50,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		p.prefix = p.name + "."
 	}
 	calls, err := server.Start(s.Context(), dependency.Run{
+		Instances:   len(s.Instances),
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
 		IsInputWord: c.Input.Index.HasWord,
 		Carries:     c.Input.valuesCarry,

@@ -1,10 +1,8 @@
 package stage
 
 import (
-	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -13,16 +11,17 @@ import (
 // A Snapshot is the state of a run at one moment. It is about the instances that work: one that is paused does not count while the other lives.
 type Snapshot struct {
 	trace.State
-	Connected bool  // one has sent a request
-	Ready     bool  // they read all partitions of the input
-	Fetched   bool  // they have also got the last records
-	Settled   bool  // they have also committed them
-	Behind    int64 // the offsets of the input that are not committed
-	OneShort  bool  // each partition is committed up to its last record, or further
-	Awaited   bool  // a group reads a partition of the input, and has committed nothing there
-	Joining   int   // requests that wait for a group
-	InFlight  int   // writes and calls without a response
-	Fired     int   // faults so far
+	Unready   []*Instance // see Habits
+	Connected bool        // one has sent a request
+	Ready     bool        // they read all partitions of the input
+	Fetched   bool        // they have also got the last records
+	Settled   bool        // they have also committed them
+	Behind    int64       // the offsets of the input that are not committed
+	OneShort  bool        // each partition is committed up to its last record, or further
+	Awaited   bool        // a group reads a partition of the input, and has committed nothing there
+	Joining   int         // requests that wait for a group
+	InFlight  int         // writes and calls without a response
+	Fired     int         // faults so far
 
 	Starting time.Time     // when an instance was last busy with its start
 	Worked   time.Time     // the last sign of work at the broker or in the outputs
@@ -41,6 +40,11 @@ const maxWaitAlone = 90 * time.Second
 func (s *Stage) Snapshot() *Snapshot {
 	v := &Snapshot{State: s.Kafka.Trace.State()}
 	working, aside := s.working(&v.State)
+	for _, in := range s.Others() {
+		if l := v.Current(in.Number); !l.Ended {
+			working = append(working, l)
+		}
+	}
 	for _, l := range v.Lives {
 		if l.Instance != aside {
 			v.InFlight += l.InFlight
@@ -53,7 +57,10 @@ func (s *Stage) Snapshot() *Snapshot {
 	for _, d := range s.Commands.Variables.dependencies {
 		v.Fired += d.Fired()
 	}
-	v.Starting = s.lastStarting(&v.State)
+	v.Starting, v.Unready = s.lastStarting(&v.State), s.unready(&v.State)
+	if len(v.Unready) > 0 {
+		v.Starting = time.Now()
+	}
 	v.Worked = slices.MaxFunc([]time.Time{v.Starting, s.lastWork(&v.State)}, time.Time.Compare)
 	v.Active = v.Worked
 	v.followCalls(s.Proxies, aside)
@@ -66,7 +73,7 @@ func (s *Stage) Snapshot() *Snapshot {
 	return v
 }
 
-// working returns the lives that count, and the instance that does not, or 0.
+// working returns the lives of the first process that count, and the instance that does not, or 0.
 func (s *Stage) working(state *trace.State) (lives []*trace.Life, aside int) {
 	first, second := state.Current(1), state.Current(2)
 	switch {
@@ -116,10 +123,13 @@ func (v *Snapshot) followCalls(proxies []*Proxy, aside int) {
 
 // lastWork returns the last sign of work at the broker and in the outputs.
 func (s *Stage) lastWork(state *trace.State) time.Time {
-	started, changed, _ := s.First.Times()
-	_, second, _ := s.Second.Times()
-	times := []time.Time{changed, second, s.Input.FedAt(), s.Outputs.changed, state.Active}
-	if len(s.Input.Ends()) == 0 { // without input, nothing shows that the program has started
+	times := []time.Time{s.Input.FedAt(), s.Outputs.changed, state.Active}
+	for _, in := range s.Instances {
+		_, changed, _ := in.Times()
+		times = append(times, changed, in.ready)
+	}
+	if len(s.Input.Ends()) == 0 && s.config.Habits == nil { // nothing shows that the program has started
+		started, _, _ := s.First.Times()
 		times = append(times, started.Add(2*s.config.Startup))
 	}
 	for name, topic := range state.Topics {
@@ -130,22 +140,21 @@ func (s *Stage) lastWork(state *trace.State) time.Time {
 	return slices.MaxFunc(times, time.Time.Compare)
 }
 
-// Strangers returns the addresses that the first instance connects to, and that are none of this run's. Only Linux knows them.
+// Strangers returns the addresses that the processes connect to, and that are none of this run's. Only Linux knows them.
 func (s *Stage) Strangers() (addresses []string) {
 	own := []string{s.Kafka.Broker.HTTPAddr()}
 	for _, listener := range s.Kafka.Listeners() {
 		own = append(own, listener...)
 	}
 	isOwn := func(peer netip.AddrPort) bool {
-		hasPort := func(address string) bool {
-			_, port, _ := net.SplitHostPort(address)
-			return port == strconv.Itoa(int(peer.Port()))
-		}
+		hasPort := func(address string) bool { return portNumber(address) == int32(peer.Port()) }
 		return peer.Addr().IsLoopback() && slices.ContainsFunc(own, hasPort) || slices.ContainsFunc(s.Proxies, func(p *Proxy) bool { return p.isOwn(peer) })
 	}
-	for _, peer := range s.First.peers() {
-		if peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port()); !isOwn(peer) {
-			addresses = append(addresses, s.Commands.Variables.nameOf(peer))
+	for _, in := range s.Processes() {
+		for _, peer := range in.peers() {
+			if peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port()); !isOwn(peer) {
+				addresses = append(addresses, s.Commands.Variables.nameOf(peer))
+			}
 		}
 	}
 	return addresses

@@ -20,11 +20,16 @@ import (
 
 // A Config says what a stage runs. The command lines are for a shell.
 type Config struct {
-	Name    string // of the run, see NewRunName
-	Command []string
-	Dir     string // in which the commands run; "" for the current directory
-	Managed bool   // placeholders are replaced, and the run has a directory
+	Name    string   // of the run, see NewRunName
+	Members []Member // at least one
+	Dir     string   // in which the commands run; "" for the current directory
+	Managed bool     // placeholders are replaced, and the run has a directory
 	Env     []string
+
+	Together bool              // the processes share one address of the broker, and so start and end as one instance
+	Target   string            // the process that faults hit; "" for the first
+	Habits   map[string]Habits // by process; nil unless readiness goes by them
+	Patience time.Duration     // how long a silent process may take to become ready
 
 	Setup, Teardown, Effects, Signal string
 	Templates                        []Template
@@ -34,6 +39,7 @@ type Config struct {
 	Aggregates  []string // the user's names of the sinks that hold updates
 	Servers     []*dependency.Server
 	Polls       map[string][]string // by dependency, the shapes of calls that are no work
+	KeepsActs   bool                // see trace.KeepActs
 	OtherIDs    bool                // the sequences of databases are raised
 	SharesTopic bool                // with other runs, if the cluster is a real one
 
@@ -48,7 +54,9 @@ type Config struct {
 // A Stage is one run. One goroutine uses it. After its first error, all methods that start or wait return at once.
 type Stage struct {
 	*Status
-	First, Second *Instance
+	Instances     []*Instance // in the order of their numbers
+	First, Second *Instance   // of the first process, which reads the input
+	Target        *Instance   // that faults hit
 	Kafka         *Kafka
 	Proxies       []*Proxy
 	Commands      *Commands
@@ -65,10 +73,12 @@ var errCompaction = errors.New("a sweep compares all records that the program wr
 func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s := &Stage{Status: newStatus(ctx), config: c}
 	s.alarm = c.bypassError
-	s.First, s.Second = &Instance{Number: 1}, &Instance{Number: 2}
+	s.Instances = c.newInstances()
+	s.First, s.Second = s.Instances[First-1], s.Instances[Second-1]
+	s.Target = s.Instances[max(0, slices.IndexFunc(s.Instances, func(in *Instance) bool { return in.Name == c.Target }))]
 	l := c.Launch
 	if l.Run = c.Name; process.ErrCannotSupervise == nil {
-		l.Kill, l.Pause = s.First.Kill, s.First.pauseFor
+		l.Kill, l.Pause = s.Target.Kill, s.Target.pauseFor
 	}
 	broker, err := c.Start(l)
 	if err != nil {
@@ -76,12 +86,14 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 		return nil, err
 	}
 	s.Kafka = newKafka(s.Status, broker, c.Name)
-	if c.Input.Len() > 0 {
+	s.Kafka.tellApart(s.Instances)
+	if c.KeepsActs {
 		s.Kafka.Trace.KeepActs(s.batchCarries)
 	}
 	s.Commands = newCommands(s.Status, c, s.Kafka)
-	s.First.connect(s.Status, s.Commands, s.Kafka)
-	s.Second.connect(s.Status, s.Commands, s.Kafka)
+	for _, in := range s.Instances {
+		in.connect(s)
+	}
 	s.Input = newFeeder(s.Status, s.Kafka, c)
 	s.Outputs = newReader(s.Status, s.Kafka, s.Commands, s.Input, c)
 	if c.Managed || !s.Kafka.Criteria().Identity.Empty() { // then the outputs are read back
@@ -123,10 +135,22 @@ func (s *Stage) Arm(at Point, a Action) Trap {
 	if s.Err() != nil {
 		return nil
 	}
+	if at.Dependency == "" && len(s.Others()) > 0 {
+		s.Fail(s.Kafka.aim(at.Rule(a), s.Target))
+	}
 	all := s.Commands.Variables.dependencies
 	trap, err := all[slices.IndexFunc(all, func(d Dependency) bool { return d.Name() == at.Dependency })].Arm(at, a)
 	s.Fail(err)
 	return trap
+}
+
+// Measure returns the most CPU time and memory that each process has used, added up.
+func (s *Stage) Measure() (sum process.Usage) {
+	for _, in := range s.Processes() {
+		u, _ := in.Measure()
+		sum = sum.Plus(u)
+	}
+	return sum
 }
 
 // Marks returns how many calls each proxy has seen.
@@ -141,8 +165,9 @@ func (s *Stage) Marks() (marks []int) {
 // is that of Teardown.
 func (s *Stage) Close() error {
 	s.cancel()
-	s.First.close()
-	s.Second.close()
+	for _, in := range s.Instances {
+		in.close()
+	}
 	err := s.Commands.tearDown()
 	for _, d := range s.Commands.Variables.dependencies[1:] {
 		d.Close() //nolint:errcheck // Server.Close reports a drop that fails

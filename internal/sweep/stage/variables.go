@@ -56,7 +56,7 @@ func (v *Variables) value(name string, instance int) (string, bool) {
 	case name == "run":
 		return v.config.Name, true
 	case name == "instance":
-		return strconv.Itoa(max(instance, 1)), v.config.NumbersInstances
+		return strconv.Itoa(copyOf(instance)), v.config.NumbersInstances
 	case portName().MatchString(name):
 		return strconv.Itoa(v.port(name, instance)), true
 	}
@@ -75,14 +75,14 @@ var portName = text.Regexp(`^port(:[A-Za-z].*)?$`)
 // maxPorts is the number of ports that the commands of a run may name.
 const maxPorts = 100
 
-// port returns a port of the run. Each instance has its own for a name, unless Setup or a dependency mentions that.
+// port returns a port of the run. All processes share it. A second instance has its own for a name, unless Setup or a dependency mentions that.
 func (v *Variables) port(name string, instance int) int {
 	shared := name == "port" || strings.Contains(v.config.Setup, "{"+name+"}")
 	for _, server := range v.config.Servers {
 		shared = shared || strings.Contains(server.Spec().URL, "{"+name+"}")
 	}
 	if !shared {
-		name += "/" + strconv.Itoa(max(instance, 1))
+		name += "/" + strconv.Itoa(copyOf(instance))
 	}
 	if _, ok := v.ports[name]; !ok && len(v.ports) == maxPorts {
 		v.status.Fail(fmt.Errorf("more than %d named ports", maxPorts))
@@ -128,7 +128,7 @@ func (v *Variables) Env(instance int) (env []string) {
 		env = append(env, d.Env(instance)...)
 	}
 	if v.config.Managed {
-		env = append(env, "FENCEPOST_DIR="+v.dir, fmt.Sprint("FENCEPOST_PORT=", v.port("port", 0)), fmt.Sprint("FENCEPOST_INSTANCE=", max(instance, 1)))
+		env = append(env, "FENCEPOST_DIR="+v.dir, fmt.Sprint("FENCEPOST_PORT=", v.port("port", 0)), fmt.Sprint("FENCEPOST_INSTANCE=", copyOf(instance)))
 	}
 	for _, entry := range v.config.Env {
 		env = append(env, v.Expand(entry, instance))

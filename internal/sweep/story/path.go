@@ -18,6 +18,7 @@ const (
 	Process         // a start, a stop or a pause
 	OtherFault      // a fault at something that is not the record's
 	Unknown         // a call or a write that may be the record's
+	Exchange        // an HTTP request to the application, or its response
 )
 
 // A Step is an act on the path of a record.
@@ -62,7 +63,7 @@ func (r *Run) Follow(record Record, isSink func(*trace.Act) bool) *Path {
 		case isRequest(a) && o == thisRecord:
 			s.Role, s.Others = Request, others
 			s.ToSink, s.Took, s.Settled = a.Writes && isSink(a), a.Writes && r.facts[i].applied, r.facts[i].settled
-		case isOfProcess(a):
+		case r.isOfProcess(a):
 			s.Role = Process
 		case a.Fault != "":
 			s.Role = OtherFault
@@ -83,8 +84,12 @@ func recordsIn(fetch *trace.Act) (n int) {
 	return n
 }
 
-func isOfProcess(a *trace.Act) bool {
-	return slices.Contains([]trace.Kind{trace.Killed, trace.Stopped, trace.Exited, trace.Paused, trace.Resumed, trace.Disturbed}, a.Kind) || a.Kind == trace.Started && a.Life > 0
+// isOfProcess reports whether an act is a stop, a pause or a start, apart from those with which a run begins.
+func (r *Run) isOfProcess(a *trace.Act) bool {
+	if a.Kind == trace.Started {
+		return a.Instance == 2 || a.Life > 0 && slices.ContainsFunc(r.state.Lives[:a.Life], func(l trace.Life) bool { return l.Instance == a.Instance })
+	}
+	return slices.Contains([]trace.Kind{trace.Killed, trace.Stopped, trace.Exited, trace.Paused, trace.Resumed, trace.Disturbed}, a.Kind)
 }
 
 // Find returns the first step that matches, or nil. A nil path has no steps.

@@ -140,18 +140,18 @@ func align(left, right []Line) (rows []Row) {
 
 // lines returns the steps in words. It joins an end with the start that follows, and counts what repeats.
 func (p *Path) lines() (lines []Line) {
-	hasTwo := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Instance > 1 })
+	hasTwo := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Instance == 2 })
 	steps := p.Steps
 	for len(steps) > 0 && steps[len(steps)-1].Kind == trace.Stopped && steps[len(steps)-1].Fault == "" { // the run is over
 		steps = steps[:len(steps)-1]
 	}
-	deliveries := 0
+	deliveries := map[string]int{} // by process
 	for i := 0; i < len(steps); {
 		s, n := &steps[i], 1
-		l := p.line(s, deliveries)
+		l := p.line(s, deliveries[s.Process])
 		for ; i+n < len(steps) && s.Role == Unknown && steps[i+n].Role == Unknown; n++ {
 		}
-		for ; i+n < len(steps) && s.Failed() && steps[i+n].Life == s.Life && p.line(&steps[i+n], deliveries).Text == l.Text; n++ {
+		for ; i+n < len(steps) && s.Failed() && steps[i+n].Life == s.Life && p.line(&steps[i+n], deliveries[s.Process]).Text == l.Text; n++ {
 		}
 		switch {
 		case s.Role == Unknown:
@@ -159,12 +159,16 @@ func (p *Path) lines() (lines []Line) {
 		case n > 1:
 			l.Text += fmt.Sprintf(", %d times", n)
 		case s.Role == Delivery:
-			deliveries++
+			deliveries[s.Process]++
 		case s.Role == Process && i+1 < len(steps) && steps[i+1].Kind == trace.Started && steps[i+1].Instance == s.Instance:
 			l.Text, n = l.Text+", and "+p.line(&steps[i+1], 0).Text, 2
 		}
-		if hasTwo && s.Instance > 0 {
-			l.Text = fmt.Sprint(s.Instance, ": ", l.Text)
+		who := s.Process
+		if hasTwo && (s.Instance == 1 || s.Instance == 2) {
+			who = strings.TrimSpace(fmt.Sprint(who, " ", s.Instance))
+		}
+		if who != "" {
+			l.Text, l.key = who+": "+l.Text, s.Process+l.key
 		}
 		lines, i = append(lines, l), i+n
 	}

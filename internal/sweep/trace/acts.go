@@ -69,6 +69,9 @@ func (t *Trace) keepsActsLocked() bool { return t.carries != nil && len(t.acts) 
 // recordLocked adds an event that has just ended to the timeline, and its acts.
 func (t *Trace) recordLocked(began time.Time, e Event, acts ...Act) {
 	e.Seconds = t.events.seconds(began)
+	if 0 < e.Instance && e.Instance <= len(t.names) {
+		e.Process = t.names[e.Instance-1]
+	}
 	t.events.add(e)
 	for _, a := range acts {
 		if a.Event, a.Ended = e, t.events.seconds(time.Now()); t.keepsActsLocked() {

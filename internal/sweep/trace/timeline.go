@@ -30,7 +30,9 @@ const (
 	Effects   Kind = "effects"
 	Paused    Kind = "paused"
 	Resumed   Kind = "resumed"
-	Called    Kind = "called" // a dependency
+	Called    Kind = "called"    // a dependency
+	Requested Kind = "requested" // the sweep has sent an HTTP request to the program
+	Responded Kind = "responded" // that request has ended
 )
 
 // A Delivery is what became of a request or a response. It is "" if there was none.
@@ -52,7 +54,8 @@ type Event struct {
 	Error    string   `json:"error,omitempty"` // Kafka's name for the error in the response
 	Fault    string   `json:"fault,omitempty"` // the rule that fired, or what else disturbed the program
 
-	Instance   int    `json:"instance,omitempty"`   // 1 or 2; 0 if the event belongs to none
+	Instance   int    `json:"instance,omitempty"`   // 1 or 2, and from 3 on the other processes; 0 if the event belongs to none
+	Process    string `json:"process,omitempty"`    // the name of the instance's process
 	Dependency string `json:"dependency,omitempty"` // that was called
 	Mark       string `json:"mark,omitempty"`       // why the event is the cause of a problem, such as: too early
 }

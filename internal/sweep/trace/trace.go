@@ -24,7 +24,8 @@ type Trace struct {
 	enabled atomic.Bool
 
 	mu       sync.Mutex
-	isSecond func(*wire.Conn) bool // nil if there is only one instance
+	numberOf func(*wire.Conn) int // nil if there is only one instance
+	names    []string             // of the process of each instance
 	state    State
 	ends     []lifeEnd                   // for each of State.Lives
 	conns    []lifeConns                 // for each of State.Lives
@@ -77,11 +78,11 @@ func (t *Trace) State() State {
 	return t.state.clone()
 }
 
-// SetSecondInstance sets which connections belong to instance 2. All others belong to instance 1.
-func (t *Trace) SetSecondInstance(isSecond func(*wire.Conn) bool) {
+// SetInstances sets the instance of each connection, and the name of each instance's process. Instances are numbered from 1.
+func (t *Trace) SetInstances(numberOf func(*wire.Conn) int, names ...string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.isSecond = isSecond
+	t.numberOf, t.names = numberOf, names
 }
 
 // BeginLife states that an instance starts, and returns the index of its life in State.Lives.
@@ -128,8 +129,8 @@ func (t *Trace) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	}
 	x, instance := exchange{req: req, arrived: time.Now()}, 1
 	t.mu.Lock()
-	if t.isSecond != nil && t.isSecond(req.Conn) {
-		instance = 2
+	if t.numberOf != nil {
+		instance = t.numberOf(req.Conn)
 	}
 	x.life = t.lifeLocked(instance, req.Conn.ID)
 	t.beginLocked(&x)

@@ -29,7 +29,7 @@ func newProgram() *program {
 	p := &program{broker: &broker{}}
 	p.Trace = New(p.broker)
 	p.Enable()
-	p.SetSecondInstance(func(c *wire.Conn) bool { return c.ID%2 == 0 })
+	p.SetInstances(func(c *wire.Conn) int { return 2 - int(c.ID%2) })
 	return p
 }
 

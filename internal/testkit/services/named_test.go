@@ -84,7 +84,7 @@ func TestForbidUndecided(t *testing.T) {
 
 // TestExcusedFromKills has a retry from memory, which only a kill loses.
 func TestExcusedFromKills(t *testing.T) {
-	allowance, err := sweep.ParseAllowance("kill")
+	allowance, err := new(sweep.Program).ParseAllowance("kill")
 	if err != nil {
 		t.Fatal(err)
 	}

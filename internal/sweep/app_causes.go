@@ -1,0 +1,279 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file puts the problems of an application into words. It does not blame the process that the fault has hit, because another may have
+// done the damage. It states the response, the fault, who else has exited, and who usually writes what is wrong.
+
+// subject returns a request with its response.
+func (h *hearing) subject(request int) string {
+	return h.requests[request].String() + " " + h.rec.Requests.Exchanges[request].String()
+}
+
+// ownerOf returns the request that a difference is about. If several have such rows, that is the one with the fault.
+func (h *hearing) ownerOf(d state.Difference) int {
+	e := h.best.expected
+	isOwner := func(i int) bool { return d.IsMadeBy(h.before(e, i), e.Steps[i]) }
+	if isOwner(h.hit) || d.Kind != compare.Lost && d.Kind != compare.Duplicated && slices.Contains(h.effects[h.hit], d.Sink) {
+		return h.hit
+	}
+	for i := range h.requests {
+		if isOwner(i) {
+			return i
+		}
+	}
+	return h.hit
+}
+
+// inFlowOrder returns the request that some differences are about, and those of them that it has, in the order of its writes.
+func (h *hearing) inFlowOrder(all []state.Difference) (request int, own []state.Difference) {
+	request = h.ownerOf(all[0])
+	if slices.ContainsFunc(all, func(d state.Difference) bool { return h.ownerOf(d) == h.hit }) {
+		request = h.hit
+	}
+	own = slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool { return h.ownerOf(d) != request })
+	return request, h.sorted(request, own)
+}
+
+func (h *hearing) sorted(request int, all []state.Difference) []state.Difference {
+	position := func(d state.Difference) uint { return uint(slices.Index(h.effects[request], d.Sink)) }
+	slices.SortStableFunc(all, func(a, b state.Difference) int { return cmp.Compare(position(a), position(b)) })
+	return all
+}
+
+func sinksOf(all []state.Difference) (sinks []string) {
+	for _, d := range all {
+		sinks = appendNew(sinks, d.Sink)
+	}
+	return sinks
+}
+
+// problem returns a problem that breaks its cell. what follows the request and its response.
+func (h *hearing) problem(o Outcome, request int, d state.Difference, what, advice string) Problem {
+	r, harm := h.requests[request], map[Outcome]story.Harm{Lost: story.Missing, HalfDone: story.Missing, Duplicated: story.Repeated}[o]
+	p := Problem{
+		Outcome: o, Breaks: true, Sink: userName(d.Sink), Records: d.Rows, Names: []string{r.String()}, Advice: advice,
+		Text:  h.subject(request) + what + ": " + h.rec.Cell.moment(h.base.Load.callOf(h.rec.Cell)),
+		Cause: r.Route + " " + h.rec.Requests.Exchanges[request].String() + what, Because: h.context(request, d.Sink),
+		key: fmt.Sprint(r.Route, "\n", d.Sink, "\n", advice),
+	}
+	if request == h.hit {
+		p.Story = h.story(request, d.Sink, harm)
+	}
+	if harm == story.Missing && h.rec.Requests.Restarted != nil {
+		p.Evidence = fmt.Sprintf("still missing after a silence of %s, SIGTERM and a restart; if the program writes it later than that, use --wait", h.rec.Silence.Round(time.Second))
+	}
+	return p
+}
+
+// context names the usual writer of a sink, and the processes that have exited by themselves.
+func (h *hearing) context(request int, sink string) string {
+	var facts []string
+	if w := h.writerOf(request, sink); w.process != "" && h.base.Spec.instances() > 1 {
+		facts = append(facts, "without faults "+w.process+" writes to "+placeName(sink))
+	}
+	for _, a := range h.rec.Acts {
+		if a.Kind == trace.Exited && a.Seconds >= h.rec.Requests.Exchanges[h.hit].Began {
+			facts = appendNew(facts, strings.Replace(a.Text, "the program exits", nameOf(a.Process)+" exited", 1))
+		}
+	}
+	return strings.Join(facts, "; ")
+}
+
+// A writer is who writes to a sink for a request without faults.
+type writer struct {
+	process    string
+	isKnown    bool
+	isConsumer bool // it has fetched a record before
+	isRelay    bool // a table that is polled was written before
+}
+
+func (h *hearing) writerOf(request int, sink string) writer {
+	acts := actsOf(h.usual, request)
+	i := firstWrite(acts, sink, h.usual.Name)
+	if i < 0 {
+		return writer{}
+	}
+	w := writer{process: acts[i].Process, isKnown: true}
+	w.isConsumer = slices.ContainsFunc(acts[:i], func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == acts[i].Instance })
+	w.isRelay = slices.ContainsFunc(h.polled, func(table string) bool { return firstWrite(acts[:i], table, h.usual.Name) >= 0 })
+	return w
+}
+
+func (h *hearing) story(request int, sink string, harm story.Harm) *story.Story {
+	run := story.NewRun(h.rec.Acts, &h.rec.Trace)
+	if run == nil || h.base.usual == nil {
+		return nil
+	}
+	x, y := h.usual.Requests.Exchanges[request], h.rec.Requests.Exchanges[request]
+	usual := h.base.usual.Between(x.Began, x.Ended, writesTo(sink, h.usual.Name), nil)
+	faulty := run.Between(y.Began, y.Ended, writesTo(sink, h.rec.Name), usual)
+	return story.Tell(h.requests[request].String(), "in "+placeName(sink), usual, faulty, harm)
+}
+
+func isKind(kind compare.SinkKind) func(sink string) bool {
+	return func(sink string) bool {
+		own, _ := compare.SplitSink(sink)
+		return own == kind
+	}
+}
+
+var isTopic, isTable = isKind(compare.TopicSink), isKind(compare.TableSink)
+
+// The advice that several causes share.
+const (
+	useOutbox      = "write the event to an outbox table in the same transaction as the rows, and let a relay send it"
+	commitAfter    = "commit the offset only after the work is stored, and do not skip a record whose work has failed"
+	relayAfterAck  = "let the relay mark or delete a row only after the broker has acknowledged its record, and send the others again"
+	keyWithTheWork = "store the idempotency key in the same transaction as the work"
+)
+
+// adviceForMissing returns what to do about a sink that lacks a request. has are the sinks that have it.
+func (h *hearing) adviceForMissing(request int, sink string, has []string) string {
+	w, x := h.writerOf(request, sink), h.rec.Requests.Exchanges[request]
+	switch hasTable := slices.ContainsFunc(has, isTable); {
+	case !w.isKnown:
+		return ""
+	case w.isConsumer:
+		return commitAfter
+	case isTopic(sink) && w.isRelay:
+		return relayAfterAck
+	case h.rec.Cell.Fault == faultLose:
+		return "use acks=all"
+	case h.requests[request].HasKey && x.Sends > 1 && hasTable && isTable(sink):
+		return keyWithTheWork
+	case isTopic(sink) && hasTable, isTable(sink) && slices.ContainsFunc(has, isTopic):
+		return useOutbox
+	case isTable(sink) && hasTable:
+		return "write all rows of a request in one transaction"
+	case isTopic(sink) && len(has) == 0:
+		return "respond only after the broker has acknowledged the record, and with an error if the send has failed"
+	case len(has) == 0:
+		return "respond only after the work is stored: what waits in memory dies with the process, and a failed write has to fail the request"
+	}
+	return ""
+}
+
+func (h *hearing) lost(all []state.Difference) Problem {
+	request, own := h.inFlowOrder(all)
+	missing := sinksOf(own)
+	has := slices.DeleteFunc(slices.Clone(h.effects[request]), func(sink string) bool {
+		return slices.ContainsFunc(h.best.differences, func(d state.Difference) bool { return d.Sink == sink && d.Kind != state.Repeated })
+	})
+	return h.problem(Lost, request, own[0], ", but it is not in "+placeList(missing), h.adviceForMissing(request, missing[0], has))
+}
+
+func (h *hearing) describeHalf(request int, has, lacks []state.Difference) Problem {
+	lacks = h.sorted(request, lacks)
+	missing := sinksOf(slices.DeleteFunc(slices.Clone(lacks), func(d state.Difference) bool { return d.Kind != compare.Lost }))
+	present := sinksOf(h.sorted(request, has))
+	if len(missing) == 0 {
+		what := ". It is in " + placeList(present) + ", but " + h.valueText(lacks[0])
+		return h.problem(HalfDone, request, lacks[0], what, h.adviceForMissing(request, lacks[0].Sink, present))
+	}
+	first := lacks[slices.IndexFunc(lacks, func(d state.Difference) bool { return d.Kind == compare.Lost })]
+	what := ". It is in " + placeList(present) + ", and not in " + placeList(missing)
+	if slices.Contains(present, first.Sink) {
+		what = ". It is in " + placeList(present) + ", and lacks " + text.Plural(first.Rows, "row") + " in " + placeName(first.Sink)
+	}
+	return h.problem(HalfDone, request, first, what, h.adviceForMissing(request, first.Sink, present))
+}
+
+// adviceForRepeat returns what to do about a sink that has the work of a request twice.
+func (h *hearing) adviceForRepeat(request int, d state.Difference) string {
+	w, x, name := h.writerOf(request, d.Sink), h.rec.Requests.Exchanges[request], userName(d.Sink)
+	allow := "; if duplicates are allowed, use --expect " + stage.ShellWord(name+"=at-least-once")
+	switch {
+	case d.Kind == state.Repeated:
+		return "a record can only be written exactly once by an idempotent producer in a process that lives on; otherwise let its readers drop repeats"
+	case h.rec.Cell.Fault == faultTwice && !w.isConsumer:
+		return "give the idempotency key a unique constraint, and insert it before the work: two requests can both pass a check"
+	case x.Sends > 1 && !w.isConsumer && h.requests[request].HasKey:
+		return keyWithTheWork
+	case x.Sends > 1 && !w.isConsumer:
+		return "let callers send an Idempotency-Key, and store it in the same transaction as the work"
+	case isTopic(d.Sink):
+		return "send the same key and value in each attempt, with an id that is stored before the first, so that readers can drop a repeat" + allow
+	case w.isConsumer:
+		return "a record may come again: make the effect idempotent, for example with a unique key on the id of the event" + allow
+	case len(h.rec.FailedCalls) > 0:
+		return "a call that fails may have had its effect: make it idempotent before you repeat it" + allow
+	}
+	return ""
+}
+
+func (h *hearing) duplicated(all []state.Difference) Problem {
+	request, own := h.inFlowOrder(all)
+	return h.problem(Duplicated, request, own[0], ", and it is more than once in "+placeList(sinksOf(own)), h.adviceForRepeat(request, own[0]))
+}
+
+func (h *hearing) unexpected(all []state.Difference) Problem {
+	request, own := h.inFlowOrder(all)
+	what := fmt.Sprintf(", and %s has %s that no run without faults has", placeName(own[0].Sink), text.Plural(own[0].Rows, "row"))
+	p := h.problem(Unexpected, request, own[0], what, "")
+	if p.Advice = "if that may differ, use " + ignoreFlag(userName(own[0].Sink)); h.wasRepeated(request, own[0].Sink) {
+		p.Advice = cmp.Or(h.adviceForRepeat(request, own[0]), p.Advice)
+	}
+	return p
+}
+
+// wasRepeated reports whether the run has more writes to a sink than one without faults.
+func (h *hearing) wasRepeated(request int, sink string) bool {
+	count := func(r *Recording, run *story.Run) int {
+		if run == nil {
+			return 0
+		}
+		x := r.Requests.Exchanges[request]
+		return run.Between(x.Began, x.Ended, writesTo(sink, r.Name), nil).Written()
+	}
+	return count(h.rec, story.NewRun(h.rec.Acts, &h.rec.Trace)) > count(h.usual, h.base.usual)
+}
+
+func (h *hearing) wrongValue(all []state.Difference) Problem {
+	request, own := h.inFlowOrder(all)
+	d, advice := own[0], ""
+	isRepeat := h.wasRepeated(request, d.Sink)
+	if isRepeat {
+		advice = h.adviceForRepeat(request, d)
+	} else if column, _, _ := strings.Cut(d.Field, "."); isTable(d.Sink) {
+		advice = "if that column may differ, use " + ignoreFlag(userName(d.Sink)+"."+column)
+	}
+	p := h.problem(WrongValue, request, d, ", but "+h.valueText(d), advice)
+	if mayDuplicate, _ := h.promise(d.Sink); mayDuplicate && isRepeat {
+		p.Breaks = false
+	}
+	if d.Excess != 0 {
+		p.Direction = direction(d.Excess > 0)
+	}
+	return p
+}
+
+// valueText describes a wrong value. It leaves out those of a field such as a token.
+func (h *hearing) valueText(d state.Difference) string {
+	show := func(value string) string {
+		switch {
+		case value == "":
+			return "empty"
+		case d.Excess != 0 || value == "set":
+			return value
+		}
+		return quote(value)
+	}
+	if text.IsSecretName(d.Field) {
+		return fmt.Sprintf("%s in %s is not as without faults", d.Field, placeName(d.Sink))
+	}
+	return fmt.Sprintf("%s in %s is %s, and %s without faults", d.Field, placeName(d.Sink), show(d.Got), show(d.Want))
+}

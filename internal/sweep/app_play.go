@@ -1,0 +1,210 @@
+package sweep
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// A requester is a player that sends the requests of an application, one at a time.
+type requester struct {
+	*player
+	run      *RequestRun
+	entrance *stage.Entrance
+	caller   *httpfile.Caller
+	sending  sync.WaitGroup
+
+	onTrap    func(*requester) // is called once, when the application has come to the trap; may be nil
+	call      *httpfile.Call   // of the request at work
+	twin      *send            // the same request once more, or nil
+	responded time.Time
+
+	looked time.Time
+	view   state.View // of the last look, once there is a lens
+}
+
+// withRequests returns a script that starts the application, and then plays.
+func withRequests(play func(*requester)) func(*player) {
+	return func(p *player) {
+		s, file := p.stage, p.spec.requests
+		q := &requester{player: p, run: &RequestRun{}, entrance: s.Entrance(file.addresses)}
+		q.caller = file.NewCaller(httpfile.Options{Port: s.Commands.Variables.Port, Dial: q.entrance.Dial, Seed: p.broker.Seed()})
+		p.rec.Requests = q.run
+		p.clock.start()
+		p.startProcesses()
+		play(q)
+		q.caller.Close()
+		q.sending.Wait()
+		file.addSecrets(q.caller.Secrets())
+	}
+}
+
+// playRequests returns the script of a cell.
+func playRequests(onTrap func(*requester)) func(*player) {
+	return withRequests(func(q *requester) {
+		q.onTrap = onTrap
+		q.awaitUp()
+		isRight := true
+		for i := range q.spec.requests.Requests {
+			if i == q.trial.request {
+				q.awaitCommits(q.trial.isAtCommit() && q.base.Pace.Commits)
+				q.arm()
+			}
+			q.exchange(i, func() { isRight = q.settle(i, isRight) })
+			if i == q.trial.request && !q.sprung() {
+				q.abandon("")
+			}
+		}
+		q.conclude()
+	})
+}
+
+// await is that of a player, but it also causes the fault of the cell at its trap.
+func (q *requester) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
+	for {
+		isDue := false
+		v := q.player.await(func(v *stage.Snapshot) bool {
+			isDue = q.onTrap != nil && q.sprung()
+			return isDue || done(v)
+		})
+		if !isDue || q.failed() {
+			return v
+		}
+		act := q.onTrap
+		q.onTrap = nil
+		act(q)
+	}
+}
+
+// awaitUp waits until all processes are ready, and the application takes requests.
+func (q *requester) awaitUp() {
+	q.await(func(v *stage.Snapshot) bool { return len(v.Unready) == 0 && q.closed() == "" })
+	if address := q.closed(); address != "" && q.stage.Err() == ended(TimedOut) {
+		q.rec.Detail = "nothing listens at " + address
+	}
+}
+
+func (q *requester) closed() string { return q.entrance.Closed(q.stage.Context()) }
+
+// exchange sends a request, and calls settle to wait for its effects.
+func (q *requester) exchange(i int, settle func()) {
+	if q.failed() {
+		return
+	}
+	q.clock.restart()
+	now := func() float64 { return q.stage.Kafka.Trace.Seconds(time.Now()) }
+	x := Exchange{Began: now()}
+	var err error
+	if q.call, err = q.caller.Prepare(i); err != nil {
+		x.Detail = err.Error()
+	} else if !slices.Contains(q.trial.leftOut, i) {
+		q.deliver(q.spec.requests.Requests[i], &x)
+	}
+	q.run.Exchanges = append(q.run.Exchanges, x)
+	settle()
+	q.run.Exchanges[i].Ended = now()
+}
+
+// maxSends is how often a request is sent that gets no response, or a 5xx.
+const maxSends = 4
+
+// deliver sends a request, and again as a caller may. A refused connection has delivered nothing, so it is always tried again.
+func (q *requester) deliver(r httpfile.Request, x *Exchange) {
+	mayRetry := (r.HasKey || q.spec.Retry) && q.trial.fault.Goal != AnyOutputs
+	for refused := 0; !q.failed(); q.awaitUp() {
+		response := q.awaitResponse(q.send(r.Route))
+		if twin := q.twin; twin != nil {
+			q.twin = nil
+			if other := q.awaitResponse(twin); isGood(other.Status) && !isGood(response.Status) {
+				response = other
+			}
+		}
+		if x.Status, x.Detail = response.Status, response.Excerpt; response.Err != nil {
+			x.Detail = response.Err.Error()
+		}
+		if response.Refused {
+			refused++
+		} else {
+			x.Sends++
+		}
+		hasFailed := x.Status == 0 || x.Status >= 500
+		if refused == maxSends || !response.Refused && !(hasFailed && mayRetry && x.Sends < maxSends) {
+			return
+		}
+		q.stage.Sleep(q.spec.Timers.MinBackoff << x.Sends)
+	}
+}
+
+// A send is a request in flight.
+type send struct {
+	done     chan struct{}
+	response httpfile.Response
+}
+
+func (s *send) isDone() bool {
+	select {
+	case <-s.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (q *requester) send(route string) *send {
+	s, call, timeline := &send{done: make(chan struct{})}, q.call, q.stage.Kafka.Trace
+	ctx, cancel := context.WithTimeout(q.stage.Context(), q.spec.Timers.Silent+q.spec.Wait)
+	timeline.Note(trace.Event{Kind: trace.Requested, Text: route})
+	q.sending.Go(func() {
+		defer close(s.done)
+		defer cancel()
+		s.response = call.Send(ctx)
+		e := trace.Event{Kind: trace.Responded, Text: fmt.Sprint("response ", s.response.Status)}
+		if s.response.Status == 0 {
+			e.Text = "no response"
+		}
+		timeline.Note(e)
+	})
+	return s
+}
+
+func (q *requester) awaitResponse(s *send) httpfile.Response {
+	q.await(func(*stage.Snapshot) bool { return s.isDone() })
+	if q.responded = time.Now(); !s.isDone() {
+		return httpfile.Response{}
+	}
+	return s.response
+}
+
+// killHeld kills the process whose call is held. Before that, it has the time to respond or to commit. At the broker, the rule kills.
+func killHeld(q *requester) {
+	if q.trial.action != stage.Hold {
+		return
+	}
+	if q.trial.Phase == before {
+		q.stage.Sleep(q.spec.Timers.Hold)
+	}
+	q.stage.Target.Kill()
+	q.trap.Drop()
+}
+
+// stopHeld stops the process whose Produce is held. The broker never gets that, so a process that waits for it is killed in the end.
+func stopHeld(q *requester) {
+	in := q.stage.Target
+	in.Note(trace.Stopped, faultSigterm, "SIGTERM, as in a deployment")
+	in.Stop(q.spec.Timers.Flush)
+	q.trap.Drop()
+}
+
+// sendTwin sends the request again while its first write is held. The second may wait for a lock that the first has.
+func sendTwin(q *requester) {
+	q.twin = q.send(q.spec.requests.Requests[q.trial.request].Route)
+	q.stage.SleepUntil(q.spec.Timers.Quiet, q.twin.done, nil)
+	q.trap.Release()
+}

@@ -1,0 +1,182 @@
+package sweep
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file has the scripts of an application's runs without faults.
+
+// firstRequests learns when the application is ready, which calls are polls, and how long it may be silent while it works.
+var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *requester) {
+	t := q.spec.Timers
+	q.rec.Survey = &Survey{}
+	q.learnHabits(q.closed)
+	if q.failed() || len(q.rec.Survey.Unknown) > 0 && q.spec.topics == nil {
+		return
+	}
+	atStart := q.learnPolls()
+	sent := map[string]int{}
+	for i, r := range q.spec.requests.Requests {
+		pause := t.Wave
+		if sent[r.Route]++; r.Writes && sent[r.Route] <= 2 {
+			pause = t.Quiet
+		}
+		q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return max(pause, t.Late) })
+	}
+	v := q.await(func(v *stage.Snapshot) bool {
+		silence := min(time.Since(v.Worked), time.Since(q.lastWrite(atStart)), time.Since(q.responded))
+		return silence >= max(t.Lost+t.Quiet, t.Late) && (!isBehind(&v.State) || silence >= t.Stalled)
+	})
+	if q.failed() {
+		return
+	}
+	q.learnSlowPolls(v, atStart)
+	q.meter.pace.Silence, q.meter.pace.CommitLag = max(q.longestPause(), q.longestPoll()), v.CommitLag
+	q.meter.pace.Commits = len(v.Commits) > 0 && !isBehind(&v.State)
+	q.concludeAlone()
+})}
+
+// plainRequests sends the requests of an application whose pace is known.
+var plainRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *requester) {
+	q.rec.Survey = &Survey{Calls: slices.Clone(q.base.Load.Calls)}
+	q.awaitUp()
+	q.stage.RaiseSequences()
+	q.marks = q.stage.Marks()
+	q.lookEarly()
+	for i := range q.spec.requests.Requests {
+		q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return q.pauseAlone(i) })
+	}
+	q.concludeAlone()
+})}
+
+// pauseAlone returns after which silence a run without faults is done with a request. On a busy machine a process may be silent for long, so
+// what earlier runs have shown is waited for.
+func (q *requester) pauseAlone(i int) time.Duration {
+	t, a, isLast := q.spec.Timers, q.base.App, i == len(q.spec.requests.Requests)-1
+	switch {
+	case a == nil && !hasAsMany(q.rec.Outputs, q.base.first.Requests.Exchanges[i].After):
+		return max(t.Lost, q.flowPause())
+	case a != nil && !isLast && a.closest([]*Expected{a.whole}, i, q.view).isRight():
+		return t.Handler
+	case a != nil && isLast:
+		return max(t.Flush, 2*q.flowPause())
+	case q.spec.requests.Requests[i].Writes || isLast:
+		return q.flowPause()
+	}
+	return max(t.Handler, q.base.Pace.Silence)
+}
+
+// hasAsMany reports whether a run has as many records in each sink as another. A table that a relay empties may have more.
+func hasAsMany(run, other compare.Run) bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Keys(other)), func(sink string) bool { return len(run[sink]) < len(other[sink]) })
+}
+
+// exchangeAlone sends a request, and records its calls and the state after it.
+func (q *requester) exchangeAlone(i int, pause func(*stage.Snapshot) time.Duration) {
+	marks := q.stage.Marks()
+	q.exchange(i, func() {
+		q.awaitSilence(pause)
+		x := &q.run.Exchanges[i]
+		x.After = q.rec.Outputs
+		for n, proxy := range q.stage.Proxies {
+			x.Calls = append(x.Calls, proxy.Calls.CallsSince(marks[n]))
+		}
+	})
+}
+
+func (q *requester) concludeAlone() {
+	if q.lookLast(); q.failed() {
+		return
+	}
+	q.run.Exchanges[len(q.run.Exchanges)-1].After = q.rec.Outputs
+	q.survey()
+}
+
+// learnPolls watches the idle application, and ignores the calls that it repeats on its own. It returns the shapes of all calls so far.
+func (q *requester) learnPolls() (shapes []string) {
+	s := q.stage
+	marks := s.Marks()
+	if len(q.spec.specs) > 0 {
+		q.awaitFor(q.spec.Timers.Polls, func(*stage.Snapshot) bool { return false })
+	}
+	for i, proxy := range s.Proxies {
+		c := Calls{Dependency: proxy.Name(), Kind: proxy.Kind, Idle: proxy.Calls.CallsSince(marks[i])}
+		proxy.Calls.Ignore(shapesOf(c.Idle))
+		q.rec.Survey.Calls, shapes = append(q.rec.Survey.Calls, c), append(shapes, shapesOf(proxy.Calls.CallsSince(0))...)
+	}
+	q.marks = s.Marks()
+	q.lookEarly()
+	return shapes
+}
+
+// mayBePoll reports whether a late call may be a poll with a long interval. A slow worker makes late calls, too, but new ones that write.
+func mayBePoll(c dependency.Call, atStart []string) bool {
+	return !c.Writes || slices.Contains(atStart, c.Shape)
+}
+
+// lastWrite returns when the last call ended that is no poll.
+func (q *requester) lastWrite(atStart []string) (last time.Time) {
+	for i, proxy := range q.stage.Proxies {
+		for _, c := range proxy.Calls.CallsSince(q.marks[i]) {
+			if c.Ended.IsZero() && !mayBePoll(c, atStart) {
+				return time.Now()
+			}
+			if c.Ended.After(last) && !mayBePoll(c, atStart) {
+				last = c.Ended
+			}
+		}
+	}
+	return last
+}
+
+// learnSlowPolls adds the calls to the polls that the application has made since it was done.
+func (q *requester) learnSlowPolls(v *stage.Snapshot, atStart []string) {
+	done := slices.MaxFunc([]time.Time{v.Worked, q.lastWrite(atStart), q.responded}, time.Time.Compare).Add(q.spec.Timers.Wave)
+	for i, proxy := range q.stage.Proxies {
+		late := slices.DeleteFunc(proxy.Calls.CallsSince(q.marks[i]), func(c dependency.Call) bool { return c.Began.Before(done) })
+		q.rec.Survey.Calls[i].Idle = append(q.rec.Survey.Calls[i].Idle, late...)
+	}
+}
+
+// longestPoll returns the longest interval of the polls that may bring work. One request does not show it, because it may come just before a poll.
+func (q *requester) longestPoll() (longest time.Duration) {
+	for i, proxy := range q.stage.Proxies {
+		written := writtenTables(q.stage.Outputs.Tables(), proxy.Calls.CallsSince(q.marks[i]))
+		for _, c := range q.rec.Survey.Calls[i].Idle {
+			if slices.ContainsFunc(written, func(sink string) bool { return namesTable(c.Text, userName(sink)) }) || proxy.Kind == dependency.TCP {
+				longest = max(longest, proxy.Calls.Interval(c.Shape))
+			}
+		}
+	}
+	return longest
+}
+
+// longestPause returns the longest silence before a write, between two requests. It leaves out commits of offsets, which may come on a timer.
+func (q *requester) longestPause() (longest time.Duration) {
+	acts := q.stage.Kafka.Trace.Acts()
+	slices.SortStableFunc(acts, func(a, b trace.Act) int { return cmp.Compare(a.Seconds, b.Seconds) })
+	isPoll := func(a *trace.Act) bool {
+		return slices.ContainsFunc(q.rec.Survey.Calls, func(c Calls) bool {
+			return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return poll.Text == a.Text && !a.Writes })
+		})
+	}
+	last := q.run.Exchanges[0].Began
+	for _, a := range acts {
+		isWork := a.Kind == trace.Written || a.Kind == trace.Fetched || a.Kind == trace.Effects || a.Kind == trace.Called && !isPoll(&a) || a.Txn == trace.Commits
+		if isWork && (a.Kind != trace.Written || q.stage.Outputs.IsOutput(a.Topic)) {
+			longest = max(longest, time.Duration((a.Seconds-last)*float64(time.Second)))
+		}
+		if isWork || a.Kind == trace.Requested || a.Kind == trace.Responded {
+			last = max(last, a.Ended)
+		}
+	}
+	return longest
+}

@@ -1,0 +1,92 @@
+package stage
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file decides whether a process is ready: it has done what it did at its first start.
+
+// Habits are what a process has done since it started, before it got any work.
+type Habits struct {
+	Ports   int      // on which it listens; only Linux knows them
+	Broker  bool     // it has sent a request to the broker
+	Topics  []string // that it fetches
+	Servers []string // the dependencies to which it has connected
+}
+
+// Count returns the number of habits.
+func (h Habits) Count() int {
+	n := h.Ports + len(h.Topics) + len(h.Servers)
+	if h.Broker {
+		n++
+	}
+	return n
+}
+
+func (h Habits) covers(usual Habits) bool {
+	return h.Ports >= usual.Ports && (h.Broker || !usual.Broker) && hasAll(h.Topics, usual.Topics) && hasAll(h.Servers, usual.Servers)
+}
+
+func hasAll(list, wanted []string) bool {
+	return !slices.ContainsFunc(wanted, func(s string) bool { return !slices.Contains(list, s) })
+}
+
+// HabitsOf returns what the running process of an instance has done so far.
+func (s *Stage) HabitsOf(in *Instance, state *trace.State) (h Habits) {
+	if !in.IsAlive() {
+		return h
+	}
+	for _, p := range partsOf(in.group) {
+		if l, ok := p.(interface{ Listens() int }); ok {
+			h.Ports += l.Listens()
+		}
+	}
+	life := state.Current(in.Number)
+	h.Broker = life.Connected
+	for p := range life.Positions {
+		h.Topics = append(h.Topics, s.Outputs.PlainName(p.Topic))
+	}
+	slices.Sort(h.Topics)
+	h.Topics = slices.Compact(h.Topics)
+	for _, p := range s.Proxies {
+		if p.Calls.Activity().Opened[in.Number] > in.opened[p.name] {
+			h.Servers = append(h.Servers, p.name)
+		}
+	}
+	return h
+}
+
+// countOpened returns how many connections an instance has opened to each dependency.
+func (s *Stage) countOpened(number int) map[string]int {
+	opened := make(map[string]int)
+	for _, p := range s.Proxies {
+		opened[p.name] = p.Calls.Activity().Opened[number]
+	}
+	return opened
+}
+
+// unready returns the processes that are down, or have not done all that they usually do at their start. The sweep stops waiting for one
+// that is silent for too long, because a restart may differ from a first start.
+func (s *Stage) unready(state *trace.State) (all []*Instance) {
+	for _, in := range s.Processes() {
+		usual, isKnown := s.config.Habits[in.Name]
+		if !isKnown || !in.ready.IsZero() && in.IsAlive() || in.State() == Finished || in == s.First && s.Second.State() != Down {
+			continue
+		}
+		started, _, _ := in.Times()
+		busy, _ := in.LastBusy()
+		hasStalled := min(time.Since(started), time.Since(busy)) >= s.config.Patience || time.Since(started) >= max(maxBusyStart, s.config.Patience)
+		if in.IsAlive() && (hasStalled || s.HabitsOf(in, state).covers(usual)) {
+			in.ready = time.Now()
+		} else {
+			all = append(all, in)
+		}
+	}
+	return all
+}
+
+// WasReady reports whether the last process of an instance has become ready.
+func (in *Instance) WasReady() bool { return !in.ready.IsZero() }

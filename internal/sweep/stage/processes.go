@@ -1,0 +1,170 @@
+package stage
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+)
+
+// A Member is one process of the program.
+type Member struct {
+	Name string // "" for a program that the user has given as one command
+	Args []string
+}
+
+// The numbers of instances. Each has its own ports at the broker and at the proxies. The other processes have the numbers after Second.
+const (
+	First  = 1
+	Second = 2
+)
+
+// NumberOf returns the number of the instance of the process with an index.
+func NumberOf(index int) int {
+	if index == 0 {
+		return First
+	}
+	return Second + index
+}
+
+// copyOf returns which copy of its process an instance is: 1 or 2.
+func copyOf(number int) int {
+	if number == Second {
+		return 2
+	}
+	return 1
+}
+
+// newInstances returns all instances, in the order of their numbers.
+func (c *Config) newInstances() []*Instance {
+	parts := slices.Collect(slices.Chunk(c.Members, 1))
+	if c.Together {
+		parts = [][]Member{c.Members}
+	}
+	var all []*Instance
+	for i, members := range slices.Insert(parts, 0, parts[0]) {
+		in := &Instance{Number: i + 1, members: members}
+		if len(members) == 1 {
+			in.Name = members[0].Name
+		}
+		all = append(all, in)
+	}
+	return all
+}
+
+// Processes returns the first instance of each process.
+func (s *Stage) Processes() []*Instance { return slices.Concat([]*Instance{s.First}, s.Others()) }
+
+// Others returns the instances of all processes but the first.
+func (s *Stage) Others() []*Instance { return s.Instances[Second:] }
+
+// A labelWriter begins each line with the name of a process.
+type labelWriter struct {
+	to    io.Writer
+	label string
+
+	mu     sync.Mutex
+	inLine bool
+}
+
+func (w *labelWriter) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var out []byte
+	for line := range bytes.Lines(p) {
+		if !w.inLine {
+			out = append(out, w.label...)
+		}
+		out, w.inLine = append(out, line...), line[len(line)-1] != '\n'
+	}
+	_, err := w.to.Write(out)
+	return len(p), err
+}
+
+// A joint is several processes that start and end as one. It has exited once any of them has.
+type joint struct {
+	all    []Process
+	exited chan struct{}
+	first  Process // to exit; it is set before exited is closed
+}
+
+// startAll starts the commands of one instance.
+func startAll(m Machine, commands []process.Command) (Process, error) {
+	if len(commands) == 1 {
+		return m.Start(commands[0])
+	}
+	j := &joint{exited: make(chan struct{})}
+	var once sync.Once
+	for _, c := range commands {
+		p, err := m.Start(c)
+		if err != nil {
+			j.Kill()
+			return nil, err
+		}
+		j.all = append(j.all, p)
+		go func() {
+			<-p.Exited()
+			once.Do(func() {
+				j.first = p
+				close(j.exited)
+			})
+		}()
+	}
+	return j, nil
+}
+
+func (j *joint) Exited() <-chan struct{} { return j.exited }
+
+func (j *joint) ExitCode() (int, bool) {
+	select {
+	case <-j.exited:
+		return j.first.ExitCode()
+	default:
+		return 0, false
+	}
+}
+
+// each acts on all processes at the same time, so that none reacts to the end of another.
+func (j *joint) each(act func(Process)) {
+	var wg sync.WaitGroup
+	for _, p := range j.all {
+		wg.Go(func() { act(p) })
+	}
+	wg.Wait()
+}
+
+func (j *joint) Kill()   { j.each(Process.Kill) }
+func (j *joint) Pause()  { j.each(Process.Pause) }
+func (j *joint) Resume() { j.each(Process.Resume) }
+
+func (j *joint) Terminate(ctx context.Context) bool {
+	j.each(func(p Process) { p.Terminate(ctx) })
+	return ctx.Err() == nil
+}
+
+func (j *joint) Usage() (sum process.Usage, known bool) {
+	for _, p := range j.all {
+		u, ok := p.Usage()
+		sum, known = sum.Plus(u), known || ok
+	}
+	return sum, known
+}
+
+func (j *joint) Peers() (all []netip.AddrPort) {
+	for _, p := range j.all {
+		all = append(all, p.Peers()...)
+	}
+	return all
+}
+
+// partsOf returns the processes of a joint, or else the process itself.
+func partsOf(p Process) []Process {
+	if j, ok := p.(*joint); ok {
+		return j.all
+	}
+	return []Process{p}
+}

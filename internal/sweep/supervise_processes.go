@@ -1,0 +1,109 @@
+package sweep
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file keeps the processes of an application running. The one that reads the input has its own rules, see handleExit.
+
+// startProcesses starts all processes. Until they are ready, each may exit because it needs another.
+func (p *player) startProcesses() {
+	p.isStarting = p.spec.isApplication()
+	for _, in := range p.stage.Processes() {
+		in.Start()
+	}
+}
+
+// isSupervised reports whether the first process is treated as the others are.
+func (p *player) isSupervised() bool { return p.isStarting || p.spec.requests != nil }
+
+// reviveProcess starts one process again that has ended, and reports whether there was one.
+func (p *player) reviveProcess() bool {
+	all := p.stage.Others()
+	if p.isSupervised() {
+		all = p.stage.Processes()
+	}
+	i := slices.IndexFunc(all, func(in *stage.Instance) bool { return in.State() != stage.Down && !in.IsAlive() })
+	if i < 0 {
+		return false
+	}
+	in, r := all[i], &p.rec
+	in.Reap()
+	if r.Restarts == 0 && r.FirstOutput == "" && !p.isStarting {
+		r.FirstOutput = p.stage.Commands.Output()
+	}
+	if in.State() == stage.Exited {
+		p.countExit(in)
+	}
+	if p.failed() {
+		return true
+	}
+	p.bury(in, min(p.spec.Timers.MinBackoff<<min(p.exits[in], 10), p.spec.Timers.MaxBackoff))
+	if !p.isStarting {
+		r.Restarts++
+	}
+	in.Start()
+	return true
+}
+
+// maxExitsAtStart is how often a process may exit without faults before it is ready.
+const maxExitsAtStart = 3
+
+// countExit ends the run if a process exits again and again, or exits without any fault.
+func (p *player) countExit(in *stage.Instance) {
+	started, _, _ := in.Times()
+	if time.Since(started) > p.spec.Timers.Stalled+p.base.Pace.Startup {
+		p.exits[in] = 0
+	}
+	code := in.ExitCode()
+	cannotStart := code == process.ExitNotFound || code == process.ExitNotExecutable
+	if cannotStart || !p.isAnotherStarting(in) {
+		p.exits[in]++
+	}
+	if !p.isStarting {
+		p.rec.ExitCode = code
+	}
+	switch isAlone := p.trial.fault.Goal == AnyOutputs; {
+	case isAlone && (!p.isStarting || cannotStart || p.exits[in] >= maxExitsAtStart):
+		p.stage.Fail(p.exitError(in))
+	case p.exits[in] > maxFailures:
+		p.rec.ExitCode, p.rec.Failures, p.rec.Crashing = code, maxFailures, in.Name
+		in.Note(trace.Exited, "", exitText(code))
+		p.end(Crashing, exitText(code))
+	}
+}
+
+func (p *player) exitError(in *stage.Instance) error {
+	hint := See("it-exits")
+	if in.ExitCode() == 0 {
+		hint = "a step that ends belongs in --setup, and a server has to stay in the foreground; " + hint
+	}
+	return p.stage.Commands.Errorf("even without faults %s ended with exit code %d; %s", nameOf(in.Name), in.ExitCode(), hint)
+}
+
+// isAnotherStarting reports whether a process may have exited only because another is not ready yet.
+func (p *player) isAnotherStarting(in *stage.Instance) bool {
+	return slices.ContainsFunc(p.stage.Processes(), func(other *stage.Instance) bool {
+		started, _, _ := other.Times()
+		switch {
+		case other == in || p.exits[other] > 0 || time.Since(started) > maxStart:
+			return false
+		case p.spec.habits == nil:
+			return time.Since(started) < p.spec.Timers.Polls || p.isBusy(other)
+		}
+		return !other.WasReady() || !other.IsAlive()
+	})
+}
+
+// nameOf returns the name of a process in a sentence.
+func nameOf(process string) string {
+	if process == "" {
+		return "the program"
+	}
+	return process
+}
