@@ -203,7 +203,7 @@ func TestDemo(t *testing.T) {
 		t.Fatalf("demo.svg has no text: %v", err)
 	}
 	want := string(start)
-	batch := regexp.MustCompile(`fetched with`) // its size differs from run to run
+	batch := regexp.MustCompile(`fetched with`)                                                     // its size differs from run to run
 	duration, silence := regexp.MustCompile(`\([\d.]+ s\)$`), regexp.MustCompile(`silence of \d+s`) // both are measured
 	for _, line := range slices.DeleteFunc(picture.Lines, batch.MatchString) {
 		line = silence.ReplaceAllString(line, "silence of ...s")
