@@ -3,29 +3,40 @@
 package integration
 
 import (
-	"os"
-	"path/filepath"
-	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 )
 
-// TestOutboxRecipe runs the command line of docs/recipes.md with a correct relay that exits if a send fails.
+// TestOutboxRecipe sweeps a service whose relay is a process of its own, and exits if a send fails. The relay comes first, although the
+// other process reads the input.
 func TestOutboxRecipe(t *testing.T) {
 	t.Parallel()
-	recipe := regexp.MustCompile(`sh -c '([^']*\./relay[^']*)'`).FindStringSubmatch(readFile(t, "../docs/recipes.md"))
-	if recipe == nil {
-		t.Fatal("the page has no command line with a relay")
+	sweep := func(t *testing.T, relayBug string, flags ...string) sweeps.Result {
+		t.Parallel()
+		line := func(design, bug string) string { return strings.Join(service(t, design, bug)[1:], " ") }
+		return sweepCommand(t, nil, flags, []string{
+			"--input", "orders=" + ordersFile(t), "--setup", "ln -s ledger {dir}/outbox", "--expect", "invoices=at-least-once",
+			"--process", "relay=" + line("outbox", relayBug), "--process", "billing=" + line("ledger", ""),
+		})
 	}
-	dir, program := t.TempDir(), service(t, "", "")[1]
-	for name, design := range map[string]string{"billing": "ledger", "relay": "outbox"} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\nexec "+program+" "+design+" $FENCEPOST_DIR\n"), 0o700); err != nil {
-			t.Fatal(err)
+	t.Run("right", func(t *testing.T) {
+		r := sweep(t, "", "--only", "fatal", "--only", "produce/after/kill/first", "--only", "billing:offset_commit/before/kill")
+		var reached []string
+		for _, c := range r.Cells {
+			if c.Outcome != sweeps.NotReached && c.Restarts == 1 {
+				reached = append(reached, c.Name())
+			}
 		}
-	}
-	code, p := runCommand(t, "sweep", "--input", "orders="+ordersFile(t), "--setup", "ln -s ledger {dir}/outbox", "--expect", "invoices=at-least-once",
-		"--only", "produce/*/fatal/first", "--only", "produce/after/kill/first", "--", "sh", "-c", "cd "+dir+"; "+recipe[1])
-	if code != 0 || !strings.Contains(p.out.String(), "0 of 2 cells break") {
-		t.Errorf("exit code %d", code)
-	}
+		want := []string{"billing:offset_commit/before/kill/first", "relay:produce/after/kill/first", "relay:produce/before/fatal/first"}
+		if !r.Passed() || !slices.Equal(reached, want) {
+			t.Errorf("%d cells break, and these have restarted one process: %q", r.Broken, reached)
+		}
+	})
+	t.Run("wrong", func(t *testing.T) {
+		needsAllPairs(t)
+		wantFinding(t, sweep(t, "marks-first", "--only", "produce/before/kill"), sweeps.Lost, "o-01", "relay: killed before a Produce")
+	})
 }

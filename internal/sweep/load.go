@@ -58,7 +58,11 @@ func (l *Load) plan() (all []Trial, left []Untried) {
 	case l.Shares != nil:
 		return l.planProcesses()
 	}
-	for _, f := range serviceFaults {
+	return l.planFaults(serviceFaults)
+}
+
+func (l *Load) planFaults(faults []*Fault) (all []Trial, left []Untried) {
+	for _, f := range faults {
 		trials, untried := f.Cells(l)
 		for _, t := range trials {
 			t.fault = f

@@ -73,23 +73,21 @@ func (l Load) of(s Share) *Load {
 func (l *Load) makes(at dependency.Point) bool { return at.Instance == 0 || at.Instance == l.instance }
 
 // otherFaults are the faults that a process meets which does not read the input.
-var otherFaults = []string{
-	faultKill, faultFatal, faultDisconnect, faultOutage, faultLose, faultCrash, faultMove, string(dependency.Cut), string(dependency.Unavailable),
-}
+var otherFaults = []*Fault{killFault, fatalFault, disconnectFault, outageFault, loseFault, crashFault, moveFault, cutFault, unavailableFault}
 
 // planProcesses is plan for a service with named processes.
 func (l *Load) planProcesses() (all []Trial, left []Untried) {
 	for i, s := range l.Shares {
-		trials, untried := l.of(s).plan()
-		for _, t := range trials {
-			if t.Process = s.Process; i == 0 || slices.Contains(otherFaults, t.Fault) {
-				all = append(all, t)
-			}
-		}
+		var trials []Trial
 		if i == 0 {
-			left = untried
+			trials, left = l.of(s).plan()
 		} else {
+			trials, _ = l.of(s).planFaults(otherFaults)
 			left = append(left, Untried{What: "a second instance of " + s.Process, Why: "it does not read the input"})
+		}
+		for _, t := range trials {
+			t.Process = s.Process
+			all = append(all, t)
 		}
 	}
 	return all, left

@@ -138,3 +138,13 @@ func TestShellQuote(t *testing.T) {
 		t.Errorf("the shell reads %s as %q", ShellQuote(words...), got)
 	}
 }
+
+func TestLanesOfProcesses(t *testing.T) {
+	d := draw(application().Cells[0].Events, textWideWindow)
+	if got := strings.Join(d.Lanes, " "); got != "api Broker DATABASE_URL worker" {
+		t.Errorf("the lanes are %s", got)
+	}
+	if fetch := d.Rows[0]; fetch.Arrow != "right" || fetch.Left+fetch.Width != 100 {
+		t.Errorf("the worker's records do not go to its lane: %+v", fetch)
+	}
+}

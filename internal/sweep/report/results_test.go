@@ -15,7 +15,7 @@ func results() map[string]*sweep.Result {
 	interrupted := passing()
 	interrupted.Interrupted, interrupted.Planned, interrupted.NotRun = true, 4, []string{"produce/after/kill/first", "fetch/after/handover/first"}
 	return map[string]*sweep.Result{
-		"green": passing(), "zombie": zombie(), "unknown": unknownCause(), "interrupted": interrupted, "undecided": undecidedCell(),
+		"green": passing(), "zombie": zombie(), "unknown": unknownCause(), "interrupted": interrupted, "undecided": undecidedCell(), "application": application(),
 		"failed": {Command: []string{"billing"}, Error: "the program fails without faults:\n  no table ledger"},
 		"shard":  {Command: []string{"python3", "a b.py"}, Seed: 42, Seconds: 0.5, Workload: sweep.Workload{Produces: 3}},
 	}
@@ -131,5 +131,22 @@ func everywhere(s string) *sweep.Result {
 	e := trace.Event{Instance: 2, Text: s, Request: trace.Delivered, Error: s, Fault: s, Dependency: s, Mark: s}
 	c := breakCell(r, s+"/a/"+s+"/b", sweep.Problem{Outcome: sweep.Lost, Text: s, Because: s, Advice: s}, e)
 	c.Call, c.Note, c.Output = s, s, s
+	return r
+}
+
+// application has a request that is half done, in a cell without a story.
+func application() *sweep.Result {
+	r := &sweep.Result{Command: []string{"api=./api", "worker=./worker"}, Processes: []string{"api", "worker"}, Seed: 42, Service: true, Requests: 3}
+	r.Compared = []compare.Sink{{Name: compare.TableSink.Named("orders"), Method: compare.ByRows, Values: []string{"ref"}}, {Name: "orders", Method: compare.ByRows}}
+	in := func(process string, e trace.Event) trace.Event {
+		e.Process = process
+		return e
+	}
+	c := breakCell(r, "produce/before/kill/POST-orders", sweep.Problem{Outcome: sweep.HalfDone, Text: `POST /orders (line 9) got no response. It is in table "orders", and not in topic "orders"`},
+		in("worker", request(3, trace.Fetched, "Fetch orders-0 offset 0")), trace.Event{Kind: trace.Requested, Text: "POST /orders"},
+		in("api", request(1, trace.Called, "COMMIT")), in("api", trace.Event{Instance: 1, Kind: trace.Killed, Text: "the program is killed", Fault: "kill"}),
+		trace.Event{Kind: trace.Responded, Text: "no response"})
+	c.Process = "api"
+	r.Findings[0].Cells[0] = c.Name()
 	return r
 }

@@ -1,0 +1,205 @@
+//go:build unix
+
+package integration
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+)
+
+// An application is a design of service/api*.go with its requests.
+type application struct{ design, requests string }
+
+var (
+	forwarding     = application{"api-forward", "orders.http"}
+	withOutbox     = application{"api", "orders.http"}
+	withKeys       = application{"api", "orders-with-key.http"}
+	withLogin      = application{"api", "orders-with-login.http"}
+	accepting      = application{"api-accept", "orders.http"}
+	threeProcesses = application{"api-worker", "orders.http"}
+)
+
+func (a application) String() string { return a.design + "/" + strings.TrimSuffix(a.requests, ".http") }
+
+// args returns the flags and the command of a sweep.
+func (a application) args(t *testing.T, pg *servertest.Postgres, bug string) []string {
+	args := []string{"--requests", "testdata/" + a.requests, "--env", "PORT={port:web}"}
+	if a != forwarding {
+		args = append(args, "--dependency", "DATABASE_URL="+pg.NewDatabase(t, readFile(t, "service/api.sql")))
+	}
+	if a != threeProcesses {
+		return append(args, service(t, a.design, bug)...)
+	}
+	line := func(design, bug string) string { return strings.Join(service(t, design, bug)[1:], " ") }
+	return append(args, "--process", "api="+line("api-alone", ""), "--process", "relay="+line("api-relay", ""), "--process", "worker="+line(a.design, bug))
+}
+
+// TestApplicationBugs runs each bug in the cell that is there to find it.
+func TestApplicationBugs(t *testing.T) {
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	const quick = true // it also runs without -all-pairs
+	for _, c := range []struct {
+		application
+		bug, cell string
+		outcome   sweeps.Outcome
+		words     []string
+		quick     bool
+	}{
+		{forwarding, "buffers", "produce/before/kill", sweeps.Lost, []string{`POST /orders (line 9) got 202, but it is not in topic "orders"`, "only after the broker has acknowledged"}, !quick},
+		{forwarding, "ignores-error", "produce/before/fatal", sweeps.Lost, []string{"got 202", "with an error if the send has failed"}, !quick},
+		{withOutbox, "commits-first", "produce/before/kill", sweeps.HalfDone, []string{`got no response. It is in table "orders", and not in topic "orders"`, "outbox"}, quick},
+		{withOutbox, "sends-first", "DATABASE_URL/before/cut", sweeps.HalfDone, []string{`got 503. It is in topic "orders", and not in table "orders"`, "outbox"}, !quick},
+		{withOutbox, "deletes-at-shutdown", "sigterm", sweeps.Lost, []string{"got 201", "only after the broker has acknowledged its record"}, !quick},
+		{withKeys, "key-after", "DATABASE_URL/after/kill/POST-orders.1", sweeps.Duplicated, []string{`got 201 after a retry, and it is more than once in table "orders"`, "in the same transaction"}, !quick},
+		{withKeys, "key-before", "DATABASE_URL/after/kill/POST-orders.1", sweeps.Lost, []string{"got 201 after a retry", "in the same transaction"}, !quick},
+		{withKeys, "checks-first", "twice", sweeps.Duplicated, []string{"twice at once", "unique constraint"}, !quick},
+		{withLogin, "commits-first", "produce/before/kill/POST-orders-id-pay", sweeps.HalfDone, []string{"POST /orders/{id}/pay (line 30)", `not in topic "payments"`}, !quick},
+		{accepting, "in-memory", "DATABASE_URL/before/kill/POST-orders.1", sweeps.Lost, []string{"got 202", "dies with the process"}, !quick},
+		{threeProcesses, "books-again", "relay:produce/after/kill", sweeps.Duplicated,
+			[]string{`more than once in table "ledger": relay was killed after a Produce`, `without faults worker writes to table "ledger"`, "idempotent"}, quick},
+	} {
+		t.Run(c.application.String()+"/"+c.bug, func(t *testing.T) {
+			if !c.quick {
+				needsAllPairs(t)
+			}
+			t.Parallel()
+			wantFinding(t, sweepCommand(t, nil, []string{"--only", c.cell}, c.args(t, pg, c.bug)), c.outcome, c.words...)
+		})
+	}
+	t.Cleanup(func() { wantNoCopies(t, pg) })
+}
+
+// TestRightApplications runs a few cells of the corrected programs. With -all-pairs it runs five whole sweeps of each.
+func TestRightApplications(t *testing.T) {
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	for a, quickCells := range map[application]string{
+		forwarding: "", withOutbox: "", withKeys: "", accepting: "", withLogin: "DATABASE_URL/*/kill/POST-orders.1", threeProcesses: "worker:offset_commit",
+	} {
+		t.Run(a.String(), func(t *testing.T) {
+			sweeps, flags := 5, []string{}
+			if quickCells == "" {
+				needsAllPairs(t)
+			}
+			if !*allPairs { // a whole sweep takes the machine for its own
+				t.Parallel()
+				sweeps, flags = 1, []string{"--only", quickCells}
+			}
+			for range sweeps {
+				wantExactlyOnce(t, sweepCommand(t, nil, flags, a.args(t, pg, "")))
+			}
+		})
+	}
+	t.Cleanup(func() { wantNoCopies(t, pg) })
+}
+
+func wantExactlyOnce(t *testing.T, r sweeps.Result) {
+	t.Helper()
+	for _, c := range r.Cells {
+		if c.Outcome != sweeps.ExactlyOnce {
+			t.Errorf("%s: %s\n%s", c.Name(), c.Outcome, c.Report)
+		}
+	}
+	if len(r.Cells) == 0 || !r.Passed() {
+		t.Errorf("%d of %d cells break", r.Broken, len(r.Cells))
+	}
+	t.Logf("%d cells, %.0f s", len(r.Cells), r.Seconds)
+}
+
+// TestApplicationPromises runs one cell in which a relay sends a record again, and one in which a caller retries without a key.
+func TestApplicationPromises(t *testing.T) {
+	needsAllPairs(t)
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	sweep := func(t *testing.T, flags ...string) sweeps.Result {
+		t.Parallel()
+		return sweepCommand(t, nil, flags, withOutbox.args(t, pg, ""))
+	}
+	t.Run("a repeated record is a note", func(t *testing.T) {
+		r := sweep(t, "--only", "produce/after/kill")
+		if wantExactlyOnce(t, r); !slices.ContainsFunc(r.Notes, func(n sweeps.Note) bool { return n.Name == "repeated" }) {
+			t.Errorf("the notes are %v", r.Notes)
+		}
+	})
+	t.Run("unless its topic is exactly once", func(t *testing.T) {
+		wantFinding(t, sweep(t, "--only", "produce/after/kill", "--expect", "orders=exactly-once"), sweeps.Duplicated, `more than once in topic "orders"`)
+	})
+	t.Run("--retry", func(t *testing.T) {
+		wantFinding(t, sweep(t, "--only", "DATABASE_URL/after/cut/POST-orders.1", "--retry"), sweeps.Duplicated, "after a retry", "let callers send an Idempotency-Key")
+	})
+}
+
+func freeAddress(t *testing.T) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	return l.Addr().String()
+}
+
+func requestsTo(t *testing.T, address, body string) string {
+	return writeFile(t, "orders.http", fmt.Sprintf("POST http://%s/orders\nAuthorization: Bearer s3cret-t0ken\n\n%s\n", address, body))
+}
+
+const oneOrder = `{"ref": "o-01", "cents": 1}`
+
+// TestApplicationAtFixedAddress has a port in its URLs, and the broker's address in its settings.
+func TestApplicationAtFixedAddress(t *testing.T) {
+	needsAllPairs(t) // another test may take a port while it is free
+	pg, address := servertest.StartPostgres(t), freeAddress(t)
+	args := threeProcesses.args(t, pg, "books-again")
+	args[1], args[3] = requestsTo(t, address, oneOrder), "PORT="+address[strings.LastIndex(address, ":")+1:]
+	r, p := sweepProcess(t, nil, []string{"--listen", freeAddress(t), "--only", "produce/after/kill"}, args)
+	wantFinding(t, r, sweeps.Duplicated, "the program was killed after a Produce")
+	if !strings.Contains(p.errors.String(), "killed and started together") {
+		t.Error("the sweep does not say that it cannot tell the processes apart")
+	}
+	r, p = sweepProcess(t, nil, []string{"--only", "api:kill"}, args)
+	if wantExactlyOnce(t, r); r.Parallel != 1 || !strings.Contains(p.errors.String(), "one run at a time, because of the fixed address "+address) {
+		t.Errorf("%d runs at a time", r.Parallel)
+	}
+}
+
+// TestApplicationErrors has the mistakes that end a sweep before its first cell. None sends a request to a server of the user, or shows a token.
+func TestApplicationErrors(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int64
+	users := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests.Add(1) }))
+	t.Cleanup(users.Close)
+	own, api := requestsTo(t, "127.0.0.1:{port:web}", oneOrder), service(t, "api-forward", "")
+	line, port := strings.Join(api[1:], " "), []string{"--env", "PORT={port:web}"}
+	for name, c := range map[string]struct {
+		args []string
+		want string
+	}{
+		"a port in use":       {slices.Concat([]string{"--requests", requestsTo(t, users.Listener.Addr().String(), oneOrder)}, api), "something listens at"},
+		"another host":        {slices.Concat([]string{"--requests", requestsTo(t, "staging.invalid", oneOrder)}, api), "orders.http:1: "},
+		"a port that is lost": {slices.Concat([]string{"--requests", own}, api), "does not get that port: add --env 'PORT={port:web}'"},
+		"a fixed port in parallel": {
+			slices.Concat([]string{"--requests", requestsTo(t, users.Listener.Addr().String(), oneOrder), "--parallel", "2"}, api), "allows only one run at a time",
+		},
+		"no good response":    {slices.Concat([]string{"--requests", requestsTo(t, "127.0.0.1:{port:web}", "{}")}, port, api), "POST /orders (line 1) got 400: invalid request"},
+		"a process that ends": {slices.Concat([]string{"--requests", own, "--process", "api=" + line, "--process", "migrate=echo s3cret-t0ken"}, port), "migrate ended with exit code 0"},
+		"an unknown process":  {slices.Concat([]string{"--requests", own, "--process", "api=" + line, "--only", "apo:kill"}, port), "such as produce/after/kill/POST-orders or api:"},
+		"input, too":          {slices.Concat([]string{"--requests", own, "--input", "orders=" + ordersFile(t)}, port, api), "exclude each other"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			code, p := runCommand(t, append([]string{"sweep"}, c.args...)...)
+			if output := p.out.String() + p.errors.String(); code != 2 || !strings.Contains(output, c.want) || strings.Contains(output, "s3cret") || requests.Load() > 0 {
+				t.Errorf("exit code %d after %d requests to the user's server; want 2 and %q", code, requests.Load(), c.want)
+			}
+		})
+	}
+}

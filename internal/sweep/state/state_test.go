@@ -1,0 +1,176 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+)
+
+var table = compare.TableSink.Named("orders")
+
+// rows returns a run with a table. Each row is like "a=1 b=2".
+func rows(all ...string) compare.Run {
+	records := []compare.Record{}
+	for _, row := range all {
+		var r compare.Record
+		for cell := range strings.FieldsSeq(row) {
+			name, value, _ := strings.Cut(cell, "=")
+			r.Headers = append(r.Headers, readback.Header{Key: name, Value: []byte(value)})
+		}
+		records = append(records, r)
+	}
+	return compare.Run{table: records}
+}
+
+func topic(values ...string) compare.Run {
+	var records []compare.Record
+	for _, v := range values {
+		records = append(records, compare.Record{Value: []byte(v)})
+	}
+	return compare.Run{"events": records}
+}
+
+func lensOf(t *testing.T, a, b compare.Run) *Lens {
+	t.Helper()
+	l, err := NewLens(Runs{Steps: []compare.Run{a}, Other: b})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l
+}
+
+func TestCompare(t *testing.T) {
+	orders, otherOrders := rows("id=1 ref=a cents=5", "id=2 ref=b cents=7"), rows("id=1001 ref=a cents=5", "id=1002 ref=b cents=7")
+	events, otherEvents := topic(`{"id": "x1", "ref": "a"}`, `{"id": "x2", "ref": "b"}`), topic(`{"id": "y1", "ref": "a"}`, `{"id": "y2", "ref": "b"}`)
+	for name, c := range map[string]struct {
+		a, b, got compare.Run
+		want      string
+	}{
+		"other ids and another order": {orders, otherOrders, rows("id=9 ref=b cents=7", "id=8 ref=a cents=5"), ""},
+		"a missing row":               {orders, otherOrders, rows("id=1 ref=a cents=5"), "lost 1"},
+		"a row twice":                 {orders, otherOrders, rows("id=1 ref=a cents=5", "id=2 ref=b cents=7", "id=3 ref=b cents=7"), "duplicated 1"},
+		"a duplicate hides no loss":   {orders, otherOrders, rows("id=1 ref=a cents=5", "id=2 ref=a cents=5"), "lost 1, duplicated 1"},
+		"a strange row":               {orders, otherOrders, rows("id=1 ref=a cents=5", "id=2 ref=b cents=7", "id=3 ref=c cents=1"), "not expected 1"},
+		"the most similar row":        {orders, otherOrders, rows("id=2 ref=b cents=14"), "lost 1, wrong value 1: cents is 14, not 7 (1)"},
+		"values that are swapped":     {orders, otherOrders, rows("id=1 ref=a cents=7", "id=2 ref=b cents=5"), "wrong value 2: ref is b, not a (0)"},
+		"a random id that is null":    {rows("ref=a payment=x"), rows("ref=a payment=y"), rows("ref=a"), "wrong value 1: payment is , not set (0)"},
+		"pairs that differ by chance": {rows("a=1 b=1", "a=2 b=2"), rows("a=1 b=2", "a=2 b=1"), rows("a=1 b=2", "a=2 b=1"), ""},
+		"attempts":                    {rows("ref=a retryCount=0 attempts=1"), rows("ref=a retryCount=0 attempts=1"), rows("ref=a retryCount=1 attempts=2"), ""},
+		"entries are no tries":        {rows("entries=1"), rows("entries=1"), rows("entries=2"), "wrong value 1: entries is 2, not 1 (1)"},
+		"JSON in a column":            {rows(`p={"id":1,"n":[3]}`), rows(`p={"id":2,"n":[3]}`), rows(`p={"id":3,"n":[2]}`), "wrong value 1: p.n[0] is 2, not 3 (-1)"},
+		"JSON in bytes":               {rows(`p=\x7b2261223a317d`), rows(`p=\x7b2261223a317d`), rows(`p=\x7b2261223a327d`), "wrong value 1: p.a is 2, not 1 (1)"},
+
+		"the same record again":         {events, otherEvents, topic(`{"id": "z1", "ref": "a"}`, `{"id": "z1", "ref": "a"}`, `{"id": "z2", "ref": "b"}`), "repeated 1"},
+		"a record again with a new id":  {events, otherEvents, topic(`{"id": "z1", "ref": "a"}`, `{"id": "z3", "ref": "a"}`, `{"id": "z2", "ref": "b"}`), "duplicated 1"},
+		"a repeat hides no loss":        {topic("x1", "x2"), topic("y1", "y2"), topic("z1", "z1"), "lost 1"},
+		"equal records without faults":  {topic("ping", "ping"), topic("ping", "ping"), topic("ping"), "lost 1"},
+		"the words of a line":           {topic("order 1 paid"), topic("order 1001 paid"), topic("order 7 open"), "wrong value 1: word 3 is open, not paid (0)"},
+		"JSON after a method":           {topic(`POST /c {"n": 1, "r": "x"}`), topic(`POST /c {"n": 1, "r": "y"}`), topic(`POST /c {"r": "z", "n": 1}`), ""},
+		"bytes that are the key's mark": {topic("\xffa"), topic("\xffa"), topic("\xffb\xff"), `wrong value 1: value is \xffb\xff, not \xffa (0)`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := lensOf(t, c.a, c.b)
+			var got []string
+			for _, d := range l.Compare(l.View(c.a), l.View(c.got)) {
+				line := fmt.Sprint(d.Kind, " ", d.Rows)
+				if d.Field != "" {
+					line += fmt.Sprintf(": %s is %s, not %s (%d)", d.Field, d.Got, d.Want, d.Excess)
+				}
+				got = append(got, line)
+			}
+			if strings.Join(got, ", ") != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
+// TestTimes has times on which two runs at the same moment agree, and a later run does not.
+func TestTimes(t *testing.T) {
+	for now, later := range map[string]string{
+		`"2026-12-26"`: `"2026-12-27"`, `"2026-12-26T12:30:01Z"`: `"2026-12-26T12:31:09.123+01:00"`, `"2026-12-26 12:30:01+00"`: `"2026-12-26 12:31:01.5+00"`,
+		"1798288201": "1798288260", "1798288201000": "1798288260000", "1798288201.25": "1798288260.5", "[2026,12,26,12,30]": "[2026,12,26,12,31,5,1000]",
+		`"ORD-20261226-1230"`: `"ORD-20261226-1231"`, `"created at 12:30"`: `"created at 12:31"`,
+	} {
+		a := topic(`{"at": ` + now + `}`)
+		l := lensOf(t, a, a)
+		if d := l.Compare(l.View(a), l.View(topic(`{"at": `+later+`}`))); d != nil {
+			t.Errorf("%s and %s differ: %+v", now, later, d)
+		}
+		if l.Compare(l.View(a), l.View(topic(`{"at": null}`))) == nil {
+			t.Errorf("%s equals null", now)
+		}
+	}
+}
+
+func TestLens(t *testing.T) {
+	t.Run("runs with other numbers of rows", func(t *testing.T) {
+		_, err := NewLens(Runs{Steps: []compare.Run{rows("a=1")}, Other: rows("a=1", "a=2")})
+		if d, ok := errors.AsType[*compare.Disagreement](err); !ok || d.Sink != table {
+			t.Errorf("got %v", err)
+		}
+	})
+	t.Run("a third run shows chance", func(t *testing.T) {
+		l, _ := NewLens(Runs{Steps: []compare.Run{rows("ref=a dice=1")}, Other: rows("ref=a dice=1"), Witness: rows("ref=a dice=2")})
+		if got := l.Sinks()[0].Values; !slices.Equal(got, []string{"ref"}) {
+			t.Errorf("it compares %q", got)
+		}
+	})
+	t.Run("a table that no request changes", func(t *testing.T) {
+		starts := rows("event=started")
+		l, _ := NewLens(Runs{Early: starts, Steps: []compare.Run{starts}, Other: starts})
+		want, got := l.View(starts), l.View(rows("event=started", "event=started"))
+		if l.Sinks() != nil || l.Compare(want, got) != nil || !slices.Equal(l.Strays(want, got), []string{table}) {
+			t.Errorf("it compares %v, and the strays are %q", l.Sinks(), l.Strays(want, got))
+		}
+	})
+	t.Run("a large table that a run has not read", func(t *testing.T) {
+		after := rows("a=1", "a=2")
+		l, _ := NewLens(Runs{Early: rows("a=1"), Steps: []compare.Run{after}, Other: after})
+		if d := l.Compare(l.View(rows("a=1")), l.View(compare.Run{})); d != nil {
+			t.Errorf("got %+v", d)
+		}
+	})
+	t.Run("an aggregate", func(t *testing.T) {
+		last := func(string) compare.Part { return func(r *compare.Record) ([]byte, bool) { return r.Value, true } }
+		l, _ := NewLens(Runs{Steps: []compare.Run{topic("1", "3")}, Other: topic("3"), Last: last})
+		if want := l.View(topic("1", "3")); l.Compare(want, l.View(topic("2", "3"))) != nil || l.Compare(want, l.View(topic("3", "4"))) == nil {
+			t.Error("it does not compare only the last value")
+		}
+	})
+}
+
+func TestFailure(t *testing.T) {
+	usual := rows("ref=a status=DECLINED", "ref=b status=PAID")
+	l := lensOf(t, usual, usual)
+	for row, want := range map[string]string{
+		"ref=b status=FAILED": "FAILED", "ref=b status=DECLINED": "DECLINED", `ref=b p={"type":"OrderCancelled"}`: "OrderCancelled",
+		"ref=b status=PENDING": "", "ref=b status=PENDING last_error=timeout": "",
+	} {
+		if _, got := Failure(l.View(usual), l.View(rows("ref=a status=DECLINED", row))); got != want {
+			t.Errorf("%s: got %q, want %q", row, got, want)
+		}
+	}
+}
+
+// FuzzCompare checks that a state equals itself, and differs from one that has the same sink empty.
+func FuzzCompare(f *testing.F) {
+	f.Add(`{"a": [1, {"b": "{\"c\": null}"}]}`, "x \xff y", `\x7b7d`)
+	f.Fuzz(func(t *testing.T, a, b, c string) {
+		for _, of := range []func(...string) compare.Run{rows, topic} {
+			l, err := NewLens(Runs{Steps: []compare.Run{of(a)}, Other: of(b)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			l.Compare(l.View(of(a)), l.View(of(c, b)))
+			if l.Compare(l.View(of(c)), l.View(of(c))) != nil || l.Compare(l.View(of(a)), l.View(of())) == nil {
+				t.Error("equal states differ, or a loss does not show")
+			}
+		}
+	})
+}
