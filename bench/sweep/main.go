@@ -1,5 +1,6 @@
 // Command sweep measures how much a sweep gains from running cells at the same time, and how the comparison grows
-// with the input. Run it in the root of the repository, after examples/install python.
+// with the input. Run it in the root of the repository, after examples/install python shop. With -shop URL, it also creates the
+// tables of examples/shop in that empty PostgreSQL database, and sweeps the application.
 //
 //	go run ./bench/sweep                  prints the table of docs/performance.md
 //	go run ./bench/sweep -earlier FILE    also compares with the binary of an earlier release
@@ -36,13 +37,14 @@ var (
 func main() {
 	rounds := flag.Int("rounds", 3, "how often to measure each pair")
 	earlier := flag.String("earlier", "", "the binary of an earlier release")
+	shop := flag.String("shop", "", "the URL of an empty PostgreSQL database")
 	flag.Parse()
-	if err := run(*rounds, *earlier); err != nil {
+	if err := run(*rounds, *earlier, *shop); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(rounds int, earlier string) error {
+func run(rounds int, earlier, database string) error {
 	dir, err := os.MkdirTemp("", "fencepost-bench-")
 	if err != nil {
 		return err
@@ -53,6 +55,10 @@ func run(rounds int, earlier string) error {
 	if out, err := exec.Command("go", "build", "-o", dir, "./cmd/fencepost", "./integration/service").CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
+	shop, err := prepareShop(database)
+	if err != nil {
+		return err
+	}
 	var t table
 	for range rounds {
 		small, large := measureComparison(10_000, 10), measureComparison(100_000, 1)
@@ -62,6 +68,10 @@ func run(rounds int, earlier string) error {
 		serial, _ := t.sweep(binary, append([]string{"--parallel", "1"}, service...)...)
 		t.add("sweep of the Python service, against `--parallel 1`: s", seconds, serial)
 		t.add("the same, against one run without faults: s", seconds, r.BaselineSeconds)
+		if shop != nil {
+			seconds, r := t.sweep(binary, shop...)
+			t.add("sweep of the Python application, against one run without faults: s", seconds, r.BaselineSeconds)
+		}
 		if earlier != "" {
 			t.against(earlier, binary, "sweep of the Python service", service)
 			t.against(earlier, binary, "its kills, rebalance, SIGTERM and backlog", append(slices.Clone(oneInstance), service...))
@@ -73,6 +83,21 @@ func run(rounds int, earlier string) error {
 		t.print(rounds)
 	}
 	return t.err
+}
+
+// prepareShop creates the tables of examples/shop, and returns the flags of its sweep. They are nil without a database.
+func prepareShop(url string) ([]string, error) {
+	if url == "" {
+		return nil, nil
+	}
+	if out, err := exec.Command("psql", "--quiet", "-v", "ON_ERROR_STOP=1", url, "-f", "examples/shop/schema.sql").CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("psql: %w: %s", err, out)
+	}
+	const run = ".cache/examples/shop/bin/python3 examples/shop/"
+	return []string{
+		"--requests", "examples/shop/orders.http", "--dependency", "DATABASE_URL=" + url,
+		"--process", "api=PORT={port:web} " + run + "api.py", "--process", "worker=" + run + "worker.py",
+	}, nil
 }
 
 // A table collects pairs of measurements.
