@@ -22,6 +22,7 @@ type Call struct {
 	Shape        string // is the same for the same call in another run
 	Text         string // for reports: short and printable, and without the values of a statement
 	Writes       bool   // it may change something
+	Chatter      bool   // the driver makes it for its connection, and not for a record
 	Delivered    bool   // the server got it
 	Answered     bool   // the client got the response
 	Error        string // such as an SQLSTATE or an HTTP status

@@ -31,8 +31,8 @@ func (p Point) matches(c *Call) bool {
 	return p.Shape == c.Shape && (p.Instance == 0 || p.Instance == c.Instance)
 }
 
-// Points returns the points among the calls for one record. It skips the shapes that also occur without input, and
-// calls without a shape.
+// Points returns the points among the calls for one record. It skips the shapes that also occur without input,
+// calls without a shape, and a driver's chatter.
 func Points(idle, busy []Call) (points []Point) {
 	skipped := map[string]bool{"": true}
 	for _, c := range idle {
@@ -41,7 +41,7 @@ func Points(idle, busy []Call) (points []Point) {
 	seen := map[string]int{}
 	for _, c := range busy {
 		seen[c.Shape]++
-		if !skipped[c.Shape] && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
+		if !skipped[c.Shape] && !c.Chatter && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
 			inTxn := c.Txn == postgres.Begins || c.Txn == postgres.Inside
 			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Writes: c.Writes, InTxn: inTxn})
 		}

@@ -20,6 +20,15 @@ const (
 // reads are the first words of common calls that change nothing.
 var reads = []string{"get", "mget", "hget", "hgetall", "hmget", "exists", "hexists", "sismember", "ping", "select", "find", "hello", "ehlo", "auth", "client", "info"}
 
+// chatter are the first words of the calls with which a driver of MongoDB or Redis opens, checks and closes its connections.
+var chatter = []string{"hello", "ismaster", "ping", "buildinfo", "saslstart", "saslcontinue", "endsessions", "auth", "client"}
+
+// isChatter reports whether a shape is that of a driver's own call. MongoDB's first call names the collection admin.$cmd before the command.
+func isChatter(shape string) bool {
+	first, _, _ := strings.Cut(strings.TrimPrefix(shape, "admin cmd "), " ")
+	return slices.Contains(chatter, first)
+}
+
 // A tcpServer speaks a protocol that the proxy does not know.
 type tcpServer struct{ address address }
 
@@ -123,7 +132,8 @@ func (e *exchanges) beginCall(data []byte) (passed bool) {
 	shape := strings.ToLower(text)
 	first, _, _ := strings.Cut(shape, " ")
 	carries := Carries{Inputs: e.run.carries(data).Inputs} // the numbers of an unknown protocol are often lengths
-	c := e.begin(Call{Instance: e.instance, Shape: shape, Text: text, Writes: !slices.Contains(reads, first), Carries: carries})
+	isOwn := isChatter(shape) && len(carries.Inputs) == 0
+	c := e.begin(Call{Instance: e.instance, Shape: shape, Text: text, Writes: !isOwn && !slices.Contains(reads, first), Chatter: isOwn, Carries: carries})
 	if !e.passRequest(c) {
 		e.end(c, false)
 		return false

@@ -48,9 +48,9 @@ func TestRedis(t *testing.T) {
 	if d := server.Describe(); strings.Contains(d, "s3cret") || !strings.Contains(d, behind[0].String()) {
 		t.Errorf("the server is described as %s", d)
 	}
-	_, err := redis(p.Vars(1), "EXISTS seen:o-01", "INCR count:ana")
+	_, err := redis(p.Vars(1), "PING", "EXISTS seen:o-01", "INCR count:ana")
 	check(t, err)
-	want := []Point{{Shape: "auth", Nth: 1, Text: "AUTH"}, {Shape: "exists seen", Nth: 1, Text: "EXISTS seen"}, {Shape: "incr count", Nth: 1, Text: "INCR count", Writes: true}}
+	want := []Point{{Shape: "exists seen", Nth: 1, Text: "EXISTS seen"}, {Shape: "incr count", Nth: 1, Text: "INCR count", Writes: true}}
 	if diff := cmp.Diff(want, Points(nil, p.CallsSince(0))); diff != "" {
 		t.Error(diff)
 	}
@@ -60,7 +60,7 @@ func TestRedis(t *testing.T) {
 		want   string
 	}{{Before, Cut, ":0"}, {After, Cut, ":1"}, {Before, Hold, ":1"}, {After, Hold, ":1"}} {
 		key := fmt.Sprintf("count:%s1%s", c.phase, c.action)
-		trap := p.Arm(want[2], c.phase, c.action)
+		trap := p.Arm(want[1], c.phase, c.action)
 		go func() {
 			<-trap.Sprung()
 			trap.Release()
@@ -80,4 +80,20 @@ func TestRedis(t *testing.T) {
 			t.Errorf("response %q, error %v", got, err)
 		}
 	})
+}
+
+func TestChatter(t *testing.T) {
+	const header = "\x5a\x00\x00\x00\x07\x00\x00\x00\x00\x00\x00\x00\xdd\x07\x00\x00\x00\x00\x00\x00\x00\x45\x00\x00\x00" // of MongoDB's OP_MSG
+	h := &tcpHandler{proxy: &Proxy{}}
+	for request, want := range map[string]bool{
+		header + "\x10hello\x00\x01\x00\x00\x00\x08helloOk\x00\x01":           true,
+		header + "admin.$cmd\x00\x00\x00\x00\x10isMaster\x00\x01\x00\x00\x00": true,
+		"*2\r\n$6\r\nCLIENT\r\n$7\r\nSETINFO\r\n":                             true,
+		header + "\x02insert\x00\x06\x00\x00\x00hello\x00\x08ordered\x00\x01": false,
+		header + "\x02find\x00\x07\x00\x00\x00orders\x00":                     false,
+	} {
+		if shape := strings.ToLower(strings.Join(h.describe([]byte(request)), " ")); isChatter(shape) != want {
+			t.Errorf("%q is chatter: %v, want %v", shape, !want, want)
+		}
+	}
 }
