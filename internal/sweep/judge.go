@@ -136,7 +136,7 @@ func judgeService(c *CellResult, r *Recording, b *Baseline) {
 	var v ruling
 	if r.Outputs != nil {
 		v = rule(newShortfall(r.standing(), b, f), r, f)
-		c.notes = append(c.notes, newTopicNotes(b, r, v.findings)...)
+		c.notes = slices.Concat(c.notes, newTopicNotes(b, r, v.findings), lateMoveNotes(r, v.findings))
 	}
 	c.Problems = slices.Concat(explain(c, r, b, f, v.findings), v.doubts, problemsOfEnding(c, r, b, f, &v))
 	for i := range c.Problems {

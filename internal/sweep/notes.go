@@ -25,13 +25,14 @@ const (
 	noteRepeated     = "repeated"
 	noteGivenUp      = "given-up"
 	noteStillFailing = "still-failing"
+	noteMoved        = string(Moved)
 	noteUndecided    = string(Undecided) // only if it is forbidden
 )
 
 // NoteNames lists the notes that can be forbidden.
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
-	noteRepeated, noteGivenUp, noteStillFailing,
+	noteRepeated, noteGivenUp, noteStillFailing, noteMoved,
 }
 
 // notesOf returns what the user should know about two runs without faults.

@@ -135,7 +135,7 @@ func (p *player) record() error {
 		r.Ending, err = Ending(e), nil
 	}
 	r.Reached, r.Trace, r.Events, r.Fed = p.reached(), s.Kafka.Trace.State(), s.Kafka.Trace.Events(), s.Input.Locations()
-	r.Acts = s.Kafka.Trace.Acts()
+	r.Acts, r.FedAt = s.Kafka.Trace.Acts(), s.Input.Times()
 	r.Output = s.Commands.Output()
 	for _, in := range s.Instances {
 		r.Lives = append(r.Lives, in.Lives()...)

@@ -41,6 +41,7 @@ type Recording struct {
 	Acts        []trace.Act        `json:",omitempty"`
 	FailedCalls []stage.FailedCall `json:",omitempty"`
 	Fed         []stage.Location   // of each input record
+	FedAt       []float64          `json:",omitempty"` // when each was written, as in the timeline
 	Outputs     compare.Run
 
 	Requests *RequestRun `json:",omitempty"` // with --requests

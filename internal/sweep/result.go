@@ -101,6 +101,9 @@ func (r *Result) conclude(b *Baseline, left []Untried, forbidden []string) {
 	if r.Undecided > 0 && slices.Contains(forbidden, noteUndecided) {
 		all = append(all, Note{Name: noteUndecided, Text: text.Plural(r.Undecided, "cell is undecided", "cells are undecided")})
 	}
+	if slices.Contains(forbidden, noteMoved) {
+		all = slices.Concat(all, movedNotes(r.Cells))
+	}
 	for _, n := range all {
 		isKnown := func(other Note) bool { return other.Name == n.Name && (other.Text == n.Text || n.Name == noteTeardown) }
 		if n.Forbidden = slices.Contains(forbidden, n.Name); !slices.ContainsFunc(r.Notes, isKnown) {

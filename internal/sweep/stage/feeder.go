@@ -50,6 +50,7 @@ type Feeder struct {
 	partitions map[string]int32          // of each input topic, by its name in this run
 	ends       map[trace.Partition]int64 // the offset after the last input record; 0 for none
 	locations  []Location                // of each input record
+	times      []float64                 // see Times
 	fed        int                       // how many records are written
 	fedAt      time.Time
 }
@@ -72,6 +73,9 @@ func (f *Feeder) Ends() map[trace.Partition]int64 { return f.ends }
 
 // Locations returns the location of each record. The caller must not change them.
 func (f *Feeder) Locations() []Location { return f.locations }
+
+// Times returns when the writing of each record began, in the seconds of the timeline. The caller must not change them.
+func (f *Feeder) Times() []float64 { return f.times }
 
 // IsInput reports whether a topic of this run has input.
 func (f *Feeder) IsInput(topic string) bool { return f.partitions[topic] > 0 }
@@ -149,6 +153,7 @@ func (f *Feeder) take(n int, fault, remark string) (all []parcel) {
 	if n = min(n, f.config.Input.Len()); f.fed >= n || f.status.Err() != nil {
 		return nil
 	}
+	f.times = append(f.times, slices.Repeat([]float64{f.kafka.Trace.Seconds(time.Now())}, n-f.fed)...)
 	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: "input: " + f.config.Input.Describe(f.fed, n) + remark})
 	for ; f.fed < n; f.fed++ {
 		p, at := parcel{Record: f.config.Input.Records[f.fed], input: f.fed}, f.locations[f.fed].Partition

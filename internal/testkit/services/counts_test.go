@@ -27,6 +27,7 @@ const (
 	undecided    mistake = "cells that are undecided"
 	wrongAdvice  mistake = "findings with wrong advice"
 	noAdvice     mistake = "findings without advice"
+	falseNote    mistake = "services that recover and get the note moved"
 )
 
 // fullRun is the number of services of docs/reliability.md.
@@ -38,7 +39,7 @@ var ceilings = []struct {
 	inFullRun, inShortRun int
 }{
 	{correctFails, 2, 0}, {wrongPasses, 25, 1}, {falseBreak, 20, 0}, {missedLoss, 450, 4}, {missedRepeat, 55, 10}, {undecided, 220, 4},
-	{wrongAdvice, 40, 1}, {noAdvice, 120, 3},
+	{wrongAdvice, 40, 1}, {noAdvice, 120, 3}, {falseNote, 0, 0},
 }
 
 // mistakeOf returns what is wrong with the result of a cell, or "".
@@ -95,6 +96,9 @@ func (all *tally) add(t *testing.T, seed uint64, s *swept) {
 		found[correctFails] = []string{fmt.Sprintf("%.100q", s.Error)}
 	case flaws != nil && s.Passed():
 		found[wrongPasses] = []string{string(flaws[0])}
+	}
+	if !s.design.StaysBroken && slices.ContainsFunc(s.Notes, func(n sweep.Note) bool { return n.Name == "moved" }) {
+		found[falseNote] = []string{"moved"}
 	}
 	for m, what := range found {
 		all.counts[m] += len(what)

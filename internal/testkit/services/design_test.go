@@ -33,6 +33,8 @@ type design struct {
 	Joins       bool          // an order needs its customer, from a second input
 	AtLeastOnce bool          // what it promises
 
+	StaysBroken bool // after a write has failed, all later writes of the process fail
+
 	Records, Partitions int
 
 	// No seed chooses these.
@@ -130,9 +132,9 @@ func (d *design) flaws() (all []flaw) {
 
 // designOf returns a correct design for an even seed, and one with a single flaw for an odd seed, because several are easier to find.
 func designOf(seed uint64) *design {
-	r := rand.New(rand.NewPCG(seed, 0))
+	r, more := rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, 1))
 	for {
-		if d := anyDesign(r); len(d.flaws()) == int(seed%2) {
+		if d := anyDesign(r).refine(more); len(d.flaws()) == int(seed%2) {
 			return d
 		}
 	}
@@ -176,6 +178,13 @@ func anyDesign(r *rand.Rand) *design {
 	if d.hasOutbox() {
 		d.RelayEvery = between(s/10, 5*s)
 	}
+	return d
+}
+
+// refine makes the choices that only some designs have.
+func (d *design) refine(r *rand.Rand) *design {
+	oneIn := func(n int) bool { return r.IntN(n) == 0 }
+	d.StaysBroken = d.OnFailure == movesFailure && oneIn(3)
 	return d
 }
 

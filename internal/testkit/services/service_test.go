@@ -29,6 +29,7 @@ type service struct {
 	workers    int
 	workerDone signal
 	stopping   bool
+	isBroken   bool // see StaysBroken
 
 	known     map[string]bool // the customers of a join
 	knownUpTo offsets
@@ -247,10 +248,14 @@ func (s *service) deadLetter(value []byte) {
 
 // attempt makes a write, and returns when the service takes it for done.
 func (s *service) attempt(o order, write func() error) {
-	err := write()
+	err := errors.New("the connection is closed")
+	if !s.isBroken {
+		err = write()
+	}
 	if err == nil {
 		return
 	}
+	s.isBroken = s.StaysBroken
 	s.logf("%s: %v", o.ID, err)
 	retry := func() {
 		s.retrying[o.ID]++

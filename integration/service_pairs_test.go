@@ -1,0 +1,61 @@
+//go:build unix
+
+package integration
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+)
+
+// A pair is a design with a bug that one cell finds.
+type pair struct {
+	design, bug, cell string
+	flags             []string
+	says              string         // the report of the wrong program
+	right             sweeps.Outcome // of the right program
+}
+
+// check wants the sweep of the wrong program to fail, and that of the right one to pass.
+func (c pair) check(t *testing.T) {
+	t.Run("wrong", func(t *testing.T) {
+		t.Parallel()
+		if _, code, out := c.sweep(t, c.bug); code != 1 || !strings.Contains(out, c.says) {
+			t.Errorf("exit code %d, want 1 and %q:\n%s", code, c.says, out)
+		}
+	})
+	t.Run("right", func(t *testing.T) {
+		t.Parallel()
+		if outcome, code, out := c.sweep(t, ""); code != 0 || outcome != c.right {
+			t.Errorf("exit code %d and %s, want 0 and %s:\n%s", code, outcome, c.right, out)
+		}
+	})
+}
+
+// sweep returns the outcome of the cell, the exit code, and the report of the cell with the notes.
+func (c pair) sweep(t *testing.T, bug string) (_ sweeps.Outcome, code int, report string) {
+	t.Helper()
+	args := slices.Concat([]string{"sweep", "--output", "json", "--only", c.cell}, c.flags, service(t, c.design, bug))
+	p := start(t, nil, "", fencepostCommand(t), args...)
+	code = p.wait(t)
+	var r sweeps.Result
+	if err := json.Unmarshal([]byte(p.out.String()), &r); err != nil || len(r.Cells) != 1 {
+		t.Fatalf("exit code %d with %d cells, want one cell: %v\n%s", code, len(r.Cells), err, p.errors.String())
+	}
+	report = r.Cells[0].Report + "\n" + r.Cells[0].Note
+	for _, n := range r.Notes {
+		report += "\n" + n.Name + ": " + n.Text
+	}
+	return r.Cells[0].Outcome, code, report
+}
+
+func TestServiceThatStaysBroken(t *testing.T) {
+	kafkatest.SkipUnlessFull(t)
+	t.Parallel()
+	flags := append(dependencyFlags(t, nil, "payments"), "--forbid", "moved")
+	pair{"reconnect", "stays-broken", "PAYMENTS_URL/before/cut/1", flags, `moved: records that arrive after a fault is over still go to "orders.DLT"`, sweeps.ExactlyOnce}.check(t)
+}
