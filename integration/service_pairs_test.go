@@ -59,3 +59,9 @@ func TestServiceThatStaysBroken(t *testing.T) {
 	flags := append(dependencyFlags(t, nil, "payments"), "--forbid", "moved")
 	pair{"reconnect", "stays-broken", "PAYMENTS_URL/before/cut/1", flags, `moved: records that arrive after a fault is over still go to "orders.DLT"`, sweeps.ExactlyOnce}.check(t)
 }
+
+func TestServiceWithFullBatches(t *testing.T) {
+	kafkatest.SkipUnlessFull(t)
+	t.Parallel()
+	pair{"batches", "only-when-full", "alone", flagsOf(t, "batch"), `"o-01" (line 1)`, sweeps.ExactlyOnce}.check(t)
+}

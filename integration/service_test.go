@@ -180,7 +180,7 @@ func TestRightServices(t *testing.T) {
 		cells        int
 		others       map[string]sweeps.Outcome // than exactly once
 	}{
-		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 15, blocked},
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 16, blocked},
 		{"a position in a file", "position", nil, 6, blocked},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
 		{"transactions", "txn", []string{"--topic", "orders:3"}, 21, blocked},

@@ -10,7 +10,9 @@ import (
 
 // The designs of this file do a part of their work later.
 
-func init() { designs["timer"], designs["forward"], designs["reminder"] = timer, forward, reminder }
+func init() {
+	designs["timer"], designs["forward"], designs["reminder"], designs["batches"] = timer, forward, reminder, batches
+}
 
 // timer sends invoices without waiting, exits if one fails, and commits once a second.
 func timer() {
@@ -88,5 +90,36 @@ func reminder() {
 			remind(orderOf(r).ID)
 			commit(client, r)
 		}
+	}
+}
+
+// batches bills two orders at a time, and commits what it has fetched once a second.
+func batches() {
+	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	var buffer, fetched []*kgo.Record
+	flush := func() {
+		for _, r := range buffer {
+			billOnce(orderOf(r))
+		}
+		buffer = nil
+	}
+	for due := time.Now(); ; {
+		for _, r := range pollFor(client, 50*time.Millisecond) {
+			if len(fetched) == 0 {
+				due = time.Now().Add(time.Second)
+			}
+			buffer, fetched = append(buffer, r), append(fetched, r)
+			if len(buffer) == 2 {
+				flush()
+			}
+		}
+		if len(fetched) == 0 || time.Now().Before(due) {
+			continue
+		}
+		if bug != "only-when-full" {
+			flush()
+		}
+		commit(client, fetched...)
+		fetched = nil
 	}
 }

@@ -103,6 +103,12 @@ func (p *player) awaitFor(limit time.Duration, done func(*stage.Snapshot) bool) 
 	return p.await(func(v *stage.Snapshot) bool { return done(v) || time.Now().After(end) })
 }
 
+// awaitCommit waits for a commit past a record, and reports whether one has come in time.
+func (p *player) awaitCommit(at stage.Location, limit time.Duration) bool {
+	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
+	return isPassed(p.awaitFor(limit, isPassed)) && !p.failed()
+}
+
 // revive starts the program again if the script has killed it.
 func (p *player) revive() { p.await(func(*stage.Snapshot) bool { return true }) }
 

@@ -12,16 +12,26 @@ const faultAhead = "ahead"
 // aheadFault pauses the program at its commits, and kills it at the first one that is ahead of its outputs. It only chooses the moment, so
 // a loss is real.
 var aheadFault = &Fault{
-	Name: faultAhead, Trouble: troubleStop, Moment: "killed at a commit that was ahead of the outputs", Tried: "commits that are ahead", Script: playAhead, Gentle: always, Breaks: losses,
+	Name: faultAhead, Trouble: troubleStop, Moment: "killed at a commit that was ahead of the outputs", Tried: commitsAhead, Script: playAhead, Gentle: always, Breaks: losses,
 	Cells: func(l *Load) ([]Trial, []Untried) {
-		switch {
-		case l.Records == 0 || l.Commits == 0:
-			return nil, untried("commits that are ahead", l.whyNoCommit(), "")
-		case !l.HasWords:
-			return nil, untried("commits that are ahead", noWords, "")
+		if why := l.whyNotAhead(); why != nil {
+			return nil, why
 		}
 		return []Trial{target{api: "offset_commit"}.trial(after, faultAhead, stage.Hold, position{first, 1})}, nil
 	},
+}
+
+const commitsAhead = "commits that are ahead"
+
+// whyNotAhead returns why no cell looks for commits that are ahead of the outputs, or nil.
+func (l *Load) whyNotAhead() []Untried {
+	switch {
+	case l.Records == 0 || l.Commits == 0:
+		return untried(commitsAhead, l.whyNoCommit(), "")
+	case !l.HasWords:
+		return untried(commitsAhead, noWords, "")
+	}
+	return nil
 }
 
 // maxLooks is the number of commits at which the program is paused.

@@ -54,10 +54,9 @@ func playOvertaken(p *player) {
 	if p.failed() {
 		return
 	}
-	at := s.Input.Locations()[input]
-	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
 	hold := min(max(p.base.Pace.CommitLag*3/2, p.spec.Timers.Hold), p.spec.Timers.Silent)
-	if v := p.awaitFor(hold, isPassed); isPassed(v) && p.rec.Restarts == 0 {
+	isPassed := p.awaitCommit(s.Input.Locations()[input], hold)
+	if isPassed && p.rec.Restarts == 0 {
 		s.First.Kill()
 		p.trap.Drop()
 	} else {

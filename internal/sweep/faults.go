@@ -27,6 +27,7 @@ var serviceFaults = []*Fault{
 	handoverFault,
 	overtakenFault,
 	aheadFault,
+	aloneFault,
 	tombstoneFault,
 	garbageFault,
 	gapsFault,

@@ -113,7 +113,7 @@ func TestParallelism(t *testing.T) {
 // TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
 func TestGentleCells(t *testing.T) {
 	usual := Load{Workload: Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: dynamicGroup, Records: 12, Partitions: 2, HasWords: true}
-	const all = "pause handover overtaken ahead tombstone garbage gaps"
+	const all = "pause handover overtaken ahead alone tombstone garbage gaps"
 	for name, c := range map[string]struct {
 		change    func(*Load)
 		selection Selection
@@ -122,12 +122,12 @@ func TestGentleCells(t *testing.T) {
 		"a member of a group":       {func(*Load) {}, Selection{}, all},
 		"kills are skipped":         {func(*Load) {}, Selection{Skip: []string{"kill"}}, ""},
 		"a real cluster":            {func(l *Load) { l.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
-		"one instance":              {func(l *Load) { l.Instances = 1 }, Selection{}, "overtaken ahead tombstone garbage gaps"},
-		"a static member":           {func(l *Load) { l.Group = staticGroup }, Selection{}, "overtaken ahead tombstone garbage gaps"},
+		"one instance":              {func(l *Load) { l.Instances = 1 }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
+		"a static member":           {func(l *Load) { l.Group = staticGroup }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
 		"two static members":        {func(l *Load) { l.Group, l.Instances = staticGroup, 2 }, Selection{}, all},
 		"no group":                  {func(l *Load) { l.Group, l.Commits = noGroup, 0 }, Selection{}, "tombstone garbage gaps"},
 		"an aggregate":              {func(l *Load) { l.HasTotals, l.HasWords = true, false }, Selection{}, "pause handover overtaken"},
-		"one partition":             {func(l *Load) { l.Partitions = 1 }, Selection{}, "pause overtaken ahead tombstone garbage gaps"},
+		"one partition":             {func(l *Load) { l.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps"},
 		"a member of a share group": {func(l *Load) { l.Commits, l.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps"},
 	} {
 		l := usual
