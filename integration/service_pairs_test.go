@@ -65,3 +65,8 @@ func TestServiceWithFullBatches(t *testing.T) {
 	t.Parallel()
 	pair{"batches", "only-when-full", "alone", flagsOf(t, "batch"), `"o-01" (line 1)`, sweeps.ExactlyOnce}.check(t)
 }
+
+func TestServiceWithDeadLetters(t *testing.T) {
+	t.Parallel()
+	pair{"dead-letters", "only-counts", "dead-letter", flagsOf(t, "batch"), `not in "orders.DLT", and committed`, sweeps.ExactlyOnce}.check(t)
+}

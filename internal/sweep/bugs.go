@@ -66,6 +66,7 @@ func (c CellResult) join(other CellResult) CellResult {
 	}
 	c.Seconds, c.notes, c.sightings = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes), slices.Concat(c.sightings, other.sightings)
 	c.Runs, c.BrokenRuns = c.Runs+other.Runs, c.BrokenRuns+other.BrokenRuns
+	c.followUps = slices.Concat(c.followUps, other.followUps)
 	known := c.bugs()
 	for _, p := range other.Problems {
 		if p.isBug() && !slices.Contains(known, p.bug(c.Cell)) {

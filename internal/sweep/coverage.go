@@ -60,6 +60,7 @@ func leftOut(b *Baseline, plan, chosen []Trial) (left []Untried) {
 		f := t.fault
 		switch {
 		case slices.ContainsFunc(chosen, func(c Trial) bool { return c.Name() == t.Name() }) || b.Service && !t.isFirst():
+		case f.Follows != nil: // it may not apply
 		case f.OnRequest != nil && f.OnRequest(&b.Load):
 			left = appendNew(left, Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
 		case f.isGentle(t.Cell) && b.Load.Upstream:

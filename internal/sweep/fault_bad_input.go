@@ -12,11 +12,15 @@ import (
 // These faults put one more record among the input. A program may stop at it, but must not skip others.
 var (
 	tombstoneFault = badInputFault("tombstone", nil)
-	// No format reads these bytes: they are not UTF-8, have no magic byte of a schema registry, and begin with an invalid tag or length.
-	garbageFault = badInputFault("garbage", append(bytes.Repeat([]byte{0xff}, 11), 0, 0xc1))
+	garbageFault   = badInputFault(faultGarbage, garbage)
 )
 
-var badRecords = map[string]string{"tombstone": "a record without a value", "garbage": "a record that cannot be read"}
+const faultGarbage = "garbage"
+
+// No format reads garbage: it is not UTF-8, has no magic byte of a schema registry, and begins with an invalid tag or length.
+var garbage = append(bytes.Repeat([]byte{0xff}, 11), 0, 0xc1)
+
+var badRecords = map[string]string{"tombstone": "a record without a value", faultGarbage: "a record that cannot be read"}
 
 func badInputFault(name string, value []byte) *Fault {
 	what := badRecords[name]

@@ -30,6 +30,7 @@ var serviceFaults = []*Fault{
 	aloneFault,
 	tombstoneFault,
 	garbageFault,
+	deadLetterFault,
 	gapsFault,
 	cutFault,
 	unavailableFault,
@@ -63,6 +64,11 @@ type Fault struct {
 	Breaks []Outcome
 	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
 	OnRequest func(*Load) bool
+	// Follows reports whether the run of another cell calls for the cells of this fault. Only then do they run, after all others, unless a
+	// pattern names the fault. It may be nil.
+	Follows func(*Recording, *Baseline) bool
+	// Judge returns the problems of a run in place of the comparison. It may be nil.
+	Judge func(*Recording, *Baseline) []Problem
 }
 
 func always(Cell) bool { return true }

@@ -133,6 +133,11 @@ func judgeService(c *CellResult, r *Recording, b *Baseline) {
 		c.Note = r.Detail
 		return
 	}
+	if f.Judge != nil {
+		c.Problems = f.Judge(r, b)
+		return
+	}
+	c.followUps = followUpsOf(r, b)
 	var v ruling
 	if r.Outputs != nil {
 		v = rule(newShortfall(r.standing(), b, f), r, f)
@@ -161,6 +166,8 @@ type ruling struct {
 
 // A doubt is why a missing record is not called lost, and what would decide it.
 type doubt struct{ why, advice string }
+
+var silentGroup = doubt{"but a group that reads it never commits, so it may still be waiting", "let each group commit its offsets"}
 
 // rule decides which differences hold. A duplicate and a proven loss do, however the run has ended.
 func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
@@ -212,7 +219,7 @@ func (m *shortfall) doubtAbout(fate fate, f compare.Finding, r *Recording, g Goa
 	case fate == inBatch && r.Ending == Completed:
 		return &doubt{"and not committed, also after a restart", "if the program writes only full batches, let it write the rest after some time"}
 	case fate == unproven && (r.Ending != Completed || g == PastBadRecord):
-		return &doubt{"but a group that reads it never commits, so it may still be waiting", "let each group commit its offsets"}
+		return &silentGroup
 	case r.Ending == Completed || fate >= inBatch:
 		return nil
 	case r.Hidden:

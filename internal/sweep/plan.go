@@ -47,7 +47,7 @@ var (
 
 // AcceptsUnknown reports whether the broker of a cell accepts a first batch that does not begin at sequence 0, as Apache Kafka does. After a
 // fatal error, a client may skip the sequences of the batch that it has given up.
-func AcceptsUnknown(c Cell) bool { return c.Fault == faultFatal }
+func AcceptsUnknown(c Cell) bool { return c.Fault == faultFatal || c.Fault == faultDeadLetter }
 
 // An outage leaves the partitions without a leader for longer than the retries of many applications take.
 const (

@@ -44,7 +44,8 @@ type Recording struct {
 	FedAt       []float64          `json:",omitempty"` // when each was written, as in the timeline
 	Outputs     compare.Run
 
-	Requests *RequestRun `json:",omitempty"` // with --requests
+	Requests   *RequestRun `json:",omitempty"` // with --requests
+	DeadLetter *DeadLetter `json:",omitempty"` // in the cell dead-letter
 
 	Output      string // the end of what the program printed
 	FirstOutput string `json:",omitempty"` // the same of its first process
@@ -55,6 +56,12 @@ type Recording struct {
 	Verdict *verdict.Report `json:"-"`          // of a program that ends
 	Unfired []string        `json:",omitempty"` // why the rules have not fired
 	Survey  *Survey         `json:",omitempty"` // of a run without faults
+}
+
+// A DeadLetter is a bad record whose write is made to fail.
+type DeadLetter struct {
+	stage.Location        // in the input
+	Sink           string // that the program writes such records to
 }
 
 // An Ending is why a run has ended.

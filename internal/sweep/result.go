@@ -157,9 +157,10 @@ type CellResult struct {
 	Output      string        `json:"output"`                 // the end of what the program printed
 	FirstOutput string        `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
-	compared  bool   // the outcome is that of the comparison
-	sightings []Bug  // the bugs of each run
-	notes     []Note // for the result of the sweep
+	compared  bool     // the outcome is that of the comparison
+	sightings []Bug    // the bugs of each run
+	notes     []Note   // for the result of the sweep
+	followUps []string // the faults that it calls for, see Fault.Follows
 }
 
 // A Problem is one thing that is wrong in a cell, or that is worth knowing.

@@ -24,9 +24,14 @@ func (s Selection) requests(c Cell, word string) bool {
 	return slices.ContainsFunc(s.Only, func(p string) bool { return c.Matches(p) && slices.Contains(strings.Split(p, "/"), word) })
 }
 
-// includesService reports whether a cell of a service runs. Later requests than the first have not found more bugs, so their cells run only if
-// a pattern names them.
+// includesService reports whether a cell of a service runs, whatever the other cells show.
 func (s Selection) includesService(l *Load, t Trial) bool {
+	return s.selectsService(l, t) && !s.postpones(t)
+}
+
+// selectsService reports whether a cell of a service may run. Later requests than the first have not found more bugs, so their cells run only if
+// a pattern names them.
+func (s Selection) selectsService(l *Load, t Trial) bool {
 	isGentle := t.fault.isGentle(t.Cell)
 	isOnRequest := t.fault.OnRequest != nil && t.fault.OnRequest(l) || isGentle && l.Upstream
 	if isGentle && slices.ContainsFunc(s.Skip, l.matchesKill) {

@@ -216,6 +216,12 @@ func (s *session) runCells(ctx context.Context, b *Baseline, trials []Trial, ear
 		cells.inOrder = sync.OnceValues(func() (*Baseline, error) { return s.calibrateInOrder(ctx) })
 	}
 	results, err := cells.run(ctx, trials, parallel, gap)
+	if due := o.followUps(b, results); err == nil && len(due) > 0 {
+		trials, r.Planned = slices.Concat(trials, due), r.Planned+len(due)
+		var more []*CellResult
+		more, err = cells.run(ctx, due, parallel, gap)
+		results = append(results, more...)
+	}
 	for i, c := range results {
 		if c == nil {
 			r.NotRun = append(r.NotRun, trials[i].Name())

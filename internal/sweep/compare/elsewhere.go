@@ -16,8 +16,8 @@ type strays struct {
 	ids     map[string]string
 }
 
-// usual returns how many records a sink has without faults.
-func (r *Reference) usual(sink string) int {
+// Usual returns how many records a sink has without faults.
+func (r *Reference) Usual(sink string) int {
 	if i := slices.IndexFunc(r.sinks, func(s Sink) bool { return s.Name == sink }); i >= 0 {
 		return r.sinks[i].Records
 	}
@@ -29,13 +29,13 @@ func (r *Reference) isPassage(sink string) bool { return slices.Contains(r.rules
 // takesDeadLetters reports whether a sink is a topic or a table that is unused without faults, or is named like a dead letter topic.
 func (r *Reference) takesDeadLetters(sink string) bool {
 	kind, _ := SplitSink(sink)
-	return (kind == TopicSink || kind == TableSink) && !r.isPassage(sink) && (r.usual(sink) == 0 || IsDeadLetterName(sink))
+	return (kind == TopicSink || kind == TableSink) && !r.isPassage(sink) && (r.Usual(sink) == 0 || IsDeadLetterName(sink))
 }
 
 func (r *Reference) straysIn(run Run, isChosen func(sink string) bool, kind Kind) strays {
 	all := strays{kind: kind, inputs: make(map[int]string), ids: make(map[string]string)}
 	for _, sink := range slices.Sorted(maps.Keys(run)) {
-		more := len(run[sink]) - r.usual(sink)
+		more := len(run[sink]) - r.Usual(sink)
 		if more <= 0 || !isChosen(sink) {
 			continue
 		}
@@ -124,7 +124,7 @@ func (r *Reference) Stored(run Run, except string) map[int]string {
 // NewTopics returns the topics that have records in a run and none without faults, unless they are named like a dead letter topic.
 func (r *Reference) NewTopics(run Run) (topics []string) {
 	for _, sink := range slices.Sorted(maps.Keys(run)) {
-		if kind, _ := SplitSink(sink); kind == TopicSink && len(run[sink]) > 0 && r.usual(sink) == 0 && !IsDeadLetterName(sink) {
+		if kind, _ := SplitSink(sink); kind == TopicSink && len(run[sink]) > 0 && r.Usual(sink) == 0 && !IsDeadLetterName(sink) {
 			topics = append(topics, sink)
 		}
 	}

@@ -215,6 +215,15 @@ func (f *Feeder) FeedAround(extra compare.Record, before int, fault, what string
 	f.write(all)
 }
 
+// FeedExtra writes a record that is no part of the input, to the partition of the input record with an index.
+func (f *Feeder) FeedExtra(extra compare.Record, like int, fault, what string) Location {
+	at := f.locations[like].Partition
+	extra.Partition, extra.Timestamp = at.Partition, f.config.Input.Records[like].Timestamp
+	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: "input: " + what})
+	f.write([]parcel{{extra, at.Topic, compare.NoInput}})
+	return Location{at, f.ends[at] - 1}
+}
+
 // writeSize is how many records are written with one call, which has a short timeout.
 const writeSize = 10_000
 

@@ -21,6 +21,7 @@ var advice = []struct {
 	{"handle the error of each record on its own", func(d *design) bool {
 		return d.OnBad == dropsBatch || d.OnBad == stopsAtBad && d.Commits == timerFetched
 	}},
+	{"wait for the result of the dead letter's write", func(d *design) bool { return d.SkipsDeadLetter }},
 	{"before partitions are revoked, finish their records or leave their offsets uncommitted", commitsTooEarly},
 
 	{"make the effect idempotent", repeatsWork},

@@ -33,7 +33,9 @@ type design struct {
 	Joins       bool          // an order needs its customer, from a second input
 	AtLeastOnce bool          // what it promises
 
-	StaysBroken bool // after a write has failed, all later writes of the process fail
+	StaysBroken     bool // after a write has failed, all later writes of the process fail
+	BadToTable      bool // the dead letter of a bad record goes to a table
+	SkipsDeadLetter bool // it goes on if that write fails
 
 	Records, Partitions int
 
@@ -121,6 +123,7 @@ func (d *design) flaws() (all []flaw) {
 		{"skips a failed write", d.OnFailure == skipsFailure && canFail},
 		{"drops the batch of a bad record", d.OnBad == dropsBatch && commits},
 		{"begins at the end", d.Latest},
+		{"skips a failed dead letter", d.SkipsDeadLetter && commits},
 		{"repeats work", !d.AtLeastOnce && !d.Key && d.Commits != inTransaction},
 	} {
 		if f.has {
@@ -185,6 +188,8 @@ func anyDesign(r *rand.Rand) *design {
 func (d *design) refine(r *rand.Rand) *design {
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
 	d.StaysBroken = d.OnFailure == movesFailure && oneIn(3)
+	d.BadToTable = d.OnBad == movesBad && d.Sink == toTable && oneIn(2)
+	d.SkipsDeadLetter = d.OnBad == movesBad && oneIn(3)
 	return d
 }
 

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,6 +32,8 @@ func (w *world) audit() (l ledger) {
 			o, ok := parse(r)
 			copies := len(slices.DeleteFunc(slices.Clone(unique), func(other order) bool { return other != o }))
 			switch {
+			case !ok && d.OnBad == movesBad && r.Offset < next && !w.hasDeadLetter(r.Value):
+				l.Lost = append(l.Lost, "a bad record")
 			case !ok || !d.wants(o):
 			case !d.AtLeastOnce && (copies > 1 || copies == 1 && w.isAboutToRepeat(o)):
 				l.Doubled = append(l.Doubled, o.ID)
@@ -43,6 +46,14 @@ func (w *world) audit() (l ledger) {
 		}
 	}
 	return l
+}
+
+func (w *world) hasDeadLetter(value []byte) bool {
+	all := w.store.deadLetters()
+	for _, r := range w.read(deadTopic, 0) {
+		all = append(all, r.Value)
+	}
+	return slices.ContainsFunc(all, func(other []byte) bool { return bytes.Equal(other, value) })
 }
 
 func (w *world) isAboutToRepeat(o order) bool {

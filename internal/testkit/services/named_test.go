@@ -50,6 +50,13 @@ func TestRules(t *testing.T) {
 		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, sweep.ExactlyOnce, false, `1 output for each record in "invoices"`},
 		{"a dead letter", "STORE/before/cut/1", design{Sink: toTable, OnFailure: movesFailure, Key: true}, sweep.Moved, false, ""},
 
+		{"a dead letter that fails is skipped", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, sweep.Lost, true, `not in "orders.DLT"`},
+		{"the same in a table", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, SkipsDeadLetter: true, Key: true}, sweep.Lost, true, `table "dead_letters"`},
+		{"the same with a commit on a timer", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Commits: timerDone, CommitEvery: 30 * s, Key: true}, sweep.Lost, true, ""},
+		{"it is written again", "dead-letter", design{OnBad: movesBad, Key: true}, sweep.ExactlyOnce, false, ""},
+		{"it is written to a table again", "dead-letter", design{Sink: toTable, OnBad: movesBad, BadToTable: true, Key: true}, sweep.ExactlyOnce, false, ""},
+		{"a bad record is only logged", "dead-letter", design{Key: true}, sweep.NotReached, false, ""},
+
 		{"committed records are dropped, and the last one blocks", "garbage", design{Commits: oneShort, OnBad: dropsBatch, Key: true}, sweep.Lost, true, `"o-02" to "o-11"`},
 		{"an exit at a bad record, and a start at the end", "garbage", design{Commits: afterBatch, Latest: true, OnBad: exitsAtBad, Key: true}, sweep.Lost, true, "began at a later offset"},
 
@@ -136,5 +143,16 @@ func TestSlowSweeps(t *testing.T) {
 				t.Errorf("want %s within %.0f s:\n%s", c.want, c.seconds, r)
 			}
 		})
+	}
+}
+
+// TestFollowUp has the cell dead-letter only for a service with dead letters.
+func TestFollowUp(t *testing.T) {
+	for onBad, want := range map[onBad]bool{movesBad: true, skipsBad: false} {
+		r := sweepDesign(t, plain(design{OnBad: onBad, Key: true}), only("input"))
+		hasRun := slices.ContainsFunc(r.Cells, func(c sweep.CellResult) bool { return c.Fault == "dead-letter" })
+		if hasRun != want || r.Planned != len(r.Cells) || !r.Passed() {
+			t.Errorf("want the cell: %v; %d are planned:\n%s", want, r.Planned, r)
+		}
 	}
 }

@@ -192,9 +192,18 @@ func (s *service) reject(r *kgo.Record) {
 	case exitsAtBad:
 		s.exit(1)
 	case movesBad:
-		s.deadLetter(r.Value)
+		for s.writeBad(r.Value) != nil && !s.SkipsDeadLetter {
+			s.sleep(backoff)
+		}
 	}
 	s.done(r)
+}
+
+func (s *service) writeBad(value []byte) error {
+	if s.BadToTable {
+		return s.call(insertDeadLetter, "", value, nil)
+	}
+	return s.produce(deadTopic, value)
 }
 
 func (s *service) work(r *kgo.Record) {

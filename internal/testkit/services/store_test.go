@@ -2,6 +2,7 @@ package services
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -18,6 +19,7 @@ type store struct {
 	mu       sync.Mutex
 	invoices []order
 	outbox   []message
+	dead     [][]byte
 }
 
 // A message is a row of the outbox.
@@ -59,12 +61,25 @@ func (s *store) markSent(serial int) {
 	s.outbox[serial-1].Sent = true
 }
 
+func (s *store) addDeadLetter(value []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.dead = append(s.dead, value)
+}
+
+func (s *store) deadLetters() [][]byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.dead)
+}
+
 // The statements, and the request to the API.
 const (
-	insertInvoice = "POST /insert/ledger"
-	selectOutbox  = "GET /select/outbox"
-	updateOutbox  = "POST /update/outbox"
-	postCharge    = "POST /charges"
+	insertInvoice    = "POST /insert/ledger"
+	insertDeadLetter = "POST /insert/dead_letters"
+	selectOutbox     = "GET /select/outbox"
+	updateOutbox     = "POST /update/outbox"
+	postCharge       = "POST /charges"
 )
 
 func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -72,6 +87,11 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch r.Method + " " + r.URL.Path {
 	case selectOutbox:
 		json.NewEncoder(w).Encode(s.unsent())
+	case insertDeadLetter:
+		var value []byte
+		if json.NewDecoder(r.Body).Decode(&value) == nil {
+			s.addDeadLetter(value)
+		}
 	case updateOutbox:
 		if json.NewDecoder(r.Body).Decode(&m) == nil {
 			s.markSent(m.Serial)
@@ -100,5 +120,9 @@ func (db database) Tables(context.Context, func(string) bool) ([]dependency.Tabl
 			outbox.Rows = append(outbox.Rows, []*string{&m.Order.ID, new(strconv.FormatBool(m.Sent))})
 		}
 	}
-	return []dependency.Table{ledger, outbox}, nil
+	dead := dependency.Table{Name: "dead_letters", Columns: []dependency.Column{{Name: "value"}}}
+	for _, value := range db.dead {
+		dead.Rows = append(dead.Rows, []*string{new(`\x` + hex.EncodeToString(value))})
+	}
+	return []dependency.Table{ledger, outbox, dead}, nil
 }
