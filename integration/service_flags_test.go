@@ -142,7 +142,7 @@ func TestFailFast(t *testing.T) {
 // TestOneCause has one early commit that shows in two cells.
 func TestOneCause(t *testing.T) {
 	t.Parallel()
-	r := sweepService(t, nil, "ledger", "commits-first", "--only", "offset_commit/after/*", "--parallel", "1")
+	r := sweepService(t, nil, "ledger", "commits-first", "--only", "offset_commit/after/kill", "--only", "ahead", "--parallel", "1")
 	again := slices.DeleteFunc(slices.Clone(r.Cells), func(c sweeps.CellResult) bool { return c.BrokeAgain == nil })
 	if r.Broken != 2 || len(r.Findings) != 1 || len(again) != 1 {
 		t.Errorf("%d cells break with %d findings, and %d ran again; want 2, 1 and 1", r.Broken, len(r.Findings), len(again))
