@@ -70,3 +70,10 @@ func TestServiceWithDeadLetters(t *testing.T) {
 	t.Parallel()
 	pair{"dead-letters", "only-counts", "dead-letter", flagsOf(t, "batch"), `not in "orders.DLT", and committed`, sweeps.ExactlyOnce}.check(t)
 }
+
+func TestServiceWithTwoRelays(t *testing.T) {
+	kafkatest.SkipUnlessFull(t)
+	t.Parallel()
+	flags := append(flagsOf(t, "outbox"), "--instances", "2", "--forbid", "doubled")
+	pair{"relays", "no-leader", "side-by-side", flags, `doubled: two instances side by side repeat outputs in "invoices"`, sweeps.ExactlyOnce}.check(t)
+}

@@ -23,6 +23,7 @@ const (
 	troublePause   Trouble = "a paused instance"
 	troubleInput   Trouble = "bad input"
 	troubleTwice   Trouble = "two equal requests at once"
+	troubleTwo     Trouble = "a start of two instances"
 )
 
 // troubleOf returns the kind of a fault. The faults that no service meets are failures.

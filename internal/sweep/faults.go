@@ -25,6 +25,7 @@ var serviceFaults = []*Fault{
 	abortedFault,
 	pauseFault,
 	handoverFault,
+	sideBySideFault,
 	overtakenFault,
 	aheadFault,
 	aloneFault,

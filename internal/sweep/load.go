@@ -79,7 +79,7 @@ func (l *Load) planFaults(faults []*Fault) (all []Trial, left []Untried) {
 func possibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []Trial) {
 	l := Load{
 		Workload: Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
-		Inputs: []string{"*"}, Group: dynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true,
+		Inputs: []string{"*"}, Group: dynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2,
 	}
 	for _, name := range dependencies {
 		l.Calls = append(l.Calls, Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints)})

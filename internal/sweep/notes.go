@@ -26,13 +26,14 @@ const (
 	noteGivenUp      = "given-up"
 	noteStillFailing = "still-failing"
 	noteMoved        = string(Moved)
+	noteDoubled      = "doubled"
 	noteUndecided    = string(Undecided) // only if it is forbidden
 )
 
 // NoteNames lists the notes that can be forbidden.
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
-	noteRepeated, noteGivenUp, noteStillFailing, noteMoved,
+	noteRepeated, noteGivenUp, noteStillFailing, noteMoved, noteDoubled,
 }
 
 // notesOf returns what the user should know about two runs without faults.

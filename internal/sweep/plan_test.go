@@ -124,7 +124,7 @@ func TestGentleCells(t *testing.T) {
 		"a real cluster":            {func(l *Load) { l.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
 		"one instance":              {func(l *Load) { l.Instances = 1 }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
 		"a static member":           {func(l *Load) { l.Group = staticGroup }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
-		"two static members":        {func(l *Load) { l.Group, l.Instances = staticGroup, 2 }, Selection{}, all},
+		"two static members":        {func(l *Load) { l.Group, l.Instances = staticGroup, 2 }, Selection{}, strings.Replace(all, "handover", "handover side-by-side", 1)},
 		"no group":                  {func(l *Load) { l.Group, l.Commits = noGroup, 0 }, Selection{}, "tombstone garbage gaps"},
 		"an aggregate":              {func(l *Load) { l.HasTotals, l.HasWords = true, false }, Selection{}, "pause handover overtaken"},
 		"one partition":             {func(l *Load) { l.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps"},
@@ -142,7 +142,7 @@ func TestGentleCells(t *testing.T) {
 		if got := strings.Join(faults, " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-		if isPlanned := c.want == all || c.selection.Skip != nil || l.Upstream; !isPlanned && left == nil {
+		if isPlanned := c.want == all || l.Instances == 2 || c.selection.Skip != nil || l.Upstream; !isPlanned && left == nil {
 			t.Errorf("%s: no reason for what is left out", name)
 		}
 	}

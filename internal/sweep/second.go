@@ -13,6 +13,8 @@ import (
 const (
 	secondInstance = "a second instance"
 	noPartition    = "a second instance gets no partition"
+	oneAddress     = "with --listen the broker cannot tell two instances apart"
+	helpWithSecond = "; if it needs a port or a directory of its own, give it {port:NAME}, or {instance} with --instances 2; if it never runs twice, use --instances 1"
 )
 
 // whyOneInstance returns why no second instance runs, or nil.
@@ -27,7 +29,7 @@ func (l *Load) whyOneInstance() []Untried {
 	case l.Group == staticGroup && l.Instances == 0:
 		return untried(secondInstance, "it is a static member, so each instance needs its own group.instance.id, with {instance}", "--instances 2")
 	case l.FixedAddress:
-		return untried(secondInstance, "with --listen the broker cannot tell two instances apart", "")
+		return untried(secondInstance, oneAddress, "")
 	}
 	return nil
 }
@@ -45,20 +47,25 @@ func (p *player) startSecond() {
 		}
 		return isIn(v) || !s.Second.IsAlive() || min(time.Since(began), time.Since(v.Starting)) >= limit
 	})
-	const help = "; if it needs a port or a directory of its own, give it {port:NAME}, or {instance} with --instances 2; if it never runs twice, use --instances 1"
-	switch {
-	case isIn(v):
+	if !isIn(v) {
+		p.abandonSecond(v)
+	}
+}
+
+// abandonSecond abandons the cell, and says how far the second instance has come.
+func (p *player) abandonSecond(v *stage.Snapshot) {
+	switch s := p.stage; {
 	case !s.Second.IsAlive():
 		s.Second.Reap()
 		lines := strings.Split(strings.TrimSpace(s.Commands.Output()), "\n")
 		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Second.ExitCode(), quote(lines[len(lines)-1])) +
-			"; the first may hold a lock" + help)
+			"; the first may hold a lock" + helpWithSecond)
 	case !v.Current(2).Connected:
-		p.abandon("a second instance does not connect to the brokers that it is given" + help)
+		p.abandon("a second instance does not connect to the brokers that it is given" + helpWithSecond)
 	case len(v.Current(2).Members) > 0:
 		p.abandon(noPartition)
 	default:
-		p.abandon("a second instance does not join the group" + help)
+		p.abandon("a second instance does not join the group" + helpWithSecond)
 	}
 }
 

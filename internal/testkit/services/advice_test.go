@@ -29,6 +29,7 @@ var advice = []struct {
 	{"a call that fails may have had its effect", repeatsWork},
 	{"commit the offsets in the transaction that writes the output", repeatsWork},
 	{"an instance that was paused does not know", repeatsWork},
+	{"let only one instance take each piece of work", func(d *design) bool { return d.SharesOutbox }},
 	{"commit the offset after the last record", func(d *design) bool { return d.Commits == oneShort }},
 	{"on SIGTERM, finish the work and commit it", func(d *design) bool { return !d.Graceful || d.Commits == never }},
 	{"when partitions are revoked, commit what is done", func(d *design) bool { return d.Commits == never }},

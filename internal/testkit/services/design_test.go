@@ -36,6 +36,8 @@ type design struct {
 	StaysBroken     bool // after a write has failed, all later writes of the process fail
 	BadToTable      bool // the dead letter of a bad record goes to a table
 	SkipsDeadLetter bool // it goes on if that write fails
+	RunsTwice       bool // the user says so, and forbids the note doubled
+	SharesOutbox    bool // its relays poll by the clock, and take no lock
 
 	Records, Partitions int
 
@@ -124,6 +126,7 @@ func (d *design) flaws() (all []flaw) {
 		{"drops the batch of a bad record", d.OnBad == dropsBatch && commits},
 		{"begins at the end", d.Latest},
 		{"skips a failed dead letter", d.SkipsDeadLetter && commits},
+		{"two relays send the same rows", d.SharesOutbox},
 		{"repeats work", !d.AtLeastOnce && !d.Key && d.Commits != inTransaction},
 	} {
 		if f.has {
@@ -190,6 +193,8 @@ func (d *design) refine(r *rand.Rand) *design {
 	d.StaysBroken = d.OnFailure == movesFailure && oneIn(3)
 	d.BadToTable = d.OnBad == movesBad && d.Sink == toTable && oneIn(2)
 	d.SkipsDeadLetter = d.OnBad == movesBad && oneIn(3)
+	d.RunsTwice = oneIn(3)
+	d.SharesOutbox = d.RunsTwice && d.hasOutbox() && oneIn(3)
 	return d
 }
 

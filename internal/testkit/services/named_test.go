@@ -48,6 +48,10 @@ func TestRules(t *testing.T) {
 		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, sweep.Undecided, false, `wait in table "outbox"`},
 		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, sweep.Lost, true, "a restart"},
 		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, sweep.ExactlyOnce, false, `1 output for each record in "invoices"`},
+		{"two relays without a lock", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, SharesOutbox: true, Key: true}, sweep.Duplicated, true, "the note doubled is forbidden"},
+		{"two relays with a leader", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, Partitions: 2, Key: true}, sweep.ExactlyOnce, false, ""},
+		{"two instances that commit late", "side-by-side", design{Commits: timerDone, CommitEvery: 30 * s, RunsTwice: true, Partitions: 2, AtLeastOnce: true}, sweep.ExactlyOnce, false, ""},
+		{"two instances without a group", "side-by-side", design{Assigns: true, Commits: never, RunsTwice: true}, sweep.Duplicated, true, "although nothing had failed"},
 		{"a dead letter", "STORE/before/cut/1", design{Sink: toTable, OnFailure: movesFailure, Key: true}, sweep.Moved, false, ""},
 
 		{"a dead letter that fails is skipped", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, sweep.Lost, true, `not in "orders.DLT"`},

@@ -290,16 +290,26 @@ func (s *service) attempt(o order, write func() error) {
 // relay sends the rows of the outbox.
 func (s *service) relay() {
 	for {
-		s.sleep(s.RelayEvery)
-		var rows []message
-		if s.call(selectOutbox, "", nil, &rows) != nil {
-			continue
+		if s.SharesOutbox {
+			s.sleep(time.Until(time.Now().Truncate(s.RelayEvery).Add(s.RelayEvery)))
+		} else {
+			s.sleep(s.RelayEvery)
 		}
-		for _, m := range rows {
-			s.attempt(m.Order, func() error { return s.publish(m.Order) })
-			if s.call(updateOutbox, "", m, nil) != nil {
-				break
-			}
+		if !s.RunsTwice || s.SharesOutbox || s.world.isLeader(s) {
+			s.sendOutbox()
+		}
+	}
+}
+
+func (s *service) sendOutbox() {
+	var rows []message
+	if s.call(selectOutbox, "", nil, &rows) != nil {
+		return
+	}
+	for _, m := range rows {
+		s.attempt(m.Order, func() error { return s.publish(m.Order) })
+		if s.call(updateOutbox, "", m, nil) != nil {
+			return
 		}
 	}
 }

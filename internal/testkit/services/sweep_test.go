@@ -30,6 +30,9 @@ func sweepDesign(t *testing.T, d *design, change func(*sweep.Options)) *swept {
 	t.Helper()
 	s := &swept{design: d}
 	o := sweep.Options{Program: d.program(t), Parallel: 64}
+	if d.RunsTwice {
+		o.Instances, o.Forbid = 2, []string{"doubled"}
+	}
 	o.Start = func(l stage.Launch) (sweep.Broker, error) {
 		w, err := newWorld(d, l)
 		if err != nil {

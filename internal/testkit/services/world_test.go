@@ -105,6 +105,22 @@ func (w *world) Run(_ context.Context, c process.Command) (int, error) {
 	return 0, nil
 }
 
+// isLeader reports whether a service is the oldest that runs. A paused one loses that role, as when its lease ends.
+func (w *world) isLeader(s *service) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, other := range w.services {
+		select {
+		case <-other.exited:
+		default:
+			if !other.isPaused() {
+				return other == s
+			}
+		}
+	}
+	return false
+}
+
 func (w *world) EndTagged(context.Context, string) {}
 
 func (w *world) Stub(string) http.Handler {
