@@ -48,6 +48,7 @@ type Program struct {
 	Calls        []string          // the HTTP requests that are effects, such as "POST /charges"
 	CallsKey     string            // the header by which a server recognizes a repeated request
 	Expect       map[string]string // "at-least-once" or "exactly-once", for single topics, tables or calls
+	Responses    map[string]string // the file with a response by which an HTTP dependency rejects a call, for each variable
 
 	Env         map[string]string // variables, such as "BROKERS": "{brokers}"
 	Templates   []string          // files that are copied to {dir}
@@ -168,7 +169,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
 		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat,
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
-		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey,
+		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses),
 		Last: p.Last, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{

@@ -77,3 +77,9 @@ func TestServiceWithTwoRelays(t *testing.T) {
 	flags := append(flagsOf(t, "outbox"), "--instances", "2", "--forbid", "doubled")
 	pair{"relays", "no-leader", "side-by-side", flags, `doubled: two instances side by side repeat outputs in "invoices"`, sweeps.ExactlyOnce}.check(t)
 }
+
+func TestServiceWithResponse(t *testing.T) {
+	t.Parallel()
+	flags := append(dependencyFlags(t, nil, "payments"), "--response", "PAYMENTS_URL="+writeFile(t, "rejected.json", `{"errors": true}`))
+	pair{"payments", "ignores-body", "response", flags, "committed although the response had rejected it", sweeps.ExactlyOnce}.check(t)
+}

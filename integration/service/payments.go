@@ -41,5 +41,9 @@ func charge(o order) error {
 	if response.StatusCode != http.StatusOK && bug != "swallows-503" {
 		return fmt.Errorf("the charge of %s: %s", o.ID, response.Status)
 	}
+	var result struct{ Errors bool }
+	if json.NewDecoder(response.Body).Decode(&result) == nil && result.Errors && bug != "ignores-body" {
+		return fmt.Errorf("the charge of %s is rejected", o.ID)
+	}
 	return nil
 }

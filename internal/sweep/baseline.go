@@ -117,6 +117,7 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.input.Len(),
 		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry,
+		Responses: slices.Sorted(maps.Keys(s.responses)), CallPatterns: s.Calls,
 	}
 	for _, life := range r.Trace.Lives {
 		if life.Instance > stage.Second {

@@ -35,6 +35,7 @@ var serviceFaults = []*Fault{
 	gapsFault,
 	cutFault,
 	unavailableFault,
+	responseFault,
 }
 
 // A Fault is one kind of thing that goes wrong.

@@ -30,6 +30,9 @@ type Load struct {
 	FixedAddress bool
 	Retries      bool // see Program.Retry
 	Disturbs     bool // there is a command that breaks a dependency
+
+	Responses    []string // the dependencies that have a response of the user
+	CallPatterns []string // see Program.Calls
 }
 
 // A Membership says whether a program subscribes as a member of a group.
@@ -79,7 +82,7 @@ func (l *Load) planFaults(faults []*Fault) (all []Trial, left []Untried) {
 func possibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []Trial) {
 	l := Load{
 		Workload: Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
-		Inputs: []string{"*"}, Group: dynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2,
+		Inputs: []string{"*"}, Group: dynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2, Responses: dependencies,
 	}
 	for _, name := range dependencies {
 		l.Calls = append(l.Calls, Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints)})

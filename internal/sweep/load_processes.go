@@ -73,7 +73,7 @@ func (l Load) of(s Share) *Load {
 func (l *Load) makes(at dependency.Point) bool { return at.Instance == 0 || at.Instance == l.instance }
 
 // otherFaults are the faults that a process meets which does not read the input.
-var otherFaults = []*Fault{killFault, fatalFault, disconnectFault, outageFault, loseFault, crashFault, moveFault, cutFault, unavailableFault}
+var otherFaults = []*Fault{killFault, fatalFault, disconnectFault, outageFault, loseFault, crashFault, moveFault, cutFault, unavailableFault, responseFault}
 
 // planProcesses is plan for a service with named processes.
 func (l *Load) planProcesses() (all []Trial, left []Untried) {

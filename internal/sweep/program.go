@@ -46,6 +46,7 @@ type Program struct {
 	Dependencies []string // NAME=URL
 	Calls        []string // patterns of the HTTP requests that are effects
 	CallsKey     string   // the header by which a server recognizes a repeated request
+	Responses    []string // NAME=FILE, with a response by which a dependency rejects a call
 
 	Last              []string      // TOPIC[=FIELD] of each aggregate
 	Promises          []string      // OUTPUT=PROMISE, for outputs with another promise than the rest

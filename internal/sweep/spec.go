@@ -31,7 +31,8 @@ type Spec struct {
 	aggregates map[string]compare.Part // by the user's name of the sink
 	duplicates map[string]bool         // whether they are allowed, by the same name
 	specs      []dependency.Spec
-	servers    []*dependency.Server // see open
+	responses  map[string]*dependency.Response // by dependency
+	servers    []*dependency.Server            // see open
 }
 
 // NewSpec checks a program and reads its files. It calls notice for what the user should know.
@@ -56,6 +57,9 @@ func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s
 	if s.specs, err = p.dependencies(); err != nil {
 		return nil, err
 	}
+	if s.responses, err = p.readResponses(s.specs); err != nil {
+		return nil, err
+	}
 	if s.templates, err = stage.ReadTemplates(p.Templates); err != nil {
 		return nil, err
 	}
@@ -74,6 +78,7 @@ func (s *Spec) open(ctx context.Context, notice func(string)) error {
 	var repeated []string
 	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + stage.NewRunName()}
 	for _, spec := range s.specs {
+		options.Response = s.responses[spec.Name]
 		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {
 			return fmt.Errorf("%w\n%s", err, See("a-dependency-fails"))

@@ -123,11 +123,15 @@ func (h httpCaller) RoundTrip(r *http.Request) (response *http.Response, err err
 	c := p.begin(Call{Instance: h.instance, Shape: h.shape(r), Text: r.Method + " " + r.URL.Path, Writes: writes, Carries: carries})
 	defer func() { p.end(c, err == nil) }()
 	if !c.pass(Before, gone) {
-		if c.trap.action != Unavailable {
-			return nil, errCut
+		switch own := h.server.options.Response; c.trap.action {
+		case Unavailable:
+			p.fail(c, "status 503")
+			return localTransport{http.HandlerFunc(unavailable)}.RoundTrip(r)
+		case Respond:
+			p.fail(c, "status "+strconv.Itoa(own.status)+" of --response")
+			return localTransport{own}.RoundTrip(r)
 		}
-		p.fail(c, "status 503")
-		return localTransport{http.HandlerFunc(unavailable)}.RoundTrip(r)
+		return nil, errCut
 	}
 	p.deliver(c)
 	if response, err = h.server.transport.RoundTrip(r.WithContext(h.outlive(r.Context()))); err != nil {

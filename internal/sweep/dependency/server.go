@@ -29,6 +29,7 @@ type Options struct {
 	Dir      string       // in which the file of a stub is looked for
 	Calls    []string     // patterns of the HTTP calls that are effects
 	CallsKey string       // the header that makes a repeated call count once, besides Idempotency-Key
+	Response *Response    // that the action Respond sends; may be nil without that action
 	Notice   func(string) // gets what the user should know, such as the databases that a killed sweep left
 
 	Application string // a name for the service's sessions that no other sweep has

@@ -3,10 +3,8 @@ package dependency
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"io"
-	"mime"
 	"net/http"
 	"path/filepath"
 	"strconv"
@@ -14,34 +12,23 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// maxStub is the size of the largest file of a stub.
-const maxStub = 16 << 20
-
 // openStub returns a server that responds to every request with 200 and a file, or with {} if there is none.
 func openStub(file string, options Options) (upstream, error) {
-	body, contentType := []byte("{}"), "application/json"
-	if file != "" {
-		if !filepath.IsAbs(file) {
-			file = filepath.Join(options.Dir, file)
-		}
-		var err error
-		if body, err = text.ReadFile(file, maxStub); err != nil {
-			return nil, err
-		}
-		// JSON is sent as UTF-8, however an editor saved it. Anything else is sent as it is.
-		decoded, err := text.Decode(body)
-		if err == nil && json.Valid([]byte(decoded)) {
-			body = []byte(decoded)
-		} else if filepath.Ext(file) == ".json" {
-			return nil, fmt.Errorf("%s: %w", file, cmp.Or(err, json.Unmarshal([]byte(decoded), new(any))))
-		} else {
-			contentType = cmp.Or(mime.TypeByExtension(filepath.Ext(file)), http.DetectContentType(body))
-		}
+	if file == "" {
+		return localHTTP(okResponse([]byte("{}"), "application/json"), options), nil
 	}
-	return localHTTP(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", contentType)
-		w.Write(body)
-	}), options), nil
+	if !filepath.IsAbs(file) {
+		file = filepath.Join(options.Dir, file)
+	}
+	data, err := text.ReadFile(file, maxResponse)
+	if err != nil {
+		return nil, err
+	}
+	response, err := parseBody(file, data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return localHTTP(response, options), nil
 }
 
 // A localTransport gets its responses from a handler. The handler has returned before a trap holds its response.

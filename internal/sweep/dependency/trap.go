@@ -17,9 +17,10 @@ const (
 type Action string
 
 const (
-	Cut         Action = "cut"  // the call or its response is dropped, and both connections are closed
-	Hold        Action = "hold" // it waits for Release or Drop, or until the client disconnects
-	Unavailable Action = "503"  // the proxy responds to an HTTP call with 503; in any other case it is Cut
+	Cut         Action = "cut"      // the call or its response is dropped, and both connections are closed
+	Hold        Action = "hold"     // it waits for Release or Drop, or until the client disconnects
+	Unavailable Action = "503"      // the proxy responds to an HTTP call with 503; in any other case it is Cut
+	Respond     Action = "response" // the same with Options.Response
 )
 
 // A Trap is a fault that waits for its call. It springs once.

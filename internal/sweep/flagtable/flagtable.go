@@ -70,6 +70,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "process", Field: &v.Processes, Usage: "run a process of an application, as `NAME=COMMAND`, in place of the program after --; repeatable"},
 		{Name: "retry", Field: &v.Retry, Usage: "after no response or a 5xx, also retry the requests that have no idempotency key"},
 		{Name: "disturb", Field: &v.Disturb, Usage: "`COMMAND` that breaks a dependency of a service for a moment, in a cell of its own"},
+		{Name: "response", Field: &v.Responses, Path: afterName, ByName: true, Usage: "in a cell of its own, a call to an HTTP dependency gets an error from a file, as `NAME=FILE`: a body for status 200, or a whole response; up to 16 MiB; repeatable"},
 		{Name: "instances", Field: &v.Instances, Max: 2, Usage: "the service may run `N` times at once, 1 or 2; with this flag, {instance} is replaced (default: 2 for a member of a group)"},
 		{Name: "listen", Field: &v.Listen, Usage: "serve Kafka at `HOST:PORT`, for a program that has this address in its code; one run at a time"},
 		{Name: "expect", Field: new([]string), Usage: "expect `exactly-once|at-least-once`; at least once, duplicates do not break a cell; after OUTPUT=, only for one topic or table; repeatable"},

@@ -87,7 +87,7 @@ func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
 		Event: e, Carries: trace.Carries(call.Carries), Writes: call.Writes, Applied: call.Delivered && call.Error == "", Rows: call.Rows,
 		Answer: call.Answer, Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
 	})
-	if call.Fault == dependency.Cut || call.Fault == dependency.Unavailable {
+	if call.Fault == dependency.Cut || call.Fault == dependency.Unavailable || call.Fault == dependency.Respond {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.failed = append(p.failed, FailedCall{Dependency: p.name, Text: call.Text, Fault: call.Fault, Delivered: call.Delivered, Seconds: t.Seconds(call.Began)})

@@ -38,6 +38,8 @@ type design struct {
 	SkipsDeadLetter bool // it goes on if that write fails
 	RunsTwice       bool // the user says so, and forbids the note doubled
 	SharesOutbox    bool // its relays poll by the clock, and take no lock
+	HasResponse     bool // the user gives a response with status 200 that rejects a charge
+	IgnoresBody     bool // it checks only the status
 
 	Records, Partitions int
 
@@ -127,6 +129,7 @@ func (d *design) flaws() (all []flaw) {
 		{"begins at the end", d.Latest},
 		{"skips a failed dead letter", d.SkipsDeadLetter && commits},
 		{"two relays send the same rows", d.SharesOutbox},
+		{"checks only the status", d.IgnoresBody && commits},
 		{"repeats work", !d.AtLeastOnce && !d.Key && d.Commits != inTransaction},
 	} {
 		if f.has {
@@ -195,6 +198,8 @@ func (d *design) refine(r *rand.Rand) *design {
 	d.SkipsDeadLetter = d.OnBad == movesBad && oneIn(3)
 	d.RunsTwice = oneIn(3)
 	d.SharesOutbox = d.RunsTwice && d.hasOutbox() && oneIn(3)
+	d.HasResponse = d.Sink == toAPI && oneIn(2)
+	d.IgnoresBody = d.HasResponse && oneIn(3)
 	return d
 }
 

@@ -226,12 +226,23 @@ func (s *service) write(o order) error {
 		s.world.store.write(o)
 		s.locksFile.Add(-1)
 		return nil
-	case s.Sink == toAPI && s.Key:
-		return s.call(postCharge, o.ID, o, nil)
 	case s.Sink == toAPI:
-		return s.call(postCharge, "", o, nil)
+		return s.charge(o)
 	}
 	return s.call(insertInvoice, "", o, nil)
+}
+
+func (s *service) charge(o order) error {
+	key := ""
+	if s.Key {
+		key = o.ID
+	}
+	var response struct{ Errors bool }
+	err := s.call(postCharge, key, o, &response)
+	if err == nil && response.Errors && !s.IgnoresBody {
+		return errors.New("the charge is rejected")
+	}
+	return err
 }
 
 func (s *service) publish(o order) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -100,6 +101,7 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if json.NewDecoder(r.Body).Decode(&m.Order) == nil && !s.write(m.Order) && s.design.RejectsRepeat {
 			w.WriteHeader(http.StatusConflict)
 		}
+		io.WriteString(w, "{}")
 	}
 }
 

@@ -71,6 +71,9 @@ func (d *design) program(t *testing.T) sweep.Program {
 	if d.Sink == toAPI {
 		p.Calls = []string{postCharge}
 	}
+	if d.HasResponse {
+		p.Responses = []string{writeInput(t, storeVariable, []map[string]bool{{"errors": true}})}
+	}
 	if d.hasOutbox() {
 		p.Promises = []string{invoicesTopic + "=at-least-once"}
 	}

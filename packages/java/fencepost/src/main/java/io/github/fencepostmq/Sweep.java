@@ -111,6 +111,11 @@ public final class Sweep {
     return flags("--dependency=" + variable + "=" + url);
   }
 
+  /** Adds a cell in which a call to an HTTP dependency gets the response of a file, which rejects it. */
+  public Sweep response(String variable, Path file) {
+    return flags("--response=" + variable + "=" + file);
+  }
+
   /** Sets an environment variable of the program. The value may have placeholders, such as <code>{brokers}</code>. */
   public Sweep env(String name, String value) {
     return flags("--env=" + name + "=" + value);
