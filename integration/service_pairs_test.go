@@ -83,3 +83,17 @@ func TestServiceWithResponse(t *testing.T) {
 	flags := append(dependencyFlags(t, nil, "payments"), "--response", "PAYMENTS_URL="+writeFile(t, "rejected.json", `{"errors": true}`))
 	pair{"payments", "ignores-body", "response", flags, "committed although the response had rejected it", sweeps.ExactlyOnce}.check(t)
 }
+
+func TestServiceWithBuffer(t *testing.T) {
+	kafkatest.SkipUnlessFull(t)
+	t.Parallel()
+	flags := []string{"--input", "orders=" + fileOfOrders(t, 50), "--effects", "cat {dir}/ledger*", "--topic", "orders:2"}
+	pair{"cooperative", "drops-overflow", "handover", flags, "committed after a rebalance", sweeps.ExactlyOnce}.check(t)
+	t.Run("a dozen records hide the bug", func(t *testing.T) {
+		t.Parallel()
+		r := sweepService(t, nil, "cooperative", "drops-overflow", "--only", "handover", "--topic", "orders:2")
+		if r.Broken > 0 || !slices.ContainsFunc(r.NotTried, func(u sweeps.Untried) bool { return u.What == "a full buffer" }) {
+			t.Errorf("%d cells break; not tried: %v", r.Broken, r.NotTried)
+		}
+	})
+}

@@ -50,9 +50,11 @@ func writeFile(t *testing.T, name, content string) string {
 }
 
 // ordersFile has the orders o-01 to o-12 of three customers.
-func ordersFile(t *testing.T) string {
+func ordersFile(t *testing.T) string { return fileOfOrders(t, 12) }
+
+func fileOfOrders(t *testing.T, n int) string {
 	var lines strings.Builder
-	for i := 1; i <= 12; i++ {
+	for i := 1; i <= n; i++ {
 		fmt.Fprintf(&lines, `{"id": "o-%02d", "customer": %q, "cents": %d}`+"\n", i, []string{"ana", "bob", "cem"}[i%3], i)
 	}
 	return writeFile(t, "orders.jsonl", lines.String())

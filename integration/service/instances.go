@@ -86,6 +86,9 @@ func cooperative() {
 			if bug == "forgets-late" { // what was revoked last, however long ago
 				forget(assigned[name("orders")])
 			}
+			if bug == "drops-overflow" {
+				queue = queue[:min(len(queue), 8)]
+			}
 		}))
 	for due := time.Now(); ; {
 		records := pollFor(client, 10*time.Millisecond)

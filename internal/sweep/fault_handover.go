@@ -1,7 +1,10 @@
 package sweep
 
 import (
+	"fmt"
+
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const faultHandover = "handover"
@@ -13,6 +16,9 @@ var handoverFault = &Fault{
 	Cells: handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
 }
 
+// enoughRecords is the size of an input that fills the small buffers of a client library.
+const enoughRecords = 50
+
 func handoverCells(l *Load) ([]Trial, []Untried) {
 	const what = "partitions that leave and come back"
 	switch {
@@ -23,7 +29,11 @@ func handoverCells(l *Load) ([]Trial, []Untried) {
 	case l.Partitions < 2:
 		return nil, untried(what, "the input has one partition", "--topic "+l.Inputs[0]+":2")
 	}
-	return scripted("fetch", after, faultHandover), nil
+	var few []Untried
+	if l.Records < enoughRecords {
+		few = untried("a full buffer", "an input of "+text.Plural(l.Records, "record")+" may hide a bug in a buffer", fmt.Sprint("--input with ", enoughRecords))
+	}
+	return scripted("fetch", after, faultHandover), few
 }
 
 func playHandover(p *player) {

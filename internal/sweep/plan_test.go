@@ -112,7 +112,7 @@ func TestParallelism(t *testing.T) {
 
 // TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
 func TestGentleCells(t *testing.T) {
-	usual := Load{Workload: Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: dynamicGroup, Records: 12, Partitions: 2, HasWords: true}
+	usual := Load{Workload: Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: dynamicGroup, Records: enoughRecords, Partitions: 2, HasWords: true}
 	const all = "pause handover overtaken ahead alone tombstone garbage gaps"
 	for name, c := range map[string]struct {
 		change    func(*Load)

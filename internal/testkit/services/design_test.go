@@ -49,6 +49,7 @@ type design struct {
 	RejectsRepeat bool // with a Key, a repeated write fails
 	ForgetsTable  bool // a new process reads the customers from where the last one was
 	LateCustomer  bool // the second order is the first of the second customer
+	DropsOverflow bool // at a rebalance it takes the records after the first maxKept of its batch for done
 }
 
 type commits string

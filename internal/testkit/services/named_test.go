@@ -162,3 +162,15 @@ func TestFollowUp(t *testing.T) {
 		}
 	}
 }
+
+// TestFewRecords has a bug that only a full buffer shows.
+func TestFewRecords(t *testing.T) {
+	skipIfShort(t)
+	for records, isFound := range map[int]bool{12: false, 50: true} {
+		d := design{Works: timedBatches, BatchSize: 100, FlushAfter: 2 * time.Second, DropsOverflow: true, Key: true, Partitions: 2, Records: records}
+		r := sweepDesign(t, plain(d), only("handover"))
+		if r.Passed() == isFound || strings.Contains(r.String(), "may hide a bug in a buffer") == isFound {
+			t.Errorf("%d records:\n%s", records, r)
+		}
+	}
+}

@@ -60,7 +60,7 @@ func (s *service) main() {
 	if s.Assigns {
 		s.consumer = &consumer{client: s.client, positions: offsets{0: 0}}
 	} else {
-		s.consumer = s.subscribe(mainGroup, s.Latest, s.release)
+		s.consumer = s.subscribe(mainGroup, s.Latest, s.revoke)
 	}
 	if s.Counts {
 		s.spawn(s.count)
@@ -94,6 +94,16 @@ func (s *service) transactionalID() *string {
 		return new(fmt.Sprint("billing-start-", s.start))
 	}
 	return new("billing-" + s.env["FENCEPOST_INSTANCE"])
+}
+
+const maxKept = 10
+
+func (s *service) revoke() {
+	if s.DropsOverflow && len(s.buffer) > maxKept {
+		s.open = slices.DeleteFunc(s.open, func(r *kgo.Record) bool { return slices.Contains(s.buffer[maxKept:], r) })
+		s.buffer = s.buffer[:maxKept]
+	}
+	s.release()
 }
 
 // release gives the partitions up. It finishes what it has begun, and drops a batch that has to be full.
