@@ -83,6 +83,7 @@ func playDeadLetter(p *player) {
 	p.rec.DeadLetter = &DeadLetter{Location: at, Sink: sinks[i]}
 	s.Input.FeedRest()
 	p.awaitTrap(PastTrap)
+	p.awaitCommit(at, p.base.Pace.CommitLag*3/2)
 	p.finish()
 }
 

@@ -42,7 +42,7 @@ func TestRules(t *testing.T) {
 		{"a retry after 3 s charges twice", "STORE/after/cut/1", design{Works: inPool, OnFailure: retriesLater, RetryAfter: 3 * s}, sweep.Duplicated, true, "after a call had failed"},
 		{"so does a restart", "STORE/after/cut/1", design{Works: inPool, OnFailure: staysStuck}, sweep.Duplicated, true, "read again"},
 		{"an error inside status 200", "response", design{HasResponse: true, IgnoresBody: true, Key: true}, sweep.Lost, true, "status 200 of --response"},
-		{"it reads the body", "response", design{HasResponse: true, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, Key: true}, sweep.ExactlyOnce, false, ""},
+		{"it reads the body", "STORE/before/response/1", design{HasResponse: true, Works: timedBatches, BatchSize: 4, FlushAfter: 5 * s, Key: true}, sweep.ExactlyOnce, false, ""},
 		{"a retry from memory", "STORE/before/cut/1", design{OnFailure: retriesAside, RetryAfter: 3 * s, Key: true}, sweep.Lost, true, "after a kill, a restart, a silence of 5s and SIGTERM"},
 
 		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, sweep.Stalled, false, ""},
