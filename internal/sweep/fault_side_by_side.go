@@ -30,8 +30,12 @@ var sideBySideFault = &Fault{
 	},
 }
 
+// slowProduce keeps the first Produce in flight, so that the other instance has the time to poll the same rows.
+const slowProduce = "delay 1s"
+
 func playSideBySide(p *player) {
 	s := p.stage
+	s.Arm(stage.Point{Phase: before, Requests: "produce" + p.base.Load.produces().conditions}, slowProduce)
 	p.clock.start()
 	p.startProcesses()
 	s.Second.Start()

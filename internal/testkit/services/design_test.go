@@ -37,7 +37,7 @@ type design struct {
 	BadToTable      bool // the dead letter of a bad record goes to a table
 	SkipsDeadLetter bool // it goes on if that write fails
 	RunsTwice       bool // the user says so, and forbids the note doubled
-	SharesOutbox    bool // its relays poll by the clock, and take no lock
+	SharesOutbox    bool // its relays take no lock
 	HasResponse     bool // the user gives a response with status 200 that rejects a charge
 	IgnoresBody     bool // it checks only the status
 

@@ -311,11 +311,7 @@ func (s *service) attempt(o order, write func() error) {
 // relay sends the rows of the outbox.
 func (s *service) relay() {
 	for {
-		if s.SharesOutbox {
-			s.sleep(time.Until(time.Now().Truncate(s.RelayEvery).Add(s.RelayEvery)))
-		} else {
-			s.sleep(s.RelayEvery)
-		}
+		s.sleep(s.RelayEvery)
 		if !s.RunsTwice || s.SharesOutbox || s.world.isLeader(s) {
 			s.sendOutbox()
 		}
