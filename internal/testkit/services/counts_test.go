@@ -38,8 +38,8 @@ var ceilings = []struct {
 	mistake
 	inFullRun, inShortRun int
 }{
-	{correctFails, 2, 0}, {wrongPasses, 25, 1}, {falseBreak, 20, 0}, {missedLoss, 450, 4}, {missedRepeat, 55, 10}, {undecided, 220, 4},
-	{wrongAdvice, 40, 1}, {noAdvice, 120, 3}, {falseNote, 0, 0},
+	{correctFails, 2, 0}, {wrongPasses, 24, 1}, {falseBreak, 20, 0}, {missedLoss, 390, 4}, {missedRepeat, 55, 10}, {undecided, 220, 4},
+	{wrongAdvice, 40, 1}, {noAdvice, 110, 3}, {falseNote, 0, 0},
 }
 
 // mistakeOf returns what is wrong with the result of a cell, or "".
