@@ -116,7 +116,7 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, applicationDisagreement(d)
 	}
-	a := &Application{requests: s.requests.Requests, lens: lens, usual: x, promise: b.promiseOf, others: expectedRuns{runs: map[string]func() error{}}}
+	a := &Application{requests: s.requests.Requests, lens: lens, usual: x, promise: b.promiseOf, others: expectedRuns{runs: map[string]*expectedRun{}}}
 	a.whole, a.polled, b.App = a.newExpected(x), polledTables(first.Survey), a
 	a.findEffects()
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {

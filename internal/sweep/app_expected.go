@@ -82,8 +82,14 @@ func (a *Application) combinations(exchanges []Exchange) (sets [][]int, isAll bo
 // expectedRuns has the runs that leave requests out. It is safe for concurrent use.
 type expectedRuns struct {
 	mu   sync.Mutex
-	runs map[string]func() error // by the requests that they leave out
+	runs map[string]*expectedRun // by the requests that they leave out
 	done []*Expected
+}
+
+// An expectedRun is played by the first cell that needs it. The others wait at a channel, because virtual time stops at a lock.
+type expectedRun struct {
+	ended chan struct{}
+	err   error
 }
 
 // known returns the runs so far that some responses allow.
@@ -100,12 +106,18 @@ func (a *Application) need(ctx context.Context, at Setting, leftOut []int) error
 	}
 	o, key := &a.others, fmt.Sprint(leftOut)
 	o.mu.Lock()
-	if o.runs[key] == nil {
-		o.runs[key] = sync.OnceValue(func() error { return a.playWithout(ctx, at, leftOut) })
+	run, hasBegun := o.runs[key]
+	if !hasBegun {
+		run = &expectedRun{ended: make(chan struct{})}
+		o.runs[key] = run
 	}
-	play := o.runs[key]
 	o.mu.Unlock()
-	return play()
+	if !hasBegun {
+		run.err = a.playWithout(ctx, at, leftOut)
+		close(run.ended)
+	}
+	<-run.ended
+	return run.err
 }
 
 func (a *Application) playWithout(ctx context.Context, at Setting, leftOut []int) error {
