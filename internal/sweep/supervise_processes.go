@@ -88,13 +88,15 @@ func (p *player) exitError(in *stage.Instance) error {
 
 // isAnotherStarting reports whether a process may have exited only because another is not ready yet.
 func (p *player) isAnotherStarting(in *stage.Instance) bool {
+	own, _, _ := in.Times()
 	return slices.ContainsFunc(p.stage.Processes(), func(other *stage.Instance) bool {
 		started, _, _ := other.Times()
+		hasOutlived := other.IsAlive() && started.Before(own) // of two processes that exit again and again, only one excuses the other
 		switch {
-		case other == in || p.exits[other] > 0 || time.Since(started) > maxStart:
+		case other == in || p.exits[other] > 0 && !hasOutlived || time.Since(started) > maxStart:
 			return false
 		case p.spec.habits == nil:
-			return time.Since(started) < p.spec.Timers.Polls || p.isBusy(other)
+			return time.Since(started) < p.spec.Timers.Polls || hasOutlived && time.Since(started) < p.spec.Timers.Stalled || p.isBusy(other)
 		}
 		return !other.WasReady() || !other.IsAlive()
 	})
