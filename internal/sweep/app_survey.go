@@ -32,7 +32,7 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 		q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return max(pause, t.Late) })
 	}
 	v := q.await(func(v *stage.Snapshot) bool {
-		silence := min(time.Since(v.Worked), time.Since(q.lastWrite(atStart)), time.Since(q.responded))
+		silence := min(time.Since(v.Worked), time.Since(q.lastWrite(v, atStart)), time.Since(q.responded))
 		return silence >= max(t.Lost+t.Quiet, t.Late) && (!isBehind(&v.State) || silence >= t.Stalled)
 	})
 	if q.failed() {
@@ -122,14 +122,17 @@ func mayBePoll(c dependency.Call, atStart []string) bool {
 	return !c.Writes || slices.Contains(atStart, c.Shape)
 }
 
-// lastWrite returns when the last call ended that is no poll.
-func (q *requester) lastWrite(atStart []string) (last time.Time) {
+// lastWrite returns when the last call ended that is no poll. A poll may write, as a lease does. So a write is a poll, too, if it comes long
+// after any other sign of work.
+func (q *requester) lastWrite(v *stage.Snapshot, atStart []string) (last time.Time) {
+	limit := slices.MaxFunc([]time.Time{v.Worked, q.responded}, time.Time.Compare).Add(q.spec.Timers.Stalled)
 	for i, proxy := range q.stage.Proxies {
 		for _, c := range proxy.Calls.CallsSince(q.marks[i]) {
-			if c.Ended.IsZero() && !mayBePoll(c, atStart) {
+			switch {
+			case mayBePoll(c, atStart) || c.Began.After(limit):
+			case c.Ended.IsZero():
 				return time.Now()
-			}
-			if c.Ended.After(last) && !mayBePoll(c, atStart) {
+			case c.Ended.After(last):
 				last = c.Ended
 			}
 		}
@@ -139,7 +142,7 @@ func (q *requester) lastWrite(atStart []string) (last time.Time) {
 
 // learnSlowPolls adds the calls to the polls that the application has made since it was done.
 func (q *requester) learnSlowPolls(v *stage.Snapshot, atStart []string) {
-	done := slices.MaxFunc([]time.Time{v.Worked, q.lastWrite(atStart), q.responded}, time.Time.Compare).Add(q.spec.Timers.Wave)
+	done := slices.MaxFunc([]time.Time{v.Worked, q.lastWrite(v, atStart), q.responded}, time.Time.Compare).Add(q.spec.Timers.Wave)
 	for i, proxy := range q.stage.Proxies {
 		late := slices.DeleteFunc(proxy.Calls.CallsSince(q.marks[i]), func(c dependency.Call) bool { return c.Began.Before(done) })
 		q.rec.Survey.Calls[i].Idle = append(q.rec.Survey.Calls[i].Idle, late...)
