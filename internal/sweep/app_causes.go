@@ -108,9 +108,28 @@ func (h *hearing) writerOf(request int, sink string) writer {
 		return writer{}
 	}
 	w := writer{process: acts[i].Process, isKnown: true}
-	w.isConsumer = slices.ContainsFunc(acts[:i], func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == acts[i].Instance })
+	w.isConsumer = isByConsumer(acts, i)
 	w.isRelay = slices.ContainsFunc(h.polled, func(table string) bool { return firstWrite(acts[:i], table, h.usual.Name) >= 0 })
 	return w
+}
+
+// isByConsumer reports whether the process of one act of a request has fetched a record before. What the process of the first write does before
+// the response is the work of its handler, also if it has a consumer, too.
+func isByConsumer(acts []trace.Act, i int) bool {
+	own, first := acts[i].Instance, slices.IndexFunc(acts, func(a trace.Act) bool { return a.Writes })
+	hasFetched := slices.ContainsFunc(acts[:i], func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == own })
+	hasResponded := slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < acts[i].Seconds })
+	return hasFetched && (hasResponded || first < 0 || acts[first].Instance != own)
+}
+
+// sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.
+func (h *hearing) sendsFirst(request int, topic string) bool {
+	sinks, w := h.effects[request], h.writerOf(request, topic)
+	isOwnTable := func(sink string) bool {
+		other := h.writerOf(request, sink)
+		return isTable(sink) && other.isKnown && !other.isConsumer
+	}
+	return isTopic(topic) && !w.isConsumer && !w.isRelay && slices.ContainsFunc(sinks[slices.Index(sinks, topic)+1:], isOwnTable)
 }
 
 func (h *hearing) story(request int, sink string, harm story.Harm) *story.Story {
@@ -199,6 +218,8 @@ func (h *hearing) adviceForRepeat(request int, d state.Difference) string {
 	switch {
 	case d.Kind == state.Repeated:
 		return "a record can only be written exactly once by an idempotent producer in a process that lives on; otherwise let its readers drop repeats"
+	case h.sendsFirst(request, d.Sink):
+		return useOutbox
 	case h.rec.Cell.Fault == faultTwice && !w.isConsumer:
 		return "give the idempotency key a unique constraint, and insert it before the work: two requests can both pass a check"
 	case x.Sends > 1 && !w.isConsumer && h.requests[request].HasKey:

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -23,6 +24,8 @@ type RequestLoad struct {
 	Shares []Share
 	Calls  []Calls
 	First  *stage.Point // its first write, if it makes one before it responds
+
+	Consuming []string // the texts of the calls that a consumer makes for it
 }
 
 // loads returns the requests that get faults: the second of each route that has an effect, or its only one. The first fills pools and caches.
@@ -62,6 +65,12 @@ func (a *Application) loadOf(b *Baseline, i int) RequestLoad {
 		if c.Dependency != stage.RegistryVariable {
 			c.Points = b.Spec.pointsIn(c.Idle, a.usual.Requests.Exchanges[i].Calls[n])
 			l.Calls = append(l.Calls, c)
+		}
+	}
+	acts := actsOf(a.usual, i)
+	for n, act := range acts {
+		if act.Kind == trace.Called && isByConsumer(acts, n) {
+			l.Consuming = appendNew(l.Consuming, act.Text)
 		}
 	}
 	l.First = a.firstWriteOf(&l)
@@ -204,7 +213,9 @@ func (r *RequestLoad) atCalls(s Share) (all []Trial) {
 		}
 		for n, p := range slices.DeleteFunc(slices.Clone(c.Points), isOther) {
 			for _, h := range hits {
-				all = append(all, r.trial(s, fmt.Sprint(r.Route, ".", n+1), h, stage.Point{Dependency: c.Dependency, Call: p}))
+				t := r.trial(s, fmt.Sprint(r.Route, ".", n+1), h, stage.Point{Dependency: c.Dependency, Call: p})
+				t.isAfterFetch = slices.Contains(r.Consuming, p.Text)
+				all = append(all, t)
 			}
 		}
 	}

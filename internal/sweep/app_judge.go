@@ -146,6 +146,7 @@ func (h *hearing) halfDone() *Problem {
 		without := h.closestOf(slices.DeleteFunc(slices.Clone(all), func(e *Expected) bool { return e.Statuses[i] != 0 }), h.got)
 		lacks := slices.DeleteFunc(h.wrong(with, compare.Lost, compare.WrongValue), func(d state.Difference) bool { return !slices.Contains(h.effects[i], d.Sink) })
 		has := h.wrong(without, compare.Unexpected, compare.Duplicated, compare.WrongValue)
+		has = slices.DeleteFunc(has, func(d state.Difference) bool { return d.Kind == compare.WrongValue && !d.IsRightIn(with.want) }) // another request may cause it
 		if len(lacks) > 0 && len(has) > 0 {
 			return new(h.describeHalf(i, has, lacks))
 		}

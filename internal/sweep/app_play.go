@@ -26,8 +26,10 @@ type requester struct {
 	twin      *send            // the same request once more, or nil
 	responded time.Time
 
-	looked time.Time
-	view   state.View // of the last look, once there is a lens
+	looked   time.Time
+	view     state.View // of the last look, once there is a lens
+	matched  *match     // of the view; nil after the view or the responses have changed
+	compared int        // the number of runs among which matched is the best
 }
 
 // withRequests returns a script that starts the application, and then plays.
@@ -107,7 +109,7 @@ func (q *requester) exchange(i int, settle func()) {
 	} else if !slices.Contains(q.trial.leftOut, i) {
 		q.deliver(q.spec.requests.Requests[i], &x)
 	}
-	q.run.Exchanges = append(q.run.Exchanges, x)
+	q.run.Exchanges, q.matched = append(q.run.Exchanges, x), nil
 	settle()
 	q.run.Exchanges[i].Ended = now()
 }
@@ -189,6 +191,7 @@ func killHeld(q *requester) {
 	}
 	if q.trial.Phase == before {
 		q.stage.Sleep(q.spec.Timers.Hold)
+		q.awaitEarlyCommit()
 	}
 	q.stage.Target.Kill()
 	q.trap.Drop()

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"reflect"
 	"slices"
 	"time"
 
@@ -37,9 +38,10 @@ func (q *requester) awaitSilence(pause func(*stage.Snapshot) time.Duration) (sil
 
 func (q *requester) look() {
 	q.stage.Outputs.Poll()
+	before := q.rec.Outputs
 	q.rec.Outputs = q.stage.Outputs.Look()
-	if a := q.base.App; a != nil {
-		q.view = a.lens.View(q.rec.Outputs)
+	if a := q.base.App; a != nil && (q.view == nil || !reflect.DeepEqual(before, q.rec.Outputs)) {
+		q.view, q.matched = a.lens.View(q.rec.Outputs), nil
 	}
 	q.looked = time.Now()
 }
@@ -63,6 +65,13 @@ func (q *requester) awaitCommits(isNeeded bool) {
 	}
 }
 
+// awaitEarlyCommit waits while the write of a consumer is held, because a timer may commit the record that it works on.
+func (q *requester) awaitEarlyCommit() {
+	if pace := q.base.Pace; q.trial.isAfterFetch && pace.Commits && pace.CommitLag > q.spec.Timers.Hold {
+		q.awaitCommits(true)
+	}
+}
+
 func (q *requester) commitPause() time.Duration {
 	return max(q.spec.Timers.Lost+q.spec.Timers.Quiet, q.base.Pace.CommitLag*3/2)
 }
@@ -70,7 +79,11 @@ func (q *requester) commitPause() time.Duration {
 // match compares the last look with the states that the responses so far allow.
 func (q *requester) match() match {
 	a := q.base.App
-	return a.closest(a.known(q.run.Exchanges), len(q.run.Exchanges)-1, q.view)
+	known := a.known(q.run.Exchanges)
+	if q.matched == nil || len(known) != q.compared {
+		q.matched, q.compared = new(a.closest(known, len(q.run.Exchanges)-1, q.view)), len(known)
+	}
+	return *q.matched
 }
 
 // isUnderway reports whether the application may still correct a wrong state: a record is not committed, or a row waits in a table that is polled.

@@ -21,8 +21,9 @@ type Trial struct {
 	action   stage.Action
 	atLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
 
-	request int   // the index of the request that the fault is at
-	leftOut []int // the requests that a run without faults does not send
+	request      int   // the index of the request that the fault is at
+	isAfterFetch bool  // the call is that of a consumer
+	leftOut      []int // the requests that a run without faults does not send
 
 	otherIDs    bool // see stage.Config
 	mayKill     bool // see Situation

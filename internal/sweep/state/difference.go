@@ -21,7 +21,8 @@ type Difference struct {
 	Field, Got, Want string
 	Excess           int // 1 if a number is too high, -1 if it is too low
 
-	keys []string // of the rows as they should be
+	keys  []string // of the rows as they should be
+	found []string // of the rows with a wrong value, as they are
 }
 
 // Compare returns how a state differs from another, in the order of the sinks' names.
@@ -76,7 +77,7 @@ func (l *Lens) pair(sink string, missing, strange []string) (wrong Difference, r
 			wrong.describe(l.fields[sink][i].path, got[i], strings.Split(want, cellBreak)[i])
 		}
 		wrong.Rows++
-		wrong.keys = append(wrong.keys, want)
+		wrong.keys, wrong.found = append(wrong.keys, want), append(wrong.found, strange[0])
 		missing[slices.Index(missing, want)] = missing[0]
 		missing = missing[1:]
 	}
@@ -115,6 +116,11 @@ func (d *Difference) describe(path, got, want string) {
 // IsMadeBy reports whether a step from one state to the next adds a row that the difference is about.
 func (d *Difference) IsMadeBy(before, after View) bool {
 	return slices.ContainsFunc(d.keys, func(key string) bool { return after[d.Sink].rows[key].total > before[d.Sink].rows[key].total })
+}
+
+// IsRightIn reports whether another state has a row as it is with its wrong value.
+func (d *Difference) IsRightIn(other View) bool {
+	return slices.ContainsFunc(d.found, func(key string) bool { return other[d.Sink].rows[key].total > 0 })
 }
 
 // Failure returns a status such as FAILED that more rows of a sink have than they should, or "".
