@@ -1,0 +1,180 @@
+package services
+
+import (
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+)
+
+// An appDesign has the choices that the author of an application makes. Its API takes orders, each order becomes an event, and a worker books it.
+type appDesign struct {
+	Split     bool          // the API, the relay and the worker are processes of their own
+	Start     time.Duration // of the API; the others take StartRest
+	StartRest time.Duration
+	IdleStart bool // a process that starts does not use the processor
+	NeedsAPI  bool // the other processes exit while the API is down
+	Graceful  bool // a process finishes its work at SIGTERM
+
+	Flow          appFlow
+	RespondsEarly bool          // before the broker has acknowledged the event
+	IgnoresError  bool          // of a send, in the API or in the relay
+	SendTimeout   time.Duration // after which the API responds with 500, while the producer still tries
+	Crashes       bool          // the API exits in place of a 500
+	Idempotency   appKey
+	Resends       bool // a request with a known key sends its event again, so a retry completes it
+	PlainProducer bool // without idempotence
+
+	PollEvery  time.Duration // of the relay
+	Marks      bool          // the relay marks a row, and does not delete it
+	MarksEarly bool          // before the acknowledgement
+	Lease      time.Duration // for which a poll locks its rows
+	Attempts   bool          // the relay counts them in the row
+	Stamps     bool          // each send has a new time
+
+	Books      appBooks
+	Idempotent bool // the worker drops a repeated event
+	Confirms   bool // the worker also sets the status of the order
+	Commits    commits
+	OnFailure  onFailure
+	RetryAfter time.Duration
+	WorkTime   time.Duration
+
+	RandomIDs bool // otherwise they come from a sequence
+	Times     bool // rows and events have them
+	Stock     bool // an order lowers it
+	Login     appLogin
+	Pays      bool // a second route takes the id of an order from a response
+	Orders    int
+}
+
+// An appFlow is how the API turns a request into an event.
+type appFlow string
+
+const (
+	onlySends      appFlow = "only-sends"
+	commitThenSend appFlow = "commit-then-send"
+	sendThenCommit appFlow = "send-then-commit"
+	viaOutbox      appFlow = "outbox"
+	queueInMemory  appFlow = "queue-in-memory" // it responds with 202
+	queueInTable   appFlow = "queue-in-table"  // the same; the relay stores the order, too
+)
+
+// An appKey is when the API stores the idempotency key. Without one, requests have none.
+type appKey string
+
+const (
+	keyWithWork appKey = "with-the-work"
+	keyBefore   appKey = "before"
+	keyAfter    appKey = "after"
+	keyChecked  appKey = "checked" // and then inserted with the work, without a unique constraint
+)
+
+// appBooks is what the worker writes. Without it, there is no worker.
+type appBooks string
+
+const (
+	booksRows    appBooks = "rows"
+	booksBalance appBooks = "balance"
+)
+
+// An appLogin is where the API keeps its sessions.
+type appLogin string
+
+const (
+	loginInToken  appLogin = "token"
+	loginInTable  appLogin = "table"
+	loginInMemory appLogin = "memory" // after a restart, all requests get 401
+)
+
+// recordsFailure is a worker that stores the status FAILED, and goes on.
+const recordsFailure onFailure = "records-failed"
+
+func (d *appDesign) hasRelay() bool { return d.Flow == viaOutbox || d.Flow == queueInTable }
+
+func (d *appDesign) String() string { return strings.TrimSpace(simtest.Settings(*d)) }
+
+// flaws returns what is wrong with a design. It goes by the choices alone.
+func (d *appDesign) flaws() (all []flaw) {
+	hasWorker := d.Books != ""
+	for _, f := range []struct {
+		flaw
+		has bool
+	}{
+		{"responds before the acknowledgement", d.RespondsEarly},
+		{"ignores the error of a send", d.IgnoresError},
+		{"commits, then sends", d.Flow == commitThenSend && !d.Resends},
+		{"sends, then commits", d.Flow == sendThenCommit},
+		{"has a queue in memory", d.Flow == queueInMemory},
+		{"marks a row before the acknowledgement", d.MarksEarly},
+		{"stores the key before the work", d.Idempotency == keyBefore},
+		{"stores the key after the work", d.Idempotency == keyAfter},
+		{"checks the key, then inserts it", d.Idempotency == keyChecked},
+		{"books an event again", hasWorker && !d.Idempotent},
+		{"commits before the work", d.Commits == beforeWork},
+		{"commits what is fetched", d.Commits == timerFetched},
+		{"skips a failed write", d.OnFailure == skipsFailure},
+	} {
+		if f.has {
+			all = append(all, f.flaw)
+		}
+	}
+	return all
+}
+
+// appDesignOf returns a correct design for an even seed, and one with a single flaw for an odd seed.
+func appDesignOf(seed uint64) *appDesign {
+	r := rand.New(rand.NewPCG(seed, 1))
+	for {
+		if d := anyAppDesign(r); len(d.flaws()) == int(seed%2) {
+			return d
+		}
+	}
+}
+
+func anyAppDesign(r *rand.Rand) *appDesign {
+	between := func(least, most time.Duration) time.Duration {
+		return (least + time.Duration(r.Int64N(int64(most-least)))).Round(100 * time.Millisecond)
+	}
+	oneIn := func(n int) bool { return r.IntN(n) == 0 }
+	const s = time.Second
+	start := func() time.Duration {
+		return simtest.OneOf(r, between(0, s), between(0, s), between(0, s), between(0, s), between(s, simtest.OneOf(r, 8*s, 30*s)))
+	}
+	d := &appDesign{
+		Split: oneIn(2), Start: start(), Graceful: oneIn(2), Crashes: oneIn(6), PlainProducer: oneIn(3),
+		Flow:         simtest.OneOf(r, onlySends, onlySends, commitThenSend, commitThenSend, sendThenCommit, viaOutbox, viaOutbox, viaOutbox, queueInMemory, queueInTable),
+		Idempotency:  simtest.OneOf(r, "", "", "", keyWithWork, keyWithWork, keyWithWork, keyBefore, keyAfter, keyChecked),
+		Books:        simtest.OneOf(r, "", booksRows, booksRows, booksBalance, booksBalance),
+		Login:        simtest.OneOf(r, "", "", "", loginInToken, loginInTable, loginInMemory),
+		IgnoresError: oneIn(7), RandomIDs: oneIn(2), Times: oneIn(2), Orders: simtest.OneOf(r, 2, 3, 3, 4),
+	}
+	if d.Split {
+		d.StartRest, d.NeedsAPI = start(), oneIn(4)
+	}
+	d.IdleStart = max(d.Start, d.StartRest) <= 8*s && oneIn(3)
+	storesOrders := d.Flow != onlySends && d.Flow != queueInMemory
+	if storesOrders {
+		d.Stock, d.Pays = oneIn(3), oneIn(3)
+	} else if d.Flow == queueInMemory || d.Idempotency != keyWithWork {
+		d.Idempotency = ""
+	}
+	if d.hasRelay() {
+		d.PollEvery, d.Marks, d.MarksEarly, d.Attempts = between(s/10, simtest.OneOf(r, s, 5*s)), oneIn(2), oneIn(7), oneIn(3)
+		d.Lease, d.Stamps = simtest.OneOf(r, 0, 0, between(s, 30*s)), d.Times && oneIn(4)
+	} else if d.Flow != queueInMemory {
+		d.RespondsEarly, d.SendTimeout = oneIn(4), simtest.OneOf(r, 0, 0, 0, 2*s)
+		d.Resends = d.Flow == commitThenSend && d.Idempotency == keyWithWork && d.Login != loginInMemory && !oneIn(3)
+	}
+	if d.Books != "" {
+		d.Idempotent, d.Confirms = !oneIn(7), storesOrders && d.Flow != sendThenCommit && oneIn(2)
+		d.Commits = simtest.OneOf(r, afterRecord, afterRecord, afterRecord, afterRecord, timerDone, timerDone, timerDone, timerDone, beforeWork, timerFetched)
+		d.OnFailure = simtest.OneOf(r, retriesLater, retriesLater, retries, exitsAtFailure, skipsFailure, movesFailure, recordsFailure)
+		d.WorkTime = simtest.OneOf(r, time.Millisecond, 10*time.Millisecond, 300*time.Millisecond, 2*s)
+	}
+	if d.OnFailure == retriesLater {
+		d.RetryAfter = between(s, 30*s)
+	}
+	return d
+}

@@ -1,0 +1,322 @@
+package services
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+)
+
+// A shop is one process of the application: the API, the relay, the worker, or all of them.
+type shop struct {
+	*appDesign
+	*client
+	home    *appWorld
+	role    string // "" for all
+	started time.Time
+
+	producer *producer
+	consumer *consumer
+	sessions map[string]bool
+	done     offsets // what the worker has handled
+	retrying string  // the ref whose booking the worker is going to try again
+
+	tasks    int // that a graceful process finishes
+	taskDone signal
+	stopping bool
+}
+
+func newShop(w *appWorld, p *proc) *shop {
+	s := &shop{appDesign: w.app, client: &client{proc: p}, home: w, role: p.env["FENCEPOST_PROCESS"], started: time.Now(), sessions: map[string]bool{}, done: offsets{}}
+	p.onTerm = func() {
+		if s.stopping = true; !s.Graceful {
+			p.exit(terminated)
+		}
+		p.waitUntil(&s.taskDone, func() bool { return s.tasks == 0 })
+		if s.consumer != nil {
+			s.consumer.commit(s.done)
+			s.consumer.leave()
+		}
+		p.exit(0)
+	}
+	return s
+}
+
+func (s *shop) is(role string) bool { return s.role == "" || s.role == role }
+
+func (s *shop) startTime() time.Duration {
+	if s.is("api") {
+		return s.Start
+	}
+	return s.StartRest
+}
+
+// Usage reports a process as busy while it starts.
+func (s *shop) Usage() (process.Usage, bool) {
+	if s.IdleStart {
+		return process.Usage{}, true
+	}
+	return process.Usage{CPU: min(time.Since(s.started), s.startTime()) / 10}, true
+}
+
+func (s *shop) Listens() int {
+	if s.home.listening() == s {
+		return 1
+	}
+	return 0
+}
+
+func (s *shop) main() {
+	s.sleep(s.startTime())
+	if s.NeedsAPI && !s.is("api") {
+		s.exitWithoutAPI()
+		s.every(time.Second, s.exitWithoutAPI)
+	}
+	if s.role != "api" || !s.hasRelay() {
+		s.producer = s.newProducer(nil)
+	}
+	if s.producer != nil && s.PlainProducer {
+		s.producer.id, s.producer.epoch = -1, -1
+	}
+	if s.is("relay") && s.hasRelay() {
+		s.every(s.PollEvery, func() { s.task(s.relay) })
+	}
+	s.home.state.Lock()
+	defer s.home.state.Unlock()
+	if s.is("api") {
+		s.home.api = s
+	}
+	if s.is("worker") && s.Books != "" {
+		s.home.worker = s
+		s.spawn(s.consume)
+	}
+}
+
+func (s *shop) every(d time.Duration, run func()) {
+	s.spawn(func() {
+		for s.sleep(d); !s.stopping; s.sleep(d) {
+			run()
+		}
+	})
+}
+
+func (s *shop) task(run func()) {
+	s.tasks++
+	run()
+	s.tasks--
+	s.taskDone.notify()
+}
+
+func (s *shop) exitWithoutAPI() {
+	if s.home.listening() == nil {
+		s.exit(1)
+	}
+}
+
+// An event is an order as the topic and the outbox have it.
+type event struct {
+	ID       string `json:"id"`
+	Ref      string `json:"ref"`
+	Customer string `json:"customer"`
+	Cents    int    `json:"cents"`
+	At       string `json:"at,omitempty"`
+}
+
+func (e event) String() string {
+	data, _ := json.Marshal(e)
+	return string(data)
+}
+
+func eventOf(data string) (e event) {
+	json.Unmarshal([]byte(data), &e)
+	return e
+}
+
+func (s *shop) publish(e event) error {
+	err := s.producer.produce(ordersTopic, []byte(e.String()))
+	if s.IgnoresError {
+		return nil
+	}
+	return err
+}
+
+// relay sends the rows of the outbox that are due, and stops at the first error.
+func (s *shop) relay() {
+	due, err := s.takeDue()
+	for _, e := range due {
+		if err == nil {
+			err = s.forward(e)
+		}
+	}
+}
+
+func (s *shop) takeDue() ([]event, error) {
+	statement := "GET /select/outbox"
+	if s.Lease > 0 {
+		statement = "POST /lock/outbox"
+	}
+	var due []event
+	err := s.transact(statement, func(db *appDatabase) {
+		now := time.Now().UTC()
+		for _, r := range db.where("outbox", "sent_at", "") {
+			if r["locked_until"] > now.Format(appTime) {
+				continue
+			}
+			if due = append(due, eventOf(r["payload"])); s.Lease > 0 {
+				r["locked_until"] = now.Add(s.Lease).Format(appTime)
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return due, nil
+}
+
+func (s *shop) forward(e event) error {
+	if s.Flow == queueInTable {
+		if err := s.transact("POST /insert/"+s.orderTables(), func(db *appDatabase) { s.insertOrder(db, e) }); err != nil {
+			return err
+		}
+	}
+	if s.Stamps {
+		e.At = s.now()
+	}
+	if s.MarksEarly {
+		s.spawn(func() { s.task(func() { s.publishLater(e) }) })
+		return s.markSent(e)
+	}
+	err := s.publish(e)
+	if err == nil {
+		return s.markSent(e)
+	}
+	if s.Attempts {
+		s.transact("POST /count/outbox", func(db *appDatabase) {
+			r := db.find("outbox", "id", e.ID)
+			r.add("attempts", 1)
+			r["last_error"] = err.Error()
+		})
+	}
+	return err
+}
+
+// linger is how long a record waits in the buffer of a producer.
+const linger = 5 * time.Millisecond
+
+// publishLater sends an event whose result nobody waits for.
+func (s *shop) publishLater(e event) {
+	s.sleep(linger)
+	s.publish(e)
+}
+
+func (s *shop) markSent(e event) error {
+	return s.transact("POST /finish/outbox", func(db *appDatabase) {
+		if s.Marks {
+			db.find("outbox", "id", e.ID)["sent_at"] = time.Now().UTC().Format(appTime)
+		} else {
+			db.tables["outbox"] = slices.DeleteFunc(db.tables["outbox"], func(r row) bool { return r["id"] == e.ID })
+		}
+	})
+}
+
+// autoCommitInterval is the default of the usual clients.
+const autoCommitInterval = 5 * time.Second
+
+func (s *shop) consume() {
+	s.consumer = s.subscribe(mainGroup, false, func() {})
+	committed := offsets{}
+	commit := func(all offsets) {
+		if all[0] > committed[0] {
+			committed = maps.Clone(all)
+			s.consumer.commit(committed)
+		}
+	}
+	switch s.Commits {
+	case timerDone:
+		s.every(autoCommitInterval, func() { commit(s.done) })
+	case timerFetched:
+		s.every(autoCommitInterval, func() { commit(s.consumer.positions) })
+	}
+	for !s.stopping {
+		for _, r := range s.consumer.poll() {
+			if s.Commits == beforeWork {
+				commit(offsets{0: r.Offset + 1})
+			}
+			s.task(func() {
+				s.handle(eventOf(string(r.Value)))
+				s.done[0] = r.Offset + 1
+			})
+			if s.Commits == afterRecord {
+				commit(s.done)
+			}
+		}
+	}
+}
+
+func (s *shop) handle(e event) {
+	s.sleep(s.WorkTime)
+	for s.book(e) != nil {
+		switch s.OnFailure {
+		case exitsAtFailure:
+			s.exit(1)
+		case skipsFailure:
+			return
+		case movesFailure:
+			if s.producer.produce(deadTopic, []byte(e.String())) == nil {
+				return
+			}
+		case recordsFailure:
+			if s.giveUp(e) == nil {
+				return
+			}
+		}
+		s.retrying = e.Ref
+		s.sleep(max(s.RetryAfter, backoff))
+		s.retrying = ""
+	}
+}
+
+func (s *shop) book(e event) error {
+	statement := "POST /book/bookings"
+	if s.Books == booksBalance {
+		statement = "POST /book/balances/inbox"
+	}
+	if s.Confirms {
+		statement += "/orders"
+	}
+	return s.transact(statement, func(db *appDatabase) {
+		if s.Idempotent && (db.find("inbox", "order_id", e.ID) != nil || db.find("bookings", "order_id", e.ID) != nil) {
+			return
+		}
+		db.booked[e.Ref]++
+		if r := db.find("orders", "id", e.ID); r != nil && s.Confirms {
+			r["status"] = "CONFIRMED"
+		}
+		if s.Books == booksRows {
+			db.insert("bookings", row{"order_id": e.ID, "ref": e.Ref, "status": "BOOKED", "created_at": s.now()}).add("cents", e.Cents)
+			return
+		}
+		if s.Idempotent {
+			db.insert("inbox", row{"order_id": e.ID})
+		}
+		if db.find("balances", "customer", e.Customer) == nil {
+			db.insert("balances", row{"customer": e.Customer})
+		}
+		db.find("balances", "customer", e.Customer).add("cents", e.Cents)
+	})
+}
+
+// giveUp stores the status FAILED, unless the booking that seemed to fail is there.
+func (s *shop) giveUp(e event) error {
+	return s.transact("POST /fail/bookings/orders", func(db *appDatabase) {
+		switch {
+		case db.booked[e.Ref] > 0:
+		case s.Confirms:
+			db.find("orders", "id", e.ID)["status"] = "FAILED"
+		default:
+			db.insert("bookings", row{"order_id": e.ID, "ref": e.Ref, "status": "FAILED"})
+		}
+	})
+}
