@@ -160,7 +160,7 @@ func (p *player) busyWith(v *stage.Snapshot) string {
 	}
 	switch {
 	case len(v.Unready) > 0:
-		return nameOf(v.Unready[0].Name) + " has not started as it does without faults"
+		return nameOf(v.Unready[0].Name) + " is not ready yet"
 	case p.spec.requests != nil && v.Idle >= t.Quiet:
 		return "it is quiet, and effects may still come"
 	case p.spec.requests != nil:
