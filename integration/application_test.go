@@ -139,6 +139,33 @@ func TestApplicationPromises(t *testing.T) {
 	})
 }
 
+// TestApplicationThatIsBroken has a worker that reads a topic which nobody writes.
+func TestApplicationThatIsBroken(t *testing.T) {
+	needsAllPairs(t)
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	for name, c := range map[string]struct {
+		worker string
+		notes  []string
+	}{
+		"another topic": {worker: "SUFFIX=run ", notes: []string{"idle", "empty-topic"}},
+		"none":          {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			args := threeProcesses.args(t, pg, "")
+			args[len(args)-1] = strings.Replace(args[len(args)-1], "worker=", "worker="+c.worker, 1)
+			var notes []string
+			for _, n := range sweepCommand(t, nil, []string{"--list"}, args).Notes {
+				notes = append(notes, n.Name)
+			}
+			if !slices.Equal(notes, c.notes) {
+				t.Errorf("the notes are %q, want %q", notes, c.notes)
+			}
+		})
+	}
+}
+
 func freeAddress(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -190,8 +217,8 @@ func TestApplicationErrors(t *testing.T) {
 			slices.Concat([]string{"--requests", requestsTo(t, users.Listener.Addr().String(), oneOrder), "--parallel", "2"}, api), "allows only one run at a time",
 		},
 		"no good response":    {slices.Concat([]string{"--requests", requestsTo(t, "127.0.0.1:{port:web}", "{}")}, port, api), "POST /orders (line 1) got 400: invalid request"},
-		"a process that ends": {slices.Concat([]string{"--requests", own, "--process", "api=" + line, "--process", "migrate=echo s3cret-t0ken"}, port), "migrate ended with exit code 0"},
-		"an unknown process":  {slices.Concat([]string{"--requests", own, "--process", "api=" + line, "--only", "apo:kill"}, port), "such as produce/after/kill/POST-orders or api:"},
+		"a process that ends": {slices.Concat([]string{"--requests", own, "--process", "api=" + line, "--process", "migrate=API_KEY='s3cret 2' printenv API_KEY; echo s3cret-t0ken"}, port), "migrate ended with exit code 0"},
+		"an unknown process":  {slices.Concat([]string{"--requests", own, "--process", "api=" + line, "--only", "apo:kill"}, port), "such as produce/after/kill/POST-orders, also after api:"},
 		"input, too":          {slices.Concat([]string{"--requests", own, "--input", "orders=" + ordersFile(t)}, port, api), "exclude each other"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -125,7 +125,7 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 	if b.Load.Requests = a.loads(b); b.Load.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
-	b.Outputs = a.describe(b.Load.Requests)
+	b.Outputs, b.Notes = a.describe(b.Load.Requests), append(b.Notes, a.notesOf(s)...)
 	return b, nil
 }
 
@@ -242,13 +242,14 @@ func placeName(sink string) string {
 	return sinkName(sink)
 }
 
-func placeList(sinks []string) string {
-	var names []string
+func placeList(sinks []string) string { return text.JoinAnd(placeNames(sinks)) }
+
+func placeNames(sinks []string) (names []string) {
 	for _, sink := range sinks[:min(len(sinks), maxListed)] {
 		names = append(names, placeName(sink))
 	}
 	if more := len(sinks) - maxListed; more > 0 {
 		names = append(names, fmt.Sprint(more, " more"))
 	}
-	return text.JoinAnd(names)
+	return names
 }

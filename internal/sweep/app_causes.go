@@ -67,7 +67,7 @@ func (h *hearing) problem(o Outcome, request int, d state.Difference, what, advi
 	p := Problem{
 		Outcome: o, Breaks: true, Sink: userName(d.Sink), Records: d.Rows, Names: []string{r.String()}, Advice: advice,
 		Text:  h.subject(request) + what + ": " + h.rec.Cell.moment(h.base.Load.callOf(h.rec.Cell)),
-		Cause: r.Route + " " + h.rec.Requests.Exchanges[request].String() + what, Because: h.context(request, d.Sink),
+		Cause: r.Route + " " + h.rec.Requests.Exchanges[request].String() + what, Because: h.context(request, d),
 		key: fmt.Sprint(r.Route, "\n", d.Sink, "\n", advice),
 	}
 	if request == h.hit {
@@ -80,10 +80,10 @@ func (h *hearing) problem(o Outcome, request int, d state.Difference, what, advi
 }
 
 // context names the usual writer of a sink, and the processes that have exited by themselves.
-func (h *hearing) context(request int, sink string) string {
+func (h *hearing) context(request int, d state.Difference) string {
 	var facts []string
-	if w := h.writerOf(request, sink); w.process != "" && h.base.Spec.instances() > 1 {
-		facts = append(facts, "without faults "+w.process+" writes to "+placeName(sink))
+	if w := h.writerOfRows(request, d); w.process != "" && h.base.Spec.instances() > 1 {
+		facts = append(facts, "without faults "+w.process+" writes to "+placeName(d.Sink))
 	}
 	for _, a := range h.rec.Acts {
 		if a.Kind == trace.Exited && a.Seconds >= h.rec.Requests.Exchanges[h.hit].Began {
@@ -91,45 +91,6 @@ func (h *hearing) context(request int, sink string) string {
 		}
 	}
 	return strings.Join(facts, "; ")
-}
-
-// A writer is who writes to a sink for a request without faults.
-type writer struct {
-	process    string
-	isKnown    bool
-	isConsumer bool // it has fetched a record before
-	isRelay    bool // a table that is polled was written before
-}
-
-func (h *hearing) writerOf(request int, sink string) writer {
-	acts := actsOf(h.usual, request)
-	i := firstWrite(acts, sink, h.usual.Name)
-	if i < 0 {
-		return writer{}
-	}
-	w := writer{process: acts[i].Process, isKnown: true}
-	w.isConsumer = isByConsumer(acts, i)
-	w.isRelay = slices.ContainsFunc(h.polled, func(table string) bool { return firstWrite(acts[:i], table, h.usual.Name) >= 0 })
-	return w
-}
-
-// isByConsumer reports whether the process of one act of a request has fetched a record before. What the process of the first write does before
-// the response is the work of its handler, also if it has a consumer, too.
-func isByConsumer(acts []trace.Act, i int) bool {
-	own, first := acts[i].Instance, slices.IndexFunc(acts, func(a trace.Act) bool { return a.Writes })
-	hasFetched := slices.ContainsFunc(acts[:i], func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == own })
-	hasResponded := slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < acts[i].Seconds })
-	return hasFetched && (hasResponded || first < 0 || acts[first].Instance != own)
-}
-
-// sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.
-func (h *hearing) sendsFirst(request int, topic string) bool {
-	sinks, w := h.effects[request], h.writerOf(request, topic)
-	isOwnTable := func(sink string) bool {
-		other := h.writerOf(request, sink)
-		return isTable(sink) && other.isKnown && !other.isConsumer
-	}
-	return isTopic(topic) && !w.isConsumer && !w.isRelay && slices.ContainsFunc(sinks[slices.Index(sinks, topic)+1:], isOwnTable)
 }
 
 func (h *hearing) story(request int, sink string, harm story.Harm) *story.Story {
@@ -161,17 +122,21 @@ const (
 )
 
 // adviceForMissing returns what to do about a sink that lacks a request. has are the sinks that have it.
-func (h *hearing) adviceForMissing(request int, sink string, has []string) string {
-	w, x := h.writerOf(request, sink), h.rec.Requests.Exchanges[request]
+func (h *hearing) adviceForMissing(request int, d state.Difference, has []string) string {
+	sink, w, x := d.Sink, h.writerOfRows(request, d), h.rec.Requests.Exchanges[request]
 	switch hasTable := slices.ContainsFunc(has, isTable); {
 	case !w.isKnown:
 		return ""
+	case h.rec.Cell.Fault == faultLose && isTopic(sink):
+		return "use acks=all: the leader had acknowledged the record before a follower had it"
+	case w.isConsumer && len(h.base.first.Trace.Groups)+len(h.base.first.Trace.Commits) == 0:
+		return "give the consumer a group, and commit each offset after its work: without one, a restart may skip records"
+	case w.isConsumer && h.wasFetchedAgain(request, w):
+		return "the record came again and was skipped: store the mark that it is handled in the same transaction as all of its work"
 	case w.isConsumer:
 		return commitAfter
 	case isTopic(sink) && w.isRelay:
 		return relayAfterAck
-	case h.rec.Cell.Fault == faultLose:
-		return "use acks=all"
 	case h.requests[request].HasKey && x.Sends > 1 && hasTable && isTable(sink):
 		return keyWithTheWork
 	case isTopic(sink) && hasTable, isTable(sink) && slices.ContainsFunc(has, isTopic):
@@ -188,27 +153,51 @@ func (h *hearing) adviceForMissing(request int, sink string, has []string) strin
 
 func (h *hearing) lost(all []state.Difference) Problem {
 	request, own := h.inFlowOrder(all)
-	missing := sinksOf(own)
 	has := slices.DeleteFunc(slices.Clone(h.effects[request]), func(sink string) bool {
 		return slices.ContainsFunc(h.best.differences, func(d state.Difference) bool { return d.Sink == sink && d.Kind != state.Repeated })
 	})
-	return h.problem(Lost, request, own[0], ", but it is not in "+placeList(missing), h.adviceForMissing(request, missing[0], has))
+	p := h.problem(Lost, request, own[0], ", but it "+h.lackText(request, own), h.adviceForMissing(request, own[0], has))
+	if values := h.wrong(h.best, compare.WrongValue); len(values) > 0 {
+		p.Because = strings.TrimSuffix(h.valueText(values[0])+"; "+p.Because, "; ")
+	}
+	return p
+}
+
+// isPartial reports whether a sink has some of the rows that a request adds.
+func (h *hearing) isPartial(request int, d state.Difference) bool {
+	return d.Kind == compare.Lost && d.Rows < h.added(request, d.Sink)
+}
+
+func (h *hearing) added(request int, sink string) int {
+	return h.whole.Steps[request].Count(sink) - h.before(h.whole, request).Count(sink)
+}
+
+// lackText says where the rows of a request are missing, as in: is not in topic "orders".
+func (h *hearing) lackText(request int, lost []state.Difference) string {
+	var parts, absent []string
+	for _, d := range lost {
+		if h.isPartial(request, d) {
+			parts = append(parts, fmt.Sprintf("lacks %d of its %d in %s", d.Rows, h.added(request, d.Sink), placeName(d.Sink)))
+		} else {
+			absent = append(absent, d.Sink)
+		}
+	}
+	if absent != nil {
+		parts = slices.Insert(parts, 0, "is not in "+text.JoinOr(placeNames(absent)))
+	}
+	return strings.Join(parts[:min(len(parts), maxListed)], ", and ")
 }
 
 func (h *hearing) describeHalf(request int, has, lacks []state.Difference) Problem {
 	lacks = h.sorted(request, lacks)
-	missing := sinksOf(slices.DeleteFunc(slices.Clone(lacks), func(d state.Difference) bool { return d.Kind != compare.Lost }))
+	missing := slices.DeleteFunc(slices.Clone(lacks), func(d state.Difference) bool { return d.Kind != compare.Lost })
 	present := sinksOf(h.sorted(request, has))
+	what := ". It is in " + placeList(present)
 	if len(missing) == 0 {
-		what := ". It is in " + placeList(present) + ", but " + h.valueText(lacks[0])
-		return h.problem(HalfDone, request, lacks[0], what, h.adviceForMissing(request, lacks[0].Sink, present))
+		return h.problem(HalfDone, request, lacks[0], what+", but "+h.valueText(lacks[0]), h.adviceForMissing(request, lacks[0], present))
 	}
-	first := lacks[slices.IndexFunc(lacks, func(d state.Difference) bool { return d.Kind == compare.Lost })]
-	what := ". It is in " + placeList(present) + ", and not in " + placeList(missing)
-	if slices.Contains(present, first.Sink) {
-		what = ". It is in " + placeList(present) + ", and lacks " + text.Plural(first.Rows, "row") + " in " + placeName(first.Sink)
-	}
-	return h.problem(HalfDone, request, first, what, h.adviceForMissing(request, first.Sink, present))
+	what += ", and " + strings.TrimPrefix(h.lackText(request, missing), "is ")
+	return h.problem(HalfDone, request, missing[0], what, h.adviceForMissing(request, missing[0], present))
 }
 
 // adviceForRepeat returns what to do about a sink that has the work of a request twice.

@@ -102,7 +102,7 @@ const (
 
 // requestFaults are the faults that an application meets, in the order of a report.
 var requestFaults = []*Fault{
-	{Name: faultKill, Trouble: troubleStop, Moment: theProcess + " was killed {}", Tried: killFault.Tried, Script: playRequests(killHeld)},
+	{Name: faultKill, Trouble: troubleStop, Moment: theProcess + " was killed {}", Tried: "kills at {} to the broker", Script: playRequests(killHeld)},
 	{Name: faultSigterm, Trouble: troubleStop, Moment: theProcess + " got SIGTERM while a Produce was held", Tried: "SIGTERM", Script: playRequests(stopHeld)},
 	{Name: faultFatal, Trouble: troubleFailure, Moment: "a Produce of " + theProcess + " got a fatal error", Tried: failedWrites, Script: playRequests(nil)},
 	{Name: faultDisconnect, Trouble: troubleFailure, Moment: theProcess + " lost the response to a Produce", Tried: failedWrites, Script: playRequests(nil)},

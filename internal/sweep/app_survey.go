@@ -172,10 +172,21 @@ func (q *requester) longestPause() (longest time.Duration) {
 		})
 	}
 	last := q.run.Exchanges[0].Began
+	fetched := map[int]float64{} // by instance, when it got records that it has not worked on yet; a later request does not end that pause
 	for _, a := range acts {
 		isWork := a.Kind == trace.Written || a.Kind == trace.Fetched || a.Kind == trace.Effects || a.Kind == trace.Called && !isPoll(&a) || a.Txn == trace.Commits
+		since := last
+		if a.Kind != trace.Fetched && fetched[a.Instance] > 0 {
+			since = min(last, fetched[a.Instance])
+		}
 		if isWork && (a.Kind != trace.Written || q.stage.Outputs.IsOutput(a.Topic)) {
-			longest = max(longest, time.Duration((a.Seconds-last)*float64(time.Second)))
+			longest = max(longest, time.Duration((a.Seconds-since)*float64(time.Second)))
+		}
+		if isWork || a.Kind == trace.Committed {
+			delete(fetched, a.Instance)
+		}
+		if a.Kind == trace.Fetched {
+			fetched[a.Instance] = a.Ended
 		}
 		if isWork || a.Kind == trace.Requested || a.Kind == trace.Responded {
 			last = max(last, a.Ended)

@@ -25,6 +25,8 @@ const (
 	noteRepeated     = "repeated"
 	noteGivenUp      = "given-up"
 	noteStillFailing = "still-failing"
+	noteIdle         = "idle"
+	noteFailingCall  = "failing-call"
 	noteMoved        = string(Moved)
 	noteDoubled      = "doubled"
 	noteUndecided    = string(Undecided) // only if it is forbidden
@@ -33,7 +35,7 @@ const (
 // NoteNames lists the notes that can be forbidden.
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
-	noteRepeated, noteGivenUp, noteStillFailing, noteMoved, noteDoubled,
+	noteRepeated, noteGivenUp, noteStillFailing, noteIdle, noteFailingCall, noteMoved, noteDoubled,
 }
 
 // notesOf returns what the user should know about two runs without faults.

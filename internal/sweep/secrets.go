@@ -26,7 +26,7 @@ const minToken = 8
 // Redactor removes the secrets that the options and PGPASSWORD have.
 func (o *Options) Redactor() *text.Redactor {
 	secrets, public := slices.Clone(o.Secrets), []string{"password", "postgres", os.Getenv("PGUSER")}
-	for _, entry := range slices.Concat(o.Env, []string{"PGPASSWORD=" + os.Getenv("PGPASSWORD")}) {
+	for _, entry := range slices.Concat(o.Env, assignmentsIn(o.Processes), []string{"PGPASSWORD=" + os.Getenv("PGPASSWORD")}) {
 		name, value, _ := strings.Cut(entry, "=")
 		if text.IsSecretName(name) && !hasPlaceholder().MatchString(value) {
 			secrets = append(secrets, value)
@@ -46,6 +46,20 @@ func (o *Options) Redactor() *text.Redactor {
 		}
 	}
 	return text.NewRedactor(secrets...).Public(public...)
+}
+
+// assignment matches NAME=VALUE in a shell line, with a value that may be in quotes and is no other variable.
+var assignment = text.Regexp(`(?:^|[\s;&(])(\w+)=(?:'([^']*)'|"([^"$]*)"|([^\s;&|'"$]+))`)
+
+// assignmentsIn returns the variables that the commands of some processes set, as NAME=VALUE.
+func assignmentsIn(processes []string) (entries []string) {
+	for _, spec := range processes {
+		_, line, _ := strings.Cut(spec, "=")
+		for _, m := range assignment().FindAllStringSubmatch(line, -1) {
+			entries = append(entries, m[1]+"="+m[2]+m[3]+m[4])
+		}
+	}
+	return entries
 }
 
 // pathTokens returns the parts of a URL's path that look like a token, as in the URL of a webhook.

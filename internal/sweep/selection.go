@@ -98,7 +98,7 @@ func (p *Program) CheckPattern(pattern string) error {
 		}
 	}
 	if len(p.Processes) > 0 {
-		want += " or " + p.ProcessNames()[0] + ":" + want
+		want += ", also after " + strings.Join(p.ProcessNames(), ": or ") + ":"
 	}
 	return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as %s, with * for any, or one part such as kill; see docs/sweep.md and docs/services.md", pattern, want)
 }

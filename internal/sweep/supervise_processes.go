@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
@@ -80,7 +81,9 @@ func (p *player) countExit(in *stage.Instance) {
 
 func (p *player) exitError(in *stage.Instance) error {
 	hint := See("it-exits")
-	if in.ExitCode() == 0 {
+	if in.ExitCode() == process.ExitNotFound && in.Name != "" && in.Name == strings.ToUpper(in.Name) {
+		hint = "if " + in.Name + " is a variable, put the name of the process before it, as in --process api='" + in.Name + "=... ./api'; " + hint
+	} else if in.ExitCode() == 0 {
 		hint = "a step that ends belongs in --setup, and a server has to stay in the foreground; " + hint
 	}
 	return p.stage.Commands.Errorf("even without faults %s ended with exit code %d; %s", nameOf(in.Name), in.ExitCode(), hint)

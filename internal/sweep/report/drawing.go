@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -83,6 +84,9 @@ func (d *drawing) laneOf(instance int) int {
 
 // add adds a row. server is the lane to which a request goes.
 func (d *drawing) add(s step, server int) {
+	if rest, isAboutIt := strings.CutPrefix(s.Text, "the program "); isAboutIt && s.Process != "" {
+		s.Text = s.Process + " " + rest
+	}
 	row := drawnStep{step: s, Side: "first"}
 	if s.Instance > 1 {
 		row.Side = "second"

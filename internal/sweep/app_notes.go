@@ -1,0 +1,69 @@
+package sweep
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file finds the parts of an application that do not work even without faults. No cell can break there, so a pass says nothing about them.
+
+// notesOf returns what the user should know about the requests of a run without faults.
+func (a *Application) notesOf(s *Spec) []Note {
+	var acts []trace.Act
+	for i := range a.requests {
+		acts = append(acts, actsOf(a.usual, i)...)
+	}
+	return slices.Concat(idleNotes(s, acts), unwrittenNotes(s, a.usual), failingNotes(acts))
+}
+
+// idleNotes names the processes that do nothing for any request. One that never connects to the broker may only pass requests on.
+func idleNotes(s *Spec, acts []trace.Act) (notes []Note) {
+	for i, name := range s.instanceNames() {
+		isOwn := func(a trace.Act) bool {
+			return a.Instance == stage.NumberOf(i) && a.Request != "" && a.Kind != trace.Joined
+		}
+		if s.instances() > 1 && s.habits[name].Broker && !slices.ContainsFunc(acts, isOwn) {
+			notes = append(notes, Note{Name: noteIdle, Text: name + " does nothing for any request, so it gets no fault: if it starts before its topic exists, create that with --topic"})
+		}
+	}
+	return notes
+}
+
+// unwrittenNotes names the topics that a process reads, and that get no record.
+func unwrittenNotes(s *Spec, r *Recording) (notes []Note) {
+	for _, name := range slices.Sorted(maps.Keys(s.habits)) {
+		isKnown := func(topic string) bool {
+			return slices.Contains(slices.Concat(r.Survey.Written, r.Survey.Skipped, r.Survey.Empty), topic) || isFrameworkOrSpare(topic)
+		}
+		if empty := slices.DeleteFunc(slices.Clone(s.habits[name].Topics), isKnown); len(empty) > 0 {
+			notes = append(notes, Note{Name: noteEmptyTopic, Text: fmt.Sprintf("%s reads %s, which no request writes to: does a send fail unnoticed?", nameOf(name), topicList(empty))})
+		}
+	}
+	return notes
+}
+
+var spareTopic = text.Regexp(`(?i)^_|retry|-changelog$|-repartition$`)
+
+// isFrameworkOrSpare reports whether a topic may well be empty without faults.
+func isFrameworkOrSpare(topic string) bool {
+	return spareTopic().MatchString(topic) || state.IsForFailures(topic)
+}
+
+// failingNotes names the writes that never succeed.
+func failingNotes(acts []trace.Act) (notes []Note) {
+	for _, a := range acts {
+		succeeds := func(other trace.Act) bool {
+			return other.Text == a.Text && other.Instance == a.Instance && other.Error == ""
+		}
+		if a.Kind == trace.Called && a.Writes && a.Error != "" && len(notes) < maxListed && !slices.ContainsFunc(acts, succeeds) {
+			notes = appendNew(notes, Note{Name: noteFailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", quote(a.Text), nameOf(a.Process), a.Error)})
+		}
+	}
+	return notes
+}

@@ -1,0 +1,85 @@
+package sweep
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file finds out which part of an application writes what for a request.
+
+// A writer is who writes to a sink for a request without faults.
+type writer struct {
+	process    string
+	instance   int
+	isKnown    bool
+	isConsumer bool // it has fetched a record before
+	isRelay    bool // a table that is polled was written before
+}
+
+func (h *hearing) writerOf(request int, sink string) writer {
+	acts := actsOf(h.usual, request)
+	return h.writerAt(acts, firstWrite(acts, sink, h.usual.Name))
+}
+
+// writerOfRows returns the writer of the rows that differ. If a sink has some rows of the request, those of its last insert are missing.
+func (h *hearing) writerOfRows(request int, d state.Difference) writer {
+	acts, isSink := actsOf(h.usual, request), writesTo(d.Sink, h.usual.Name)
+	for i, a := range slices.Backward(acts) {
+		adds := a.Kind == trace.Written || strings.Contains(strings.ToLower(a.Text), "insert")
+		if h.isPartial(request, d) && adds && isSink(&a) {
+			return h.writerAt(acts, i)
+		}
+	}
+	return h.writerOf(request, d.Sink)
+}
+
+// wasFetchedAgain reports whether a writer got a record a second time while the application was at work on a request.
+func (h *hearing) wasFetchedAgain(request int, w writer) bool {
+	seen := map[string]bool{}
+	for _, a := range actsOf(h.rec, request) {
+		for p, offsets := range a.Ranges {
+			record := fmt.Sprint(p, offsets.End)
+			if a.Instance != w.instance {
+				continue
+			}
+			if seen[record] {
+				return true
+			}
+			seen[record] = true
+		}
+	}
+	return false
+}
+
+func (h *hearing) writerAt(acts []trace.Act, i int) writer {
+	if i < 0 {
+		return writer{}
+	}
+	w := writer{process: acts[i].Process, instance: acts[i].Instance, isKnown: true}
+	w.isConsumer = isByConsumer(acts, i)
+	w.isRelay = slices.ContainsFunc(h.polled, func(table string) bool { return firstWrite(acts[:i], table, h.usual.Name) >= 0 })
+	return w
+}
+
+// isByConsumer reports whether the process of one act of a request has fetched a record before. What the process of the first write does before
+// the response is the work of its handler, also if it has a consumer, too.
+func isByConsumer(acts []trace.Act, i int) bool {
+	own, first := acts[i].Instance, slices.IndexFunc(acts, func(a trace.Act) bool { return a.Writes })
+	hasFetched := slices.ContainsFunc(acts[:i], func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == own })
+	hasResponded := slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < acts[i].Seconds })
+	return hasFetched && (hasResponded || first < 0 || acts[first].Instance != own)
+}
+
+// sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.
+func (h *hearing) sendsFirst(request int, topic string) bool {
+	sinks, w := h.effects[request], h.writerOf(request, topic)
+	isOwnTable := func(sink string) bool {
+		other := h.writerOf(request, sink)
+		return isTable(sink) && other.isKnown && !other.isConsumer
+	}
+	return isTopic(topic) && !w.isConsumer && !w.isRelay && slices.ContainsFunc(sinks[slices.Index(sinks, topic)+1:], isOwnTable)
+}
