@@ -97,7 +97,7 @@ func TestServiceInterrupted(t *testing.T) {
 			args := slices.Concat([]string{"sweep", "--setup", "touch {dir}/log; tail -f {dir}/log &", "--teardown", "echo {run} >>" + runs, "--report", junit}, flagsOf(t, "ledger"),
 				[]string{"--", "sh", "-c", `"$@"; true`, "sh"}, program)
 			p := start(t, []string{"TMPDIR=" + temp}, "", fencepostCommand(t), args...)
-			p.find(t, &p.errors, `\[ 1/12\]`)
+			p.find(t, &p.errors, `\[ 1/13\]`)
 			if code := p.signal(t, s); code != 1 || !strings.Contains(p.errors.String(), "interrupted after") {
 				t.Errorf("exit code %d", code)
 			}
