@@ -122,7 +122,8 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {
 		return nil, err
 	}
-	if b.Load.Requests = a.loads(b); b.Load.Requests == nil {
+	b.Load.Requests = a.loads(b)
+	if b.Load.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
 	b.Outputs, b.Notes = a.describe(b.Load.Requests), append(b.Notes, a.notesOf(s)...)
@@ -221,7 +222,8 @@ func (a *Application) describe(loads []RequestLoad) (phrases []string) {
 		if isGood(x.Status) {
 			continue
 		}
-		if failing++; failing <= maxResponses {
+		failing++
+		if failing <= maxResponses {
 			phrases = append(phrases, responseText(a.requests[i], x))
 		}
 	}

@@ -234,7 +234,8 @@ func (h *hearing) unexpected(all []state.Difference) Problem {
 	request, own := h.inFlowOrder(all)
 	what := fmt.Sprintf(", and %s has %s that no run without faults has", placeName(own[0].Sink), text.Plural(own[0].Rows, "row"))
 	p := h.problem(Unexpected, request, own[0], what, "")
-	if p.Advice = "if that may differ, use " + ignoreFlag(userName(own[0].Sink)); h.wasRepeated(request, own[0].Sink) {
+	p.Advice = "if that may differ, use " + ignoreFlag(userName(own[0].Sink))
+	if h.wasRepeated(request, own[0].Sink) {
 		p.Advice = cmp.Or(h.adviceForRepeat(request, own[0]), p.Advice)
 	}
 	return p

@@ -22,7 +22,8 @@ type hearing struct {
 }
 
 func judgeRequests(c *CellResult, r *Recording, b *Baseline) {
-	if c.compared = true; r.Ending == Abandoned {
+	c.compared = true
+	if r.Ending == Abandoned {
 		c.Outcome, c.Note = NotReached, r.Detail
 		return
 	}

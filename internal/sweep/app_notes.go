@@ -22,7 +22,7 @@ func (a *Application) notesOf(s *Spec) []Note {
 	return slices.Concat(idleNotes(s, acts), unwrittenNotes(s, a.usual), failingNotes(acts))
 }
 
-// idleNotes names the processes that do nothing for any request. One that never connects to the broker may only pass requests on.
+// idleNotes names the processes that do nothing for any request. It skips a process without a connection to the broker, such as a gateway.
 func idleNotes(s *Spec, acts []trace.Act) (notes []Note) {
 	for i, name := range s.instanceNames() {
 		isOwn := func(a trace.Act) bool {

@@ -128,7 +128,8 @@ func (q *requester) deliver(r httpfile.Request, x *Exchange) {
 				response = other
 			}
 		}
-		if x.Status, x.Detail = response.Status, response.Excerpt; response.Err != nil {
+		x.Status, x.Detail = response.Status, response.Excerpt
+		if response.Err != nil {
 			x.Detail = response.Err.Error()
 		}
 		if response.Refused {
@@ -178,7 +179,8 @@ func (q *requester) send(route string) *send {
 
 func (q *requester) awaitResponse(s *send) httpfile.Response {
 	q.await(func(*stage.Snapshot) bool { return s.isDone() })
-	if q.responded = time.Now(); !s.isDone() {
+	q.responded = time.Now()
+	if !s.isDone() {
 		return httpfile.Response{}
 	}
 	return s.response

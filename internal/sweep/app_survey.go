@@ -26,7 +26,8 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 	sent := map[string]int{}
 	for i, r := range q.spec.requests.Requests {
 		pause := t.Wave
-		if sent[r.Route]++; r.Writes && sent[r.Route] <= 2 {
+		sent[r.Route]++
+		if r.Writes && sent[r.Route] <= 2 {
 			pause = t.Quiet
 		}
 		q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return max(pause, t.Late) })
@@ -93,7 +94,8 @@ func (q *requester) exchangeAlone(i int, pause func(*stage.Snapshot) time.Durati
 }
 
 func (q *requester) concludeAlone() {
-	if q.lookLast(); q.failed() {
+	q.lookLast()
+	if q.failed() {
 		return
 	}
 	q.run.Exchanges[len(q.run.Exchanges)-1].After = q.rec.Outputs

@@ -23,7 +23,8 @@ func (q *requester) flowPause() time.Duration {
 func (q *requester) awaitSilence(pause func(*stage.Snapshot) time.Duration) (silence time.Duration) {
 	t := q.spec.Timers
 	q.await(func(v *stage.Snapshot) bool {
-		if silence = min(v.Idle, time.Since(q.responded)); silence < t.Handler {
+		silence = min(v.Idle, time.Since(q.responded))
+		if silence < t.Handler {
 			return false
 		}
 		if q.looked.Before(v.Active) || q.looked.Before(q.responded) || time.Since(q.looked) >= max(t.Wave, silence/4) || silence >= pause(v) {
@@ -137,7 +138,8 @@ func (q *requester) abortOrphans(v *stage.Snapshot) {
 
 // conclude waits for the end of a cell. If work is missing then, all processes are stopped and started again, which may let them finish it.
 func (q *requester) conclude() {
-	if q.rec.Silence = q.awaitEnd(q.spec.Timers.Lost); q.failed() {
+	q.rec.Silence = q.awaitEnd(q.spec.Timers.Lost)
+	if q.failed() {
 		return
 	}
 	m := q.match()

@@ -14,9 +14,6 @@ import (
 
 // This file learns what the processes of an application do when they start. Later runs wait for the same, also after a restart.
 
-// maxStart is how long a process that only uses the processor counts as starting. It may spin for ever.
-const maxStart = 90 * time.Second
-
 // isBusy reports whether a process has just used the processor.
 func (p *player) isBusy(in *stage.Instance) bool {
 	busy, _ := in.LastBusy()
@@ -38,7 +35,7 @@ func (p *player) learnHabits(closed func() string) {
 				changed = time.Now()
 			}
 			survey.Habits[in.Name], isSilent = h, isSilent || h.Count() == 0
-			mayDoMore := time.Since(changed) < t.Stalled || (h.Count() == 0 || missing != "") && time.Since(began) < maxStart
+			mayDoMore := time.Since(changed) < t.Stalled || (h.Count() == 0 || missing != "") && time.Since(began) < stage.MaxBusyStart
 			if isJoining := len(life.Members) > 0 && life.Assigned == 0; mayDoMore && (p.isBusy(in) || isJoining) || life.Joining > 0 {
 				active = time.Now()
 			}

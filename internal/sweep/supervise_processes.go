@@ -10,7 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// This file keeps the processes of an application running. The one that reads the input has its own rules, see handleExit.
+// This file keeps the processes of an application running. handleExit has the rules for the process that reads the input.
 
 // startProcesses starts all processes. Until they are ready, each may exit because it needs another.
 func (p *player) startProcesses() {
@@ -96,7 +96,7 @@ func (p *player) isAnotherStarting(in *stage.Instance) bool {
 		started, _, _ := other.Times()
 		hasOutlived := other.IsAlive() && started.Before(own) // of two processes that exit again and again, only one excuses the other
 		switch {
-		case other == in || p.exits[other] > 0 && !hasOutlived || time.Since(started) > maxStart:
+		case other == in || p.exits[other] > 0 && !hasOutlived || time.Since(started) > stage.MaxBusyStart:
 			return false
 		case p.spec.habits == nil:
 			return time.Since(started) < p.spec.Timers.Polls || hasOutlived && time.Since(started) < p.spec.Timers.Stalled || p.isBusy(other)

@@ -12,8 +12,8 @@ import (
 // busyCPU is the CPU time in one second above which a program counts as busy.
 const busyCPU = 30 * time.Millisecond
 
-// maxBusyStart is how long the start of a process counts as work. A program may spin for ever.
-const maxBusyStart = 90 * time.Second
+// MaxBusyStart is how long the start of a process counts as work. A program may spin for ever.
+const MaxBusyStart = 90 * time.Second
 
 // A cpuWatch follows the CPU time of one process.
 type cpuWatch struct {
@@ -41,7 +41,7 @@ func (s *Stage) lastStarting(state *trace.State) (last time.Time) {
 	for _, in := range []*Instance{s.First, s.Second} {
 		started, _, _ := in.Times()
 		l := state.Current(in.Number)
-		if isStarting := l.Assigned == 0 && len(l.Positions) == 0; isStarting && len(s.Input.Ends()) > 0 && time.Since(started) < maxBusyStart {
+		if isStarting := l.Assigned == 0 && len(l.Positions) == 0; isStarting && len(s.Input.Ends()) > 0 && time.Since(started) < MaxBusyStart {
 			in.LastBusy()
 		}
 		if in.watch.busy.After(last) {

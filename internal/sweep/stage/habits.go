@@ -78,7 +78,7 @@ func (s *Stage) unready(state *trace.State) (all []*Instance) {
 		}
 		started, _, _ := in.Times()
 		busy, _ := in.LastBusy()
-		hasStalled := min(time.Since(started), time.Since(busy)) >= s.config.Patience || time.Since(started) >= max(maxBusyStart, s.config.Patience)
+		hasStalled := min(time.Since(started), time.Since(busy)) >= s.config.Patience || time.Since(started) >= max(MaxBusyStart, s.config.Patience)
 		if in.IsAlive() && (hasStalled || s.HabitsOf(in, state).covers(usual)) {
 			in.ready = time.Now()
 		} else {
