@@ -88,6 +88,8 @@ var producerExamples = []example{
 		s.retry(first)
 		s.retry(second)
 	}},
+	{"a batch is on its way when another is rejected, and both are written again", "1 probably_duplicated?", func(s *story) { behindRejected(s, 0) }},
+	{"the same after the client has stalled", "doubt 1 equal_records", func(s *story) { behindRejected(s, 200) }},
 	{"a batch is lost twice on the connection after a closed one", "doubt 1 replaced", func(s *story) {
 		s.retry(s.send("k=a", before, lost))
 		lostTwice(s)
@@ -325,6 +327,18 @@ func BenchmarkCheck(b *testing.B) {
 			})
 		}
 	}
+}
+
+// behindRejected sends a batch stall milliseconds after another was rejected, and writes both again with a new producer.
+func behindRejected(s *story, stall int) {
+	s.idempotent()
+	first := s.send("k=a", before, failed(invalidRecord))
+	s.wait(stall)
+	s.send("l=b")
+	s.idempotent()
+	s.send("k=a")
+	s.Deliveries[len(s.Deliveries)-1].Records = first.Records
+	s.send("l=b")
 }
 
 // slowTwice writes a record again after a slow success.
