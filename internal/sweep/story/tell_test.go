@@ -14,7 +14,7 @@ func TestFaultAtAnotherCall(t *testing.T) {
 		path := NewRun([]trace.Act{call}, &trace.State{}).Follow(Record{Input: 0}, func(*trace.Act) bool { return false })
 		lines := path.lines()
 		if len(lines) != 1 || strings.TrimSpace(strings.TrimPrefix(lines[0].Text, path.name(&path.Steps[0]))) != want {
-			t.Errorf("a call with the records %v is told as %+v, want %q after its name", inputs, lines, want)
+			t.Errorf("a call with the records %v has the lines %+v, want %q after its name", inputs, lines, want)
 		}
 	}
 }
