@@ -1,12 +1,15 @@
 package stage
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"io"
 	"net"
 	"os"
 	"strconv"
 	"sync"
+	"syscall"
 )
 
 // A portPool has the values of {port} that are in use.
@@ -46,13 +49,31 @@ func reserve(port int) (lock io.Closer, err error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := net.Listen("tcp", loopback(port))
-	if err != nil {
+	if err := checkFree(port); err != nil {
 		lock.Close()
 		return nil, err
 	}
-	l.Close()
 	return lock, nil
+}
+
+// checkFree returns an error if a server could not have a port. It binds a socket but never listens: a child process that is being started
+// has a copy of all sockets until it runs its program, and would accept connections after this one is closed.
+func checkFree(port int) error {
+	errFree := errors.New("the port is free")
+	config := net.ListenConfig{Control: func(_, _ string, socket syscall.RawConn) error {
+		var bindErr error
+		err := socket.Control(func(fd uintptr) { bindErr = bindLoopback(syscall.Bind, fd, port) })
+		return cmp.Or(err, bindErr, errFree) // any error ends Listen
+	}}
+	if _, err := config.Listen(context.Background(), "tcp4", loopback(port)); !errors.Is(err, errFree) {
+		return err
+	}
+	return nil
+}
+
+// bindLoopback is generic because a socket is an int on Unix and a handle on Windows.
+func bindLoopback[Socket ~int | ~uintptr](bind func(Socket, syscall.Sockaddr) error, fd uintptr, port int) error {
+	return bind(Socket(fd), &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}, Port: port})
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
