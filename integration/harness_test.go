@@ -57,18 +57,32 @@ const loseEveryAckOnce = "disconnect after produce attempt=1 times=all"
 const clientTimeout = 5 * time.Minute
 
 // A testBroker is a broker with helpers that run clients against it.
-type testBroker struct{ *fencepost.Broker }
+type testBroker struct {
+	*fencepost.Broker
+	inMemory bool // it has no socket
+}
 
 // startBroker starts a broker whose verdicts include the order of records. The test fails if one of its
 // faults never fires.
 func startBroker(t *testing.T, options ...fencepost.Option) *testBroker {
 	t.Helper()
-	return &testBroker{fencepost.RunT(t, append(options, fencepost.Ordered())...)}
+	return &testBroker{Broker: fencepost.RunT(t, append(options, fencepost.Ordered())...)}
+}
+
+// startInMemory is startBroker for a test with virtual time.
+func startInMemory(t *testing.T, options ...fencepost.Option) *testBroker {
+	t.Helper()
+	b := startBroker(t, append(options, fencepost.InMemory())...)
+	b.inMemory = true
+	return b
 }
 
 // client returns a client of franz-go, which is closed at the end of the test if not before.
 func (b *testBroker) client(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
+	if b.inMemory {
+		options = append([]kgo.Opt{kgo.Dialer(b.Dial)}, options...)
+	}
 	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(b.Addr())}, options...)...)
 	if err != nil {
 		t.Fatal(err)

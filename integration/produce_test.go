@@ -135,24 +135,27 @@ func (b *testBroker) checkPipelinedOrders(t *testing.T, idempotent bool) {
 }
 
 // TestProduceFatalError has an application write orders again after an error that clients do
-// not retry.
+// not retry. Its time is virtual, because the verdict only doubts the repeats of a request
+// that a busy machine has held up for check.ClientTimeout.
 func TestProduceFatalError(t *testing.T) {
 	t.Parallel()
 	for phase, kind := range map[string]verdict.Kind{"before": verdict.Missing, "after": verdict.Unconfirmed} {
 		for _, partitions := range []int{1, 3} {
 			t.Run(fmt.Sprintf("%s/partitions=%d", phase, partitions), func(t *testing.T) {
 				t.Parallel()
-				b := startBroker(t, fencepost.Topic("orders", partitions), fencepost.Fault("error INVALID_RECORD "+phase+" produce nth=5"))
-				client := b.client(t, fastRetries()...)
-				failed := produce(t, client, "orders", upTo(pipelinedOrders))
-				if v := b.finalVerdict(t, "orders"); v.Totals[kind] == 0 || len(v.Totals) != 1 {
-					t.Errorf("%d orders failed: %s", len(failed), v)
-				}
-				if failed := produce(t, client, "orders", failed); len(failed) > 0 {
-					t.Errorf("%d orders failed again", len(failed))
-				}
-				client.Close()
-				b.checkPipelinedOrders(t, false)
+				synctest.Test(t, func(t *testing.T) {
+					b := startInMemory(t, fencepost.Topic("orders", partitions), fencepost.Fault("error INVALID_RECORD "+phase+" produce nth=5"))
+					client := b.client(t, fastRetries()...)
+					failed := produce(t, client, "orders", upTo(pipelinedOrders))
+					if v := b.finalVerdict(t, "orders"); v.Totals[kind] == 0 || len(v.Totals) != 1 {
+						t.Errorf("%d orders failed: %s", len(failed), v)
+					}
+					if failed := produce(t, client, "orders", failed); len(failed) > 0 {
+						t.Errorf("%d orders failed again", len(failed))
+					}
+					client.Close()
+					b.checkPipelinedOrders(t, false)
+				})
 			})
 		}
 	}
