@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -105,15 +106,24 @@ type RequestRun struct {
 
 // An Exchange is what became of one request.
 type Exchange struct {
-	Sends  int    // that reached the application; 0 if the request was left out
-	Status int    // of the last send; 0 without a response
-	Detail string // why it was left out, or what its error says
+	Sends     int    // that reached the application; 0 if the request was left out
+	Status    int    // of the last send; 0 without a response
+	Detail    string // why it was left out, or what its error says
+	IsPartial bool   `json:",omitempty"` // a status has come, but no whole response
 
 	Began, Ended float64 // in seconds, as in the timeline; it ends when the application is done with it
 
 	// Only a run without faults has these.
-	After compare.Run
-	Calls [][]dependency.Call `json:"-"` // by dependency
+	Change state.Change        // of the outputs; that of the first request begins with none
+	Calls  [][]dependency.Call `json:"-"` // by dependency
+}
+
+// changes returns the steps of a run without faults.
+func (r *RequestRun) changes() (all []state.Change) {
+	for _, x := range r.Exchanges {
+		all = append(all, x.Change)
+	}
+	return all
 }
 
 // isGood reports whether a status tells the caller that its request is done.

@@ -110,11 +110,7 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 	if err := errors.Join(checkResponses(s, x), checkStatuses(s, x, y)); err != nil {
 		return nil, err
 	}
-	runs := state.Runs{Early: x.Survey.Early, Other: y.Outputs, Witness: first.Outputs, Last: b.rules(x).Last}
-	for _, exchange := range x.Requests.Exchanges {
-		runs.Steps = append(runs.Steps, exchange.After)
-	}
-	lens, err := state.NewLens(runs)
+	lens, err := state.NewLens(state.Runs{Early: x.Survey.Early, Steps: x.Requests.changes(), Other: y.Outputs, Witness: first.Outputs, Last: b.rules(x).Last})
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, applicationDisagreement(d)
 	}

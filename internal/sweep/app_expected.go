@@ -19,9 +19,9 @@ type Expected struct {
 }
 
 func (a *Application) newExpected(r *Recording) *Expected {
-	e := &Expected{}
+	e := &Expected{Steps: a.lens.Views(r.Requests.changes())}
 	for _, x := range r.Requests.Exchanges {
-		e.Statuses, e.Steps = append(e.Statuses, x.Status), append(e.Steps, a.lens.View(x.After))
+		e.Statuses = append(e.Statuses, x.Status)
 	}
 	return e
 }

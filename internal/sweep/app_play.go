@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -26,7 +27,10 @@ type requester struct {
 	twin      *send            // the same request once more, or nil
 	responded time.Time
 
+	earlier compare.Run // the outputs after the request before, in a run without faults
+
 	looked   time.Time
+	views    *state.Series
 	view     state.View // of the last look, once there is a lens
 	matched  *match     // of the view; nil after the view or the responses have changed
 	compared int        // the number of runs among which matched is the best
@@ -38,6 +42,9 @@ func withRequests(play func(*requester)) func(*player) {
 		s, file := p.stage, p.spec.requests
 		q := &requester{player: p, run: &RequestRun{}, entrance: s.Entrance(file.addresses)}
 		q.caller = file.NewCaller(httpfile.Options{Port: s.Commands.Variables.Port, Dial: q.entrance.Dial, Seed: p.broker.Seed()})
+		if p.base != nil && p.base.App != nil {
+			q.views = p.base.App.lens.Series()
+		}
 		p.rec.Requests = q.run
 		p.clock.start()
 		p.startProcesses()

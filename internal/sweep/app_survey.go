@@ -64,7 +64,7 @@ var plainRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 func (q *requester) pauseAlone(i int, v *stage.Snapshot) time.Duration {
 	t, a, isLast := q.spec.Timers, q.base.App, i == len(q.spec.requests.Requests)-1
 	switch {
-	case a == nil && !hasAsMany(q.rec.Outputs, q.base.first.Requests.Exchanges[i].After):
+	case a == nil && !hasAsMany(q.rec.Outputs, q.base.first.Requests.Exchanges[i].Change):
 		return max(t.Lost, q.flowPause())
 	case a != nil && !isLast && a.closest([]*Expected{a.whole}, i, q.view).isRight():
 		return t.Handler
@@ -89,17 +89,20 @@ func (q *requester) hasBacklog(v *stage.Snapshot) bool {
 }
 
 // hasAsMany reports whether a run has as many records in each sink as another. A table that a relay empties may have more.
-func hasAsMany(run, other compare.Run) bool {
-	return !slices.ContainsFunc(slices.Collect(maps.Keys(other)), func(sink string) bool { return len(run[sink]) < len(other[sink]) })
+func hasAsMany(run compare.Run, other state.Change) bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Keys(other)), func(sink string) bool { return len(run[sink]) < other[sink].Len() })
 }
 
 // exchangeAlone sends a request, and records its calls and the state after it.
 func (q *requester) exchangeAlone(i int, pause func(*stage.Snapshot) time.Duration) {
 	marks := q.stage.Marks()
+	if i > 0 {
+		q.earlier = q.rec.Outputs
+	}
 	q.exchange(i, func() {
 		q.awaitSilence(pause)
 		x := &q.run.Exchanges[i]
-		x.After = q.rec.Outputs
+		x.Change = state.Diff(q.earlier, q.rec.Outputs)
 		for n, proxy := range q.stage.Proxies {
 			x.Calls = append(x.Calls, proxy.Calls.CallsSince(marks[n]))
 		}
@@ -111,7 +114,7 @@ func (q *requester) concludeAlone() {
 	if q.failed() {
 		return
 	}
-	q.run.Exchanges[len(q.run.Exchanges)-1].After = q.rec.Outputs
+	q.run.Exchanges[len(q.run.Exchanges)-1].Change = state.Diff(q.earlier, q.rec.Outputs)
 	q.survey()
 }
 

@@ -41,8 +41,8 @@ func (q *requester) look() {
 	q.stage.Outputs.Poll()
 	before := q.rec.Outputs
 	q.rec.Outputs = q.stage.Outputs.Look()
-	if a := q.base.App; a != nil && (q.view == nil || !reflect.DeepEqual(before, q.rec.Outputs)) {
-		q.view, q.matched = a.lens.View(q.rec.Outputs), nil
+	if q.views != nil && (q.view == nil || !reflect.DeepEqual(before, q.rec.Outputs)) {
+		q.view, q.matched = q.views.Next(q.rec.Outputs), nil
 	}
 	q.looked = time.Now()
 }

@@ -28,7 +28,7 @@ type Difference struct {
 
 // Compare returns how a state differs from another, in the order of the sinks' names.
 func (l *Lens) Compare(want, got View) (all []Difference) {
-	for _, sink := range l.Changed(want, got) {
+	for _, sink := range sortedKeys(l.used) {
 		all = append(all, l.compareSink(sink, want[sink], got[sink])...)
 	}
 	return all
@@ -36,17 +36,16 @@ func (l *Lens) Compare(want, got View) (all []Difference) {
 
 func (l *Lens) compareSink(sink string, want, got bag) (all []Difference) {
 	var missing, again, strange, repeated []string
-	for _, key := range sortedKeys(want.rows) {
-		w, g := want.rows[key], got.rows[key]
+	for _, key := range differingKeys(want.rows, got.rows) {
+		w, g := want.rows.of(key), got.rows.of(key)
+		if w.total == 0 {
+			strange = append(strange, slices.Repeat([]string{key}, g.distinct)...)
+			continue
+		}
 		more := max(0, g.distinct-w.total)
 		missing = append(missing, slices.Repeat([]string{key}, max(0, w.total-g.total, w.distinct-g.distinct))...)
 		again = append(again, slices.Repeat([]string{key}, more)...)
 		repeated = append(repeated, slices.Repeat([]string{key}, max(0, g.total-w.total-more))...)
-	}
-	for _, key := range sortedKeys(got.rows) {
-		if _, isWanted := want.rows[key]; !isWanted {
-			strange = append(strange, slices.Repeat([]string{key}, got.rows[key].distinct)...)
-		}
 	}
 	add := func(kind compare.Kind, keys []string) {
 		if len(keys) > 0 {
@@ -126,20 +125,20 @@ func (d *Difference) describe(path, got, want string) {
 
 // IsMadeBy reports whether a step from one state to the next adds a row that the difference is about.
 func (d *Difference) IsMadeBy(before, after View) bool {
-	return slices.ContainsFunc(d.keys, func(key string) bool { return after[d.Sink].rows[key].total > before[d.Sink].rows[key].total })
+	return slices.ContainsFunc(d.keys, func(key string) bool { return after[d.Sink].rows.of(key).total > before[d.Sink].rows.of(key).total })
 }
 
 // IsRightIn reports whether another state has a row as it is with its wrong value.
 func (d *Difference) IsRightIn(other View) bool {
-	return slices.ContainsFunc(d.found, func(key string) bool { return other[d.Sink].rows[key].total > 0 })
+	return slices.ContainsFunc(d.found, func(key string) bool { return other[d.Sink].rows.of(key).total > 0 })
 }
 
 // Failure returns a status such as FAILED that more rows of a sink have than they should, or "". A word in usual is no sign of a failure.
 func Failure(want, got View, usual []string) (sink, status string) {
 	isUnusual := func(word string) bool { return !slices.Contains(usual, word) }
 	for _, sink := range sortedKeys(got) {
-		for _, status := range sortedKeys(got[sink].failures) {
-			if got[sink].failures[status] > want[sink].failures[status] && slices.ContainsFunc(failureWords(status), isUnusual) {
+		for _, status := range differingKeys(want[sink].failures, got[sink].failures) {
+			if got[sink].failures.of(status).total > want[sink].failures.of(status).total && slices.ContainsFunc(failureWords(status), isUnusual) {
 				return sink, status
 			}
 		}
@@ -150,8 +149,8 @@ func Failure(want, got View, usual []string) (sink, status string) {
 // FailureWords returns the words such as "cancel" in the statuses that a step from one state to the next adds.
 func FailureWords(before, after View) (words []string) {
 	for sink, b := range after {
-		for status, n := range b.failures {
-			if n > before[sink].failures[status] {
+		for status, n := range b.failures.all() {
+			if n.total > before[sink].failures.of(status).total {
 				words = append(words, failureWords(status)...)
 			}
 		}

@@ -16,7 +16,7 @@ type Marks struct {
 func FindMarks(sink string, finished []View) Marks {
 	m := Marks{sink: sink}
 	for _, v := range finished {
-		for key := range v[sink].rows {
+		for key := range v[sink].rows.all() {
 			m.narrow(strings.Split(key, cellBreak))
 		}
 	}
@@ -33,7 +33,7 @@ func (m *Marks) narrow(row []string) {
 
 // AreMissing reports whether a row of the table lacks one of the marks.
 func (m Marks) AreMissing(v View) bool {
-	for key := range v[m.sink].rows {
+	for key := range v[m.sink].rows.all() {
 		row := strings.Split(key, cellBreak)
 		for i, cell := range m.cells {
 			if row[i] != cell {

@@ -28,9 +28,9 @@ type field struct {
 
 // Runs are what a program does without faults.
 type Runs struct {
-	Early compare.Run   // before the first request
-	Steps []compare.Run // after each request of one run
-	Other compare.Run   // in the end of another run, which has to agree with the last step
+	Early compare.Run // before the first request
+	Steps []Change    // of each request of one run
+	Other compare.Run // in the end of another run, which has to agree with the last step
 	// Witness is the end of a third run, or nil. Where it has as many rows, it keeps fields out on which two runs agree by chance.
 	Witness compare.Run
 	// Last returns the part to compare if a topic holds updates of an aggregate for each key, or nil. It may be nil.
@@ -40,7 +40,10 @@ type Runs struct {
 // NewLens chooses what to compare. The error is a *compare.Disagreement.
 func NewLens(r Runs) (*Lens, error) {
 	l := &Lens{last: r.Last, fields: map[string][]field{}, used: map[string]int{}}
-	end := r.Steps[len(r.Steps)-1]
+	var end compare.Run
+	for _, c := range r.Steps {
+		end = c.Apply(end)
+	}
 	both := maps.Clone(end)
 	maps.Copy(both, r.Other)
 	for _, sink := range sortedKeys(both) {
@@ -55,10 +58,10 @@ func NewLens(r Runs) (*Lens, error) {
 		l.fields[sink] = commonFields(a, others)
 	}
 	l.early = l.View(r.Early)
-	final := l.View(end)
-	for _, step := range r.Steps {
-		for _, sink := range changed(l.early, l.View(step)) {
-			l.used[sink] = final.Count(sink)
+	steps := l.Views(r.Steps)
+	for _, step := range steps {
+		for _, sink := range changed(l.early, step, func(sink string) bool { return !l.compares(sink) }) {
+			l.used[sink] = steps[len(steps)-1].Count(sink)
 		}
 	}
 	return l, nil
@@ -126,29 +129,29 @@ func keyOf(row fields, on []field) string {
 	return key.String()
 }
 
-// each calls use for each row of a sink. isRepeat says that a topic has an earlier record with the same key and value.
-func (l *Lens) each(sink string, records []compare.Record, use func(row fields, isRepeat bool)) {
-	kind, _ := compare.SplitSink(sink)
+// compared returns the records of a sink that count.
+func (l *Lens) compared(sink string, records []compare.Record) []compare.Record {
 	if l.last != nil && l.last(sink) != nil {
-		records = lastOfEachKey(records, l.last(sink))
+		return lastOfEachKey(records, l.last(sink))
 	}
-	seen := map[[2]string]bool{}
-	for i := range records {
-		r, isRepeat := &records[i], false
-		if kind == compare.TopicSink {
-			content := [2]string{string(r.Key), string(r.Value)}
-			isRepeat, seen[content] = seen[content], true
-		}
-		use(fieldsOf(kind, r), isRepeat)
-	}
+	return records
 }
 
+// A content is the key and the value of a record. In a topic, a record with the content of an earlier one is a repeat.
+type content [2]string
+
+func contentOf(r *compare.Record) content { return content{string(r.Key), string(r.Value)} }
+
 func (l *Lens) distinctRows(sink string, run compare.Run) (rows []fields) {
-	l.each(sink, run[sink], func(row fields, isRepeat bool) {
-		if !isRepeat {
-			rows = append(rows, row)
+	kind, _ := compare.SplitSink(sink)
+	records, seen := l.compared(sink, run[sink]), map[content]bool{}
+	for i := range records {
+		r := &records[i]
+		if kind != compare.TopicSink || !seen[contentOf(r)] {
+			rows = append(rows, fieldsOf(kind, r))
 		}
-	})
+		seen[contentOf(r)] = true
+	}
 	return rows
 }
 
@@ -164,66 +167,17 @@ func lastOfEachKey(records []compare.Record, part compare.Part) (all []compare.R
 	return all
 }
 
-// A View is a state as a Lens sees it, by sink.
-type View map[string]bag
-
-// A bag has the rows of one sink, by the key of their compared fields.
-type bag struct {
-	rows     map[string]count
-	total    int
-	failures map[string]int // how many rows have each status that says so
-}
-
-// A count is how many rows have one key. In a topic, records with the same key and value are one of distinct.
-type count struct{ total, distinct int }
-
-// View returns the state of a run. A table that the run has not read is as it was before the first request.
-func (l *Lens) View(run compare.Run) View {
-	v := View{}
-	for sink, b := range l.early {
-		if kind, _ := compare.SplitSink(sink); kind == compare.TableSink {
-			v[sink] = b
-		}
-	}
-	for sink, records := range run {
-		b := bag{rows: map[string]count{}, failures: map[string]int{}}
-		l.each(sink, records, func(row fields, isRepeat bool) { b.add(row, l.fields[sink], isRepeat) })
-		v[sink] = b
-	}
-	return v
-}
-
-func (b *bag) add(row fields, on []field, isRepeat bool) {
-	key := keyOf(row, on)
-	c := b.rows[key]
-	b.total++
-	c.total++
-	if !isRepeat {
-		c.distinct++
-	}
-	b.rows[key] = c
-	for path, value := range row {
-		if isFailure(path, value) {
-			b.failures[value]++
-		}
-	}
-}
-
-// Count returns how many rows a sink has.
-func (v View) Count(sink string) int { return v[sink].total }
-
 // Early returns the state before the first request.
 func (l *Lens) Early() View { return l.early }
 
 // Changed returns the compared sinks that differ between two states, sorted.
-func (l *Lens) Changed(a, b View) []string {
-	return slices.DeleteFunc(changed(a, b), func(sink string) bool { return !l.compares(sink) })
-}
+func (l *Lens) Changed(a, b View) []string { return changed(a, b, l.compares) }
 
-func changed(a, b View) []string {
+// changed looks only at the sinks for which matters reports true.
+func changed(a, b View, matters func(sink string) bool) []string {
 	both := maps.Clone(a)
 	maps.Copy(both, b)
-	return slices.DeleteFunc(sortedKeys(both), func(sink string) bool { return maps.Equal(a[sink].rows, b[sink].rows) })
+	return slices.DeleteFunc(sortedKeys(both), func(sink string) bool { return !matters(sink) || differingKeys(a[sink].rows, b[sink].rows) == nil })
 }
 
 func (l *Lens) compares(sink string) bool {

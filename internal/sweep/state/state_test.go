@@ -35,9 +35,17 @@ func topic(values ...string) compare.Run {
 	return compare.Run{"events": records}
 }
 
+func stepsOf(runs ...compare.Run) (steps []Change) {
+	var before compare.Run
+	for _, run := range runs {
+		steps, before = append(steps, Diff(before, run)), run
+	}
+	return steps
+}
+
 func lensOf(t *testing.T, a, b compare.Run) *Lens {
 	t.Helper()
-	l, err := NewLens(Runs{Steps: []compare.Run{a}, Other: b})
+	l, err := NewLens(Runs{Steps: stepsOf(a), Other: b})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,20 +118,20 @@ func TestTimes(t *testing.T) {
 
 func TestLens(t *testing.T) {
 	t.Run("runs with other numbers of rows", func(t *testing.T) {
-		_, err := NewLens(Runs{Steps: []compare.Run{rows("a=1")}, Other: rows("a=1", "a=2")})
+		_, err := NewLens(Runs{Steps: stepsOf(rows("a=1")), Other: rows("a=1", "a=2")})
 		if d, ok := errors.AsType[*compare.Disagreement](err); !ok || d.Sink != table {
 			t.Errorf("got %v", err)
 		}
 	})
 	t.Run("a third run shows chance", func(t *testing.T) {
-		l, _ := NewLens(Runs{Steps: []compare.Run{rows("ref=a dice=1")}, Other: rows("ref=a dice=1"), Witness: rows("ref=a dice=2")})
+		l, _ := NewLens(Runs{Steps: stepsOf(rows("ref=a dice=1")), Other: rows("ref=a dice=1"), Witness: rows("ref=a dice=2")})
 		if got := l.Sinks()[0].Values; !slices.Equal(got, []string{"ref"}) {
 			t.Errorf("it compares %q", got)
 		}
 	})
 	t.Run("a table that no request changes", func(t *testing.T) {
 		starts := rows("event=started")
-		l, _ := NewLens(Runs{Early: starts, Steps: []compare.Run{starts}, Other: starts})
+		l, _ := NewLens(Runs{Early: starts, Steps: stepsOf(starts), Other: starts})
 		want, got := l.View(starts), l.View(rows("event=started", "event=started"))
 		if l.Sinks() != nil || l.Compare(want, got) != nil || !slices.Equal(l.Strays(want, got), []string{table}) {
 			t.Errorf("it compares %v, and the strays are %q", l.Sinks(), l.Strays(want, got))
@@ -131,14 +139,14 @@ func TestLens(t *testing.T) {
 	})
 	t.Run("a large table that a run has not read", func(t *testing.T) {
 		after := rows("a=1", "a=2")
-		l, _ := NewLens(Runs{Early: rows("a=1"), Steps: []compare.Run{after}, Other: after})
+		l, _ := NewLens(Runs{Early: rows("a=1"), Steps: stepsOf(after), Other: after})
 		if d := l.Compare(l.View(rows("a=1")), l.View(compare.Run{})); d != nil {
 			t.Errorf("got %+v", d)
 		}
 	})
 	t.Run("an aggregate", func(t *testing.T) {
 		last := func(string) compare.Part { return func(r *compare.Record) ([]byte, bool) { return r.Value, true } }
-		l, _ := NewLens(Runs{Steps: []compare.Run{topic("1", "3")}, Other: topic("3"), Last: last})
+		l, _ := NewLens(Runs{Steps: stepsOf(topic("1", "3")), Other: topic("3"), Last: last})
 		if want := l.View(topic("1", "3")); l.Compare(want, l.View(topic("2", "3"))) != nil || l.Compare(want, l.View(topic("3", "4"))) == nil {
 			t.Error("it does not compare only the last value")
 		}
@@ -186,7 +194,7 @@ func FuzzCompare(f *testing.F) {
 	f.Add(`{"a": [1, {"b": "{\"c\": null}"}]}`, "x \xff y", `\x7b7d`)
 	f.Fuzz(func(t *testing.T, a, b, c string) {
 		for _, of := range []func(...string) compare.Run{rows, topic} {
-			l, err := NewLens(Runs{Steps: []compare.Run{of(a)}, Other: of(b)})
+			l, err := NewLens(Runs{Steps: stepsOf(of(a)), Other: of(b)})
 			if err != nil {
 				t.Fatal(err)
 			}

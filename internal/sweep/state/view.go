@@ -1,0 +1,168 @@
+package state
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+)
+
+// This file has the states of a run. They share the rows that do not change.
+
+// A View is a state as a Lens sees it, by sink.
+type View map[string]bag
+
+// Count returns how many rows a sink has.
+func (v View) Count(sink string) int { return v[sink].total }
+
+// A bag has the rows of one sink.
+type bag struct {
+	rows     tally // by the key of their compared fields
+	total    int
+	failures tally // how many rows have each status that says so
+}
+
+// A count is how many rows have one key. In a topic, records with the same key and value are one of distinct.
+type count struct{ total, distinct int }
+
+// A tally is one version of some counts. All versions share the history, which has an entry wherever a count has changed.
+type tally struct {
+	history map[string][]entry
+	version int
+}
+
+type entry struct {
+	version int
+	count
+}
+
+func (t tally) of(key string) count { return t.among(t.history[key]) }
+
+func (t tally) among(entries []entry) count {
+	if n := sort.Search(len(entries), func(i int) bool { return entries[i].version > t.version }); n > 0 {
+		return entries[n-1].count
+	}
+	return count{}
+}
+
+// all returns the keys that this version has, in no order.
+func (t tally) all() iter.Seq2[string, count] {
+	return func(yield func(string, count) bool) {
+		for key, entries := range t.history {
+			if c := t.among(entries); c.total > 0 && !yield(key, c) {
+				return
+			}
+		}
+	}
+}
+
+// add changes the latest version.
+func (t tally) add(key string, total, distinct int) {
+	entries := t.history[key]
+	c := t.among(entries)
+	if last := len(entries) - 1; last >= 0 && entries[last].version == t.version {
+		entries = entries[:last]
+	}
+	t.history[key] = append(entries, entry{t.version, count{c.total + total, c.distinct + distinct}})
+}
+
+// differingKeys returns the keys whose counts differ, sorted.
+func differingKeys(a, b tally) (keys []string) {
+	for key, c := range a.all() {
+		if b.of(key) != c {
+			keys = append(keys, key)
+		}
+	}
+	for key := range b.all() {
+		if a.of(key).total == 0 {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// A Series makes the views of one run, and takes only those rows apart that have changed. Its views are safe for concurrent use after the last Next.
+type Series struct {
+	lens  *Lens
+	sinks map[string]*latest
+}
+
+// latest is a sink as a Series has last seen it.
+type latest struct {
+	bag
+	records []compare.Record
+	copies  map[content]int // in a topic
+}
+
+// Series returns a Series without views.
+func (l *Lens) Series() *Series { return &Series{l, map[string]*latest{}} }
+
+// View returns the state of a run.
+func (l *Lens) View(run compare.Run) View { return l.Series().Next(run) }
+
+// Views returns the state after each step of a run.
+func (l *Lens) Views(steps []Change) (all []View) {
+	var run compare.Run
+	s := l.Series()
+	for _, c := range steps {
+		run = c.Apply(run)
+		all = append(all, s.Next(run))
+	}
+	return all
+}
+
+// Next returns the state that the run has now. A table that it has not read is as it was before the first request.
+func (s *Series) Next(run compare.Run) View {
+	v := View{}
+	maps.Copy(v, s.lens.early)
+	maps.DeleteFunc(v, func(sink string, _ bag) bool {
+		kind, _ := compare.SplitSink(sink)
+		return kind != compare.TableSink
+	})
+	for sink, records := range run {
+		v[sink] = s.update(sink, s.lens.compared(sink, records))
+	}
+	return v
+}
+
+func (s *Series) update(sink string, records []compare.Record) bag {
+	l := s.sinks[sink]
+	if l == nil {
+		l = &latest{copies: map[content]int{}}
+		l.rows.history, l.failures.history = map[string][]entry{}, map[string][]entry{}
+		s.sinks[sink] = l
+	}
+	e, removed := diff(l.records, records)
+	l.records = records
+	l.rows.version++
+	l.failures.version++
+	kind, _ := compare.SplitSink(sink)
+	for i := range removed {
+		l.add(kind, &removed[i], s.lens.fields[sink], -1)
+	}
+	for i := range e.Added {
+		l.add(kind, &e.Added[i], s.lens.fields[sink], 1)
+	}
+	return l.bag
+}
+
+// add adds a record if n is 1, and removes it if n is -1.
+func (l *latest) add(kind compare.SinkKind, r *compare.Record, on []field, n int) {
+	row, distinct := fieldsOf(kind, r), n
+	if kind == compare.TopicSink {
+		c := contentOf(r)
+		before := l.copies[c]
+		l.copies[c] += n
+		distinct = min(1, before+n) - min(1, before)
+	}
+	l.total += n
+	l.rows.add(keyOf(row, on), n, distinct)
+	for path, value := range row {
+		if isFailure(path, value) {
+			l.failures.add(value, n, n)
+		}
+	}
+}
