@@ -24,8 +24,9 @@ type tree struct {
 	paused bool
 }
 
-// markerName is the variable by which the watcher finds children that have left the session.
-const markerName = "FENCEPOST_PROCESS"
+// markerName is the variable by which the watcher finds children that have left the session. It replaces an entry of Command.Env
+// with the same name.
+const markerName = "FENCEPOST_PROCESS_TREE"
 
 func (t *tree) start(cmd *exec.Cmd) error {
 	marker := markerName + "=" + rand.Text()
