@@ -29,7 +29,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	defer b.Close()
-	if warning := stage.EnvWarning(); warning != "" {
+	for _, warning := range stage.EnvWarnings(nil) {
 		(&progress{w: s.err}).show(sweep.Progress{Note: warning})
 	}
 	code, err := process.Command{Args: args, Stdout: s.out, Stderr: s.err, Env: stage.Env(b, run)}.RunAttached()

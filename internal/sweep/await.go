@@ -141,6 +141,8 @@ func (p *player) follow(v *stage.Snapshot) {
 	s := p.stage
 	if p.rec.Survey != nil {
 		p.meter.follow(s, v)
+	} else {
+		p.meter.watch(s)
 	}
 	isDue := s.Outputs.Polled().Before(s.Input.FedAt()) || time.Since(s.Outputs.Polled()) >= p.spec.Timers.Quiet+tick
 	if s.Outputs.HasEffects() && s.Input.FedAll() && v.Idle >= p.spec.Timers.Wave && isDue {

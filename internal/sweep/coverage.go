@@ -78,7 +78,9 @@ func leftOut(b *Baseline, plan, chosen []Trial) (left []Untried) {
 // unseen returns what needs a flag that the user has not given.
 func unseen(b *Baseline) (left []Untried) {
 	for _, address := range b.Survey.Strangers {
-		left = append(left, Untried{What: address + ", to which it connects", Flag: "--dependency"})
+		if !b.Spec.brokers.has(address) {
+			left = append(left, Untried{What: address + ", to which it connects", Flag: "--dependency"})
+		}
 	}
 	seesEffects := b.Spec.Effects != "" || len(b.Survey.Tables) > 0 || len(b.Spec.Calls) > 0
 	if b.Service && !seesEffects {

@@ -45,6 +45,8 @@ func (p *player) runToEnd() {
 			v := s.Snapshot()
 			if p.rec.Survey != nil {
 				p.meter.follow(s, v)
+			} else {
+				p.meter.watch(s)
 			}
 			p.pause(v)
 		}
@@ -85,7 +87,7 @@ func (p *player) checkEnded() {
 	case !v.State.Passed() && (produced || !hasEffects):
 		s.Fail(fmt.Errorf("even without faults not every record is written exactly once:\n%s", strings.TrimSuffix(v.String(), "\n")))
 	case !s.Snapshot().Connected:
-		s.Fail(notConnected("the program produced nothing", p.meter.strangers, s.Commands.Output()))
+		s.Fail(notConnected("the program produced nothing", p.meter.strangers(), s.Commands.Output()))
 	case !produced && !hasEffects && p.spec.input.Len() == 0:
 		s.Fail(s.Commands.Errorf("the program produced nothing; %s", strings.Join(append(s.Kafka.Unserved(), "it has connected to "+p.broker.Bootstrap()), "; ")))
 	}

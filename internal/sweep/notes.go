@@ -35,6 +35,9 @@ const (
 	noteUndecided    = string(Undecided) // only if it is forbidden
 )
 
+// IsBypass reports whether a note says that the program reaches something outside the sweep.
+func (n Note) IsBypass() bool { return n.Name == noteBypass }
+
 // NoteNames lists the notes that can be forbidden.
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,

@@ -95,6 +95,7 @@ func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 		t.fault.Script(p)
 	}
 	err = p.record()
+	p.spec.brokers.identify(ctx, p.meter.peers) // before the servers of Setup end
 	if err := p.stage.Close(); err != nil {
 		p.rec.Teardown = err.Error()
 	}

@@ -91,7 +91,7 @@ func (r *Result) list(b *Baseline, trials []Trial) {
 // conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
 func (r *Result) conclude(b *Baseline, left []Untried, forbidden []string) {
 	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(unseen(b), notReached(r.Cells), left))
-	all := b.Notes
+	all := slices.Concat(b.Spec.brokers.notes(), b.Notes)
 	for _, c := range r.Cells {
 		all = append(slices.Clip(all), c.notes...)
 		if c.Outcome == Undecided {

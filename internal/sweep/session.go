@@ -105,5 +105,5 @@ func (s *session) calibrateInOrder(ctx context.Context) (*Baseline, error) {
 func (s *session) calibrateWith(ctx context.Context, spec *Spec) (*Baseline, error) {
 	c := calibrator{at: s.setting(spec, nil), serially: s.options.Parallel == 1 || spec.whySerial() != "", notice: s.notice, recorded: s.options.Recorded}
 	b, err := c.run(ctx)
-	return b, s.redacted(err)
+	return b, s.redacted(spec.brokers.explain(err))
 }

@@ -41,6 +41,9 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (Broker, er
 	if r.Teardown != "" {
 		s.notice(r.Teardown)
 	}
+	for _, note := range s.spec.brokers.notes() {
+		s.notice(note.Text)
+	}
 	switch {
 	case err != nil:
 		return nil, s.redacted(err)

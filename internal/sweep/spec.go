@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -38,11 +39,12 @@ type Spec struct {
 	servers    []*dependency.Server            // see open
 
 	warnOfNearMisses func(*stage.Stage) // only in the first run
+	brokers          *otherBrokers      // that the runs have found so far
 }
 
 // NewSpec checks a program and reads its files. It calls notice for what the user should know.
 func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
-	s = &Spec{Program: p, Timers: cmp.Or(t, DefaultTimers), Timeout: timeout}
+	s = &Spec{Program: p, Timers: cmp.Or(t, DefaultTimers), Timeout: timeout, brokers: newOtherBrokers(new(net.Dialer).DialContext)}
 	var once sync.Once
 	s.warnOfNearMisses = func(first *stage.Stage) {
 		once.Do(func() {
@@ -84,8 +86,7 @@ func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s
 		return nil, err
 	}
 	s.framed = slices.DeleteFunc(p.inputTopics(), func(topic string) bool { return !schemas.IsFramed(topic) })
-	isReplaced := slices.ContainsFunc(p.Env, func(entry string) bool { return strings.HasPrefix(entry, stage.SpringVariable+"=") })
-	if warning := stage.EnvWarning(); warning != "" && !isReplaced {
+	for _, warning := range stage.EnvWarnings(p.Env) {
 		notice(warning)
 	}
 	return s, nil

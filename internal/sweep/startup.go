@@ -42,7 +42,8 @@ func (p *player) notReady(v *stage.Snapshot, waited time.Duration) error {
 	}
 	if !v.Connected {
 		p.meter.sample(s)
-		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.strangers, s.Commands.Output(), "if it only needs longer, set --timeout")
+		s.CheckBypass(p.meter.strangers())
+		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.strangers(), s.Commands.Output(), "if it only needs longer, set --timeout")
 	}
 	var others []string
 	positions := v.Current(1).Positions

@@ -40,12 +40,15 @@ type meter struct {
 	pace       Pace
 	lastActive time.Time
 	sampled    time.Time
-	strangers  []string
+	peers      []stage.Stranger
 	written    int // the most records that it had written to a topic at an exit
 }
 
-// sampleInterval is how often a meter looks at the connections of the program.
-const sampleInterval = 100 * time.Millisecond
+// How often a meter looks at the connections of the program, without faults and in a cell.
+const (
+	sampleInterval     = 100 * time.Millisecond
+	cellSampleInterval = 500 * time.Millisecond
+)
 
 // maxStrangers is the number of addresses that a meter keeps.
 const maxStrangers = 20
@@ -53,6 +56,7 @@ const maxStrangers = 20
 func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
 	if time.Since(m.sampled) >= sampleInterval {
 		m.sample(s)
+		s.CheckBypass(m.strangers())
 	}
 	if !v.Active.After(m.lastActive) {
 		return
@@ -68,12 +72,26 @@ func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
 
 func (m *meter) sample(s *stage.Stage) {
 	m.sampled = time.Now()
-	for _, address := range s.Strangers() {
-		if len(m.strangers) < maxStrangers {
-			m.strangers = appendNew(m.strangers, address)
+	for _, peer := range s.Strangers() {
+		if len(m.peers) < maxStrangers {
+			m.peers = appendNew(m.peers, peer)
 		}
 	}
-	s.CheckBypass(m.strangers)
+}
+
+// watch is all that a meter does in a cell. A program may connect to another broker only after a fault, as for its dead letters.
+func (m *meter) watch(s *stage.Stage) {
+	if time.Since(m.sampled) >= cellSampleInterval {
+		m.sample(s)
+	}
+}
+
+// strangers returns the addresses that the program has connected to, and that are none of the run's.
+func (m *meter) strangers() (addresses []string) {
+	for _, peer := range m.peers {
+		addresses = appendNew(addresses, peer.Name)
+	}
+	return addresses
 }
 
 // hasWorked reports whether a process that has started at some time has written more than those before it.
@@ -181,7 +199,7 @@ func (p *player) survey() {
 	}
 	s, v := p.stage, p.rec.Survey
 	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Criteria(), s.Kafka.Ordered, s.Kafka.Attached()
-	v.Pace, v.Strangers, v.Unserved, v.Tables = p.meter.pace, p.meter.strangers, s.Kafka.Unserved(), s.Outputs.Tables()
+	v.Pace, v.Strangers, v.Unserved, v.Tables = p.meter.pace, p.meter.strangers(), s.Kafka.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.First.Lives(), func(l stage.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)

@@ -173,9 +173,21 @@ func overview(r *sweep.Result) (rows []row) {
 			rows[len(rows)-1].Items = append(rows[len(rows)-1].Items, text.Printable(item))
 		}
 	}
+	addNotes := func(ofBypass bool) {
+		for _, n := range r.Notes {
+			label := "note"
+			if n.Forbidden {
+				label = "forbidden"
+			}
+			if n.IsBypass() == ofBypass {
+				add(label, n.Forbidden, n.Text+" (--forbid "+n.Name+")")
+			}
+		}
+	}
 	if r.Error != "" {
 		rows = append(rows, row{"error", []string{text.PrintableLines(r.Error)}, true})
 	}
+	addNotes(true) // they limit all that follows
 	add("compared", false, compared(r)...)
 	add("not compared", false, notCompared(r)...)
 	add("no faults", false, withoutFaults(r)...)
@@ -186,13 +198,7 @@ func overview(r *sweep.Result) (rows []row) {
 	} else if len(r.NotRun) > 0 {
 		add("not run", true, cells)
 	}
-	for _, n := range r.Notes {
-		label := "note"
-		if n.Forbidden {
-			label = "forbidden"
-		}
-		add(label, n.Forbidden, n.Text+" (--forbid "+n.Name+")")
-	}
+	addNotes(false)
 	return rows
 }
 

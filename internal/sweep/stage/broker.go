@@ -3,7 +3,6 @@ package stage
 import (
 	"context"
 	"net"
-	"os"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
@@ -93,23 +92,17 @@ type Launch struct {
 	Pause func(time.Duration) // for the fault action pause
 }
 
-// SpringVariable is the variable in which Spring Boot looks for the brokers. Without it, a service joins the cluster of its properties.
-const SpringVariable = "SPRING_KAFKA_BOOTSTRAP_SERVERS"
-
 // Env returns the environment variables for a program: the addresses of the broker, and the name of the run.
 func Env(b Broker, run string) []string {
 	env := brokerEnv(b, b.Bootstrap(), run)
 	if b.RegistryURL() != "" {
 		env = append(env, RegistryVariable+"="+b.RegistryURL())
 	}
-	return env
+	return withSpring(env, b.Bootstrap())
 }
 
 func brokerEnv(b Broker, bootstrap, run string) []string {
 	env := []string{"KAFKA_BOOTSTRAP_SERVERS=" + bootstrap, runTag(run)}
-	if os.Getenv(SpringVariable) == "" {
-		env = append(env, SpringVariable+"="+bootstrap)
-	}
 	if b.CAFile() != "" {
 		env = append(env, "KAFKA_SSL_CA_LOCATION="+b.CAFile())
 	}
@@ -121,11 +114,3 @@ func brokerEnv(b Broker, bootstrap, run string) []string {
 
 // runTag is the entry in the environment of all processes of a run.
 func runTag(run string) string { return "FENCEPOST_RUN=" + run }
-
-// EnvWarning returns a warning if Env leaves a variable as it is that may lead a program to another cluster, or "".
-func EnvWarning() string {
-	if value := os.Getenv(SpringVariable); value != "" {
-		return SpringVariable + " is set and is kept, so Spring Boot connects to " + value + ": unset it, or use --env '" + SpringVariable + "={brokers}'"
-	}
-	return ""
-}

@@ -3,9 +3,7 @@ package stage
 import (
 	"fmt"
 	"net/netip"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -16,11 +14,7 @@ import (
 // protect completes the environment of an instance. Each variable with the URL of a PostgreSQL dependency gets the proxy's, also one of
 // this process. Most drivers give their sessions the name in PGAPPNAME, by which those past the proxy are known.
 func (v *Variables) protect(env []string, instance int) []string {
-	values := map[string]string{}
-	for _, entry := range slices.Concat(os.Environ(), env) {
-		name, value, _ := strings.Cut(entry, "=")
-		values[name] = value
-	}
+	values := valuesOf(env)
 	for _, d := range v.dependencies {
 		p, ok := d.(*Proxy)
 		if !ok || p.Kind != dependency.PostgreSQL {

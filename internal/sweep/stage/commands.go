@@ -26,7 +26,7 @@ type Commands struct {
 }
 
 func newCommands(s *Status, c *Config, k *Kafka) *Commands {
-	return &Commands{status: s, config: c, machine: machineOf(k.Broker), Variables: &Variables{status: s, config: c, dependencies: []Dependency{k}, ports: map[string]int{}}}
+	return &Commands{status: s, config: c, machine: machineOf(k.Broker), Variables: &Variables{status: s, config: c, kafka: k, dependencies: []Dependency{k}, ports: map[string]int{}}}
 }
 
 func (c *Commands) prepare() {

@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"net/netip"
 	"slices"
 	"time"
 
@@ -138,24 +137,4 @@ func (s *Stage) lastWork(state *trace.State) time.Time {
 		}
 	}
 	return slices.MaxFunc(times, time.Time.Compare)
-}
-
-// Strangers returns the addresses that the processes connect to, and that are none of this run's. Only Linux knows them.
-func (s *Stage) Strangers() (addresses []string) {
-	own := []string{s.Kafka.Broker.HTTPAddr()}
-	for _, listener := range s.Kafka.Listeners() {
-		own = append(own, listener...)
-	}
-	isOwn := func(peer netip.AddrPort) bool {
-		hasPort := func(address string) bool { return portNumber(address) == int32(peer.Port()) }
-		return peer.Addr().IsLoopback() && slices.ContainsFunc(own, hasPort) || slices.ContainsFunc(s.Proxies, func(p *Proxy) bool { return p.isOwn(peer) })
-	}
-	for _, in := range s.Processes() {
-		for _, peer := range in.peers() {
-			if peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port()); !isOwn(peer) {
-				addresses = append(addresses, s.Commands.Variables.nameOf(peer))
-			}
-		}
-	}
-	return addresses
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -31,6 +33,7 @@ type Variables struct {
 	status       *Status
 	config       *Config
 	dir          string
+	kafka        *Kafka
 	dependencies []Dependency
 	ports        map[string]int    // by the placeholder; with its instance, unless it belongs to the run
 	announced    map[string]string // the placeholders of servers, until those have a proxy
@@ -134,10 +137,21 @@ func (v *Variables) Env(instance int) (env []string) {
 	for _, entry := range v.config.Env {
 		env = append(env, v.Expand(entry, instance))
 	}
+	env = withSpring(env, v.kafka.bootstrap(instance))
 	if instance == 0 {
 		return env
 	}
 	return v.protect(env, instance)
+}
+
+// valuesOf returns the variables of a command that gets some entries beside those of this process.
+func valuesOf(env []string) map[string]string {
+	values := map[string]string{}
+	for _, entry := range slices.Concat(os.Environ(), env) {
+		name, value, _ := strings.Cut(entry, "=")
+		values[name] = value
+	}
+	return values
 }
 
 // nameOf returns an address with the placeholder of its port, if it has one, because that is the same in every run.

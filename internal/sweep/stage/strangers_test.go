@@ -1,0 +1,48 @@
+package stage
+
+import (
+	"context"
+	"encoding/binary"
+	"io"
+	"net"
+	"net/netip"
+	"testing"
+	"testing/synctest"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+func TestIsKafka(t *testing.T) {
+	frame := func(body []byte) string {
+		return string(binary.BigEndian.AppendUint32(nil, uint32(len(body)+len(correlationID)))) + correlationID + string(body)
+	}
+	versions := frame((&kmsg.ApiVersionsResponse{ApiKeys: []kmsg.ApiVersionsResponseApiKey{{MaxVersion: 9}}}).AppendTo(nil))
+	for name, c := range map[string]struct {
+		response string
+		want     bool
+	}{
+		"a broker":        {versions, true},
+		"HTTP":            {"HTTP/1.1 400 Bad Request\r\n\r\n", false},
+		"an echo":         {askVersions, false},
+		"silence":         {"", false},
+		"half a response": {versions[:len(versions)-1], false},
+		"no APIs":         {frame(new(kmsg.ApiVersionsResponse).AppendTo(nil)), false},
+		"a size of 0":     {"\x00\x00\x00\x00" + correlationID, false},
+		"a size of 4 GiB": {"\xff\xff\xff\xff" + correlationID, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				client, server := net.Pipe()
+				go func() {
+					if _, err := io.ReadFull(server, make([]byte, len(askVersions))); err == nil {
+						io.WriteString(server, c.response) //nolint:errcheck // the client may stop reading
+					}
+				}()
+				dial := func(context.Context, string, string) (net.Conn, error) { return client, nil }
+				if got := (Stranger{Address: netip.MustParseAddrPort("127.0.0.1:9092")}).IsKafka(t.Context(), dial); got != c.want {
+					t.Errorf("got %v", got)
+				}
+			})
+		})
+	}
+}
