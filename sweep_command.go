@@ -74,6 +74,8 @@ type Program struct {
 	Requests  string            // a .http file, whose requests are the input
 	Processes map[string]string // a command line for a shell, by the name of the process; in place of Command
 	Retry     bool              // after no response or a 5xx, also retry the requests that have no idempotency key
+
+	AllowForeignWrites bool // each run may write to the foreign tables of PostgreSQL, and so to their real servers
 }
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
@@ -169,7 +171,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
 		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat,
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
-		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses),
+		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites,
 		Last: p.Last, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{

@@ -18,7 +18,7 @@ var cutFault = &Fault{
 		all := func(*Calls, dependency.Point) bool { return true }
 		var none []Untried
 		for _, c := range l.Calls {
-			if len(c.Points) == 0 {
+			if len(c.Points) == 0 && !dependency.HidesCalls(c.Obstacle) {
 				why := cmp.Or(c.Obstacle, "no call to it was seen that belongs to an input record")
 				none = append(none, Untried{What: "faults at " + c.Dependency, Why: why})
 			}
@@ -33,6 +33,16 @@ var unavailableFault = &Fault{
 		const status = dependency.Unavailable
 		return l.atCalls(before, string(status), stage.Action(status), func(c *Calls, _ dependency.Point) bool { return c.Kind == dependency.HTTP }), nil
 	},
+}
+
+// hiddenCalls names the dependencies with calls that the proxy cannot read, also if other calls have cells.
+func (l *Load) hiddenCalls() (left []Untried) {
+	for _, c := range l.Calls {
+		if dependency.HidesCalls(c.Obstacle) {
+			left = append(left, Untried{What: "faults at " + c.Dependency, Why: c.Obstacle})
+		}
+	}
+	return left
 }
 
 // atCalls returns a cell for the chosen points of all dependencies. The first call to the registry meets only the faults of this file.

@@ -29,6 +29,9 @@ func overtakenCells(l *Load) (all []Trial, _ []Untried) {
 	all = append(all, l.atCalls(before, faultOvertaken, stage.Withhold, func(c *Calls, at dependency.Point) bool {
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
 	})...)
+	if hidden := l.hiddenCalls(); all == nil && hidden != nil {
+		return nil, untried("a slow write", hidden[0].Why, "")
+	}
 	if all == nil {
 		return nil, untried("a slow write", "the sweep sees none of its writes", "--dependency")
 	}

@@ -22,6 +22,7 @@ const (
 	noteStale        = "stale"
 	noteTeardown     = "teardown"
 	noteBypass       = "bypass"
+	noteOutside      = "outside-clone"
 	noteTwice        = "twice"
 	noteNewTopic     = "new-topic"
 	noteRepeated     = "repeated"
@@ -41,7 +42,7 @@ func (n Note) IsBypass() bool { return n.Name == noteBypass }
 // NoteNames lists the notes that can be forbidden.
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
-	noteRepeated, noteGivenUp, noteStillFailing, noteIdle, noteFailingCall, noteMoved, noteDoubled, noteRegistry,
+	noteRepeated, noteGivenUp, noteStillFailing, noteIdle, noteFailingCall, noteMoved, noteDoubled, noteRegistry, noteOutside,
 }
 
 // notesOf returns what the user should know about two runs without faults.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/fault"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -155,6 +156,26 @@ func TestNewKey(t *testing.T) {
 	for like, want := range map[string]string{"o-08": "o-07", "ana": "anb", "\x00\x00\x00\x01": "\x00\x00\x00}", "": "fencepost"} {
 		if got := newKey([]byte(like), func(key []byte) bool { return slices.Contains(taken, string(key)) }); string(got) != want {
 			t.Errorf("like %q: got %q, want %q", like, got, want)
+		}
+	}
+}
+
+func TestHiddenCalls(t *testing.T) {
+	const why = "compression hides the calls: turn it off"
+	want := Untried{What: "faults at DB", Why: why}
+	for name, l := range map[string]Load{
+		"a service":              {Workload: Workload{Commits: 1}, Records: 1, Calls: []Calls{{Dependency: "DB", Obstacle: why}}},
+		"one call that is plain": {Records: 1, Calls: []Calls{{Dependency: "DB", Obstacle: why, Points: []dependency.Point{{Shape: "find"}}}}},
+		"an application":         {Requests: []RequestLoad{{}}, Calls: []Calls{{Dependency: "DB", Obstacle: why}}},
+	} {
+		b := &Baseline{Spec: &Spec{}, Service: true, Load: l}
+		_, left := new(Options).allTrials(b)
+		if got := slices.DeleteFunc(left, func(u Untried) bool { return u.What != want.What }); !slices.Equal(got, []Untried{want}) {
+			t.Errorf("%s: not tried are %v, want %v", name, got, want)
+		}
+		o := Options{Selection: Selection{Only: []string{"DB/after/kill/*"}}}
+		if _, _, err := o.plan(b); err == nil || !strings.Contains(err.Error(), why) || strings.Contains(err.Error(), "--dependency") {
+			t.Errorf("%s: with --only the error is %v", name, err)
 		}
 	}
 }

@@ -48,6 +48,8 @@ type Program struct {
 	CallsKey     string   // the header by which a server recognizes a repeated request
 	Responses    []string // NAME=FILE, with a response by which a dependency rejects a call
 
+	AllowForeignWrites bool // the foreign tables of a clone can be written, and so their real servers
+
 	Last              []string      // TOPIC[=FIELD] of each aggregate
 	Promises          []string      // OUTPUT=PROMISE, for outputs with another promise than the rest
 	Wait              time.Duration // for outputs that come late

@@ -36,6 +36,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (Broker, er
 	if err != nil {
 		return nil, err
 	}
+	defer s.outside(ctx) // gives its notes as notices
 	at := Setting{Spec: s.spec, Baseline: &Baseline{Spec: s.spec, Service: o.mayServe()}, Start: start, Single: true, Stdout: stdout, Stderr: stderr}
 	r, err := Play(ctx, at, Trial{fault: once})
 	if r.Teardown != "" {

@@ -96,6 +96,7 @@ func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s
 func (s *Spec) open(ctx context.Context, notice func(string)) error {
 	var repeated []string
 	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + stage.NewRunName()}
+	options.AllowForeignWrites = s.AllowForeignWrites
 	for _, spec := range s.specs {
 		options.Response = s.responses[spec.Name]
 		server, err := dependency.Open(ctx, spec, options)

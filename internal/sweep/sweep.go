@@ -97,7 +97,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	return r, err
 }
 
-func run(ctx context.Context, o Options, r *Result) error {
+func run(ctx context.Context, o Options, r *Result) (err error) {
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -116,6 +116,7 @@ func run(ctx context.Context, o Options, r *Result) error {
 	if err != nil {
 		return err
 	}
+	defer func() { err = s.reportOutside(ctx, r, err) }()
 	s.report(Progress{}) // the runs without faults begin
 	b, err := s.calibrate(ctx)
 	if err != nil {
@@ -143,7 +144,8 @@ func run(ctx context.Context, o Options, r *Result) error {
 // allTrials returns all trials that a program has, and what does not apply to it.
 func (o *Options) allTrials(b *Baseline) ([]Trial, []Untried) {
 	if b.Service {
-		return b.Load.plan()
+		all, left := b.Load.plan()
+		return all, append(b.Load.hiddenCalls(), left...)
 	}
 	return endedTrials(append(StrictCells(b.Load.Workload, o.Delay), LenientCells(b.Load.Workload)...)), nil
 }

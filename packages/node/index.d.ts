@@ -111,6 +111,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   calls?: string | string[]
   /** The header that makes two calls one. */
   callsKey?: string
+  /** Whether each run may write to the foreign tables of PostgreSQL, and so to their real servers. */
+  allowForeignWrites?: boolean
   /** For the variable of an HTTP dependency, the file with a response that rejects a call. */
   response?: Pairs
   /** Further environment variables of the program. */

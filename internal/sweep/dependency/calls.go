@@ -189,7 +189,9 @@ func (l *callLog) countConnections(change int) {
 func (l *callLog) setObstacle(obstacle string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.obstacle = obstacle
+	if !HidesCalls(l.obstacle) {
+		l.obstacle = obstacle
+	}
 }
 
 func (l *callLog) setErr(err error) {

@@ -7,6 +7,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
+// maxNotes is the number of notes in a noteList.
+const maxNotes = 20
+
 // A noteList has the first note of each kind about a dependency. The user gets each at once, too.
 type noteList struct {
 	name   string
@@ -19,7 +22,7 @@ type noteList struct {
 func (l *noteList) add(kind, note string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if slices.Contains(l.kinds, kind) {
+	if slices.Contains(l.kinds, kind) || len(l.kinds) == maxNotes {
 		return
 	}
 	note = text.Printable(l.name + ": " + note)

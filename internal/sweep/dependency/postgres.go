@@ -24,8 +24,15 @@ var (
 	ownParams = []string{"user", "password", "passfile", "dbname", "connect_timeout"}
 )
 
-// maxUncopied is the number of properties of a database that a warning names.
-const maxUncopied = 10
+// maxNamed is the number of properties or roles that a note names.
+const maxNamed = 10
+
+func joinSome(names []string) string {
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed:maxNamed], fmt.Sprint(len(names)-maxNamed, " more"))
+	}
+	return text.JoinAnd(names)
+}
 
 // A postgresServer gives each run a clone of the user's database.
 type postgresServer struct {
@@ -73,6 +80,7 @@ func (s *Server) openPostgres(ctx context.Context, a address, forOneRun bool) (u
 	if err != nil {
 		return nil, err
 	}
+	s.warnUnlessSeen(s.outside.watch(ctx, db.source, forOneRun))
 	if forOneRun {
 		return db, nil
 	}
@@ -96,14 +104,14 @@ func (s *postgresServer) start(ctx context.Context, p *Proxy) (handler, error) {
 	if err != nil {
 		return nil, err
 	}
-	if lacking := clone.Uncopied; len(lacking) > 0 {
-		if len(lacking) > maxUncopied {
-			lacking = append(lacking[:maxUncopied], fmt.Sprint(len(lacking)-maxUncopied, " more"))
-		}
+	if len(clone.Uncopied) > 0 {
 		p.server.warnings.add("uncopied", fmt.Sprintf("the clones of database %q lack %s, which the URL's user cannot copy. A superuser can",
-			s.source.Database(), text.JoinAnd(lacking)))
+			s.source.Database(), joinSome(clone.Uncopied)))
 	}
-	return &postgresHandler{server: s, proxy: p, clone: clone}, nil
+	clone.AllowsForeignWrites = p.server.options.AllowForeignWrites
+	h := &postgresHandler{server: s, proxy: p, clone: clone}
+	defer clone.Disconnect() // --setup may drop the clone and create it again
+	return h, h.protect(ctx)
 }
 
 func (s *postgresServer) close() error {
@@ -140,11 +148,16 @@ func (h *postgresHandler) serve(listener net.Listener, instance int) {
 			starting := l.beginChore(instance)
 			defer l.end(starting, false)
 			if h.send(l, first) {
-				newSession(l, starting, h.clone.Readers).serve()
+				s := newSession(l, starting, h.clone.Readers)
+				s.confine, s.noteError = h.clone.Confine, h.noteError
+				s.serve()
 			}
 		}
 	})
 }
 
 // close does not wait for the drop, which makes the server write a checkpoint.
-func (h *postgresHandler) close() { h.server.dropping.Go(h.clone.Drop) }
+func (h *postgresHandler) close() {
+	h.noteLeaks()
+	h.server.dropping.Go(h.clone.Drop)
+}

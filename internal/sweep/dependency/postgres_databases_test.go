@@ -209,24 +209,25 @@ func testDrops(t *testing.T, pg *servertest.Postgres) {
 	before := databases(t, pg)
 	for _, spec := range []string{url, strings.Replace(url, path.Base(url), "{run}", 1)} {
 		// runWith returns the error of a sweep with one run.
-		runWith := func(sql string) (clone string, err error) {
+		runWith := func(user, sql string) (clone string, err error) {
 			server, err := Open(t.Context(), Spec{"DB", spec}, Options{})
 			check(t, err)
 			p := start(t, server, Run{Expand: strings.NewReplacer("{run}", path.Base(url)).Replace})
 			clone = p.Vars(1)["DB.database"]
-			servertest.MustQuery(t, p.Vars(1)["DB"], strings.ReplaceAll(sql, "CLONE", clone))
+			servertest.MustQuery(t, strings.Replace(p.Vars(1)["DB"], servertest.User, user, 1), strings.ReplaceAll(sql, "CLONE", clone))
 			check(t, p.Close())
 			return clone, server.Close()
 		}
-		_, err := runWith("BEGIN; DELETE FROM accounts; PREPARE TRANSACTION 'it''s'")
-		if diff := cmp.Diff(before, databases(t, pg)); err != nil || diff != "" {
-			t.Errorf("after a prepared transaction: error %v, and the databases have changed: %s", err, diff)
+		for _, sql := range []string{"BEGIN; DELETE FROM accounts; PREPARE TRANSACTION 'it''s'", "ALTER DATABASE CLONE IS_TEMPLATE true"} {
+			_, err := runWith(servertest.User, sql)
+			if diff := cmp.Diff(before, databases(t, pg)); err != nil || diff != "" {
+				t.Errorf("after %s: error %v, and the databases have changed: %s", sql, err, diff)
+			}
 		}
-		clone, err := runWith("ALTER DATABASE CLONE IS_TEMPLATE true")
-		if err == nil || !strings.Contains(err.Error(), "cannot drop a template database. To drop them later: for d in "+clone+";") {
+		clone, err := runWith(servertest.Admin, "ALTER DATABASE CLONE OWNER TO admin")
+		if err == nil || !strings.Contains(err.Error(), "must be owner of database "+clone+". To drop them later: for d in "+clone+";") {
 			t.Errorf("error %v, want the database that is left", err)
 		}
-		servertest.MustQuery(t, admin, "ALTER DATABASE "+clone+" IS_TEMPLATE false")
 		servertest.MustQuery(t, admin, "DROP DATABASE "+clone)
 	}
 	if got := servertest.MustQuery(t, url, "SELECT count(*) FROM accounts"); got[0] != "1" {

@@ -28,6 +28,9 @@ type session struct {
 	*link
 	number  int
 	readers postgres.Readers
+	// confine returns the query that the server gets, and noteError gets each error of the server.
+	confine   func(sql string) string
+	noteError func(body []byte)
 
 	// Only the goroutine of the requests uses these.
 	statements map[string]postgres.Statement
@@ -129,6 +132,7 @@ func (s *session) requests() {
 			return
 		}
 		c := s.readRequest(kind, body)
+		s.confineRequest(&out, kind, body)
 		if c.trapped(Before) {
 			if _, err := s.server.Write(out.Next(earlier)); err != nil || !s.passRequest(c) {
 				s.end(c, false)
@@ -177,6 +181,26 @@ func (s *session) readRequest(kind byte, body []byte) *call {
 		}
 	}
 	return nil
+}
+
+// confineRequest rewrites the query of the last message in out.
+func (s *session) confineRequest(out *bytes.Buffer, kind byte, body []byte) {
+	if kind != msgQuery && kind != msgParse {
+		return
+	}
+	start := 0
+	if kind == msgParse {
+		start = bytes.IndexByte(body, 0) + 1 // after the name of the statement
+	}
+	sql, _, _ := bytes.Cut(body[start:], []byte{0})
+	confined := s.confine(string(sql))
+	if confined == string(sql) {
+		return
+	}
+	message := slices.Concat([]byte{kind, 0, 0, 0, 0}, body[:start], []byte(confined), body[start+len(sql):])
+	binary.BigEndian.PutUint32(message[1:], uint32(len(message)-1))
+	out.Truncate(out.Len() - headerSize - len(body))
+	out.Write(message)
 }
 
 func (s *session) bind(statement postgres.Statement, values [][]byte) portal {
@@ -243,6 +267,8 @@ func (s *session) responses() {
 		}
 		if kind == msgAuthentication {
 			withoutChannelBinding(&out, body)
+		} else if kind == msgError {
+			s.noteError(body)
 		}
 		ended, withhold := s.readResponse(kind, body)
 		passed := !slices.ContainsFunc(ended, func(c *call) bool { return !c.pass(After, s.ctx.Done()) })

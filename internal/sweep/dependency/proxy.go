@@ -70,7 +70,7 @@ type Proxy struct {
 func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
 	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe}, release: func() {}}
 	if s.upstream == nil {
-		p.server, p.release = &Server{spec: s.spec, options: s.options, touched: s.touched, warnings: s.warnings}, func() { s.closeOwn(p.server) }
+		p.server, p.release = &Server{spec: s.spec, options: s.options, touched: s.touched, warnings: s.warnings, outside: s.outside}, func() { s.closeOwn(p.server) }
 		if run.Expand != nil {
 			p.server.spec.URL = run.Expand(s.spec.URL)
 		}

@@ -32,6 +32,8 @@ type Options struct {
 	Response *Response    // that the action Respond sends; may be nil without that action
 	Notice   func(string) // gets what the user should know, such as the databases that a killed sweep left
 
+	AllowForeignWrites bool // to the foreign tables of a clone
+
 	Application string // a name for the service's sessions that no other sweep has
 }
 
@@ -63,6 +65,7 @@ type Server struct {
 	notes     noteList  // about connections past the proxy
 	warnings  *noteList // the others, which only Options.Notice gets
 	touched   *postgres.Touched
+	outside   *outside
 
 	mu       sync.Mutex
 	closeErr error // of the servers of runs
@@ -75,6 +78,7 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 	}
 	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(postgres.Touched)}
 	s.warnings = &noteList{name: spec.Name, notice: options.Notice}
+	s.outside = &outside{notes: noteList{name: spec.Name, notice: options.Notice}, hasOwnServer: spec.hasOwnServer()}
 	if spec.BelongsToRun() {
 		return s, nil
 	}

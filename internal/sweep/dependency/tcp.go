@@ -60,7 +60,10 @@ type exchanges struct {
 	handler  *tcpHandler
 	isMySQL  atomic.Bool // the server's greeting says so
 	prepared statements  // of MySQL
-	isTLS    bool        // since some request; only the goroutine for requests uses it
+
+	// Only the goroutine for requests uses these.
+	isTLS bool // since some request
+	login mysqlLogin
 
 	mu      sync.Mutex
 	waiting *call // for its response

@@ -36,9 +36,33 @@ func isMySQLGreeting(data []byte) bool {
 	return sequence == 0 && len(payload) > 0 && payload[0] == protocol
 }
 
+// A mysqlLogin says what the first packet of a client has asked for.
+type mysqlLogin int
+
+const (
+	beforeLogin mysqlLogin = iota
+	plainLogin
+	compressingLogin // all commands are compressed
+)
+
+// loginOf reads the flags with which the first packet of a client begins.
+func loginOf(payload []byte) mysqlLogin {
+	const zlib, zstd = 1 << 5, 1 << 26
+	if len(payload) >= 4 && binary.LittleEndian.Uint32(payload)&(zlib|zstd) != 0 {
+		return compressingLogin
+	}
+	return plainLogin
+}
+
 // mysqlCall is callIn for MySQL.
 func (e *exchanges) mysqlCall(data []byte) (c Call, isCall bool) {
 	payload, sequence, rest := mysqlPacket(data)
+	if e.login == beforeLogin {
+		e.login = loginOf(payload)
+	}
+	if e.login == compressingLogin && sequence == 0 {
+		return e.unreadable("a compressed call", obstacleMySQL)
+	}
 	for sequence == 0 && len(payload) > 0 && (payload[0] == mysqlLongData || payload[0] == mysqlClose) {
 		if payload[0] == mysqlClose {
 			e.prepared.forget(payload)

@@ -19,8 +19,19 @@ const (
 // The values of Activity.Obstacle.
 const (
 	obstacleTLS        = "TLS hides the calls: turn it off in the driver"
+	obstacleMongoDB    = "compression hides the calls: turn it off in the driver, as by removing compressors from the URL"
+	obstacleMySQL      = "compression hides the calls: turn it off in the driver, as by removing compress or useCompression from the URL"
 	obstacleReplicaSet = "no call was seen, and a replica set sends its drivers past the proxy: add directConnection=true to the URL"
 )
+
+// HidesCalls reports whether an Activity.Obstacle says that the proxy has passed on calls that it could not read.
+func HidesCalls(obstacle string) bool { return obstacle != "" && obstacle != obstacleReplicaSet }
+
+// unreadable returns a call without a shape, which gets no cell.
+func (e *exchanges) unreadable(text, obstacle string) (c Call, isCall bool) {
+	e.setObstacle(obstacle)
+	return Call{Text: text, Writes: true}, true
+}
 
 // reads are the first words of common calls that change nothing.
 var reads = []string{"get", "mget", "hget", "hgetall", "hmget", "exists", "hexists", "sismember", "ping", "select", "find", "hello", "ehlo", "auth", "client", "info"}
@@ -45,17 +56,15 @@ func (e *exchanges) inspect(data []byte, isGreeting bool) {
 
 // callIn returns the call that begins with some bytes. It reports false if the service does not wait for a response to them.
 func (e *exchanges) callIn(data []byte) (c Call, isCall bool) {
-	if !e.isTLS && isTLSRecord(data) {
-		e.isTLS = true
-		e.setObstacle(obstacleTLS)
-	}
+	e.isTLS = e.isTLS || isTLSRecord(data)
 	switch {
 	case e.isTLS:
-		return Call{Text: "a call with TLS", Writes: true}, true
+		return e.unreadable("a call with TLS", obstacleTLS)
 	case e.isMySQL.Load():
 		return e.mysqlCall(data)
-	}
-	if !isMongo(data) {
+	case mongoOpcode(data) == opCompressed:
+		return e.unreadable("a compressed call", obstacleMongoDB)
+	case !isMongo(data):
 		return e.named(e.handler.describe(data), data), true
 	}
 	c = e.named(e.handler.describe(data), mongoTexts(data)...)
@@ -111,15 +120,18 @@ func isTLSRecord(data []byte) bool {
 // mongoHeader is the size of the header of MongoDB's messages. It ends with the opcode.
 const mongoHeader = 16
 
-// isMongo reports whether some bytes begin a request to MongoDB.
-func isMongo(data []byte) bool {
-	const opQuery, opMsg = 2004, 2013
+// The opcodes of MongoDB's requests.
+const opQuery, opCompressed, opMsg = 2004, 2012, 2013
+
+func mongoOpcode(data []byte) uint32 {
 	if len(data) < mongoHeader {
-		return false
+		return 0
 	}
-	opcode := binary.LittleEndian.Uint32(data[mongoHeader-4:])
-	return opcode == opQuery || opcode == opMsg
+	return binary.LittleEndian.Uint32(data[mongoHeader-4:])
 }
+
+// isMongo reports whether some bytes begin a request to MongoDB that is not compressed.
+func isMongo(data []byte) bool { return mongoOpcode(data) == opQuery || mongoOpcode(data) == opMsg }
 
 // mongoTexts returns the names and strings in a message of MongoDB. A short id is found only in text, and not among binary data.
 func mongoTexts(data []byte) [][]byte {

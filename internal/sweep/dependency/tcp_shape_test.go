@@ -79,10 +79,12 @@ func summary(p *Proxy) (lines []string) {
 	return lines
 }
 
+// packet returns a packet of MySQL.
+func packet(sequence uint32, payload string) string {
+	return string(binary.LittleEndian.AppendUint32(nil, sequence<<24|uint32(len(payload)))) + payload
+}
+
 func TestMySQLCalls(t *testing.T) {
-	packet := func(sequence uint32, payload string) string {
-		return string(binary.LittleEndian.AppendUint32(nil, sequence<<24|uint32(len(payload)))) + payload
-	}
 	ok := packet(1, "\x00\x00\x00\x02\x00\x00\x00")
 	prepared := func(id string) string { return packet(1, "\x00"+id+"\x00\x00\x00\x00\x00\x01\x00") }
 	prepare, closeStatement := packet(0, "\x16insert into ledger values (?)"), packet(0, "\x19\x01\x00\x00\x00")
@@ -147,6 +149,29 @@ func TestReplicaSet(t *testing.T) {
 	for path, want := range map[string]string{"/billing": obstacleReplicaSet, "/?replicaSet=rs0": obstacleReplicaSet, "/?directConnection=true": ""} {
 		if got := converse(t, "mongodb", path, hello).Activity().Obstacle; got != want {
 			t.Errorf("%s has the obstacle %q, want %q", path, got, want)
+		}
+	}
+}
+
+func TestCompressionHidesCalls(t *testing.T) {
+	const noise = "x\x9c sRS\x01rinj\x02SriqI"
+	mysql := func(flags string) []turn {
+		ok, query := packet(2, "\x00\x00\x00\x02\x00\x00\x00"), "\x14\x00\x00\x00\x50\x00\x00"+noise
+		return []turn{{"", packet(0, "\x0a8.4.0\x00")}, {packet(1, flags+"\x00\x00\x00\x00sweep\x00"), ok}, {query, ok}}
+	}
+	hello := turn{mongo("\x10hello\x00\x01\x00\x00\x00"), mongo("\x02setName\x00\x04\x00\x00\x00rs0\x00")}
+	compressed := "\x2d\x00\x00\x00wXyz\x00\x00\x00\x00\xdc\x07\x00\x00\xdd\x07\x00\x00\x50\x00\x00\x00\x02" + noise
+	for name, c := range map[string]struct {
+		scheme, obstacle string
+		turns            []turn
+	}{
+		"MySQL with zlib": {"mysql", obstacleMySQL, mysql("\xad\xa2\x0a\x00")},
+		"MySQL with zstd": {"mysql", obstacleMySQL, mysql("\x8d\xa2\x0a\x04")},
+		"MongoDB":         {"mongodb", obstacleMongoDB, []turn{hello, {compressed, compressed}}},
+	} {
+		p := converse(t, c.scheme, "/billing", c.turns...)
+		if points, obstacle := Points(nil, p.CallsSince(0)), p.Activity().Obstacle; len(points) > 0 || obstacle != c.obstacle {
+			t.Errorf("%s: the points are %v, and the obstacle is %q", name, points, obstacle)
 		}
 	}
 }

@@ -55,6 +55,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "dependency", Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "give the program a proxy to a server in a variable, as `NAME=URL`; the tables of PostgreSQL are compared; repeatable; see fencepost docs dependencies"},
 		{Name: "calls", Field: &v.Calls, Single: true, Usage: "HTTP requests that match `PATTERN` are effects, such as 'POST /charges'; repeatable"},
 		{Name: "calls-key", Field: &v.CallsKey, Single: true, Usage: "requests of --calls with the same value of `HEADER` count once (default: Idempotency-Key)"},
+		{Name: "allow-foreign-writes", Field: &v.AllowForeignWrites, Single: true, Usage: "let each run write to the foreign tables of PostgreSQL, and so to their real servers"},
 		{Name: "effects", Field: &v.Effects, Single: true, Usage: "`COMMAND` that prints one line for each effect outside Kafka, such as the rows of a table"},
 		{Name: "setup", Field: &v.Setup, Single: true, Usage: "`COMMAND` that runs before each run"},
 		{Name: "teardown", Field: &v.Teardown, Single: true, Usage: "`COMMAND` that runs after each run, also after Ctrl-C"},

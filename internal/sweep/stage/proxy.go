@@ -68,6 +68,15 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	return p, nil
 }
 
+// protectClones covers the foreign tables that Setup has created.
+func (s *Stage) protectClones() {
+	for _, p := range s.Proxies {
+		if s.config.Setup != "" && s.Err() == nil {
+			s.Fail(p.Calls.Protect(s.Context()))
+		}
+	}
+}
+
 // RaiseSequences makes the ids in the databases differ from those of other runs, if the Config asks for that. It covers the tables that exist by now.
 func (s *Stage) RaiseSequences() {
 	for _, p := range s.Proxies {

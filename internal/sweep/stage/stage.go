@@ -6,11 +6,7 @@ package stage
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -105,6 +101,7 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s.Input.createTopics()
 	s.startProxies(false)
 	s.Commands.setUp()
+	s.protectClones()
 	s.startProxies(true)
 	s.RaiseSequences()
 	return s, nil
@@ -230,33 +227,4 @@ func (s *Status) SleepUntil(d time.Duration, a, b <-chan struct{}) {
 		s.Fail(s.ctx.Err())
 	}
 	s.Fail(s.alarm())
-}
-
-// makeDir creates the directory of a run. Its path needs no quotes in a shell line, nor in a URL.
-func makeDir() (string, error) {
-	parent := os.TempDir()
-	if needsQuotes(parent) && process.ErrCannotSupervise == nil {
-		if dir, err := os.MkdirTemp("/tmp", "fencepost-"); err == nil {
-			return dir, nil
-		}
-	}
-	dir, err := os.MkdirTemp(parent, "fencepost-")
-	if err != nil {
-		return "", fmt.Errorf("cannot create {dir}: %w", err)
-	}
-	return dir, nil
-}
-
-// removeDir also removes directories that the program has made read-only.
-func removeDir(dir string) {
-	if dir == "" || os.RemoveAll(dir) == nil {
-		return
-	}
-	filepath.WalkDir(dir, func(path string, d fs.DirEntry, _ error) error { //nolint:errcheck // RemoveAll tries anyway
-		if d != nil && d.IsDir() {
-			os.Chmod(path, 0o700) //nolint:errcheck // the same
-		}
-		return nil
-	})
-	os.RemoveAll(dir) //nolint:errcheck // it is in the system's temporary directory
 }

@@ -14,8 +14,10 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -42,6 +44,9 @@ func Find(t testing.TB, program, debianPackage string) string {
 		return paths[len(paths)-1]
 	}
 	path, err := exec.LookPath(program)
+	if err != nil {
+		path, err = exec.LookPath("/usr/sbin/" + program) // is only in the PATH of root
+	}
 	if err != nil && os.Getenv("CI") == "true" {
 		t.Fatalf("%s is not installed: apt-get install %s", program, debianPackage)
 	} else if err != nil {
@@ -176,6 +181,29 @@ func (p *Postgres) NewDatabase(t testing.TB, sql string) string {
 	MustQuery(t, p.URL(User, "postgres"), "CREATE DATABASE "+name+" TEMPLATE template0")
 	MustQuery(t, p.URL(User, name), sql)
 	return p.URL(User, name)
+}
+
+// ForeignServer returns statements for Admin. They create the foreign server warehouse for the URL of a database, which every role may use.
+func (p *Postgres) ForeignServer(database string) string {
+	return fmt.Sprintf(`CREATE EXTENSION postgres_fdw;
+		CREATE SERVER warehouse FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '%s', dbname '%s');
+		CREATE USER MAPPING FOR PUBLIC SERVER warehouse OPTIONS (user '%s', password '%s');
+		GRANT USAGE ON FOREIGN SERVER warehouse TO PUBLIC`, p.Port, path.Base(database), User, Password)
+}
+
+// Pooler starts a PgBouncer, and returns the URL with which User reaches a database through it.
+func (p *Postgres) Pooler(t testing.TB, database string) string {
+	t.Helper()
+	cmd, port := exec.Command(Find(t, "pgbouncer", "pgbouncer"), "pooler.ini"), FreePort(t)
+	config := fmt.Sprintf("[databases]\n* = host=127.0.0.1 port=%s\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = %s\nunix_socket_dir =\nauth_file = users\n", p.Port, port)
+	cmd.Dir = p.Dir
+	cmd.SysProcAttr = prepareDir(t, p.Dir, map[string][]byte{"pooler.ini": []byte(config), "users": fmt.Appendf(nil, "%q %q\n", User, Password)})
+	pooled := strings.Replace(database, ":"+p.Port, ":"+port, 1)
+	serve(t, cmd, os.Kill, func() error {
+		_, err := Query(pooled, "SELECT 1")
+		return err
+	})
+	return pooled
 }
 
 // Query runs statements on a new connection, and returns the first column of the rows of the last one.

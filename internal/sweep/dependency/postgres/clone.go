@@ -45,6 +45,8 @@ type Clone struct {
 	Name     string
 	Readers  Readers
 	Uncopied []string // what the user's database has and the clone lacks, such as "the setting app.tenant"
+	// AllowsForeignWrites may be set before the first call of a method.
+	AllowsForeignWrites bool
 
 	source *Source
 	large  *largeTables
@@ -69,11 +71,16 @@ func (c *Clone) with(ctx context.Context, f func(*pgconn.PgConn) error) (err err
 	return err
 }
 
+// Disconnect closes the connection to the clone, until a method needs it again.
+func (c *Clone) Disconnect() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	disconnect(c.conn)
+}
+
 // Drop drops the clone. If that fails, the Close of its Source tries again and reports it.
 func (c *Clone) Drop() {
-	c.mu.Lock()
-	disconnect(c.conn)
-	c.mu.Unlock()
+	c.Disconnect()
 	c.source.drop(c.Name)
 }
 

@@ -27,8 +27,10 @@ const (
 	notAuthorized     = "28000"
 	unknownDatabase   = "3D000"
 	noPrivilege       = "42501"
+	wrongObjectType   = "42809"
 	duplicateDatabase = "42P04"
 	objectInUse       = "55006"
+	wrongState        = "55000"
 	lockNotAvailable  = "55P03"
 	startingUp        = "57P03"
 )
@@ -126,7 +128,11 @@ func (s *Source) explainConnect(err error) error {
 	if code(err) == startingUp || code(err) == "" && (network || errors.Is(err, context.DeadlineExceeded)) {
 		return downError{errors.New(reason(err))}
 	}
-	return fmt.Errorf("cannot connect as user %q: %s", s.config.User, reason(err))
+	hint := ""
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Routine == "" { // PostgreSQL names the routine of each error
+		hint = "; this error seems to come from a pooler such as PgBouncer, which cannot reach the clones: put the server's own port in the URL"
+	}
+	return fmt.Errorf("cannot connect as user %q: %s%s", s.config.User, reason(err), hint)
 }
 
 // pin makes later connections use TLS if and only if this one does, without a second attempt.

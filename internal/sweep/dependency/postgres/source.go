@@ -37,6 +37,8 @@ type Source struct {
 	settings []property
 	free     int // connections
 	touched  *Touched
+	shared   map[string]string // see RememberShared
+	watched  string            // the database whose properties are among them, or ""
 
 	creating sync.Mutex // guards the next six
 	conn     *pgconn.PgConn
@@ -224,6 +226,11 @@ func (s *Source) drop(name string) error {
 	}
 	sql := "DROP DATABASE IF EXISTS " + quote(name)
 	err = execute(ctx, conn, sql+" WITH (FORCE)")
+	if code(err) == wrongObjectType { // the program has made it a template
+		if err = execute(ctx, conn, "ALTER DATABASE "+quote(name)+" IS_TEMPLATE false"); err == nil {
+			err = execute(ctx, conn, sql+" WITH (FORCE)")
+		}
+	}
 	for n := 1; err != nil && n < dropAttempts; n++ {
 		err = execute(ctx, conn, sql) // waits for other connections, and ends autovacuum workers
 	}

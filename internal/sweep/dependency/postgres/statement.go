@@ -192,7 +192,7 @@ func nextToken(s string) (tokenKind, int) {
 	case c <= ' ':
 		return blank, 1
 	case strings.HasPrefix(s, "--"):
-		return blank, past(s, 2, "\n")
+		return blank, span(s, 2, func(c byte) bool { return c != '\n' && c != '\r' })
 	case strings.HasPrefix(s, "/*"):
 		return blank, commentEnd(s)
 	case c == '\'':

@@ -111,6 +111,11 @@ public final class Sweep {
     return flags("--dependency=" + variable + "=" + url);
   }
 
+  /** Lets each run write to the foreign tables of PostgreSQL, and so to their real servers. */
+  public Sweep allowForeignWrites() {
+    return flags("--allow-foreign-writes");
+  }
+
   /** Adds a cell in which a call to an HTTP dependency gets the response of a file, which rejects it. */
   public Sweep response(String variable, Path file) {
     return flags("--response=" + variable + "=" + file);

@@ -1,0 +1,141 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5/pgconn"
+)
+
+// This file keeps writes away from the foreign tables of a clone, because their rows are on the real servers.
+//
+// A row trigger rejects them. It works with each wrapper and for each role, and it lets an UPDATE of a partitioned table pass
+// that changes no row of a foreign partition.
+
+const (
+	// rejectedPrefix begins the message of each error that the sweep makes the server raise.
+	rejectedPrefix = "fencepost: "
+	// foreignRemedy says why a foreign table cannot be written, and what helps.
+	foreignRemedy = "because the rows of a foreign table are on a real server, which has no clone. --allow-foreign-writes allows it"
+)
+
+// exposedQuery lists the foreign tables that can be written. PostgreSQL 14 and 15 can truncate one, but have no trigger for that.
+// The name of the trigger lets it fire after the user's own.
+const exposedQuery = `
+SELECT * FROM (
+	SELECT c.oid::regclass AS rel, c.relnamespace, pg_has_role(c.relowner, 'USAGE') AS is_own, g.tgenabled,
+		g.tgenabled IS DISTINCT FROM 'A' AND pg_relation_is_updatable(c.oid, false) <> 0 AS is_writable,
+		w.fdwhandler::regproc::text ~ 'postgres_fdw_handler$' AND current_setting('server_version_num')::int >= 140000
+			AND NOT coalesce('truncatable=false' = ANY (t.ftoptions), false) AS is_truncatable,
+		EXISTS (SELECT FROM unnest(t.ftoptions) o WHERE o ~ '^truncatable=') AS has_option
+	FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid JOIN pg_foreign_server s ON s.oid = t.ftserver
+		JOIN pg_foreign_data_wrapper w ON w.oid = s.srvfdw LEFT JOIN pg_trigger g ON g.tgrelid = c.oid AND g.tgname = 'zz_fencepost'
+	WHERE w.fdwhandler <> 0 OFFSET 0
+) f WHERE is_writable OR is_truncatable`
+
+// protectBlock is PL/pgSQL that protects the foreign tables as far as the current role may. A superuser puts the trigger's function in
+// pg_catalog, where migration tools do not look.
+const protectBlock = `
+DECLARE
+	f record;
+	home regnamespace;
+BEGIN
+	IF current_setting('fencepost.protecting', true) = 'on' OR NOT EXISTS (SELECT FROM pg_foreign_table) THEN
+		RETURN;
+	END IF;
+	PERFORM set_config('fencepost.protecting', 'on', true);
+	FOR f IN ` + exposedQuery + ` LOOP
+		BEGIN
+			IF f.is_writable AND f.tgenabled IS NULL THEN
+				home := (SELECT oid FROM pg_namespace WHERE has_schema_privilege(oid, 'CREATE') AND has_schema_privilege(oid, 'USAGE') AND nspname !~ '^pg_t'
+					ORDER BY nspname <> 'pg_catalog', oid <> f.relnamespace, oid LIMIT 1);
+				CONTINUE WHEN home IS NULL;
+				IF to_regproc(home || '.fencepost_reject_write') IS NULL THEN
+					EXECUTE format('CREATE FUNCTION %s.fencepost_reject_write() RETURNS trigger LANGUAGE plpgsql AS %L', home, $body$BEGIN
+						RAISE insufficient_privilege USING MESSAGE = format('` + rejectedPrefix + `a write to %I.%I was rejected, ` + foreignRemedy + `', TG_TABLE_SCHEMA, TG_TABLE_NAME);
+					END$body$);
+				END IF;
+				EXECUTE format('CREATE TRIGGER zz_fencepost BEFORE INSERT OR UPDATE OR DELETE ON %s FOR EACH ROW EXECUTE FUNCTION %s.fencepost_reject_write()', f.rel, home);
+			END IF;
+			IF f.is_own AND f.is_writable THEN
+				EXECUTE format('ALTER FOREIGN TABLE %s ENABLE ALWAYS TRIGGER zz_fencepost', f.rel);
+			END IF;
+			IF f.is_own AND f.is_truncatable THEN
+				EXECUTE format('ALTER FOREIGN TABLE %s OPTIONS (%s truncatable ''false'')', f.rel, CASE WHEN f.has_option THEN 'SET' ELSE 'ADD' END);
+			END IF;
+		EXCEPTION WHEN insufficient_privilege THEN
+			NULL;
+		END;
+	END LOOP;
+	PERFORM set_config('fencepost.protecting', 'off', true);
+END`
+
+const protectStatement = "DO $protect$" + protectBlock + "$protect$"
+
+// watchStatement protects the foreign tables again after each change of the schema, whoever makes it. Only a superuser may create an
+// event trigger. As a member of an extension it stays out of pg_dump, with which some migration tools write the schema to a file.
+const watchStatement = `DO $watch$ BEGIN
+	IF current_setting('is_superuser') = 'on' AND to_regproc('pg_catalog.fencepost_protect') IS NULL THEN
+		SET LOCAL session_replication_role = replica; -- the user's event triggers do not fire
+		CREATE FUNCTION pg_catalog.fencepost_protect() RETURNS event_trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
+			AS $protect$` + protectBlock + `$protect$;
+		CREATE EVENT TRIGGER fencepost_protect ON ddl_command_end EXECUTE FUNCTION pg_catalog.fencepost_protect();
+		ALTER EVENT TRIGGER fencepost_protect ENABLE ALWAYS;
+		ALTER EXTENSION plpgsql ADD EVENT TRIGGER fencepost_protect;
+	END IF;
+END $watch$`
+
+// unprotectedQuery returns an exposed table, and whether the user can write its rows, directly or through its partitioned table.
+const unprotectedQuery = `
+SELECT rel, is_writable AND tgenabled IS DISTINCT FROM 'O'
+	AND (has_table_privilege(rel, 'INSERT, UPDATE, DELETE') OR has_table_privilege(pg_partition_root(rel), 'INSERT, UPDATE, DELETE'))
+FROM (` + exposedQuery + `) e ORDER BY 2 DESC NULLS LAST, rel::text LIMIT 1`
+
+// Protect makes the foreign tables reject writes. A table that the URL's user can write and cannot protect is an error.
+func (c *Clone) Protect(ctx context.Context) error {
+	if c.AllowsForeignWrites {
+		return nil
+	}
+	return c.with(ctx, func(conn *pgconn.PgConn) error {
+		switch rows, err := protect(ctx, conn); {
+		case err != nil:
+			return cmp.Or(context.Cause(ctx), fmt.Errorf("cannot keep writes away from foreign tables: %s; --allow-foreign-writes goes on without that", reason(err)))
+		case len(rows) > 0 && rows[0][1] == "t":
+			return fmt.Errorf("cannot keep writes away from foreign table %s, whose rows are on a real server: "+
+				"put its owner or a superuser in the URL, or use --allow-foreign-writes", rows[0][0])
+		}
+		return nil
+	})
+}
+
+// protect returns the rows of unprotectedQuery. A user without foreign tables needs no right to use PL/pgSQL.
+func protect(ctx context.Context, conn *pgconn.PgConn) ([][]string, error) {
+	rows, err := query(ctx, conn, "SELECT 1 WHERE current_setting('is_superuser') = 'on' OR EXISTS (SELECT FROM pg_foreign_table)")
+	if len(rows) == 0 {
+		return nil, err
+	}
+	if err := execute(ctx, conn, watchStatement+";"+protectStatement); err != nil {
+		return nil, err
+	}
+	return query(ctx, conn, unprotectedQuery)
+}
+
+// Leaks returns a sentence for each way by which a write can leave the clone in spite of Protect.
+func (c *Clone) Leaks(ctx context.Context) (leaks []string) {
+	c.with(ctx, func(conn *pgconn.PgConn) error { //nolint:errcheck // the server of a run may have stopped
+		rows, err := query(ctx, conn, "SELECT 1 FROM pg_extension WHERE extname = 'dblink'")
+		if len(rows) > 0 {
+			leaks = append(leaks, "the database has the extension dblink. What the program writes with it reaches a real server in each run, and is not compared")
+		}
+		if err != nil || c.AllowsForeignWrites {
+			return err
+		}
+		if rows, err = query(ctx, conn, unprotectedQuery); len(rows) > 0 {
+			leaks = append(leaks, fmt.Sprintf("the sweep cannot stop every write to foreign table %s, whose rows are on a real server. "+
+				"It can with a superuser in the URL", rows[0][0]))
+		}
+		return err
+	})
+	return leaks
+}

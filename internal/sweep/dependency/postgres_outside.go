@@ -1,0 +1,101 @@
+package dependency
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+)
+
+// leaksTimeout bounds the last look at a clone.
+const leaksTimeout = 10 * time.Second
+
+// An outside records what the runs of a sweep do, or try to do, outside their clones.
+type outside struct {
+	notes        noteList
+	hasOwnServer bool // each run has one, so nothing stays
+
+	mu    sync.Mutex
+	first *postgres.Source // remembers the server as it was before the first run
+}
+
+func (o *outside) watch(ctx context.Context, source *postgres.Source, isOfRun bool) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.first != nil || o.hasOwnServer {
+		return nil
+	}
+	err := source.RememberShared(ctx, isOfRun)
+	if err == nil {
+		o.first = source
+	}
+	return err
+}
+
+// Outside returns a note for each way in which the runs have acted outside their clones, or have tried to. Call it after the last run.
+func (s *Server) Outside(ctx context.Context) []string {
+	o := s.outside
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.first == nil {
+		return o.notes.list()
+	}
+	changes, err := o.first.SharedChanges(ctx)
+	s.warnUnlessSeen(err)
+	if len(changes) > 0 {
+		o.notes.add("shared", "during the sweep, "+joinSome(changes)+". That stays, because it belongs to your server and to no clone")
+	}
+	return o.notes.list()
+}
+
+func (s *Server) warnUnlessSeen(err error) {
+	if err != nil {
+		s.warnings.add("unseen", fmt.Sprintf("the sweep cannot see whether the roles and settings of your server change: %v", err))
+	}
+}
+
+// Protect keeps writes away from the foreign tables that were created past the proxy.
+func (p *Proxy) Protect(ctx context.Context) error {
+	if h, ok := p.handler.(*postgresHandler); ok {
+		if err := h.protect(ctx); err != nil {
+			return fmt.Errorf("%s: %w", p.name(), err)
+		}
+	}
+	return nil
+}
+
+func (h *postgresHandler) protect(ctx context.Context) error {
+	if err := h.clone.Protect(ctx); err != nil {
+		return err
+	}
+	h.note(h.clone.Leaks(ctx)...)
+	return nil
+}
+
+// noteLeaks looks at a clone whose run has ended, because the program may have created a foreign table or dblink.
+func (h *postgresHandler) noteLeaks() {
+	ctx, cancel := context.WithTimeout(context.Background(), leaksTimeout)
+	defer cancel()
+	h.note(h.clone.Leaks(ctx)...)
+}
+
+// noteError reads an ErrorResponse.
+func (h *postgresHandler) noteError(body []byte) {
+	var e pgproto3.ErrorResponse
+	if e.Decode(body) != nil {
+		return
+	}
+	if why := h.clone.WhyRejected(&e); why != "" {
+		h.note(why)
+	}
+}
+
+func (h *postgresHandler) note(sentences ...string) {
+	for _, s := range sentences {
+		h.proxy.server.outside.notes.add(s, s)
+	}
+}
