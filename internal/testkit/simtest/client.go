@@ -31,6 +31,7 @@ type Behavior struct {
 	Splits          bool          // a batch that is too large is sent as two
 	Ordered         bool          // a retry waits for later batches
 	RepeatsLater    bool          // what was sent after a failed batch is sent again, as in franz-go
+	NoticesLate     bool          // later batches go to the next connection before the retries, and then again, as in franz-go without idempotence
 	ReusesSequences bool          // reuses the sequence number of a batch that failed
 	Resends         int           // how often the application sends a failed record again
 	ResendsAnew     bool          // with a new timestamp

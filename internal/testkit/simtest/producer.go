@@ -12,6 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// connectionClosed is why a request has no response if the broker has closed its connection.
+const connectionClosed = "connection closed"
+
 // A ProducerID identifies an idempotent producer.
 type ProducerID struct {
 	ID    int64
@@ -72,6 +75,7 @@ type Producer[R any] struct {
 	turn     int          // of the connections to wait at
 	stale    bool         // the producer needs a new epoch or a new id before it sends again
 	flights  []*flight[R] // in the order in which they were sent
+	ended    []*flight[R] // whose connection is closed, which the producer has not noticed yet
 }
 
 // A flight is a request that waits for its response.
@@ -80,6 +84,7 @@ type flight[R any] struct {
 	correlation int32
 	req         *kmsg.ProduceRequest
 	batches     []*Batch[R]
+	rewound     bool // its batches are sent again, whatever the response says
 	learn       func(int, Outcome)
 	deadline    time.Time
 }
@@ -108,7 +113,13 @@ func (p *Producer[R]) Flush() {
 		p.renew()
 		if p.connect() {
 			p.transmit()
-			p.await()
+			if len(p.ended) == 0 {
+				p.await()
+				continue
+			}
+		}
+		if len(p.ended) > 0 {
+			p.rewind()
 			continue
 		}
 		select {
@@ -221,7 +232,8 @@ func (p *Producer[R]) sendable(q []*Batch[R], conn *Conn) *Batch[R] {
 		return nil
 	}
 	blocks := func(b *Batch[R]) bool {
-		return b.flyingOn != nil && (b.flyingOn != conn || p.behavior.Ordered && next.sends > 0)
+		unnoticed := slices.ContainsFunc(p.ended, func(f *flight[R]) bool { return f.conn == b.flyingOn })
+		return b.flyingOn != nil && !unnoticed && (b.flyingOn != conn || p.behavior.Ordered && next.sends > 0)
 	}
 	if slices.ContainsFunc(q, blocks) {
 		return nil
@@ -299,7 +311,7 @@ func (p *Producer[R]) await() {
 	case err == nil:
 		p.respond(flights, frame)
 	case !errors.Is(err, os.ErrDeadlineExceeded):
-		p.hangUp(conn, "connection closed")
+		p.hangUp(conn, connectionClosed)
 	case len(flights) == 0 || time.Now().Before(flights[0].deadline):
 	case p.behavior.KeepsConnection:
 		p.lose(flights[0], "timed out, connection kept")
@@ -314,7 +326,28 @@ func (p *Producer[R]) land(f *flight[R]) {
 
 func (p *Producer[R]) loseFlights(conn *Conn, why string) {
 	for _, f := range p.flightsOn(conn) {
-		p.lose(f, why)
+		if p.behavior.NoticesLate && why == connectionClosed {
+			p.land(f)
+			p.ended = append(p.ended, f)
+		} else {
+			p.lose(f, why)
+		}
+	}
+}
+
+// rewind notices that a connection has ended. The producer goes back to its oldest batch, and at once sends again what is in flight, too.
+func (p *Producer[R]) rewind() {
+	for _, f := range p.ended {
+		p.lose(f, connectionClosed)
+	}
+	p.ended = nil
+	for _, f := range p.flights {
+		f.rewound = true
+	}
+	for _, b := range p.Waiting() {
+		if b.sends > 0 {
+			b.flyingOn, b.repeat, b.Ready = nil, false, time.Now()
+		}
 	}
 }
 
@@ -323,8 +356,11 @@ func (p *Producer[R]) lose(f *flight[R], why string) {
 	p.land(f)
 	for n, b := range f.batches {
 		f.learn(n, Outcome{Text: why})
+		if f.rewound {
+			continue
+		}
 		p.retry(b)
-		b.repeat = !p.behavior.Idempotent && p.behavior.RepeatsLater && why == "connection closed" // some clients send it twice over the next connection
+		b.repeat = !p.behavior.Idempotent && p.behavior.RepeatsLater && why == connectionClosed // some clients send it twice over the next connection
 	}
 }
 
@@ -344,6 +380,10 @@ func (p *Producer[R]) respond(flights []*flight[R], frame []byte) {
 		if r == nil {
 			p.app.Violated("a response has no result for a partition")
 			p.retry(b)
+			continue
+		}
+		if f.rewound {
+			f.learn(n, Outcome{Text: CodeName(r.ErrorCode) + ", ignored because the batch was sent again", Response: r})
 			continue
 		}
 		if r.ErrorCode == kerr.NotLeaderForPartition.Code { // the response may name the leader

@@ -83,7 +83,7 @@ func Each(t *testing.T, histories int, play func(t *testing.T, seed uint64) (mor
 // Command returns the command that repeats the history of a seed.
 func Command(t *testing.T, seed uint64) string {
 	test, _, _ := strings.Cut(t.Name(), "/")
-	return fmt.Sprintf("go test ./internal/%s -run '^%s$' -seed=%d", strings.TrimSuffix(filepath.Base(os.Args[0]), ".test"), test, seed)
+	return fmt.Sprintf("go test ./internal/testkit/%s -run '^%s$' -seed=%d", strings.TrimSuffix(filepath.Base(os.Args[0]), ".test"), test, seed)
 }
 
 // OneOf returns a random element.

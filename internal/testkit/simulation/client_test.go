@@ -39,6 +39,8 @@ func newClient(w *world, p clientPlan) *client {
 			i := &intent{name: fmt.Sprintf("c%d-%d", p.number, n), value: "order", inTxn: p.transactional, open: true}
 			if i.key = i.name; chance(random, p.equal) {
 				i.key, i.value = "", equalValue
+			} else if p.keyless {
+				i.key, i.value = "", i.name
 			}
 			b.Records, b.Times = append(b.Records, i), append(b.Times, b.Ready.UnixMilli())
 			n++

@@ -38,3 +38,17 @@ func (w *world) judgeCertainty(v *verdict.Topic, final bool) {
 		w.problem("a correct producer has a doubt", "%s after %v", v.Doubts[0].Kind, time.Since(w.Began))
 	}
 }
+
+// TestOvertakenRetries has a producer without idempotence and with five requests in flight. It sends a later batch on a new
+// connection before the retry of an earlier one, and then once more.
+func TestOvertakenRetries(t *testing.T) {
+	playAll(t, simtest.Count(200), func(seed uint64) plan {
+		r := rand.New(rand.NewPCG(seed, 8))
+		c := clientPlan{number: 1, version: 9, records: 6 + r.IntN(20), batch: oneOf(r, 1, 3), pause: oneOf[time.Duration](r, 0, time.Millisecond)}
+		c.keyless = chance(r, 50)
+		c.Behavior = simtest.Behavior{
+			Name: "c1", Acks: -1, InFlight: 5, NoticesLate: true, Retries: 100, Timeout: 5 * time.Second, DeliveryTimeout: time.Minute,
+		}
+		return plan{seed: seed, partitions: 1 + r.Int32N(3), clients: []clientPlan{c}, rules: []string{"disconnect after produce attempt=1 times=all"}}
+	})
+}

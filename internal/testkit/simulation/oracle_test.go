@@ -161,6 +161,7 @@ func (w *world) judgeFinal(v verdict.Topic) {
 	w.judgeState(&v)
 	w.judgeIdentity(&v)
 	w.judgeCertainty(&v, true)
+	w.judgeMissing(&v)
 	for n := range v.Findings {
 		w.judgeFinding(&v.Findings[n], isBroken)
 	}
@@ -252,6 +253,28 @@ func (w *world) judgeFinding(f *verdict.Finding, isBroken bool) {
 		if rule != "" && !t.fired[rule] {
 			w.problem("a finding names a rule that never fired", "%q", rule)
 		}
+	}
+}
+
+// judgeMissing checks that no record with a unique value is both missing and in the log. This rule has no exception.
+func (w *world) judgeMissing(v *verdict.Topic) {
+	const problem = "a record is both missing and in the log"
+	inLog := func(i *intent) bool { return visible(i.stored) > 0 }
+	unique := !slices.ContainsFunc(w.truth.intents, func(i *intent) bool { return i.value == equalValue })
+	missing := 0
+	for _, f := range v.Findings {
+		if f.Kind != verdict.Missing {
+			continue
+		}
+		missing += f.Records
+		for _, label := range []string{f.First, f.Last} {
+			if named := w.truth.named(label); len(named) == 1 && inLog(named[0]) {
+				w.problem(problem, "%s", label)
+			}
+		}
+	}
+	if absent := slices.DeleteFunc(slices.Clone(w.truth.intents), inLog); unique && missing > len(absent) {
+		w.problem(problem, "%d records are missing, and the log lacks %d", missing, len(absent))
 	}
 }
 

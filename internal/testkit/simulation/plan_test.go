@@ -36,6 +36,7 @@ type clientPlan struct {
 	version    int16 // of Produce
 	records    int
 	equal      int           // percent of the records that are equal
+	keyless    bool          // the others have no key, and a unique value
 	batch      int           // most records in one
 	pause      time.Duration // most between two batches that the application writes
 	rewrites   bool          // a record that the application writes again has another value
@@ -77,6 +78,11 @@ func drawAnyPlan(seed uint64) plan {
 		for n := range p.clients {
 			p.clients[n].identifies, p.clients[n].rewrites = p.identity != "key", chance(r, 50)
 		}
+	}
+	for n := range p.clients {
+		c := &p.clients[n]
+		c.NoticesLate = !c.Idempotent && !c.Restamps && c.InFlight > 1 && chance(r, 50)
+		c.keyless = p.identity == "" && !c.transactional && chance(r, 20)
 	}
 	return p
 }

@@ -8,6 +8,8 @@
 //     skipped input. A record that the program aborted on purpose is not visible.
 //  2. A finding without "probably" is right: something is wrong with the records that it names.
 //
+// Without any exception, no record with a unique value is called missing while the log has it.
+//
 // The programs produce with and without idempotence or transactions, give up, write again, and copy the habits of real clients.
 // A fifth of the histories have a consumer that may die or reset its position. Many have equal records on purpose. A fifth have an
 // identity, and nearly as many the number of records. A deleted topic has a verdict of its own.

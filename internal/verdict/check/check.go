@@ -172,7 +172,7 @@ type batch struct {
 	overtook *batch         // of the same client without idempotence, whose connection was closed and which was not sent again yet
 	behind   *batch         // that failed while this one was on its way, see findBehind
 
-	reconnected bool // it was lost soon after a batch on an earlier connection of its client
+	reconnected bool // it was lost, and so was a batch on an earlier connection of its client
 }
 
 // batchesOf returns the deliveries in the order of their arrival.

@@ -94,7 +94,23 @@ var producerExamples = []example{
 		s.retry(s.send("k=a", before, lost))
 		lostTwice(s)
 	}},
-	{"the same without a reason to repeat it", "1 missing, doubt 1 replaced", lostTwice},
+	{"the same without a reason to repeat it", "doubt 2 replaced", lostTwice},
+	{"a batch overtakes a lost one, is stored, and is lost again on that connection", "2 duplicated", func(s *story) {
+		first := s.send("k=a", lost)
+		second := s.send("b", lost)
+		s.connection = second.Connection
+		s.retry(second, before, lost)
+		s.retry(first)
+		s.retry(second)
+	}},
+	{"a stored record comes again with its timestamp, and is rejected", "doubt 1 replaced", func(s *story) {
+		s.retry(s.send("k=a"), before, failed(invalidRecord))
+	}},
+	{"the same with a count of two", "-1 wrong_count, doubt 1 replaced", func(s *story) {
+		s.retry(s.send("k=a"), before, failed(invalidRecord))
+		s.expect(2)
+	}},
+	{"an equal record with a later timestamp is rejected", "1 missing", func(s *story) { s.send("k=a"); s.send("k=a", before, failed(invalidRecord)) }},
 	{"a retry overtakes", "1 reordered", func(s *story) {
 		d := s.send("a", before, failed(notLeader))
 		s.send("b")

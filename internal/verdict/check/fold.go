@@ -89,5 +89,28 @@ func (c *checker) unsettled(all []*batch, before uint64) map[*batch]bool {
 			}
 		}
 	}
+	c.keepTwins(all, keep)
 	return keep
+}
+
+// keepTwins also keeps one stored copy of each record that failed with the same timestamp. Without it, that record would be missing.
+func (c *checker) keepTwins(all []*batch, keep map[*batch]bool) {
+	type stamped struct {
+		hash uint64
+		time int64
+	}
+	failed := map[stamped]bool{}
+	for b := range keep {
+		for i := 0; c.fateOf(b) != facts.Visible && i < len(b.Records); i++ {
+			failed[stamped{b.Records[i].Hash, b.Records[i].Time}] = true
+		}
+	}
+	for _, b := range all {
+		for i := 0; len(failed) > 0 && Clean(b.Delivery) && i < len(b.Records); i++ {
+			if r := (stamped{b.Records[i].Hash, b.Records[i].Time}); failed[r] {
+				keep[b] = true
+				delete(failed, r)
+			}
+		}
+	}
 }

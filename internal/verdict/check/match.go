@@ -80,29 +80,27 @@ func mayRepeat(a, b *Send) bool {
 	return x.Response == facts.Failure && !y.Arrived.Before(x.Responded) || y.Arrived.Sub(x.Arrived) >= ClientTimeout
 }
 
-// findReconnected finds the batches without idempotence whose client has just lost a batch on an earlier connection.
+// findReconnected finds the batches without idempotence whose client has lost a batch on an earlier connection.
 func findReconnected(all []*batch) {
-	type losses struct{ last, earlier *batch } // on two connections
-	byClient := map[string]losses{}
+	first := map[string]int64{} // by client id: the first connection with such a loss
+	isLost := func(b *batch) bool { return b.ID < 0 && b.Response == facts.Closed }
 	for _, b := range all {
-		if b.ID >= 0 || b.Response != facts.Closed {
-			continue
+		if earlier, known := first[b.Client]; isLost(b) && (!known || b.Connection < earlier) {
+			first[b.Client] = b.Connection
 		}
-		l := byClient[b.Client]
-		if l.last == nil || l.last.Connection < b.Connection {
-			l = losses{b, l.last}
-		}
-		b.reconnected = l.earlier != nil && l.earlier.Connection < b.Connection && b.Arrived.Sub(l.earlier.Responded) < AppTimeout
-		byClient[b.Client] = l
+	}
+	for _, b := range all {
+		b.reconnected = isLost(b) && first[b.Client] < b.Connection
 	}
 }
 
 // rewound reports whether b can be a again, although both were lost on one connection. A client without idempotence that learns
 // of the end of its previous connection goes back to its oldest batch, and repeats those that it has sent on the new one, too.
+// It does not know whether a is stored. If b is stored, to take it for a repeat could accuse a client that writes equal records.
 func rewound(a, b *Send) bool {
 	x, y := a.First(), b.First()
-	return x.Connection == y.Connection && x.Response == facts.Closed && b.Copies[0].batch.reconnected && !a.Stored() && !b.Stored() &&
-		a.Key != 0 && sameStamp(a, b)
+	lostTogether := x.Connection == y.Connection && x.Response == facts.Closed && b.Copies[0].batch.reconnected
+	return lostTogether && !b.Stored() && sameStamp(a, b)
 }
 
 func sameStamp(a, b *Send) bool { return a.Time == b.Time && a.First().Client == b.First().Client }

@@ -28,9 +28,9 @@ type class struct {
 	exact   bool  // see maxOpen
 	newest  *Send // the last one that is stored; nil for none, or if there is only one intent
 
-	// A send that failed may be a repeat of one that is stored and acknowledged, if its client had a reason to write that again.
-	late   bool           // a stored one was acknowledged late
-	unread map[int64]bool // timestamps of stored ones whose response may be unread
+	// A send that failed may be a repeat of one that is stored, even after a success.
+	stamps   map[int64]bool // timestamps of the stored ones: a client library repeats its records with them
+	troubled bool           // a stored one was a retry, was acknowledged late, or was on its way when another batch failed
 }
 
 // checkTopic splits each class into intents and judges them. If no class of the topic shows equal records on
@@ -51,7 +51,7 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 		}
 		for _, s := range sends {
 			if len(k.intents) > 1 && s.Stored() {
-				c.addStored(&k, s)
+				k.addStored(s)
 			}
 		}
 		classes, matched = append(classes, k), append(matched, k.intents...)
@@ -66,14 +66,12 @@ func (parent *checker) checkTopic(t *Topic, batches []*batch) {
 	}
 }
 
-func (c *topicChecker) addStored(k *class, s *Send) {
-	k.newest, k.late = s, k.late || s.belief == maybe
-	if _, reset := c.Reset[s.First().Connection]; reset && s.belief == acked || s.Copies[0].batch.behind != nil {
-		if k.unread == nil {
-			k.unread = map[int64]bool{}
-		}
-		k.unread[s.Time] = true
+func (k *class) addStored(s *Send) {
+	if k.stamps == nil {
+		k.stamps = map[int64]bool{}
 	}
+	k.newest, k.stamps[s.Time] = s, true
+	k.troubled = k.troubled || s.prev != nil || s.belief == maybe || s.Copies[0].batch.behind != nil
 }
 
 // joinAll joins the intents of records with one identity. If one is stored, those that are not add nothing.
@@ -155,10 +153,20 @@ func (c *topicChecker) notStored(x Intent, k *class) (kind string, guess bool, d
 		return NeverCommitted, false, ""
 	case last.Txn != nil && last.Txn.State != Committed:
 		return c.uncommitted(last)
-	case k.late, k.unread[x[0].Time], c.readAgain(arrived, nil) && c.keyAgain(last, arrived):
+	case c.mayBeStored(x, k), c.readAgain(arrived, nil) && c.keyAgain(last, arrived):
 		return "", false, DoubtReplaced
 	}
 	return Missing, false, ""
+}
+
+// mayBeStored reports whether an intent without a copy may be the same record as an equal one that is stored. To call it
+// missing then could contradict the log.
+func (c *topicChecker) mayBeStored(x Intent, k *class) bool {
+	if k.newest == nil {
+		return false
+	}
+	readAgain := c.readAgain(x.Last().First().Arrived, nil) || c.readAgain(k.newest.First().Arrived, nil)
+	return k.troubled || k.stamps[x[0].Time] || readAgain
 }
 
 func (c *topicChecker) addPending(x Intent) {
