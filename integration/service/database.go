@@ -155,6 +155,9 @@ func job() {
 			check(bill(r))
 			if client.CommitRecords(ctx, r) != nil && bug == "not-idempotent" {
 				check(bill(r)) // it takes the failed commit for failed work
+				for client.CommitRecords(ctx, r) != nil {
+					// franz-go reports an error before it gives the connection up, so the next request may fail with it.
+				}
 			}
 		}
 	}
