@@ -3,6 +3,7 @@ package state
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -98,21 +99,39 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestTimes has times on which two runs at the same moment agree, and a later run does not.
+// TestTimes has times on which two runs at the same moment agree, and a later run does not. What only resembles a time still counts.
 func TestTimes(t *testing.T) {
+	differences := func(usual, got string) (kinds []compare.Kind) {
+		a := topic(`{"at": ` + usual + `}`)
+		l := lensOf(t, a, a)
+		for _, d := range l.Compare(l.View(a), l.View(topic(`{"at": `+got+`}`))) {
+			kinds = append(kinds, d.Kind)
+		}
+		return kinds
+	}
+	wantWrong := func(usual, got string) {
+		if kinds := differences(usual, got); !slices.Equal(kinds, []compare.Kind{compare.WrongValue}) {
+			t.Errorf("%s in place of %s: got %q, want a wrong value", got, usual, kinds)
+		}
+	}
 	for now, later := range map[string]string{
 		`"2026-12-26"`: `"2026-12-27"`, `"2026-12-26T12:30:01Z"`: `"2026-12-26T12:31:09.123+01:00"`, `"2026-12-26 12:30:01+00"`: `"2026-12-26 12:31:01.5+00"`,
 		"1798288201": "1798288260", "1798288201000": "1798288260000", "1798288201.25": "1798288260.5", "[2026,12,26,12,30]": "[2026,12,26,12,31,5,1000]",
+		"1798288201000000": "1798288260000000", "1798288201000000000": "1798288260000000000", "1.798288201E9": "1.79828826E9",
 		`"ORD-20261226-1230"`: `"ORD-20261226-1231"`, `"created at 12:30"`: `"created at 12:31"`,
 	} {
-		a := topic(`{"at": ` + now + `}`)
-		l := lensOf(t, a, a)
-		if d := l.Compare(l.View(a), l.View(topic(`{"at": `+later+`}`))); d != nil {
-			t.Errorf("%s and %s differ: %+v", now, later, d)
+		if kinds := differences(now, later); kinds != nil {
+			t.Errorf("%s and %s differ: %q", now, later, kinds)
 		}
-		if l.Compare(l.View(a), l.View(topic(`{"at": null}`))) == nil {
-			t.Errorf("%s equals null", now)
-		}
+		wantWrong(now, "null")
+		wantWrong(now, "0")
+	}
+	for usual, got := range map[string]string{
+		"2026": "2027", "179828820": "179828826", "17982882010": "17982882600", "5798288201": "5798288260", "1.25e9": "1.26e9",
+		"[1250,12,26]": "[1250,12,27]", "[2026,430,26]": "[2026,430,27]", "[2026,12]": "[2026,11]", `"ORD-1230"`: `"ORD-1231"`,
+		`"ORD-20261226-1230"`: `"INV-20261226-1230"`, `"5 cents at 12:30"`: `"10 cents at 12:30"`,
+	} {
+		wantWrong(usual, got)
 	}
 }
 
@@ -189,18 +208,40 @@ func TestFailureOfACancellation(t *testing.T) {
 	}
 }
 
-// FuzzCompare checks that a state equals itself, and differs from one that has the same sink empty.
+// FuzzCompare compares states of one row for each line of a text. The second run without faults has the rows of the first in the other order.
 func FuzzCompare(f *testing.F) {
-	f.Add(`{"a": [1, {"b": "{\"c\": null}"}]}`, "x \xff y", `\x7b7d`)
-	f.Fuzz(func(t *testing.T, a, b, c string) {
-		for _, of := range []func(...string) compare.Run{rows, topic} {
-			l, err := NewLens(Runs{Steps: stepsOf(of(a)), Other: of(b)})
-			if err != nil {
-				t.Fatal(err)
+	f.Add(`{"a": [1, {"b": "{\"c\": null}"}]}`+"\nx \xff y", `p=\x7b7d`)
+	f.Add("ref=a n=1\nref=b n=2\nref=b n=2", "ref=a n=2\nref=b n=2\nref=c\nref=c")
+	f.Add("n=1\nn=2", "n=1\nn=1")
+	f.Fuzz(func(t *testing.T, usual, other string) {
+		lines, others := strings.Split(usual, "\n"), strings.Split(other, "\n")
+		reversed := slices.Clone(lines)
+		slices.Reverse(reversed)
+		for again, of := range map[compare.Kind]func(...string) compare.Run{compare.Duplicated: rows, Repeated: topic} {
+			l := lensOf(t, of(lines...), of(reversed...))
+			count := func(got []string) map[compare.Kind]int {
+				n := map[compare.Kind]int{}
+				for _, d := range l.Compare(l.View(of(lines...)), l.View(of(got...))) {
+					n[d.Kind] += d.Rows
+				}
+				return n
 			}
-			l.Compare(l.View(of(a)), l.View(of(c, b)))
-			if l.Compare(l.View(of(c)), l.View(of(c))) != nil || l.Compare(l.View(of(a)), l.View(of())) == nil {
-				t.Error("equal states differ, or a loss does not show")
+			for name, c := range map[string]struct{ got, want map[compare.Kind]int }{
+				"another order": {count(reversed), nil},
+				"a row less":    {count(lines[1:]), map[compare.Kind]int{compare.Lost: 1}},
+				"no rows":       {count(nil), map[compare.Kind]int{compare.Lost: len(lines)}},
+				"a row again":   {count(append(lines[:1:1], lines...)), map[compare.Kind]int{again: 1}},
+			} {
+				if !maps.Equal(c.got, c.want) {
+					t.Errorf("%s: got %v, want %v", name, c.got, c.want)
+				}
+			}
+			n, more := count(others), len(others)-len(lines)
+			if more != 0 && len(n) == 0 {
+				t.Errorf("%d more rows do not show", more)
+			}
+			if again == compare.Duplicated && n[compare.Duplicated]+n[compare.Unexpected]-n[compare.Lost] != more {
+				t.Errorf("the differences %v do not add up to %d more rows of a table", n, more)
 			}
 		}
 	})
