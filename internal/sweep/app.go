@@ -115,7 +115,7 @@ type Exchange struct {
 
 	// Only a run without faults has these.
 	Change state.Change        // of the outputs; that of the first request begins with none
-	Calls  [][]dependency.Call `json:"-"` // by dependency
+	Calls  [][]dependency.Call `json:",omitempty"` // by dependency
 }
 
 // changes returns the steps of a run without faults.

@@ -46,13 +46,18 @@ func (c calibrator) calibrateRequests(ctx context.Context) (*Baseline, error) {
 	if err := checkResponses(s, first); err != nil {
 		return nil, err
 	}
-	b := &Baseline{Spec: s, Service: true, Survey: *first.Survey, Pace: first.Survey.Pace, Load: Load{Calls: first.Survey.Calls}, first: first}
+	b := learnedFrom(s, first)
 	c.at.Spec, c.at.Baseline = s, b
 	x, y, err := c.playTwo(ctx, plainRequests, plainRequests)
 	if err != nil {
 		return nil, err
 	}
 	return calibrateApplication(b, x, y)
+}
+
+// learnedFrom returns what the first run of an application has shown.
+func learnedFrom(s *Spec, first *Recording) *Baseline {
+	return &Baseline{Spec: s, Service: true, Survey: *first.Survey, Pace: first.Survey.Pace, Load: Load{Calls: first.Survey.Calls}, first: first}
 }
 
 // addLateTopics lets a process be ready only with the topics that it has found while the first run went on.

@@ -100,11 +100,11 @@ func (a *Application) known(exchanges []Exchange) []*Expected {
 }
 
 // need plays the run that leaves some requests out, unless another cell has.
-func (a *Application) need(ctx context.Context, at Setting, leftOut []int) error {
+func (s *scheduler) need(ctx context.Context, at Setting, leftOut []int) error {
 	if len(leftOut) == 0 {
 		return nil
 	}
-	o, key := &a.others, fmt.Sprint(leftOut)
+	o, key := &at.Baseline.App.others, fmt.Sprint(leftOut)
 	o.mu.Lock()
 	run, hasBegun := o.runs[key]
 	if !hasBegun {
@@ -113,14 +113,15 @@ func (a *Application) need(ctx context.Context, at Setting, leftOut []int) error
 	}
 	o.mu.Unlock()
 	if !hasBegun {
-		run.err = a.playWithout(ctx, at, leftOut)
+		run.err = s.playWithout(ctx, at, leftOut)
 		close(run.ended)
 	}
 	<-run.ended
 	return run.err
 }
 
-func (a *Application) playWithout(ctx context.Context, at Setting, leftOut []int) error {
+func (s *scheduler) playWithout(ctx context.Context, at Setting, leftOut []int) error {
+	a := at.Baseline.App
 	at.Waiting = nil
 	r, err := Play(ctx, at, Trial{fault: plainRequests, leftOut: leftOut})
 	if err == nil {
@@ -129,18 +130,32 @@ func (a *Application) playWithout(ctx context.Context, at Setting, leftOut []int
 	if err != nil {
 		return fmt.Errorf("a run without faults that leaves out %s has failed: %w", a.requests[leftOut[0]], err)
 	}
+	a.addExpected(r)
+	if s.recorded != nil {
+		s.recorded(r)
+	}
+	return nil
+}
+
+// addExpected adds a run that leaves requests out.
+func (a *Application) addExpected(r *Recording) {
 	e := a.newExpected(r)
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
 	a.others.done = append(a.others.done, e)
-	return nil
+}
+
+// setExpected gives the run of a cell the states so far that its responses allow. They are not saved with it.
+func (a *Application) setExpected(run *RequestRun) {
+	_, isAll := a.combinations(run.Exchanges)
+	run.Expected, run.IsUndecided = a.known(run.Exchanges), !isAll
 }
 
 // playRequests plays a cell, and the runs without faults that it has to be compared with.
 func (s *scheduler) playRequests(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 	a := at.Baseline.App
 	var wg sync.WaitGroup
-	wg.Go(func() { a.need(ctx, at, []int{t.request}) }) //nolint:errcheck // a cell that depends on it gets the error below
+	wg.Go(func() { s.need(ctx, at, []int{t.request}) }) //nolint:errcheck // a cell that depends on it gets the error below
 	if s.serially {
 		wg.Wait()
 	}
@@ -150,16 +165,16 @@ func (s *scheduler) playRequests(ctx context.Context, at Setting, t Trial) (*Rec
 		return r, err
 	}
 	run, got := r.Requests, a.lens.View(r.Outputs)
-	sets, isAll := a.combinations(run.Exchanges)
+	sets, _ := a.combinations(run.Exchanges)
 	for _, leftOut := range sets {
 		if a.closest(a.known(run.Exchanges), len(a.requests)-1, got).isRight() {
 			break
 		}
-		if err := a.need(ctx, at, leftOut); err != nil {
+		if err := s.need(ctx, at, leftOut); err != nil {
 			return r, err
 		}
 	}
-	run.Expected, run.IsUndecided = a.known(run.Exchanges), !isAll
+	a.setExpected(run)
 	return r, nil
 }
 

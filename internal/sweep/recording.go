@@ -110,7 +110,7 @@ type Survey struct {
 type Calls struct {
 	Dependency  string
 	Kind        dependency.Kind
-	Idle        []dependency.Call `json:"-"` // without input
+	Idle        []dependency.Call `json:",omitempty"` // without input
 	Connections int
 	Obstacle    string `json:",omitempty"` // see dependency.Activity
 	Points      []dependency.Point

@@ -19,6 +19,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -30,6 +31,7 @@ var (
 // A recordedSweep is a sweep of a program of integration/service. testdata/NAME.jsonl has its runs, and testdata/NAME.txt its report.
 type recordedSweep struct {
 	design, bug string
+	requests    string // the file of an application, in integration/testdata
 	effects     bool
 	last        string
 	ordered     bool
@@ -53,11 +55,25 @@ var recordedSweeps = []recordedSweep{
 	{design: "batch", bug: "skips-the-rest", effects: true, only: []string{"garbage"}, want: []string{"lost: no effect, and committed together with a bad record"}},
 	{design: "forward", bug: "retries-later", ordered: true, only: []string{"fatal"}, want: []string{`reordered: out of order in "invoices", after a write had failed`}},
 	{design: "txn", only: []string{"end_txn/before/*"}},
+
+	{design: "api-forward", bug: "ignores-error", requests: "orders.http", only: []string{"fatal"}, want: []string{
+		`lost: POST /orders got 202, but it is not in topic "orders"`,
+	}},
+	{design: "api", bug: "commits-first", requests: "orders.http", only: []string{"produce/before/kill"}, want: []string{
+		`half done: POST /orders got no response. It is in table "orders", and not in topic "orders"`,
+	}},
+	{design: "api", bug: "key-after", requests: "orders-with-key.http", only: []string{"DATABASE_URL/after/kill/POST-orders.1"}, want: []string{
+		`duplicated: POST /orders got 201 after a retry, and it is more than once in table "orders"`, "repeated",
+	}},
+	{design: "api", requests: "orders.http", only: []string{"DATABASE_URL/before/cut/POST-orders.1", "produce/after/kill"}, want: []string{"repeated"}},
 }
 
 func (s *recordedSweep) name() string { return strings.TrimSuffix(s.design+"-"+s.bug, "-") }
 
 func (s *recordedSweep) program() sweep.Program {
+	if s.requests != "" {
+		return sweep.Program{Requests: "../../integration/testdata/" + s.requests, Env: []string{"PORT={port:web}"}}
+	}
 	p := sweep.Program{Service: true, Inputs: []string{"orders=testdata/orders.jsonl"}}
 	if s.effects {
 		p.Effects = "cat {dir}/ledger*"
@@ -71,15 +87,25 @@ func (s *recordedSweep) program() sweep.Program {
 	return p
 }
 
-// record runs the sweep, and saves the two runs without faults and the first run of each cell.
-func (s *recordedSweep) record(t *testing.T, service string) {
+// record runs the sweep, and saves the runs without faults and the first run of each cell.
+func (s *recordedSweep) record(t *testing.T, service string) *sweep.Result {
 	var mu sync.Mutex
 	var all []*sweep.Recording
 	o := sweep.Options{Program: s.program(), Selection: sweep.Selection{Only: s.only}}
 	o.Command = []string{service, s.design, "{dir}", s.bug}
+	if s.design == "api" {
+		schema, err := os.ReadFile("../../integration/service/api.sql")
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.Dependencies = []string{"DATABASE_URL=" + servertest.StartPostgres(t).NewDatabase(t, string(schema))}
+	}
 	o.Recorded = func(r *sweep.Recording) {
 		mu.Lock()
 		defer mu.Unlock()
+		if r.Survey != nil && r.Survey.Habits != nil {
+			all = nil // the first run of an application may be repeated, and the last one counts
+		}
 		if r.Survey != nil {
 			r.Events = nil
 		} else if slices.ContainsFunc(all, func(other *sweep.Recording) bool { return other.Cell == r.Cell }) {
@@ -100,7 +126,8 @@ func (s *recordedSweep) record(t *testing.T, service string) {
 		}
 		return fencepost.Run(options...)
 	}
-	if _, err := sweep.Run(context.Background(), o); err != nil {
+	result, err := sweep.Run(context.Background(), o)
+	if err != nil {
 		t.Fatal(err)
 	}
 	slices.SortStableFunc(all, func(a, b *sweep.Recording) int { return strings.Compare(a.Cell.Name(), b.Cell.Name()) })
@@ -113,6 +140,7 @@ func (s *recordedSweep) record(t *testing.T, service string) {
 	if err := os.WriteFile("testdata/"+s.name()+".jsonl", lines.Bytes(), 0o644); err != nil {
 		t.Fatal(err)
 	}
+	return result
 }
 
 func (s *recordedSweep) load(t *testing.T) (spec *sweep.Spec, all []*sweep.Recording) {
@@ -135,11 +163,29 @@ func (s *recordedSweep) load(t *testing.T) (spec *sweep.Spec, all []*sweep.Recor
 
 func judge(t *testing.T, spec *sweep.Spec, all []*sweep.Recording) *sweep.Result {
 	t.Helper()
-	b, err := sweep.Calibrate(spec, true, all[0], all[1])
+	n := slices.IndexFunc(all, func(r *sweep.Recording) bool { return r.Survey == nil })
+	var b *sweep.Baseline
+	var err error
+	if spec.Requests != "" {
+		b, err = sweep.CalibrateRequests(spec, all[:n])
+	} else {
+		b, err = sweep.Calibrate(spec, true, all[0], all[1])
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	return sweep.ResultOf(b, all[2:])
+	return sweep.ResultOf(b, all[n:])
+}
+
+// summaryOf returns what recordedSweep.want has.
+func summaryOf(r *sweep.Result) (lines []string) {
+	for _, f := range r.Findings {
+		lines = append(lines, string(f.Outcome)+": "+f.Cause)
+	}
+	for _, n := range r.Notes {
+		lines = append(lines, n.Name)
+	}
+	return lines
 }
 
 func TestRecordings(t *testing.T) {
@@ -152,18 +198,13 @@ func TestRecordings(t *testing.T) {
 	for _, s := range recordedSweeps {
 		t.Run(s.name(), func(t *testing.T) {
 			if t.Parallel(); *record {
-				s.record(t, service)
+				if got := summaryOf(s.record(t, service)); !slices.Equal(got, s.want) {
+					t.Errorf("the sweep itself has %q, want %q", got, s.want)
+				}
 			}
 			spec, all := s.load(t)
 			r := judge(t, spec, all)
-			var got []string
-			for _, f := range r.Findings {
-				got = append(got, string(f.Outcome)+": "+f.Cause)
-			}
-			for _, n := range r.Notes {
-				got = append(got, n.Name)
-			}
-			if diff := cmp.Diff(s.want, got); diff != "" {
+			if diff := cmp.Diff(s.want, summaryOf(r)); diff != "" {
 				t.Errorf("findings and notes (-want +got):\n%s", diff)
 			}
 			checkReport(t, "testdata/"+s.name()+".txt", r)
@@ -243,5 +284,18 @@ func TestStallWithoutError(t *testing.T) {
 	all[2].Stalled = 10 * time.Second
 	if f := judge(t, spec, all[:3]).Findings[0]; f.Outcome != sweep.Stalled || strings.Contains(f.Advice, "fatal error") {
 		t.Errorf("%s: %s", f.Outcome, f.Advice)
+	}
+}
+
+// TestRequestWithoutEffects has a request that fails and leaves nothing behind. Only the run that leaves it out shows that this is right.
+func TestRequestWithoutEffects(t *testing.T) {
+	for hasRun, want := range map[bool]sweep.Outcome{true: sweep.ExactlyOnce, false: sweep.Lost} {
+		spec, all := (&recordedSweep{design: "api", requests: "orders.http"}).load(t)
+		if !hasRun {
+			all = slices.Delete(all, 3, 4)
+		}
+		if c := judge(t, spec, all).Cells[0]; c.Fault != "cut" || c.Outcome != want {
+			t.Errorf("%s is %s, want %s", c.Name(), c.Outcome, want)
+		}
 	}
 }
