@@ -12,7 +12,7 @@ import (
 	"testing/fstest"
 )
 
-// excuses are the comments before commands that no test can run.
+// excuses are the comments before commands that no test can run, and before those of integration/docker/test, which counts its blocks.
 var excuses = []string{"needs Docker", "needs a registry", "needs a hosted cluster"}
 
 // TestCodeIsRun checks that TestCommands or a script of CI runs the commands of every block, unless it has an excuse.
