@@ -16,6 +16,12 @@ import (
 // maxReport is the size of the largest report that can be read, in bytes.
 const maxReport = 256 << 20
 
+// An item of a list takes hundreds of bytes in memory, also if it is empty. A real report has about one item in 250 bytes.
+const (
+	maxInList = 100_000
+	maxItems  = 2_000_000 // in all lists
+)
+
 // readEarlier reads the JSON report of a sweep that has run cells.
 func readEarlier(name string) (*Result, error) {
 	data, err := text.ReadFile(name, maxReport)
@@ -33,6 +39,9 @@ func parseEarlier(data []byte) (*Result, error) {
 	content, err := text.Decode(data)
 	if err != nil {
 		return nil, err
+	}
+	if hasTooManyItems(content) {
+		return nil, fmt.Errorf("it has more than %d items in a list, or %d in all", maxInList, maxItems)
 	}
 	var r Result
 	err = json.Unmarshal([]byte(content), &r)
@@ -58,6 +67,39 @@ func parseEarlier(data []byte) (*Result, error) {
 		}
 	}
 	return &r, nil
+}
+
+// hasTooManyItems reports whether JSON exceeds maxInList or maxItems. It decodes nothing, and leaves errors of syntax to the decoder.
+func hasTooManyItems(content string) bool {
+	var open []int // the commas so far in each open array and object
+	items, inString := 0, false
+	for i := 0; i < len(content); i++ {
+		switch c, last := content[i], len(open)-1; {
+		case c == '"':
+			inString = !inString
+		case c == '\\':
+			i++
+		case inString:
+		case c == '[', c == '{':
+			open = append(open, 0)
+			items++
+		case last < 0:
+		case c == ']', c == '}':
+			open = open[:last]
+		case c == ':': // it was a field, and no item
+			items--
+		case c == ',':
+			open[last]++
+			items++
+			if open[last] >= maxInList || items > maxItems {
+				return true
+			}
+		}
+		if len(open) > maxInList {
+			return true
+		}
+	}
+	return false
 }
 
 // wrongAmount matches the two amounts in the text of a wrong value.

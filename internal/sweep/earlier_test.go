@@ -65,3 +65,21 @@ func TestNoReport(t *testing.T) {
 		}
 	}
 }
+
+// TestReportWithTooManyItems has small files that would take gigabytes of memory.
+func TestReportWithTooManyItems(t *testing.T) {
+	const cell = `"api": "produce", "fault": "kill", "outcome": "lost"`
+	list := func(item string, n int) string { return "[" + strings.Repeat(item+",", n-1) + item + "]" }
+	for name, content := range map[string]string{
+		"cells":    `{"cells": ` + list("{}", maxInList+1) + "}",
+		"findings": `{"findings": ` + list("0", maxInList+1) + "}",
+		"problems": `{"cells": ` + list("{"+cell+`, "problems": `+list("0", 1000)+"}", maxItems/1000+1) + "}",
+	} {
+		if _, err := parseEarlier([]byte(content)); err == nil || !strings.Contains(err.Error(), "more than 100000 items in a list") {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+	if _, err := parseEarlier([]byte(`{"cells": [{` + cell + `, "output": "\"` + strings.Repeat("{},", maxInList+1) + `"}]}`)); err != nil {
+		t.Errorf("items in a text: %v", err)
+	}
+}
