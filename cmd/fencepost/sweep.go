@@ -202,7 +202,7 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	p.clear()
 	for i := range result.Findings {
 		words := f.repeatCommand(cmd.Flags(), args, result, result.Cell(&result.Findings[i]))
-		result.Findings[i].Repeat = report.ShellQuote(o.Redactor().RedactCommand(words)...)
+		result.Findings[i].Repeat = report.ShellQuote(result.RedactCommand(words)...)
 	}
 	return f.conclude(cmd, result, err)
 }

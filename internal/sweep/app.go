@@ -129,6 +129,9 @@ func (r *RequestRun) changes() (all []state.Change) {
 // isGood reports whether a status tells the caller that its request is done.
 func isGood(status int) bool { return 0 < status && status < 400 }
 
+// lacksResponse reports whether the request was delivered, and got no whole response.
+func (x Exchange) lacksResponse() bool { return x.Sends > 0 && x.Status == 0 }
+
 // String says what the caller got, as in: got 201.
 func (x Exchange) String() string {
 	got := fmt.Sprint("got ", x.Status)

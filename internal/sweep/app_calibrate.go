@@ -78,8 +78,8 @@ const maxResponses = 5
 // checkResponses returns an error if a request gets no response without faults, or if none gets a good one.
 func checkResponses(s *Spec, r *Recording) error {
 	all := r.Requests.Exchanges
-	if i := slices.IndexFunc(all, func(x Exchange) bool { return x.Sends > 0 && x.Status == 0 }); i >= 0 {
-		return stage.WithOutput(fmt.Sprintf("even without faults %s got no response: %s; %s", s.requests.Requests[i], all[i].Detail, See("it-takes-no-requests")), r.Output)
+	if i := slices.IndexFunc(all, Exchange.lacksResponse); i >= 0 {
+		return stage.WithOutput(fmt.Sprintf("even without faults %s; %s", responseText(s.requests.Requests[i], all[i]), See("it-takes-no-requests")), r.Output)
 	}
 	if !slices.ContainsFunc(all, func(x Exchange) bool { return isGood(x.Status) }) {
 		return noRequestWorks(s, r, "without faults no request gets a status below 400")
@@ -101,6 +101,9 @@ func noRequestWorks(s *Spec, r *Recording, what string) error {
 }
 
 func responseText(r httpfile.Request, x Exchange) string {
+	if x.IsPartial {
+		return fmt.Sprintf("%s got no whole response: %s", r, x.Detail)
+	}
 	return strings.TrimSuffix(fmt.Sprintf("%s %s: %s", r, x, x.Detail), ": ")
 }
 

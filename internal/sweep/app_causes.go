@@ -274,6 +274,12 @@ func (h *hearing) wrongValue(all []state.Difference) Problem {
 	return p
 }
 
+// isOwnWord reports whether the user has written a word in --effects or in a request.
+func (h *hearing) isOwnWord(word string) bool {
+	s := h.base.Spec
+	return strings.Contains(s.Effects, word) || s.requests.Mentions(word)
+}
+
 // valueText describes a wrong value. It leaves out those of a field such as a token.
 func (h *hearing) valueText(d state.Difference) string {
 	show := func(value string) string {
@@ -285,11 +291,15 @@ func (h *hearing) valueText(d state.Difference) string {
 		}
 		return quote(value)
 	}
-	if text.IsSecretName(d.Field) {
-		return fmt.Sprintf("%s in %s is not as without faults", d.Field, placeName(d.Sink))
+	isSecret := text.IsSecretName(d.Field)
+	if isEffects(d.Sink) { // a line has no names of fields, and any of its words may be a secret of the user's data
+		isSecret = isSecret || slices.ContainsFunc([]string{d.Got, d.Want}, func(v string) bool { return text.IsToken(v) && !h.isOwnWord(v) })
+		if i := slices.IndexFunc(d.Beside, h.isOwnWord); i >= 0 {
+			d.Field += " of the line with " + quote(d.Beside[i])
+		}
 	}
-	if isEffects(d.Sink) && d.Beside != "" { // a line has no names of fields
-		d.Field += " of the line with " + quote(d.Beside)
+	if isSecret {
+		return fmt.Sprintf("%s in %s is not as without faults", d.Field, placeName(d.Sink))
 	}
 	return fmt.Sprintf("%s in %s is %s, and %s without faults", d.Field, placeName(d.Sink), show(d.Got), show(d.Want))
 }

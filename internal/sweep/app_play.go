@@ -52,6 +52,7 @@ func withRequests(play func(*requester)) func(*player) {
 		q.caller.Close()
 		q.sending.Wait()
 		file.addSecrets(q.caller.Secrets())
+		file.addSecrets(shownSecrets(&p.rec, s.Commands.Output()))
 	}
 }
 
@@ -135,7 +136,7 @@ func (q *requester) deliver(r httpfile.Request, x *Exchange) {
 				response = other
 			}
 		}
-		x.Status, x.Detail = response.Status, response.Excerpt
+		x.Status, x.Detail, x.IsPartial = response.Status, response.Excerpt, response.Partial
 		if response.Err != nil {
 			x.Detail = response.Err.Error()
 		}

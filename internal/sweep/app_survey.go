@@ -32,6 +32,10 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 			pause = t.Quiet
 		}
 		q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return max(pause, t.Late) })
+		if slices.ContainsFunc(q.run.Exchanges, Exchange.lacksResponse) { // that is an error, and each later request may wait as long
+			q.concludeAlone()
+			return
+		}
 	}
 	v := q.await(func(v *stage.Snapshot) bool {
 		silence := min(time.Since(v.Worked), time.Since(q.lastWrite(v, atStart)), time.Since(q.responded))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -45,7 +46,79 @@ func (o *Options) Redactor() *text.Redactor {
 			public = append(public, match[1])
 		}
 	}
+	for _, value := range o.secretsInSettings() {
+		if text.IsOrdinary(value) && !slices.Contains(secrets, value) {
+			public = append(public, value)
+		}
+		secrets = append(secrets, value)
+	}
 	return text.NewRedactor(secrets...).Public(public...)
+}
+
+// labelled matches a name and its value in a command: NAME=VALUE, --name VALUE, a header, or a field of JSON.
+var labelled = text.Regexp(`(?:([\w.\[\]-]+)\\?["']?(?:=|:\s*)|(?:^|\s)--?([\w-]+)\s+)(?:'([^']*)'|\\?"([^"\\]*)|([^\s;&|'"\\)]+))`)
+
+// userAndPassword matches the credentials of curl.
+var userAndPassword = text.Regexp(`(?:^|\s)(?:-u|--user)[\s=]*["']?[^\s:'"]*:([^\s'"]+)`)
+
+// secretsInSettings returns the values that are secrets by their place in a command or in a variable.
+func (p *Program) secretsInSettings() (secrets []string) {
+	var quoted []string
+	for _, word := range p.Command {
+		quoted = append(quoted, stage.ShellWord(word))
+	}
+	lines := slices.Concat(p.Command, []string{strings.Join(quoted, " "), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
+	for _, entry := range slices.Concat(p.Env, p.Processes) {
+		_, value, _ := strings.Cut(entry, "=")
+		lines = append(lines, value)
+	}
+	for _, line := range lines {
+		secrets = slices.Concat(secrets, text.SecretsIn(line), labelledSecrets(line))
+		for _, m := range userAndPassword().FindAllStringSubmatch(line, -1) {
+			secrets = append(secrets, m[1])
+		}
+	}
+	return slices.DeleteFunc(secrets, func(v string) bool {
+		return noSecret().MatchString(v) || setting().MatchString(v) || hasPlaceholder().MatchString(v)
+	})
+}
+
+// noSecret matches a value that says where a secret is, such as a variable or a file, and the scheme before one.
+var noSecret = text.Regexp(`^(?:$|[$~@-]|\.{0,2}/|(?i:bearer|basic|token)$)`)
+
+func labelledSecrets(line string) (secrets []string) {
+	for {
+		at := labelled().FindStringSubmatchIndex(line)
+		if at == nil {
+			return secrets
+		}
+		m := labelled().FindStringSubmatch(line[at[0]:at[1]])
+		name, value := m[1]+m[2], m[3]+m[4]+m[5]
+		isVariable := name == strings.ToUpper(name) && text.IsSecretName(name)
+		if isVariable || text.IsSecretParameter(name, value) {
+			secrets = append(secrets, value)
+		}
+		line = line[max(at[3], at[5]):] // a value may have names of its own, as a URL does
+	}
+}
+
+// shownSecrets returns the values of columns such as api_key that a run has printed or has put into an error.
+func shownSecrets(r *Recording, output string) (secrets []string) {
+	shown := []string{r.FirstOutput, output}
+	for _, x := range r.Requests.Exchanges {
+		shown = append(shown, x.Detail)
+	}
+	all := strings.Join(shown, "\n")
+	for _, rows := range r.Outputs {
+		for _, row := range rows {
+			for _, cell := range row.Headers {
+				if value := string(cell.Value); text.IsSecretField(cell.Key, "") && strings.Contains(all, value) && !text.IsOrdinary(value) {
+					secrets = append(secrets, value)
+				}
+			}
+		}
+	}
+	return secrets
 }
 
 // assignment matches NAME=VALUE in a shell line, with a value that may be in quotes and is no other variable.
@@ -92,38 +165,53 @@ func (s *session) secrets() *text.Redactor {
 }
 
 func (s *session) redacted(err error) error {
-	if err == nil || s.secrets().Redact(err.Error()) == err.Error() {
-		return err
+	if err == nil {
+		return nil
 	}
-	return &redactedError{s.secrets().Redact(err.Error()), err}
+	if hidden := s.secrets().Learn(err.Error()).Redact(err.Error()); hidden != err.Error() {
+		return &redactedError{hidden, err}
+	}
+	return err
 }
 
 // redact removes secrets from all texts of a result.
 func (r *Result) redact(secrets *text.Redactor) {
-	command, notRun := secrets.RedactCommand(r.Command), r.NotRun
+	command, notRun := r.Command, r.NotRun
 	r.Command, r.NotRun = nil, nil
-	redactTexts(reflect.ValueOf(r), secrets)
-	r.Command, r.NotRun = command, notRun
+	r.secrets = redactTexts(r, secrets)
+	r.Command, r.NotRun = r.RedactCommand(command), notRun
 }
 
-func (r *SingleResult) redact(secrets *text.Redactor) { redactTexts(reflect.ValueOf(r), secrets) }
+// RedactCommand returns the words of a command without the secrets that the sweep has come to know.
+func (r *Result) RedactCommand(words []string) []string { return r.secrets.RedactCommand(words) }
 
-// redactTexts changes each exported string that a value has, so that a new field cannot be forgotten. Cells and the strings with a type of their
-// own, such as outcomes, stay, because they are the sweep's own words.
-func redactTexts(v reflect.Value, secrets *text.Redactor) {
+func (r *SingleResult) redact(secrets *text.Redactor) { redactTexts(r, secrets) }
+
+// redactTexts hides in all texts of a result what is a secret in one of them, and returns the Redactor that does so.
+func redactTexts(result any, secrets *text.Redactor) *text.Redactor {
+	var texts []string
+	eachText(reflect.ValueOf(result), func(v reflect.Value) { texts = append(texts, v.String()) })
+	secrets = secrets.Learn(texts...)
+	eachText(reflect.ValueOf(result), func(v reflect.Value) { v.SetString(secrets.Redact(v.String())) })
+	return secrets
+}
+
+// eachText visits each exported string that a value has, so that a new field cannot be forgotten. It skips cells and the strings with a type of their
+// own, such as outcomes, because they are the sweep's own words.
+func eachText(v reflect.Value, visit func(reflect.Value)) {
 	switch kind := v.Kind(); {
 	case kind == reflect.Pointer:
-		redactTexts(v.Elem(), secrets)
+		eachText(v.Elem(), visit)
 	case !v.CanSet(), v.Type() == reflect.TypeFor[Cell]():
 	case v.Type() == reflect.TypeFor[string]():
-		v.SetString(secrets.Redact(v.String()))
+		visit(v)
 	case kind == reflect.Slice:
 		for i := range v.Len() {
-			redactTexts(v.Index(i), secrets)
+			eachText(v.Index(i), visit)
 		}
 	case kind == reflect.Struct:
 		for i := range v.NumField() {
-			redactTexts(v.Field(i), secrets)
+			eachText(v.Field(i), visit)
 		}
 	}
 }

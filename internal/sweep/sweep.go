@@ -184,7 +184,11 @@ func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) 
 	for _, u := range mergeReasons(left) {
 		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))
 	}
-	if b.App != nil {
+	switch {
+	case b.App != nil && len(all) == 0:
+		return nil, nil, fmt.Errorf("no cell to run, because the sweep sees no write to the broker or to a dependency: name the database or the API with --dependency; "+
+			"no fault hits what only --effects shows%s", hint)
+	case b.App != nil:
 		return nil, nil, fmt.Errorf("no cell to run; --list without --only prints the cells%s", hint)
 	}
 	return nil, nil, fmt.Errorf("no cell to run: the program sends %d Produce, %d InitProducerId, %d OffsetCommit and %d EndTxn requests%s",

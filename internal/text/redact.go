@@ -29,11 +29,12 @@ var (
 )
 
 var (
-	// secretName matches the name of a variable whose value is a secret.
-	secretName = Regexp(`(?i)(?:token|key|secret|pass(?:word|wd|phrase)?|_pwd|credentials?|authorization)[_\d]*$|(?:^|_)secret_`)
+	// secretLabel matches the end of a text after which a secret follows, as in TOKEN=, "password": " --password or -p.
+	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|api-key|pass(?:word)?) |bearer )[\s"'\\]*$` +
+		`|(?:^|[\s'"])(?-i:-p['"]?|(?:-u|--user) ['"]?[^\s:]*:)$`)
 
-	// secretLabel matches the end of a text after which a secret follows, as in TOKEN=, "password": " or --password.
-	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|pass(?:word)?) )[\s"'\\]*$`)
+	// shortFlag matches a flag of one letter, which its value may follow without a space.
+	shortFlag = Regexp(`(?:^|[\s'"])-[A-Za-z]$`)
 
 	// plainWord matches a secret that may be an ordinary word, too.
 	plainWord = Regexp(`^[a-z]{1,12}$`)
@@ -48,9 +49,6 @@ const (
 	// minPart is the length from which a part of a secret is hidden: a line of it, or what is left after it was shortened.
 	minPart = 8
 )
-
-// IsSecretName reports whether the value of a variable is a secret, as with API_TOKEN.
-func IsSecretName(name string) bool { return secretName().MatchString(name) }
 
 // A Redactor removes secrets from text. The nil Redactor knows no secrets, and removes the passwords in URLs.
 type Redactor struct {
@@ -73,16 +71,29 @@ func NewRedactor(secrets ...string) *Redactor {
 			}
 		}
 	}
-	// The longest is first, because it may contain another.
-	slices.SortFunc(r.secrets, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
-	r.secrets = slices.Compact(r.secrets)
+	r.secrets = longestFirst(r.secrets)
 	return r
+}
+
+// longestFirst sorts secrets, because one may contain another.
+func longestFirst(secrets []string) []string {
+	slices.SortFunc(secrets, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	return slices.Compact(secrets)
 }
 
 // Public returns a Redactor that hides a secret only after a label such as password= if it is one of these words. To hide the user
 // of postgres:postgres would show what the password is.
 func (r *Redactor) Public(words ...string) *Redactor {
 	return &Redactor{r.secrets, slices.Concat(r.public, words)}
+}
+
+// Learn returns a Redactor that also hides everywhere what one of some texts gives away as a secret, unless that is an ordinary word.
+func (r *Redactor) Learn(texts ...string) *Redactor {
+	var found []string
+	for _, s := range texts {
+		found = append(found, slices.DeleteFunc(SecretsIn(s), IsOrdinary)...)
+	}
+	return &Redactor{longestFirst(slices.Concat(r.secrets, NewRedactor(found...).secrets)), r.public}
 }
 
 // Redact writes *** for the password of a URL, for the value of password=, and for a secret. A short one, or a plain
@@ -94,7 +105,7 @@ func (r *Redactor) Redact(s string) string {
 			case slices.Contains(r.public, secret):
 				s = replaceWord(s, secret, endsWithLabel)
 			case len(secret) >= minPart && !plainWord().MatchString(secret):
-				s = replaceShortened(strings.ReplaceAll(s, secret, redacted), secret)
+				s = replaceRest(replaceShortened(strings.ReplaceAll(s, secret, redacted), secret), secret)
 			default:
 				s = replaceShortened(replaceWord(s, secret, func(string) bool { return true }), secret)
 			}
@@ -131,7 +142,8 @@ func replaceWord(s, word string, hides func(before string) bool) string {
 			return b.String() + s[done:]
 		}
 		start, end := from+i, from+i+len(word)
-		if from = start + 1; !joins(s[:start], word) && !joins(word, s[end:]) && hides(s[:start]) {
+		begins := !joins(s[:start], word) || shortFlag().MatchString(s[max(0, start-len(" -p")):start])
+		if from = start + 1; begins && !joins(word, s[end:]) && hides(s[:start]) {
 			b.WriteString(s[done:start] + redacted)
 			from, done = end, end
 		}
@@ -150,6 +162,17 @@ func replaceShortened(s, secret string) string {
 				break
 			}
 		}
+	}
+	return s
+}
+
+// replaceRest hides the end of a secret at the beginning of some lines, as in the end of a long output.
+func replaceRest(s, secret string) string {
+	if len(s) < minPart {
+		return s
+	}
+	if i := strings.Index(secret, s[:minPart]); i > 0 && strings.HasPrefix(s, secret[i:]) && strings.Contains(s, "\n") {
+		return redacted + s[len(secret)-i:]
 	}
 	return s
 }

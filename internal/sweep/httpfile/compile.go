@@ -17,6 +17,8 @@ type requestTemplate struct {
 	headers   []headerTemplate
 	body      template
 	secrets   []template // the values of secret variables
+
+	credentials []*reference // the values of its response that later requests send as credentials
 }
 
 type headerTemplate struct {
@@ -48,7 +50,12 @@ func compile(path string, s *source) (*File, error) {
 		}
 		f.Requests, f.templates = append(f.Requests, r), append(f.templates, t)
 		e.named[source.name] = i
-		f.secrets.addKnown(&t)
+		f.secrets.addRequest(&t, template.sketch)
+		for _, c := range credentialsOf(&t) {
+			if from := &f.templates[c.request]; !slices.ContainsFunc(from.credentials, c.equals) {
+				from.credentials = append(from.credentials, c)
+			}
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.variables)) { // also those that no request uses
 		for _, l := range s.variables[name] {
@@ -111,7 +118,7 @@ func escapeInURL(t template) {
 // describe returns the description of a request, or an error if it is not for loopback.
 func describe(source *sourceRequest, t *requestTemplate) (Request, error) {
 	r := Request{Line: source.url[0].number, Method: source.method, Writes: !slices.Contains(readingMethods, source.method)}
-	r.HasKey = slices.ContainsFunc(t.headers, func(h headerTemplate) bool { return isIdempotencyKey(h.name) })
+	r.HasKey = slices.ContainsFunc(t.headers, func(h headerTemplate) bool { return text.IsIdempotencyKey(h.name) })
 	if strings.Contains(t.url.sketch(), "{{") {
 		return r, errorAt(r.Line, "missing }} after {{")
 	}

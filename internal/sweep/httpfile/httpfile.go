@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -80,6 +81,14 @@ func parse(path string, content []byte) (*File, error) {
 
 // Secrets returns the values to keep out of reports that are known before any run.
 func (f *File) Secrets() []string { return slices.Clone(f.secrets.values) }
+
+// Mentions reports whether the URL or the body of a request has a text.
+func (f *File) Mentions(s string) bool {
+	has := func(p part) bool { return strings.Contains(p.text, s) }
+	return slices.ContainsFunc(f.templates, func(t requestTemplate) bool {
+		return slices.ContainsFunc(t.url, has) || slices.ContainsFunc(t.body, has)
+	})
+}
 
 func errorAt(line int, format string, args ...any) error {
 	return &text.Error{Line: line, Problem: text.Printable(fmt.Sprintf(format, args...))}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"strconv"
 	"strings"
 
@@ -63,6 +64,8 @@ func parseReference(s string, named map[string]int) (*reference, error) {
 	}
 	return r, nil
 }
+
+func (r *reference) equals(other *reference) bool { return reflect.DeepEqual(r, other) }
 
 // valueIn returns the value, and reports whether the response has it.
 func (r *reference) valueIn(response *storedResponse) (string, bool) {

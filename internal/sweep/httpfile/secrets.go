@@ -2,7 +2,6 @@ package httpfile
 
 import (
 	"encoding/base64"
-	"encoding/json"
 	"net/url"
 	"strings"
 
@@ -12,22 +11,10 @@ import (
 // maxSecretsInBody is how many secret fields of one body are collected. A list of thousands would make every report slow.
 const maxSecretsInBody = 1000
 
-var (
-	// secretName leaves out a plain "key", which is mostly the key of a record.
-	secretName   = text.Regexp(`(?i)(?:token|secret|pass(?:word|wd|phrase)|(?:^|[_.-])(?:pass|pwd|auth)|credentials?|authorization|jwt|bearer|cookie|(?:api|access|secret|private|auth)[_.-]?key)s?[_\d]*$`)
-	secretHeader = text.Regexp(`(?i)(?:key|signature|session(?:-?id)?)$`)
-	// setting matches the value of a cookie that is too common to be hidden everywhere.
-	setting = text.Regexp(`(?i)^(?:.{1,3}|true|false|none|null)$`)
+// setting matches the value of a cookie that is too common to be hidden everywhere.
+var setting = text.Regexp(`(?i)^(?:.{1,3}|true|false|none|null)$`)
 
-	jsonField      = text.Regexp(`"([\w.-]+)"\s*:\s*(?:("(?:[^"\\]|\\.)*")|(\d{4,}))`)
-	formField      = text.Regexp(`(?:^|[?&#])([\w.%-]+)=([^&#\s]*)`)
-	multipartField = text.Regexp(`; name="([^"]+)"\r\n(?:[^\r\n]+\r\n)*\r\n([^\r\n]*)`)
-	xmlElement     = text.Regexp(`<([\w:.-]+)>([^<]+)</`)
-)
-
-func isIdempotencyKey(name string) bool { return strings.Contains(strings.ToLower(name), "idempoten") }
-
-func isSecretName(name string) bool { return secretName().MatchString(name) && !isIdempotencyKey(name) }
+func isSecretName(name string) bool { return text.IsSecretField(name, "") }
 
 // A secretSet has values in the order in which they were added.
 type secretSet struct {
@@ -42,22 +29,23 @@ func (s *secretSet) add(values ...string) {
 	for _, v := range values {
 		v = strings.TrimSpace(v)
 		if v != "" && !s.has[v] && !strings.Contains(v, unknown) {
+			v = strings.Clone(v) // it may be a part of a large body
 			s.has[v] = true
 			s.values = append(s.values, v)
 		}
 	}
 }
 
-// addKnown adds the secrets of a request that are known before a run.
-func (s *secretSet) addKnown(r *requestTemplate) {
+// addRequest adds the secrets of a request before a run. sketch returns the text of a template.
+func (s *secretSet) addRequest(r *requestTemplate, sketch func(template) string) {
 	for _, t := range r.secrets {
-		s.add(t.sketch())
+		s.add(sketch(t))
 	}
-	s.addURL(splitURL(r.url.sketch(), ""))
+	s.addURL(splitURL(sketch(r.url), ""))
 	for _, h := range r.headers {
-		s.addHeader(h.name, h.value.sketch())
+		s.addHeader(h.name, sketch(h.value))
 	}
-	s.addBody(r.body.sketch())
+	s.addBody(sketch(r.body))
 }
 
 func (s *secretSet) addURL(t target) {
@@ -80,7 +68,7 @@ func (s *secretSet) addHeader(name, value string) {
 		s.addForm(value)
 	case strings.HasSuffix(name, "authorization"):
 		s.addAuthorization(value)
-	case isSecretName(name), secretHeader().MatchString(name) && !isIdempotencyKey(name):
+	case isSecretName(name), text.MayNameSecret(name):
 		s.add(value)
 	}
 }
@@ -109,26 +97,23 @@ func (s *secretSet) addAuthorization(value string) {
 }
 
 func (s *secretSet) addBody(body string) {
-	s.addFields(jsonField().FindAllStringSubmatch, body, func(value string) string {
-		_ = json.Unmarshal([]byte(value), &value) // a number stays as it is
-		return value
-	})
-	s.addFields(multipartField().FindAllStringSubmatch, body, strings.TrimSpace)
-	s.addFields(xmlElement().FindAllStringSubmatch, body, strings.TrimSpace)
+	for _, f := range []format{jsonFormat, multipartFormat, xmlFormat} {
+		s.addFields(f, body, text.IsSecretField)
+	}
 	s.addForm(body)
 }
 
-func (s *secretSet) addForm(form string) {
-	s.addFields(formField().FindAllStringSubmatch, form, unescape)
-}
+func (s *secretSet) addForm(form string) { s.addFields(formFormat, form, text.IsSecretParameter) }
 
-// addFields adds the values with a secret name, as written and decoded. The first group of a match is the name, and the others are the value.
-func (s *secretSet) addFields(find func(string, int) [][]string, body string, decode func(string) string) {
+// addFields adds the secret values of a body, as written and decoded.
+func (s *secretSet) addFields(f format, body string, isSecret func(name, value string) bool) {
 	limit := len(s.values) + maxSecretsInBody
-	for _, m := range find(body, -1) {
-		if isSecretName(m[1]) && len(s.values) < limit {
-			value := strings.Join(m[2:], "")
-			s.add(strings.Trim(value, `"`), strings.Trim(decode(value), `"`))
+	for name, value := range f.fields(body) {
+		if len(s.values) >= limit {
+			return
+		}
+		if !s.has[value] && isSecret(name, value) {
+			s.add(strings.Trim(value, `"`), strings.Trim(f.decode(value), `"`))
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -32,6 +33,7 @@ type Call struct {
 // A Response is the result of a send.
 type Response struct {
 	Status  int    // 0 without a whole response
+	Partial bool   // a status has come, but no whole response
 	Refused bool   // no connection was made, so nothing was delivered
 	Err     error  // why there is no status, without secrets
 	Excerpt string // the beginning of the body of a status from 400 on: one printable line without secrets
@@ -47,15 +49,30 @@ func (c *Call) Send(ctx context.Context) Response {
 	if err != nil {
 		return Response{Refused: true, Err: c.masked(err)}
 	}
+	began := time.Now()
 	response, body, err := c.exchange(ctx, conn)
 	if err != nil {
-		return Response{Err: c.masked(cmp.Or(ctx.Err(), err))}
+		return Response{Partial: response != nil, Err: c.failure(cmp.Or(ctx.Err(), err), response, time.Since(began))}
 	}
 	c.store(response, body)
 	if response.StatusCode < http.StatusBadRequest {
 		return Response{Status: response.StatusCode}
 	}
 	return Response{Status: response.StatusCode, Excerpt: c.excerpt(string(body[:min(len(body), excerptSource)]))}
+}
+
+// failure says why there is no whole response. response is nil unless its headers have come.
+func (c *Call) failure(err error, response *http.Response, waited time.Duration) error {
+	isLate, waited := errors.Is(err, context.DeadlineExceeded), waited.Round(time.Second)
+	switch {
+	case isLate && response != nil:
+		return &maskedError{fmt.Sprintf("status %d came, but its body had not ended after %s", response.StatusCode, waited), err}
+	case isLate:
+		return &maskedError{fmt.Sprintf("no status had come after %s", waited), err}
+	case response != nil:
+		err = fmt.Errorf("status %d came, but %w", response.StatusCode, err)
+	}
+	return c.masked(err)
 }
 
 // dial passes only loopback IP addresses to Options.Dial, so that no name is resolved.
@@ -124,6 +141,10 @@ func (c *Call) store(response *http.Response, body []byte) {
 			found.addHeader(name, value)
 		}
 	}
+	stored := &storedResponse{c.target, response.Header, body}
+	for _, r := range t.credentials {
+		found.addCredential(r, stored)
+	}
 	found.addBody(string(body))
 	caller.mu.Lock()
 	defer caller.mu.Unlock()
@@ -132,7 +153,7 @@ func (c *Call) store(response *http.Response, body []byte) {
 		caller.cookies.SetCookies(c.target.cookieURL(), response.Cookies())
 	}
 	if t.isNamed && response.StatusCode < http.StatusBadRequest {
-		caller.responses[c.index] = &storedResponse{c.target, response.Header, body}
+		caller.responses[c.index] = stored
 	}
 }
 

@@ -19,8 +19,8 @@ type Difference struct {
 
 	// A wrong value has the first field that differs in its first row. A value is "" if it is null.
 	Field, Got, Want string
-	Beside           string // the first value in that row that is right, or ""
-	Excess           int    // 1 if a number is too high, -1 if it is too low
+	Beside           []string // the values in that row that are right
+	Excess           int      // 1 if a number is too high, -1 if it is too low
 
 	keys  []string // of the rows as they should be
 	found []string // of the rows with a wrong value, as they are
@@ -75,7 +75,7 @@ func (l *Lens) pair(sink string, missing, strange []string) (wrong Difference, r
 		if wrong.Rows == 0 {
 			i := differing(want, got)[0]
 			wrong.describe(l.fields[sink][i].path, got[i], strings.Split(want, cellBreak)[i])
-			wrong.Beside = firstEqual(strings.Split(want, cellBreak), got)
+			wrong.Beside = equalValues(strings.Split(want, cellBreak), got)
 		}
 		wrong.Rows++
 		wrong.keys, wrong.found = append(wrong.keys, want), append(wrong.found, strange[0])
@@ -95,13 +95,13 @@ func differing(key string, row []string) (indexes []int) {
 	return indexes
 }
 
-func firstEqual(a, b []string) string {
+func equalValues(a, b []string) (values []string) {
 	for i, cell := range a {
 		if value, ok := strings.CutPrefix(cell, hasValue); ok && cell == b[i] && value != anyTime {
-			return value
+			values = append(values, value)
 		}
 	}
-	return ""
+	return values
 }
 
 func (d *Difference) describe(path, got, want string) {
