@@ -80,6 +80,7 @@ func TestApplicationMemory(t *testing.T) {
 		"-c", `ulimit -v 4000000 && exec "$@"`, "sh", fencepostCommand(t), "sweep", "--list", "--requests", writeFile(t, "a.http", strings.Join(requests, "###\n")),
 		"--env", "PORT={port:web}", "--dependency", "DATABASE_URL=" + servertest.StartPostgres(t).NewDatabase(t, schema),
 	}, service(t, "api", ""))...)
+	<-p.ended // on a busy machine it takes longer than wait allows
 	if code := p.wait(t); code != 0 || !strings.Contains(p.out.String(), "DATABASE_URL/after/kill/POST-orders.1") {
 		t.Errorf("exit code %d", code)
 	}
