@@ -74,7 +74,11 @@ var javaWriter = []string{
 
 // confluentFastRetries are settings of confluent-kafka without its pauses of up to ten
 // seconds between two connections.
-var confluentFastRetries = []string{"retry.backoff.ms=10", "reconnect.backoff.ms=1", "reconnect.backoff.max.ms=10", "linger.ms=0"}
+var confluentFastRetries = []string{"retry.backoff.ms=10", "reconnect.backoff.ms=1", "reconnect.backoff.max.ms=10", "linger.ms=0", noRebootstrap}
+
+// noRebootstrap keeps librdkafka from closing its own connection after it has lost the only broker. It may have sent a request on
+// it by then, and sends that again although the broker has responded. So the number of copies would depend on a race in the client.
+const noRebootstrap = "metadata.recovery.strategy=none"
 
 // writerCommand returns the command line of a writer. It begins with env, so that it runs
 // from any directory.
