@@ -138,7 +138,8 @@ func TestDependencyBypass(t *testing.T) {
 		}
 	})
 	run("a program that ends", quick, func(t *testing.T, database string) {
-		migration := `psql "$REPORTING_URL" -c "INSERT INTO latest VALUES ('{run}')" -c 'SELECT pg_sleep(0.5)'`
+		// The guard has to see the session of each run. After one that it has only counted, it rightly cannot tell who has written.
+		migration := `psql "$REPORTING_URL" -c "INSERT INTO latest VALUES ('{run}')" -c 'SELECT pg_sleep(4)'`
 		wantStop(t, database, sweep, oneCell(t, database)[2:4], reporting(database+"?sslmode=disable"), []string{"--", "sh", "-c", migration})
 	})
 	run("a pool that reads, and --setup that writes", quick, func(t *testing.T, database string) {
