@@ -51,8 +51,12 @@ func testForeignTables(t *testing.T, pg *servertest.Postgres) {
 			t.Fatalf("the real table has %q, want %q", got, want)
 		}
 	}
-	const remote = " SERVER warehouse OPTIONS (table_name 'stock', updatable 'true', truncatable 'true')"
-	const tables = `CREATE FOREIGN TABLE "Sto ck" (n int)` + remote + `; CREATE VIEW shelf AS TABLE "Sto ck";
+	remote := " SERVER warehouse OPTIONS (table_name 'stock', updatable 'true')"
+	canTruncate := servertest.MustQuery(t, warehouse, "SHOW server_version_num")[0] >= "14"
+	if canTruncate {
+		remote = strings.Replace(remote, ")", ", truncatable 'true')", 1)
+	}
+	tables := `CREATE FOREIGN TABLE "Sto ck" (n int)` + remote + `; CREATE VIEW shelf AS TABLE "Sto ck";
 		CREATE TABLE items (n int) PARTITION BY RANGE (n); CREATE TABLE near PARTITION OF items FOR VALUES FROM (0) TO (100);
 		CREATE FOREIGN TABLE far PARTITION OF items FOR VALUES FROM (100) TO (200)` + remote + "; INSERT INTO near VALUES (1);"
 	// newShop returns the name of a database with a foreign server, in which a role has run some statements.
@@ -89,7 +93,10 @@ func testForeignTables(t *testing.T, pg *servertest.Postgres) {
 			}
 			_, err := conn.CopyFrom(t.Context(), pgx.Identifier{"items"}, []string{"n"}, pgx.CopyFromRows([][]any{{150}}))
 			wantErrorWith(t, "COPY", err, flag)
-			wantErrorWith(t, "TRUNCATE", exec(conn, "TRUNCATE items"), "does not allow truncates")
+			if canTruncate {
+				wantErrorWith(t, "TRUNCATE", exec(conn, "TRUNCATE items"), "does not allow truncates")
+				wantOutside(t, server, "a TRUNCATE was rejected")
+			}
 			check(t, protocols["extended"](conn, t, "CREATE FOREIGN TABLE prepared (n int)"+remote))
 			wantErrorWith(t, "a table of Parse", exec(conn, "INSERT INTO prepared VALUES ($1)", 5), flag)
 
@@ -98,7 +105,7 @@ func testForeignTables(t *testing.T, pg *servertest.Postgres) {
 			wantErrorWith(t, "a table of --setup", exec(conn, "DELETE FROM of_setup"), flag)
 
 			wantStock(t, "101")
-			wantOutside(t, server, `DB: a write to public."Sto ck" was rejected`, "a TRUNCATE was rejected", flag)
+			wantOutside(t, server, `DB: a write to public."Sto ck" was rejected`, flag)
 			if got := servertest.MustQuery(t, shop, "SELECT tgname FROM pg_trigger UNION ALL SELECT evtname FROM pg_event_trigger"); got != nil {
 				t.Errorf("the user's database has the triggers %q", got)
 			}
@@ -150,7 +157,7 @@ func testForeignTables(t *testing.T, pg *servertest.Postgres) {
 func serverState(t *testing.T, pg *servertest.Postgres) []string {
 	return servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), `
 		SELECT concat_ws(' ', datname, datdba, datacl, datconnlimit, datistemplate, shobj_description(oid, 'pg_database'),
-			array(SELECT s FROM pg_db_role_setting s WHERE setdatabase = d.oid ORDER BY setrole)) FROM pg_database d WHERE datname !~ '^fencepost_'
+			array(SELECT s::text FROM pg_db_role_setting s WHERE setdatabase = d.oid ORDER BY setrole)) FROM pg_database d WHERE datname !~ '^fencepost_'
 		UNION ALL SELECT pg_read_file('postgresql.auto.conf') ORDER BY 1`)
 }
 
