@@ -9,6 +9,7 @@ import org.springframework.boot.kafka.autoconfigure.KafkaProperties;
 /** Prints the kinds of clients to which Spring Boot gives other brokers than KAFKA_BOOTSTRAP_SERVERS. */
 @EnableConfigurationProperties(KafkaProperties.class)
 public class Addresses {
+  @SuppressWarnings("removal") // services with factories of their own call these methods
   public static void main(String[] args) {
     KafkaProperties kafka = SpringApplication.run(Addresses.class, args).getBean(KafkaProperties.class);
     Map<String, Map<String, Object>> clients =
