@@ -45,10 +45,9 @@ func goesOnAfterFailure(d *design) bool {
 // commitsPastFailure includes a timer that commits while the service is still at a failed write.
 func commitsPastFailure(d *design) bool { return goesOnAfterFailure(d) || d.Commits == timerFetched }
 
-func repeatsWork(d *design) bool { return !d.Key && d.Commits != inTransaction }
+func repeatsWork(d *design) bool { return !d.dropsRepeats() && d.Commits != inTransaction }
 
-// adviceMistakeOf returns what is wrong with the advice of a finding, or "".
-func adviceMistakeOf(f *sweep.Finding, d *design) mistake {
+func (d *design) mistakeIn(f *sweep.Finding) mistake {
 	if f.Advice == "" {
 		return noAdvice
 	}

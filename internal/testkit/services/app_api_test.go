@@ -16,7 +16,7 @@ import (
 type reply struct {
 	status int
 	id     string // of an order, or a token
-	done   string // what a status below 400 promises, for the ledger
+	done   string // what the response promises, for the ledger
 }
 
 // serve handles the one request of a connection.
@@ -46,13 +46,30 @@ func (s *shop) serve(conn net.Conn) {
 
 // respond writes a response. A pipe has no buffer, so the caller has it if the write succeeds.
 func (w *appWorld) respond(conn net.Conn, r reply) {
-	body := fmt.Sprintf(`{"id": %q}`, r.id)
-	_, err := fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", r.status, http.StatusText(r.status), len(body), body)
+	status, body := w.app.response(r)
+	_, err := fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s", status, http.StatusText(status), len(body), body)
 	if err == nil && r.done != "" {
 		w.state.Lock()
 		defer w.state.Unlock()
 		w.acknowledged[r.done] = true
 	}
+}
+
+// response returns the status and the body of a reply.
+func (d *appDesign) response(r reply) (status int, body []byte) {
+	content, isFailure := map[string]any{"id": r.id}, r.status == http.StatusInternalServerError
+	if d.ErrorsIn200 == "" || r.status >= http.StatusBadRequest && !isFailure {
+		return r.status, d.encode(content)
+	}
+	if isFailure {
+		delete(content, "id")
+	}
+	if d.ErrorsIn200 == clearsOK {
+		content["ok"] = !isFailure
+	} else if isFailure {
+		content["error"] = "try again later"
+	}
+	return http.StatusOK, d.encode(content)
 }
 
 func (s *shop) route(req *http.Request, body string) (reply, error) {
@@ -65,7 +82,7 @@ func (s *shop) route(req *http.Request, body string) (reply, error) {
 	if id, isPayment := strings.CutSuffix(strings.TrimPrefix(req.URL.Path, "/orders/"), "/pay"); isPayment {
 		return s.pay(id)
 	}
-	return s.order(eventOf(body), req.Header.Get("Idempotency-Key"))
+	return s.order(s.eventOf(body), req.Header.Get("Idempotency-Key"))
 }
 
 func (s *shop) login() (r reply, err error) {
@@ -184,10 +201,11 @@ func (s *shop) store(e event, key string) (event, bool, error) {
 			s.insertOrder(db, e)
 		}
 		if s.hasRelay() {
-			db.insert("outbox", row{"id": e.ID, "payload": e.String(), "attempts": "0"})
+			db.insert("outbox", row{"id": e.ID, "payload": string(s.encode(e)), "attempts": "0"})
 		}
 	})
 	if err != nil {
+		s.complain(e)
 		return e, false, err
 	}
 	return first, first.ID == e.ID, nil
@@ -198,14 +216,28 @@ func (s *shop) insertOrder(db *appDatabase, e event) {
 	if db.find("orders", "id", e.ID) != nil {
 		return
 	}
-	db.insert("orders", row{"id": e.ID, "ref": e.Ref, "customer": e.Customer, "status": "PENDING", "paid": "false", "created_at": e.At}).add("cents", e.Cents)
+	db.insert("orders", row{"id": e.ID, "ref": e.Ref, "customer": e.Customer, "status": s.word(statusNew), "paid": "false", "created_at": e.At}).add("cents", e.Cents)
 	if s.Stock {
 		db.find("stock", "sku", "tea").add("units", -1)
 	}
 }
 
-// send sends the event of a request, and waits for as long as the design does.
+// send sends the event of a request.
 func (s *shop) send(e event) error {
+	err := s.sendOnce(e)
+	if err == nil || s.RetriesSend == 0 {
+		return err
+	}
+	s.spawn(func() {
+		for s.sleep(s.RetriesSend); s.publish(e) != nil; {
+			s.sleep(s.RetriesSend)
+		}
+	})
+	return nil
+}
+
+// sendOnce waits for as long as the design does.
+func (s *shop) sendOnce(e event) error {
 	if s.RespondsEarly {
 		s.spawn(func() { s.task(func() { s.publishLater(e) }) })
 		return nil

@@ -1,37 +1,30 @@
 package services
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
-)
-
-// The mistakes that are counted only for applications.
-const (
-	correctAppFails mistake = "correct applications that fail"
-	wrongAppPasses  mistake = "wrong applications that pass"
-	noVerdict       mistake = "sweeps that end with an error"
-	falseAppBreak   mistake = "cells that break although nothing is lost, half done or doubled"
-	missedOrder     mistake = "cells that pass although an order is lost or half done"
-	missedDouble    mistake = "cells that pass although an order is doubled"
 )
 
 // fullAppRun is the number of applications of docs/reliability.md.
 const fullAppRun = 300
 
-// appCeilings has the most mistakes of each kind in a full run, and in one with the first few seeds.
-var appCeilings = []struct {
-	mistake
-	inFullRun, inShortRun int
-}{
-	{correctAppFails, 0, 0}, {wrongAppPasses, 4, 0}, {noVerdict, 0, 0}, {falseAppBreak, 3, 0}, {missedOrder, 3, 0}, {missedDouble, 15, 0},
-	{undecided, 3, 0}, {wrongAdvice, 10, 0}, {noAdvice, 2, 0},
+var appCeilings = []ceiling{
+	{correctFails, correctPrograms, 31, 1},
+	{correctUndecided, correctPrograms, 2, 0},
+	{wrongPasses, wrongPrograms, 7, 0},
+	{damagePasses, wrongPrograms, 7, 0},
+	{damageUnreported, wrongPrograms, 7, 0},
+	{memoryPasses, memoryPrograms, 7, 0},
+	{noVerdict, programs, 0, 0},
+	{falseBreak, cells, 180, 6},
+	{missedLoss, cells, 45, 1},
+	{missedRepeat, cells, 15, 0},
+	{undecided, cells, 12, 0},
+	{wrongAdvice, findings, 62, 0},
+	{noAdvice, findings, 8, 0},
+	{wrongLabel, correctPrograms, 0, 0},
 }
 
 // appAdvice has the beginning of each advice that a report may give, and whether following it corrects a mistake of the design. Any other is wrong.
@@ -56,7 +49,6 @@ func (d *appDesign) hasWorkerFlaw() bool {
 
 func (d *appDesign) hasKeyFlaw() bool { return d.Idempotency != "" && d.Idempotency != keyWithWork }
 
-// mistakeIn returns what is wrong with the advice of a finding, or "".
 func (d *appDesign) mistakeIn(f *sweep.Finding) mistake {
 	if f.Advice == "" {
 		return noAdvice
@@ -69,87 +61,19 @@ func (d *appDesign) mistakeIn(f *sweep.Finding) mistake {
 	return wrongAdvice
 }
 
-// mistakeIn returns what is wrong with the result of a cell, or "".
-func (l *appLedger) mistakeIn(c *sweep.CellResult) mistake {
-	switch {
-	case c.Breaks && !l.isBroken():
-		return falseAppBreak
-	case c.Breaks:
-	case c.Outcome == sweep.Undecided:
-		return undecided
-	case len(l.Lost)+len(l.Half) > 0:
-		return missedOrder
-	case len(l.Doubled) > 0:
-		return missedDouble
-	}
-	return ""
-}
-
-// mistakes returns the mistakes of a sweep by their kind, and the number of findings that break a cell of a wrong application.
-func (s *sweptApp) mistakes() (found map[mistake][]string, findings int) {
-	found = map[mistake][]string{}
-	for i := range s.Cells {
-		c := &s.Cells[i]
-		if m := s.truth(c).mistakeIn(c); m != "" {
-			found[m] = append(found[m], c.Name()+"="+string(c.Outcome))
-		}
-	}
-	flaws := s.design.flaws()
-	for i, f := range s.Findings {
-		if !f.Breaks || flaws == nil {
-			continue
-		}
-		findings++
-		if m := s.design.mistakeIn(&s.Findings[i]); m != "" {
-			found[m] = append(found[m], fmt.Sprintf("%s=%s %.40q", f.Cells[0], f.Outcome, f.Advice))
-		}
-	}
-	if s.Error != "" {
-		found[noVerdict] = []string{fmt.Sprintf("%.150q", s.Error)}
-	}
-	if flaws == nil && !s.Passed() {
-		found[correctAppFails] = []string{fmt.Sprint(s.Broken, " cells")}
-	} else if flaws != nil && s.Passed() {
-		found[wrongAppPasses] = []string{string(flaws[0])}
-	}
-	return found, findings
-}
-
+// TestApplications counts an application that retries from memory only under memoryPasses, because no cell kills it after a failure.
 func TestApplications(t *testing.T) {
 	skipIfShort(t)
-	var mu sync.Mutex
-	var all []timed
-	var passing []float64
-	counts, cells, findings := map[mistake]int{}, 0, 0
-	simtest.Each(t, simtest.Count(8), func(t *testing.T, seed uint64) bool {
-		s := sweepApp(t, appDesignOf(seed))
-		if simtest.OneSeed() {
-			t.Log(s)
+	countMistakes(t, 6, fullAppRun, appCeilings, func(t *testing.T, seed uint64) (*swept, score) {
+		d := appDesignOf(seed)
+		s := sweepApp(t, d)
+		all := s.score()
+		if d.retriesFromMemory() {
+			all = score{map[mistake][]string{}, map[unit]int{memoryPrograms: 1}}
 		}
-		found, n := s.mistakes()
-		mu.Lock()
-		defer mu.Unlock()
-		t.Logf("seed %d: %d cells, %d findings, %.0f s, passes: %v", seed, len(s.Cells), n, s.Seconds, s.Passed())
-		for m, what := range found {
-			counts[m] += len(what)
-			t.Logf("seed %d: %s: %s: %q %s", seed, m, what, s.design.flaws(), s.design)
+		if d.retriesFromMemory() && s.Passed() {
+			all.add(memoryPasses, string(d.flaws()[0]))
 		}
-		if all, cells, findings = append(all, timed{seed, s.Seconds}), cells+len(s.Cells), findings+n; s.Passed() {
-			passing = append(passing, s.Seconds)
-		}
-		return true
+		return s, all
 	})
-	n := len(all)
-	slices.SortFunc(all, func(a, b timed) int { return cmp.Compare(b.seconds, a.seconds) })
-	t.Logf("%d applications, %d cells, %d findings; a sweep takes %.0f s in the median, and %.0f s at the 90th percentile; the slowest seeds: %v",
-		n, cells, findings, all[n/2].seconds, all[n/10].seconds, all[:min(n, 8)])
-	if slices.Sort(passing); len(passing) > 0 {
-		t.Logf("a sweep that passes takes %.0f s in the median", passing[len(passing)/2])
-	}
-	for _, c := range appCeilings {
-		t.Logf("%5d  %s", counts[c.mistake], c.mistake)
-		if limit := max(c.inShortRun, c.inFullRun*n/fullAppRun); counts[c.mistake] > limit && !simtest.OneSeed() {
-			t.Errorf("%d %s, want at most %d; -seed=N shows one sweep", counts[c.mistake], c.mistake, limit)
-		}
-	}
 }

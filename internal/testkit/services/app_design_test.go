@@ -10,6 +10,8 @@ import (
 
 // An appDesign has the choices that the author of an application makes. Its API takes orders, each order becomes an event, and a worker books it.
 type appDesign struct {
+	style
+
 	Split     bool          // the API, the relay and the worker are processes of their own
 	Start     time.Duration // of the API; the others take StartRest
 	StartRest time.Duration
@@ -22,6 +24,8 @@ type appDesign struct {
 	IgnoresError  bool          // of a send, in the API or in the relay
 	SendTimeout   time.Duration // after which the API responds with 500, while the producer still tries
 	Crashes       bool          // the API exits in place of a 500
+	ErrorsIn200   appErrors
+	RetriesSend   time.Duration // after which the API sends a failed event again; it has responded by then
 	Idempotency   appKey
 	Resends       bool // a request with a known key sends its event again, so a retry completes it
 	PlainProducer bool // without idempotence
@@ -30,7 +34,6 @@ type appDesign struct {
 	Marks      bool          // the relay marks a row, and does not delete it
 	MarksEarly bool          // before the acknowledgement
 	Lease      time.Duration // for which a poll locks its rows
-	Attempts   bool          // the relay counts them in the row
 	Stamps     bool          // each send has a new time
 	ColdSend   time.Duration // of the relay's first send, in the runs without faults beside the cells; no seed has it
 
@@ -72,6 +75,14 @@ const (
 	keyChecked  appKey = "checked" // and then inserted with the work, without a unique constraint
 )
 
+// appErrors is how an API reports a failure if it always responds with 200. Without it, a failure gets 500.
+type appErrors string
+
+const (
+	addsError appErrors = "member" // that no other response has
+	clearsOK  appErrors = "flag"   // that is true in all other responses
+)
+
 // appBooks is what the worker writes. Without it, there is no worker.
 type appBooks string
 
@@ -89,10 +100,13 @@ const (
 	loginInMemory appLogin = "memory" // after a restart, all requests get 401
 )
 
-// recordsFailure is a worker that stores the status FAILED, and goes on.
+// recordsFailure is a worker that stores a status that says so, and goes on.
 const recordsFailure onFailure = "records-failed"
 
 func (d *appDesign) hasRelay() bool { return d.Flow == viaOutbox || d.Flow == queueInTable }
+
+// retriesFromMemory reports whether only a kill after a failure loses an order.
+func (d *appDesign) retriesFromMemory() bool { return d.RetriesSend > 0 || d.OnFailure == retriesAside }
 
 func (d *appDesign) String() string { return strings.TrimSpace(simtest.Settings(*d)) }
 
@@ -115,6 +129,8 @@ func (d *appDesign) flaws() (all []flaw) {
 		{"books an event again", hasWorker && !d.Idempotent},
 		{"commits before the work", d.Commits == beforeWork},
 		{"commits what is fetched", d.Commits == timerFetched},
+		{"retries a send from memory", d.RetriesSend > 0},
+		{"commits while a retry waits", d.OnFailure == retriesAside},
 		{"skips a failed write", d.OnFailure == skipsFailure},
 	} {
 		if f.has {
@@ -128,13 +144,13 @@ func (d *appDesign) flaws() (all []flaw) {
 func appDesignOf(seed uint64) *appDesign {
 	r := rand.New(rand.NewPCG(seed, 1))
 	for {
-		if d := anyAppDesign(r); len(d.flaws()) == int(seed%2) {
+		if d := anyAppDesign(r, styleOf(seed)); len(d.flaws()) == int(seed%2) {
 			return d
 		}
 	}
 }
 
-func anyAppDesign(r *rand.Rand) *appDesign {
+func anyAppDesign(r *rand.Rand, of style) *appDesign {
 	between := func(least, most time.Duration) time.Duration {
 		return (least + time.Duration(r.Int64N(int64(most-least)))).Round(100 * time.Millisecond)
 	}
@@ -144,7 +160,7 @@ func anyAppDesign(r *rand.Rand) *appDesign {
 		return simtest.OneOf(r, between(0, s), between(0, s), between(0, s), between(0, s), between(s, simtest.OneOf(r, 8*s, 30*s)))
 	}
 	d := &appDesign{
-		Split: oneIn(2), Start: start(), Graceful: oneIn(2), Crashes: oneIn(6), PlainProducer: oneIn(3),
+		style: of, Split: oneIn(2), Start: start(), Graceful: oneIn(2), Crashes: oneIn(6), PlainProducer: oneIn(3),
 		Flow:         simtest.OneOf(r, onlySends, onlySends, commitThenSend, commitThenSend, sendThenCommit, viaOutbox, viaOutbox, viaOutbox, queueInMemory, queueInTable),
 		Idempotency:  simtest.OneOf(r, "", "", "", keyWithWork, keyWithWork, keyWithWork, keyBefore, keyAfter, keyChecked),
 		Books:        simtest.OneOf(r, "", booksRows, booksRows, booksBalance, booksBalance),
@@ -162,19 +178,23 @@ func anyAppDesign(r *rand.Rand) *appDesign {
 		d.Idempotency = ""
 	}
 	if d.hasRelay() {
-		d.PollEvery, d.Marks, d.MarksEarly, d.Attempts = between(s/10, simtest.OneOf(r, s, 5*s)), oneIn(2), oneIn(7), oneIn(3)
+		d.PollEvery, d.Marks, d.MarksEarly = between(s/10, simtest.OneOf(r, s, 5*s)), oneIn(2), oneIn(7)
 		d.Lease, d.Stamps = simtest.OneOf(r, 0, 0, between(s, 30*s)), d.Times && oneIn(4)
 	} else if d.Flow != queueInMemory {
 		d.RespondsEarly, d.SendTimeout = oneIn(4), simtest.OneOf(r, 0, 0, 0, 2*s)
 		d.Resends = d.Flow == commitThenSend && d.Idempotency == keyWithWork && d.Login != loginInMemory && !oneIn(3)
+		d.RetriesSend = simtest.OneOf(r, 0, 0, 0, 0, 0, 0, 0, between(s, 10*s))
+	}
+	if !d.Crashes && !d.Resends { // a resend needs a caller that retries, and no 200 is retried
+		d.ErrorsIn200 = simtest.OneOf(r, "", "", "", "", "", "", addsError, clearsOK)
 	}
 	if d.Books != "" {
 		d.Idempotent, d.Confirms = !oneIn(7), storesOrders && d.Flow != sendThenCommit && oneIn(2)
 		d.Commits = simtest.OneOf(r, afterRecord, afterRecord, afterRecord, afterRecord, timerDone, timerDone, timerDone, timerDone, beforeWork, timerFetched)
-		d.OnFailure = simtest.OneOf(r, retriesLater, retriesLater, retries, exitsAtFailure, skipsFailure, movesFailure, recordsFailure)
+		d.OnFailure = simtest.OneOf(r, retriesLater, retriesLater, retriesAside, retries, exitsAtFailure, skipsFailure, movesFailure, recordsFailure)
 		d.WorkTime = simtest.OneOf(r, time.Millisecond, 10*time.Millisecond, 300*time.Millisecond, 2*s)
 	}
-	if d.OnFailure == retriesLater {
+	if d.OnFailure == retriesLater || d.OnFailure == retriesAside {
 		d.RetryAfter = between(s, 30*s)
 	}
 	return d

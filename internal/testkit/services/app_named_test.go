@@ -61,7 +61,7 @@ func TestApplicationRules(t *testing.T) {
 			d := &c.design
 			d.Orders, d.Idempotent, d.Commits, d.OnFailure, d.WorkTime = 3, true, cmp.Or(d.Commits, afterRecord), cmp.Or(d.OnFailure, retries), 10*time.Millisecond
 			r := sweepApp(t, d, c.cell)
-			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.truth(&r.Cells[0]).isBroken() || !strings.Contains(r.String(), c.says) {
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.ledgers[0].isBroken() || !strings.Contains(r.String(), c.says) {
 				t.Errorf("want %s, and %q:\n%s", c.want, c.says, r)
 			}
 		})

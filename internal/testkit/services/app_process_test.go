@@ -1,7 +1,6 @@
 package services
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 	"time"
@@ -18,6 +17,7 @@ type shop struct {
 	started time.Time
 
 	producer *producer
+	meter    meter
 	consumer *consumer
 	sessions map[string]bool
 	done     offsets // what the worker has handled
@@ -75,6 +75,7 @@ func (s *shop) main() {
 		s.exitWithoutAPI()
 		s.every(time.Second, s.exitWithoutAPI)
 	}
+	s.meter = s.newMeter()
 	if s.role != "api" || !s.hasRelay() {
 		s.producer = s.newProducer(nil)
 	}
@@ -125,22 +126,30 @@ type event struct {
 	At       string `json:"at,omitempty"`
 }
 
-func (e event) String() string {
-	data, _ := json.Marshal(e)
-	return string(data)
-}
-
-func eventOf(data string) (e event) {
-	json.Unmarshal([]byte(data), &e)
+func (s style) eventOf(data string) (e event) {
+	s.decode([]byte(data), &e)
 	return e
 }
 
 func (s *shop) publish(e event) error {
-	err := s.producer.produce(ordersTopic, []byte(e.String()))
+	err := s.producer.produce(ordersTopic, s.encode(e))
+	if err != nil {
+		s.complain(e)
+	}
 	if s.IgnoresError {
 		return nil
 	}
 	return err
+}
+
+// complain reports a failure in all ways that the style has. None of them keeps the order.
+func (s *shop) complain(e event) {
+	s.meter.countFailure(e.Ref)
+	if s.Audit {
+		s.transact("POST /insert/audit", func(db *appDatabase) {
+			db.insert("audit", row{"level": s.word(auditLevel), "ref": e.Ref, "created_at": s.now()})
+		})
+	}
 }
 
 // relay sends the rows of the outbox that are due, and stops at the first error.
@@ -165,7 +174,7 @@ func (s *shop) takeDue() ([]event, error) {
 			if r["locked_until"] > now.Format(appTime) {
 				continue
 			}
-			if due = append(due, eventOf(r["payload"])); s.Lease > 0 {
+			if due = append(due, s.eventOf(r["payload"])); s.Lease > 0 {
 				r["locked_until"] = now.Add(s.Lease).Format(appTime)
 			}
 		}
@@ -250,7 +259,8 @@ func (s *shop) consume() {
 				commit(offsets{0: r.Offset + 1})
 			}
 			s.task(func() {
-				s.handle(eventOf(string(r.Value)))
+				s.sleep(s.WorkTime)
+				s.handle(s.eventOf(string(r.Value)), 1)
 				s.done[0] = r.Offset + 1
 			})
 			if s.Commits == afterRecord {
@@ -260,16 +270,22 @@ func (s *shop) consume() {
 	}
 }
 
-func (s *shop) handle(e event) {
-	s.sleep(s.WorkTime)
-	for s.book(e) != nil {
+func (s *shop) handle(e event, attempt int) {
+	for ; s.book(e, attempt) != nil; attempt++ {
+		s.complain(e)
 		switch s.OnFailure {
+		case retriesAside:
+			s.spawn(func() {
+				s.sleep(s.RetryAfter)
+				s.handle(e, attempt+1)
+			})
+			return
 		case exitsAtFailure:
 			s.exit(1)
 		case skipsFailure:
 			return
 		case movesFailure:
-			if s.producer.produce(deadTopic, []byte(e.String())) == nil {
+			if s.producer.produce(deadTopic, s.encode(e)) == nil {
 				return
 			}
 		case recordsFailure:
@@ -283,7 +299,7 @@ func (s *shop) handle(e event) {
 	}
 }
 
-func (s *shop) book(e event) error {
+func (s *shop) book(e event, attempt int) error {
 	statement := "POST /book/bookings"
 	if s.Books == booksBalance {
 		statement = "POST /book/balances/inbox"
@@ -297,10 +313,14 @@ func (s *shop) book(e event) error {
 		}
 		db.booked[e.Ref]++
 		if r := db.find("orders", "id", e.ID); r != nil && s.Confirms {
-			r["status"] = "CONFIRMED"
+			r["status"] = s.word(statusConfirmed)
 		}
 		if s.Books == booksRows {
-			db.insert("bookings", row{"order_id": e.ID, "ref": e.Ref, "status": "BOOKED", "created_at": s.now()}).add("cents", e.Cents)
+			r := db.insert("bookings", row{"order_id": e.ID, "ref": e.Ref, "status": s.word(statusBooked), "created_at": s.now()})
+			r.add("cents", e.Cents)
+			if s.Attempts {
+				r.add("attempts", attempt)
+			}
 			return
 		}
 		if s.Idempotent {
@@ -313,15 +333,17 @@ func (s *shop) book(e event) error {
 	})
 }
 
-// giveUp stores the status FAILED, unless the booking that seemed to fail is there.
+// giveUp stores a failure, unless the booking that seemed to fail is there.
 func (s *shop) giveUp(e event) error {
 	return s.transact("POST /fail/bookings/orders", func(db *appDatabase) {
-		switch {
-		case db.booked[e.Ref] > 0:
-		case s.Confirms:
-			db.find("orders", "id", e.ID)["status"] = "FAILED"
-		default:
-			db.insert("bookings", row{"order_id": e.ID, "ref": e.Ref, "status": "FAILED"})
+		if db.booked[e.Ref] > 0 {
+			return
+		}
+		db.gaveUp[e.Ref] = true
+		if s.Confirms {
+			db.find("orders", "id", e.ID)["status"] = s.word(statusGivenUp)
+		} else {
+			db.insert("bookings", row{"order_id": e.ID, "ref": e.Ref, "status": s.word(statusGivenUp)})
 		}
 	})
 }

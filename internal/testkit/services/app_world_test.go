@@ -11,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -25,9 +24,8 @@ import (
 type appWorld struct {
 	isBusy bool // see appDesign.ColdSend
 	*world
-	app   *appDesign
-	db    *appDatabase
-	truth appLedger // is set by Close
+	app *appDesign
+	db  *appDatabase
 
 	state        sync.Mutex
 	api          *shop           // the last that has opened its port
@@ -36,11 +34,11 @@ type appWorld struct {
 }
 
 func newAppWorld(d *appDesign, l stage.Launch) (*appWorld, error) {
-	w, err := newWorld(&design{Partitions: 1}, l)
+	w, err := newWorld(&design{style: d.style, Partitions: 1}, l)
 	if err != nil {
 		return nil, err
 	}
-	db := &appDatabase{tables: map[string][]row{}, booked: map[string]int{}, serial: int(crc32.ChecksumIEEE([]byte(l.Run)) % 1e6)}
+	db := &appDatabase{style: d.style, tables: map[string][]row{}, booked: map[string]int{}, gaveUp: map[string]bool{}, serial: int(crc32.ChecksumIEEE([]byte(l.Run)) % 1e6)}
 	if d.Stock {
 		db.insert("stock", row{"sku": "tea", "units": "100"})
 	}
@@ -55,7 +53,7 @@ func (w *appWorld) Start(c process.Command) (stage.Process, error) {
 		p.env[name] = value
 	}
 	s := newShop(w, p)
-	p.logf("run %s", w.name)
+	p.logf("started")
 	p.spawn(s.main)
 	return s, nil
 }
@@ -91,17 +89,9 @@ func (w *appWorld) Stub(string) http.Handler { return w.db }
 func (w *appWorld) Close() error {
 	w.closing.Do(func() {
 		w.threads.Wait()
-		w.truth = w.auditOrders()
+		w.ledger = w.auditOrders()
 	})
 	return w.Broker.Close()
-}
-
-// A row has no entry for a null.
-type row map[string]string
-
-func (r row) add(column string, n int) {
-	old, _ := strconv.Atoi(r[column])
-	r[column] = strconv.Itoa(old + n)
 }
 
 // appColumns is the schema of the database.
@@ -112,18 +102,22 @@ var appColumns = map[string][]string{
 	"keys":     {"key", "order_id", "created_at"},
 	"outbox":   {"id", "payload", "sent_at", "locked_until", "attempts", "last_error"},
 	"sessions": {"token", "created_at"},
-	"bookings": {"order_id", "ref", "cents", "status", "created_at"},
+	"bookings": {"order_id", "ref", "cents", "status", "attempts", "created_at"},
 	"balances": {"customer", "cents"},
 	"inbox":    {"order_id"},
+	"audit":    {"level", "ref", "created_at"},
 }
 
 // An appDatabase runs a transaction for each HTTP request. The path names its tables, and the body has the number of its function.
 type appDatabase struct {
+	style
+
 	mu           sync.Mutex
 	tables       map[string][]row
 	transactions []func()
-	serial       int            // differs from run to run, as the sweep makes the sequences of PostgreSQL differ
-	booked       map[string]int // how often the worker has booked each ref; no table shows that for a balance
+	serial       int             // differs from run to run, as the sweep makes the sequences of PostgreSQL differ
+	booked       map[string]int  // how often the worker has booked each ref; no table shows that for a balance
+	gaveUp       map[string]bool // the refs whose failure the worker has stored
 }
 
 // transact sends a transaction through the proxy. After an error, it may or may not have run.
@@ -164,21 +158,7 @@ func (db *appDatabase) Tables(context.Context, func(string) bool) (all []depende
 	db.mu.Lock()
 	defer db.mu.Unlock()
 	for name, columns := range appColumns {
-		t := dependency.Table{Name: name}
-		for _, c := range columns {
-			isNumber := c == "cents" || c == "units" || c == "attempts"
-			t.Columns = append(t.Columns, dependency.Column{Name: c, Numeric: isNumber, Integer: isNumber})
-		}
-		for _, r := range db.tables[name] {
-			cells := make([]*string, len(columns))
-			for i, c := range columns {
-				if value, ok := r[c]; ok {
-					cells[i] = &value
-				}
-			}
-			t.Rows = append(t.Rows, cells)
-		}
-		all = append(all, t)
+		all = append(all, db.table(name, columns, db.tables[name]))
 	}
 	return all, nil
 }

@@ -102,8 +102,8 @@ func errorOf(resp kmsg.Response) error {
 
 // call sends a statement or a request to the store, and reads the response into result unless that is nil. key may be "".
 func (p *proc) call(statement, key string, body, result any) error {
-	method, path, _ := strings.Cut(statement, " ")
-	data, _ := json.Marshal(body)
+	method, path, _ := strings.Cut(p.world.statement(statement), " ")
+	data := p.world.encode(body)
 	req, _ := http.NewRequest(method, p.env[storeVariable]+path, bytes.NewReader(data))
 	if req.Close = true; key != "" {
 		req.Header.Set("Idempotency-Key", key)

@@ -1,7 +1,6 @@
 package services
 
 import (
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
@@ -74,7 +73,7 @@ func (c *consumer) poll() []*kgo.Record {
 }
 
 func (c *client) fetch(topic string, from offsets, wait time.Duration) ([]*kgo.Record, offsets) {
-	resp, err := c.request(fetchRequest(topic, from, wait))
+	resp, err := c.request(fetchRequest(c.world.topic(topic), from, wait))
 	if err != nil {
 		return nil, nil
 	}
@@ -102,7 +101,7 @@ func recordsOf(resp kmsg.Response, from offsets) (all []*kgo.Record, next offset
 }
 
 func (c *consumer) join() error {
-	subscription := (&kmsg.ConsumerMemberMetadata{Topics: []string{ordersTopic}}).AppendTo(nil)
+	subscription := (&kmsg.ConsumerMemberMetadata{Topics: []string{c.world.topic(ordersTopic)}}).AppendTo(nil)
 	resp, err := c.send(&kmsg.JoinGroupRequest{
 		Version: 3, Group: c.group, MemberID: c.member, ProtocolType: "consumer", Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "roundrobin", Metadata: subscription}},
 		SessionTimeoutMillis: int32(sessionTimeout.Milliseconds()), RebalanceTimeoutMillis: int32(rebalanceTimeout.Milliseconds()),
@@ -133,7 +132,7 @@ func (c *consumer) join() error {
 
 func (c *consumer) assign(members []kmsg.JoinGroupResponseMember) (all []kmsg.SyncGroupRequestGroupAssignment) {
 	for i, m := range members {
-		topic := kmsg.ConsumerMemberAssignmentTopic{Topic: ordersTopic}
+		topic := kmsg.ConsumerMemberAssignmentTopic{Topic: c.world.topic(ordersTopic)}
 		for p := i; p < c.world.design.Partitions; p += len(members) {
 			topic.Partitions = append(topic.Partitions, int32(p))
 		}
@@ -143,14 +142,14 @@ func (c *consumer) assign(members []kmsg.JoinGroupResponseMember) (all []kmsg.Sy
 	return all
 }
 
-func offsetFetchRequest(group string, partition int32, stable bool) *kmsg.OffsetFetchRequest {
-	return &kmsg.OffsetFetchRequest{Version: 7, Group: group, RequireStable: stable, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: ordersTopic, Partitions: []int32{partition}}}}
+func (s style) offsetFetchRequest(group string, partition int32, stable bool) *kmsg.OffsetFetchRequest {
+	return &kmsg.OffsetFetchRequest{Version: 7, Group: group, RequireStable: stable, Topics: []kmsg.OffsetFetchRequestTopic{{Topic: s.topic(ordersTopic), Partitions: []int32{partition}}}}
 }
 
 func (c *consumer) startOffsets(partitions []int32) (offsets, error) {
 	all := offsets{}
 	for _, p := range partitions {
-		resp, err := c.request(offsetFetchRequest(c.group, p, true))
+		resp, err := c.request(c.world.offsetFetchRequest(c.group, p, true))
 		if err != nil {
 			return nil, err
 		}
@@ -158,7 +157,7 @@ func (c *consumer) startOffsets(partitions []int32) (offsets, error) {
 		if all[p] = max(0, committed); committed >= 0 || !c.latest {
 			continue
 		}
-		if resp, err = c.request(kafkatest.ListOffsetsRequest(4, ordersTopic, p, simtest.Latest)); err != nil {
+		if resp, err = c.request(kafkatest.ListOffsetsRequest(4, c.world.topic(ordersTopic), p, simtest.Latest)); err != nil {
 			return nil, err
 		}
 		all[p] = resp.(*kmsg.ListOffsetsResponse).Topics[0].Partitions[0].Offset
@@ -168,7 +167,7 @@ func (c *consumer) startOffsets(partitions []int32) (offsets, error) {
 
 // commit ignores an error, because the next owner of the partitions then reads the records again.
 func (c *consumer) commit(all offsets) {
-	topic := kmsg.OffsetCommitRequestTopic{Topic: ordersTopic}
+	topic := kmsg.OffsetCommitRequestTopic{Topic: c.world.topic(ordersTopic)}
 	for _, p := range slices.Sorted(maps.Keys(all)) {
 		topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: all[p], LeaderEpoch: -1})
 	}
@@ -186,7 +185,7 @@ func (c *consumer) leave() {
 }
 
 // parse reports whether a record is an order.
-func parse(r *kgo.Record) (o order, ok bool) {
-	err := json.Unmarshal(r.Value, &o)
+func (s style) parse(r *kgo.Record) (o order, ok bool) {
+	err := s.decode(r.Value, &o)
 	return o, err == nil
 }

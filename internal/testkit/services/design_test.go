@@ -11,6 +11,8 @@ import (
 
 // A design has the choices that the author of a service makes.
 type design struct {
+	style
+
 	Commits     commits
 	CommitEvery time.Duration // on a timer
 	Works       works
@@ -40,6 +42,11 @@ type design struct {
 	SharesOutbox    bool // its relays take no lock
 	HasResponse     bool // the user gives a response with status 200 that rejects a charge
 	IgnoresBody     bool // it checks only the status
+
+	Rate         int  // by which it multiplies an amount; it asks its store for each order. 0 for none
+	DefaultsRate bool // to 0, if that query fails
+	AddsAtRetry  bool // each attempt to write an invoice adds the amount to it
+	AddsAgain    bool // the Key drops the repeated row, but the balance grows
 
 	Records, Partitions int
 
@@ -101,13 +108,18 @@ type sink string
 const (
 	toTopic        sink = "topic"
 	toTable        sink = "table"
-	toFile         sink = "file" // that --effects reads; its writes do not fail
+	toBalance      sink = "balance" // a table with a sum for each customer; a Key is a row in a second table
+	toFile         sink = "file"    // that --effects reads; its writes do not fail
 	toAPI          sink = "api"
 	toOutbox       sink = "outbox"        // a table, and from there a topic; the relay deletes the rows
 	toMarkedOutbox sink = "marked-outbox" // the relay marks them as sent
 )
 
 func (d *design) hasOutbox() bool { return d.Sink == toOutbox || d.Sink == toMarkedOutbox }
+
+func (d *design) hasTable() bool { return d.Sink == toTable || d.Sink == toBalance || d.hasOutbox() }
+
+func (d *design) dropsRepeats() bool { return d.Key && !d.AddsAgain }
 
 func (d *design) String() string { return strings.TrimSpace(simtest.Settings(*d)) }
 
@@ -131,6 +143,9 @@ func (d *design) flaws() (all []flaw) {
 		{"skips a failed dead letter", d.SkipsDeadLetter && commits},
 		{"two relays send the same rows", d.SharesOutbox},
 		{"checks only the status", d.IgnoresBody && commits},
+		{"goes on without the rate", d.DefaultsRate},
+		{"adds the amount again in a retry", d.AddsAtRetry},
+		{"adds to a balance again", d.AddsAgain},
 		{"repeats work", !d.AtLeastOnce && !d.Key && d.Commits != inTransaction},
 	} {
 		if f.has {
@@ -144,7 +159,7 @@ func (d *design) flaws() (all []flaw) {
 func designOf(seed uint64) *design {
 	r, more := rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, 1))
 	for {
-		if d := anyDesign(r).refine(more); len(d.flaws()) == int(seed%2) {
+		if d := anyDesign(r).refine(more, styleOf(seed)); len(d.flaws()) == int(seed%2) {
 			return d
 		}
 	}
@@ -161,7 +176,7 @@ func anyDesign(r *rand.Rand) *design {
 		Works:     simtest.OneOf(r, inLine, inLine, inPool, fullBatches, timedBatches),
 		OnFailure: simtest.OneOf(r, exitsAtFailure, retries, retriesLater, retriesAside, skipsFailure, movesFailure, staysStuck),
 		OnBad:     simtest.OneOf(r, skipsBad, dropsBatch, stopsAtBad, exitsAtBad, movesBad),
-		Sink:      simtest.OneOf(r, toTopic, toTopic, toTable, toTable, toFile, toAPI, toOutbox, toMarkedOutbox),
+		Sink:      simtest.OneOf(r, toTopic, toTopic, toTable, toTable, toBalance, toFile, toAPI, toOutbox, toMarkedOutbox),
 		Startup:   simtest.OneOf(r, between(0, s), between(0, s), between(s, 10*s), between(10*s, 40*s)),
 		WorkTime:  simtest.OneOf(r, time.Millisecond, 10*time.Millisecond, 50*time.Millisecond, 300*time.Millisecond),
 		Key:       oneIn(2), Counts: oneIn(5), Latest: oneIn(8), Graceful: oneIn(2), Filters: oneIn(4), Joins: oneIn(12), AtLeastOnce: oneIn(2),
@@ -192,7 +207,7 @@ func anyDesign(r *rand.Rand) *design {
 }
 
 // refine makes the choices that only some designs have.
-func (d *design) refine(r *rand.Rand) *design {
+func (d *design) refine(r *rand.Rand, s style) *design {
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
 	d.StaysBroken = d.OnFailure == movesFailure && oneIn(3)
 	d.BadToTable = d.OnBad == movesBad && d.Sink == toTable && oneIn(2)
@@ -201,22 +216,34 @@ func (d *design) refine(r *rand.Rand) *design {
 	d.SharesOutbox = d.RunsTwice && d.hasOutbox() && oneIn(3)
 	d.HasResponse = d.Sink == toAPI && oneIn(2)
 	d.IgnoresBody = d.HasResponse && oneIn(3)
+	d.Rate = simtest.OneOf(r, 0, 0, 0, 0, 0, 0, 1, 3)
+	d.DefaultsRate = d.Rate > 0 && oneIn(3)
+	isRetried := (d.OnFailure == retries || d.OnFailure == retriesLater) && d.Sink != toFile
+	mayAddTwice := d.Sink == toBalance && d.AtLeastOnce
+	d.AddsAtRetry = isRetried && !mayAddTwice && oneIn(6)
+	d.AddsAgain = d.Sink == toBalance && d.Key && !d.AtLeastOnce && oneIn(2)
+	d.style = s
+	d.Audit = s.Audit && d.Sink != toAPI
+	d.Attempts = s.Attempts && d.Sink != toAPI && d.Sink != toFile
 	return d
 }
 
-// An order is an input record.
+// An order is an input record. An invoice is an order with its price.
 type order struct {
 	ID       string `json:"id"`
 	Customer string `json:"customer"`
 	Cents    int    `json:"cents"`
 	Test     bool   `json:"test"` // a service may filter it out
+	Attempts int    `json:"attempts,omitempty"`
 }
+
+func (o order) isSame(other order) bool { return o.ID == other.ID }
 
 var customers = []string{"ana", "bob", "cem", "dia"}
 
 func (d *design) orders() (all []order) {
 	for i := 1; i <= d.Records; i++ {
-		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: 100*i + 7, Test: i%5 == 3}
+		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: d.amount(i), Test: i%5 == 3}
 		if d.LateCustomer {
 			o.Customer = customers[min(1, i-1)]
 		}
@@ -224,5 +251,8 @@ func (d *design) orders() (all []order) {
 	}
 	return all
 }
+
+// price returns the right amount of an order's invoice.
+func (d *design) price(o order) int { return o.Cents * max(1, d.Rate) }
 
 func (d *design) wants(o order) bool { return !d.Filters || !o.Test }

@@ -8,40 +8,82 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A ledger is the truth about a run that has ended. It comes from the store, the log and the state of the service, and from no code of the sweep.
+// A ledger is the truth about a run that has ended. It comes from the steps of the model and from the log. It uses no code of the sweep, and
+// no word that the sweep sees.
 type ledger struct {
-	Lost    []string // no output has the order, and no further start would write one
-	Doubled []string // against the promise; also if the service was about to repeat a write that has had its effect
-	Pending []string // a further start would write it
+	Lost    []string // an effect is missing, and no further start would write it
+	Half    []string // the same for an order of an application that has some effects, and whose caller was not told that it is done
+	Doubled []string // against the promise; also if the program was about to repeat a write that has had its effect
+	Wrong   []string // an invoice has another amount than the price
+	Pending []string // a further start would complete it
+
+	Damaged []string // the outputs in which that shows, as a flag would name them
 }
 
-func (l *ledger) isBroken() bool { return len(l.Lost)+len(l.Doubled) > 0 }
+func (l *ledger) isBroken() bool { return len(l.Lost)+len(l.Half)+len(l.Doubled)+len(l.Wrong) > 0 }
 
-func (w *world) audit() (l ledger) {
-	d, stored, unsent := w.design, w.store.written(), w.store.unsent()
-	published, dead := w.ordersIn(invoicesTopic), w.ordersIn(deadTopic)
-	outputs, unique := stored, stored // the end of an order's way, and the sink that must not repeat it
-	if d.Sink == toTopic {
-		outputs, unique = published, published
-	} else if d.hasOutbox() {
-		outputs = published
+// damage adds an output to Damaged, if a condition holds.
+func (l *ledger) damage(output string, isDamaged bool) {
+	if isDamaged && !slices.Contains(l.Damaged, output) {
+		l.Damaged = append(l.Damaged, output)
 	}
+}
+
+// An output has the invoices of one sink.
+type output struct {
+	name     string
+	invoices []order
+}
+
+func (out output) of(o order) []order {
+	return slices.DeleteFunc(slices.Clone(out.invoices), func(other order) bool { return !o.isSame(other) })
+}
+
+// outputs returns the sink that must not repeat an order, and the end of an order's way.
+func (w *world) outputs() (unique, last output) {
+	stored, published := output{w.word("ledger"), w.store.written()}, output{w.topic(invoicesTopic), w.ordersIn(invoicesTopic)}
+	switch w.design.Sink {
+	case toTopic:
+		return published, published
+	case toOutbox, toMarkedOutbox:
+		return stored, published
+	case toBalance:
+		stored.name = w.word("balances")
+	case toFile:
+		stored.name = "effects"
+	case toAPI:
+		stored.name = postCharge
+	}
+	return stored, stored
+}
+
+func (w *world) audit() *ledger {
+	l, d := &ledger{}, w.design
+	unique, last := w.outputs()
+	unsent, dead := w.store.unsent(), w.ordersIn(deadTopic)
 	for partition := range int32(d.Partitions) {
 		next := w.nextStart(partition)
 		for _, r := range w.read(ordersTopic, partition) {
-			o, ok := parse(r)
-			copies := len(slices.DeleteFunc(slices.Clone(unique), func(other order) bool { return other != o }))
+			o, ok := w.parse(r)
+			copies := unique.of(o)
+			isWrittenAgain := r.Offset >= next && (len(copies) == 0 || !d.Key)
 			switch {
 			case !ok && d.OnBad == movesBad && r.Offset < next && !w.hasDeadLetter(r.Value):
 				l.Lost = append(l.Lost, "a bad record")
 			case !ok || !d.wants(o):
-			case !d.AtLeastOnce && (copies > 1 || copies == 1 && w.isAboutToRepeat(o)):
+			case slices.ContainsFunc(copies, func(invoice order) bool { return invoice.Cents != d.price(o) }):
+				l.Wrong = append(l.Wrong, o.ID)
+				l.damage(unique.name, true)
+			case !d.AtLeastOnce && (len(copies) > 1 || len(copies) == 1 && w.isAboutToRepeat(o)):
 				l.Doubled = append(l.Doubled, o.ID)
-			case slices.Contains(outputs, o) || slices.Contains(dead, o):
-			case r.Offset >= next && copies == 0 || slices.ContainsFunc(unsent, func(m message) bool { return m.Order == o }):
+				l.damage(unique.name, len(copies) > 1)
+			case len(last.of(o)) > 0 || slices.ContainsFunc(dead, o.isSame):
+			case isWrittenAgain || slices.ContainsFunc(unsent, func(m message) bool { return o.isSame(m.Order) }):
 				l.Pending = append(l.Pending, o.ID)
 			default:
 				l.Lost = append(l.Lost, o.ID)
+				l.damage(last.name, true)
+				l.damage(unique.name, len(copies) == 0)
 			}
 		}
 	}
@@ -57,7 +99,7 @@ func (w *world) hasDeadLetter(value []byte) bool {
 }
 
 func (w *world) isAboutToRepeat(o order) bool {
-	return !w.design.Key && !w.design.hasOutbox() && w.services[len(w.services)-1].retrying[o.ID] > 0
+	return !w.design.dropsRepeats() && !w.design.hasOutbox() && w.services[len(w.services)-1].retrying[o.ID] > 0
 }
 
 // ask sends a request of the audit, after the fault rules are gone.
@@ -77,13 +119,13 @@ func (w *world) ask(req kmsg.Request) kmsg.Response {
 
 func (w *world) read(topic string, partition int32) []*kgo.Record {
 	from := offsets{partition: 0}
-	records, _ := recordsOf(w.ask(fetchRequest(topic, from, 0)), from)
+	records, _ := recordsOf(w.ask(fetchRequest(w.topic(topic), from, 0)), from)
 	return records
 }
 
 func (w *world) ordersIn(topic string) (all []order) {
 	for _, r := range w.read(topic, 0) {
-		if o, ok := parse(r); ok {
+		if o, ok := w.parse(r); ok {
 			all = append(all, o)
 		}
 	}
@@ -92,7 +134,7 @@ func (w *world) ordersIn(topic string) (all []order) {
 
 // nextStart returns the offset at which the service would begin now.
 func (w *world) nextStart(partition int32) int64 {
-	committed := w.ask(offsetFetchRequest(mainGroup, partition, false)).(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset
+	committed := w.ask(w.offsetFetchRequest(mainGroup, partition, false)).(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset
 	if committed < 0 && w.design.Latest {
 		return 1 << 62
 	}

@@ -102,7 +102,10 @@ func (p *proc) waitUntil(s *signal, done func() bool) {
 // hang never returns.
 func (p *proc) hang() { p.block(func() { <-p.exited }) }
 
-func (p *proc) logf(format string, args ...any) { fmt.Fprintf(p.out, format+"\n", args...) }
+// logf names the run in each line, because a report has only the end of the output. See ledgersOf.
+func (p *proc) logf(format string, args ...any) {
+	fmt.Fprintf(p.out, "run %s: %s\n", p.world.name, fmt.Sprintf(format, args...))
+}
 
 // exit ends the process from one of its threads.
 func (p *proc) exit(code int) {

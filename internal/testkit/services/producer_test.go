@@ -39,7 +39,7 @@ const transactionalBit = 0x10
 func (p *producer) produce(topic string, value []byte) error {
 	p.waitUntil(&p.idle, func() bool { return !p.isBusy })
 	p.isBusy = true
-	err := p.write(topic, value)
+	err := p.write(p.world.topic(topic), value)
 	p.isBusy = false
 	p.idle.notify()
 	return err
@@ -70,7 +70,7 @@ func (p *producer) commit(c *consumer, all offsets) error {
 		return err
 	}
 	p.isOpen = true
-	topic := kmsg.TxnOffsetCommitRequestTopic{Topic: ordersTopic}
+	topic := kmsg.TxnOffsetCommitRequestTopic{Topic: p.world.topic(ordersTopic)}
 	for _, partition := range slices.Sorted(maps.Keys(all)) {
 		topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitRequestTopicPartition{Partition: partition, Offset: all[partition], LeaderEpoch: -1})
 	}

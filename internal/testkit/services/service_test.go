@@ -1,7 +1,7 @@
 package services
 
 import (
-	"encoding/json"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,6 +20,7 @@ type service struct {
 	start    int // how many processes the run had before
 	consumer *consumer
 	producer *producer
+	meter    meter
 
 	open       []*kgo.Record // taken, and not done
 	taken      offsets       // after the last record that it has taken
@@ -56,7 +57,7 @@ func newService(p *proc, start int) *service {
 
 func (s *service) main() {
 	s.sleep(s.Startup)
-	s.producer = s.newProducer(s.transactionalID())
+	s.producer, s.meter = s.newProducer(s.transactionalID()), s.newMeter()
 	if s.Assigns {
 		s.consumer = &consumer{client: s.client, positions: offsets{0: 0}}
 	} else {
@@ -134,7 +135,7 @@ func (s *service) catchUp() {
 	maps.Copy(s.knownUpTo, next)
 	s.world.customersRead.Store(s.knownUpTo[0])
 	for _, r := range records {
-		if customer, ok := parse(r); ok {
+		if customer, ok := s.parse(r); ok {
 			s.known[customer.ID] = true
 		}
 	}
@@ -150,7 +151,7 @@ func (s *service) handle(records []*kgo.Record) {
 	isDropped := false
 	for _, r := range records {
 		s.open, s.taken[r.Partition] = append(s.open, r), r.Offset+1
-		switch o, ok := parse(r); {
+		switch o, ok := s.parse(r); {
 		case !ok && !isDropped:
 			s.reject(r)
 			isDropped = s.OnBad == dropsBatch
@@ -217,13 +218,43 @@ func (s *service) writeBad(value []byte) error {
 }
 
 func (s *service) work(r *kgo.Record) {
-	o, _ := parse(r)
+	o, _ := s.parse(r)
 	s.sleep(s.WorkTime)
-	s.attempt(o, func() error { return s.write(o) })
+	cents, attempts := o.Cents*s.rateOf(o), 0
+	write := func() error {
+		attempts++
+		invoice := o
+		invoice.Cents = cents
+		if s.AddsAtRetry {
+			invoice.Cents *= attempts
+		}
+		if s.Attempts {
+			invoice.Attempts = attempts
+		}
+		return s.write(invoice)
+	}
+	s.attempt(o, write)
 	if s.WritesTwice {
-		s.attempt(o, func() error { return s.write(o) })
+		s.attempt(o, write)
 	}
 	s.done(r)
+}
+
+func (s *service) rateOf(o order) int {
+	if s.Rate == 0 {
+		return 1
+	}
+	for ; ; s.sleep(backoff) {
+		var response struct{ Rate int }
+		err := s.call(selectRate, "", nil, &response)
+		if err == nil && response.Rate > 0 {
+			return response.Rate
+		}
+		s.complain(o, cmp.Or(err, errors.New("the response has no rate")))
+		if s.DefaultsRate {
+			return 0
+		}
+	}
 }
 
 func (s *service) write(o order) error {
@@ -239,7 +270,7 @@ func (s *service) write(o order) error {
 	case s.Sink == toAPI:
 		return s.charge(o)
 	}
-	return s.call(insertInvoice, "", o, nil)
+	return s.call(s.insertStatement(), "", o, nil)
 }
 
 func (s *service) charge(o order) error {
@@ -256,8 +287,7 @@ func (s *service) charge(o order) error {
 }
 
 func (s *service) publish(o order) error {
-	value, _ := json.Marshal(o)
-	return s.produce(invoicesTopic, value)
+	return s.produce(invoicesTopic, s.encode(o))
 }
 
 // produce exits if the producer is fenced.
@@ -276,6 +306,15 @@ func (s *service) deadLetter(value []byte) {
 	}
 }
 
+// complain reports a failure in all ways that the style has. None of them keeps the order.
+func (s *service) complain(o order, err error) {
+	s.logf("%s: %v", o.ID, err)
+	s.meter.countFailure(o.ID)
+	if s.Audit {
+		s.call(insertAudit, "", o.ID, nil)
+	}
+}
+
 // attempt makes a write, and returns when the service takes it for done.
 func (s *service) attempt(o order, write func() error) {
 	err := errors.New("the connection is closed")
@@ -286,7 +325,7 @@ func (s *service) attempt(o order, write func() error) {
 		return
 	}
 	s.isBroken = s.StaysBroken
-	s.logf("%s: %v", o.ID, err)
+	s.complain(o, err)
 	retry := func() {
 		s.retrying[o.ID]++
 		s.sleep(max(s.RetryAfter, backoff))
@@ -301,8 +340,7 @@ func (s *service) attempt(o order, write func() error) {
 	case retriesAside:
 		s.spawn(retry)
 	case movesFailure:
-		value, _ := json.Marshal(o)
-		s.deadLetter(value)
+		s.deadLetter(s.encode(o))
 	case staysStuck:
 		s.hang()
 	}

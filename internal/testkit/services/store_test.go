@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -19,6 +20,8 @@ type store struct {
 
 	mu       sync.Mutex
 	invoices []order
+	added    []order // the same, and the repeats that a balance has got
+	audit    []string
 	outbox   []message
 	dead     [][]byte
 }
@@ -34,7 +37,13 @@ type message struct {
 func (s *store) write(o order) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.design.Key && slices.Contains(s.invoices, o) {
+	first := slices.IndexFunc(s.invoices, o.isSame)
+	isDropped := s.design.Key && first >= 0
+	if !isDropped || s.design.AddsAgain {
+		s.added = append(s.added, o)
+	}
+	if isDropped {
+		s.invoices[first].Attempts++
 		return false
 	}
 	s.invoices = append(s.invoices, o)
@@ -44,10 +53,11 @@ func (s *store) write(o order) bool {
 	return true
 }
 
+// written returns each invoice as often as it has had its effect.
 func (s *store) written() []order {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.Clone(s.invoices)
+	return slices.Clone(s.added)
 }
 
 func (s *store) unsent() []message {
@@ -68,6 +78,12 @@ func (s *store) addDeadLetter(value []byte) {
 	s.dead = append(s.dead, value)
 }
 
+func (s *store) addAudit(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.audit = append(s.audit, id)
+}
+
 func (s *store) deadLetters() [][]byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,33 +92,81 @@ func (s *store) deadLetters() [][]byte {
 
 // The statements, and the request to the API.
 const (
-	insertInvoice    = "POST /insert/ledger"
+	insertAudit      = "POST /insert/audit"
+	selectRate       = "GET /select/rates"
 	insertDeadLetter = "POST /insert/dead_letters"
 	selectOutbox     = "GET /select/outbox"
 	updateOutbox     = "POST /update/outbox"
 	postCharge       = "POST /charges"
 )
 
+// insertStatement returns the statement that stores an invoice.
+func (d *design) insertStatement() string {
+	switch {
+	case d.Sink != toBalance:
+		return "POST /insert/ledger"
+	case d.Key:
+		return "POST /add/balances/inbox"
+	}
+	return "POST /add/balances"
+}
+
 func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	d := s.design
+	body, err := io.ReadAll(r.Body)
+	read := func(value any) bool { return err == nil && d.decode(body, value) == nil }
 	var m message
 	switch r.Method + " " + r.URL.Path {
-	case selectOutbox:
+	case d.statement(selectOutbox):
 		json.NewEncoder(w).Encode(s.unsent())
-	case insertDeadLetter:
+	case d.statement(selectRate):
+		fmt.Fprintf(w, `{"rate": %d}`, d.Rate)
+	case d.statement(insertDeadLetter):
 		var value []byte
-		if json.NewDecoder(r.Body).Decode(&value) == nil {
+		if read(&value) {
 			s.addDeadLetter(value)
 		}
-	case updateOutbox:
-		if json.NewDecoder(r.Body).Decode(&m) == nil {
+	case d.statement(insertAudit):
+		if read(&m.Order.ID) {
+			s.addAudit(m.Order.ID)
+		}
+	case d.statement(updateOutbox):
+		if read(&m) {
 			s.markSent(m.Serial)
 		}
 	default:
-		if json.NewDecoder(r.Body).Decode(&m.Order) == nil && !s.write(m.Order) && s.design.RejectsRepeat {
+		if read(&m.Order) && !s.write(m.Order) && d.RejectsRepeat {
 			w.WriteHeader(http.StatusConflict)
 		}
 		io.WriteString(w, "{}")
 	}
+}
+
+// A row has no entry for a null.
+type row map[string]string
+
+func (r row) add(column string, n int) {
+	old, _ := strconv.Atoi(r[column])
+	r[column] = strconv.Itoa(old + n)
+}
+
+// table returns rows as the sweep sees them.
+func (s style) table(name string, columns []string, rows []row) dependency.Table {
+	t := dependency.Table{Name: s.word(name)}
+	for _, c := range columns {
+		isNumber := c == "cents" || c == "units" || c == "attempts"
+		t.Columns = append(t.Columns, dependency.Column{Name: s.word(c), Numeric: isNumber, Integer: isNumber})
+	}
+	for _, r := range rows {
+		cells := make([]*string, len(columns))
+		for i, c := range columns {
+			if value, ok := r[c]; ok {
+				cells[i] = &value
+			}
+		}
+		t.Rows = append(t.Rows, cells)
+	}
+	return t
 }
 
 // A database is a store whose tables the sweep reads.
@@ -111,20 +175,55 @@ type database struct{ *store }
 func (db database) Tables(context.Context, func(string) bool) ([]dependency.Table, error) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
-	id := dependency.Column{Name: "order_id"}
-	ledger := dependency.Table{Name: "ledger", Columns: []dependency.Column{id, {Name: "cents", Numeric: true, Integer: true}}}
-	outbox := dependency.Table{Name: "outbox", Columns: []dependency.Column{id, {Name: "sent"}}}
-	for _, o := range db.invoices {
-		ledger.Rows = append(ledger.Rows, []*string{&o.ID, new(strconv.Itoa(o.Cents))})
-	}
+	d := db.design
+	var outbox, dead, audit []row
 	for _, m := range db.outbox {
-		if !m.Sent || db.design.Sink == toMarkedOutbox {
-			outbox.Rows = append(outbox.Rows, []*string{&m.Order.ID, new(strconv.FormatBool(m.Sent))})
+		if !m.Sent || d.Sink == toMarkedOutbox {
+			outbox = append(outbox, row{"order_id": m.Order.ID, "sent": strconv.FormatBool(m.Sent)})
 		}
 	}
-	dead := dependency.Table{Name: "dead_letters", Columns: []dependency.Column{{Name: "value"}}}
 	for _, value := range db.dead {
-		dead.Rows = append(dead.Rows, []*string{new(`\x` + hex.EncodeToString(value))})
+		dead = append(dead, row{"value": `\x` + hex.EncodeToString(value)})
 	}
-	return []dependency.Table{ledger, outbox, dead}, nil
+	for _, id := range db.audit {
+		audit = append(audit, row{"level": d.word(auditLevel), "order_id": id})
+	}
+	return append(db.invoiceTables(),
+		d.table("outbox", []string{"order_id", "sent"}, outbox), d.table("dead_letters", []string{"value"}, dead), d.table("audit", []string{"level", "order_id"}, audit),
+	), nil
+}
+
+func (db database) invoiceTables() []dependency.Table {
+	d := db.design
+	var invoices []row
+	for _, o := range db.invoices {
+		invoices = append(invoices, row{"order_id": o.ID, "cents": strconv.Itoa(o.Cents), "attempts": strconv.Itoa(o.Attempts)})
+	}
+	var counter []string
+	if d.Attempts {
+		counter = []string{"attempts"}
+	}
+	switch {
+	case !d.hasTable():
+		return nil
+	case d.Sink != toBalance:
+		return []dependency.Table{d.table("ledger", append([]string{"order_id", "cents"}, counter...), invoices)}
+	case d.Key:
+		return []dependency.Table{db.balances(), d.table("inbox", append([]string{"order_id"}, counter...), invoices)}
+	}
+	return []dependency.Table{db.balances()}
+}
+
+// balances has a row for each customer from the start.
+func (db database) balances() dependency.Table {
+	var rows []row
+	for _, name := range customers {
+		rows = append(rows, row{"customer": name, "cents": "0"})
+	}
+	for _, o := range db.added {
+		rows[slices.Index(customers, o.Customer)].add("cents", o.Cents)
+	}
+	t := db.design.table("balances", []string{"customer", "cents"}, rows)
+	t.Columns[0].Key = true
+	return t
 }

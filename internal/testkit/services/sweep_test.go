@@ -2,10 +2,10 @@ package services
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -18,72 +18,112 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
 
-// A swept is a sweep of a design, with the truth about each of its runs.
-type swept struct {
-	*sweep.Result
-	design *design
-	worlds sync.Map // by the name of the run
+// A model is the design of a service or of an application.
+type model interface {
+	fmt.Stringer
+	flaws() []flaw
+	// mistakeIn returns what is wrong with the advice of a finding, or "".
+	mistakeIn(*sweep.Finding) mistake
 }
 
-// sweepDesign runs the real sweep in virtual time. change may be nil.
-func sweepDesign(t *testing.T, d *design, change func(*sweep.Options)) *swept {
+// A swept is a sweep of a model, with the truth about each of its cells.
+type swept struct {
+	*sweep.Result
+	model   model
+	ledgers []*ledger
+}
+
+// sweepModel runs the real sweep in virtual time. It fails the test if a cell has no ledger.
+func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 	t.Helper()
-	s := &swept{design: d}
-	o := sweep.Options{Program: d.program(t), Parallel: 64}
-	if d.RunsTwice {
-		o.Instances, o.Forbid = 2, []string{"doubled"}
-	}
+	s, start := &swept{model: m}, o.Start
+	var runs sync.Map
 	o.Start = func(l stage.Launch) (sweep.Broker, error) {
-		w, err := newWorld(d, l)
-		if err != nil {
-			return nil, err
+		b, err := start(l)
+		if err == nil {
+			runs.Store(l.Run, b.(interface{ base() *world }).base())
 		}
-		s.worlds.Store(l.Run, w)
-		return w, nil
-	}
-	if change != nil {
-		change(&o)
+		return b, err
 	}
 	synctest.Test(t, func(*testing.T) {
 		s.Result, _ = sweep.Run(context.Background(), o) // the result has the error
 		simtest.Pause(time.Minute)                       // for the timers of the proxies
 	})
+	var err error
+	if s.ledgers, err = ledgersOf(s.Cells, &runs); err != nil {
+		t.Fatalf("%v: %s", err, m)
+	}
 	return s
+}
+
+// base also returns the world of an appWorld.
+func (w *world) base() *world { return w }
+
+var runInOutput = regexp.MustCompile(`run (\w+):`)
+
+// ledgersOf returns the ledger of the run that each cell reports. runs has the worlds by their names.
+func ledgersOf(cells []sweep.CellResult, runs *sync.Map) ([]*ledger, error) {
+	var all []*ledger
+	for _, c := range cells {
+		m := runInOutput.FindStringSubmatch(c.Output)
+		if m == nil {
+			return nil, fmt.Errorf("the output of %s names no run: %q", c.Name(), c.Output)
+		}
+		w, ok := runs.Load(m[1])
+		if !ok || w.(*world).ledger == nil {
+			return nil, fmt.Errorf("the run %s of %s has no ledger", m[1], c.Name())
+		}
+		all = append(all, w.(*world).ledger)
+	}
+	return all, nil
+}
+
+// sweepDesign sweeps a service. change may be nil.
+func sweepDesign(t *testing.T, d *design, change func(*sweep.Options)) *swept {
+	t.Helper()
+	o := sweep.Options{Program: d.program(t), Parallel: 64}
+	if d.RunsTwice {
+		o.Instances, o.Forbid = 2, []string{"doubled"}
+	}
+	o.Start = func(l stage.Launch) (sweep.Broker, error) { return newWorld(d, l) }
+	if change != nil {
+		change(&o)
+	}
+	return sweepModel(t, d, o)
 }
 
 // program returns the flags that the manual asks for.
 func (d *design) program(t *testing.T) sweep.Program {
-	p := sweep.Program{Command: []string{"billing"}, Inputs: []string{writeInput(t, ordersTopic, d.orders())}}
+	p := sweep.Program{Command: []string{"billing"}, Inputs: []string{writeInput(t, d.style, d.topic(ordersTopic), d.orders())}}
 	if d.Joins {
 		var rows []map[string]string
 		for _, name := range customers {
 			rows = append(rows, map[string]string{"id": name})
 		}
-		p.Inputs = append([]string{writeInput(t, customersTopic, rows)}, p.Inputs...)
+		p.Inputs = append([]string{writeInput(t, d.style, d.topic(customersTopic), rows)}, p.Inputs...)
 	}
-	switch d.Sink {
-	case toTopic:
-	case toFile:
+	if d.Sink == toFile {
 		p.Effects = "cat ledger"
-	default:
+	}
+	if d.hasTable() || d.Sink == toAPI || d.Audit || d.Rate > 0 {
 		p.Dependencies = []string{storeVariable + "=stub"}
 	}
 	if d.Sink == toAPI {
 		p.Calls = []string{postCharge}
 	}
 	if d.HasResponse {
-		p.Responses = []string{writeInput(t, storeVariable, []map[string]bool{{"errors": true}})}
+		p.Responses = []string{writeInput(t, style{}, storeVariable, []map[string]bool{{"errors": true}})}
 	}
 	if d.hasOutbox() {
-		p.Promises = []string{invoicesTopic + "=at-least-once"}
+		p.Promises = []string{d.topic(invoicesTopic) + "=at-least-once"}
 	}
 	return p
 }
 
-func writeInput[T any](t *testing.T, topic string, values []T) (flag string) {
+func writeInput[T any](t *testing.T, s style, topic string, values []T) (flag string) {
 	var lines strings.Builder
 	for _, v := range values {
-		json.NewEncoder(&lines).Encode(v)
+		fmt.Fprintf(&lines, "%s\n", s.encode(v))
 	}
 	path := filepath.Join(t.TempDir(), topic+".jsonl")
 	if err := os.WriteFile(path, []byte(lines.String()), 0o600); err != nil {
@@ -92,22 +132,12 @@ func writeInput[T any](t *testing.T, topic string, values []T) (flag string) {
 	return topic + "=" + path
 }
 
-// truth returns the ledger of the run that a cell reports.
-func (s *swept) truth(c *sweep.CellResult) *ledger {
-	var run string
-	fmt.Sscanf(c.Output, "run %s", &run)
-	if w, ok := s.worlds.Load(run); ok {
-		return &w.(*world).ledger
-	}
-	return &ledger{} // the service has not started
-}
-
 func (s *swept) String() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\nflaws: %q\n", s.design, s.design.flaws())
+	fmt.Fprintf(&text, "%s\nflaws: %q\n", s.model, s.model.flaws())
 	report.Write(&text, s.Result, report.Text, false)
 	for i := range s.Cells {
-		fmt.Fprintf(&text, "%-40s %5.0f s  %-13s %+v\n", s.Cells[i].Name(), s.Cells[i].Seconds, s.Cells[i].Outcome, *s.truth(&s.Cells[i]))
+		fmt.Fprintf(&text, "%-50s %5.0f s  %-13s %+v\n", s.Cells[i].Name(), s.Cells[i].Seconds, s.Cells[i].Outcome, *s.ledgers[i])
 	}
 	return text.String()
 }

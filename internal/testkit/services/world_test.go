@@ -15,12 +15,13 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// The names that the service and the sweep's flags agree on.
+// The names that the service and the sweep's flags agree on. A style translates those of the topics.
 const (
 	ordersTopic    = "orders"
 	customersTopic = "customers"
 	invoicesTopic  = "invoices"
 	deadTopic      = "orders.DLT"
+	metricsTopic   = "metrics"
 	mainGroup      = "billing"
 	storeVariable  = "STORE"
 )
@@ -28,6 +29,7 @@ const (
 // A world is the broker, the machine and the store of one run.
 type world struct {
 	*fencepost.Broker
+	style
 	design *design
 	name   string
 	store  *store
@@ -36,7 +38,7 @@ type world struct {
 
 	threads sync.WaitGroup
 	closing sync.Once
-	ledger  ledger // is set by Close
+	ledger  *ledger // is set by Close
 
 	mu        sync.Mutex
 	services  []*service // in the order of their starts
@@ -49,10 +51,13 @@ const firstBrokerPort = 9092
 func newWorld(d *design, l stage.Launch) (*world, error) {
 	options := []fencepost.Option{
 		fencepost.InMemory(), fencepost.Seed(42), fencepost.CountWorkload(), fencepost.OnKill(l.Kill),
-		fencepost.Topic(ordersTopic, d.Partitions), fencepost.Topic(deadTopic, 1),
+		fencepost.Topic(d.topic(ordersTopic), d.Partitions), fencepost.Topic(d.topic(deadTopic), 1),
 	}
 	if d.Sink == toTopic || d.hasOutbox() {
-		options = append(options, fencepost.Topic(invoicesTopic, 1))
+		options = append(options, fencepost.Topic(d.topic(invoicesTopic), 1))
+	}
+	if d.Metrics != "" {
+		options = append(options, fencepost.Topic(d.topic(metricsTopic), 1))
 	}
 	if d.AtLeastOnce {
 		options = append(options, fencepost.Expect("at-least-once"))
@@ -70,7 +75,7 @@ func newWorld(d *design, l stage.Launch) (*world, error) {
 		}
 		return all
 	}
-	return &world{Broker: b, design: d, name: l.Run, store: &store{design: d}}, nil
+	return &world{Broker: b, style: d.style, design: d, name: l.Run, store: &store{design: d}}, nil
 }
 
 // Start starts the service.
@@ -84,7 +89,7 @@ func (w *world) Start(c process.Command) (stage.Process, error) {
 	defer w.mu.Unlock()
 	s := newService(p, len(w.services))
 	w.services = append(w.services, s)
-	p.logf("run %s", w.name)
+	p.logf("started")
 	p.spawn(s.main)
 	return p, nil
 }
