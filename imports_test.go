@@ -76,7 +76,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/process": nil,
 	"internal/sweep/trace":   {"internal/broker/share", "internal/wire"},
 	"internal/sweep/compare": {"internal/readback"},
-	"internal/sweep/state":   {"internal/sweep/compare"},
+	"internal/sweep/state":   {"internal/sweep/compare", "internal/readback"},
 	"internal/sweep/story":   {"internal/sweep/trace"},
 	"internal/sweep/stage":   {"internal/recordbatch", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
 	"internal/sweep":         {"internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/httpfile", "internal/sweep/stage", "internal/sweep/state", "internal/sweep/story", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"},

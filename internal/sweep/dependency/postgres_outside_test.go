@@ -119,12 +119,22 @@ func testForeignTables(t *testing.T, pg *servertest.Postgres) {
 		start(t, server, run)
 		wantOutside(t, server, "cannot stop every write to foreign table public.")
 
-		servertest.MustQuery(t, pg.URL(servertest.Admin, database), "GRANT INSERT ON items TO billing")
-		_, err := server.Start(t.Context(), run)
-		wantErrorWith(t, "a table that cannot be protected", err, "foreign table public.far, whose rows are on a real server: put its owner or a superuser in the URL, or use "+flag)
+		servertest.MustQuery(t, pg.URL(servertest.Admin, database), `GRANT SELECT, INSERT, UPDATE, DELETE ON items, near, far, "Sto ck" TO billing;
+			CREATE SCHEMA own AUTHORIZATION billing; CREATE TABLE own.far (n int); ALTER TABLE own.far OWNER TO billing`)
+		conn := connect(t, start(t, server, run).Vars(1)["DB"])
+		check(t, exec(conn, `INSERT INTO own.far SELECT n FROM far; UPDATE near SET n = (SELECT count(*) FROM "Sto ck"); DELETE FROM own.far`))
+		for _, sql := range []string{
+			"INSERT INTO items VALUES (150)", `update ONLY public."Sto ck" SET n = 5`, "WITH gone AS (DELETE FROM Far RETURNING n) TABLE gone",
+			"SELECT 1; DO $$ BEGIN DELETE FROM far; END $$", "COPY far FROM STDIN",
+		} {
+			wantErrorWith(t, "a table that can get no trigger: "+sql, exec(conn, sql), flag)
+		}
+		wantErrorWith(t, "the same with Parse", exec(conn, "INSERT INTO far VALUES ($1)", 150), flag)
+		wantOutside(t, server, "a write to public.items was rejected", "cannot stop every write")
+		wantStock(t, "101")
 
-		servertest.MustQuery(t, pg.URL(servertest.Admin, database), "GRANT TRIGGER ON far TO billing")
-		_, err = servertest.Query(start(t, server, run).Vars(1)["DB"], "INSERT INTO items VALUES (150)")
+		servertest.MustQuery(t, pg.URL(servertest.Admin, database), `GRANT TRIGGER ON far, "Sto ck" TO billing`)
+		_, err := servertest.Query(start(t, server, run).Vars(1)["DB"], "INSERT INTO items VALUES (150)")
 		wantErrorWith(t, "with the privilege TRIGGER", err, flag)
 		wantStock(t, "101")
 	})

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
@@ -48,8 +49,9 @@ type Clone struct {
 	// AllowsForeignWrites may be set before the first call of a method.
 	AllowsForeignWrites bool
 
-	source *Source
-	large  *largeTables
+	source      *Source
+	large       *largeTables
+	unprotected atomic.Value // a []unprotected, since Protect
 
 	mu   sync.Mutex
 	conn *pgconn.PgConn

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -97,6 +98,10 @@ func (c *Clone) confine(sql string, isBlock bool) string {
 	var out strings.Builder
 	var s lexemes
 	copied, at, isFirst := 0, 0, true
+	firstWords := confinedWords
+	if len(c.unprotectedTables()) > 0 {
+		firstWords = slices.Concat(confinedWords, writingWords)
+	}
 	finish := func() {
 		if len(s) > 0 {
 			out.WriteString(sql[copied:s[0].start] + c.confineStatement(sql, s, isBlock))
@@ -109,7 +114,7 @@ func (c *Clone) confine(sql string, isBlock bool) string {
 		case token == ";":
 			finish()
 			isFirst = true
-		case len(s) > 0 || isFirst && isOneOf(token, confinedWords):
+		case len(s) > 0 || isFirst && isOneOf(token, firstWords):
 			s = append(s, lexeme{token, at})
 		default:
 			isFirst = isBlock && isOneOf(token, blockWords)
@@ -125,6 +130,8 @@ func (c *Clone) confine(sql string, isBlock bool) string {
 func (c *Clone) confineStatement(sql string, s lexemes, isInBlock bool) string {
 	text := sql[s[0].start:s[len(s)-1].end()]
 	switch {
+	case isOneOf(s[0].text, writingWords):
+		return cmp.Or(c.rejectUnprotected(s), text)
 	case s.has(0, "alter", "system"):
 		return rejection("ALTER SYSTEM was rejected, because it would change your server. Run it yourself before the sweep, and not in the program")
 	case s.has(0, "drop", "database"):
@@ -189,6 +196,10 @@ func rejection(message string) string {
 func (c *Clone) WhyRejected(e *pgproto3.ErrorResponse) string {
 	if why, ok := strings.CutPrefix(e.Message, rejectedPrefix); ok && e.Code == noPrivilege {
 		return why
+	}
+	if _, quoted, _ := strings.Cut(e.Message, rejectedPrefix); e.Code == invalidText && strings.Contains(quoted, foreignRemedy) {
+		why, _, _ := strings.Cut(quoted, foreignRemedy)
+		return why + foreignRemedy
 	}
 	if e.Routine == "postgresExecForeignTruncate" && e.Code == wrongState && !c.AllowsForeignWrites {
 		return "a TRUNCATE was rejected, " + foreignRemedy

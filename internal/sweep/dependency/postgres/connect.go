@@ -24,6 +24,7 @@ const cancelTimeout = 10 * time.Second
 // The SQLSTATE codes that this package acts on.
 const (
 	wrongPassword     = "28P01"
+	invalidText       = "22P02"
 	notAuthorized     = "28000"
 	unknownDatabase   = "3D000"
 	noPrivilege       = "42501"

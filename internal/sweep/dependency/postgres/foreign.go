@@ -86,25 +86,32 @@ const watchStatement = `DO $watch$ BEGIN
 	END IF;
 END $watch$`
 
-// unprotectedQuery returns an exposed table, and whether the user can write its rows, directly or through its partitioned table.
-const unprotectedQuery = `
-SELECT rel, is_writable AND tgenabled IS DISTINCT FROM 'O'
-	AND (has_table_privilege(rel, 'INSERT, UPDATE, DELETE') OR has_table_privilege(pg_partition_root(rel), 'INSERT, UPDATE, DELETE'))
-FROM (` + exposedQuery + `) e ORDER BY 2 DESC NULLS LAST, rel::text LIMIT 1`
+// leakQuery returns a table that is still exposed.
+const leakQuery = `SELECT rel FROM (` + exposedQuery + `) e ORDER BY rel::text LIMIT 1`
 
-// Protect makes the foreign tables reject writes. A table that the URL's user can write and cannot protect is an error.
+// unprotectedQuery returns the tables without the trigger that the user can write: foreign ones, and those that have them as partitions.
+// The search path of the program is not known, so a name without a schema is taken for the table in public, or for the only one.
+const unprotectedQuery = `
+SELECT DISTINCT n.nspname, c.relname, n.nspname = 'public' OR NOT EXISTS (SELECT FROM pg_class o WHERE o.relname = c.relname AND o.oid <> c.oid)
+FROM (` + exposedQuery + `) e, LATERAL (SELECT e.rel UNION SELECT relid FROM pg_partition_ancestors(e.rel)) t
+	JOIN pg_class c ON c.oid = t.rel JOIN pg_namespace n ON n.oid = c.relnamespace
+WHERE is_writable AND tgenabled IS DISTINCT FROM 'O' AND has_table_privilege(c.oid, 'INSERT, UPDATE, DELETE, TRUNCATE')`
+
+// Protect makes the foreign tables reject writes. Where the URL's user may not do that, Confine rejects the statements that name them.
 func (c *Clone) Protect(ctx context.Context) error {
 	if c.AllowsForeignWrites {
 		return nil
 	}
 	return c.with(ctx, func(conn *pgconn.PgConn) error {
-		switch rows, err := protect(ctx, conn); {
-		case err != nil:
+		rows, err := protect(ctx, conn)
+		if err != nil {
 			return cmp.Or(context.Cause(ctx), fmt.Errorf("cannot keep writes away from foreign tables: %s; --allow-foreign-writes goes on without that", reason(err)))
-		case len(rows) > 0 && rows[0][1] == "t":
-			return fmt.Errorf("cannot keep writes away from foreign table %s, whose rows are on a real server: "+
-				"put its owner or a superuser in the URL, or use --allow-foreign-writes", rows[0][0])
 		}
+		var tables []unprotected
+		for _, row := range rows {
+			tables = append(tables, unprotected{schema: row[0], name: row[1], isVisible: row[2] == "t"})
+		}
+		c.unprotected.Store(tables)
 		return nil
 	})
 }
@@ -131,7 +138,7 @@ func (c *Clone) Leaks(ctx context.Context) (leaks []string) {
 		if err != nil || c.AllowsForeignWrites {
 			return err
 		}
-		if rows, err = query(ctx, conn, unprotectedQuery); len(rows) > 0 {
+		if rows, err = query(ctx, conn, leakQuery); len(rows) > 0 {
 			leaks = append(leaks, fmt.Sprintf("the sweep cannot stop every write to foreign table %s, whose rows are on a real server. "+
 				"It can with a superuser in the URL", rows[0][0]))
 		}

@@ -1,0 +1,66 @@
+package postgres
+
+import (
+	"fmt"
+	"slices"
+)
+
+// This file rejects writes to a foreign table that can get no trigger, because the URL's user may write it and nothing more.
+// It goes by the name in a statement, so it does not see a write through a view, a trigger or a function.
+
+// An unprotected table is such a foreign table, or the partitioned table that it belongs to.
+type unprotected struct {
+	schema, name string
+	isVisible    bool // its name alone means this table
+}
+
+// writingWords begin the statements that may write a table.
+var writingWords = []string{"insert", "update", "delete", "merge", "truncate", "copy", "with", "prepare", "explain"}
+
+// targets returns the indexes at which a statement names the tables that it writes.
+func (s lexemes) targets() (all []int) {
+	isTruncate := s.has(0, "truncate")
+	for i := range s {
+		at := i + 1
+		switch {
+		case s.has(i, "insert", "into"), s.has(i, "delete", "from"), s.has(i, "merge", "into"), s.has(i, "truncate", "table"):
+			at++
+		case s.has(i, "update"), s.has(i, "truncate"), isTruncate && s.has(i, ","), s.has(i, "copy") && s.after("from") > 0:
+		default:
+			continue
+		}
+		if s.has(at, "only") {
+			at++
+		}
+		if at < len(s) {
+			all = append(all, at)
+		}
+	}
+	return all
+}
+
+// isAt reports whether a statement has the name of the table at an index.
+func (t unprotected) isAt(s lexemes, at int) bool {
+	if s.has(at+1, ".") {
+		return at+2 < len(s) && s[at].name() == t.schema && s[at+2].name() == t.name
+	}
+	return t.isVisible && s[at].name() == t.name
+}
+
+func (c *Clone) unprotectedTables() []unprotected {
+	tables, _ := c.unprotected.Load().([]unprotected)
+	return tables
+}
+
+// rejectUnprotected returns a statement that fails if s writes an unprotected table, or else "". It fails as early as Parse,
+// because it lacks the parameters that a client would bind.
+func (c *Clone) rejectUnprotected(s lexemes) string {
+	tables := c.unprotectedTables()
+	for _, at := range s.targets() {
+		if i := slices.IndexFunc(tables, func(t unprotected) bool { return t.isAt(s, at) }); i >= 0 {
+			why := fmt.Sprintf("%sa write to %s.%s was rejected, %s", rejectedPrefix, tables[i].schema, tables[i].name, foreignRemedy)
+			return "SELECT " + dollarQuote(why) + "::int"
+		}
+	}
+	return ""
+}
