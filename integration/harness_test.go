@@ -22,7 +22,7 @@ var workDir string
 
 // parallelTests does not depend on the number of CPUs, because most tests wait for a timeout
 // of a client.
-const parallelTests = "14"
+const parallelTests = "20"
 
 func TestMain(m *testing.M) {
 	if spec := os.Getenv(chaosEnv); spec != "" {

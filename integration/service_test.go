@@ -148,6 +148,9 @@ func TestServiceBugs(t *testing.T) {
 		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, sweeps.Lost, "o-01", "only after the output is acknowledged"},
 	} {
 		t.Run(c.design+" "+c.bug+" "+c.cell, func(t *testing.T) {
+			if c.design == "outbox" { // without input, the sweep waits for more than a minute before it calls a record lost
+				kafkatest.SkipUnlessFull(t)
+			}
 			t.Parallel()
 			r := sweepService(t, nil, c.design, c.bug, append(c.flags, "--only", c.cell)...)
 			if len(r.Cells) != 1 || len(r.Findings) != 1 {

@@ -31,6 +31,7 @@ func TestAtLeastOnce(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for seconds")
 	}
+	t.Parallel()
 	duplicate, loss := fencepost.Fault("disconnect after produce nth=1"), fencepost.Fault("error INVALID_RECORD before produce nth=3")
 	records := func(n uint64) fencepost.Option { return fencepost.ExpectRecords("orders", n) }
 	type options = []fencepost.Option
@@ -86,6 +87,7 @@ func TestIgnore(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for seconds")
 	}
+	t.Parallel()
 	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Topic("app-changelog", 1), fencepost.Identity("key"), fencepost.Ignore("*-changelog"))
 	cl := newClient(t, b)
 	send(t, cl, "app-changelog", "1", "2")

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net"
 	"strings"
@@ -16,7 +17,13 @@ import (
 	"go.uber.org/goleak"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+// parallelTests does not depend on the number of CPUs, because the slow tests wait.
+const parallelTests = "6"
+
+func TestMain(m *testing.M) {
+	flag.Set("test.parallel", parallelTests) //nolint:errcheck // flag.Parse may change it
+	goleak.VerifyTestMain(m)
+}
 
 const loseEveryAck = "disconnect after produce attempt=1 times=all"
 
@@ -154,6 +161,7 @@ func TestRunTReports(t *testing.T) {
 }
 
 func TestCheckExactlyOnceReports(t *testing.T) {
+	t.Parallel()
 	t.Run("duplicates", func(t *testing.T) {
 		var f fakeT
 		b := fencepost.RunT(&f, fencepost.Topic("orders", 1), fencepost.Seed(42), fencepost.Fault("disconnect after produce attempt=1"))

@@ -14,6 +14,7 @@ func TestUpstreamTopicCreatedAgain(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for seconds")
 	}
+	t.Parallel()
 	for _, name := range []string{"through the gateway", "by another client of the cluster"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
