@@ -3,6 +3,8 @@ package dependency
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -47,7 +49,11 @@ func (s *Server) Outside(ctx context.Context) []string {
 	changes, err := o.first.SharedChanges(ctx)
 	s.warnUnlessSeen(err)
 	if len(changes) > 0 {
-		o.notes.add("shared", "during the sweep, "+joinSome(changes)+". That stays, because it belongs to your server and to no clone")
+		note := "during the sweep, " + joinSome(changes) + ". That stays, because it belongs to your server and to no clone"
+		if slices.ContainsFunc(changes, func(change string) bool { return strings.HasPrefix(change, "role ") }) {
+			note += ". All runs share the roles, so let a migration accept one that exists"
+		}
+		o.notes.add("shared", note)
 	}
 	return o.notes.list()
 }

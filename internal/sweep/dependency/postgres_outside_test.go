@@ -117,7 +117,7 @@ func testForeignTables(t *testing.T, pg *servertest.Postgres) {
 		server := open(t, "DB="+pg.URL(servertest.User, "")+"{run}", Options{})
 		run := Run{Expand: strings.NewReplacer("{run}", database).Replace}
 		start(t, server, run)
-		wantOutside(t, server, "cannot stop every write to foreign table public.")
+		wantOutside(t, server, `cannot stop every write to foreign table public."Sto ck" and public.far,`)
 
 		servertest.MustQuery(t, pg.URL(servertest.Admin, database), `GRANT SELECT, INSERT, UPDATE, DELETE ON items, near, far, "Sto ck" TO billing;
 			CREATE SCHEMA own AUTHORIZATION billing; CREATE TABLE own.far (n int); ALTER TABLE own.far OWNER TO billing`)
@@ -253,7 +253,7 @@ func testChangesThatStay(t *testing.T, pg *servertest.Postgres) {
 		servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), "ALTER ROLE billing RESET ALL")
 	})
 	want := fmt.Sprintf(`DB: during the sweep, role "App reader" was created, role billing was changed, the owner, a grant or a limit of database %s was changed, `+
-		"the setting app.key of database %[1]s was created and the setting work_mem of the server was created. That stays, because it belongs to your server and to no clone", shop)
+		"the setting app.key of database %[1]s was created and the setting work_mem of the server was created. That stays, because it belongs to your server and to no clone. All runs share the roles, so let a migration accept one that exists", shop)
 	if got := server.Outside(t.Context()); !slices.Equal(got, []string{want}) {
 		t.Errorf("notes %q, want %q", got, want)
 	}
@@ -265,7 +265,7 @@ func testChangesThatStay(t *testing.T, pg *servertest.Postgres) {
 	servertest.MustQuery(t, p.Vars(1)["DB"], "CREATE ROLE of_run")
 	check(t, p.Close())
 	servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), "DROP DATABASE "+own)
-	wantOutside(t, server, "during the sweep, role of_run was created. That stays")
+	wantOutside(t, server, "during the sweep, role of_run was created. That stays", "let a migration accept one that exists")
 }
 
 func testPooler(t *testing.T, pg *servertest.Postgres) {

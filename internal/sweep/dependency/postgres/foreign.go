@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file keeps writes away from the foreign tables of a clone, because their rows are on the real servers.
@@ -86,8 +89,8 @@ const watchStatement = `DO $watch$ BEGIN
 	END IF;
 END $watch$`
 
-// leakQuery returns a table that is still exposed.
-const leakQuery = `SELECT rel FROM (` + exposedQuery + `) e ORDER BY rel::text LIMIT 1`
+// leakQuery returns the first tables that are still exposed, and how many there are.
+const leakQuery = `SELECT rel, count(*) OVER () FROM (` + exposedQuery + `) e ORDER BY rel::text LIMIT 10`
 
 // unprotectedQuery returns the tables without the trigger that the user can write: foreign ones, and those that have them as partitions.
 // The search path of the program is not known, so a name without a schema is taken for the table in public, or for the only one.
@@ -139,10 +142,22 @@ func (c *Clone) Leaks(ctx context.Context) (leaks []string) {
 			return err
 		}
 		if rows, err = query(ctx, conn, leakQuery); len(rows) > 0 {
-			leaks = append(leaks, fmt.Sprintf("the sweep cannot stop every write to foreign table %s, whose rows are on a real server. "+
-				"It can with a superuser in the URL", rows[0][0]))
+			leaks = append(leaks, exposedText(rows))
 		}
 		return err
 	})
 	return leaks
+}
+
+// exposedText warns of the rows of leakQuery.
+func exposedText(rows [][]string) string {
+	var names []string
+	for _, row := range rows {
+		names = append(names, row[0])
+	}
+	if all, _ := strconv.Atoi(rows[0][1]); all > len(rows) {
+		names = append(names, fmt.Sprint(all-len(rows), " more"))
+	}
+	return "the sweep cannot stop every write to foreign table " + text.JoinAnd(names) + ", whose rows are on a real server: a view, a trigger or a function may reach them. " +
+		"It goes by the name in a statement, so write the schema before another table with that name. A superuser in the URL avoids both"
 }
