@@ -32,7 +32,8 @@ func (o *Options) Redactor() *text.Redactor {
 		if text.IsSecretName(name) && !hasPlaceholder().MatchString(value) {
 			secrets = append(secrets, value)
 		}
-		if setting().MatchString(value) {
+		isPlainKey := text.MayNameSecret(name) && !text.IsSecretField(name, value) && text.IsOrdinary(value) // as ROUTING_KEY=orders
+		if isPlainKey || setting().MatchString(value) {
 			public = append(public, value)
 		}
 	}
@@ -58,8 +59,11 @@ func (o *Options) Redactor() *text.Redactor {
 // labelled matches a name and its value in a command: NAME=VALUE, --name VALUE, a header, or a field of JSON.
 var labelled = text.Regexp(`(?:([\w.\[\]-]+)\\?["']?(?:=|:\s*)|(?:^|\s)--?([\w-]+)\s+)(?:'([^']*)'|\\?"([^"\\]*)|([^\s;&|'"\\)]+))`)
 
-// userAndPassword matches the credentials of curl.
-var userAndPassword = text.Regexp(`(?:^|\s)(?:-u|--user)[\s=]*["']?[^\s:'"]*:([^\s'"]+)`)
+// userAndPassword matches the credentials of curl. A user of only digits is one of docker run, with its group.
+var userAndPassword = text.Regexp(`(?:^|\s)(?:-u|--user)[\s=]*["']?(?:\d*[^\s\d:'"][^\s:'"]*)?:([^\s'"]+)`)
+
+// passwordInSQL matches the password of a role, also if a shell has quoted its quote.
+var passwordInSQL = text.Regexp(`(?i)\b(?:password|identified\s+by)\s+[\\"]*'[\\'"]*([^'\s][^']*)'`)
 
 // secretsInSettings returns the values that are secrets by their place in a command or in a variable.
 func (p *Program) secretsInSettings() (secrets []string) {
@@ -74,7 +78,7 @@ func (p *Program) secretsInSettings() (secrets []string) {
 	}
 	for _, line := range lines {
 		secrets = slices.Concat(secrets, text.SecretsIn(line), labelledSecrets(line))
-		for _, m := range userAndPassword().FindAllStringSubmatch(line, -1) {
+		for _, m := range slices.Concat(userAndPassword().FindAllStringSubmatch(line, -1), passwordInSQL().FindAllStringSubmatch(line, -1)) {
 			secrets = append(secrets, m[1])
 		}
 	}

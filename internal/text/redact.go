@@ -30,7 +30,7 @@ var (
 
 var (
 	// secretLabel matches the end of a text after which a secret follows, as in TOKEN=, "password": " --password or -p.
-	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|api-key|pass(?:word)?) |bearer )[\s"'\\]*$` +
+	secretLabel = Regexp(`(?i)(?:(?:token|key|secret|pass|pwd|credential|authorization)\w*["'\\]*\s*[:=]>?|-(?:token|secret|api-key|pass(?:word)?) |bearer |password |identified by )[\s"'\\]*$` +
 		`|(?:^|[\s'"])(?-i:-p['"]?|(?:-u|--user) ['"]?[^\s:]*:)$`)
 
 	// shortFlag matches a flag of one letter, which its value may follow without a space.
