@@ -157,7 +157,7 @@ func TestDependencyPairs(t *testing.T) {
 			}
 			others := map[sweeps.Outcome][]string{sweeps.Blocked: badRecords}
 			if c.design == "sql-outbox" { // its relay may send an invoice again, and dies with the process at a bad record
-				others[sweeps.Duplicated], others[sweeps.Undecided] = []string{"kill", "sigterm", "pause", "handover", "cut", "overtaken", "ahead"}, badRecords
+				others[sweeps.Duplicated], others[sweeps.Undecided] = []string{"kill", "sigterm", "pause", "handover", "cut", "overtaken", "ahead", "alone"}, badRecords
 			}
 			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")), others)
 		})
