@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
@@ -21,8 +22,13 @@ import (
 var workDir string
 
 // parallelTests does not depend on the number of CPUs, because most tests wait for a timeout
-// of a client.
-const parallelTests = "20"
+// of a client. The long variants have whole sweeps, which need the CPUs, so fewer run at a time.
+func parallelTests() string {
+	if kafkatest.IsFull() {
+		return "8"
+	}
+	return "20"
+}
 
 func TestMain(m *testing.M) {
 	if spec := os.Getenv(chaosEnv); spec != "" {
@@ -39,7 +45,7 @@ func runTests(m *testing.M) int {
 	defer os.RemoveAll(dir)
 	workDir = dir
 	flag.Parse()
-	if err := flag.Set("test.parallel", parallelTests); err != nil {
+	if err := flag.Set("test.parallel", parallelTests()); err != nil {
 		panic(err)
 	}
 	code := m.Run()
