@@ -26,6 +26,9 @@ func (p *player) awaitReady() {
 		}
 		return v.Ready && v.Connected && !p.isStarting || !p.isStarting && p.spec.Timeout == 0 && min(time.Since(busy), time.Since(waited)) >= p.spec.Timers.Stalled
 	})
+	if !v.Ready && !p.failed() { // on a busy machine, the snapshot that has ended the wait may be seconds old
+		v = s.Snapshot()
+	}
 	started, _, _ := s.First.Times()
 	if v.Ready && v.Connected {
 		p.meter.pace.Startup = time.Since(started)

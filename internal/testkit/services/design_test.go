@@ -27,6 +27,7 @@ type design struct {
 	Sink        sink
 	RelayEvery  time.Duration // of an outbox
 	Startup     time.Duration
+	SlowLook    time.Duration // that the sweep's first look at its connections takes, as on a busy machine; its CPU time is then known, and 0
 
 	WorkTime    time.Duration // of one record
 	Graceful    bool          // it finishes its work at SIGTERM

@@ -163,6 +163,13 @@ func TestFollowUp(t *testing.T) {
 	}
 }
 
+// TestStalledSweep has a service that becomes ready while the sweep itself is held up for longer than it waits for a silent start.
+func TestStalledSweep(t *testing.T) {
+	if r := sweepDesign(t, plain(design{Key: true, Startup: time.Second, SlowLook: 11 * time.Second}), only("backlog")); !r.Passed() {
+		t.Error(r)
+	}
+}
+
 // TestFewRecords has a bug that only a full buffer shows.
 func TestFewRecords(t *testing.T) {
 	skipIfShort(t)

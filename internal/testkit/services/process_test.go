@@ -22,6 +22,7 @@ type proc struct {
 	turn   chan struct{} // has a value while a thread runs
 	exited chan struct{}
 	onTerm func() // is called in a thread
+	looked sync.Once
 
 	mu     sync.Mutex
 	code   int
@@ -144,10 +145,24 @@ const (
 	terminated = 143
 )
 
-func (p *proc) Exited() <-chan struct{}      { return p.exited }
-func (p *proc) Kill()                        { p.die(killed) }
-func (p *proc) Usage() (process.Usage, bool) { return process.Usage{}, false }
-func (p *proc) Peers() []netip.AddrPort      { return nil }
+func (p *proc) Exited() <-chan struct{} { return p.exited }
+func (p *proc) Kill()                   { p.die(killed) }
+
+func (p *proc) Usage() (process.Usage, bool) { return process.Usage{}, p.slowLook() > 0 }
+
+func (p *proc) Peers() []netip.AddrPort {
+	if p.slowLook() > 0 {
+		p.looked.Do(func() { <-time.After(p.slowLook()) })
+	}
+	return nil
+}
+
+func (p *proc) slowLook() time.Duration {
+	if p.world.design == nil {
+		return 0
+	}
+	return p.world.design.SlowLook
+}
 
 func (p *proc) ExitCode() (int, bool) {
 	select {
