@@ -177,29 +177,3 @@ func (s *scheduler) playRequests(ctx context.Context, at Setting, t Trial) (*Rec
 	a.setExpected(run)
 	return r, nil
 }
-
-// A match is how a state differs from an expected one.
-type match struct {
-	expected    *Expected // nil if there is none to compare with
-	want        state.View
-	differences []state.Difference
-	wrong       int // the rows of the differences that the application's promises do not allow
-}
-
-func (m match) isRight() bool { return m.expected != nil && m.wrong == 0 }
-
-// closest compares a state with those of some runs after one request, and returns the best match.
-func (a *Application) closest(all []*Expected, request int, got state.View) (best match) {
-	for _, e := range all {
-		m := match{expected: e, want: e.Steps[request], differences: a.lens.Compare(e.Steps[request], got)}
-		for _, d := range m.differences {
-			if !a.tolerates(d) {
-				m.wrong += d.Rows
-			}
-		}
-		if best.expected == nil || m.wrong < best.wrong {
-			best = m
-		}
-	}
-	return best
-}
