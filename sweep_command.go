@@ -76,6 +76,8 @@ type Program struct {
 	Retry     bool              // after no response or a 5xx, also retry the requests that have no idempotency key
 
 	AllowForeignWrites bool // each run may write to the foreign tables of PostgreSQL, and so to their real servers
+
+	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 }
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
@@ -172,7 +174,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat,
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites,
-		Last: p.Last, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
+		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{
 		Program: program, Selection: c.Selection, Forbid: p.Forbid, FailFast: p.FailFast,

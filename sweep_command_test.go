@@ -51,6 +51,8 @@ func TestProgramErrors(t *testing.T) {
 		{"no program", Program{}, "missing Command"},
 		{"processes need no command", Program{Processes: map[string]string{"api": ""}}, `invalid --process "api"`},
 		{"processes and a command", Program{Command: []string{"./api"}, Processes: map[string]string{"worker": "./worker"}}, "--process replaces the command"},
+		{"an empty name of giving up", Program{Command: []string{"./api"}, GivenUp: []string{"FAILED", ""}}, "empty --given-up"},
+		{"too many names of giving up", Program{Command: []string{"./api"}, GivenUp: make([]string, 1001)}, "--given-up: want at most 1000"},
 		{"an unknown outcome", Program{Command: []string{"./api"}, Allow: []string{"kill=nonsense"}}, "--allow "},
 	} {
 		t.Run(c.name, func(t *testing.T) {

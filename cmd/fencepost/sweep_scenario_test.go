@@ -61,7 +61,7 @@ func TestScenarioKeys(t *testing.T) {
 		"setup": {"./migrate {dir}"}, "teardown": {"./clean"}, "effects": {"cat {dir}/ledger"}, "disturb": {"./restart"}, "signal": {"./send {signal}"},
 		"dependency": {"DB=postgres://localhost/billing", "PAYMENTS=stub"}, "calls": {"POST /charges", "PUT /*"}, "calls-key": {"X-Request-Id"},
 		"env": {"A=1,2", "B={brokers}"}, "template": {"a.toml", "b.toml"}, "listen": {"127.0.0.1:9092"}, "instances": {"2"},
-		"timeout": {"5m"}, "wait": {"10s"}, "parallel": {"4"}, "last": {"totals=sum", "counts"},
+		"timeout": {"5m"}, "wait": {"10s"}, "parallel": {"4"}, "last": {"totals=sum", "counts"}, "given-up": {"FAILED", "orders.parked"},
 		"expect": {"at-least-once", "ledger=exactly-once"}, "only": {"kill", "pause"}, "allow": {"*/outage", "kill=duplicated"}, "forbid": {"stale", "blocked"},
 		"requests": {"orders.http"}, "retry": {"true"}, "allow-foreign-writes": {"true"}, "response": {"PAYMENTS=rejected.json", "SEARCH=429.txt"},
 	}

@@ -52,6 +52,7 @@ type Program struct {
 
 	Last              []string      // TOPIC[=FIELD] of each aggregate
 	Promises          []string      // OUTPUT=PROMISE, for outputs with another promise than the rest
+	GivenUp           []string      // the statuses, topics and tables by which the program records that it has given up
 	Wait              time.Duration // for outputs that come late
 	AbortTransactions bool          // of a process that has ended
 }
@@ -74,6 +75,7 @@ const (
 	maxInputs       = 100
 	maxEnv          = 1000
 	maxDependencies = 32
+	maxGivenUp      = 1000
 	maxWait         = 24 * time.Hour
 )
 
@@ -88,6 +90,10 @@ func (p *Program) check() error {
 		return fmt.Errorf("%d input files: want at most %d", len(p.Inputs), maxInputs)
 	case len(p.Env) > maxEnv || len(p.Dependencies) > maxDependencies:
 		return fmt.Errorf("too many of --env or --dependency: want at most %d and %d", maxEnv, maxDependencies)
+	case len(p.GivenUp) > maxGivenUp:
+		return fmt.Errorf("too many of --given-up: want at most %d", maxGivenUp)
+	case slices.ContainsFunc(p.GivenUp, func(name string) bool { return strings.TrimSpace(name) == "" }):
+		return errors.New("empty --given-up: want a status, topic or table, such as FAILED")
 	case p.InputKey != "" && len(p.Inputs) == 0:
 		return errors.New("--input-key needs --input")
 	case p.InputFormat != "" && len(p.Inputs) == 0:

@@ -133,6 +133,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   allow?: string | string[]
   /** The topics that hold updates of an aggregate, as `TOPIC[=FIELD]`. */
   last?: string | string[]
+  /** The statuses, topics and tables by which the program records that it has given up a record or a request. */
+  givenUp?: string | string[]
   /** A command line that breaks a dependency for a moment. */
   disturb?: string
   /** Whether the open transactions of a killed program are aborted. */

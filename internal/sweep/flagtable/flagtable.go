@@ -75,6 +75,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "instances", Field: &v.Instances, Max: 2, Usage: "the service may run `N` times at once, 1 or 2; with this flag, {instance} is replaced (default: 2 for a member of a group)"},
 		{Name: "listen", Field: &v.Listen, Usage: "serve Kafka at `HOST:PORT`, for a program that has this address in its code; one run at a time"},
 		{Name: "expect", Field: new([]string), Usage: "expect `exactly-once|at-least-once`; at least once, duplicates do not break a cell; after OUTPUT=, only for one topic or table; repeatable"},
+		{Name: "given-up", Field: &v.GivenUp, Usage: "`NAME` is a status, topic or table by which the program records that it has given up a record or a request; repeatable"},
 		{Name: "only", Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as 'produce/after/*/*' or kill; repeatable"},
 		{Name: "allow", Field: &v.Allowed, Usage: "allow cells to break, as `PATTERN[=OUTCOME]`, such as 'produce/*/fatal/*=missing'; repeatable"},
 		{Name: "forbid", Field: &v.Forbid, Usage: "fail if the report has a note with this `NAME`: " + text.JoinOr(sweep.NoteNames) + "; repeatable"},

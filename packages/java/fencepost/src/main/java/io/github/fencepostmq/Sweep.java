@@ -126,6 +126,11 @@ public final class Sweep {
     return flags("--env=" + name + "=" + value);
   }
 
+  /** Names a status, topic or table by which the program records that it has given up a record or a request. */
+  public Sweep givenUp(String name) {
+    return flags("--given-up=" + name);
+  }
+
   /** Makes a note fail the sweep, such as {@code blocked}. */
   public Sweep forbid(String note) {
     return flags("--forbid=" + note);
