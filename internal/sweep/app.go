@@ -111,6 +111,10 @@ type Exchange struct {
 	Detail    string // why it was left out, or what its error says
 	IsPartial bool   `json:",omitempty"` // a status has come, but no whole response
 
+	Outline httpfile.Outline `json:",omitzero"`  // of a status below 400
+	LogsIn  bool             `json:",omitempty"` // see httpfile.Response
+	Denial  string           `json:",omitempty"` // why the run has taken a status below 400 for an error
+
 	Began, Ended float64 // in seconds, as in the timeline; it ends when the application is done with it
 
 	// Only a run without faults has these.
@@ -126,7 +130,7 @@ func (r *RequestRun) changes() (all []state.Change) {
 	return all
 }
 
-// isGood reports whether a status tells the caller that its request is done.
+// isGood reports whether a status tells the caller that its request is done. The rest of the response may deny that.
 func isGood(status int) bool { return 0 < status && status < 400 }
 
 // lacksResponse reports whether the request was delivered, and got no whole response.
@@ -140,6 +144,8 @@ func (x Exchange) String() string {
 		return "was not sent"
 	case x.Status == 0:
 		got = "got no response"
+	case x.Denial != "":
+		got += " without a confirmation"
 	}
 	if x.Sends > 1 {
 		got += " after a retry"

@@ -22,15 +22,16 @@ import (
 
 // An Application is what a program does with its requests without faults. Only its other runs change once a cell runs.
 type Application struct {
-	requests []httpfile.Request
-	lens     *state.Lens
-	usual    *Recording
-	whole    *Expected
-	effects  [][]string    // the sinks that each request changes, in the order of its writes
-	ownWords [][]string    // the words such as "cancel" that each request writes without faults
-	polled   []string      // the tables that a relay may take work from
-	marks    []state.Marks // of each of those tables
-	promise  func(sink string) (mayDuplicate, isStrict bool)
+	requests  []httpfile.Request
+	lens      *state.Lens
+	usual     *Recording
+	whole     *Expected
+	effects   [][]string             // the sinks that each request changes, in the order of its writes
+	ownWords  [][]string             // the words such as "cancel" that each request writes without faults
+	responses map[int]*usualResponse // of the requests with a good status and an effect
+	polled    []string               // the tables that a relay may take work from
+	marks     []state.Marks          // of each of those tables
+	promise   func(sink string) (mayDuplicate, isStrict bool)
 
 	others expectedRuns
 }
@@ -128,6 +129,7 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 		a.marks = append(a.marks, state.FindMarks(table, a.whole.Steps))
 	}
 	a.findEffects()
+	a.learnResponses(x, y, first)
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {
 		return nil, err
 	}
@@ -135,7 +137,7 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 	if b.Load.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
-	b.Outputs, b.Notes = a.describe(b.Load.Requests), append(b.Notes, a.notesOf(s)...)
+	b.Outputs, b.Notes = a.describe(b.Load.Requests), slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes())
 	return b, nil
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 )
 
-// This file decides which states are right. A request with a good response must have all its effects. Any other must have all or none, and
+// This file decides which states are right. A request that its response confirms must have all its effects. Any other must have all or none, and
 // only a run without faults that leaves it out shows what "none" means for a balance or a stock.
 
 // An Expected is a run without faults that leaves some requests out.
@@ -33,7 +33,7 @@ func (a *Application) choices(exchanges []Exchange) (unsent, failed []int) {
 		case len(a.effects[i]) == 0:
 		case x.Sends == 0:
 			unsent = append(unsent, i)
-		case !isGood(x.Status) && x.Status != usual:
+		case !isGood(x.Status) && x.Status != usual, x.Denial != "":
 			failed = append(failed, i)
 		}
 	}
@@ -67,6 +67,7 @@ func (a *Application) combinations(exchanges []Exchange) (sets [][]int, isAll bo
 	add(failed...)
 	add(failed[min(1, len(failed)):]...)
 	add()
+	add(slices.DeleteFunc(slices.Clone(failed), func(i int) bool { return exchanges[i].Denial != "" })...)
 	for bits := 1; bits < 1<<min(len(failed), maxExpected); bits++ {
 		var chosen []int
 		for n, i := range failed {

@@ -115,28 +115,53 @@ func (q *requester) exchange(i int, settle func()) {
 	if q.call, err = q.caller.Prepare(i); err != nil {
 		x.Detail = err.Error()
 	} else if !slices.Contains(q.trial.leftOut, i) {
-		q.deliver(q.spec.requests.Requests[i], &x)
+		q.deliver(i, &x)
 	}
 	q.run.Exchanges, q.matched = append(q.run.Exchanges, x), nil
 	settle()
+	if q.deny(i) {
+		settle()
+	}
 	q.run.Exchanges[i].Ended = now()
+}
+
+// deny takes a good status for an error if the rest of the response shows one, and reports whether it has. It comes after the wait for the
+// effects, because the response may also mean that they come late.
+func (q *requester) deny(i int) bool {
+	x := &q.run.Exchanges[i]
+	if x.Denial = q.denialOf(i, *x); x.Denial == "" {
+		return false
+	}
+	q.caller.Forget(i)
+	q.matched = nil
+	return true
+}
+
+// denialOf returns "" in a run without faults.
+func (q *requester) denialOf(i int, x Exchange) string {
+	if q.trial.fault.Goal == AnyOutputs {
+		return ""
+	}
+	return q.base.App.denialOf(i, x)
 }
 
 // maxSends is how often a request is sent that gets no response, or a 5xx.
 const maxSends = 4
 
 // deliver sends a request, and again as a caller may. A refused connection has delivered nothing, so it is always tried again.
-func (q *requester) deliver(r httpfile.Request, x *Exchange) {
+func (q *requester) deliver(i int, x *Exchange) {
+	r := q.spec.requests.Requests[i]
 	mayRetry := (r.HasKey || q.spec.Retry) && q.trial.fault.Goal != AnyOutputs
 	for refused := 0; !q.failed(); q.awaitUp() {
 		response := q.awaitResponse(q.send(r.Route))
 		if twin := q.twin; twin != nil {
 			q.twin = nil
-			if other := q.awaitResponse(twin); isGood(other.Status) && !isGood(response.Status) {
+			if other := q.awaitResponse(twin); q.promisesMore(i, other, response) {
 				response = other
 			}
 		}
 		x.Status, x.Detail, x.IsPartial = response.Status, response.Excerpt, response.Partial
+		x.Outline, x.LogsIn = response.Outline, response.LogsIn
 		if response.Err != nil {
 			x.Detail = response.Err.Error()
 		}
@@ -151,6 +176,15 @@ func (q *requester) deliver(r httpfile.Request, x *Exchange) {
 		}
 		q.stage.Sleep(q.spec.Timers.MinBackoff << x.Sends)
 	}
+}
+
+// promisesMore compares the responses to two sends of a request.
+func (q *requester) promisesMore(i int, a, b httpfile.Response) bool {
+	weigh := func(r httpfile.Response) weight {
+		w, _ := q.base.App.weigh(i, Exchange{Sends: 1, Status: r.Status, Outline: r.Outline})
+		return w
+	}
+	return isGood(a.Status) && (!isGood(b.Status) || weigh(a) < weigh(b))
 }
 
 // A send is a request in flight.

@@ -34,6 +34,9 @@ const (
 	noteDoubled      = "doubled"
 	noteRegistry     = "registry"
 	noteUndecided    = string(Undecided) // only if it is forbidden
+
+	noteNoEffect       = "no-effect"
+	noteNoConfirmation = "no-confirmation"
 )
 
 // IsBypass reports whether a note says that the program reaches something outside the sweep.
@@ -43,6 +46,7 @@ func (n Note) IsBypass() bool { return n.Name == noteBypass }
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
 	noteRepeated, noteGivenUp, noteStillFailing, noteIdle, noteFailingCall, noteMoved, noteDoubled, noteRegistry, noteOutside,
+	noteNoEffect, noteNoConfirmation,
 }
 
 // notesOf returns what the user should know about two runs without faults.

@@ -77,7 +77,7 @@ func (c *Caller) Prepare(i int) (*Call, error) {
 func (c *Caller) prepare(i int) (*Call, error) {
 	t, now := &c.file.templates[i], time.Now()
 	value := func(p part) (string, error) { return c.value(p, i, now) }
-	m := &message{method: c.file.Requests[i].Method}
+	m := message{method: c.file.Requests[i].Method}
 	rawURL, err := t.url.fill(value)
 	if err != nil {
 		return nil, err
@@ -96,14 +96,26 @@ func (c *Caller) prepare(i int) (*Call, error) {
 		return nil, err
 	}
 	m.target = c.resolve(t.url, strings.TrimSpace(rawURL), m.header("Host"))
-	c.addSecrets(m, t.secrets, value)
+	c.addSecrets(&m, t.secrets, value)
 	if err := m.target.check(); err != nil {
 		return nil, errors.New(c.mask(err.Error()))
 	}
-	if !t.noCookies {
+	return c.newCall(i, m), nil
+}
+
+// newCall adds the cookies to a message.
+func (c *Caller) newCall(i int, m message) *Call {
+	if !c.file.templates[i].noCookies {
 		m.cookies = c.cookies.Cookies(m.target.cookieURL())
 	}
-	return &Call{caller: c, index: i, target: m.target, bytes: m.encode()}, nil
+	return &Call{message: m, caller: c, index: i, bytes: m.encode()}
+}
+
+// Forget drops the response to the request with index i, so that the requests which need its values get ErrMissing.
+func (c *Caller) Forget(i int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.responses, i)
 }
 
 func isControl(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }
@@ -122,9 +134,12 @@ func (c *Caller) value(p part, request int, now time.Time) (string, error) {
 	}
 	response, from := c.response(p.response.request), c.file.Requests[p.response.request]
 	if response == nil {
-		return "", fmt.Errorf("%w %s: %v got no response with a status below 400", ErrMissing, text.Printable(p.text), from)
+		return "", fmt.Errorf("%w %s: %v got no good response", ErrMissing, text.Printable(p.text), from)
 	}
 	s, ok := p.response.valueIn(response)
+	if !ok && response.redirect != nil {
+		s, ok = p.response.valueIn(response.redirect)
+	}
 	if !ok {
 		return "", fmt.Errorf("%w %s: the response to %v does not have it", ErrMissing, text.Printable(p.text), from)
 	}

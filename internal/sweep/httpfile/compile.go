@@ -18,6 +18,7 @@ type requestTemplate struct {
 	body      template
 	secrets   []template // the values of secret variables
 
+	noRedirects bool         // the file says so, or follows the redirect with a request of its own
 	credentials []*reference // the values of its response that later requests send as credentials
 }
 
@@ -50,6 +51,9 @@ func compile(path string, s *source) (*File, error) {
 		}
 		f.Requests, f.templates = append(f.Requests, r), append(f.templates, t)
 		e.named[source.name] = i
+		if earlier := f.followedBy(i); earlier >= 0 {
+			f.templates[earlier].noRedirects = true
+		}
 		f.secrets.addRequest(&t, template.sketch)
 		for _, c := range credentialsOf(&t) {
 			if from := &f.templates[c.request]; !slices.ContainsFunc(from.credentials, c.equals) {
@@ -72,7 +76,7 @@ var otherScheme = text.Regexp(`(?i)^(Digest|AWS|COGNITO|NTLM)\s+[^\s=]+\s+\S`)
 
 func (e *expander) request(source *sourceRequest, dir string) (requestTemplate, error) {
 	e.requestLine, e.secrets = source.url[0].number, nil
-	r := requestTemplate{isNamed: source.name != "", noCookies: source.noCookies}
+	r := requestTemplate{isNamed: source.name != "", noCookies: source.noCookies, noRedirects: source.noRedirects}
 	for _, l := range source.url {
 		t, err := e.expand(l)
 		if err != nil {

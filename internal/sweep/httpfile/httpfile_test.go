@@ -249,7 +249,7 @@ func FuzzParse(f *testing.F) {
 			if call.target.loopbackIPs() == nil || strings.Count(head, "\n") > len(file.templates[i].headers)+addedLines {
 				t.Fatalf("%q goes to %q", head, call.target.host)
 			}
-			c.responses[i] = &storedResponse{call.target, map[string][]string{"Location": {value}}, []byte(value)}
+			c.responses[i] = &storedResponse{target: call.target, header: map[string][]string{"Location": {value}}, body: []byte(value)}
 		}
 	})
 }

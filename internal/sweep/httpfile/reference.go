@@ -25,6 +25,8 @@ type storedResponse struct {
 	target target
 	header http.Header
 	body   []byte
+
+	redirect *storedResponse // the first of those that have led to it, or nil
 }
 
 var (

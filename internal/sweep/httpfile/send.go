@@ -24,10 +24,11 @@ const (
 
 // A Call is a request that is ready to be sent.
 type Call struct {
+	message
 	caller *Caller
 	index  int
-	target target
 	bytes  []byte
+	hops   int // the redirects that have led to it
 }
 
 // A Response is the result of a send.
@@ -37,9 +38,13 @@ type Response struct {
 	Refused bool   // no connection was made, so nothing was delivered
 	Err     error  // why there is no status, without secrets
 	Excerpt string // the beginning of the body of a status from 400 on: one printable line without secrets
+
+	Outline Outline // of a status below 400
+	LogsIn  bool    // later requests send a value of it as a credential, or it sets a cookie in return for a secret
 }
 
-// Send sends the request once, on a new connection. It may be called again, also concurrently, and sends the same bytes.
+// Send sends the request once, on a new connection, and follows a 307 or 308 to the same server.
+// It may be called again, also concurrently, and sends the same bytes.
 func (c *Call) Send(ctx context.Context) Response {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -47,16 +52,22 @@ func (c *Call) Send(ctx context.Context) Response {
 	defer stop()
 	conn, err := c.dial(ctx)
 	if err != nil {
-		return Response{Refused: true, Err: c.masked(err)}
+		return Response{Refused: c.hops == 0, Err: c.masked(err)}
 	}
 	began := time.Now()
 	response, body, err := c.exchange(ctx, conn)
 	if err != nil {
 		return Response{Partial: response != nil, Err: c.failure(cmp.Or(ctx.Err(), err), response, time.Since(began))}
 	}
-	c.store(response, body)
+	c.storeSecrets(response, body)
+	if next := c.redirected(response); next != nil {
+		response.Header.Del("Location") // a later request wants that of the last response
+		c.storeValues(response, body)
+		return next.Send(ctx)
+	}
 	if response.StatusCode < http.StatusBadRequest {
-		return Response{Status: response.StatusCode}
+		c.storeValues(response, body)
+		return Response{Status: response.StatusCode, Outline: c.caller.outline(response.Header.Get("Location"), body), LogsIn: c.logsIn(response)}
 	}
 	return Response{Status: response.StatusCode, Excerpt: c.excerpt(string(body[:min(len(body), excerptSource)]))}
 }
@@ -132,8 +143,8 @@ func readResponse(r *bufio.Reader, method string) (*http.Response, []byte, error
 	}
 }
 
-// store stores the cookies and secrets of a response, and the response itself if later requests can refer to it.
-func (c *Call) store(response *http.Response, body []byte) {
+// storeSecrets stores the cookies and secrets of a response.
+func (c *Call) storeSecrets(response *http.Response, body []byte) {
 	caller, t := c.caller, &c.caller.file.templates[c.index]
 	var found secretSet
 	for name, values := range response.Header {
@@ -141,7 +152,7 @@ func (c *Call) store(response *http.Response, body []byte) {
 			found.addHeader(name, value)
 		}
 	}
-	stored := &storedResponse{c.target, response.Header, body}
+	stored := &storedResponse{target: c.target, header: response.Header, body: body}
 	for _, r := range t.credentials {
 		found.addCredential(r, stored)
 	}
@@ -152,9 +163,33 @@ func (c *Call) store(response *http.Response, body []byte) {
 	if !t.noCookies {
 		caller.cookies.SetCookies(c.target.cookieURL(), response.Cookies())
 	}
-	if t.isNamed && response.StatusCode < http.StatusBadRequest {
-		caller.responses[c.index] = stored
+}
+
+// storeValues stores a response if later requests can refer to it.
+func (c *Call) storeValues(response *http.Response, body []byte) {
+	caller := c.caller
+	if !caller.file.templates[c.index].isNamed {
+		return
 	}
+	caller.mu.Lock()
+	defer caller.mu.Unlock()
+	stored := &storedResponse{target: c.target, header: response.Header, body: body}
+	if before := caller.responses[c.index]; c.hops > 0 && before != nil {
+		stored.redirect = cmp.Or(before.redirect, before)
+	}
+	caller.responses[c.index] = stored
+}
+
+func (c *Call) logsIn(response *http.Response) bool {
+	if len(c.caller.file.templates[c.index].credentials) > 0 {
+		return true
+	}
+	var sent secretSet
+	if len(response.Cookies()) > 0 {
+		sent.addBody(c.body)
+		sent.addAuthorization(c.header("Authorization"))
+	}
+	return len(sent.values) > 0
 }
 
 // excerpt masks before it shortens, so that no part of a secret remains.

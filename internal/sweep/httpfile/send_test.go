@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -57,11 +58,11 @@ Content-Type: application/json
 	if _, err := c.Prepare(1); !errors.Is(err, ErrMissing) || !strings.Contains(err.Error(), "a.http:4: missing value {{login.response.headers.location}}") {
 		t.Errorf("before the login: %v", err)
 	}
-	if got := mustPrepare(t, c, 0).Send(t.Context()); got != (Response{Status: 302}) {
+	if got := mustPrepare(t, c, 0).Send(t.Context()); got.Status != 302 || got.Err != nil || got.Excerpt != "" {
 		t.Fatalf("got %+v", got)
 	}
 	want := Response{Status: 409, Excerpt: `/home/y%3F?q=x%26%22 Bearer *** id=*** {"a": "x&\"", "n": 12345678901234567890}`}
-	if got := mustPrepare(t, c, 1).Send(t.Context()); got != want {
+	if got := mustPrepare(t, c, 1).Send(t.Context()); !reflect.DeepEqual(got, want) {
 		t.Errorf("\n got %+v\nwant %+v", got, want)
 	}
 	if got := c.Secrets(); !slices.Equal(got, []string{"s-cookie", "s-token"}) {

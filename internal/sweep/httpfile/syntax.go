@@ -21,12 +21,13 @@ type source struct {
 }
 
 type sourceRequest struct {
-	name      string
-	noCookies bool
-	method    string
-	url       []line // with its continuation lines
-	headers   []sourceHeader
-	body      []line
+	name        string
+	noCookies   bool
+	noRedirects bool
+	method      string
+	url         []line // with its continuation lines
+	headers     []sourceHeader
+	body        []line
 }
 
 type sourceHeader struct {
@@ -151,6 +152,8 @@ func (r *sourceRequest) readDirective(l line) error {
 		r.name = m[2]
 	case "no-cookie-jar":
 		r.noCookies = true
+	case "no-redirect":
+		r.noRedirects = true
 	case "prompt":
 		return errorAt(l.number, "@prompt is not supported: write @name = value, or @name = {{$processEnv NAME}}")
 	}

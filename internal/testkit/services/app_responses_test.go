@@ -1,0 +1,58 @@
+package services
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+)
+
+// TestErrorsInsideStatus200 has applications that report a failure in the body.
+func TestErrorsInsideStatus200(t *testing.T) {
+	skipIfShort(t)
+	const cut, fatal = "STORE/before/cut/POST-orders.1", "produce/before/fatal"
+	for _, c := range []struct {
+		name, cell string
+		design     appDesign
+		want       sweep.Outcome
+		says       string
+	}{
+		{"an error in place of the id", cut, appDesign{ErrorsIn200: addsError, Flow: viaOutbox, Stock: true}, sweep.ExactlyOnce, ""},
+		{"a flag is false", fatal, appDesign{ErrorsIn200: clearsOK, Flow: onlySends, Books: booksBalance}, sweep.ExactlyOnce, ""},
+		{"names that mean nothing", cut, appDesign{style: style{Names: 7, Nonsense: true}, ErrorsIn200: clearsOK, Flow: viaOutbox}, sweep.ExactlyOnce, ""},
+		{"a later request needs the id", cut, appDesign{ErrorsIn200: addsError, Flow: viaOutbox, Pays: true, Login: loginInTable}, sweep.ExactlyOnce, ""},
+		{"the error leaves a row behind", fatal, appDesign{ErrorsIn200: clearsOK, Flow: commitThenSend}, sweep.HalfDone, "got 200 without a confirmation"},
+		{"the usual response hides the error", fatal, appDesign{ErrorsIn200: clearsOK, Flow: onlySends, IgnoresError: true}, sweep.Lost, "got 200, but"},
+		{"a replay hides the loss", "STORE/after/kill/POST-orders.1", appDesign{ErrorsIn200: clearsOK, Flow: viaOutbox, Idempotency: keyBefore}, sweep.Lost, "after a retry"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			d := &c.design
+			d.Orders, d.Idempotent, d.Commits, d.OnFailure, d.WorkTime, d.PollEvery = 3, true, afterRecord, retries, 10*time.Millisecond, time.Second
+			r := sweepApp(t, d, c.cell)
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Cells[0].Breaks != r.ledgers[0].isBroken() || !strings.Contains(r.String(), c.says) {
+				t.Errorf("want %s, and %q:\n%s", c.want, c.says, r)
+			}
+		})
+	}
+}
+
+// TestLoginNeedsNoEffect has a login that stores its session in memory.
+func TestLoginNeedsNoEffect(t *testing.T) {
+	skipIfShort(t)
+	d := &appDesign{Flow: onlySends, Login: loginInMemory, Orders: 2}
+	o := d.options(t, "produce/after/disconnect")
+	o.Forbid = []string{"no-effect"}
+	if r := sweepModel(t, d, o); !r.Passed() {
+		t.Errorf("with a login:\n%s", r)
+	}
+	file := d.requests() + "###\nPUT http://127.0.0.1:{port:web}/login\n"
+	if err := os.WriteFile(o.Requests, []byte(file), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if r := sweepModel(t, d, o); r.Passed() || !strings.Contains(r.String(), "no fault is tried at PUT /login") {
+		t.Errorf("with a request whose token nothing uses:\n%s", r)
+	}
+}
