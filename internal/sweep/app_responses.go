@@ -199,8 +199,8 @@ func (a *Application) responseNotes(exchanges []Exchange) (notes []Note) {
 	for i, x := range exchanges {
 		if x.Denial != "" {
 			notes = appendNew(notes, Note{Name: noteNoConfirmation, Text: fmt.Sprintf(
-				"after a fault %s gets %d, but %s. That counts as an error, so the request may have no effect: if such a response promises the work, use --forbid %s",
-				a.requests[i].Route, x.Status, x.Denial, noteNoConfirmation)})
+				"after a fault %s gets %d, but %s. That counts as an error, so the request may have no effect: check that this response does not promise the work",
+				a.requests[i].Route, x.Status, x.Denial)})
 		}
 	}
 	return notes

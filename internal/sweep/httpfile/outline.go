@@ -17,7 +17,7 @@ import (
 
 // Limits of an Outline.
 const (
-	outlineSource = 64 << 10 // the bytes of a body that are read
+	outlineSource = 64 << 10 // the bytes of a body or of a Location that are read
 	maxMembers    = 64       // the outer ones come first
 	maxNesting    = 4        // objects within each other
 	maxMemberName = 64       // bytes
@@ -61,7 +61,7 @@ func (c *Caller) outline(location string, body []byte) Outline {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	o := outliner{secrets: c.secrets.has}
-	if u, err := url.Parse(location); err == nil && location != "" {
+	if u, err := url.Parse(location[:min(len(location), outlineSource)]); err == nil && location != "" {
 		route := generatedSegment().ReplaceAllString(target{path: cmp.Or(u.EscapedPath(), "/")}.route(), "{id}")
 		o.Location = route[:min(len(route), maxLocation)]
 		query := u.Query()
