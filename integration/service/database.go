@@ -19,14 +19,12 @@ const slowWork = 200 * time.Millisecond
 
 // ledger bills each order once, and then commits it.
 func ledger() {
-	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
-	pool := make(chan *kgo.Record, 1000)
-	go func() {
-		for r := range pool {
-			time.Sleep(slowWork)
-			check(bill(r))
-		}
-	}()
+	options := consumerOptions()
+	var pool chan<- *kgo.Record
+	if bug == "pool" {
+		options, pool = append(options, fetchOnlyInPoll), newPool()
+	}
+	client := newClient(options, kgo.DisableAutoCommit())
 	for {
 		for r := range client.PollFetches(ctx).RecordsAll() {
 			switch bug {
@@ -63,21 +61,26 @@ func position() {
 		check(err)
 		start = start.At(n)
 	}
-	client := newClient(producerOptions(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{name("orders"): {0: start}}))
+	options := producerOptions()
+	var pool chan<- *kgo.Record
+	if bug == "stores-first" {
+		options, pool = append(options, fetchOnlyInPoll), newPool()
+	}
+	client := newClient(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{name("orders"): {0: start}}))
 	for {
 		records := client.PollFetches(ctx).Records()
 		if len(records) == 0 {
 			continue
 		}
-		next := strconv.FormatInt(records[len(records)-1].Offset+1, 10)
-		if bug == "stores-first" {
-			appendLines("position", next)
-		}
 		for _, r := range records {
+			if pool != nil {
+				pool <- r
+				continue
+			}
 			time.Sleep(slowWork)
 			check(bill(r))
 		}
-		appendLines("position", next)
+		appendLines("position", strconv.FormatInt(records[len(records)-1].Offset+1, 10))
 	}
 }
 
