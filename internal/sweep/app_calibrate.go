@@ -186,7 +186,7 @@ func (a *Application) tolerates(d state.Difference) bool {
 // polledTables returns the tables that the program's polls name.
 func polledTables(s *Survey) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(s.Tables)) {
-		isNamed := func(c dependency.Call) bool { return namesTable(c.Text, userName(sink)) }
+		isNamed := func(c dependency.Call) bool { return namesTable(c.WholeText(), userName(sink)) }
 		if slices.ContainsFunc(s.Calls, func(c Calls) bool { return slices.ContainsFunc(c.Idle, isNamed) }) {
 			sinks = append(sinks, sink)
 		}

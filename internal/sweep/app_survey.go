@@ -3,6 +3,7 @@ package sweep
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -25,13 +26,14 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 	}
 	q.learnPolls(true)
 	atStart, sent := q.shapesSoFar(), map[string]int{}
+	outboxes := polledTables(&Survey{Tables: q.stage.Outputs.Tables(), Calls: q.rec.Survey.Calls})
 	for i, r := range q.spec.requests.Requests {
-		pause := t.Wave
 		sent[r.Route]++
 		if r.Writes && sent[r.Route] <= 2 {
-			pause = t.Quiet
+			outboxes = q.exchangePatiently(i, outboxes)
+		} else {
+			q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return max(t.Wave, t.Late) })
 		}
-		q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return max(pause, t.Late) })
 		if slices.ContainsFunc(q.run.Exchanges, Exchange.lacksResponse) { // that is an error, and each later request may wait as long
 			q.concludeAlone()
 			return
@@ -45,10 +47,58 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 		return
 	}
 	q.learnSlowPolls(v, atStart)
-	q.meter.pace.Silence, q.meter.pace.CommitLag = max(q.longestPause(), q.longestPoll()), v.CommitLag
+	q.meter.pace.Silence, q.meter.pace.CommitLag = max(q.longestPause(), q.longestPoll(), q.longestFirstSend()), v.CommitLag
 	q.meter.pace.Commits = len(v.Commits) > 0 && !isBehind(&v.State)
 	q.concludeAlone()
 })}
+
+// exchangePatiently sends a request of the first run, and waits longer while it has changed a polled table and no record has followed. It
+// returns the tables without those that it has waited for in vain, so that a table which is no outbox costs that time only once.
+func (q *requester) exchangePatiently(i int, outboxes []string) []string {
+	t, before, written := q.spec.Timers, q.rec.Outputs, q.stage.Kafka.Trace.State().Written
+	if i == 0 {
+		before = q.rec.Survey.Early
+	}
+	isSent := false
+	waits := func(table string) bool {
+		return !isSent && !slices.EqualFunc(before[table], q.rec.Outputs[table], func(a, b compare.Record) bool { return reflect.DeepEqual(a, b) })
+	}
+	q.exchangeAlone(i, func(v *stage.Snapshot) time.Duration {
+		isSent = !maps.Equal(written, v.Written)
+		if slices.ContainsFunc(outboxes, waits) {
+			return max(t.Lost+t.Quiet, t.Late)
+		}
+		return max(t.Quiet, t.Late)
+	})
+	return slices.DeleteFunc(outboxes, waits)
+}
+
+// longestFirstSend returns the longest time from the first request of a route to its record, if later requests have overtaken that. The first
+// record of a topic counts as such if it comes during a later request of the route, and the topic gets as many records as the route has requests.
+func (q *requester) longestFirstSend() (longest time.Duration) {
+	requests, exchanges, seen := q.spec.requests.Requests, q.run.Exchanges, map[string]bool{}
+	topics := q.stage.Kafka.Trace.State().Topics
+	for _, a := range q.stage.Kafka.Trace.Acts() {
+		if a.Kind != trace.Written || seen[a.Topic] || !q.stage.Outputs.IsOutput(a.Topic) {
+			continue
+		}
+		seen[a.Topic] = true
+		during := len(exchanges) - 1
+		for during > 0 && exchanges[during].Began > a.Seconds {
+			during--
+		}
+		var ofRoute []int
+		for i, x := range exchanges {
+			if requests[i].Writes && requests[i].Route == requests[during].Route && isGood(x.Status) {
+				ofRoute = append(ofRoute, i)
+			}
+		}
+		if len(ofRoute) > 0 && ofRoute[0] < during && topics[a.Topic].Records >= len(ofRoute) {
+			longest = max(longest, time.Duration((a.Seconds-exchanges[ofRoute[0]].Began)*float64(time.Second)))
+		}
+	}
+	return min(longest, q.spec.Timers.Lost+q.spec.Timers.Quiet)
+}
 
 // plainRequests sends the requests of an application whose pace is known.
 var plainRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *requester) {
@@ -167,7 +217,7 @@ func (q *requester) longestPoll() (longest time.Duration) {
 	for i, proxy := range q.stage.Proxies {
 		written := writtenTables(q.stage.Outputs.Tables(), proxy.Calls.CallsSince(q.marks[i]))
 		for _, c := range q.rec.Survey.Calls[i].Idle {
-			if slices.ContainsFunc(written, func(sink string) bool { return namesTable(c.Text, userName(sink)) }) || proxy.Kind == dependency.TCP {
+			if slices.ContainsFunc(written, func(sink string) bool { return namesTable(c.WholeText(), userName(sink)) }) || proxy.Kind == dependency.TCP {
 				longest = max(longest, proxy.Calls.Interval(c.Shape))
 			}
 		}
@@ -181,7 +231,7 @@ func (q *requester) longestPause() (longest time.Duration) {
 	slices.SortStableFunc(acts, func(a, b trace.Act) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	isPoll := func(a *trace.Act) bool {
 		return slices.ContainsFunc(q.rec.Survey.Calls, func(c Calls) bool {
-			return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return poll.Text == a.Text && !a.Writes })
+			return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return poll.WholeText() == a.WholeText() && !a.Writes })
 		})
 	}
 	last := q.run.Exchanges[0].Began

@@ -29,7 +29,7 @@ func (h *hearing) writerOf(request int, sink string) writer {
 func (h *hearing) writerOfRows(request int, d state.Difference) writer {
 	acts, isSink := actsOf(h.usual, request), writesTo(d.Sink, h.usual.Name)
 	for i, a := range slices.Backward(acts) {
-		adds := a.Kind == trace.Written || strings.Contains(strings.ToLower(a.Text), "insert")
+		adds := a.Kind == trace.Written || strings.Contains(strings.ToLower(a.WholeText()), "insert")
 		if h.isPartial(request, d) && adds && isSink(&a) {
 			return h.writerAt(acts, i)
 		}

@@ -173,7 +173,7 @@ func (e *evidence) atDependency() string {
 	}
 	what := e.rec.Cell.moment(points[n-1].Text)
 	_, name := compare.SplitSink(e.finding.Sink)
-	i := slices.IndexFunc(points, func(p dependency.Point) bool { return p.Writes && strings.Contains(p.Text, name) })
+	i := slices.IndexFunc(points, func(p dependency.Point) bool { return p.Writes && strings.Contains(p.WholeText(), name) })
 	if i >= 0 && e.isRepeat() && e.path != nil && e.path.Written() > e.usual.Written() {
 		return what + ", and the program ran " + quote(points[i].Text) + " again"
 	}

@@ -81,9 +81,9 @@ func writesTo(sink, run string) func(*trace.Act) bool {
 		case compare.TopicSink:
 			return a.Kind == trace.Written && plainName(a.Topic, run) == name
 		case compare.TableSink:
-			return a.Kind == trace.Called && namesTable(a.Text, name)
+			return a.Kind == trace.Called && namesTable(a.WholeText(), name)
 		case compare.CallsSink:
-			return a.Kind == trace.Called && matchesCall(name, a.Text)
+			return a.Kind == trace.Called && matchesCall(name, a.WholeText())
 		}
 		return false
 	}

@@ -97,7 +97,7 @@ func (p *player) failNextWrite(sink string, marks []int) {
 	}
 	for i, proxy := range s.Proxies {
 		for _, c := range proxy.Calls.CallsSince(marks[i]) {
-			if c.Writes && namesTable(c.Text, name) {
+			if c.Writes && namesTable(c.WholeText(), name) {
 				p.trap = s.Arm(stage.Point{Dependency: proxy.Name(), Phase: before, Call: dependency.Point{Shape: c.Shape, Nth: 1}}, stage.Action(dependency.Cut))
 				return
 			}

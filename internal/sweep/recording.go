@@ -101,6 +101,7 @@ type Survey struct {
 	Unserved  []string `json:",omitempty"`
 	Unknown   []string `json:",omitempty"` // topics that it has asked for, and that do not exist
 	Empty     []string `json:",omitempty"` // declared topics without input or output
+	Unused    []string `json:",omitempty"` // topics without a record that are read, declared or asked for, whatever their names
 	Strangers []string `json:",omitempty"` // other addresses that it connects to
 
 	Calls []Calls `json:",omitempty"`

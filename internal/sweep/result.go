@@ -41,6 +41,7 @@ type Result struct {
 	Tried    []string  `json:"tried"` // each a phrase, such as: kills at 3 requests
 	NotTried []Untried `json:"not_tried"`
 	Notes    []Note    `json:"notes"`
+	Untested []string  `json:"untested,omitempty"` // the processes and topics that a pass says nothing about, each a phrase
 
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of Options.Earlier
 	Listed  []ListedCell `json:"listed,omitzero"`    // with Options.List

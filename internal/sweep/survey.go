@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -220,7 +221,7 @@ func (p *player) survey() {
 func writtenTables(tables map[string][]compare.Column, calls []dependency.Call) (sinks []string) {
 	statements := make(map[string]bool)
 	for _, c := range calls {
-		statements[c.Text] = statements[c.Text] || c.Writes
+		statements[c.WholeText()] = statements[c.WholeText()] || c.Writes
 	}
 	for statement, writes := range statements {
 		for sink := range tables {
@@ -251,4 +252,24 @@ func (p *player) surveyTopics() {
 			v.Empty = appendNew(v.Empty, s.Outputs.PlainName(name))
 		}
 	}
+	v.Unused = p.unusedTopics(&state)
+}
+
+// unusedTopics returns Survey.Unused. A topic that the program does not write may have records from a scenario or from Setup.
+func (p *player) unusedTopics(state *trace.State) []string {
+	s := p.stage
+	topics, delivered := slices.Concat(s.Kafka.Declared, p.spec.topics, p.unknownTopics(state)), map[string]bool{}
+	for _, life := range state.Lives {
+		for at := range life.Positions {
+			topics = append(topics, at.Topic)
+			delivered[at.Topic] = delivered[at.Topic] || len(state.Inputs[at].Delivered) > 0
+		}
+	}
+	unused := map[string]bool{}
+	for _, topic := range topics {
+		if name := stage.InRun(topic, p.rec.Name); state.Topics[name].Starts == nil && !delivered[name] && s.Outputs.IsOutput(name) {
+			unused[s.Outputs.PlainName(name)] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(unused))
 }

@@ -108,6 +108,8 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 			return err
 		}
 	}
+	var topics topicUse
+	o.Recorded = topics.watch(o.Recorded)
 	s, err := openSession(ctx, o)
 	if s != nil {
 		defer s.close()
@@ -136,6 +138,11 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	if earlier != nil && !o.List {
 		r.Changes = r.changesSince(earlier, o.Earlier, o.cellNames(b), err == nil && ctx.Err() == nil && len(r.NotRun) == 0)
 		JudgeUnconfirmed(r.Cells, r.Changes)
+	}
+	if b.Service {
+		all, _ := o.allTrials(b)
+		empty, spare := topics.untested(b)
+		r.Untested, left = append(untestedProcesses(b.Spec, all), empty...), append(left, spare...)
 	}
 	r.conclude(b, left, o.Forbid)
 	return err

@@ -1,6 +1,7 @@
 package dependency
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -21,6 +22,7 @@ type Call struct {
 	Began, Ended time.Time
 	Shape        string // is the same for the same call in another run
 	Text         string // for reports: short and printable, and without the values of a statement
+	Uncut        string `json:",omitempty"` // the same before it was cut, if it was
 	Writes       bool   // it may change something
 	Chatter      bool   // the driver makes it for its connection, and not for a record
 	Delivered    bool   // the server got it
@@ -35,6 +37,9 @@ type Call struct {
 	Conn   int   // is the same for the calls of one connection
 	Txn    postgres.TxnPart
 }
+
+// WholeText returns the text of a call to look for a name in.
+func (c *Call) WholeText() string { return cmp.Or(c.Uncut, c.Text) }
 
 // An Activity says whether the service is working with a dependency. Ignored calls are no work.
 type Activity struct {
@@ -82,7 +87,8 @@ func (l *callLog) begin(sent Call) *call {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := &call{Call: sent}
-	c.Began, c.Text, c.trap = time.Now(), shorten(c.Text), l.matchLocked(&c.Call)
+	c.Text, c.Uncut = shorten(sent.Text), uncut(sent.Text)
+	c.Began, c.trap = time.Now(), l.matchLocked(&c.Call)
 	l.timeLocked(&c.Call)
 	l.sendLocked(c)
 	if l.isIgnoredLocked(c) {

@@ -1,6 +1,7 @@
 package dependency
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -15,6 +16,8 @@ const (
 	MaxPointsOfShape = 4
 	// maxText is the length of the text of a call, in characters.
 	maxText = 100
+	// maxUncut is the length of Call.Uncut, in bytes.
+	maxUncut = 32 << 10
 )
 
 // A Point is a call that another run can find again: the Nth of its shape since Arm, from 1.
@@ -22,10 +25,14 @@ type Point struct {
 	Shape    string
 	Nth      int
 	Text     string
+	Uncut    string `json:",omitempty"` // see Call
 	Writes   bool
 	Instance int  `json:",omitempty"` // that makes the call; 0 for any
 	InTxn    bool `json:",omitempty"` // the call is in a transaction, and does not end it
 }
+
+// WholeText is that of the point's call.
+func (p Point) WholeText() string { return cmp.Or(p.Uncut, p.Text) }
 
 func (p Point) matches(c *Call) bool {
 	return p.Shape == c.Shape && (p.Instance == 0 || p.Instance == c.Instance)
@@ -43,7 +50,7 @@ func Points(idle, busy []Call) (points []Point) {
 		seen[c.Shape]++
 		if !skipped[c.Shape] && !c.Chatter && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
 			inTxn := c.Txn == postgres.Begins || c.Txn == postgres.Inside
-			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Writes: c.Writes, InTxn: inTxn})
+			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Uncut: c.Uncut, Writes: c.Writes, InTxn: inTxn})
 		}
 	}
 	return points
@@ -68,6 +75,17 @@ func shorten(s string) string {
 		}
 	}
 	return text.Printable(s)
+}
+
+// uncut returns a text that shorten cuts, and otherwise "".
+func uncut(s string) string {
+	switch {
+	case len(s) > maxUncut:
+		return strings.Clone(s[:maxUncut])
+	case utf8.RuneCountInString(s) > maxText:
+		return s
+	}
+	return ""
 }
 
 func isDigit(r rune) bool { return '0' <= r && r <= '9' }

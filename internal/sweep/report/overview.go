@@ -58,9 +58,17 @@ func outcomeOfSweep(r *sweep.Result) string {
 	case len(r.Cells) == 0:
 		return "the sweep of " + name + " has no cell to run"
 	case r.Changes != nil && len(r.Changes.Bugs) > r.Changes.Count(sweep.NewAllowed):
-		return name + " has no new bug" + otherChanges(r) + also(undecided(r))
+		return name + " has no new bug" + otherChanges(r) + also(undecided(r), untested(r))
 	}
-	return outcomeOfPass(r)
+	return outcomeOfPass(r) + also(untested(r))
+}
+
+// untested names the parts that a pass says nothing about, or returns "".
+func untested(r *sweep.Result) string {
+	if len(r.Untested) == 0 {
+		return ""
+	}
+	return "but " + text.Printable(strings.Join(r.Untested, ", and "))
 }
 
 // outcomeOfPass does not count a cell as kept if its fault never fired, or if it passes although something went wrong.

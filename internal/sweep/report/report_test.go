@@ -60,6 +60,7 @@ func TestResultInAllFormats(t *testing.T) {
 		{func(r *sweep.Result) { r.Cells[0].Outcome = sweep.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed", "good"},
 		{func(r *sweep.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = sweep.NotReached, sweep.NotReached }, "billing broke 0 of 2 cells; 2 were not reached", "warn"},
 		{func(r *sweep.Result) { r.Undecided, r.Cells[0].Outcome = 1, sweep.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided", "good"},
+		{func(r *sweep.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell", "warn"},
 		{func(r *sweep.Result) { r.Cells = nil }, "the sweep of billing has no cell to run", "warn"},
 		{func(r *sweep.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells", "bad"},
 		{func(r *sweep.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run", "bad"},

@@ -40,12 +40,12 @@ func colorOf(o sweep.Outcome, breaks bool) string {
 	return yellow
 }
 
-// colorOfSweep is green only if the sweep has passed, and the program has met a fault in it.
+// colorOfSweep is green only if the sweep has passed, has tested each part, and the program has met a fault in it.
 func colorOfSweep(r *sweep.Result) string {
 	switch {
 	case !passed(r):
 		return red
-	case len(bugs(r)) > 0:
+	case len(bugs(r)) > 0, len(r.Untested) > 0:
 	case slices.ContainsFunc(r.Cells, func(c sweep.CellResult) bool { return c.Outcome != sweep.NotReached }):
 		return green
 	}

@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -18,6 +19,7 @@ type Act struct {
 	Ranges  map[Partition]Range `json:",omitempty"` // that a fetch has delivered
 	Offsets map[Partition]int64 `json:",omitempty"` // that a commit has
 	Topic   string              `json:",omitempty"` // of a Produce, which has an act for each
+	Uncut   string              `json:",omitempty"` // the text of a call before it was cut, if it was
 	Carries
 
 	Writes  bool  `json:",omitempty"` // it may change something
@@ -29,6 +31,9 @@ type Act struct {
 	Conn string  `json:",omitempty"`
 	Txn  TxnPart `json:",omitempty"`
 }
+
+// WholeText returns the text of an act to look for a name in.
+func (a *Act) WholeText() string { return cmp.Or(a.Uncut, a.Text) }
 
 // Carries has the input records whose words are in a request.
 type Carries struct {

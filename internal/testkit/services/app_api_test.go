@@ -260,6 +260,7 @@ func (s *shop) sendOnce(e event) error {
 
 // workOff handles an order of the queue in memory.
 func (s *shop) workOff(e event) {
+	s.warmUp()
 	for s.sleep(10 * time.Millisecond); s.publish(e) != nil; {
 		s.sleep(backoff)
 	}

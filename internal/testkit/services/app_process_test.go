@@ -191,10 +191,7 @@ func (s *shop) forward(e event) error {
 			return err
 		}
 	}
-	if s.home.isBusy && s.env["FENCEPOST_CELL"] == "none" && !s.hasSent {
-		s.sleep(s.ColdSend)
-	}
-	s.hasSent = true
+	s.warmUp()
 	if s.Stamps {
 		e.At = s.now()
 	}
@@ -214,6 +211,14 @@ func (s *shop) forward(e event) error {
 		})
 	}
 	return err
+}
+
+// warmUp delays the first send, see appDesign.ColdSend.
+func (s *shop) warmUp() {
+	if s.home.isBusy && s.env["FENCEPOST_CELL"] == "none" && !s.hasSent {
+		s.sleep(s.ColdSend)
+	}
+	s.hasSent = true
 }
 
 // linger is how long a record waits in the buffer of a producer.

@@ -1,0 +1,111 @@
+package services
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// headline returns the first line of the report.
+func (s *swept) headline(t *testing.T) string {
+	t.Helper()
+	var text strings.Builder
+	var parsed struct{ Result string }
+	report.Write(&text, s.Result, report.JSON, false)
+	if err := json.Unmarshal([]byte(text.String()), &parsed); err != nil {
+		t.Fatal(err)
+	}
+	return parsed.Result
+}
+
+// declare gives each run more topics, as --topic does.
+func declare(o *sweep.Options, topics ...string) {
+	start := o.Start
+	o.Start = func(l stage.Launch) (sweep.Broker, error) {
+		b, err := start(l)
+		if err == nil {
+			in := stage.InternalsOf(b)
+			in.Declared = append(in.Declared, topics...)
+		}
+		return b, err
+	}
+}
+
+func wantUntested(t *testing.T, r *swept, want string) {
+	t.Helper()
+	first, rest, _ := strings.Cut(r.headline(t), "; but ")
+	if rest, _, _ = strings.Cut(rest, " ("); !r.Passed() || !strings.Contains(first, "cell") || rest != want {
+		t.Errorf("want a pass, but %q:\n%s", want, r)
+	}
+}
+
+func TestUntestedPartsOfApplication(t *testing.T) {
+	skipIfShort(t)
+	worker := appDesign{Split: true, Flow: onlySends, Books: booksRows, Idempotent: true, Commits: afterRecord, OnFailure: retries, Orders: 2}
+	t.Run("a process whose cells --only leaves out", func(t *testing.T) {
+		r := sweepApp(t, &worker, "api:produce/after/kill")
+		wantUntested(t, r, "")
+		if !slices.ContainsFunc(r.NotTried, func(u sweep.Untried) bool { return strings.Contains(u.What, deadTopic) }) {
+			t.Errorf("the report does not name the empty topic %s:\n%s", deadTopic, r)
+		}
+	})
+	t.Run("a process without work", func(t *testing.T) {
+		o := worker.options(t, "api:produce/after/kill")
+		o.Processes = append(o.Processes, "mailer=./mailer")
+		wantUntested(t, sweepModel(t, &worker, o), "mailer got no cell")
+	})
+	t.Run("a relay that never sends", func(t *testing.T) {
+		d := &appDesign{Split: true, Flow: viaOutbox, PollEvery: time.Hour, Orders: 2}
+		o := d.options(t, "api:STORE/after/kill")
+		wantUntested(t, sweepModel(t, d, o), `relay got no cell, and topic "`+ordersTopic+`" and "`+deadTopic+`" got no record`)
+	})
+	t.Run("a topic that only a fault fills", func(t *testing.T) {
+		d := worker
+		d.style, d.OnFailure = style{Names: 7, Nonsense: true}, movesFailure
+		wantUntested(t, sweepApp(t, &d, "worker:STORE/before/cut"), "")
+		wantUntested(t, sweepApp(t, &d, "api:produce/after/kill"), `topic "`+d.topic(deadTopic)+`" got no record`)
+	})
+}
+
+func TestUntestedTopicOfService(t *testing.T) {
+	skipIfShort(t)
+	d := plain(design{Sink: toTable, Key: true})
+	wantUntested(t, sweepDesign(t, d, func(o *sweep.Options) {
+		o.Only = []string{"offset_commit/after/kill"}
+		declare(o, "refunds")
+	}), `topic "refunds" got no record`)
+}
+
+// TestSlowFirstSend has an application that needs longer for its first record than the first run waits for an idle application.
+func TestSlowFirstSend(t *testing.T) {
+	skipIfShort(t)
+	for name, d := range map[string]*appDesign{
+		"a row waits while other routes follow": {PollEvery: 200 * time.Millisecond, Orders: 2, Pays: true},
+		"the relay marks its rows":              {PollEvery: 200 * time.Millisecond, Orders: 3, Marks: true},
+		"the order waits in memory":             {Flow: queueInMemory, Orders: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d.Split, d.Flow, d.ColdSend = true, cmp.Or(d.Flow, viaOutbox), 2600*time.Millisecond
+			o := d.options(t, "produce/after/disconnect")
+			o.Start = func(l stage.Launch) (sweep.Broker, error) {
+				w, err := newAppWorld(d, l)
+				if err != nil {
+					return nil, err
+				}
+				w.isBusy = true
+				return w, nil
+			}
+			r := sweepModel(t, d, o)
+			if len(r.Cells) != 1 || r.Cells[0].Outcome != sweep.ExactlyOnce || r.Cells[0].Request != "POST /orders (line 10)" {
+				t.Errorf("want one cell at the send of the second order:\n%s", r)
+			}
+		})
+	}
+}
