@@ -85,11 +85,13 @@ func (f *finisher) situation(v *stage.Snapshot) Situation {
 	started, _, _ := p.stage.First.Times()
 	s := p.situation(p.trial.fault.Goal, v)
 	s.Reached, s.HasTables = p.reached(), p.stage.Outputs.HasTables()
-	if ago, ok := p.lastFailure(v); ok { // the wait leaves most of a short --timeout to the restart
-		s.HadFailure, s.MayRetry = true, ago < min(p.spec.Timers.Silent, p.clock.limit/3)
+	patience := min(p.spec.Timers.Silent, p.clock.limit/3) // it leaves most of a short --timeout to the restart
+	if ago, ok := p.lastFailure(v); ok {
+		s.HadFailure, s.MayRetry = true, ago < patience
 	}
 	s.SinceInput, s.SinceCommit = sinceInput(p.stage, v), min(time.Since(f.progress), time.Since(started), time.Since(v.Starting))
 	s.Unassigned, s.MayFlush, s.Stalled = assignments(v) < p.dueAssignments, f.flushed != v.Fired, p.rec.Stalled
+	s.FirstPass = s.SinceCommit < patience && !hasReadAgain(&v.State)
 	s.MayKill = p.trial.mayKill && !p.rec.Killed
 	if f.lookedAt.After(v.Active) {
 		s.Outputs = f.outputs
@@ -102,6 +104,16 @@ func (f *finisher) situation(v *stage.Snapshot) Situation {
 		}
 	}
 	return s
+}
+
+// hasReadAgain reports whether any record was delivered more than once.
+func hasReadAgain(s *trace.State) bool {
+	for _, in := range s.Inputs {
+		if len(in.Repeated) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // lastFailure returns how long ago a call or a write of the running process has failed, and reports whether one has.

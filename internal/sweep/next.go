@@ -65,6 +65,7 @@ type Situation struct {
 	Behind                             int64 // the same
 	HadFailure                         bool  // a call or a write of the running process has failed
 	MayRetry                           bool  // so recently that the sweep waits for its retry
+	FirstPass                          bool  // no record was delivered twice, and the last commit is so recent that the program may still work on its batch
 	HasOrphans                         bool  // a dead process has left a transaction open
 	HasSecond                          bool  // a second instance lives
 	Reached                            bool  // the fault has happened
@@ -156,11 +157,13 @@ func hasComeTo(s Situation, p Pace, t Timers) bool {
 	return isStalled || s.Fetched
 }
 
-// isBlocked goes by commits if the program makes any, because one that reads a record again and again is never quiet.
+// isBlocked goes by commits if the program makes any, because one that reads a record again and again is never quiet. One that is at
+// work on its first pass may only be slower than without faults.
 func isBlocked(s Situation, p Pace, t Timers) bool {
 	limit := p.stallTime(t, s.Ready)
 	if p.Commits {
-		return !s.Settled && s.SinceCommit >= max(limit, p.Startup+p.CommitLag*3/2)
+		isAtWork := s.FirstPass && s.Idle < limit
+		return !s.Settled && !isAtWork && s.SinceCommit >= max(limit, p.Startup+p.CommitLag*3/2)
 	}
 	return !s.Settled && s.Quiet >= limit
 }

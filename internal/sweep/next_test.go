@@ -22,6 +22,7 @@ func decide(s Situation, p Pace, t Timers, isQuiet bool) string {
 			s.Idle, s.Quiet, s.SinceActive, s.SinceWork = now, now, now, now
 		}
 		s.MayRetry = s.HadFailure && now < t.Silent
+		s.FirstPass = s.FirstPass && now < t.Silent
 		step := Next(s, p, t)
 		switch step {
 		case Wait:
@@ -157,6 +158,15 @@ func TestNext(t *testing.T) {
 		timers.Late = 8 * s
 		if got, want := decide(fetched(SameOutputs, Whole, committed), Pace{}, timers, true), "look at 8s, done at 8s"; got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+	t.Run("a batch with a bad record takes longer than without faults", func(t *testing.T) {
+		working := fetched(PastBadRecord, Some)
+		working.FirstPass = true
+		for isQuiet, want := range map[bool]string{false: "block at 35s", true: "look at 1s, block at 10s"} {
+			if got := decide(working, Pace{Commits: true}, DefaultTimers, isQuiet); got != want {
+				t.Errorf("quiet is %v: got %q, want %q", isQuiet, got, want)
+			}
 		}
 	})
 	t.Run("a program that is never quiet", func(t *testing.T) {
