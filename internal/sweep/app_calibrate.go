@@ -27,7 +27,6 @@ type Application struct {
 	usual     *Recording
 	whole     *Expected
 	effects   [][]string             // the sinks that each request changes, in the order of its writes
-	ownWords  [][]string             // the words such as "cancel" that each request writes without faults
 	responses map[int]*usualResponse // of the requests with a good status and an effect
 	polled    []string               // the tables that a relay may take work from
 	marks     []state.Marks          // of each of those tables
@@ -119,7 +118,10 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 	if err := errors.Join(checkResponses(s, x), checkStatuses(s, x, y)); err != nil {
 		return nil, err
 	}
-	lens, err := state.NewLens(state.Runs{Early: x.Survey.Early, Steps: x.Requests.changes(), Other: y.Outputs, Witness: first.Outputs, Last: b.rules(x).Last})
+	rules := b.rules(x)
+	lens, err := state.NewLens(state.Runs{
+		Early: x.Survey.Early, Steps: x.Requests.changes(), Other: y.Outputs, Witness: first.Outputs, Last: rules.Last, Ignores: rules.Ignores, Clock: rules.Clock,
+	})
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, applicationDisagreement(d)
 	}
@@ -206,7 +208,6 @@ func (a *Application) findEffects() {
 		position := func(sink string) uint { return uint(firstWrite(acts, sink, a.usual.Name)) } // those without a write come last
 		slices.SortStableFunc(sinks, func(x, y string) int { return cmp.Compare(position(x), position(y)) })
 		a.effects = append(a.effects, sinks)
-		a.ownWords = append(a.ownWords, state.FailureWords(a.before(a.whole, i), a.whole.Steps[i]))
 	}
 }
 
@@ -216,12 +217,6 @@ func (a *Application) before(e *Expected, request int) state.View {
 		return a.lens.Early()
 	}
 	return e.Steps[request-1]
-}
-
-// failure returns the status with which the application has given up a request, or "". A status does not count if the request also writes it
-// without faults: to write CANCELLED is the job of a request that cancels an order.
-func (a *Application) failure(request int, want, got state.View) (sink, status string) {
-	return state.Failure(want, got, a.ownWords[request])
 }
 
 // firstWrite returns the index of the first act that writes to a sink, or -1.

@@ -231,8 +231,7 @@ func (h *hearing) duplicated(all []state.Difference) Problem {
 
 func (h *hearing) unexpected(all []state.Difference) Problem {
 	request, own := h.inFlowOrder(all)
-	what := fmt.Sprintf(", and %s has %s that no run without faults has", placeName(own[0].Sink), text.Plural(own[0].Rows, "row"))
-	p := h.problem(Unexpected, request, own[0], what, "")
+	p := h.problem(Unexpected, request, own[0], ", and "+strangeText(own[0]), "")
 	p.Advice = "if that may differ, use " + ignoreFlag(userName(own[0].Sink))
 	if h.wasRepeated(request, own[0].Sink) {
 		p.Advice = cmp.Or(h.adviceForRepeat(request, own[0]), p.Advice)
@@ -242,32 +241,43 @@ func (h *hearing) unexpected(all []state.Difference) Problem {
 
 // wasRepeated reports whether the run has more writes to a sink than one without faults.
 func (h *hearing) wasRepeated(request int, sink string) bool {
-	count := func(r *Recording, run *story.Run) int {
-		if run == nil {
-			return 0
-		}
-		x := r.Requests.Exchanges[request]
-		return run.Between(x.Began, x.Ended, writesTo(sink, r.Name), nil).Written()
+	return h.writesOf([]int{request}, sink).more
+}
+
+// differenceText says how the state differs for a request.
+func (h *hearing) differenceText(request int, all []state.Difference) string {
+	var parts []string
+	if lost := slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool { return d.Kind != compare.Lost }); len(lost) > 0 {
+		parts = append(parts, "it "+h.lackText(request, h.sorted(request, lost)))
 	}
-	return count(h.rec, h.faulty) > count(h.usual, h.base.usual)
+	for _, d := range all {
+		switch d.Kind {
+		case compare.WrongValue:
+			parts = append(parts, h.valueText(d))
+		case compare.Unexpected:
+			parts = append(parts, strangeText(d))
+		}
+	}
+	return strings.Join(parts[:min(len(parts), maxListed)], "; ")
+}
+
+func strangeText(d state.Difference) string {
+	return fmt.Sprintf("%s has %s that no run without faults has", placeName(d.Sink), text.Plural(d.Rows, "row"))
 }
 
 func (h *hearing) wrongValue(all []state.Difference) Problem {
 	request, own := h.inFlowOrder(all)
 	d, advice := own[0], ""
 	isRepeat := h.wasRepeated(request, d.Sink)
-	switch column, _, _ := strings.Cut(d.Field, "."); {
+	switch {
 	case isRepeat:
 		advice = h.adviceForRepeat(request, d)
 	case isTable(d.Sink):
-		advice = "if that column may differ, use " + ignoreFlag(userName(d.Sink)+"."+column)
+		advice = "if that column may differ, use " + ignoreFlag(compare.FieldName(d.Sink, d.Field))
 	case isEffects(d.Sink) && d.Excess != 0:
 		advice = "probably a counter was changed twice, or not at all: change it in one atomic step with a mark that the event is handled"
 	}
 	p := h.problem(WrongValue, request, d, ", but "+h.valueText(d), advice)
-	if mayDuplicate, _ := h.promise(d.Sink); mayDuplicate && isRepeat {
-		p.Breaks = false
-	}
 	if d.Excess != 0 {
 		p.Direction = direction(d.Excess > 0)
 	}
@@ -283,13 +293,10 @@ func (h *hearing) isOwnWord(word string) bool {
 // valueText describes a wrong value. It leaves out those of a field such as a token.
 func (h *hearing) valueText(d state.Difference) string {
 	show := func(value string) string {
-		switch {
-		case value == "":
-			return "empty"
-		case d.Excess != 0 || value == "set":
+		if value == state.IsSet {
 			return value
 		}
-		return quote(value)
+		return shownValue(d.Subject, value)
 	}
 	isSecret := text.IsSecretName(d.Field)
 	if isEffects(d.Sink) { // a line has no names of fields, and any of its words may be a secret of the user's data

@@ -89,8 +89,9 @@ type expectedRuns struct {
 
 // An expectedRun is played by the first cell that needs it. The others wait at a channel, because virtual time stops at a lock.
 type expectedRun struct {
-	ended chan struct{}
-	err   error
+	ended    chan struct{}
+	err      error
+	expected *Expected // once it has been played; the lock of expectedRuns guards it
 }
 
 // known returns the runs so far that some responses allow.
@@ -131,7 +132,7 @@ func (s *scheduler) playWithout(ctx context.Context, at Setting, leftOut []int) 
 	if err != nil {
 		return fmt.Errorf("a run without faults that leaves out %s has failed: %w", a.requests[leftOut[0]], err)
 	}
-	a.addExpected(r)
+	a.addExpected(r, leftOut)
 	if s.recorded != nil {
 		s.recorded(r)
 	}
@@ -139,11 +140,12 @@ func (s *scheduler) playWithout(ctx context.Context, at Setting, leftOut []int) 
 }
 
 // addExpected adds a run that leaves requests out.
-func (a *Application) addExpected(r *Recording) {
+func (a *Application) addExpected(r *Recording, leftOut []int) {
 	e := a.newExpected(r)
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
 	a.others.done = append(a.others.done, e)
+	a.others.runs[fmt.Sprint(leftOut)].expected = e
 }
 
 // setExpected gives the run of a cell the states so far that its responses allow. They are not saved with it.

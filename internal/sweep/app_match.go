@@ -16,7 +16,7 @@ func (m match) isRight() bool { return m.expected != nil && m.wrong == 0 }
 func (a *Application) closest(all []*Expected, request int, got state.View) (best match) {
 	for _, e := range all {
 		m := match{expected: e, want: e.Steps[request], differences: a.lens.Compare(e.Steps[request], got)}
-		for _, d := range m.differences {
+		for _, d := range state.Merge(m.differences) {
 			if !a.tolerates(d) {
 				m.wrong += d.Rows
 			}

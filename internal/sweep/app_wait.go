@@ -100,7 +100,7 @@ func (q *requester) isUnderway(v *stage.Snapshot, m match) bool {
 		}
 		return slices.ContainsFunc(m.differences, isDifferent) || slices.Contains(q.base.App.lens.Strays(m.want, q.view), sink)
 	}
-	if _, status := q.base.App.failure(q.trial.request, m.want, q.view); status != "" {
+	if q.base.hasGivenUp(q.trial.request, m) {
 		return false
 	}
 	return q.hasUncommitted(v) || len(v.Abandoned()) > 0 || slices.ContainsFunc(q.base.App.polled, waits)
@@ -148,9 +148,8 @@ func (q *requester) conclude() {
 		return
 	}
 	m := q.match()
-	_, status := q.base.App.failure(q.trial.request, m.want, q.view)
 	mayHeal := func(d state.Difference) bool { return d.Kind != compare.Duplicated && d.Kind != state.Repeated }
-	if m.isRight() || status != "" || !slices.ContainsFunc(m.differences, mayHeal) {
+	if m.isRight() || q.base.hasGivenUp(q.trial.request, m) || !slices.ContainsFunc(m.differences, mayHeal) {
 		return
 	}
 	outputs := q.rec.Outputs

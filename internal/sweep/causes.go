@@ -39,7 +39,7 @@ func (e *evidence) cause(f *Fault) *cause {
 	switch {
 	case c != nil:
 	case e.finding.Kind == compare.Moved:
-		return &cause{text: fmt.Sprintf("in %s instead of %s", sinkName(e.finding.MovedTo), sinkName(e.finding.Sink))}
+		return &cause{text: fmt.Sprintf("in %s instead of %s", sinkName(e.finding.Holder.Sink), sinkName(e.finding.Sink))}
 	case e.isLoss():
 		c = e.causeOfLoss()
 	case e.isRepeat():
@@ -131,6 +131,11 @@ func (e *evidence) causeOfDifference() *cause {
 		}
 	case e.finding.Kind == compare.Reordered:
 		return &cause{text: "out of order in " + sink}
+	case e.finding.Kind == compare.WrongValue && e.path.Find(func(s *story.Step) bool { return s.Role == story.Request && s.Failed() }) != nil && !e.reread:
+		return &cause{
+			text:   "another value in " + sink + ", after a call or a write had failed",
+			advice: "after a failure, work the record out again from its input, or exit: do not go on with a default, or with what the failed attempt has left",
+		}
 	case e.finding.Kind == compare.WrongValue && e.reread:
 		return &cause{text: "another value in " + sink + ", after input was read again"}
 	case e.finding.Kind == compare.WrongValue:
@@ -184,11 +189,13 @@ func (e *evidence) atDependency() string {
 func (e *evidence) offerIgnore() string {
 	switch _, name := compare.SplitSink(e.finding.Sink); {
 	case e.isOverwritten():
+	case e.isOwn():
+		return "if that field may differ, use " + ignoreFlag(compare.FieldName(e.finding.Sink, e.finding.Subjects[0].Field))
 	case e.finding.Kind == compare.WrongValue && e.isLoss():
 	case e.finding.Kind == compare.WrongValue && (e.reread || e.shown != ""):
-		return "if that column only counts writes, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Column)
+		return "if that column only counts writes, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Field)
 	case e.finding.Kind == compare.WrongValue:
-		return "if that column may differ, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Column)
+		return "if that column may differ, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Field)
 	case e.sink == compare.TableSink && !e.isLoss() && len(e.base.Reference.Sinks()) > 1:
 		return "if that table may differ, use " + ignoreFlag(name)
 	}

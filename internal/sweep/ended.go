@@ -128,7 +128,7 @@ func judgeEnded(c *CellResult, r *Recording, b *Baseline) {
 	end, v := End{Code: r.ExitCode, Hung: r.Ending == TimedOut, Reached: r.Reached}, r.Verdict
 	var problems []Problem
 	if b.Reference != nil {
-		problems = explain(c, r, b, endsWithFault, b.Reference.Compare(r.Outputs))
+		problems = explain(c, r, b, endsWithFault, b.Reference.Compare(r.Outputs), nil)
 	}
 	if end.failed() { // the user knows that records may be missing
 		problems = slices.DeleteFunc(problems, func(p Problem) bool { return p.Outcome != Duplicated })

@@ -43,7 +43,7 @@ func newEvidence(r *Recording, run *story.Run, b *Baseline, f *compare.Finding) 
 	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return isNamed(s) && r.Fed[s.Input].Offset >= 0 }); i >= 0 {
 		e.record = f.Subjects[i].Input
 	}
-	if run != nil && b.usual != nil && f.Kind == compare.WrongValue {
+	if run != nil && b.usual != nil && f.Kind == compare.WrongValue && !e.isOwn() {
 		e.findWriter(run)
 	}
 	if e.record == compare.NoInput {
@@ -149,20 +149,20 @@ func (e *evidence) means(kind compare.Kind) bool {
 
 // suggests reports whether the amounts of a wrong value fit a kind.
 func suggests(f *compare.Finding, kind compare.Kind) bool {
-	return slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return s.Means == kind })
+	return slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return s.Means == kind && !s.IsOwn })
 }
 
 func (e *evidence) isLoss() bool { return e.means(compare.Lost) }
 
 func (e *evidence) isRepeat() bool { return e.means(compare.Duplicated) && !e.isLoss() }
 
-// mayBeRepeat reports whether work that is done twice can explain the finding.
-func (e *evidence) mayBeRepeat() bool {
-	return e.finding.Kind == compare.Duplicated || e.finding.Kind == compare.WrongValue && !suggests(e.finding, compare.Lost)
+// isGuess reports whether only the amount of a wrong value names the record.
+func (e *evidence) isGuess() bool {
+	return e.finding.Kind == compare.WrongValue && e.shown == "" && !e.isOwn()
 }
 
-// isGuess reports whether only the amount of a wrong value names the record.
-func (e *evidence) isGuess() bool { return e.finding.Kind == compare.WrongValue && e.shown == "" }
+// isOwn reports whether the finding is a wrong field in the output of a record.
+func (e *evidence) isOwn() bool { return len(e.finding.Subjects) > 0 && e.finding.Subjects[0].IsOwn }
 
 // commitsEarly reports whether a path shows a commit before the write of the record.
 func (e *evidence) commitsEarly() bool { return e.path.CommitsEarly() || e.usual.CommitsEarly() }

@@ -1,5 +1,10 @@
 package sweep
 
+import (
+	"fmt"
+	"slices"
+)
+
 // ResultOf returns the result of a sweep that has these recordings.
 func ResultOf(b *Baseline, recordings []*Recording) *Result {
 	r := &Result{Command: []string{"billing"}, Planned: len(recordings)}
@@ -24,7 +29,9 @@ func CalibrateRequests(s *Spec, runs []*Recording) (*Baseline, error) {
 		return nil, err
 	}
 	for _, r := range runs[3:] {
-		b.App.addExpected(r)
+		leftOut := []int{slices.IndexFunc(r.Requests.Exchanges, func(x Exchange) bool { return x.Sends == 0 })}
+		b.App.others.runs[fmt.Sprint(leftOut)] = &expectedRun{}
+		b.App.addExpected(r, leftOut)
 	}
 	return b, nil
 }

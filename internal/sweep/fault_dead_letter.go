@@ -9,8 +9,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 const faultDeadLetter = "dead-letter"
@@ -51,15 +49,10 @@ func (m marker) sinksIn(outputs compare.Run) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(outputs)), func(sink string) bool { return !slices.ContainsFunc(outputs[sink], m.isIn) })
 }
 
-func isDeadLetterSink(sink string) bool {
-	kind, name := compare.SplitSink(sink)
-	return (kind == compare.TopicSink || kind == compare.TableSink) && compare.IsDeadLetterName(name)
-}
-
-// hasNewDeadLetters reports whether an unreadable record has added to the dead letters.
+// hasNewDeadLetters reports whether an unreadable record has added to a sink that may take dead letters.
 func hasNewDeadLetters(r *Recording, b *Baseline) bool {
 	return r.Cell.Fault == faultGarbage && slices.ContainsFunc(slices.Collect(maps.Keys(r.Outputs)), func(sink string) bool {
-		return isDeadLetterSink(sink) && len(r.Outputs[sink]) > b.Reference.Usual(sink)
+		return b.Reference.MayTakeDeadLetters(sink) && len(r.Outputs[sink]) > b.Reference.Usual(sink)
 	})
 }
 
@@ -73,37 +66,23 @@ func playDeadLetter(p *player) {
 	p.awaitGoal(Rested)
 	s.Outputs.Poll()
 	sinks := firstMarker.sinksIn(s.Outputs.Look())
-	i := slices.IndexFunc(sinks, isDeadLetterSink)
+	i := slices.IndexFunc(sinks, p.base.Reference.MayTakeDeadLetters)
 	if i < 0 {
-		p.abandon("no topic or table that is named like dead letters has the value of a bad record")
+		p.abandon("no topic or table outside the usual flow has the value of a bad record")
 		return
 	}
-	p.failNextWrite(sinks[i], marks)
+	write, ok := firstWriteTo(sinks[i], p.writesSince(marks))
+	if !ok {
+		p.abandon("no statement names " + sinkName(sinks[i]))
+		return
+	}
+	p.trap = p.failAt(write)
 	at := s.Input.FeedExtra(p.spec.badRecord(like, secondMarker.value()), like, faultDeadLetter, badRecords[faultGarbage])
 	p.rec.DeadLetter = &DeadLetter{Location: at, Sink: sinks[i]}
 	s.Input.FeedRest()
 	p.awaitTrap(PastTrap)
 	p.awaitCommit(at, p.base.Pace.CommitLag*3/2)
 	p.finish()
-}
-
-// failNextWrite arms a trap for the next write to a topic, or to a table that a call since some marks has written to.
-func (p *player) failNextWrite(sink string, marks []int) {
-	s := p.stage
-	kind, name := compare.SplitSink(sink)
-	if kind == compare.TopicSink {
-		p.trap = s.Arm(stage.Point{Phase: before, Requests: "produce" + topicCondition([]string{name}) + " attempt=1"}, stage.Action(fatal.produce))
-		return
-	}
-	for i, proxy := range s.Proxies {
-		for _, c := range proxy.Calls.CallsSince(marks[i]) {
-			if c.Writes && namesTable(c.WholeText(), name) {
-				p.trap = s.Arm(stage.Point{Dependency: proxy.Name(), Phase: before, Call: dependency.Point{Shape: c.Shape, Nth: 1}}, stage.Action(dependency.Cut))
-				return
-			}
-		}
-	}
-	p.abandon("no statement names " + sinkName(sink))
 }
 
 // judgeDeadLetter decides only about the record whose write has failed. The cell garbage decides about the others.

@@ -141,9 +141,13 @@ func judgeService(c *CellResult, r *Recording, b *Baseline) {
 	var v ruling
 	if r.Outputs != nil {
 		v = rule(newShortfall(r.standing(), b, f), r, f)
-		c.notes = slices.Concat(c.notes, newTopicNotes(b, r, v.findings), lateMoveNotes(r, v.findings))
+		c.notes = slices.Concat(c.notes, newSinkNotes(b.Reference.NewSinks(r.Outputs), v.findings), lateMoveNotes(r, v.findings))
 	}
-	c.Problems = slices.Concat(explain(c, r, b, f, v.findings), v.doubts, problemsOfEnding(c, r, b, f, &v))
+	var fields []compare.Difference
+	if r.Outputs != nil && r.Ending == Completed && f.Compare == nil {
+		fields = b.Reference.CompareFields(r.Outputs)
+	}
+	c.Problems = slices.Concat(explain(c, r, b, f, v.findings, fields), v.doubts, problemsOfEnding(c, r, b, f, &v))
 	for i := range c.Problems {
 		p := &c.Problems[i]
 		if f.isGentle(r.Cell) && f.Breaks != nil && !slices.Contains(f.Breaks, p.Outcome) {
@@ -162,6 +166,7 @@ type ruling struct {
 	doubts   []Problem         // that are undecided
 	lacks    bool              // some record is missing
 	isBehind bool              // some record is missing that the program has still to handle
+	waitsIn  string            // a passage that has records of a program that is blocked, or ""
 }
 
 // A doubt is why a missing record is not called lost, and what would decide it.
@@ -180,10 +185,14 @@ func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
 		}
 		holds, doubts := compare.Finding{Kind: f.Kind, Sink: f.Sink}, make(map[doubt]*compare.Finding)
 		var order []doubt
+		differences := f.Differences()
 		for i, fate := range m.fatesOf(f) {
 			to := &holds
 			switch d := m.doubtAbout(fate, f, r, fault.Goal); {
 			case fate == inBatch && len(m.base.Tail) > 0:
+				continue
+			case f.Kind == compare.Waiting && fault.Goal == PastBadRecord && r.Ending == Stuck: // the blocked process may be its relay, too
+				v.waitsIn = f.Holder.Sink
 				continue
 			case d != nil && doubts[*d] == nil:
 				to, order = &compare.Finding{Sink: f.Sink}, append(order, *d)
@@ -194,9 +203,7 @@ func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
 				v.isBehind = true
 				continue
 			}
-			if to.Records++; i < len(f.Subjects) {
-				to.Subjects = append(to.Subjects, f.Subjects[i])
-			}
+			to.Add(differences[i])
 		}
 		if holds.Records > 0 {
 			v.findings = append(v.findings, holds)
@@ -213,7 +220,7 @@ func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
 func (m *shortfall) doubtAbout(fate fate, f compare.Finding, r *Recording, g Goal) *doubt {
 	switch {
 	case fate == inPassage && f.Kind == compare.Waiting:
-		return waitsIn(f.MovedTo)
+		return waitsIn(f.Holder.Sink)
 	case fate == inPassage:
 		return waitsIn(m.behindIn)
 	case fate == inBatch && r.Ending == Completed:
@@ -253,6 +260,9 @@ func problemsOfEnding(c *CellResult, r *Recording, b *Baseline, f *Fault, v *rul
 		if r.Restarts > 0 && r.ExitCode != 0 {
 			text += fmt.Sprintf(": the program exits with code %d again and again", r.ExitCode)
 		}
+		if v.waitsIn != "" {
+			text += "; meanwhile records wait in " + sinkName(v.waitsIn)
+		}
 		c.notes = append(c.notes, Note{Name: noteBlocked, Text: text})
 		return []Problem{{Outcome: Blocked, Text: text}}
 	case r.Ending == Crashing:
@@ -287,43 +297,66 @@ func namesOf(f *compare.Finding) (names []string) {
 	return names
 }
 
-// explain turns the findings of the comparison into problems, and marks their causes in the timeline of the cell.
-func explain(c *CellResult, r *Recording, b *Baseline, fault *Fault, findings []compare.Finding) (all []Problem) {
-	var run *story.Run
-	if len(findings) > 0 {
-		run = story.NewRun(r.Acts, &r.Trace)
+// explain rules on the findings of the comparison and on some wrong fields. It returns their problems, and marks their causes in the timeline.
+func explain(c *CellResult, r *Recording, b *Baseline, fault *Fault, findings []compare.Finding, fields []compare.Difference) (all []Problem) {
+	if len(findings)+len(fields) == 0 {
+		return nil
 	}
-	for i := range findings {
-		f := &findings[i]
-		if f.Kind == compare.Waiting {
-			all = append(all, undecided(b, f, *waitsIn(f.MovedTo)))
+	run := story.NewRun(r.Acts, &r.Trace)
+	groups, notes := ruleOn(r, run, b, findings, fields)
+	c.notes, c.strays = append(c.notes, notes...), b.Reference.NewSinks(r.Outputs)
+	for _, g := range groups {
+		if g.Kind == compare.Waiting {
+			all = append(all, undecided(b, &g.Finding, *waitsIn(g.Holder.Sink)))
 			continue
 		}
-		e := newEvidence(r, run, b, f)
+		e := newEvidence(r, run, b, &g.Finding)
 		why := e.cause(fault)
-		p := Problem{
-			Outcome: Outcome(f.Kind), Sink: userName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.text, Because: why.because, Advice: why.advice, key: why.key,
-			Breaks: f.Kind != compare.Moved && why.note == nil && !(e.allowsDuplicates && e.mayBeRepeat()),
-			Text:   problemText(e, why.text),
-		}
-		if f.Kind != compare.Moved {
-			p.Story = e.story()
-		}
-		if f.Kind == compare.WrongValue && f.Subjects[0].Excess != 0 {
-			p.Direction = direction(f.Subjects[0].Excess > 0)
-		}
-		if f.Kind == compare.Lost && b.Service {
-			p.Evidence = evidenceOfLoss(r)
-		}
 		if why.note != nil {
-			c.notes = appendNew(c.notes, *why.note)
+			c.notes, g.excuse = appendNew(c.notes, *why.note), allowedRepeat
 		}
+		if g.excuse != nil && g.excuse != allowedRepeat && g.Kind != compare.Moved {
+			all = append(all, excusedProblem(e, g.excuse))
+			continue
+		}
+		p := problemOf(e, why)
+		p.Breaks = g.excuse == nil
 		if why.mark != "" {
 			markCommit(c.Events, e.commit, why.mark)
 		}
 		all = append(all, p)
 	}
 	return all
+}
+
+func problemOf(e *evidence, why *cause) Problem {
+	f := e.finding
+	p := Problem{
+		Outcome: Outcome(f.Kind), Sink: userName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.text, Because: why.because, Advice: why.advice, key: why.key,
+		Text: problemText(e, why.text),
+	}
+	if f.Kind != compare.Moved {
+		p.Story = e.story()
+	}
+	if f.Kind == compare.WrongValue && f.Subjects[0].Excess != 0 {
+		p.Direction = direction(f.Subjects[0].Excess > 0)
+	}
+	if f.Kind == compare.Lost && e.base.Service {
+		p.Evidence = evidenceOfLoss(e.rec)
+	}
+	return p
+}
+
+// excusedProblem says what differs, and why that breaks nothing.
+func excusedProblem(e *evidence, why *excuse) Problem {
+	f, what := e.finding, e.missing()
+	if f.Kind != compare.Lost {
+		what = e.causeOfDifference().text
+	}
+	return Problem{
+		Outcome: why.outcome, Sink: userName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, isTrace: why.isTrace,
+		Text: problemText(e, what) + ", but " + why.why,
+	}
 }
 
 // evidenceOfLoss says how long the sweep has waited for a record, and how the program was stopped.

@@ -17,7 +17,7 @@ func lateMoveNotes(r *Recording, findings []compare.Finding) (notes []Note) {
 	for _, f := range findings {
 		if f.Kind == compare.Moved && slices.ContainsFunc(f.Subjects, isLate) {
 			notes = append(notes, Note{
-				Name: noteMoved, Text: "records that arrive after a fault is over still go to " + sinkName(f.MovedTo) + ": does the program connect again?",
+				Name: noteMoved, Text: "records that arrive after a fault is over still go to " + sinkName(f.Holder.Sink) + ": does the program connect again?",
 			})
 		}
 	}

@@ -15,8 +15,14 @@ func problemText(e *evidence, cause string) string {
 	if f.Kind != compare.WrongValue {
 		return recordsText(x, f) + ": " + cause
 	}
-	line := userName(f.Sink) + "." + f.Subjects[0].Column + f.Subjects[0].Detail
-	if e.record != compare.NoInput {
+	s := f.Subjects[0]
+	line := compare.FieldName(f.Sink, s.Field) + s.Detail
+	switch {
+	case s.IsOwn && isSecretValue(f.Sink, s):
+		line += " of " + recordsText(x, &compare.Finding{Subjects: f.Subjects[:1]}) + " is not as without faults"
+	case s.IsOwn:
+		line += fmt.Sprintf(" of %s is %s, and %s without faults", recordsText(x, &compare.Finding{Subjects: f.Subjects[:1]}), shownValue(s, s.Got), shownValue(s, s.Want))
+	case e.record != compare.NoInput:
 		line += ": " + fmt.Sprintf(blame(e), x.Input(e.record).Topic+" "+label(x, e.record))
 	}
 	if more := f.Records - 1; more > 0 {

@@ -35,6 +35,7 @@ const (
 	noteRegistry     = "registry"
 	noteUndecided    = string(Undecided) // only if it is forbidden
 
+	noteDiffers        = "differs"
 	noteNoEffect       = "no-effect"
 	noteNoConfirmation = "no-confirmation"
 )
@@ -46,7 +47,7 @@ func (n Note) IsBypass() bool { return n.Name == noteBypass }
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, noteBlocked, noteStale, noteTeardown, noteBypass, noteTwice, noteNewTopic, noteUndecided,
 	noteRepeated, noteGivenUp, noteStillFailing, noteIdle, noteFailingCall, noteMoved, noteDoubled, noteRegistry, noteOutside,
-	noteNoEffect, noteNoConfirmation,
+	noteNoEffect, noteNoConfirmation, noteDiffers,
 }
 
 // notesOf returns what the user should know about two runs without faults.
@@ -87,11 +88,15 @@ func (s *Spec) registryNote() []Note {
 		topicList(s.framed), stage.RegistryVariable)}}
 }
 
-// newTopicNotes names the topics that get records only with a fault, unless records were moved there.
-func newTopicNotes(b *Baseline, r *Recording, findings []compare.Finding) (notes []Note) {
-	for _, topic := range b.Reference.NewTopics(r.Outputs) {
-		if !slices.ContainsFunc(findings, func(f compare.Finding) bool { return f.MovedTo == topic }) {
-			notes = append(notes, Note{Name: noteNewTopic, Text: "topic " + quote(topic) + " gets records only with a fault, so they are not compared"})
+// newSinkNotes names the topics and tables that get records only with a fault, unless records were moved there.
+func newSinkNotes(sinks []string, findings []compare.Finding) (notes []Note) {
+	for _, sink := range sinks {
+		switch {
+		case slices.ContainsFunc(findings, func(f compare.Finding) bool { return f.Holder.Sink == sink }):
+		case isTopic(sink):
+			notes = append(notes, Note{Name: noteNewTopic, Text: "topic " + quote(sink) + " gets records only with a fault, so they are not compared"})
+		default:
+			notes = append(notes, strayNote(sink))
 		}
 	}
 	return notes

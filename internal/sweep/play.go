@@ -25,6 +25,8 @@ type Trial struct {
 	isAfterFetch bool  // the call is that of a consumer
 	leftOut      []int // the requests that a run without faults does not send
 
+	spoiled []stage.Point // the writes that fail, too; see spoilTraces
+
 	otherIDs    bool // see stage.Config
 	mayKill     bool // see Situation
 	keepOrphans bool // the sweep does not abort the transactions of a dead process on its own
@@ -70,7 +72,7 @@ func (e ended) Error() string { return "the run has ended: " + string(e) }
 // Play runs a trial. No process and no directory of it is left when it returns. The recording is never nil.
 func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 	began := time.Now()
-	p := &player{spec: at.Spec, base: at.Baseline, trial: t, single: at.Single, exits: map[*stage.Instance]int{}, rec: Recording{Cell: t.Cell, Name: stage.NewRunName()}}
+	p := &player{spec: at.Spec, base: at.Baseline, trial: t, single: at.Single, exits: map[*stage.Instance]int{}, rec: Recording{Cell: t.Cell, Name: stage.NewRunName(), Began: began.Unix()}}
 	p.clock = clock{limit: at.Spec.timeout(at.Baseline), waiting: at.Waiting}
 	config := p.config(at)
 	config.Start = func(l stage.Launch) (_ stage.Broker, err error) {
@@ -90,6 +92,9 @@ func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 	}
 	if t.atLaunch {
 		p.arm()
+	}
+	for _, at := range t.spoiled {
+		p.failAt(at)
 	}
 	if p.stage.Err() == nil {
 		t.fault.Script(p)
@@ -139,7 +144,7 @@ func (p *player) record() error {
 	}
 	r.Reached, r.Trace, r.Events, r.Fed = p.reached(), s.Kafka.Trace.State(), s.Kafka.Trace.Events(), s.Input.Locations()
 	r.Acts, r.FedAt = s.Kafka.Trace.Acts(), s.Input.Times()
-	r.Output = s.Commands.Output()
+	r.Output, r.writes = s.Commands.Output(), p.writesSince(nil)
 	for _, in := range s.Instances {
 		r.Lives = append(r.Lives, in.Lives()...)
 	}

@@ -16,6 +16,7 @@ import (
 type Recording struct {
 	Cell    Cell // the zero value without faults
 	Name    string
+	Began   int64 // in seconds since 1970
 	Seconds float64
 
 	Ending   Ending
@@ -56,6 +57,8 @@ type Recording struct {
 	Verdict *verdict.Report `json:"-"`          // of a program that ends
 	Unfired []string        `json:",omitempty"` // why the rules have not fired
 	Survey  *Survey         `json:",omitempty"` // of a run without faults
+
+	writes []stage.Point // each kind of call that has written
 }
 
 // A DeadLetter is a bad record whose write is made to fail.

@@ -162,6 +162,7 @@ type CellResult struct {
 	sightings []Bug    // the bugs of each run
 	notes     []Note   // for the result of the sweep
 	followUps []string // the faults that it calls for, see Fault.Follows
+	strays    []string // the sinks outside the usual flow that the run has written to
 }
 
 // A Problem is one thing that is wrong in a cell, or that is worth knowing.
@@ -185,7 +186,8 @@ type Problem struct {
 	Known       bool `json:"known,omitempty"`
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 
-	key string // is equal for problems with one cause; "" to go by Cause and Advice
+	key     string // is equal for problems with one cause; "" to go by Cause and Advice
+	isTrace bool   // see spoilTraces
 }
 
 // lines returns a problem for the report of its cell, without advice that the report already has.

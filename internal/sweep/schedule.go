@@ -175,6 +175,14 @@ func (s *scheduler) unclaim(c *CellResult) {
 }
 
 func (s *scheduler) try(ctx context.Context, b *Baseline, t Trial) (CellResult, *Recording, error) {
+	r, rec, err := s.playOnce(ctx, b, t)
+	if err == nil {
+		r, err = s.spoilTraces(ctx, b, t, r, rec)
+	}
+	return r, rec, err
+}
+
+func (s *scheduler) playOnce(ctx context.Context, b *Baseline, t Trial) (CellResult, *Recording, error) {
 	at := s.at
 	at.Spec, at.Baseline = b.Spec, b
 	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }

@@ -80,13 +80,18 @@ func TestSecretInEffects(t *testing.T) {
 	}
 	h := &hearing{base: &Baseline{Spec: &Spec{Program: Program{Effects: "echo total"}, requests: &requestFile{File: file}}}}
 	const key = "sk_live_0123456789"
-	for want, d := range map[string]state.Difference{
+	for want, c := range map[string]struct {
+		Got, Want string
+		Excess    int
+		Beside    []string
+	}{
 		`word 2 in --effects is 2, and 1 without faults`:                          {Got: "2", Want: "1", Excess: 1, Beside: []string{key}},
 		`word 2 of the line with "ada" in --effects is 2, and 1 without faults`:   {Got: "2", Want: "1", Excess: 1, Beside: []string{key, "ada"}},
 		`word 2 of the line with "total" in --effects is 2, and 1 without faults`: {Got: "2", Want: "1", Excess: 1, Beside: []string{"total"}},
 		`word 2 in --effects is not as without faults`:                            {Got: key, Want: "revoked"},
 	} {
-		d.Sink, d.Field = compare.Effects, "word 2"
+		d := state.Difference{Beside: c.Beside}
+		d.Sink, d.Field, d.Got, d.Want, d.Excess = compare.Effects, "word 2", c.Got, c.Want, c.Excess
 		if got := h.valueText(d); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}

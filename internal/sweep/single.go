@@ -84,7 +84,7 @@ func (s *session) judgeSingle(ctx context.Context, r *Recording, result *SingleR
 		return ctx.Err()
 	}
 	findings := b.Reference.Compare(r.Outputs)
-	result.Problems, result.Compared, result.Whole = explain(&CellResult{}, r, b, once, findings), true, len(findings) == 0
+	result.Problems, result.Compared, result.Whole = explain(&CellResult{}, r, b, once, findings, nil), true, len(findings) == 0
 	return nil
 }
 

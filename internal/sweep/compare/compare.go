@@ -7,7 +7,6 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -48,6 +47,15 @@ type Rules struct {
 	Passages []string
 	// LeftOut has the input records that may have an output or none. Only words can leave them out.
 	LeftOut map[int]bool
+	// GivenUp has the user's names of the statuses and sinks that record a failure.
+	GivenUp []string
+	// Ignores reports whether the user ignores a field, see FieldName.
+	Ignores func(name string) bool
+	Clock   Clock
+}
+
+func (r *Rules) ignores(sink, path string) bool {
+	return r.Ignores != nil && r.Ignores(FieldName(sink, path))
 }
 
 // A Kind is a kind of finding.
@@ -58,7 +66,7 @@ const (
 	Lost       Kind = "lost"         // fewer outputs than without faults
 	Unexpected Kind = "not expected" // an output that does not exist without faults
 	Duplicated Kind = "duplicated"   // more outputs than without faults
-	WrongValue Kind = "wrong value"  // another value in a table
+	WrongValue Kind = "wrong value"  // a field has another value
 	Reordered  Kind = "reordered"    // the outputs of a key come in another order
 	Moved      Kind = "moved"        // lost in one sink, and found in a dead letter topic
 	Waiting    Kind = "waiting"      // lost in one sink, and found in one of Rules.Passages
@@ -77,9 +85,15 @@ type Subject struct {
 	Detail string // for an aggregate or an amount, its two values
 
 	Shared bool   // other input records have the word, too, and Input is the first
-	Column string // of a wrong value
-	Excess int    // of a wrong amount, 1 if it is too high and -1 if it is too low
-	Means  Kind   // for a wrong value, Lost or Duplicated if the difference is a number of the input record
+	Holder Holder // of a missing record, or of the records that an amount lacks
+
+	// Only a wrong value has these.
+	Field     string
+	Role      Role
+	Got, Want string // "" for null
+	Excess    int    // 1 if an amount is too high, and -1 if it is too low
+	Means     Kind   // Lost or Duplicated, if the amounts of the input explain the difference so
+	IsOwn     bool   // the field is in an output of the record; otherwise the record only fits the difference
 }
 
 // A Finding is one kind of difference in one sink.
@@ -88,7 +102,7 @@ type Finding struct {
 	Sink     string
 	Records  int       // how many records differ
 	Subjects []Subject // those that can be named, in the order of the run without faults
-	MovedTo  string    // the sink that has them, for Moved and Waiting
+	Holder   Holder    // the first that one of its records has
 }
 
 // A Method is how the outputs of a sink are compared.
@@ -112,6 +126,10 @@ type Sink struct {
 	Records int    `json:"records"` // without faults
 	// Values has the columns of a table whose values are compared, too.
 	Values []string `json:"values,omitempty"`
+	// Fields has the other fields that are compared, in the outputs of each record.
+	Fields []string `json:"fields,omitempty"`
+	// Skipped has the fields whose values are not compared.
+	Skipped []Skipped `json:"skipped,omitempty"`
 	// Ordered is the number of keys whose order is compared.
 	Ordered int `json:"ordered,omitempty"`
 	// PerRecord has the least and the most outputs of an input record that has any. It is nil unless words show that.
@@ -157,6 +175,7 @@ type Reference struct {
 	rules        Rules
 	sinks        []Sink
 	expectations map[string]expectation
+	fields       map[string]*ownFields
 }
 
 // A Disagreement is the error of NewReference if the two runs differ.
@@ -169,7 +188,7 @@ func (d *Disagreement) Error() string { return fmt.Sprintf("%s: %s", d.Sink, d.D
 
 // NewReference returns the reference for two runs without faults. The error is a *Disagreement.
 func NewReference(rules Rules, a, b Run) (*Reference, error) {
-	r := &Reference{rules: rules, expectations: make(map[string]expectation)}
+	r := &Reference{rules: rules, expectations: make(map[string]expectation), fields: make(map[string]*ownFields)}
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(names)
 	for _, sink := range slices.Compact(names) {
@@ -177,12 +196,18 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 			continue
 		}
 		s := Sink{Name: sink, Records: len(a[sink])}
-		e, problem := rules.expect(&s, a[sink], b[sink])
+		e, w, problem := rules.expect(&s, a[sink], b[sink])
 		if rules.OnlyWords && s.Method != ByWords {
 			s.Method, e, problem = NotAtAll, anything{}, ""
 		}
 		if problem != "" {
 			return nil, &Disagreement{sink, problem}
+		}
+		if w != nil && !rules.OnlyWords {
+			r.fields[sink] = r.rules.expectOwnFields(&s, w, labelsOf(e), a[sink], b[sink])
+		}
+		if r.fields[sink] == nil && s.Method != NotAtAll {
+			s.Skipped = unowned(&s, e, rules.Tables[sink])
 		}
 		s.Twice = s.PerRecord != nil && areAllRepeated(rules.readable(sink, a[sink]))
 		r.sinks, r.expectations[sink] = append(r.sinks, s), e
@@ -190,17 +215,22 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 	return r, nil
 }
 
-// expect chooses the method for a sink. If the runs disagree, problem says how.
-func (r *Rules) expect(s *Sink, a, b []Record) (e expectation, problem string) {
+// expect chooses the method for a sink. w is nil unless its outputs have words of the input. If the runs disagree, problem says how.
+func (r *Rules) expect(s *Sink, a, b []Record) (e expectation, w *words, problem string) {
 	if columns, isTable := r.Tables[s.Name]; isTable {
-		return r.expectTable(s, columns, a, b)
+		e, problem = r.expectTable(s, columns, a, b)
+		if t, ok := e.(*table); ok {
+			w = t.words
+		}
+		return e, w, problem
 	}
 	if part := partOf(r.Last, s.Name); part != nil {
 		s.Method = ByLast
-		return expectLast(part, s.Name == Effects, r.Input, a, b)
+		e, problem = expectLast(part, s.Name == Effects, r.Input, a, b)
+		return e, nil, problem
 	}
 	early := len(r.Early[s.Name])
-	w, problem := r.expectWords(a, b, early == 0)
+	w, problem = r.expectWords(a, b, early == 0)
 	switch part := partOf(r.Identity, s.Name); {
 	case part != nil && hasPart(part, a) && !r.OnlyWords:
 		s.Method = ByIdentity
@@ -216,7 +246,7 @@ func (r *Rules) expect(s *Sink, a, b []Record) (e expectation, problem string) {
 		o := expectOrder(w, r.Partition, a, b)
 		s.Ordered, e = len(o.keys), all{e, o}
 	}
-	return e, problem
+	return e, w, problem
 }
 
 func partOf(parts func(string) Part, sink string) Part {
@@ -261,13 +291,18 @@ func (r *Reference) Sinks() []Sink { return r.sinks }
 
 // Compare returns the differences of a run, the worst kind first.
 func (r *Reference) Compare(run Run) (all []Finding) {
-	waiting, dead := r.straysIn(run, r.isPassage, Waiting), r.straysIn(run, r.takesDeadLetters, Moved)
+	waiting, moreWaiting := r.straysIn(run, r.isPassage)
+	dead, moreDead := r.straysIn(run, r.MayTakeDeadLetters)
 	for _, sink := range r.sinks {
 		d := differences{}
-		r.expectations[sink.Name].compare(run[sink.Name], d)
-		dead.explain(d)
-		waiting.explain(d)
-		if IsDeadLetterName(sink.Name) {
+		e := r.expectations[sink.Name]
+		e.compare(run[sink.Name], d)
+		if t, isTable := e.(*table); isTable && d[WrongValue] != nil {
+			t.values.explain(d[WrongValue], dead)
+		}
+		r.relocate(d, dead, moreDead, HasValue, Moved)
+		r.relocate(d, waiting, moreWaiting, HasOther, Waiting)
+		if r.MayTakeDeadLetters(sink.Name) {
 			delete(d, Unexpected)
 		}
 		for _, f := range d {
@@ -275,9 +310,7 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 			all = append(all, *f)
 		}
 	}
-	slices.SortFunc(all, func(a, b Finding) int {
-		return cmp.Or(slices.Index(Kinds, a.Kind)-slices.Index(Kinds, b.Kind), cmp.Compare(a.Sink, b.Sink))
-	})
+	sortFindings(all)
 	return all
 }
 

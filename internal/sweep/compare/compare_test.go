@@ -161,7 +161,9 @@ func TestCompare(t *testing.T) {
 		{"a missing sink", Rules{Input: orders}, Run{"out": all}, Run{}, ByWords, "lost out o-1,o-2,o-10"},
 
 		{"a dead letter", Rules{Input: orders}, Run{"out": all}, Run{"out": all[:1], "rejected": all[1:2]}, ByWords, "lost out o-10; moved out o-2"},
-		{"a dead letter that is only counted", Rules{Input: index()}, out("x", "y"), Run{"out": all[:1], "rejected": all[:1]}, ByCount, "moved out 1"},
+		{"a dead letter that is only counted", Rules{Input: orders}, out("x", "y"), Run{"out": records("x"), "rejected": all[:1]}, ByCount, "moved out 1"},
+		{"the same without input", Rules{Input: index()}, out("x", "y"), Run{"out": all[:1], "x.DLT": all[:1]}, ByCount, "moved out 1"},
+		{"and without a name for it", Rules{Input: index()}, out("x", "y"), Run{"out": all[:1], "rejected": all[:1]}, ByCount, "lost out 1"},
 		{"a dead letter topic that is in use", Rules{Input: orders}, Run{"out": all[:2], "x.DLT": all[2:]}, Run{"out": all[:1], "x.DLT": all[1:]}, ByWords, "moved out o-2"},
 		{"another output is no dead letter topic", Rules{Input: orders}, Run{"out": all[:2], "x": all[2:]}, Run{"out": all[:1], "x": all[1:]}, ByWords, "lost out o-2; not expected x o-2"},
 

@@ -3,18 +3,10 @@ package compare
 import (
 	"maps"
 	"slices"
+	"sync"
 )
 
 // This file looks for missing records in other sinks.
-
-// strays are the records that some sinks have in a run, and not without faults.
-type strays struct {
-	kind    Kind           // that a lost record becomes if it is among them
-	sink    string         // the first with more records than without faults
-	records int            // how many more
-	inputs  map[int]string // the sink, by the input record that it holds
-	ids     map[string]string
-}
 
 // Usual returns how many records a sink has without faults.
 func (r *Reference) Usual(sink string) int {
@@ -26,34 +18,23 @@ func (r *Reference) Usual(sink string) int {
 
 func (r *Reference) isPassage(sink string) bool { return slices.Contains(r.rules.Passages, sink) }
 
-// takesDeadLetters reports whether a sink is a topic or a table that is unused without faults, or is named like a dead letter topic.
-func (r *Reference) takesDeadLetters(sink string) bool {
-	kind, _ := SplitSink(sink)
-	return (kind == TopicSink || kind == TableSink) && !r.isPassage(sink) && (r.Usual(sink) == 0 || IsDeadLetterName(sink))
+// MayTakeDeadLetters reports whether a sink is a topic or a table that is unused without faults, or is named like dead letters or by the user.
+func (r *Reference) MayTakeDeadLetters(sink string) bool {
+	kind, name := SplitSink(sink)
+	isNamed := IsDeadLetterName(name) || slices.Contains(r.rules.GivenUp, name)
+	return (kind == TopicSink || kind == TableSink) && !r.isPassage(sink) && (r.Usual(sink) == 0 || isNamed)
 }
 
-func (r *Reference) straysIn(run Run, isChosen func(sink string) bool, kind Kind) strays {
-	all := strays{kind: kind, inputs: make(map[int]string), ids: make(map[string]string)}
-	for _, sink := range slices.Sorted(maps.Keys(run)) {
-		more := len(run[sink]) - r.Usual(sink)
-		if more <= 0 || !isChosen(sink) {
-			continue
-		}
-		all.records += more
-		if all.sink == "" {
-			all.sink = sink
-		}
-		outputs, identity := r.rules.readable(sink, run[sink]), partOf(r.rules.Identity, sink)
-		for input := range r.rules.Input.inputsIn(outputs, shared) {
-			all.inputs[input] = sink
-		}
-		for i := 0; identity != nil && i < len(outputs); i++ {
-			if id, ok := identity(&outputs[i]); ok {
-				all.ids[string(id)] = sink
-			}
+// straysIn returns the chosen sinks that have more records than without faults, and how many more they have.
+func (r *Reference) straysIn(run Run, isChosen func(sink string) bool) (_ *Strays, more int) {
+	sinks := Run{}
+	for sink, records := range run {
+		if len(records) > r.Usual(sink) && isChosen(sink) {
+			sinks[sink] = r.rules.readable(sink, records)
+			more += len(records) - r.Usual(sink)
 		}
 	}
-	return all
+	return NewStrays(r.rules.Input, sinks, r.rules.GivenUp), more
 }
 
 // readable returns the outputs of a sink as records in which words can be found.
@@ -77,33 +58,40 @@ func (x *Index) inputsIn(outputs []Record, weakest tier) map[int]bool {
 	return inputs
 }
 
-// explain changes the kind of the lost records of a sink that are among the strays.
-func (s *strays) explain(d differences) {
-	lost := d[Lost]
-	if lost == nil || s.records == 0 {
+// relocate gives each missing record of a sink its holder among some strays, of which there are so many more than without faults. A record
+// that its holder has at least so much of gets another kind. So does an amount that lacks only such records.
+func (r *Reference) relocate(d differences, strays *Strays, more int, enough Hold, kind Kind) {
+	if more == 0 {
 		return
 	}
-	delete(d, Lost)
-	anonymous, unmatched := lost.Records-len(lost.Subjects), s.records
-	for _, subject := range lost.Subjects {
-		sink := s.inputs[subject.Input]
-		if sink == "" {
-			sink = s.ids[subject.Name]
+	var all []Difference
+	for _, from := range []Kind{Lost, WrongValue} {
+		if f := d[from]; f != nil {
+			all = append(all, f.Differences()...)
+			delete(d, from)
 		}
-		if sink == "" {
-			d.name(Lost, subject)
-			continue
+	}
+	anyInput := sync.OnceValue(strays.anyInput)
+	for _, one := range all {
+		var h Holder
+		switch {
+		case one.Kind == WrongValue && kind == Moved:
+			h = one.Holder
+		case one.Kind == WrongValue:
+		case one.Name != "":
+			h = strays.holderOf(one.Subject, r.rules.Identity)
+		case more > 0:
+			h = anyInput()
 		}
-		d.name(s.kind, subject)
-		d[s.kind].MovedTo = sink
-		unmatched--
-	}
-	if n := min(anonymous, unmatched); n > 0 {
-		d.add(s.kind, n).MovedTo = s.sink
-		anonymous -= n
-	}
-	if anonymous > 0 {
-		d.add(Lost, anonymous)
+		if h.Has > HasNothing && one.Kind == Lost {
+			more--
+		}
+		if h.Has >= enough {
+			one.Kind, one.Holder = kind, h
+		} else {
+			one.Holder = stronger(one.Holder, h)
+		}
+		d.add(one.Kind, 0).Add(one)
 	}
 }
 
@@ -121,12 +109,12 @@ func (r *Reference) Stored(run Run, except string) map[int]string {
 	return stored
 }
 
-// NewTopics returns the topics that have records in a run and none without faults, unless they are named like a dead letter topic.
-func (r *Reference) NewTopics(run Run) (topics []string) {
+// NewSinks returns the topics and tables that have records in a run and none without faults, unless they are named like dead letters.
+func (r *Reference) NewSinks(run Run) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(run)) {
-		if kind, _ := SplitSink(sink); kind == TopicSink && len(run[sink]) > 0 && r.Usual(sink) == 0 && !IsDeadLetterName(sink) {
-			topics = append(topics, sink)
+		if _, name := SplitSink(sink); len(run[sink]) > 0 && r.MayTakeDeadLetters(sink) && !IsDeadLetterName(name) {
+			sinks = append(sinks, sink)
 		}
 	}
-	return topics
+	return sinks
 }

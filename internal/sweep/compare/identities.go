@@ -82,5 +82,5 @@ func (x *identities) nameAll(d differences, kind Kind, ids []string) {
 }
 
 func (x *identities) subject(id string) Subject {
-	return Subject{Name: id, Input: x.index.find([]byte(id))}
+	return Subject{Name: id, Input: x.index.Find(id)}
 }

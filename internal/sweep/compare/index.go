@@ -33,6 +33,8 @@ type Index struct {
 	words []word           // in the order of the input
 	ids   map[string]int32 // of the words that have a tier, in lower case
 	names []int32          // the best word of each input record, -1 for none
+
+	common map[string]bool // the words that each of several records has, in lower case
 }
 
 // NewIndex finds the words of the input, which may be empty.
@@ -58,7 +60,11 @@ func NewIndex(input []Input) *Index {
 		start = end
 	}
 	x.findNumberedIDs()
+	x.common = map[string]bool{}
 	for text, id := range x.ids {
+		if len(input) > 1 && int(x.words[id].records) == len(input) {
+			x.common[text] = true
+		}
 		if x.words[id].tier == unused {
 			delete(x.ids, text)
 		}
@@ -124,10 +130,10 @@ func (x *Index) Name(i int) string {
 	return "record " + strconv.Itoa(i+1)
 }
 
-// find returns the input record that an identity belongs to, or NoInput.
-func (x *Index) find(id []byte) int {
+// Find returns the input record that an identity belongs to, or NoInput.
+func (x *Index) Find(id string) int {
 	s := scanner{index: x}
-	if seen := s.sightings(&Record{Value: id}); len(seen) > 0 {
+	if seen := s.sightings(&Record{Value: []byte(id)}); len(seen) > 0 {
 		return int(x.words[seen[0].word].input)
 	}
 	return NoInput

@@ -90,6 +90,14 @@ func (t *table) compare(rows []Record, d differences) {
 	}
 }
 
+// labelsOf returns the columns in which a table has the words of the input, or nil for another sink.
+func labelsOf(e expectation) []Column {
+	if t, ok := e.(*table); ok {
+		return t.labels
+	}
+	return nil
+}
+
 // isMerged reports whether a sink is a table in which later records update the rows of earlier ones. Then a record without a
 // word in it may have had an effect all the same.
 func (r *Reference) isMerged(sink string) bool {
@@ -104,7 +112,7 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 	if s.Method = NotAtAll; sameCells(early, a, columns) {
 		return anything{}, ""
 	}
-	v := expectValues(r.Input, columns, early, a, b)
+	v := expectValues(r.Input, r.Clock, columns, early, a, b)
 	t := &table{labels: where(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
 	t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	if t.words == nil && len(v.identity) == 0 {

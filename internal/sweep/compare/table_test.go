@@ -79,6 +79,15 @@ func TestTables(t *testing.T) {
 		{"a stock that ends the same in all rows", "item key, qty:int", "nut 1000; bolt 1000; cog 1000", "nut 986; bolt 986; cog 986", "", ByValues, "qty", 0, map[string]string{
 			"nut 983; bolt 986; cog 986": `qty of "nut" is 983, and 986 without faults`,
 		}},
+		{"a balance of ten digits", "customer key, bytes:int", "ana 1500000000; bob 2000000000", "ana 1500000800; bob 2000000400", "", ByWords, "bytes", 0, map[string]string{
+			"ana 1500001100; bob 2000000400": `bytes of "ana" is 1500001100, and 1500000800 without faults: duplicated o-3`,
+		}},
+		{"an expiry after ten years", "order key, until:int", "", "o-1 2015000000; o-2 2015000001", "", ByWords, "", 0, map[string]string{"o-1 2015000040; o-2 2015000041": ""}},
+		{"three times each amount", "customer key, points:int", "ana 7", "ana 2407", "", ByWords, "points", 0, map[string]string{
+			"ana 907":  `points of "ana" is 907, and 2407 without faults: lost o-1`,
+			"ana 3307": `points of "ana" is 3307, and 2407 without faults: duplicated o-3`,
+			"ana 2408": `points of "ana" is 2408, and 2407 without faults`,
+		}},
 		{"a total", "total:int", "0", "1212", "", ByValues, "total", 0, map[string]string{"1612": "total is 1612, and 1212 without faults: duplicated o-4"}},
 		{"binary payloads", "payload, at", "", "\x00\x03o-1 t1; \x00\x03o-2 t1", "\x00\x03o-1 t2; \x00\x03o-2 t2", ByWords, "", 0, map[string]string{"\x00\x03o-1 t3": "lost o-2"}},
 		{"a row for each start", "id:serial key, at", "1 t1", "1 t1", "1001 t2", NotAtAll, "", 0, map[string]string{"1 t3; 2 t4": ""}},
@@ -89,7 +98,7 @@ func TestTables(t *testing.T) {
 			if c.b == "" {
 				c.b = c.a
 			}
-			rules := Rules{Input: input, Early: tableOf(columns, c.early), Tables: map[string][]Column{TableSink.Named("t"): columns}}
+			rules := Rules{Input: input, Clock: 1700000000, Early: tableOf(columns, c.early), Tables: map[string][]Column{TableSink.Named("t"): columns}}
 			r, err := NewReference(rules, tableOf(columns, c.a), tableOf(columns, c.b))
 			if err != nil {
 				t.Fatal(err)
@@ -114,9 +123,9 @@ func describeRows(x *Index, findings []Finding) string {
 		case f.Kind != WrongValue:
 			all = append(all, string(f.Kind)+" "+s.Name)
 		case s.Means == "":
-			all = append(all, s.Column+s.Detail)
+			all = append(all, s.Field+s.Detail)
 		default:
-			all = append(all, s.Column+s.Detail+": "+string(s.Means)+" "+x.Name(s.Input))
+			all = append(all, s.Field+s.Detail+": "+string(s.Means)+" "+x.Name(s.Input))
 		}
 	}
 	return strings.Join(all, "; ")

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 )
@@ -15,7 +16,8 @@ import (
 type values struct {
 	index    *Index
 	records  inputWords
-	identity []Column // that tell the rows apart; with none, all rows are one group
+	numbers  func() []map[string]float64 // of each of the first input records, by field
+	identity []Column                    // that tell the rows apart; with none, all rows are one group
 	amounts  []Column
 	states   []Column // that are not numeric; see isState
 	changed  []string // the groups that the input changes
@@ -78,8 +80,14 @@ func sameRows(a, b []*Record) bool {
 }
 
 // expectValues finds the columns of a table on which two runs without faults agree, and that are amounts or states.
-func expectValues(x *Index, columns []Column, early, a, b []Record) *values {
+func expectValues(x *Index, clock Clock, columns []Column, early, a, b []Record) *values {
 	v := &values{index: x, records: wordsOfInput(x), identity: identityOf(x, columns, early, a, b)}
+	v.numbers = sync.OnceValue(func() (all []map[string]float64) {
+		for i := range min(len(x.input), maxSearched) {
+			all = append(all, amountsOf(FieldsOf(TopicSink, &x.input[i].Record, clock)))
+		}
+		return all
+	})
 	v.early, v.want = groupRows(early, v.identity), groupRows(a, v.identity)
 	other := groupRows(b, v.identity)
 	v.changed = slices.DeleteFunc(slices.Clone(v.want.ids), func(id string) bool { return sameRows(v.early.rows[id], v.want.rows[id]) })
@@ -91,7 +99,7 @@ func expectValues(x *Index, columns []Column, early, a, b []Record) *values {
 		case c.Generated || slices.Contains(v.identity, c):
 		case !c.Numeric && v.isState(c, other):
 			v.states = append(v.states, c)
-		case c.Numeric && !isConstantCounter(c, early, a) && !isTime(c, a) && !slices.ContainsFunc(v.want.ids, disagree):
+		case c.Numeric && !isConstantCounter(c, early, a) && !clock.areTimes(v.changesOf(c)) && !slices.ContainsFunc(v.want.ids, disagree):
 			v.amounts = append(v.amounts, c)
 		}
 	}
@@ -159,18 +167,14 @@ func isConstantCounter(c Column, early, rows []Record) bool {
 	return change == 0 || change == 1
 }
 
-// The Unix times, in seconds, of the years 2017 to 2096.
-const (
-	earliestTime = 1.5e9
-	latestTime   = 4e9
-)
-
-// isTime reports whether all values of a column are Unix times in seconds or milliseconds. Two runs at once may agree on those.
-func isTime(c Column, rows []Record) bool {
-	return !slices.ContainsFunc(rows, func(row Record) bool {
-		n := numbers(cell(&row, c.Name))
-		return len(n) > 0 && !(earliestTime <= n[0] && n[0] <= latestTime) && !(earliestTime*1000 <= n[0] && n[0] <= latestTime*1000)
-	})
+// changesOf returns the numbers that a column has in the rows that the input changes, before and after it.
+func (v *values) changesOf(c Column) (all []float64) {
+	for _, id := range v.changed {
+		for _, row := range slices.Concat(v.early.rows[id], v.want.rows[id]) {
+			all = append(all, numbers(cell(row, c.Name))...)
+		}
+	}
+	return all
 }
 
 // roundingError is the relative difference up to which two sums of fractions are equal, because the order of additions changes a float.
@@ -226,14 +230,17 @@ func (v *values) subject(id string, c Column, want, got string) Subject {
 	} else if len(v.identity) == 0 {
 		of = ""
 	}
-	return Subject{Name: id, Input: NoInput, Column: c.Name, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, got, want)}
+	return Subject{Name: id, Input: NoInput, Field: c.Name, Got: got, Want: want, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, got, want)}
+}
+
+// namesOf returns the parts of a row's identity that the input has. It may not name the row, such as the shop's account.
+func (v *values) namesOf(id string) []string {
+	return slices.DeleteFunc(strings.Split(id, ", "), func(word string) bool { return len(v.records.having([]string{word})) == 0 })
 }
 
 // inputWith returns the only input record that has the words of an identity and more words, or NoInput.
 func (v *values) inputWith(id string, more ...string) int {
-	// The input may not name the row, such as the shop's account.
-	named := slices.DeleteFunc(strings.Split(id, ", "), func(word string) bool { return len(v.records.having([]string{word})) == 0 })
-	inputs := v.records.having(append(named, more...))
+	inputs := v.records.having(append(v.namesOf(id), more...))
 	if len(inputs) != 1 {
 		return NoInput
 	}
@@ -242,14 +249,38 @@ func (v *values) inputWith(id string, more ...string) int {
 
 func (v *values) wrongAmount(id string, c Column, want, got *big.Rat) Subject {
 	s := v.subject(id, c, format(want), format(got))
-	excess, change := new(big.Rat).Sub(got, want), new(big.Rat).Sub(want, v.early.sum(id, c))
-	s.Excess = excess.Sign()
-	if s.Input = v.inputWith(id, format(new(big.Rat).Abs(excess))); s.Input != NoInput && change.Sign() != 0 {
-		if s.Means = Lost; excess.Sign() == change.Sign() {
-			s.Means = Duplicated
-		}
-	}
+	s.Excess = got.Cmp(want)
 	return s
+}
+
+// maxExplained is the number of wrong values in a table that are explained by the input.
+const maxExplained = 100
+
+// explain sets what the wrong values of a finding mean. dead has the records that the run has outside the usual flow.
+func (v *values) explain(f *Finding, dead *Strays) {
+	holders := map[int]Holder{}
+	holderOf := func(input int) Holder {
+		if _, ok := holders[input]; !ok {
+			holders[input] = dead.Holder(input)
+		}
+		return holders[input]
+	}
+	for i := range f.Subjects[:min(len(f.Subjects), maxExplained)] {
+		s := &f.Subjects[i]
+		if s.Excess == 0 {
+			s.Holder = weakestHolder(v.records.having(v.namesOf(s.Name)), holderOf)
+			continue
+		}
+		got, _ := parseNumber(s.Got)
+		want, _ := parseNumber(s.Want)
+		excess, change := got.Sub(got, want), new(big.Rat).Sub(want, v.early.sum(s.Name, Column{Name: s.Field}))
+		if s.Input = v.inputWith(s.Name, format(new(big.Rat).Abs(excess))); s.Input != NoInput && change.Sign() != 0 {
+			if s.Means = Lost; excess.Sign() == change.Sign() {
+				s.Means = Duplicated
+			}
+		}
+		v.explainAmount(s, excess, change, holderOf)
+	}
 }
 
 func (v *values) wrongState(id string, c Column, want, got []byte) Subject {
@@ -260,6 +291,7 @@ func (v *values) wrongState(id string, c Column, want, got []byte) Subject {
 		return readable(value)
 	}
 	s := v.subject(id, c, show(want), show(got))
+	s.Got, s.Want = string(got), string(want)
 	if before, isOld := v.early.text(id, c); isOld && bytes.Equal(before, got) {
 		if s.Input = v.inputWith(id); s.Input != NoInput {
 			s.Means = Lost

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -44,7 +45,7 @@ func method(s compare.Sink) string {
 	default:
 		by = append(by, string(s.Method))
 	}
-	if len(s.Values) > 0 || s.Method == compare.ByValues {
+	if len(s.Values)+len(s.Fields) > 0 || s.Method == compare.ByValues {
 		by = append(by, "values")
 	}
 	if s.Ordered > 0 {
@@ -70,7 +71,41 @@ func notCompared(r *sweep.Result) []string {
 			sinks.add(s.Name, ", which the program writes before it has input")
 		}
 	}
-	return sinks.items()
+	return append(sinks.items(), skippedFields(r)...)
+}
+
+// maxFields is the number of fields that a report names for each reason. The JSON report has all.
+const maxFields = 20
+
+// skippedFields names the fields whose values are not compared, with the reason.
+func skippedFields(r *sweep.Result) (items []string) {
+	for _, why := range []struct {
+		compare.Reason
+		one, many string
+	}{
+		{compare.Varies, "which differs from run to run", "which differ from run to run"},
+		{compare.IsTime, "which is a time", "which are times"},
+		{compare.IsBookkeeping, "which may be a counter or the like, so a change is only a note", "which may be counters or the like, so a change is only a note"},
+		{compare.HasNoOwner, "whose output names no single record", "whose outputs name no single record"},
+	} {
+		var names []string
+		for _, s := range r.Compared {
+			for _, f := range s.Skipped {
+				if f.Why == why.Reason {
+					names = append(names, compare.FieldName(s.Name, f.Field))
+				}
+			}
+		}
+		if more := len(names) - maxFields; more > 0 {
+			names = append(names[:maxFields], fmt.Sprint(more, " more"))
+		}
+		if len(names) == 1 {
+			items = append(items, names[0]+", "+why.one)
+		} else if len(names) > 1 {
+			items = append(items, text.JoinAnd(names)+", "+why.many)
+		}
+	}
+	return items
 }
 
 // A sinkGroup has the sinks of one kind about which a report says the same.

@@ -2,7 +2,6 @@ package state
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -11,19 +10,19 @@ import (
 // Repeated is the kind of a difference in which a topic has a record again, with the same key and value.
 const Repeated compare.Kind = "repeated"
 
-// A Difference is one kind of difference in one sink.
+// A Difference is one row that differs, or one field of it. Its kind is Lost, Unexpected, Duplicated, WrongValue or Repeated.
 type Difference struct {
-	Kind compare.Kind // Lost, Unexpected, Duplicated, WrongValue or Repeated
-	Sink string
-	Rows int
+	compare.Difference
+	Rows   int      // 1, unless Merge has returned it
+	Beside []string // of a wrong value, the values in its row that are right
 
-	// A wrong value has the first field that differs in its first row. A value is "" if it is null.
-	Field, Got, Want string
-	Beside           []string // the values in that row that are right
-	Excess           int      // 1 if a number is too high, -1 if it is too low
+	number int      // of the row among those that differ in the sink
+	keys   []string // of the rows as they should be
+	found  []string // of the rows with a wrong value, as they are
+}
 
-	keys  []string // of the rows as they should be
-	found []string // of the rows with a wrong value, as they are
+func newDifference(kind compare.Kind, sink, key string) Difference {
+	return Difference{Difference: compare.Difference{Kind: kind, Sink: sink, Subject: compare.Subject{Input: compare.NoInput}}, Rows: 1, keys: []string{key}}
 }
 
 // Compare returns how a state differs from another, in the order of the sinks' names.
@@ -48,17 +47,17 @@ func (l *Lens) compareSink(sink string, want, got bag) (all []Difference) {
 		repeated = append(repeated, slices.Repeat([]string{key}, max(0, g.total-w.total-more))...)
 	}
 	add := func(kind compare.Kind, keys []string) {
-		if len(keys) > 0 {
-			all = append(all, Difference{Kind: kind, Sink: sink, Rows: len(keys), keys: keys})
+		for n, key := range keys {
+			d := newDifference(kind, sink, key)
+			d.number = n
+			all = append(all, d)
 		}
 	}
 	wrong, missing, strange := l.pair(sink, missing, strange)
 	add(compare.Lost, missing)
 	add(compare.Duplicated, again)
 	add(compare.Unexpected, strange)
-	if wrong.Rows > 0 {
-		all = append(all, wrong)
-	}
+	all = append(all, wrong...)
 	add(Repeated, repeated)
 	return all
 }
@@ -66,28 +65,45 @@ func (l *Lens) compareSink(sink string, want, got bag) (all []Difference) {
 // maxPaired is the number of missing rows among which the one is looked for that a strange row is most like.
 const maxPaired = 200
 
-// pair takes each strange row for a missing one with a wrong value, and returns the rows that are left.
-func (l *Lens) pair(sink string, missing, strange []string) (wrong Difference, restMissing, restStrange []string) {
-	wrong = Difference{Kind: compare.WrongValue, Sink: sink}
-	for ; len(missing) > 0 && len(strange) > 0; strange = strange[1:] {
-		got := strings.Split(strange[0], cellBreak)
-		want := slices.MinFunc(missing[:min(len(missing), maxPaired)], func(a, b string) int { return len(differing(a, got)) - len(differing(b, got)) })
-		if wrong.Rows == 0 {
-			i := differing(want, got)[0]
-			wrong.describe(l.fields[sink][i].path, got[i], strings.Split(want, cellBreak)[i])
-			wrong.Beside = equalValues(strings.Split(want, cellBreak), got)
+// pair takes each strange row for a missing one with wrong values, and returns the rows that are left.
+func (l *Lens) pair(sink string, missing, strange []string) (wrong []Difference, restMissing, restStrange []string) {
+	for number := 0; len(missing) > 0 && len(strange) > 0; number++ {
+		s, m := mostAlike(strange, missing[:min(len(missing), maxPaired)])
+		got, want := cellsOf(strange[s]), cellsOf(missing[m])
+		for _, i := range differing(missing[m], got) {
+			f, d := l.fields[sink][i], newDifference(compare.WrongValue, sink, missing[m])
+			d.Subject = compare.WrongField(f.path, f.role, shown(got[i]), shown(want[i]))
+			d.number, d.found, d.Beside = number, []string{strange[s]}, equalValues(want, got)
+			wrong = append(wrong, d)
 		}
-		wrong.Rows++
-		wrong.keys, wrong.found = append(wrong.keys, want), append(wrong.found, strange[0])
-		missing[slices.Index(missing, want)] = missing[0]
-		missing = missing[1:]
+		missing[m], strange[s] = missing[0], strange[0]
+		missing, strange = missing[1:], strange[1:]
 	}
 	return wrong, missing, strange
 }
 
+// maxRivals is the number of strange rows that compete for a missing one.
+const maxRivals = 8
+
+// mostAlike returns the indexes of the strange row and the missing one that differ in the fewest cells.
+func mostAlike(strange, missing []string) (s, m int) {
+	least := -1
+	for i, key := range strange[:min(len(strange), maxRivals)] {
+		row := cellsOf(key)
+		for j := range missing {
+			if n := len(differing(missing[j], row)); least < 0 || n < least {
+				s, m, least = i, j, n
+			}
+		}
+	}
+	return s, m
+}
+
+func cellsOf(key string) []string { return strings.Split(key, cellBreak) }
+
 // differing returns the indexes of the cells in which a key differs from a row.
 func differing(key string, row []string) (indexes []int) {
-	for i, cell := range strings.Split(key, cellBreak) {
+	for i, cell := range cellsOf(key) {
 		if cell != row[i] {
 			indexes = append(indexes, i)
 		}
@@ -97,76 +113,103 @@ func differing(key string, row []string) (indexes []int) {
 
 func equalValues(a, b []string) (values []string) {
 	for i, cell := range a {
-		if value, ok := strings.CutPrefix(cell, hasValue); ok && cell == b[i] && value != anyTime {
+		if value, ok := strings.CutPrefix(cell, hasValue); ok && cell == b[i] && value != compare.AnyTime {
 			values = append(values, value)
 		}
 	}
 	return values
 }
 
-func (d *Difference) describe(path, got, want string) {
-	valueOf := func(cell string) string {
-		if cell == isSet || cell == hasValue+anyTime {
-			return "set"
+// IsSet is the value of a field of which only its presence is compared.
+const IsSet = "set"
+
+func shown(cell string) string {
+	if cell == isSet || cell == hasValue+compare.AnyTime {
+		return IsSet
+	}
+	return strings.TrimPrefix(cell, hasValue)
+}
+
+// An aside is a field of a row that is no part of its key.
+type aside struct{ key, path, value string }
+
+const asideBreak = "\xfe\xff\xfe"
+
+func (a aside) String() string { return a.key + asideBreak + a.path + asideBreak + a.value }
+
+func parseAside(s string) aside {
+	parts := strings.SplitN(s, asideBreak, 3)
+	return aside{parts[0], parts[1], parts[2]}
+}
+
+// Asides returns the wrong values that Compare leaves out: those of bookkeeping, and of fields that no row has without faults.
+func (l *Lens) Asides(want, got View) (all []Difference) {
+	for _, sink := range sortedKeys(l.used) {
+		w, g := want[sink].asides, got[sink].asides
+		for n, key := range differingKeys(w, g) {
+			a := parseAside(key)
+			if g.of(key).total <= w.of(key).total || w.of(key).total > 0 {
+				continue
+			}
+			d, role := newDifference(compare.WrongValue, sink, a.key), compare.Unset
+			if l.paths[sink][a.path] {
+				role = compare.Bookkeeping
+			}
+			d.Subject, d.number, d.found = compare.WrongField(a.path, role, a.value, ""), n, d.keys
+			all = append(all, d)
 		}
-		return strings.TrimPrefix(cell, hasValue)
 	}
-	d.Field, d.Got, d.Want = path, valueOf(got), valueOf(want)
-	g, errGot := strconv.ParseFloat(d.Got, 64)
-	w, errWant := strconv.ParseFloat(d.Want, 64)
-	switch {
-	case errGot != nil || errWant != nil:
-	case g > w:
-		d.Excess = 1
-	case g < w:
-		d.Excess = -1
+	return all
+}
+
+// Merge returns one difference for each kind and sink. It has the field of the first, and the rows of all.
+func Merge(all []Difference) (merged []Difference) {
+	var last []int // the number of the row that each has got last
+	for _, d := range all {
+		i := slices.IndexFunc(merged, func(other Difference) bool { return other.Kind == d.Kind && other.Sink == d.Sink })
+		switch {
+		case i < 0:
+			d.keys, d.found = slices.Clone(d.keys), slices.Clone(d.found)
+			merged, last = append(merged, d), append(last, d.number)
+		case last[i] != d.number:
+			m := &merged[i]
+			m.Rows, m.keys, m.found, last[i] = m.Rows+1, append(m.keys, d.keys...), append(m.found, d.found...), d.number
+		}
 	}
+	return merged
+}
+
+// Row identifies the row of a difference, as the state has it. Equal rows are one.
+func (d *Difference) Row() string {
+	return d.Sink + cellBreak + append(slices.Clip(d.found), d.keys...)[0]
+}
+
+// IsAsWanted reports whether the row with a wrong value is as another difference wants its row.
+func (d *Difference) IsAsWanted(other *Difference) bool {
+	return d.Sink == other.Sink && slices.Equal(d.found, other.keys)
+}
+
+// Growth returns how many more rows like those of a difference one state has than another.
+func (d *Difference) Growth(before, after View) (n int) {
+	for _, key := range d.keys {
+		n = max(n, after[d.Sink].rows.of(key).total-before[d.Sink].rows.of(key).total)
+	}
+	return n
 }
 
 // IsMadeBy reports whether a step from one state to the next adds a row that the difference is about.
-func (d *Difference) IsMadeBy(before, after View) bool {
-	return slices.ContainsFunc(d.keys, func(key string) bool { return after[d.Sink].rows.of(key).total > before[d.Sink].rows.of(key).total })
-}
+func (d *Difference) IsMadeBy(before, after View) bool { return d.Growth(before, after) > 0 }
 
-// IsRightIn reports whether another state has a row as it is with its wrong value.
+// IsRightIn reports whether another state has a row as it is, with its wrong value or although it is not expected.
 func (d *Difference) IsRightIn(other View) bool {
-	return slices.ContainsFunc(d.found, func(key string) bool { return other[d.Sink].rows.of(key).total > 0 })
-}
-
-// Failure returns a status such as FAILED that more rows of a sink have than they should, or "". A word in usual is no sign of a failure.
-func Failure(want, got View, usual []string) (sink, status string) {
-	isUnusual := func(word string) bool { return !slices.Contains(usual, word) }
-	for _, sink := range sortedKeys(got) {
-		for _, status := range differingKeys(want[sink].failures, got[sink].failures) {
-			if got[sink].failures.of(status).total > want[sink].failures.of(status).total && slices.ContainsFunc(failureWords(status), isUnusual) {
-				return sink, status
-			}
-		}
+	rows := d.found
+	if d.Kind == compare.Unexpected {
+		rows = d.keys
 	}
-	return "", ""
+	return slices.ContainsFunc(rows, func(key string) bool { return other[d.Sink].rows.of(key).total > 0 })
 }
 
-// FailureWords returns the words such as "cancel" in the statuses that a step from one state to the next adds.
-func FailureWords(before, after View) (words []string) {
-	for sink, b := range after {
-		for status, n := range b.failures.all() {
-			if n.total > before[sink].failures.of(status).total {
-				words = append(words, failureWords(status)...)
-			}
-		}
-	}
-	return words
-}
-
-// Strays returns the sinks that are not compared, or are named like dead letters, and have more rows than they should.
+// Strays returns the sinks that are not compared, and have more rows than they should.
 func (l *Lens) Strays(want, got View) []string {
-	return slices.DeleteFunc(sortedKeys(got), func(sink string) bool {
-		return got.Count(sink) <= want.Count(sink) || l.compares(sink) && !IsForFailures(sink)
-	})
-}
-
-// IsForFailures reports whether a sink is named like one for dead letters or failed work.
-func IsForFailures(sink string) bool {
-	_, name := compare.SplitSink(sink)
-	return compare.IsDeadLetterName(name) || failedWork().MatchString(name)
+	return slices.DeleteFunc(sortedKeys(got), func(sink string) bool { return got.Count(sink) <= want.Count(sink) || l.compares(sink) })
 }

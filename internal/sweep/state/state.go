@@ -14,16 +14,20 @@ import (
 
 // A Lens says which fields of which sinks are compared. It does not change.
 type Lens struct {
-	last   func(sink string) compare.Part
-	fields map[string][]field // by sink
-	used   map[string]int     // the sinks that are compared, with their rows in the end
-	early  View
+	last    func(sink string) compare.Part
+	ignores func(name string) bool
+	clock   compare.Clock
+	fields  map[string][]field         // by sink
+	paths   map[string]map[string]bool // by sink, the paths that the runs without faults have; true for those of bookkeeping
+	used    map[string]int             // the sinks that are compared, with their rows in the end
+	early   View
 }
 
 // A field is compared by its value, or else by whether it has one.
 type field struct {
 	path    string
 	byValue bool
+	role    compare.Role
 }
 
 // Runs are what a program does without faults.
@@ -35,11 +39,14 @@ type Runs struct {
 	Witness compare.Run
 	// Last returns the part to compare if a topic holds updates of an aggregate for each key, or nil. It may be nil.
 	Last func(sink string) compare.Part
+	// Ignores reports whether the user ignores a field, see compare.FieldName. It may be nil.
+	Ignores func(name string) bool
+	Clock   compare.Clock
 }
 
 // NewLens chooses what to compare. The error is a *compare.Disagreement.
 func NewLens(r Runs) (*Lens, error) {
-	l := &Lens{last: r.Last, fields: map[string][]field{}, used: map[string]int{}}
+	l := &Lens{last: r.Last, ignores: r.Ignores, clock: r.Clock, fields: map[string][]field{}, paths: map[string]map[string]bool{}, used: map[string]int{}}
 	var end compare.Run
 	for _, c := range r.Steps {
 		end = c.Apply(end)
@@ -51,11 +58,11 @@ func NewLens(r Runs) (*Lens, error) {
 		if len(a) != len(b) {
 			return nil, &compare.Disagreement{Sink: sink, Detail: fmt.Sprintf("one has %d in the end, and the other %d", len(a), len(b))}
 		}
-		others := [][]fields{b}
+		others := [][]compare.Fields{b}
 		if len(c) == len(a) {
 			others = append(others, c)
 		}
-		l.fields[sink] = commonFields(a, others)
+		l.chooseFields(sink, a, others, l.earlierRows(sink, r, end))
 	}
 	l.early = l.View(r.Early)
 	steps := l.Views(r.Steps)
@@ -67,47 +74,6 @@ func NewLens(r Runs) (*Lens, error) {
 	return l, nil
 }
 
-// commonFields returns the fields on which the rows of some runs agree, also together.
-func commonFields(rows []fields, others [][]fields) []field {
-	paths := map[string]bool{}
-	for _, row := range rows {
-		for path := range row {
-			if len(paths) < maxFields {
-				paths[path] = true
-			}
-		}
-	}
-	agree := func(on ...field) bool {
-		counts := countRows(rows, on)
-		return !slices.ContainsFunc(others, func(other []fields) bool { return !maps.Equal(counts, countRows(other, on)) })
-	}
-	var alone, together []field
-	for _, path := range slices.DeleteFunc(sortedKeys(paths), isBookkeeping) {
-		if f := (field{path, true}); agree(f) {
-			alone = append(alone, f)
-		} else if f := (field{path, false}); agree(f) {
-			alone = append(alone, f)
-		}
-	}
-	if agree(alone...) {
-		return alone
-	}
-	for _, f := range alone {
-		if more := append(slices.Clip(together), f); agree(more...) {
-			together = more
-		}
-	}
-	return together
-}
-
-func countRows(rows []fields, on []field) map[string]int {
-	counts := make(map[string]int, len(rows))
-	for _, row := range rows {
-		counts[keyOf(row, on)]++
-	}
-	return counts
-}
-
 // The cells of a key are joined by a byte that UTF-8 does not have, and begin with a mark unless they are null.
 const (
 	cellBreak = "\xff"
@@ -115,7 +81,7 @@ const (
 	isSet     = "+"
 )
 
-func keyOf(row fields, on []field) string {
+func keyOf(row compare.Fields, on []field) string {
 	var key strings.Builder
 	for _, f := range on {
 		switch value, ok := row[f.path]; {
@@ -142,13 +108,13 @@ type content [2]string
 
 func contentOf(r *compare.Record) content { return content{string(r.Key), string(r.Value)} }
 
-func (l *Lens) distinctRows(sink string, run compare.Run) (rows []fields) {
+func (l *Lens) distinctRows(sink string, run compare.Run) (rows []compare.Fields) {
 	kind, _ := compare.SplitSink(sink)
 	records, seen := l.compared(sink, run[sink]), map[content]bool{}
 	for i := range records {
 		r := &records[i]
 		if kind != compare.TopicSink || !seen[contentOf(r)] {
-			rows = append(rows, fieldsOf(kind, r))
+			rows = append(rows, l.fieldsOf(sink, r))
 		}
 		seen[contentOf(r)] = true
 	}
@@ -189,9 +155,17 @@ func (l *Lens) compares(sink string) bool {
 func (l *Lens) Sinks() (all []compare.Sink) {
 	for _, sink := range sortedKeys(l.used) {
 		s := compare.Sink{Name: sink, Method: compare.ByRows, Records: l.used[sink]}
-		for _, f := range l.fields[sink] {
-			if f.byValue {
-				s.Values = append(s.Values, f.path)
+		for _, path := range sortedKeys(l.paths[sink]) {
+			i := slices.IndexFunc(l.fields[sink], func(f field) bool { return f.path == path })
+			switch {
+			case l.paths[sink][path]:
+				s.Skipped = append(s.Skipped, compare.Skipped{Field: path, Why: compare.IsBookkeeping})
+			case i >= 0 && l.fields[sink][i].role == compare.Time:
+				s.Skipped = append(s.Skipped, compare.Skipped{Field: path, Why: compare.IsTime})
+			case i < 0 || !l.fields[sink][i].byValue:
+				s.Skipped = append(s.Skipped, compare.Skipped{Field: path, Why: compare.Varies})
+			default:
+				s.Values = append(s.Values, path)
 			}
 		}
 		all = append(all, s)

@@ -46,7 +46,7 @@ func stepsOf(runs ...compare.Run) (steps []Change) {
 
 func lensOf(t *testing.T, a, b compare.Run) *Lens {
 	t.Helper()
-	l, err := NewLens(Runs{Steps: stepsOf(a), Other: b})
+	l, err := NewLens(Runs{Steps: stepsOf(a), Other: b, Clock: 1798288200})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,6 +70,8 @@ func TestCompare(t *testing.T) {
 		"a random id that is null":    {rows("ref=a payment=x"), rows("ref=a payment=y"), rows("ref=a"), "wrong value 1: payment is , not set (0)"},
 		"pairs that differ by chance": {rows("a=1 b=1", "a=2 b=2"), rows("a=1 b=2", "a=2 b=1"), rows("a=1 b=2", "a=2 b=1"), ""},
 		"attempts":                    {rows("ref=a retryCount=0 attempts=1"), rows("ref=a retryCount=0 attempts=1"), rows("ref=a retryCount=1 attempts=2"), ""},
+		"an amount with such a name":  {rows("duration=1250", "duration=430"), rows("duration=1250", "duration=430"), rows("duration=1250", "duration=860"), "wrong value 1: duration is 860, not 430 (1)"},
+		"offsets":                     {rows("ref=a offset=0", "ref=b offset=1"), rows("ref=a offset=0", "ref=b offset=1"), rows("ref=a offset=0", "ref=b offset=2"), ""},
 		"entries are no tries":        {rows("entries=1"), rows("entries=1"), rows("entries=2"), "wrong value 1: entries is 2, not 1 (1)"},
 		"JSON in a column":            {rows(`p={"id":1,"n":[3]}`), rows(`p={"id":2,"n":[3]}`), rows(`p={"id":3,"n":[2]}`), "wrong value 1: p.n[0] is 2, not 3 (-1)"},
 		"JSON in bytes":               {rows(`p=\x7b2261223a317d`), rows(`p=\x7b2261223a317d`), rows(`p=\x7b2261223a327d`), "wrong value 1: p.a is 2, not 1 (1)"},
@@ -85,7 +87,7 @@ func TestCompare(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := lensOf(t, c.a, c.b)
 			var got []string
-			for _, d := range l.Compare(l.View(c.a), l.View(c.got)) {
+			for _, d := range Merge(l.Compare(l.View(c.a), l.View(c.got))) {
 				line := fmt.Sprint(d.Kind, " ", d.Rows)
 				if d.Field != "" {
 					line += fmt.Sprintf(": %s is %s, not %s (%d)", d.Field, d.Got, d.Want, d.Excess)
@@ -118,16 +120,18 @@ func TestTimes(t *testing.T) {
 		`"2026-12-26"`: `"2026-12-27"`, `"2026-12-26T12:30:01Z"`: `"2026-12-26T12:31:09.123+01:00"`, `"2026-12-26 12:30:01+00"`: `"2026-12-26 12:31:01.5+00"`,
 		"1798288201": "1798288260", "1798288201000": "1798288260000", "1798288201.25": "1798288260.5", "[2026,12,26,12,30]": "[2026,12,26,12,31,5,1000]",
 		"1798288201000000": "1798288260000000", "1798288201000000000": "1798288260000000000", "1.798288201E9": "1.79828826E9",
-		`"ORD-20261226-1230"`: `"ORD-20261226-1231"`, `"created at 12:30"`: `"created at 12:31"`,
+		"2113900000": "2113900060", `"ORD-20261226-1230"`: `"ORD-20261226-1231"`, `"created at 12:30"`: `"created at 12:31"`,
 	} {
 		if kinds := differences(now, later); kinds != nil {
 			t.Errorf("%s and %s differ: %q", now, later, kinds)
 		}
 		wantWrong(now, "null")
-		wantWrong(now, "0")
+		if now != "2113900000" { // of an expiry, only the presence counts
+			wantWrong(now, "0")
+		}
 	}
 	for usual, got := range map[string]string{
-		"2026": "2027", "179828820": "179828826", "17982882010": "17982882600", "5798288201": "5798288260", "1.25e9": "1.26e9",
+		"1500000000": "1500001250", "1000000000000": "1000000001250", "20000101": "20000102", "2026": "2027", "179828820": "179828826", "17982882010": "17982882600", "5798288201": "5798288260", "1.25e9": "1.26e9",
 		"[1250,12,26]": "[1250,12,27]", "[2026,430,26]": "[2026,430,27]", "[2026,12]": "[2026,11]", `"ORD-1230"`: `"ORD-1231"`,
 		`"ORD-20261226-1230"`: `"INV-20261226-1230"`, `"5 cents at 12:30"`: `"10 cents at 12:30"`,
 	} {
@@ -183,27 +187,39 @@ func TestMarks(t *testing.T) {
 	}
 }
 
-func TestFailure(t *testing.T) {
-	usual := rows("ref=a status=DECLINED", "ref=b status=PAID")
+// TestAsides has the differences that do not count, and are printed.
+func TestAsides(t *testing.T) {
+	usual := rows("ref=a tries=1", "ref=b tries=1")
 	l := lensOf(t, usual, usual)
-	for row, want := range map[string]string{
-		"ref=b status=FAILED": "FAILED", "ref=b status=DECLINED": "DECLINED", `ref=b p={"type":"OrderCancelled"}`: "OrderCancelled",
-		"ref=b status=PENDING": "", "ref=b status=PENDING last_error=timeout": "",
-	} {
-		if _, got := Failure(l.View(usual), l.View(rows("ref=a status=DECLINED", row)), nil); got != want {
-			t.Errorf("%s: got %q, want %q", row, got, want)
-		}
+	want, got := l.View(usual), l.View(rows("ref=a tries=1 why=timeout", "ref=b tries=2"))
+	var all []string
+	for _, d := range l.Asides(want, got) {
+		all = append(all, fmt.Sprint(d.Field, "=", d.Got, " ", d.Role == compare.Unset))
+	}
+	if l.Compare(want, got) != nil || l.Asides(want, want) != nil || !slices.Equal(all, []string{"why=timeout true", "tries=2 false"}) {
+		t.Errorf("got %q", all)
 	}
 }
 
-// TestFailureOfACancellation has a request whose job is to cancel and to refund. The state that it should have leaves it out.
-func TestFailureOfACancellation(t *testing.T) {
-	before, after := rows("ref=a status=DECLINED", "ref=b status=PAID"), rows("ref=a status=DECLINED", "ref=b status=cancelled next=Refund")
-	l := lensOf(t, after, after)
-	usual := FailureWords(l.View(before), l.View(after))
-	for status, want := range map[string]string{"cancelled": "", "CANCELLING": "", "refund": "", "refund_failed": "refund_failed", "DECLINED": "DECLINED"} {
-		if _, got := Failure(l.View(before), l.View(rows("ref=a status=DECLINED", "ref=b status="+status)), usual); got != want {
-			t.Errorf("%s: got %q, want %q", status, got, want)
+// TestOwners has two orders, and a third step that pays the first.
+func TestOwners(t *testing.T) {
+	runs := []compare.Run{rows("ref=a s=new"), rows("ref=a s=new", "ref=b s=new"), rows("ref=a s=paid", "ref=b s=new")}
+	l, err := NewLens(Runs{Steps: stepsOf(runs...), Other: runs[2]})
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := l.Views(stepsOf(runs...))
+	for _, c := range []struct {
+		got  compare.Run
+		want []int
+	}{
+		{rows("ref=a s=void", "ref=b s=new"), []int{0, 2}},
+		{rows("ref=a s=paid", "ref=b s=new", "ref=b s=void"), []int{1}},
+		{rows("ref=a s=paid", "ref=b s=new", "ref=c s=void"), nil},
+	} {
+		d := l.Compare(steps[2], l.View(c.got))[0]
+		if got := l.Owners(steps, &d); !slices.Equal(got, c.want) {
+			t.Errorf("%+v belongs to %v, want %v", d, got, c.want)
 		}
 	}
 }
@@ -221,7 +237,7 @@ func FuzzCompare(f *testing.F) {
 			l := lensOf(t, of(lines...), of(reversed...))
 			count := func(got []string) map[compare.Kind]int {
 				n := map[compare.Kind]int{}
-				for _, d := range l.Compare(l.View(of(lines...)), l.View(of(got...))) {
+				for _, d := range Merge(l.Compare(l.View(of(lines...)), l.View(of(got...)))) {
 					n[d.Kind] += d.Rows
 				}
 				return n

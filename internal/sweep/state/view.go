@@ -19,9 +19,10 @@ func (v View) Count(sink string) int { return v[sink].total }
 
 // A bag has the rows of one sink.
 type bag struct {
-	rows     tally // by the key of their compared fields
-	total    int
-	failures tally // how many rows have each status that says so
+	rows   tally // by the key of their compared fields
+	total  int
+	asides tally    // by the key of a row, a path and a value; see Lens.Asides
+	added  []string // the keys of the rows that have come with this version
 }
 
 // A count is how many rows have one key. In a topic, records with the same key and value are one of distinct.
@@ -132,37 +133,39 @@ func (s *Series) update(sink string, records []compare.Record) bag {
 	l := s.sinks[sink]
 	if l == nil {
 		l = &latest{copies: map[content]int{}}
-		l.rows.history, l.failures.history = map[string][]entry{}, map[string][]entry{}
+		l.rows.history, l.asides.history = map[string][]entry{}, map[string][]entry{}
 		s.sinks[sink] = l
 	}
 	e, removed := diff(l.records, records)
 	l.records = records
 	l.rows.version++
-	l.failures.version++
-	kind, _ := compare.SplitSink(sink)
+	l.asides.version++
+	l.added = nil
 	for i := range removed {
-		l.add(kind, &removed[i], s.lens.fields[sink], -1)
+		l.add(s.lens, sink, &removed[i], -1)
 	}
 	for i := range e.Added {
-		l.add(kind, &e.Added[i], s.lens.fields[sink], 1)
+		l.added = append(l.added, l.add(s.lens, sink, &e.Added[i], 1))
 	}
 	return l.bag
 }
 
-// add adds a record if n is 1, and removes it if n is -1.
-func (l *latest) add(kind compare.SinkKind, r *compare.Record, on []field, n int) {
-	row, distinct := fieldsOf(kind, r), n
-	if kind == compare.TopicSink {
+// add adds a record if n is 1, and removes it if n is -1. It returns its key.
+func (l *latest) add(lens *Lens, sink string, r *compare.Record, n int) string {
+	row, distinct := lens.fieldsOf(sink, r), n
+	if kind, _ := compare.SplitSink(sink); kind == compare.TopicSink {
 		c := contentOf(r)
 		before := l.copies[c]
 		l.copies[c] += n
 		distinct = min(1, before+n) - min(1, before)
 	}
+	key := keyOf(row, lens.fields[sink])
 	l.total += n
-	l.rows.add(keyOf(row, on), n, distinct)
+	l.rows.add(key, n, distinct)
 	for path, value := range row {
-		if isFailure(path, value) {
-			l.failures.add(value, n, n)
+		if isBookkeeping, isKnown := lens.paths[sink][path]; isBookkeeping || !isKnown && lens.paths[sink] != nil {
+			l.asides.add(aside{key, path, value}.String(), n, n)
 		}
 	}
+	return key
 }

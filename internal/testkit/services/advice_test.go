@@ -25,6 +25,8 @@ var advice = []struct {
 	{"check the status and the body of each response", func(d *design) bool { return d.IgnoresBody || commitsPastFailure(d) }},
 	{"before partitions are revoked, finish their records or leave their offsets uncommitted", commitsTooEarly},
 
+	{"after a failure, work the record out again", func(d *design) bool { return d.DefaultsRate || d.AddsAtRetry }},
+
 	{"make the effect idempotent", repeatsWork},
 	{"send an Idempotency-Key", repeatsWork},
 	{"a call that fails may have had its effect", repeatsWork},

@@ -47,6 +47,9 @@ func (d *appDesign) program(t *testing.T) sweep.Program {
 	if d.Stamps || d.Flow == onlySends && d.Idempotency != "" && d.Times { // each send has a new time
 		p.Promises = []string{d.topic(ordersTopic) + "=at-least-once"}
 	}
+	if d.OnFailure == recordsFailure {
+		p.GivenUp = []string{d.word(statusGivenUp)}
+	}
 	if !d.Split {
 		p.Command = []string{"shop"}
 		return p

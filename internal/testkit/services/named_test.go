@@ -47,7 +47,7 @@ func TestRules(t *testing.T) {
 
 		{"a relay that is stuck", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, sweep.Stalled, false, ""},
 		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, sweep.Stalled, false, ""},
-		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, sweep.Undecided, false, `wait in table "outbox"`},
+		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, sweep.Blocked, false, `wait in table "outbox"`},
 		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, sweep.Lost, true, "a restart"},
 		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, sweep.ExactlyOnce, false, `1 output for each record in "invoices"`},
 		{"two relays without a lock", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, SharesOutbox: true, Key: true}, sweep.Duplicated, true, "the note doubled is forbidden"},

@@ -1,0 +1,131 @@
+package compare
+
+import (
+	"bytes"
+	"encoding/hex"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// This file takes a row or a record apart.
+
+// Fields has the values of one row by their paths, such as payload.items[0].sku. It has no null.
+type Fields map[string]string
+
+// A row has at most so many fields, at most so deep in JSON. The rest is not compared.
+const (
+	MaxFields = 1000
+	maxDepth  = 32
+)
+
+// A fieldReader fills Fields.
+type fieldReader struct {
+	all   Fields
+	clock Clock
+}
+
+// FieldsOf returns the fields of a row or a record, with AnyTime in place of each time.
+func FieldsOf(kind SinkKind, r *Record, clock Clock) Fields {
+	f := fieldReader{Fields{}, clock}
+	if kind == TableSink {
+		for _, cell := range r.Headers {
+			if cell.Value != nil {
+				f.addText(cell.Key, string(cell.Value), 0)
+			}
+		}
+		return f.all
+	}
+	if r.Key != nil {
+		f.addText("key", string(r.Key), 0)
+	}
+	if r.Value != nil {
+		f.addLine(string(r.Value))
+	}
+	return f.all
+}
+
+// FieldName returns the name by which --ignore and reports know a field, such as invoices.value.cents.
+func FieldName(sink, path string) string {
+	_, name := SplitSink(sink)
+	return name + "." + path
+}
+
+// addLine adds JSON, words that JSON follows, or words. A run may agree on some words of a line and not on others.
+func (f fieldReader) addLine(line string) {
+	if !utf8.ValidString(line) {
+		f.set("value", line)
+		return
+	}
+	if i := strings.IndexAny(line, "{["); i >= 0 && f.addJSON("value", line[i:], 0) {
+		line = line[:i]
+	}
+	isBreak := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune("|,;&/", r) }
+	for i, word := range strings.FieldsFunc(f.clock.withoutTimes(line), isBreak) {
+		f.set("word "+strconv.Itoa(i+1), word)
+	}
+}
+
+// addText adds a text, or the JSON in it. PostgreSQL writes bytes as \x7b.
+func (f fieldReader) addText(path, value string, depth int) {
+	content := value
+	if digits, isBytes := strings.CutPrefix(value, `\x`); isBytes {
+		decoded, _ := hex.DecodeString(digits)
+		content = string(decoded)
+	}
+	if !f.addJSON(path, content, depth) {
+		f.set(path, f.clock.withoutTimes(value))
+	}
+}
+
+// addJSON adds an object or an array, and reports whether the text is one.
+func (f fieldReader) addJSON(path, content string, depth int) bool {
+	data := bytes.TrimSpace([]byte(content))
+	if len(data) == 0 || data[0] != '{' && data[0] != '[' || !json.Valid(data) {
+		return false
+	}
+	var value any
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.UseNumber()
+	if d.Decode(&value) != nil {
+		return false
+	}
+	f.add(path, value, depth)
+	return true
+}
+
+func (f fieldReader) add(path string, value any, depth int) {
+	if depth > maxDepth {
+		return
+	}
+	switch v := value.(type) {
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(v)) {
+			f.add(path+"."+name, v[name], depth+1)
+		}
+	case []any:
+		if isTimeArray(v) {
+			f.set(path, AnyTime)
+			return
+		}
+		for i, item := range v {
+			f.add(path+"["+strconv.Itoa(i)+"]", item, depth+1)
+		}
+	case string:
+		f.addText(path, v, depth+1)
+	case json.Number:
+		f.set(path, f.clock.withoutTimes(v.String()))
+	case bool:
+		f.set(path, strconv.FormatBool(v))
+	}
+}
+
+func (f fieldReader) set(path, value string) {
+	if len(f.all) < MaxFields {
+		f.all[path] = value
+	}
+}

@@ -1,0 +1,228 @@
+package compare
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/base64"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file decides whether a sink outside the usual flow has a record: as a dead letter has it, or only as a log or a metric does.
+
+// A Hold is how much of a record a sink has.
+type Hold uint8
+
+// The holds, the weakest first.
+const (
+	HasNothing Hold = iota
+	HasOther        // records that may or may not be about it
+	HasID
+	HasMark  // its id, and the user says that the program has then given it up
+	HasValue // also wrapped or encoded; or its id, if the sink is named like dead letters
+)
+
+// A Holder is a sink outside the usual flow that has a record.
+type Holder struct {
+	Sink string
+	Has  Hold
+}
+
+// weakestHolder returns the holder that has least of those records that have one.
+func weakestHolder(inputs []int, holderOf func(int) Holder) (weakest Holder) {
+	for _, input := range inputs {
+		if h := holderOf(input); h.Has > HasNothing && (weakest.Has == HasNothing || h.Has < weakest.Has) {
+			weakest = h
+		}
+	}
+	return weakest
+}
+
+func stronger(a, b Holder) Holder {
+	if b.Has > a.Has {
+		return b
+	}
+	return a
+}
+
+// Strays are the records of some sinks outside the usual flow.
+type Strays struct {
+	// SharesIDs says that several input records may have one id, as the requests about one order do.
+	SharesIDs bool
+
+	index   *Index
+	givenUp []string
+	records []stray
+	byWord  map[int32][]int // indexes of records
+}
+
+type stray struct {
+	sink    string
+	record  Record
+	texts   [][]byte // its fields, and what is encoded in them
+	isNamed bool     // it has a word that only one input record has
+}
+
+// maxSuspected is the number of strays with one word among which a record is looked for.
+const maxSuspected = 100
+
+// NewStrays indexes the records of some sinks. givenUp has the user's names of statuses and sinks.
+func NewStrays(x *Index, sinks Run, givenUp []string) *Strays {
+	all, scan := &Strays{index: x, givenUp: givenUp, byWord: map[int32][]int{}}, scanner{index: x}
+	hasBinary := slices.ContainsFunc(x.input, func(in Input) bool { return isBinary(in.Value) })
+	for _, sink := range slices.Sorted(maps.Keys(sinks)) {
+		for _, r := range sinks[sink] {
+			s := stray{sink: sink, record: r}
+			eachField(&r, func(_ int, field []byte) {
+				s.texts = slices.Concat(s.texts, [][]byte{field}, decoded(field, hasBinary))
+			})
+			for _, t := range s.texts {
+				for _, seen := range scan.sightings(&Record{Value: t}) {
+					s.isNamed = s.isNamed || x.words[seen.word].tier == distinct
+					if with := all.byWord[seen.word]; len(with) < maxSuspected && !slices.Contains(with, len(all.records)) {
+						all.byWord[seen.word] = append(with, len(all.records))
+					}
+				}
+			}
+			all.records = append(all.records, s)
+		}
+	}
+	return all
+}
+
+var (
+	hexText    = text.Regexp(`(?:[0-9a-fA-F]{2}){4,}`)
+	base64Text = text.Regexp(`[A-Za-z0-9+/_-]{8,}`)
+)
+
+// decoded returns what a field has in hex or base64. Any long word decodes to some bytes, so those count only if the input is binary, too.
+func decoded(field []byte, mayBeBinary bool) (all [][]byte) {
+	add := func(data []byte, err error) {
+		if err == nil && (mayBeBinary || !isBinary(data)) {
+			all = append(all, data)
+		}
+	}
+	for _, digits := range hexText().FindAll(field, -1) {
+		add(hex.DecodeString(string(digits)))
+	}
+	for _, letters := range base64Text().FindAll(field, -1) {
+		add(base64.RawStdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(string(letters))))
+	}
+	return all
+}
+
+// Holder returns the sink that has most of an input record.
+func (all *Strays) Holder(input int) (best Holder) {
+	if len(all.records) == 0 {
+		return best
+	}
+	x, record := all.index, &all.index.input[input].Record
+	eachField(record, func(_ int, field []byte) {
+		eachWord(field, func(word []byte) {
+			id, ok := x.ids[string(appendFolded(nil, word))]
+			if !ok || best.Has == HasValue {
+				return
+			}
+			// Only its best word names a record. A stray may have another one, such as its customer, because of another record.
+			names := x.words[id].tier == distinct || id == x.names[input]
+			mayName := all.SharesIDs && x.words[id].tier == shared
+			for _, i := range all.byWord[id] {
+				if s := &all.records[i]; s.hasValue(record, x) {
+					best = stronger(best, Holder{s.sink, HasValue})
+				} else if names || mayName && !s.isNamed {
+					best = stronger(best, all.byID(s))
+				}
+			}
+		})
+	})
+	return best
+}
+
+// byID returns the holder for a stray that names a record.
+func (all *Strays) byID(s *stray) Holder {
+	_, name := SplitSink(s.sink)
+	isMarked := func(mark string) bool {
+		return mark == name || slices.ContainsFunc(s.texts, func(t []byte) bool { return hasStatus(t, mark) })
+	}
+	switch {
+	case slices.ContainsFunc(all.givenUp, isMarked):
+		return Holder{s.sink, HasMark}
+	case IsDeadLetterName(name):
+		return Holder{s.sink, HasValue}
+	}
+	return Holder{s.sink, HasID}
+}
+
+// hasStatus reports whether a text has a status as a whole word, or as several.
+func hasStatus(field []byte, status string) bool {
+	return hasWord(field, status) || strings.Contains(status, " ") && bytes.Contains(field, []byte(status))
+}
+
+// Any returns the best holder for a record that no word names.
+func (all *Strays) Any() (best Holder) {
+	for i := range all.records {
+		h := all.byID(&all.records[i])
+		if h.Has == HasID {
+			h.Has = HasOther
+		}
+		best = stronger(best, h)
+	}
+	return best
+}
+
+// valueShare is the share of a record's own words that a copy of it has. A table of dead letters may leave a field out.
+const valueShare = 0.75
+
+// hasValue reports whether a stray has the value of a record, or most of the words in which that differs from others.
+func (s *stray) hasValue(r *Record, x *Index) bool {
+	has := func(found func([]byte) bool) bool { return slices.ContainsFunc(s.texts, found) }
+	if isBinary(r.Value) {
+		return has(func(t []byte) bool { return bytes.Contains(t, r.Value) })
+	}
+	own := map[string]bool{}
+	for _, value := range FieldsOf(TopicSink, &Record{Value: r.Value}, 0) {
+		eachWord([]byte(value), func(word []byte) {
+			if folded := string(appendFolded(nil, word)); !x.common[folded] && string(word) != AnyTime {
+				own[folded] = true
+			}
+		})
+	}
+	words := len(own)
+	for _, t := range s.texts {
+		eachWord(t, func(word []byte) { delete(own, string(appendFolded(nil, word))) })
+	}
+	return words > 0 && float64(words-len(own)) >= valueShare*float64(words)
+}
+
+// holderOf returns the holder of a missing subject. identity may be nil.
+func (all *Strays) holderOf(s Subject, identity func(sink string) Part) (h Holder) {
+	if s.Input != NoInput {
+		h = all.Holder(s.Input)
+	}
+	for input := 0; s.Shared && input < min(all.index.Len(), maxSearched) && h.Has < HasValue; input++ {
+		if all.index.Mentions(input, s.Name) {
+			h = stronger(h, all.Holder(input))
+		}
+	}
+	for i := 0; h.Has == HasNothing && i < len(all.records); i++ {
+		if part := partOf(identity, all.records[i].sink); part != nil {
+			if id, ok := part(&all.records[i].record); ok && string(id) == s.Name {
+				h = all.byID(&all.records[i])
+			}
+		}
+	}
+	return h
+}
+
+// anyInput returns the best holder for a missing output that only a count shows.
+func (all *Strays) anyInput() Holder {
+	var best Holder
+	for input := 0; input < min(all.index.Len(), maxSearched) && best.Has < HasValue; input++ {
+		best = stronger(best, all.Holder(input))
+	}
+	return cmp.Or(best, all.Any())
+}

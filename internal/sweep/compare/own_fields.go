@@ -1,0 +1,195 @@
+package compare
+
+import (
+	"maps"
+	"slices"
+)
+
+// This file compares the fields in the outputs of each input record.
+
+// maxOwners is the number of input records whose outputs are compared by their fields: the first ones.
+const maxOwners = 10_000
+
+// ownFields expects the outputs of each input record to have the values that they have without faults.
+type ownFields struct {
+	sink    string
+	rules   *Rules
+	words   *words
+	labels  []Column         // of a table, in which the words are
+	owners  map[sighting]int // an index of words.records
+	want    [][]Fields       // by the same index
+	roles   map[string]Role  // of the compared fields
+	skipped map[string]bool  // the other fields that the runs without faults have
+}
+
+// expectOwnFields sets which fields of a sink are compared. It returns nil if an output belongs to several records, as a batch does.
+func (r *Rules) expectOwnFields(s *Sink, w *words, labels []Column, a, b []Record) *ownFields {
+	o := &ownFields{sink: s.Name, rules: r, words: w, labels: labels, owners: map[sighting]int{}, roles: map[string]Role{}, skipped: map[string]bool{}}
+	for i, e := range w.records[:min(len(w.records), maxOwners)] {
+		for _, seen := range e.sightings {
+			o.owners[seen] = i
+		}
+	}
+	var isBatched bool
+	if o.want, isBatched = o.byOwner(a); isBatched {
+		return nil
+	}
+	other, _ := o.byOwner(b)
+	inputs := make([]Fields, len(o.want))
+	for i := range inputs {
+		inputs[i] = FieldsOf(TopicSink, &r.Input.input[w.subjectOf(w.records[i].sightings[0]).Input].Record, r.Clock)
+	}
+	for _, path := range pathsOf(slices.Concat(slices.Concat(o.want...), slices.Concat(other...))) {
+		o.skipped[path] = true
+		if slices.Contains(s.Values, path) || r.ignores(s.Name, path) {
+			continue
+		}
+		switch role, agree := o.roleOf(path, inputs, other); {
+		case !agree:
+			s.Skipped = append(s.Skipped, Skipped{path, Varies})
+		case role == Time:
+			s.Skipped = append(s.Skipped, Skipped{path, IsTime})
+		case role == Bookkeeping || role == Tally:
+			s.Skipped, o.roles[path] = append(s.Skipped, Skipped{path, IsBookkeeping}), role
+		default:
+			s.Fields, o.roles[path] = append(s.Fields, path), role
+		}
+	}
+	return o
+}
+
+func pathsOf(rows []Fields) []string {
+	paths := map[string]bool{}
+	for _, row := range rows {
+		for path := range row {
+			if len(paths) < MaxFields {
+				paths[path] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(paths))
+}
+
+// byOwner returns the outputs of each record. It leaves out those of several records, and reports whether there are any.
+func (o *ownFields) byOwner(outputs []Record) (rows [][]Fields, isBatched bool) {
+	rows = make([][]Fields, min(len(o.words.records), maxOwners))
+	kind, _ := SplitSink(o.sink)
+	readable, s := outputs, scanner{index: o.words.index}
+	if kind == TableSink {
+		readable = asText(outputs, o.labels)
+	}
+	for i := range outputs {
+		var owners []int
+		for _, seen := range s.sightings(&readable[i]) {
+			if owner, ok := o.owners[seen]; ok && !slices.Contains(owners, owner) {
+				owners = append(owners, owner)
+			}
+		}
+		if len(owners) == 1 {
+			rows[owners[0]] = append(rows[owners[0]], FieldsOf(kind, &outputs[i], o.rules.Clock))
+		}
+		isBatched = isBatched || len(owners) > 1
+	}
+	return rows, isBatched
+}
+
+// valuesOf returns the different values of a field, sorted. It has "" if a row lacks the field.
+func valuesOf(rows []Fields, path string) (values []string) {
+	for _, row := range rows {
+		values = append(values, row[path])
+	}
+	slices.Sort(values)
+	return slices.Compact(values)
+}
+
+// roleOf also reports whether another run without faults agrees on the field.
+func (o *ownFields) roleOf(path string, inputs []Fields, other [][]Fields) (_ Role, agree bool) {
+	var samples []sample
+	var all []string
+	for i, rows := range o.want {
+		values := valuesOf(rows, path)
+		if !slices.Equal(values, valuesOf(other[i], path)) {
+			return Loose, false
+		}
+		if values = slices.DeleteFunc(values, func(v string) bool { return v == "" }); len(values) > 0 {
+			samples, all = append(samples, sample{inputs[i], values}), append(all, values...)
+		}
+	}
+	role := RoleOf(path, all, o.rules.Clock)
+	switch all = slices.Compact(slices.Sorted(slices.Values(all))); {
+	case role == Time:
+	case o.words.tier != shared && followsInput(path, samples):
+		return Counted, true
+	case role == Counted && len(all) >= minFollowing && arePositions(all):
+		return Bookkeeping, true
+	case role == Counted:
+		return Loose, true
+	}
+	return role, true
+}
+
+func (o *ownFields) compare(outputs []Record) (all []Difference) {
+	run, _ := o.byOwner(outputs)
+	compared := slices.Collect(maps.Keys(o.roles))
+	for i, rows := range run {
+		isNew := func(path string) bool { return !o.skipped[path] && !o.rules.ignores(o.sink, path) }
+		paths := slices.Concat(compared, slices.DeleteFunc(pathsOf(rows), func(path string) bool { return !isNew(path) }))
+		for _, path := range slices.Sorted(slices.Values(paths)) {
+			if s, isWrong := o.wrongValue(i, path, rows); isWrong {
+				all = append(all, Difference{WrongValue, o.sink, s})
+			}
+		}
+	}
+	return all
+}
+
+func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject, isWrong bool) {
+	want, got := valuesOf(o.want[owner], path), valuesOf(rows, path)
+	wrong := slices.IndexFunc(got, func(value string) bool { return !slices.Contains(want, value) })
+	if wrong < 0 || len(want) == 0 {
+		return Subject{}, false
+	}
+	role, isKnown := o.roles[path]
+	if !isKnown {
+		role = Unset
+	}
+	missing := slices.IndexFunc(want, func(value string) bool { return !slices.Contains(got, value) })
+	if missing < 0 && role == Loose { // only a duplicate differs, such as a row of an outbox that is not sent yet
+		return Subject{}, false
+	} else if missing < 0 {
+		missing = len(want) - 1
+	}
+	s, record := WrongField(path, role, got[wrong], want[missing]), o.words.subjectOf(o.words.records[owner].sightings[0])
+	s.Name, s.Input, s.Shared, s.IsOwn = record.Name, record.Input, record.Shared, true
+	if role == Tally && !s.HasGrown() {
+		s.Role = Loose
+	}
+	if amount, ok := amountIn(s.Want); ok && s.IsMultiple(amount) {
+		s.Means = Duplicated
+	}
+	return s, true
+}
+
+// CompareFields returns the fields that have another value in the outputs of a record. It leaves out the columns that Compare has.
+func (r *Reference) CompareFields(run Run) (all []Difference) {
+	for _, s := range r.sinks {
+		if o := r.fields[s.Name]; o != nil {
+			all = append(all, o.compare(run[s.Name])...)
+		}
+	}
+	return all
+}
+
+// unowned returns the fields that are not compared in a sink whose outputs have no single owner. * stands for all of a topic.
+func unowned(s *Sink, e expectation, columns []Column) (all []Skipped) {
+	t, isTable := e.(*table)
+	if !isTable && s.Method != ByCount && s.Method != ByLast { // the report names those methods
+		return []Skipped{{"*", HasNoOwner}}
+	}
+	for _, c := range columns {
+		if isTable && t.values != nil && !slices.Contains(s.Values, c.Name) && !slices.Contains(t.values.identity, c) {
+			all = append(all, Skipped{c.Name, HasNoOwner})
+		}
+	}
+	return all
+}

@@ -1,0 +1,107 @@
+package compare
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file decides what a field is, by its values without faults. A name only breaks a tie.
+
+// A Role is what a field is.
+type Role uint8
+
+// The roles.
+const (
+	Counted     Role = iota // its value is a result of the work
+	Tally                   // it has 0 in all rows, or 1 in all, as a counter of attempts has
+	Bookkeeping             // it may be an offset, a duration or an error, and its values do not show otherwise
+	Unset                   // no row has it
+	Loose                   // the runs agree on it, but order or chance may decide it
+	Time
+)
+
+var (
+	camelHump = text.Regexp(`([a-z\d])([A-Z])`)
+	// bookkeepingName matches the name of a field that a fault changes, also in a correct program.
+	bookkeepingName = text.Regexp(`(?i)(?:^|[^a-z])(?:attempts?|retry|retries|tries|redelivered|offset|partition|error|duration|latency|elapsed)(?:$|[^a-z])`)
+)
+
+// IsBookkeepingName reports whether a field is named like one that a fault changes.
+func IsBookkeepingName(path string) bool {
+	return bookkeepingName().MatchString(camelHump().ReplaceAllString(lastName(path), "${1}_$2"))
+}
+
+func lastName(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
+
+// RoleOf returns the role of a field on which the runs without faults agree. values are all that it has there, apart from null.
+func RoleOf(path string, values []string, clock Clock) Role {
+	values = slices.Compact(slices.Sorted(slices.Values(values)))
+	all, areNumbers := parseAll(values)
+	switch {
+	case len(values) == 0:
+		return Unset
+	case slices.Equal(values, []string{AnyTime}), areNumbers && clock.areTimes(all):
+		return Time
+	case IsBookkeepingName(path) && (!areNumbers || areDense(all)):
+		return Bookkeeping
+	case areNumbers && len(all) == 1 && (all[0] == 0 || all[0] == 1):
+		return Tally
+	}
+	return Counted
+}
+
+func parseAll(values []string) (all []float64, ok bool) {
+	for _, value := range values {
+		n, err := strconv.ParseFloat(value, 64)
+		if err != nil {
+			return nil, false
+		}
+		all = append(all, n)
+	}
+	return all, len(all) > 0
+}
+
+// maxStep is the most by which offsets grow from one record to the next, on average. The marker of a transaction takes one, too.
+const maxStep = 4
+
+// areDense reports whether some different numbers are as close together as offsets are.
+func areDense(all []float64) bool {
+	return slices.Max(all)-slices.Min(all) <= maxStep*float64(len(all)-1)
+}
+
+// maxTally is the most attempts that a Tally counts.
+const maxTally = 1000
+
+// HasGrown reports whether a Tally has counted on.
+func (s Subject) HasGrown() bool {
+	n, err := strconv.Atoi(s.Got)
+	return s.Role == Tally && s.Excess > 0 && err == nil && n <= maxTally
+}
+
+// statusText matches a value that may be a status. A longer one is a message, which says nothing about the outcome.
+var statusText = text.Regexp(`^\pL[^ ]{0,47}(?: [^ ]{1,24})?$`)
+
+// IsStatus reports whether the value of a field may be a status.
+func IsStatus(path, value string) bool {
+	return statusText().MatchString(value) && !slices.Contains([]string{"t", "f", "true", "false", AnyTime}, value) && !IsBookkeepingName(path)
+}
+
+// A Skipped is a field whose value is not compared.
+type Skipped struct {
+	Field string `json:"field"`
+	Why   Reason `json:"why"`
+}
+
+// A Reason is why a field is not compared.
+type Reason string
+
+// The reasons.
+const (
+	Varies        Reason = "varies"      // the runs without faults disagree
+	IsTime        Reason = "time"        // see Clock
+	IsBookkeeping Reason = "bookkeeping" // a difference is only a note
+	HasNoOwner    Reason = "no-owner"    // its row or record does not name one input record
+)

@@ -1,0 +1,88 @@
+package compare
+
+import (
+	"encoding/json"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file recognizes times. Two runs at once may agree on a time, and a later run would not.
+
+// AnyTime replaces each time in a field.
+const AnyTime = "TIME"
+
+// A Clock is when the runs without faults began, in seconds since 1970.
+type Clock float64
+
+const (
+	secondsPerYear = 365.25 * 24 * 3600
+	// nearClock is how far from the clock a number may be that counts as a time, in seconds. It covers what expires after a year.
+	nearClock = 400 * 24 * 3600
+	// firstTime and lastExpiry are the years 1998 and 2099, in seconds.
+	firstTime, lastExpiry = 9e8, 4.1e9
+	// maxExpirySpread is how far apart the later times of one run may be, in seconds.
+	maxExpirySpread = 300
+)
+
+// timeUnits has the ticks per second of the usual timestamps.
+var timeUnits = []float64{1, 1e3, 1e6, 1e9}
+
+func (c Clock) isNear(n float64) bool {
+	return slices.ContainsFunc(timeUnits, func(unit float64) bool { return n/unit > firstTime && math.Abs(n/unit-float64(c)) <= nearClock })
+}
+
+// areTimes reports whether the numbers of a field are times: near the clock, or later and close together, as an expiry after years is.
+// 0 may stand for no time.
+func (c Clock) areTimes(all []float64) bool {
+	all = slices.DeleteFunc(slices.Clone(all), func(n float64) bool { return n == 0 })
+	if len(all) == 0 {
+		return false
+	}
+	least, most := slices.Min(all), slices.Max(all)
+	isExpiry := func(unit float64) bool {
+		return least/unit > max(firstTime, float64(c)) && most/unit < lastExpiry && (most-least)/unit <= maxExpirySpread
+	}
+	return c.isNear(least) && c.isNear(most) || slices.ContainsFunc(timeUnits, isExpiry)
+}
+
+var (
+	// timeText matches dates and clock times as ISO 8601 and HTTP have them.
+	timeText = text.Regexp(`\b\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d[\d:.,]*(?:Z|[+-][\d:]+)?)?|\b\d\d?:\d\d(?::[\d.]+)?\b`)
+	// timeNumber matches a number that may be a timestamp.
+	timeNumber = text.Regexp(`\b\d{9,19}(?:\.\d+)?\b|\b\d\.\d{6,}[eE]\+?\d\d?\b`)
+	// packedDate matches a date as an order number has it, after its first group.
+	packedDate = text.Regexp(`(^|\D)(\d{4})[01]\d[0-3]\d(?:[-_T]?\d{4,})?`)
+)
+
+func (c Clock) withoutTimes(s string) string {
+	if len(s) < len("1:00") || !strings.ContainsAny(s, "0123456789") {
+		return s
+	}
+	s = timeNumber().ReplaceAllStringFunc(timeText().ReplaceAllLiteralString(s, AnyTime), func(number string) string {
+		if n, _ := strconv.ParseFloat(number, 64); c.isNear(n) {
+			return AnyTime
+		}
+		return number
+	})
+	return packedDate().ReplaceAllStringFunc(s, func(date string) string {
+		parts := packedDate().FindStringSubmatch(date)
+		if year, _ := strconv.ParseFloat(parts[2], 64); c.isNear((year - 1970 + 0.5) * secondsPerYear) {
+			return parts[1] + AnyTime
+		}
+		return date
+	})
+}
+
+// isTimeArray reports whether an array is a time as Jackson writes it: year, month, day and so on.
+func isTimeArray(items []any) bool {
+	if len(items) < 3 || len(items) > 7 {
+		return false
+	}
+	year, _ := items[0].(json.Number)
+	month, _ := items[1].(json.Number)
+	return len(year) == 4 && strings.HasPrefix(string(year), "20") && 0 < len(month) && len(month) <= 2
+}

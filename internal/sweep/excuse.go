@@ -1,0 +1,175 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file has the ruling that services and applications share. A unit is a record or a request. An excuse explains one difference by
+// evidence about its unit, and each excuse is printed.
+
+// An exhibit is a difference with what the run shows about its unit.
+type exhibit struct {
+	compare.Difference
+	mayRepeat   bool    // the user allows duplicates in the sink
+	couldRepeat bool    // the run may have written the unit to the sink again
+	isRecounted bool    // a Tally has grown, and no repeated or missing write explains that
+	undone      *excuse // why the unit's work is not done, if the difference follows from that
+}
+
+// An excuse is why a difference does not break its cell.
+type excuse struct {
+	outcome Outcome // "" if the difference is only a note
+	sink    string  // that has the evidence, or ""
+	why     string  // a clause
+	advice  string
+	isTrace bool // the evidence is a write that may be only a log, see spoilTraces
+}
+
+var allowedRepeat = &excuse{outcome: Duplicated, why: "duplicates are allowed"}
+
+// excuse returns nil if the difference breaks a promise. Only the user's flag excuses a duplicate.
+func (x *exhibit) excuse() *excuse {
+	switch {
+	case x.Kind == compare.Duplicated && x.mayRepeat:
+		return allowedRepeat
+	case x.Kind == compare.Duplicated, x.Kind == compare.Reordered:
+		return nil
+	case x.Kind != compare.WrongValue:
+		return x.undone
+	}
+	return cmp.Or(x.asBookkeeping(), x.undone, x.asRepeat(), x.asChance())
+}
+
+func (x *exhibit) asBookkeeping() *excuse {
+	switch {
+	case x.Role == compare.Bookkeeping:
+		return &excuse{why: "it may be a counter, an offset, a duration or an error"}
+	case x.Role == compare.Unset:
+		return &excuse{why: "it has no value without faults"}
+	case x.isRecounted:
+		return &excuse{why: "it is always " + x.Want + " without faults, and so may count attempts"}
+	}
+	return nil
+}
+
+// asRepeat explains a wrong value by a duplicate that the user allows.
+func (x *exhibit) asRepeat() *excuse {
+	switch {
+	case !x.mayRepeat || !x.couldRepeat || x.Means == compare.Lost:
+		return nil
+	case x.Means == compare.Duplicated:
+		return allowedRepeat
+	case x.IsOwn && x.Role == compare.Counted: // a repeat would have the same value
+		return nil
+	}
+	return &excuse{
+		outcome: Undecided, why: "work may have been repeated, as is allowed, although no amounts of the input add up to the difference",
+		advice: "check whether a repeat can leave that value; if so, use " + x.ignoreFlag(),
+	}
+}
+
+func (x *exhibit) asChance() *excuse {
+	if x.Role != compare.Loose {
+		return nil
+	}
+	return &excuse{
+		outcome: Undecided, why: "nothing shows that the input alone decides that field",
+		advice: "check that value; if it may differ after a fault, use " + x.ignoreFlag(),
+	}
+}
+
+func (x *exhibit) ignoreFlag() string { return ignoreFlag(compare.FieldName(x.Sink, x.Field)) }
+
+// heldIn returns the excuse for a unit that a sink outside the usual flow has, or nil.
+func heldIn(h compare.Holder) *excuse {
+	place, name := placeName(h.Sink), userName(h.Sink)
+	e := &excuse{
+		outcome: Undecided, sink: h.Sink, isTrace: true,
+		advice: fmt.Sprintf("if the program gives work up in that way, use --given-up %s; if that is only a log, use %s", stage.ShellWord(name), ignoreFlag(name)),
+	}
+	switch h.Has {
+	case compare.HasNothing:
+		return nil
+	case compare.HasOther:
+		e.why = place + " has new records, which may be about it"
+	case compare.HasID:
+		e.why = place + " names it, without its value"
+	case compare.HasMark:
+		e = &excuse{outcome: GivenUp, sink: h.Sink, why: place + " records that it is given up"}
+	case compare.HasValue:
+		e = &excuse{outcome: Moved, sink: h.Sink, why: "it is in " + place}
+	}
+	return e
+}
+
+// failureWord matches the usual words in a status with which a program gives work up.
+var failureWord = text.Regexp(`(?i)fail|cancel|error|reject|abort|declin|refund|compensat|dead|roll(?:ed)?.?back|revers|expired|timed?.?out`)
+
+func failureWords(status string) []string {
+	return failureWord().FindAllString(strings.ToLower(status), -1)
+}
+
+// namesStatus reports whether the user has named a status with --given-up.
+func (s *Spec) namesStatus(value string) bool {
+	return value != "" && slices.Contains(s.GivenUp, value)
+}
+
+// withStatus returns the excuse for a unit that has got a status which it never has without faults. isFailure says that the user or a word
+// in the status calls it a failure.
+func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
+	e := &excuse{outcome: GivenUp, sink: sink, why: placeName(sink) + " has the status " + quote(s.Got)}
+	switch {
+	case isSecretValue(sink, s):
+		e.why = placeName(sink) + " has another status"
+	case !isFailure:
+		e.advice = "if the program gives work up with that status, use --given-up " + stage.ShellWord(s.Got)
+	}
+	if !isFailure {
+		e.outcome = Undecided
+	}
+	return e
+}
+
+// isSecretValue reports whether a wrong value has to stay out of reports. A line of --effects has no names, and any of its words may be a secret.
+func isSecretValue(sink string, s compare.Subject) bool {
+	return text.IsSecretName(s.Field) || sink == compare.Effects && s.Excess == 0 && (text.IsToken(s.Got) || text.IsToken(s.Want))
+}
+
+// shownValue returns a wrong value, or the right one, for a sentence.
+func shownValue(s compare.Subject, value string) string {
+	switch {
+	case value == "":
+		return "empty"
+	case s.Excess != 0:
+		return value
+	}
+	return quote(value)
+}
+
+// note returns the note about a difference that does not count.
+func (e *excuse) note(d compare.Difference) Note {
+	return Note{Name: noteDiffers, Text: fmt.Sprintf("%s differs after a fault, which does not count, because %s", compare.FieldName(d.Sink, d.Field), e.why)}
+}
+
+func strayNote(sink string) Note {
+	return Note{Name: noteDiffers, Text: placeName(sink) + " gets more after a fault than without, and is not compared"}
+}
+
+// undoneNotes returns the note about a unit that is given up or moved. e may be nil.
+func (e *excuse) undoneNotes(unit string) []Note {
+	switch {
+	case e == nil:
+	case e.outcome == GivenUp:
+		return []Note{{Name: noteGivenUp, Text: fmt.Sprintf("after a fault %s is given up, so what it lacks does not count: %s", unit, e.why)}}
+	case e.outcome == Moved:
+		return []Note{{Name: noteDiffers, Text: fmt.Sprintf("after a fault %s is moved, so what it lacks does not count: %s", unit, e.why)}}
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package sweep
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
+)
+
+// This file gathers the evidence for the differences of a program whose units are records.
+
+// A ruled is the differences of one kind in one sink that have the same excuse.
+type ruled struct {
+	compare.Finding
+	excuse *excuse // nil if they break a promise
+}
+
+// ruleOn rules on each difference of some findings, and on some wrong fields. run has the acts of the recording, and may be nil.
+func ruleOn(r *Recording, run *story.Run, b *Baseline, findings []compare.Finding, fields []compare.Difference) (all []ruled, notes []Note) {
+	var differences []compare.Difference
+	for i := range findings {
+		differences = append(differences, findings[i].Differences()...)
+	}
+	differences = append(differences, fields...)
+	statuses := statusesOf(b.Spec, differences)
+	for n, d := range differences {
+		x := exhibit{Difference: d, mayRepeat: b.allowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
+		x.undone = cmp.Or(statuses[b.Spec.unitOf(d)].covering(d), heldIn(d.Holder))
+		x.couldRepeat = x.mayRepeat && d.Kind == compare.WrongValue && (n >= maxSuspects || couldRepeat(r, run, b, d))
+		e := x.excuse()
+		if e != nil && e.outcome == "" {
+			notes = appendNew(notes, e.note(d))
+			continue
+		}
+		i := slices.IndexFunc(all, func(g ruled) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
+		if i < 0 {
+			i, all = len(all), append(all, ruled{excuse: e})
+			notes = append(notes, e.undoneNotes("a record")...)
+		}
+		all[i].Add(d)
+	}
+	return all, notes
+}
+
+func isSameExcuse(a, b *excuse) bool { return a == b || a != nil && b != nil && *a == *b }
+
+// unitOf returns the input record that a difference is about, or compare.NoInput.
+func (s *Spec) unitOf(d compare.Difference) int {
+	if d.Input == compare.NoInput && d.Field != "" {
+		return s.input.Index.Find(d.Name)
+	}
+	return d.Input
+}
+
+// A status is what an output of a record has in place of a text that is the same without faults.
+type status struct {
+	*excuse
+	isNamed bool // by the user
+}
+
+// covering returns the excuse for a difference of the record, or nil. Only the user's name for a status excuses more than the record's own fields.
+func (s status) covering(d compare.Difference) *excuse {
+	if s.isNamed || d.IsOwn {
+		return s.excuse
+	}
+	return nil
+}
+
+// statusesOf returns the records whose outputs report something else than without faults, as an event about a failure does.
+func statusesOf(spec *Spec, differences []compare.Difference) map[int]status {
+	all, lacksField := map[int]status{}, map[int]bool{}
+	for _, d := range differences {
+		lacksField[d.Input] = lacksField[d.Input] || d.IsOwn && d.Got == ""
+	}
+	for _, d := range differences {
+		unit, isStatus := spec.unitOf(d), compare.IsStatus(d.Field, d.Got)
+		isFailure := isStatus && len(failureWords(d.Got)) > 0
+		switch {
+		case d.Kind != compare.WrongValue || unit == compare.NoInput || all[unit].isNamed:
+		case spec.namesStatus(d.Got):
+			all[unit] = status{withStatus(d.Sink, d.Subject, true), true}
+		case !d.IsOwn || d.Role == compare.Counted || d.Role == compare.Bookkeeping || d.Got == "" || d.Excess != 0:
+		case isFailure:
+			all[unit] = status{excuse: withStatus(d.Sink, d.Subject, true)}
+		case all[unit].excuse == nil && lacksField[unit]:
+			all[unit] = status{excuse: &excuse{
+				outcome: Undecided, sink: d.Sink, why: "the output has other fields than without faults, as a report of a failure would",
+				advice: "if the program gives a record up with such an output, name a status in it with --given-up",
+			}}
+		}
+	}
+	return all
+}
+
+// couldRepeat reports whether a repeat may explain a wrong value. After an error, a program may repeat all writes of its handler.
+func couldRepeat(r *Recording, run *story.Run, b *Baseline, d compare.Difference) bool {
+	var f compare.Finding
+	f.Add(d)
+	e := newEvidence(r, run, b, &f)
+	if e.shown == compare.Lost && d.Means == "" && e.path.Written() == 0 {
+		return false
+	}
+	isAsUsual := isWrittenAsUsual(r, run, b, d.Sink)
+	if isAsUsual && e.path != nil && e.usual.Written() > 0 {
+		return e.path.Written() > e.usual.Written()
+	}
+	return e.reread || r.Restarts > 0 || len(r.Trace.Lives) > 1 || r.gotError() && !isAsUsual
+}
+
+// isWrittenAsUsual reports whether the acts show that a sink has got no more writes than without faults.
+func isWrittenAsUsual(r *Recording, run *story.Run, b *Baseline, sink string) bool {
+	if run == nil || b.usual == nil {
+		return false
+	}
+	usual := b.usual.Between(0, b.Length.Seconds()+1, writesTo(sink, b.Run), nil).Written()
+	return usual > 0 && run.Between(0, r.Seconds+1, writesTo(sink, r.Name), nil).Written() <= usual
+}

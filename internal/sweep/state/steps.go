@@ -1,0 +1,111 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+)
+
+// This file finds the step of a run that a row belongs to.
+
+// made returns the keys of the rows that a step adds to a sink.
+func (l *Lens) made(steps []View, step int, sink string) []string {
+	before, after := l.early[sink], steps[step][sink]
+	if step > 0 {
+		before = steps[step-1][sink]
+	}
+	return slices.DeleteFunc(slices.Clone(after.added), func(key string) bool { return after.rows.of(key).total <= before.rows.of(key).total })
+}
+
+// Written returns the values in the rows that a step adds.
+func (l *Lens) Written(steps []View, step int) (values []string) {
+	for _, sink := range sortedKeys(l.used) {
+		for _, key := range l.made(steps, step, sink) {
+			values = append(values, equalValues(cellsOf(key), cellsOf(key))...)
+		}
+	}
+	return values
+}
+
+// Owners returns the steps that write the row of a difference. Those are the steps that add it, or a row with a value that no other row has in the end.
+func (l *Lens) Owners(steps []View, d *Difference) (owners []int) {
+	row, end := cellsOf(d.keys[0]), steps[len(steps)-1][d.Sink]
+	rows := make([]int, len(row)) // that have each cell in the end
+	for key, c := range end.rows.all() {
+		for i, cell := range cellsOf(key) {
+			if cell == row[i] {
+				rows[i] += c.total
+			}
+		}
+	}
+	isSameRow := func(key string) bool {
+		for i, cell := range cellsOf(key) {
+			if cell == row[i] && rows[i] == 1 && strings.HasPrefix(cell, hasValue) {
+				return true
+			}
+		}
+		return key == d.keys[0]
+	}
+	for step := range steps {
+		if slices.ContainsFunc(l.made(steps, step, d.Sink), isSameRow) {
+			owners = append(owners, step)
+		}
+	}
+	return owners
+}
+
+// Novelties returns the values of a row that is not expected, as wrong values, if no row of a state has them in that field.
+func (l *Lens) Novelties(d *Difference, want View) (all []compare.Subject) {
+	row := cellsOf(d.keys[0])
+	for key := range want[d.Sink].rows.all() {
+		for i, cell := range cellsOf(key) {
+			if cell == row[i] {
+				row[i] = ""
+			}
+		}
+	}
+	for i, f := range l.fields[d.Sink] {
+		if value, ok := strings.CutPrefix(row[i], hasValue); ok {
+			all = append(all, compare.WrongField(f.path, f.role, value, ""))
+		}
+	}
+	return all
+}
+
+// Messages returns what a dead letter of each step would have. The value is the first record that the step writes to a topic, or else its largest
+// row. The headers are the values of its other rows. A row is as a run has it, with its ids, or as it should be if the run lacks it.
+func (l *Lens) Messages(steps []View, run compare.Run) []compare.Input {
+	all := make([]compare.Input, len(steps))
+	isFromTopic := make([]bool, len(steps))
+	for _, sink := range sortedKeys(l.used) {
+		kind, _ := compare.SplitSink(sink)
+		rows := map[string]compare.Fields{}
+		for i := range run[sink] {
+			row := l.fieldsOf(sink, &run[sink][i])
+			rows[keyOf(row, l.fields[sink])] = row
+		}
+		for step := range steps {
+			for _, key := range l.made(steps, step, sink) {
+				values := equalValues(cellsOf(key), cellsOf(key))
+				if row, ok := rows[key]; ok && steps[len(steps)-1][sink].rows.of(key).total <= 1 { // equal rows do not show whose they are
+					values = valuesIn(row)
+				}
+				m, text := &all[step], []byte(strings.Join(values, " "))
+				m.Headers = append(m.Headers, readback.Header{Value: text})
+				if !isFromTopic[step] && (kind == compare.TopicSink || len(text) > len(m.Value)) {
+					m.Value, isFromTopic[step] = text, kind == compare.TopicSink
+				}
+			}
+		}
+	}
+	return all
+}
+
+func valuesIn(row compare.Fields) (values []string) {
+	for _, path := range sortedKeys(row) {
+		values = append(values, row[path])
+	}
+	return values
+}

@@ -1,0 +1,128 @@
+package services
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+)
+
+// styles has the model's own names, which the sweep knows, and nonsense with amounts of ten digits.
+var styles = map[string]style{"English": {}, "nonsense": {Names: 7, Nonsense: true, Least: 2e9}}
+
+func (s style) with(other style) style {
+	other.Names, other.Nonsense, other.Least = s.Names, s.Nonsense, s.Least
+	return other
+}
+
+// TestExcusesOfServices gives each service the same result in both languages.
+func TestExcusesOfServices(t *testing.T) {
+	skipIfShort(t)
+	const cut = "STORE/before/cut/1"
+	for _, c := range []struct {
+		name, cell string
+		design     design
+		want       sweep.Outcome
+		breaks     bool
+		says       string
+	}{
+		{"an audit row excuses no loss", cut, design{style: style{Audit: true}, Sink: toTable, Key: true, OnFailure: skipsFailure}, sweep.Lost, true, "failed, too"},
+		{"nor does a metric", "fatal", design{style: style{Metrics: namesFailure}, Sink: toTopic, OnFailure: skipsFailure}, sweep.Lost, true, "failed, too"},
+		{"an audit row is printed", cut, design{style: style{Audit: true}, Sink: toTable, Key: true}, sweep.ExactlyOnce, false, "is not compared (--forbid differs)"},
+		{"a dead letter has the value", cut, design{Sink: toTable, Key: true, OnFailure: movesFailure}, sweep.Moved, false, "is moved"},
+		{"a balance lacks a dead letter", cut, design{Sink: toBalance, Key: true, OnFailure: movesFailure}, sweep.Moved, false, "is moved"},
+		{"a dead letter fails", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, sweep.Lost, true, ""},
+
+		{"an invoice of 0 in a topic", cut, design{Sink: toTopic, Rate: 3, DefaultsRate: true, AtLeastOnce: true}, sweep.WrongValue, true, "is 0, and"},
+		{"in --effects", cut, design{Sink: toFile, Key: true, Rate: 3, DefaultsRate: true}, sweep.WrongValue, true, "do not go on with a default"},
+		{"in a call", cut, design{Key: true, Rate: 1, DefaultsRate: true}, sweep.WrongValue, true, ""},
+		{"a count of attempts is printed", "fatal", design{style: style{Attempts: true}, Sink: toTopic}, sweep.ExactlyOnce, false, "differs after a fault"},
+
+		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, sweep.WrongValue, false, ""},
+		{"but not a lost one", "offset_commit/after/kill", design{Sink: toBalance, Rate: 3, AtLeastOnce: true, Commits: beforeWork}, sweep.WrongValue, true, ""},
+		{"nor one that no repeat has written", cut, design{Sink: toTable, AtLeastOnce: true, AddsAtRetry: true}, sweep.WrongValue, true, ""},
+	} {
+		for language, s := range styles {
+			t.Run(c.name+" in "+language, func(t *testing.T) {
+				t.Parallel()
+				d := plain(c.design)
+				d.style = s.with(d.style)
+				r := sweepDesign(t, d, only(c.cell))
+				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || r.ledgers[0].isBroken() != c.breaks || !strings.Contains(r.String(), c.says) {
+					t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
+				}
+			})
+		}
+	}
+}
+
+// TestExcusesOfApplications does the same for applications.
+func TestExcusesOfApplications(t *testing.T) {
+	skipIfShort(t)
+	const before, after = "worker:STORE/before/cut", "worker:STORE/after/cut"
+	audit := style{Audit: true, Metrics: countsFailure}
+	for _, c := range []struct {
+		name, cell string
+		design     appDesign
+		want       sweep.Outcome
+		breaks     bool
+		says       string
+	}{
+		{"an audit row excuses no duplicate", after, appDesign{style: audit, Books: booksRows}, sweep.Duplicated, true, ""},
+		{"nor a doubled balance", after, appDesign{style: audit, Books: booksBalance}, sweep.WrongValue, true, ""},
+		{"a dead letter excuses no duplicate", "worker:offset_commit/before/kill", appDesign{Books: booksRows, OnFailure: movesFailure}, sweep.Duplicated, true, ""},
+		{"an audit row excuses no loss", before, appDesign{style: audit, Books: booksRows, Idempotent: true, OnFailure: skipsFailure}, sweep.Lost, true, "failed, too"},
+		{"a dead letter", before, appDesign{Books: booksBalance, Idempotent: true, Confirms: true, OnFailure: movesFailure}, sweep.Moved, false, "is moved"},
+		{"a status", before, appDesign{Books: booksBalance, Idempotent: true, Confirms: true, OnFailure: recordsFailure}, sweep.GivenUp, false, "has the status"},
+		{"a status in a new row", before, appDesign{Books: booksRows, Idempotent: true, OnFailure: recordsFailure}, sweep.GivenUp, false, "has the status"},
+		{"a status in a new table", before, appDesign{Books: booksBalance, Idempotent: true, Pays: true, OnFailure: recordsFailure}, sweep.GivenUp, false, "it is given up"},
+		{"a row stays as it was", before, appDesign{Books: booksRows, Idempotent: true, Confirms: true, OnFailure: skipsFailure}, sweep.Lost, true, ""},
+		{"attempts of a worker", before, appDesign{style: style{Attempts: true}, Books: booksRows, Idempotent: true}, sweep.ExactlyOnce, false, "differs after a fault"},
+		{"attempts of a relay", "relay:produce/before/fatal", appDesign{style: style{Attempts: true}, Marks: true}, sweep.ExactlyOnce, false, "differs after a fault"},
+		{"an error inside status 200", "api:STORE/before/cut/POST-orders.1", appDesign{ErrorsIn200: clearsOK}, sweep.ExactlyOnce, false, "(--forbid no-confirmation)"},
+	} {
+		for language, s := range styles {
+			t.Run(c.name+" in "+language, func(t *testing.T) {
+				t.Parallel()
+				d := withOutbox(c.design)
+				d.style = s.with(d.style)
+				r := sweepApp(t, d, c.cell)
+				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || r.ledgers[0].isBroken() != c.breaks || !strings.Contains(r.String(), c.says) {
+					t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
+				}
+			})
+		}
+	}
+}
+
+func withOutbox(d appDesign) *appDesign {
+	d.Split, d.Flow, d.PollEvery, d.Orders, d.WorkTime = true, viaOutbox, time.Second/5, 3, 10*time.Millisecond
+	d.Commits, d.OnFailure = afterRecord, cmp.Or(d.OnFailure, retries)
+	return &d
+}
+
+// TestStatusWithoutFlag has an application that gives an order up, and a user who has not named the status.
+func TestStatusWithoutFlag(t *testing.T) {
+	skipIfShort(t)
+	for _, c := range []struct {
+		language string
+		books    appBooks
+		confirms bool
+		want     sweep.Outcome
+	}{
+		{"English", booksRows, true, sweep.GivenUp},
+		{"nonsense", booksRows, true, sweep.Undecided},
+		{"nonsense", booksRows, false, sweep.Undecided},
+		{"English", booksBalance, false, sweep.Undecided}, // only a new table has it, and the worker insists on that write
+		{"nonsense", booksBalance, false, sweep.Undecided},
+	} {
+		d := withOutbox(appDesign{style: styles[c.language], Books: c.books, Confirms: c.confirms, Idempotent: true, OnFailure: recordsFailure})
+		o := d.options(t, "worker:STORE/before/cut")
+		o.GivenUp = nil
+		if r := sweepModel(t, d, o); !r.Passed() || r.Cells[0].Outcome != c.want || strings.Contains(r.String(), "use --given-up") != (c.want == sweep.Undecided) {
+			t.Errorf("want %s:\n%s", c.want, r)
+		}
+	}
+}
