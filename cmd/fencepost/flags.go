@@ -83,7 +83,7 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	flags.StringVar(&f.upstreamConfig, "upstream-config", "", "connect to the real cluster with the properties in `FILE`, as those of Kafka clients")
 	flags.StringVar(&f.scenario, "scenario", "", "read options from a YAML `FILE`; flags override it")
 	flags.Var(&f.records, "records", "expect `TOPIC=N` records at the end; repeatable; 0 if the program writes nothing")
-	flags.StringArrayVar(&f.ignore, "ignore", nil, "do not judge the topics that match `PATTERN`, such as '*-changelog'; repeatable")
+	flags.StringArrayVar(&f.ignore, "ignore", nil, "do not judge the topics that match `PATTERN`, such as '*-changelog', or in a sweep such tables and fields; repeatable")
 	flags.StringArrayVar(&f.identity, "identity", nil, "report records with the same `[TOPIC:]PART` as duplicates: key, value, header=NAME or field=order.id; repeatable")
 	flags.BoolVar(&f.strict, "strict", false, "fail if the verdict has a doubt")
 	flags.BoolVar(&f.ordered, "ordered", false, "report records that are not in the order in which the client sent them")

@@ -165,7 +165,7 @@ var headlines = map[sweep.Outcome]string{
 	sweep.Lost: "the program loses records", sweep.Duplicated: "the program handles records twice",
 	sweep.Unexpected: "the program writes what it should not", sweep.Stalled: "the program stalls",
 	sweep.ProgramFailed: "the program fails", sweep.Hung: "the program does not finish", sweep.CouldNotRun: "a cell could not run",
-	sweep.Undecided: "the sweep cannot tell whether the program loses records",
+	sweep.Undecided: "the sweep cannot tell whether the outputs are right",
 	"reordered":     "the program writes records out of order", "wrong value": "the program stores a wrong value",
 }
 
