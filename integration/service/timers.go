@@ -1,6 +1,7 @@
 package main
 
 import (
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -50,6 +51,13 @@ func forward() {
 				time.Sleep(4 * time.Second)
 				send(r)
 			})
+		case bug == "retries-without-amount":
+			r.Value = regexp.MustCompile(`"cents": \d+`).ReplaceAll(r.Value, []byte(`"cents": 0`))
+			send(r)
+		case bug == "logs-to-topic":
+			client.ProduceSync(ctx, &kgo.Record{Topic: name("results"), Value: []byte(orderOf(r).ID + " FAILED")})
+		case bug == "gives-up":
+			check(client.ProduceSync(ctx, &kgo.Record{Topic: name("results"), Value: []byte(orderOf(r).ID + " VOID")}).FirstErr())
 		default:
 			send(r)
 		}

@@ -245,16 +245,25 @@ func (q *inquiry) fateBehind(d state.Difference) (request int, _ *excuse) {
 			q.covered[d.Row()]++
 			return i, fate
 		case d.Kind == compare.Lost, d.Kind == compare.Duplicated:
-		case slices.ContainsFunc(q.statesWithout(i), d.IsRightIn), isOwner && d.Excess == 0:
+		case slices.ContainsFunc(q.statesWithout(i), d.IsRightIn), d.Sink == fate.sink && d.Kind == compare.Unexpected && fate.outcome == Moved:
 			return i, fate
-		case !isOwner || q.meaningOf(d) == compare.Duplicated:
-		case len(owners) == 1:
+		case !isOwner || q.meaningOf(d) == compare.Duplicated || fate.outcome != GivenUp && q.isWrittenAgain(d):
+		case d.Excess == 0 || len(owners) == 1:
 			return i, fate
-		default: // other requests add to the amount, too
-			request, doubtful = i, &excuse{outcome: Undecided, sink: fate.sink, why: fate.why, advice: fate.advice, isTrace: fate.isTrace}
+		default:
+			request, doubtful = i, &excuse{
+				outcome: Undecided, sink: fate.sink, why: fate.why + ", while other requests add to the same amount", isTrace: fate.isTrace,
+				advice: cmp.Or(fate.advice, "check that the amount lacks only what was given up or moved"),
+			}
 		}
 	}
 	return request, doubtful
+}
+
+// isWrittenAgain reports whether a row that is not expected may be a duplicate with another number: its statement has run again, and it has no status.
+func (q *inquiry) isWrittenAgain(d state.Difference) bool {
+	isStatus := func(s compare.Subject) bool { return compare.IsStatus(s.Field, s.Got) }
+	return d.Kind == compare.Unexpected && q.writesOf(q.ownersOf(d), d.Sink).more && !slices.ContainsFunc(q.statusesIn(d, q.want), isStatus)
 }
 
 // rowsNeeding returns how many rows like a missing one there would not be without the requests with a fate, up to one of them.
@@ -283,6 +292,9 @@ func (a *Application) statesWithout(request int) []state.View {
 
 // meaningOf returns Duplicated if a wrong amount has that of the request with the fault more than once, and Lost if it lacks it.
 func (q *inquiry) meaningOf(d state.Difference) compare.Kind {
+	if d.Excess == 0 {
+		return ""
+	}
 	for _, without := range q.statesWithout(q.hit) {
 		if d.IsRightIn(without) {
 			return compare.Lost

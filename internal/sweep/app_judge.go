@@ -163,7 +163,7 @@ func (h *hearing) notes() (all []Note) {
 	strays := h.lens.Strays(h.best.want, h.got)
 	for _, g := range h.best.excused {
 		strays = slices.DeleteFunc(strays, func(sink string) bool { return sink == g.sink })
-		all = append(all, g.undoneNotes(h.requests[g.request].Route)...)
+		all = append(all, g.undoneNotes(h.requests[g.request].Route, sinksOf(g.differences)...)...)
 		for _, d := range g.differences {
 			if g.outcome == "" {
 				all = appendNew(all, g.note(d.Difference))

@@ -7,7 +7,8 @@ type match struct {
 	expected    *Expected // nil if there is none to compare with
 	want        state.View
 	differences []state.Difference
-	wrong       int // the rows of the differences that the application's promises do not allow
+	isGivenUp   bool // see hasGivenUp; only a run that waits sets it
+	wrong       int  // the rows of the differences that the application's promises do not allow
 }
 
 func (m match) isRight() bool { return m.expected != nil && m.wrong == 0 }

@@ -88,6 +88,7 @@ func (q *requester) match() match {
 	known := a.known(q.run.Exchanges)
 	if q.matched == nil || len(known) != q.compared {
 		q.matched, q.compared = new(a.closest(known, len(q.run.Exchanges)-1, q.view)), len(known)
+		q.matched.isGivenUp = q.base.hasGivenUp(q.trial.request, *q.matched)
 	}
 	return *q.matched
 }
@@ -100,7 +101,7 @@ func (q *requester) isUnderway(v *stage.Snapshot, m match) bool {
 		}
 		return slices.ContainsFunc(m.differences, isDifferent) || slices.Contains(q.base.App.lens.Strays(m.want, q.view), sink)
 	}
-	if q.base.hasGivenUp(q.trial.request, m) {
+	if m.isGivenUp {
 		return false
 	}
 	return q.hasUncommitted(v) || len(v.Abandoned()) > 0 || slices.ContainsFunc(q.base.App.polled, waits)
@@ -149,7 +150,7 @@ func (q *requester) conclude() {
 	}
 	m := q.match()
 	mayHeal := func(d state.Difference) bool { return d.Kind != compare.Duplicated && d.Kind != state.Repeated }
-	if m.isRight() || q.base.hasGivenUp(q.trial.request, m) || !slices.ContainsFunc(m.differences, mayHeal) {
+	if m.isRight() || m.isGivenUp || !slices.ContainsFunc(m.differences, mayHeal) {
 		return
 	}
 	outputs := q.rec.Outputs

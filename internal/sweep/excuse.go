@@ -89,14 +89,15 @@ func (x *exhibit) ignoreFlag() string { return ignoreFlag(compare.FieldName(x.Si
 
 // heldIn returns the excuse for a unit that a sink outside the usual flow has, or nil.
 func heldIn(h compare.Holder) *excuse {
+	if h.Has == compare.HasNothing {
+		return nil
+	}
 	place, name := placeName(h.Sink), userName(h.Sink)
 	e := &excuse{
 		outcome: Undecided, sink: h.Sink, isTrace: true,
 		advice: fmt.Sprintf("if the program gives work up in that way, use --given-up %s; if that is only a log, use %s", stage.ShellWord(name), ignoreFlag(name)),
 	}
 	switch h.Has {
-	case compare.HasNothing:
-		return nil
 	case compare.HasOther:
 		e.why = place + " has new records, which may be about it"
 	case compare.HasID:
@@ -129,7 +130,8 @@ func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
 	case isSecretValue(sink, s):
 		e.why = placeName(sink) + " has another status"
 	case !isFailure:
-		e.advice = "if the program gives work up with that status, use --given-up " + stage.ShellWord(s.Got)
+		e.advice = fmt.Sprintf("if the program gives work up with that status, use --given-up %s; if the field may differ, use %s",
+			stage.ShellWord(s.Got), ignoreFlag(compare.FieldName(sink, s.Field)))
 	}
 	if !isFailure {
 		e.outcome = Undecided
@@ -162,14 +164,36 @@ func strayNote(sink string) Note {
 	return Note{Name: noteDiffers, Text: placeName(sink) + " gets more after a fault than without, and is not compared"}
 }
 
-// undoneNotes returns the note about a unit that is given up or moved. e may be nil.
-func (e *excuse) undoneNotes(unit string) []Note {
-	switch {
-	case e == nil:
-	case e.outcome == GivenUp:
-		return []Note{{Name: noteGivenUp, Text: fmt.Sprintf("after a fault %s is given up, so what it lacks does not count: %s", unit, e.why)}}
-	case e.outcome == Moved:
-		return []Note{{Name: noteDiffers, Text: fmt.Sprintf("after a fault %s is moved, so what it lacks does not count: %s", unit, e.why)}}
+// undoneNotes returns the note about a unit that is given up or moved, and differs in some sinks. e may be nil.
+func (e *excuse) undoneNotes(unit string, sinks ...string) []Note {
+	if e == nil || e.outcome != GivenUp && e.outcome != Moved {
+		return nil
 	}
-	return nil
+	n := Note{Name: noteDiffers, Text: fmt.Sprintf("after a fault %s differs in %s, which counts as %s, because %s", unit, placeList(sinks), e.outcome, e.why)}
+	if e.outcome == GivenUp {
+		n.Name = noteGivenUp
+	}
+	return []Note{n}
+}
+
+// maxDiffers is the number of notes about differences that a result has. The names of fields may be data, as in a map by id.
+const maxDiffers = 20
+
+// limitDiffers replaces the notes about differences beyond maxDiffers by their number.
+func limitDiffers(notes []Note) (kept []Note) {
+	var last Note
+	count := 0
+	for _, n := range notes {
+		if n.Name == noteDiffers {
+			count, last = count+1, n
+		}
+		if n.Name != noteDiffers || count <= maxDiffers {
+			kept = append(kept, n)
+		}
+	}
+	if count > maxDiffers {
+		last.Text = text.Plural(count-maxDiffers, "more difference does not count", "more differences do not count")
+		kept = append(kept, last)
+	}
+	return kept
 }

@@ -36,7 +36,7 @@ func ruleOn(r *Recording, run *story.Run, b *Baseline, findings []compare.Findin
 		i := slices.IndexFunc(all, func(g ruled) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
 		if i < 0 {
 			i, all = len(all), append(all, ruled{excuse: e})
-			notes = append(notes, e.undoneNotes("a record")...)
+			notes = append(notes, e.undoneNotes("a record", d.Sink)...)
 		}
 		all[i].Add(d)
 	}
@@ -59,12 +59,12 @@ type status struct {
 	isNamed bool // by the user
 }
 
-// covering returns the excuse for a difference of the record, or nil. Only the user's name for a status excuses more than the record's own fields.
+// covering returns the excuse for a difference of the record, or nil. Only the user's name for a status excuses more than the fields beside it.
 func (s status) covering(d compare.Difference) *excuse {
-	if s.isNamed || d.IsOwn {
-		return s.excuse
+	if s.excuse == nil || d.Means == compare.Duplicated || !s.isNamed && (!d.IsOwn || d.Sink != s.sink) {
+		return nil
 	}
-	return nil
+	return s.excuse
 }
 
 // statusesOf returns the records whose outputs report something else than without faults, as an event about a failure does.
@@ -83,7 +83,10 @@ func statusesOf(spec *Spec, differences []compare.Difference) map[int]status {
 		case !d.IsOwn || d.Role == compare.Counted || d.Role == compare.Bookkeeping || d.Got == "" || d.Excess != 0:
 		case isFailure:
 			all[unit] = status{excuse: withStatus(d.Sink, d.Subject, true)}
-		case all[unit].excuse == nil && lacksField[unit]:
+		case all[unit].excuse != nil:
+		case isStatus && d.Role == compare.Loose:
+			all[unit] = status{excuse: withStatus(d.Sink, d.Subject, false)}
+		case lacksField[unit]:
 			all[unit] = status{excuse: &excuse{
 				outcome: Undecided, sink: d.Sink, why: "the output has other fields than without faults, as a report of a failure would",
 				advice: "if the program gives a record up with such an output, name a status in it with --given-up",

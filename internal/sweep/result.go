@@ -111,6 +111,7 @@ func (r *Result) conclude(b *Baseline, left []Untried, forbidden []string) {
 			r.Notes = append(r.Notes, n)
 		}
 	}
+	r.Notes = append(r.Notes[:0], limitDiffers(r.Notes)...)
 }
 
 // Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.

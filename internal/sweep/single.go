@@ -85,6 +85,11 @@ func (s *session) judgeSingle(ctx context.Context, r *Recording, result *SingleR
 	}
 	findings := b.Reference.Compare(r.Outputs)
 	result.Problems, result.Compared, result.Whole = explain(&CellResult{}, r, b, once, findings, nil), true, len(findings) == 0
+	for i, p := range result.Problems {
+		if p.isTrace {
+			result.Problems[i].Advice = "a sweep finds out whether that is only a log"
+		}
+	}
 	return nil
 }
 

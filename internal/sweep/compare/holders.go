@@ -73,7 +73,7 @@ const maxSuspected = 100
 // NewStrays indexes the records of some sinks. givenUp has the user's names of statuses and sinks.
 func NewStrays(x *Index, sinks Run, givenUp []string) *Strays {
 	all, scan := &Strays{index: x, givenUp: givenUp, byWord: map[int32][]int{}}, scanner{index: x}
-	hasBinary := slices.ContainsFunc(x.input, func(in Input) bool { return isBinary(in.Value) })
+	hasBinary := len(sinks) > 0 && slices.ContainsFunc(x.input, func(in Input) bool { return isBinary(in.Value) })
 	for _, sink := range slices.Sorted(maps.Keys(sinks)) {
 		for _, r := range sinks[sink] {
 			s := stray{sink: sink, record: r}

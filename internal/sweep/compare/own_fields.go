@@ -15,16 +15,18 @@ type ownFields struct {
 	sink    string
 	rules   *Rules
 	words   *words
-	labels  []Column         // of a table, in which the words are
-	owners  map[sighting]int // an index of words.records
-	want    [][]Fields       // by the same index
-	roles   map[string]Role  // of the compared fields
-	skipped map[string]bool  // the other fields that the runs without faults have
+	labels  []Column           // of a table, in which the words are
+	owners  map[sighting]int   // an index of words.records
+	want    [][]Fields         // by the same index
+	roles   map[string]Role    // of the compared fields
+	counted map[[2]string]bool // each path and value of the fields that follow the input
+	skipped map[string]bool    // the other fields that the runs without faults have
 }
 
 // expectOwnFields sets which fields of a sink are compared. It returns nil if an output belongs to several records, as a batch does.
 func (r *Rules) expectOwnFields(s *Sink, w *words, labels []Column, a, b []Record) *ownFields {
 	o := &ownFields{sink: s.Name, rules: r, words: w, labels: labels, owners: map[sighting]int{}, roles: map[string]Role{}, skipped: map[string]bool{}}
+	o.counted = map[[2]string]bool{}
 	for i, e := range w.records[:min(len(w.records), maxOwners)] {
 		for _, seen := range e.sightings {
 			o.owners[seen] = i
@@ -119,6 +121,9 @@ func (o *ownFields) roleOf(path string, inputs []Fields, other [][]Fields) (_ Ro
 	switch all = slices.Compact(slices.Sorted(slices.Values(all))); {
 	case role == Time:
 	case o.words.tier != shared && followsInput(path, samples):
+		for _, value := range all {
+			o.counted[[2]string{path, value}] = true
+		}
 		return Counted, true
 	case role == Counted && len(all) >= minFollowing && arePositions(all):
 		return Bookkeeping, true
@@ -161,7 +166,8 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 	}
 	s, record := WrongField(path, role, got[wrong], want[missing]), o.words.subjectOf(o.words.records[owner].sightings[0])
 	s.Name, s.Input, s.Shared, s.IsOwn = record.Name, record.Input, record.Shared, true
-	if role == Tally && !s.HasGrown() {
+	isAnothers := o.counted[[2]string{path, s.Got}] // a maximum is a copy, too, while the amounts grow
+	if isAnothers || role == Tally && !s.HasGrown() {
 		s.Role = Loose
 	}
 	if amount, ok := amountIn(s.Want); ok && s.IsMultiple(amount) {

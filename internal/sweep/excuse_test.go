@@ -1,0 +1,54 @@
+package sweep
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
+)
+
+// TestNoFateExcusesADuplicate gives each kind of difference to a unit that is given up.
+func TestNoFateExcusesADuplicate(t *testing.T) {
+	givenUp := &excuse{outcome: GivenUp}
+	for kind, want := range map[compare.Kind]*excuse{compare.Lost: givenUp, compare.WrongValue: givenUp, compare.Duplicated: nil, compare.Reordered: nil} {
+		x := exhibit{Difference: compare.Difference{Kind: kind}, undone: givenUp}
+		if got := x.excuse(); got != want {
+			t.Errorf("%s: got %+v, want %+v", kind, got, want)
+		}
+	}
+}
+
+// TestFailureOfACancellation has a first request that is declined, and a second whose job is to cancel and to refund.
+func TestFailureOfACancellation(t *testing.T) {
+	first := compare.Run{"events": {{Value: []byte(`{"ref": "a", "status": "DECLINED"}`)}}}
+	second := compare.Run{"events": {first["events"][0], {Value: []byte(`{"ref": "b", "status": "cancelled", "next": "Refund"}`)}}}
+	steps := []state.Change{state.Diff(nil, first), state.Diff(first, second)}
+	lens, err := state.NewLens(state.Runs{Steps: steps, Other: second})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := &Baseline{Spec: &Spec{Program: Program{GivenUp: []string{"VOID", "9"}}}, App: &Application{lens: lens, whole: &Expected{Steps: lens.Views(steps)}}}
+	for status, want := range map[string]bool{
+		"cancelled": false, "CANCELLING": false, "refund": false, "PENDING": false, "the payment has failed again": false,
+		"refund_failed": true, "DECLINED": true, "OrderRejected": true, "VOID": true, "9": true,
+	} {
+		if got := b.isFailure(1, compare.Subject{Field: "value.status", Got: status}); got != want {
+			t.Errorf("%s: got %t, want %t", status, got, want)
+		}
+	}
+	if b.isFailure(1, compare.Subject{Field: "last_error", Got: "timeout"}) {
+		t.Error("the last error of a row that waits is taken for its status")
+	}
+}
+
+func TestLimitOfDiffers(t *testing.T) {
+	notes := []Note{{Name: noteTwice}}
+	for range maxDiffers + 3 {
+		notes = append(notes, Note{Name: noteDiffers, Forbidden: true})
+	}
+	kept := limitDiffers(append(notes, Note{Name: noteStale}))
+	want := Note{Name: noteDiffers, Text: "3 more differences do not count", Forbidden: true}
+	if len(kept) != maxDiffers+3 || kept[maxDiffers+1].Name != noteStale || kept[maxDiffers+2] != want {
+		t.Errorf("got %+v", kept)
+	}
+}
