@@ -119,6 +119,7 @@ func calibrateApplication(learned *Baseline, x, y *Recording) (*Baseline, error)
 		return nil, err
 	}
 	rules := b.rules(x)
+	rules.Clock.IsInput = s.requests.Mentions
 	lens, err := state.NewLens(state.Runs{
 		Early: x.Survey.Early, Steps: x.Requests.changes(), Other: y.Outputs, Witness: first.Outputs, Last: rules.Last, Ignores: rules.Ignores, Clock: rules.Clock,
 	})

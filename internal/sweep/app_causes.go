@@ -298,12 +298,10 @@ func (h *hearing) valueText(d state.Difference) string {
 		}
 		return shownValue(d.Subject, value)
 	}
-	isSecret := text.IsSecretName(d.Field)
-	if isEffects(d.Sink) { // a line has no names of fields, and any of its words may be a secret of the user's data
-		isSecret = isSecret || slices.ContainsFunc([]string{d.Got, d.Want}, func(v string) bool { return text.IsToken(v) && !h.isOwnWord(v) })
-		if i := slices.IndexFunc(d.Beside, h.isOwnWord); i >= 0 {
-			d.Field += " of the line with " + quote(d.Beside[i])
-		}
+	isOwn := func(value string) bool { return value == "" || h.isOwnWord(value) }
+	isSecret := isSecretValue(d.Subject) && !(isEffects(d.Sink) && isOwn(d.Got) && isOwn(d.Want))
+	if i := slices.IndexFunc(d.Beside, h.isOwnWord); i >= 0 && isEffects(d.Sink) { // a line has no names of fields
+		d.Field += " of the line with " + quote(d.Beside[i])
 	}
 	if isSecret {
 		return fmt.Sprintf("%s in %s is not as without faults", d.Field, placeName(d.Sink))

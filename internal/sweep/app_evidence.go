@@ -123,7 +123,8 @@ func (q *inquiry) findFates(all []state.Difference) {
 	holderOf := q.holders(all)
 	for _, request := range lacking {
 		set(request, heldIn(holderOf(request)))
-		if doubt := q.doubtAbout(request, q.rec.Requests.Exchanges[request]); doubt != "" {
+		hasNothing := len(slices.DeleteFunc(slices.Clone(q.effects[request]), func(sink string) bool { return slices.Contains(sinksOf(all), sink) })) == 0
+		if doubt := q.doubtAbout(request, q.rec.Requests.Exchanges[request]); doubt != "" && hasNothing { // a part of the work is wrong either way
 			set(request, &excuse{outcome: Undecided, why: doubt, advice: "if that response reports a failure, let it have an error status; if not, the work is lost"})
 		}
 	}
@@ -167,7 +168,7 @@ func (b *Baseline) hasGivenUp(request int, m match) bool {
 func (q *inquiry) statusIn(d state.Difference) (found *excuse) {
 	owners := q.ownersOf(d)
 	wasThere := slices.ContainsFunc(owners, func(request int) bool { return d.Role != compare.Unset && d.IsRightIn(q.before(q.expected, request)) })
-	if wasThere || d.Role == compare.Bookkeeping {
+	if wasThere || d.Role == compare.Bookkeeping || d.Role == compare.Echo {
 		return nil
 	}
 	for _, s := range q.statusesIn(d, q.want) {

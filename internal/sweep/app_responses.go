@@ -57,7 +57,7 @@ func (a *Application) learnResponses(runs ...*Recording) {
 	}
 	a.responses = map[int]*usualResponse{}
 	for _, requests := range byRoute {
-		route := routeValues{seen: map[string]bool{}, varies: map[string]bool{}, first: map[string]httpfile.Value{}, requests: map[string]int{}}
+		route := routeValues{seen: map[string]bool{}, varies: map[string]bool{}, first: map[string]httpfile.Value{}}
 		for _, i := range requests {
 			route.add(outlinesOf(i))
 		}
@@ -71,14 +71,10 @@ func (a *Application) learnResponses(runs ...*Recording) {
 type routeValues struct {
 	seen, varies map[string]bool
 	first        map[string]httpfile.Value
-	requests     map[string]int // that have the member
 }
 
 // add adds the responses to one request.
 func (r routeValues) add(runs []httpfile.Outline) {
-	for name := range runs[0].Members {
-		r.requests[name]++
-	}
 	for _, o := range runs {
 		for name, value := range o.Members {
 			if !r.seen[name] {
@@ -107,13 +103,13 @@ func (r routeValues) usual(runs []httpfile.Outline) *usualResponse {
 	return u
 }
 
-// weightOfChange weighs another value of a member on which the runs agree. They also agree on a balance, so a number is constant only if
-// different requests get the same.
+// weightOfChange weighs another value of a member on which the runs agree. A number denies nothing, because a count of retries changes as the
+// code of an error does.
 func (r routeValues) weightOfChange(name string, usual httpfile.Value) weight {
 	switch {
 	case usual.IsCode() && r.varies[name]:
 		return harmless
-	case usual.IsCode() && r.requests[name] < 2, r.varies[name]:
+	case usual.IsCode(), r.varies[name]:
 		return doubtful
 	}
 	return denying
@@ -172,6 +168,9 @@ func (a *Application) weigh(request int, x Exchange) (most weight, phrase string
 }
 
 func memberName(name string) string {
+	if name == httpfile.PlainBody {
+		return "the body"
+	}
 	if parameter, ok := strings.CutPrefix(name, "?"); ok {
 		return "the parameter " + quote(parameter) + " of Location"
 	}

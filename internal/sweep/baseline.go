@@ -155,8 +155,9 @@ func plainName(name, run string) string { return strings.ReplaceAll(name, run, s
 func (b *Baseline) rules(a *Recording) compare.Rules {
 	rules := compare.Rules{
 		Input: b.Spec.input.Index, Early: a.Survey.Early, Tables: a.Survey.Tables, Passages: b.passageTables, LeftOut: b.leftOut,
-		GivenUp: b.Spec.GivenUp, Clock: compare.Clock(a.Began), Ignores: func(name string) bool { return verdict.Ignores(b.Survey.Criteria.Ignore, name) },
-		Last: func(sink string) compare.Part { return b.Spec.aggregates[userName(sink)] },
+		GivenUp: b.Spec.GivenUp, Clock: compare.Clock{Began: float64(a.Began), IsInput: compare.DatesOf(b.Spec.input.Index)},
+		Ignores: func(name string) bool { return verdict.Ignores(b.Survey.Criteria.Ignore, name) },
+		Last:    func(sink string) compare.Part { return b.Spec.aggregates[userName(sink)] },
 		Identity: func(sink string) compare.Part {
 			if id, ok := b.Survey.Criteria.Identity.For(userName(sink)); ok {
 				return partOf(id)

@@ -51,8 +51,13 @@ func (e *evidence) cause(f *Fault) *cause {
 }
 
 func (e *evidence) withContext(c *cause) *cause {
-	c.because = strings.Join(slices.DeleteFunc([]string{e.atDependency(), e.offerIgnore()}, func(s string) bool { return s == "" }), "; ")
+	c.because = joinClauses(e.atDependency(), e.offerIgnore())
 	return c
+}
+
+// joinClauses joins those that are not empty.
+func joinClauses(all ...string) string {
+	return strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
 }
 
 func (e *evidence) missing() string { return missingIn(e.finding.Sink) }
@@ -192,7 +197,7 @@ func (e *evidence) offerIgnore() string {
 	case e.isOwn():
 		return "if that field may differ, use " + ignoreFlag(compare.FieldName(e.finding.Sink, e.finding.Subjects[0].Field))
 	case e.finding.Kind == compare.WrongValue && e.isLoss():
-	case e.finding.Kind == compare.WrongValue && (e.reread || e.shown != ""):
+	case e.finding.Kind == compare.WrongValue && (e.reread || e.shown != "") && e.finding.Subjects[0].Excess != 0:
 		return "if that column only counts writes, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Field)
 	case e.finding.Kind == compare.WrongValue:
 		return "if that column may differ, use " + ignoreFlag(name+"."+e.finding.Subjects[0].Field)

@@ -29,7 +29,8 @@ type excuse struct {
 	sink    string  // that has the evidence, or ""
 	why     string  // a clause
 	advice  string
-	isTrace bool // the evidence is a write that may be only a log, see spoilTraces
+	flag    string // that names a status
+	isTrace bool   // the evidence is a write that may be only a log, see spoilTraces
 }
 
 var allowedRepeat = &excuse{outcome: Duplicated, why: "duplicates are allowed"}
@@ -76,13 +77,14 @@ func (x *exhibit) asRepeat() *excuse {
 }
 
 func (x *exhibit) asChance() *excuse {
-	if x.Role != compare.Loose {
+	why, ok := map[compare.Role]string{
+		compare.Loose: "nothing shows that the input alone decides that field",
+		compare.Echo:  "that is a new field with a value that the row has already, as if an entry were added twice",
+	}[x.Role]
+	if !ok {
 		return nil
 	}
-	return &excuse{
-		outcome: Undecided, why: "nothing shows that the input alone decides that field",
-		advice: "check that value; if it may differ after a fault, use " + x.ignoreFlag(),
-	}
+	return &excuse{outcome: Undecided, why: why, advice: "check that value; if it may differ after a fault, use " + x.ignoreFlag()}
 }
 
 func (x *exhibit) ignoreFlag() string { return ignoreFlag(compare.FieldName(x.Sink, x.Field)) }
@@ -126,22 +128,28 @@ func (s *Spec) namesStatus(value string) bool {
 // in the status calls it a failure.
 func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
 	e := &excuse{outcome: GivenUp, sink: sink, why: placeName(sink) + " has the status " + quote(s.Got)}
-	switch {
-	case isSecretValue(sink, s):
-		e.why = placeName(sink) + " has another status"
-	case !isFailure:
-		e.advice = fmt.Sprintf("if the program gives work up with that status, use --given-up %s; if the field may differ, use %s",
-			stage.ShellWord(s.Got), ignoreFlag(compare.FieldName(sink, s.Field)))
+	status := stage.ShellWord(s.Got)
+	if isSecretValue(compare.Subject{Field: s.Field, Got: s.Got}) {
+		e.why, status = placeName(sink)+" has another status", "STATUS"
 	}
+	e.flag = "--given-up " + status
 	if !isFailure {
 		e.outcome = Undecided
+		e.advice = fmt.Sprintf("if the program gives work up with that status, use %s; if the field may differ, use %s", e.flag, ignoreFlag(compare.FieldName(sink, s.Field)))
 	}
 	return e
 }
 
-// isSecretValue reports whether a wrong value has to stay out of reports. A line of --effects has no names, and any of its words may be a secret.
-func isSecretValue(sink string, s compare.Subject) bool {
-	return text.IsSecretName(s.Field) || sink == compare.Effects && s.Excess == 0 && (text.IsToken(s.Got) || text.IsToken(s.Want))
+// plainValue matches a value that is safe to print: words, or a number or a date, also after a name.
+var plainValue = text.Regexp(`^(?:[\pL_ -]{0,48}|(?:[\pL_]+=)?[-+$€]?[\d.,:eE+-]+)$`)
+
+// isSecretValue reports whether a wrong value has to stay out of reports. Rows are the user's data, and any longer text in them may be a secret.
+func isSecretValue(s compare.Subject) bool {
+	maySecret := func(value string) bool {
+		return text.IsToken(value) || !text.IsOrdinary(value) && !plainValue().MatchString(value)
+	}
+	isNamed := text.IsSecretName(s.Field) || text.IsSecretField(s.Field, "") || strings.Contains(strings.ToLower(s.Field), "password")
+	return isNamed || maySecret(s.Got) || maySecret(s.Want)
 }
 
 // shownValue returns a wrong value, or the right one, for a sentence.
@@ -149,6 +157,8 @@ func shownValue(s compare.Subject, value string) string {
 	switch {
 	case value == "":
 		return "empty"
+	case value == compare.AnyTime:
+		return "another time"
 	case s.Excess != 0:
 		return value
 	}

@@ -14,6 +14,7 @@ import (
 type ruled struct {
 	compare.Finding
 	excuse *excuse // nil if they break a promise
+	flag   string  // that would excuse one of them, or ""
 }
 
 // ruleOn rules on each difference of some findings, and on some wrong fields. run has the acts of the recording, and may be nil.
@@ -39,6 +40,9 @@ func ruleOn(r *Recording, run *story.Run, b *Baseline, findings []compare.Findin
 			notes = append(notes, e.undoneNotes("a record", d.Sink)...)
 		}
 		all[i].Add(d)
+		if s := statuses[d.Input]; e == nil && d.Kind == compare.Lost && s.excuse != nil {
+			all[i].flag = s.flag
+		}
 	}
 	return all, notes
 }
@@ -80,7 +84,7 @@ func statusesOf(spec *Spec, differences []compare.Difference) map[int]status {
 		case d.Kind != compare.WrongValue || unit == compare.NoInput || all[unit].isNamed:
 		case spec.namesStatus(d.Got):
 			all[unit] = status{withStatus(d.Sink, d.Subject, true), true}
-		case !d.IsOwn || d.Role == compare.Counted || d.Role == compare.Bookkeeping || d.Got == "" || d.Excess != 0:
+		case !d.IsOwn || d.Role == compare.Counted || d.Role == compare.Bookkeeping || d.Role == compare.Echo || d.Got == "" || d.Excess != 0:
 		case isFailure:
 			all[unit] = status{excuse: withStatus(d.Sink, d.Subject, true)}
 		case all[unit].excuse != nil:

@@ -1,9 +1,11 @@
 package sweep
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 )
 
@@ -50,5 +52,21 @@ func TestLimitOfDiffers(t *testing.T) {
 	want := Note{Name: noteDiffers, Text: "3 more differences do not count", Forbidden: true}
 	if len(kept) != maxDiffers+3 || kept[maxDiffers+1].Name != noteStale || kept[maxDiffers+2] != want {
 		t.Errorf("got %+v", kept)
+	}
+}
+
+func TestSecretValues(t *testing.T) {
+	for _, c := range []struct {
+		field, value string
+		want         bool
+	}{
+		{"password_hash", "abc", true}, {"value.pwd", "Hunter", true}, {"note", "sk_live_1Zq8RtVb1mKp", true}, {"settings.dsn", "user:Pw9x8y7z@db", true},
+		{"cents", "123456789012345", false}, {"word 2", "cents=1250", false}, {"status", "needs_review", false}, {"order", "o-01", false}, {"due", "2031-02-12", false},
+	} {
+		f := &compare.Finding{Kind: compare.WrongValue, Sink: "out", Subjects: []compare.Subject{{Input: compare.NoInput, Field: c.field, Want: c.value, IsOwn: true}}}
+		line := problemText(&evidence{base: &Baseline{Spec: &Spec{input: &stage.Input{}}}, finding: f}, "")
+		if strings.Contains(line, c.value) == c.want {
+			t.Errorf("%s=%s: %s", c.field, c.value, line)
+		}
 	}
 }

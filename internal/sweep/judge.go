@@ -321,6 +321,9 @@ func explain(c *CellResult, r *Recording, b *Baseline, fault *Fault, findings []
 		}
 		p := problemOf(e, why)
 		p.Breaks = g.excuse == nil
+		if g.flag != "" {
+			p.Because = joinClauses(p.Because, "if the status in its other output gives the record up, use "+g.flag)
+		}
 		if why.mark != "" {
 			markCommit(c.Events, e.commit, why.mark)
 		}

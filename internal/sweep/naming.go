@@ -16,19 +16,38 @@ func problemText(e *evidence, cause string) string {
 		return recordsText(x, f) + ": " + cause
 	}
 	s := f.Subjects[0]
-	line := compare.FieldName(f.Sink, s.Field) + s.Detail
-	switch {
-	case s.IsOwn && isSecretValue(f.Sink, s):
-		line += " of " + recordsText(x, &compare.Finding{Subjects: f.Subjects[:1]}) + " is not as without faults"
-	case s.IsOwn:
-		line += fmt.Sprintf(" of %s is %s, and %s without faults", recordsText(x, &compare.Finding{Subjects: f.Subjects[:1]}), shownValue(s, s.Got), shownValue(s, s.Want))
-	case e.record != compare.NoInput:
+	row, _, _ := strings.Cut(s.Detail, " is ")
+	values := s.Detail[len(row):]
+	if s.IsOwn {
+		row = " of " + recordsText(x, &compare.Finding{Subjects: f.Subjects[:1]})
+		values = fmt.Sprintf(" is %s, and %s without faults", shownValue(s, s.Got), shownValue(s, s.Want))
+	}
+	if isSecretValue(s) {
+		values = " is not as without faults"
+	}
+	line := compare.FieldName(f.Sink, s.Field) + row + values
+	if e.record != compare.NoInput && !s.IsOwn {
 		line += ": " + fmt.Sprintf(blame(e), x.Input(e.record).Topic+" "+label(x, e.record))
 	}
-	if more := f.Records - 1; more > 0 {
-		line += "; " + text.Plural(more, "more row differs", "more rows differ")
+	return line + otherWrongValues(f)
+}
+
+// otherWrongValues counts the further rows of a finding, and names its further fields.
+func otherWrongValues(f *compare.Finding) (clauses string) {
+	rows, fields := map[string]bool{}, []string{}
+	for _, s := range f.Subjects {
+		rows[s.Name] = true
+		if s.Field != f.Subjects[0].Field && len(fields) < maxListed {
+			fields = appendNew(fields, s.Field)
+		}
 	}
-	return line
+	if more := len(rows) - 1; more > 0 {
+		clauses = "; " + text.Plural(more, "more row differs", "more rows differ")
+	}
+	if len(fields) > 0 {
+		clauses += "; also in " + text.JoinAnd(fields)
+	}
+	return clauses
 }
 
 // blame returns the format of what a record has to do with a wrong value.

@@ -3,7 +3,6 @@ package sweep
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -41,7 +40,7 @@ func (s *scheduler) spoilTraces(ctx context.Context, b *Baseline, t Trial, first
 	}
 	for i, p := range again.Problems {
 		if isLoss(p) {
-			again.Problems[i].Because = strings.TrimPrefix(p.Because+"; the first write to "+placeList(sinks)+" failed, too, so nothing records the failure", "; ")
+			again.Problems[i].Because = joinClauses(p.Because, "the first write to "+placeList(sinks)+" failed, too, so nothing records the failure")
 		}
 	}
 	again.Seconds, again.notes = first.Seconds, slices.Concat(first.notes, again.notes)

@@ -184,7 +184,7 @@ func (s *stray) hasValue(r *Record, x *Index) bool {
 		return has(func(t []byte) bool { return bytes.Contains(t, r.Value) })
 	}
 	own := map[string]bool{}
-	for _, value := range FieldsOf(TopicSink, &Record{Value: r.Value}, 0) {
+	for _, value := range FieldsOf(TopicSink, &Record{Value: r.Value}, Clock{}) {
 		eachWord([]byte(value), func(word []byte) {
 			if folded := string(appendFolded(nil, word)); !x.common[folded] && string(word) != AnyTime {
 				own[folded] = true

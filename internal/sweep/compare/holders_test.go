@@ -18,7 +18,7 @@ func TestHolders(t *testing.T) {
 		{"a copy in a string", "zz", `{"why": "timeout", "record": ` + strconv.Quote(string(value)) + `}`, HasValue},
 		{"in base64", "zz", `{"data": "` + base64.StdEncoding.EncodeToString(value) + `"}`, HasValue},
 		{"in hex", "zz", `\x` + hex.EncodeToString(value), HasValue},
-		{"other names and one field less", "zz", "ref=o-2, who=c1, sum=437", HasValue},
+		{"other names and one field less", "zz", "ref=o-2, who=c1, sum=437, line=2", HasValue},
 		{"a log", "zz", "level=ERROR, ref=o-2", HasID},
 		{"a metric with the name of an error", "app.errors", `{"n": 1, "ref": "o-2"}`, HasID},
 		{"only the id in a dead letter topic", "orders.DLT", "o-2", HasValue},

@@ -155,13 +155,22 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 		return Subject{}, false
 	}
 	role, isKnown := o.roles[path]
-	if !isKnown {
+	switch usual, now := mostWith(o.want[owner], got[wrong]), mostWith(rows, got[wrong]); {
+	case isKnown:
+	case usual == 0 || !MayEcho(got[wrong]):
 		role = Unset
+	case now > usual:
+		role = Echo
+	default: // only its name is new, as in a map with random keys
+		return Subject{}, false
 	}
 	missing := slices.IndexFunc(want, func(value string) bool { return !slices.Contains(got, value) })
-	if missing < 0 && role == Loose { // only a duplicate differs, such as a row of an outbox that is not sent yet
-		return Subject{}, false
-	} else if missing < 0 {
+	if missing < 0 { // only a duplicate differs
+		if role == Loose { // such as a row of an outbox that is not sent yet
+			return Subject{}, false
+		} else if role == Counted { // it may say that the work was done before
+			role = Loose
+		}
 		missing = len(want) - 1
 	}
 	s, record := WrongField(path, role, got[wrong], want[missing]), o.words.subjectOf(o.words.records[owner].sightings[0])
@@ -174,6 +183,20 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 		s.Means = Duplicated
 	}
 	return s, true
+}
+
+// mostWith returns the most fields of one row that have a value.
+func mostWith(rows []Fields, value string) (most int) {
+	for _, row := range rows {
+		n := 0
+		for _, other := range row {
+			if other == value {
+				n++
+			}
+		}
+		most = max(most, n)
+	}
+	return most
 }
 
 // CompareFields returns the fields that have another value in the outputs of a record. It leaves out the columns that Compare has.

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -11,13 +12,13 @@ var cents = []int{1250, 437, 9913, 78, 3001, 659}
 func sixOrders() *Index {
 	var input []string
 	for i, n := range cents {
-		input = append(input, fmt.Sprintf(`{"id": "o-%d", "customer": "c%d", "cents": %d, "line": %d}`, i+1, i%3, n, i+1))
+		input = append(input, fmt.Sprintf(`{"id": "o-%d", "customer": "c%d", "cents": %d, "line": %d, "due": "2031-02-1%[1]d"}`, i+1, i%3, n, i+1))
 	}
 	return index(input...)
 }
 
 func TestFields(t *testing.T) {
-	roles := map[Role]string{Counted: "counted", Tally: "tally", Bookkeeping: "bookkeeping", Unset: "unset", Loose: "loose"}
+	roles := map[Role]string{Counted: "counted", Tally: "tally", Bookkeeping: "bookkeeping", Unset: "unset", Echo: "echo", Loose: "loose"}
 	constant := func(v any) func(int) any { return func(int) any { return v } }
 	total := func(i int) (sum any) {
 		n := 0
@@ -48,6 +49,8 @@ func TestFields(t *testing.T) {
 		{"that field with its name", `{"o": "o-%d", "line": %v}`, func(i int) any { return i + 1 }, 0, "value.line counted 0 2"},
 		{"a duration", `{"o": "o-%d", "elapsed": %v}`, constant(20), 500, "value.elapsed bookkeeping 500 20"},
 		{"a new member", `{"o": "o-%d", "v": %v}`, constant("null"), 7, "value.v unset 7 "},
+		{"an entry twice", `{"o": "o-%d", "v": [%v]}`, func(i int) any { return cents[i] }, "437, 437", "value.v[1] echo 437 "},
+		{"a date of the input", `{"o": "o-%d", "v": "%v"}`, func(i int) any { return fmt.Sprint("2031-02-1", i+1) }, "1970-01-01", "value.v counted TIME 2031-02-12"},
 		{"a time", `{"o": "o-%d", "v": %v}`, constant(1700000003), 1700000090, ""},
 		{"an ignored field", `{"o": "o-%d", "secret": %v}`, func(i int) any { return cents[i] }, 0, ""},
 	} {
@@ -56,13 +59,18 @@ func TestFields(t *testing.T) {
 			for i := range cents {
 				usual = append(usual, records(fmt.Sprintf(c.format, i+1, c.usual(i)))...)
 			}
-			rules := Rules{Input: sixOrders(), Clock: 1700000000, Ignores: func(name string) bool { return name == "out.value.secret" }}
+			rules := Rules{Input: sixOrders(), Clock: Clock{Began: 1700000000, IsInput: DatesOf(sixOrders())}, Ignores: func(name string) bool { return name == "out.value.secret" }}
 			r, err := NewReference(rules, Run{"out": usual}, Run{"out": usual})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if d := r.CompareFields(Run{"out": append(usual[3:], usual[:4]...)}); d != nil {
+			if d := r.CompareFields(Run{"out": slices.Concat(usual[3:], usual[:4])}); d != nil {
 				t.Errorf("another order and a repeat differ: %+v", d)
+			}
+			for _, d := range r.CompareFields(Run{"out": append(records(fmt.Sprintf(c.format, 2, c.got)), usual...)}) {
+				if d.Role == Counted {
+					t.Errorf("a duplicate beside the right output counts: %+v", d)
+				}
 			}
 			var got []string
 			for _, d := range r.CompareFields(Run{"out": append(records(fmt.Sprintf(c.format, 2, c.got)), usual[2:]...)}) {

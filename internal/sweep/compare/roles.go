@@ -19,6 +19,7 @@ const (
 	Tally                   // it has 0 in all rows, or 1 in all, as a counter of attempts has
 	Bookkeeping             // it may be an offset, a duration or an error, and its values do not show otherwise
 	Unset                   // no row has it
+	Echo                    // no row has it, and now it has a value that its row has already
 	Loose                   // the runs agree on it, but order or chance may decide it
 	Time
 )
@@ -70,6 +71,11 @@ const maxStep = 4
 // areDense reports whether some different numbers are as close together as offsets are.
 func areDense(all []float64) bool {
 	return slices.Max(all)-slices.Min(all) <= maxStep*float64(len(all)-1)
+}
+
+// MayEcho reports whether a value is unlikely to be in a row twice by chance.
+func MayEcho(value string) bool {
+	return len(value) > 1 && !slices.Contains([]string{"true", "false", AnyTime}, value)
 }
 
 // maxTally is the most attempts that a Tally counts.

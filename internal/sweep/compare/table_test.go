@@ -98,7 +98,7 @@ func TestTables(t *testing.T) {
 			if c.b == "" {
 				c.b = c.a
 			}
-			rules := Rules{Input: input, Clock: 1700000000, Early: tableOf(columns, c.early), Tables: map[string][]Column{TableSink.Named("t"): columns}}
+			rules := Rules{Input: input, Clock: Clock{Began: 1700000000}, Early: tableOf(columns, c.early), Tables: map[string][]Column{TableSink.Named("t"): columns}}
 			r, err := NewReference(rules, tableOf(columns, c.a), tableOf(columns, c.b))
 			if err != nil {
 				t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -15,8 +16,22 @@ import (
 // AnyTime replaces each time in a field.
 const AnyTime = "TIME"
 
-// A Clock is when the runs without faults began, in seconds since 1970.
-type Clock float64
+// A Clock tells the times that a program takes from its clock.
+type Clock struct {
+	Began   float64                // the runs without faults, in seconds since 1970
+	IsInput func(date string) bool // reports whether a date is data of the input; may be nil
+}
+
+// DatesOf returns Clock.IsInput for the first input records.
+func DatesOf(x *Index) func(date string) bool {
+	dates := map[string]bool{}
+	for _, in := range x.input[:min(len(x.input), maxOwners)] {
+		for _, date := range timeText().FindAll(in.Value, -1) {
+			dates[string(date)] = true
+		}
+	}
+	return func(date string) bool { return dates[date] }
+}
 
 const (
 	secondsPerYear = 365.25 * 24 * 3600
@@ -32,7 +47,7 @@ const (
 var timeUnits = []float64{1, 1e3, 1e6, 1e9}
 
 func (c Clock) isNear(n float64) bool {
-	return slices.ContainsFunc(timeUnits, func(unit float64) bool { return n/unit > firstTime && math.Abs(n/unit-float64(c)) <= nearClock })
+	return slices.ContainsFunc(timeUnits, func(unit float64) bool { return n/unit > firstTime && math.Abs(n/unit-c.Began) <= nearClock })
 }
 
 // areTimes reports whether the numbers of a field are times: near the clock, or later and close together, as an expiry after years is.
@@ -44,7 +59,7 @@ func (c Clock) areTimes(all []float64) bool {
 	}
 	least, most := slices.Min(all), slices.Max(all)
 	isExpiry := func(unit float64) bool {
-		return least/unit > max(firstTime, float64(c)) && most/unit < lastExpiry && (most-least)/unit <= maxExpirySpread
+		return least/unit > max(firstTime, c.Began) && most/unit < lastExpiry && (most-least)/unit <= maxExpirySpread
 	}
 	return c.isNear(least) && c.isNear(most) || slices.ContainsFunc(timeUnits, isExpiry)
 }
@@ -60,6 +75,9 @@ var (
 
 func (c Clock) withoutTimes(s string) string {
 	if len(s) < len("1:00") || !strings.ContainsAny(s, "0123456789") {
+		return s
+	}
+	if c.IsInput != nil && len(s) >= len(time.DateOnly) && timeText().FindString(s) == s && c.IsInput(s) {
 		return s
 	}
 	s = timeNumber().ReplaceAllStringFunc(timeText().ReplaceAllLiteralString(s, AnyTime), func(number string) string {

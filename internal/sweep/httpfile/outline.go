@@ -22,7 +22,11 @@ const (
 	maxNesting    = 4        // objects within each other
 	maxMemberName = 64       // bytes
 	maxLocation   = 200      // bytes of a route
+	maxPlainBody  = 200      // bytes
 )
+
+// PlainBody is the name of the member that stands for a short body which is no JSON object.
+const PlainBody = "(body)"
 
 // An Outline has what can be compared of two responses to one request. It is small, and has no token.
 type Outline struct {
@@ -72,6 +76,8 @@ func (c *Caller) outline(location string, body []byte) Outline {
 	d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(body[:min(len(body), outlineSource)], []byte("\uFEFF"))))
 	if d.UseNumber(); nextToken(d) == json.Delim('{') {
 		o.IsCut = !o.addObject(d, 1, "") && len(body) > outlineSource
+	} else if len(body) <= maxPlainBody {
+		o.add(0, "", PlainBody, strings.TrimSpace(string(body)))
 	}
 	slices.SortStableFunc(o.found, func(a, b member) int { return a.depth - b.depth })
 	if len(o.found) > maxMembers {

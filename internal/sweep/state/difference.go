@@ -154,6 +154,8 @@ func (l *Lens) Asides(want, got View) (all []Difference) {
 			d, role := newDifference(compare.WrongValue, sink, a.key), compare.Unset
 			if l.paths[sink][a.path] {
 				role = compare.Bookkeeping
+			} else if compare.MayEcho(a.value) && slices.Contains(cellsOf(a.key), hasValue+a.value) {
+				role = compare.Echo
 			}
 			d.Subject, d.number, d.found = compare.WrongField(a.path, role, a.value, ""), n, d.keys
 			all = append(all, d)

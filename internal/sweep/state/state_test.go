@@ -46,7 +46,7 @@ func stepsOf(runs ...compare.Run) (steps []Change) {
 
 func lensOf(t *testing.T, a, b compare.Run) *Lens {
 	t.Helper()
-	l, err := NewLens(Runs{Steps: stepsOf(a), Other: b, Clock: 1798288200})
+	l, err := NewLens(Runs{Steps: stepsOf(a), Other: b, Clock: compare.Clock{Began: 1798288200}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -198,6 +198,11 @@ func TestAsides(t *testing.T) {
 	}
 	if l.Compare(want, got) != nil || l.Asides(want, want) != nil || !slices.Equal(all, []string{"why=timeout true", "tries=2 false"}) {
 		t.Errorf("got %q", all)
+	}
+	charges := rows(`p={"c":[730]}`)
+	l = lensOf(t, charges, charges)
+	if d := l.Asides(l.View(charges), l.View(rows(`p={"c":[730,730]}`))); len(d) != 1 || d[0].Role != compare.Echo {
+		t.Errorf("an entry twice: got %+v", d)
 	}
 }
 
