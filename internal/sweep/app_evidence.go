@@ -177,7 +177,7 @@ func (q *inquiry) statusIn(d state.Difference) (found *excuse) {
 		switch {
 		case q.base.isFailure(request, s):
 			return withStatus(d.Sink, s, true)
-		case !compare.IsStatus(s.Field, s.Got) || s.Got == state.IsSet || isData || found != nil:
+		case !mayBeStatus(s) || s.Got == state.IsSet || isData || found != nil:
 		case isTopic(d.Sink) || q.writesOf(owners, d.Sink).areComplete():
 			found = withStatus(d.Sink, s, false)
 		}
@@ -263,8 +263,7 @@ func (q *inquiry) fateBehind(d state.Difference) (request int, _ *excuse) {
 
 // isWrittenAgain reports whether a row that is not expected may be a duplicate with another number: its statement has run again, and it has no status.
 func (q *inquiry) isWrittenAgain(d state.Difference) bool {
-	isStatus := func(s compare.Subject) bool { return compare.IsStatus(s.Field, s.Got) }
-	return d.Kind == compare.Unexpected && q.writesOf(q.ownersOf(d), d.Sink).more && !slices.ContainsFunc(q.statusesIn(d, q.want), isStatus)
+	return d.Kind == compare.Unexpected && q.writesOf(q.ownersOf(d), d.Sink).more && !slices.ContainsFunc(q.statusesIn(d, q.want), mayBeStatus)
 }
 
 // rowsNeeding returns how many rows like a missing one there would not be without the requests with a fate, up to one of them.

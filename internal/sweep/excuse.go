@@ -67,7 +67,7 @@ func (x *exhibit) asRepeat() *excuse {
 		return nil
 	case x.Means == compare.Duplicated:
 		return allowedRepeat
-	case x.IsOwn && x.Role == compare.Counted: // a repeat would have the same value
+	case x.IsOwn: // a repeat would have the same value
 		return nil
 	}
 	return &excuse{
@@ -124,6 +124,11 @@ func (s *Spec) namesStatus(value string) bool {
 	return value != "" && slices.Contains(s.GivenUp, value)
 }
 
+// mayBeStatus reports whether a wrong value is a short text, and no hash or token.
+func mayBeStatus(s compare.Subject) bool {
+	return compare.IsStatus(s.Field, s.Got) && !isSecretValue(compare.Subject{Got: s.Got})
+}
+
 // withStatus returns the excuse for a unit that has got a status which it never has without faults. isFailure says that the user or a word
 // in the status calls it a failure.
 func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
@@ -141,7 +146,7 @@ func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
 }
 
 // plainValue matches a value that is safe to print: words, or a number or a date, also after a name.
-var plainValue = text.Regexp(`^(?:[\pL_ -]{0,48}|(?:[\pL_]+=)?[-+$€]?[\d.,:eE+-]+)$`)
+var plainValue = text.Regexp(`^(?:[\pL_. -]{0,48}\d{0,3}|(?:[\pL_]+=)?[-+$€]?[\d.,:eE+-]+)$`)
 
 // isSecretValue reports whether a wrong value has to stay out of reports. Rows are the user's data, and any longer text in them may be a secret.
 func isSecretValue(s compare.Subject) bool {

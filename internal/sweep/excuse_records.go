@@ -78,7 +78,7 @@ func statusesOf(spec *Spec, differences []compare.Difference) map[int]status {
 		lacksField[d.Input] = lacksField[d.Input] || d.IsOwn && d.Got == ""
 	}
 	for _, d := range differences {
-		unit, isStatus := spec.unitOf(d), compare.IsStatus(d.Field, d.Got)
+		unit, isStatus := spec.unitOf(d), mayBeStatus(d.Subject)
 		isFailure := isStatus && len(failureWords(d.Got)) > 0
 		switch {
 		case d.Kind != compare.WrongValue || unit == compare.NoInput || all[unit].isNamed:
