@@ -165,7 +165,7 @@ func (h *hearing) notes() (all []Note) {
 		strays = slices.DeleteFunc(strays, func(sink string) bool { return sink == g.sink })
 		all = append(all, g.undoneNotes(h.requests[g.request].Route, sinksOf(g.differences)...)...)
 		for _, d := range g.differences {
-			if g.outcome == "" {
+			if g.needsNote(d.Difference) {
 				all = appendNew(all, g.note(d.Difference))
 			}
 		}

@@ -129,7 +129,8 @@ func (q *requester) exchange(i int, settle func()) {
 // effects, because the response may also mean that they come late.
 func (q *requester) deny(i int) bool {
 	x := &q.run.Exchanges[i]
-	if x.Denial = q.denialOf(i, *x); x.Denial == "" {
+	x.Denial = q.denialOf(i, *x)
+	if x.Denial == "" {
 		return false
 	}
 	q.caller.Forget(i)

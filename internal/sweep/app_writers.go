@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -82,4 +83,39 @@ func (h *hearing) sendsFirst(request int, topic string) bool {
 		return isTable(sink) && other.isKnown && !other.isConsumer
 	}
 	return isTopic(topic) && !w.isConsumer && !w.isRelay && slices.ContainsFunc(sinks[slices.Index(sinks, topic)+1:], isOwnTable)
+}
+
+// writes says how the statements that have changed a sink compare with those without faults.
+type writes struct {
+	areKnown    bool
+	more, fewer bool // of some statement
+	unusual     bool // one has changed the sink that never does without faults
+}
+
+// areComplete reports whether the application has made all its usual writes, or another one.
+func (w writes) areComplete() bool { return w.areKnown && (!w.fewer || w.unusual) }
+
+func (h *hearing) writesOf(requests []int, sink string) (w writes) {
+	count := func(r *Recording, run *story.Run) map[string]int {
+		n := map[string]int{}
+		for _, i := range requests {
+			x := r.Requests.Exchanges[i]
+			for _, s := range run.Between(x.Began, x.Ended, writesTo(sink, r.Name), nil).Steps {
+				if s.ToSink && s.Took {
+					n[s.WholeText()]++
+				}
+			}
+		}
+		return n
+	}
+	if h.faulty == nil || h.base.usual == nil {
+		return w
+	}
+	usual, got := count(h.usual, h.base.usual), count(h.rec, h.faulty)
+	for statement, n := range usual {
+		w.areKnown, w.more, w.fewer = true, w.more || got[statement] > n, w.fewer || got[statement] < n
+		delete(got, statement)
+	}
+	w.unusual = len(got) > 0
+	return w
 }

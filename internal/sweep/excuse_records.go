@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file gathers the evidence for the differences of a program whose units are records.
@@ -30,8 +32,10 @@ func ruleOn(r *Recording, run *story.Run, b *Baseline, findings []compare.Findin
 		x.undone = cmp.Or(statuses[b.Spec.unitOf(d)].covering(d), heldIn(d.Holder))
 		x.couldRepeat = x.mayRepeat && d.Kind == compare.WrongValue && (n >= maxSuspects || couldRepeat(r, run, b, d))
 		e := x.excuse()
-		if e != nil && e.outcome == "" {
+		if e.needsNote(d) {
 			notes = appendNew(notes, e.note(d))
+		}
+		if e != nil && e.outcome == "" {
 			continue
 		}
 		i := slices.IndexFunc(all, func(g ruled) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
@@ -105,10 +109,11 @@ func couldRepeat(r *Recording, run *story.Run, b *Baseline, d compare.Difference
 	var f compare.Finding
 	f.Add(d)
 	e := newEvidence(r, run, b, &f)
-	if e.shown == compare.Lost && d.Means == "" && e.path.Written() == 0 {
+	areWritesSeen := run != nil && b.usual != nil && !b.pollsWriteTo(d.Sink)
+	if areWritesSeen && e.shown == compare.Lost && d.Means == "" && e.path.Written() == 0 {
 		return false
 	}
-	isAsUsual := isWrittenAsUsual(r, run, b, d.Sink)
+	isAsUsual := areWritesSeen && isWrittenAsUsual(r, run, b, d.Sink)
 	if isAsUsual && e.path != nil && e.usual.Written() > 0 {
 		return e.path.Written() > e.usual.Written()
 	}
@@ -117,9 +122,28 @@ func couldRepeat(r *Recording, run *story.Run, b *Baseline, d compare.Difference
 
 // isWrittenAsUsual reports whether the acts show that a sink has got no more writes than without faults.
 func isWrittenAsUsual(r *Recording, run *story.Run, b *Baseline, sink string) bool {
-	if run == nil || b.usual == nil {
-		return false
-	}
 	usual := b.usual.Between(0, b.Length.Seconds()+1, writesTo(sink, b.Run), nil).Written()
 	return usual > 0 && run.Between(0, r.Seconds+1, writesTo(sink, r.Name), nil).Written() <= usual
+}
+
+// pollsWriteTo reports whether a write to a sink is taken for a poll, as one on a timer may be. The acts of a cell lack those.
+func (b *Baseline) pollsWriteTo(sink string) bool {
+	isSink := writesTo(sink, b.Run)
+	return slices.ContainsFunc(b.Load.Calls, func(c Calls) bool {
+		return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool {
+			return poll.Writes && isSink(&trace.Act{Event: trace.Event{Kind: trace.Called, Text: poll.WholeText()}})
+		})
+	})
+}
+
+// unjudgedNotes names the amounts that differ in a run and that its cell does not judge, because other records than usual have had their effect.
+func unjudgedNotes(r *Recording, b *Baseline, judged []compare.Finding) (notes []Note) {
+	why := &excuse{why: "records may wait for a full batch, or this cell changes the input"}
+	for _, f := range b.Reference.Compare(r.Outputs) {
+		isJudged := func(other compare.Finding) bool { return other.Kind == f.Kind && other.Sink == f.Sink }
+		if f.Kind == compare.WrongValue && !slices.ContainsFunc(judged, isJudged) {
+			notes = append(notes, why.note(f.Differences()[0]))
+		}
+	}
+	return notes
 }

@@ -140,7 +140,11 @@ func judgeService(c *CellResult, r *Recording, b *Baseline) {
 	c.followUps = followUpsOf(r, b)
 	var v ruling
 	if r.Outputs != nil {
-		v = rule(newShortfall(r.standing(), b, f), r, f)
+		m := newShortfall(r.standing(), b, f)
+		v = rule(m, r, f)
+		if r.Ending == Completed && !v.isBehind && !f.EndsAtCommit && (f.Compare != nil || len(b.Tail) > 0) {
+			c.notes = append(c.notes, unjudgedNotes(r, b, m.findings)...)
+		}
 		c.notes = slices.Concat(c.notes, newSinkNotes(b.Reference.NewSinks(r.Outputs), v.findings), lateMoveNotes(r, v.findings))
 	}
 	var fields []compare.Difference
@@ -313,7 +317,8 @@ func explain(c *CellResult, r *Recording, b *Baseline, fault *Fault, findings []
 		e := newEvidence(r, run, b, &g.Finding)
 		why := e.cause(fault)
 		if why.note != nil {
-			c.notes, g.excuse = appendNew(c.notes, *why.note), allowedRepeat
+			c.notes = appendNew(c.notes, *why.note)
+			g.excuse = allowedRepeat
 		}
 		if g.excuse != nil && g.excuse != allowedRepeat && g.Kind != compare.Moved {
 			all = append(all, excusedProblem(e, g.excuse))

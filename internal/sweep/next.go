@@ -157,8 +157,8 @@ func hasComeTo(s Situation, p Pace, t Timers) bool {
 	return isStalled || s.Fetched
 }
 
-// isBlocked goes by commits if the program makes any, because one that reads a record again and again is never quiet. One that is at
-// work on its first pass may only be slower than without faults.
+// isBlocked goes by commits if the program makes any, because one that reads a record again and again is never quiet. A program that
+// works on its first pass may only be slower than without faults.
 func isBlocked(s Situation, p Pace, t Timers) bool {
 	limit := p.stallTime(t, s.Ready)
 	if p.Commits {

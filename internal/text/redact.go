@@ -143,7 +143,8 @@ func replaceWord(s, word string, hides func(before string) bool) string {
 		}
 		start, end := from+i, from+i+len(word)
 		begins := !joins(s[:start], word) || shortFlag().MatchString(s[max(0, start-len(" -p")):start])
-		if from = start + 1; begins && !joins(word, s[end:]) && hides(s[:start]) {
+		from = start + 1
+		if begins && !joins(word, s[end:]) && hides(s[:start]) {
 			b.WriteString(s[done:start] + redacted)
 			from, done = end, end
 		}

@@ -32,10 +32,11 @@ func (r *Rules) expectOwnFields(s *Sink, w *words, labels []Column, a, b []Recor
 			o.owners[seen] = i
 		}
 	}
-	var isBatched bool
-	if o.want, isBatched = o.byOwner(a); isBatched {
+	want, isBatched := o.byOwner(a)
+	if isBatched {
 		return nil
 	}
+	o.want = want
 	other, _ := o.byOwner(b)
 	inputs := make([]Fields, len(o.want))
 	for i := range inputs {
@@ -113,12 +114,14 @@ func (o *ownFields) roleOf(path string, inputs []Fields, other [][]Fields) (_ Ro
 		if !slices.Equal(values, valuesOf(other[i], path)) {
 			return Loose, false
 		}
-		if values = slices.DeleteFunc(values, func(v string) bool { return v == "" }); len(values) > 0 {
+		values = slices.DeleteFunc(values, func(v string) bool { return v == "" })
+		if len(values) > 0 {
 			samples, all = append(samples, sample{inputs[i], values}), append(all, values...)
 		}
 	}
 	role := RoleOf(path, all, o.rules.Clock)
-	switch all = slices.Compact(slices.Sorted(slices.Values(all))); {
+	all = slices.Compact(slices.Sorted(slices.Values(all)))
+	switch {
 	case role == Time:
 	case o.words.tier != shared && followsInput(path, samples):
 		for _, value := range all {

@@ -74,7 +74,8 @@ func TestFields(t *testing.T) {
 			}
 			var got []string
 			for _, d := range r.CompareFields(Run{"out": append(records(fmt.Sprintf(c.format, 2, c.got)), usual[2:]...)}) {
-				if got = append(got, strings.Join([]string{d.Field, roles[d.Role], d.Got, d.Want}, " ")); d.Input != 1 {
+				got = append(got, strings.Join([]string{d.Field, roles[d.Role], d.Got, d.Want}, " "))
+				if d.Input != 1 {
 					t.Errorf("the difference belongs to record %d", d.Input)
 				}
 			}

@@ -30,7 +30,7 @@ var (
 	bookkeepingName = text.Regexp(`(?i)(?:^|[^a-z])(?:attempts?|retry|retries|tries|redelivered|offset|partition|error|duration|latency|elapsed)(?:$|[^a-z])`)
 )
 
-// IsBookkeepingName reports whether a field is named like one that a fault changes.
+// IsBookkeepingName reports whether a field has the name of a counter, an offset, a duration or an error.
 func IsBookkeepingName(path string) bool {
 	return bookkeepingName().MatchString(camelHump().ReplaceAllString(lastName(path), "${1}_$2"))
 }

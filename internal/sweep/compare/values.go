@@ -274,10 +274,13 @@ func (v *values) explain(f *Finding, dead *Strays) {
 		got, _ := parseNumber(s.Got)
 		want, _ := parseNumber(s.Want)
 		excess, change := got.Sub(got, want), new(big.Rat).Sub(want, v.early.sum(s.Name, Column{Name: s.Field}))
-		if s.Input = v.inputWith(s.Name, format(new(big.Rat).Abs(excess))); s.Input != NoInput && change.Sign() != 0 {
-			if s.Means = Lost; excess.Sign() == change.Sign() {
-				s.Means = Duplicated
-			}
+		s.Input = v.inputWith(s.Name, format(new(big.Rat).Abs(excess)))
+		switch {
+		case s.Input == NoInput || change.Sign() == 0:
+		case excess.Sign() == change.Sign():
+			s.Means = Duplicated
+		default:
+			s.Means = Lost
 		}
 		v.explainAmount(s, excess, change, holderOf)
 	}

@@ -32,7 +32,8 @@ func (f format) fields(body string) func(yield func(name, value string) bool) {
 				return
 			}
 			name, value, skip := f.field(body[:len(body)-len(rest)+len(before)], after)
-			if rest = after[skip+len(value):]; name != "" && value != "" && !yield(name, value) {
+			rest = after[skip+len(value):]
+			if name != "" && value != "" && !yield(name, value) {
 				return
 			}
 		}
@@ -58,7 +59,8 @@ const minNumber = 4
 // jsonField returns a string without its quotes, or a number.
 func jsonField(before, after string) (name, value string, skip int) {
 	before, isQuoted := strings.CutSuffix(strings.TrimSpace(before[max(0, len(before)-maxName):]), `"`)
-	if before, name = cutName(before); !isQuoted || !strings.HasSuffix(before, `"`) {
+	before, name = cutName(before)
+	if !isQuoted || !strings.HasSuffix(before, `"`) {
 		return "", "", 0
 	}
 	for skip < len(after) && after[skip] <= ' ' {
@@ -93,7 +95,8 @@ func unquote(value string) string {
 }
 
 func formField(before, after string) (name, value string, skip int) {
-	if before, name = cutName(before); before != "" && !strings.ContainsAny(before[len(before)-1:], "?&#") {
+	before, name = cutName(before)
+	if before != "" && !strings.ContainsAny(before[len(before)-1:], "?&#") {
 		return "", "", 0
 	}
 	return unescape(name), upTo(after, "&# \t\r\n"), 0
@@ -116,7 +119,8 @@ func xmlElement(before, after string) (name, value string, skip int) {
 	if !strings.HasSuffix(before, "<") {
 		return "", "", 0
 	}
-	if value = upTo(after, "<"); !strings.HasPrefix(after[len(value):], "</") {
+	value = upTo(after, "<")
+	if !strings.HasPrefix(after[len(value):], "</") {
 		return "", "", len(value)
 	}
 	return name, value, 0

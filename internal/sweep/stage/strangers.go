@@ -33,7 +33,8 @@ func (s *Stage) Strangers() (all []Stranger) {
 	}
 	for _, in := range s.Processes() {
 		for _, peer := range in.peers() {
-			if peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port()); !isOwn(peer) {
+			peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port())
+			if !isOwn(peer) {
 				all = append(all, Stranger{Address: peer, Name: s.Commands.Variables.nameOf(peer), Process: in.Name, IsKnown: s.isKnown(peer)})
 			}
 		}

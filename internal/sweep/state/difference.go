@@ -85,7 +85,7 @@ func (l *Lens) pair(sink string, missing, strange []string) (wrong []Difference,
 // maxRivals is the number of strange rows that compete for a missing one.
 const maxRivals = 8
 
-// mostAlike returns the indexes of the strange row and the missing one that differ in the fewest cells.
+// mostAlike returns the indexes of the strange row and the missing row that differ in the fewest cells.
 func mostAlike(strange, missing []string) (s, m int) {
 	least := -1
 	for i, key := range strange[:min(len(strange), maxRivals)] {

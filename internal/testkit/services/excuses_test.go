@@ -40,7 +40,9 @@ func TestExcusesOfServices(t *testing.T) {
 		{"in a call", cut, design{Key: true, Rate: 1, DefaultsRate: true}, sweep.WrongValue, true, ""},
 		{"a count of attempts is printed", "fatal", design{style: style{Attempts: true}, Sink: toTopic}, sweep.ExactlyOnce, false, "differs after a fault"},
 
-		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, sweep.WrongValue, false, ""},
+		{"at least once allows a repeated amount", "STORE/after/cut/2", design{Sink: toBalance, Rate: 3, AtLeastOnce: true}, sweep.WrongValue, false, "repeated work explains it"},
+		{"also if its writes are taken for polls", "fetch/after/sigterm",
+			design{Sink: toBalance, AtLeastOnce: true, Commits: never, Counts: true, Works: timedBatches, BatchSize: 5, FlushAfter: 2300 * time.Millisecond}, sweep.WrongValue, false, ""},
 		{"but not a lost one", "offset_commit/after/kill", design{Sink: toBalance, Rate: 3, AtLeastOnce: true, Commits: beforeWork}, sweep.WrongValue, true, ""},
 		{"nor one that no repeat has written", cut, design{Sink: toTable, AtLeastOnce: true, AddsAtRetry: true}, sweep.WrongValue, true, ""},
 	} {
@@ -123,6 +125,16 @@ func TestStatusWithoutFlag(t *testing.T) {
 		o.GivenUp = nil
 		if r := sweepModel(t, d, o); !r.Passed() || r.Cells[0].Outcome != c.want || strings.Contains(r.String(), "use --given-up") != (c.want == sweep.Undecided) {
 			t.Errorf("want %s:\n%s", c.want, r)
+		}
+	}
+}
+
+// TestUnjudgedAmount has a balance that lacks records in a cell which counts only words.
+func TestUnjudgedAmount(t *testing.T) {
+	for onBad, want := range map[onBad]bool{dropsBatch: true, skipsBad: false} {
+		r := sweepDesign(t, plain(design{Sink: toBalance, AtLeastOnce: true, OnBad: onBad}), only("garbage"))
+		if strings.Contains(r.String(), "balances.cents differs after a fault") != want {
+			t.Errorf("want the note: %t\n%s", want, r)
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 type model interface {
 	fmt.Stringer
 	flaws() []flaw
+	word(own string) string
 	// mistakeIn returns what is wrong with the advice of a finding, or "".
 	mistakeIn(*sweep.Finding) mistake
 }

@@ -105,7 +105,7 @@ func (s *swept) scoreWrong(all score) {
 	for i, l := range s.ledgers {
 		if outputs := s.comparedOf(l.Damaged); len(outputs) > 0 {
 			damaged = append(damaged, s.Cells[i].Name())
-			isReported = isReported || reportsDamage(&s.Cells[i], outputs)
+			isReported = isReported || reportsDamage(&s.Cells[i], outputs) || s.notesDamage(outputs)
 		}
 	}
 	if damaged != nil {
@@ -116,10 +116,19 @@ func (s *swept) scoreWrong(all score) {
 	}
 }
 
-// comparedOf returns the outputs that the report lists as compared.
+// notesDamage reports whether a note says that the amount in one of some outputs differs.
+func (s *swept) notesDamage(outputs []string) bool {
+	return slices.ContainsFunc(s.Notes, func(n sweep.Note) bool {
+		return slices.ContainsFunc(outputs, func(name string) bool { return strings.HasPrefix(n.Text, name+"."+s.model.word("cents")+" differs") })
+	})
+}
+
+// comparedOf returns the outputs that the report lists as compared. A balance is none if the report lists its amount as not compared.
 func (s *swept) comparedOf(outputs []string) (all []string) {
 	for _, sink := range s.Compared {
-		if _, name := compare.SplitSink(sink.Name); sink.Method != compare.NotAtAll && slices.Contains(outputs, name) {
+		_, name := compare.SplitSink(sink.Name)
+		isSkipped := name == s.model.word("balances") && slices.ContainsFunc(sink.Skipped, func(f compare.Skipped) bool { return f.Field == s.model.word("cents") })
+		if sink.Method != compare.NotAtAll && !isSkipped && slices.Contains(outputs, name) {
 			all = append(all, name)
 		}
 	}

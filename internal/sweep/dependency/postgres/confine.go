@@ -66,7 +66,8 @@ func (s lexemes) databases() (names []lexeme) {
 		}
 	}
 	for ; at > 0 && at < len(s); at += 2 {
-		if names = append(names, s[at]); !s.has(at+1, ",") {
+		names = append(names, s[at])
+		if !s.has(at+1, ",") {
 			break
 		}
 	}

@@ -141,7 +141,8 @@ func (c *Clone) Leaks(ctx context.Context) (leaks []string) {
 		if err != nil || c.AllowsForeignWrites {
 			return err
 		}
-		if rows, err = query(ctx, conn, leakQuery); len(rows) > 0 {
+		rows, err = query(ctx, conn, leakQuery)
+		if len(rows) > 0 {
 			leaks = append(leaks, exposedText(rows))
 		}
 		return err
