@@ -152,10 +152,15 @@ func (q *inquiry) asUntried() *excuse {
 	return nil
 }
 
+// isOfLeftOut reports whether a wrong value is a part of a request that the state leaves out: the run with all requests ends with it.
+func (q *inquiry) isOfLeftOut(d state.Difference) bool {
+	return d.Kind == compare.WrongValue && q.expected != q.whole && d.IsRightIn(q.whole.Steps[len(q.whole.Steps)-1])
+}
+
 // asOvertaken explains a wrong value by the order of the work, if only values differ.
 func (q *inquiry) asOvertaken(d state.Difference) *excuse {
 	isRow := func(other state.Difference) bool { return other.Kind != compare.WrongValue && !q.tolerates(other) }
-	if !q.rec.Requests.Overtaken || d.Role == compare.Unset || q.meaningOf(d) == compare.Duplicated || slices.ContainsFunc(q.differences, isRow) {
+	if !q.rec.Requests.Overtaken || q.isOfLeftOut(d) || d.Role == compare.Unset || q.meaningOf(d) == compare.Duplicated || slices.ContainsFunc(q.differences, isRow) {
 		return nil
 	}
 	return &excuse{outcome: Undecided, why: "its effects came after those of later requests", advice: "if the application only takes longer to recover, use --wait"}

@@ -81,7 +81,7 @@ func (b *Baseline) hasGivenUp(request int, m match) bool {
 func (q *inquiry) statusIn(d state.Difference) (found *excuse) {
 	owners := q.ownersOf(d)
 	wasThere := slices.ContainsFunc(owners, func(request int) bool { return d.Role != compare.Unset && d.IsRightIn(q.before(q.expected, request)) })
-	if wasThere || d.Role == compare.Bookkeeping || d.Role == compare.Echo {
+	if wasThere || q.isOfLeftOut(d) || d.Role == compare.Bookkeeping || d.Role == compare.Echo {
 		return nil
 	}
 	for _, s := range q.statusesIn(d, q.want) {

@@ -31,6 +31,7 @@ var (
 // A recordedSweep is a sweep of a program of integration/service. testdata/NAME.jsonl has its runs, and testdata/NAME.txt its report.
 type recordedSweep struct {
 	design, bug string
+	as          string // the name of its files, if design and bug are not enough
 	requests    string // the file of an application, in integration/testdata
 	effects     bool
 	last        string
@@ -62,13 +63,24 @@ var recordedSweeps = []recordedSweep{
 	{design: "api", bug: "commits-first", requests: "orders.http", only: []string{"produce/before/kill"}, want: []string{
 		`half done: POST /orders got no response. It is in table "orders", and not in topic "orders"`,
 	}},
+	{design: "api", bug: "commits-first", as: "api-cancels", requests: "orders-with-cancel.http", only: []string{"produce/before/kill/POST-orders-id-cancel"}, want: []string{
+		`half done: POST /orders/{id}/cancel got no response. It is in table "orders", and not in topic "cancellations"`,
+	}},
+	{design: "api", bug: "commits-first", as: "api-pays", requests: "orders-with-login.http", only: []string{"produce/before/kill/POST-orders-id-pay"}, want: []string{
+		`half done: POST /orders/{id}/pay got no response. It is in table "orders", and not in topic "payments"`,
+	}},
 	{design: "api", bug: "key-after", requests: "orders-with-key.http", only: []string{"DATABASE_URL/after/kill/POST-orders.1"}, want: []string{
 		`duplicated: POST /orders got 201 after a retry, and it is more than once in table "orders"`, "repeated",
 	}},
 	{design: "api", requests: "orders.http", only: []string{"DATABASE_URL/before/cut/POST-orders.1", "produce/after/kill"}, want: []string{"repeated"}},
 }
 
-func (s *recordedSweep) name() string { return strings.TrimSuffix(s.design+"-"+s.bug, "-") }
+func (s *recordedSweep) name() string {
+	if s.as != "" {
+		return s.as
+	}
+	return strings.TrimSuffix(s.design+"-"+s.bug, "-")
+}
 
 func (s *recordedSweep) program() sweep.Program {
 	if s.requests != "" {
