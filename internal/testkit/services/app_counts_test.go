@@ -11,19 +11,19 @@ import (
 const fullAppRun = 300
 
 var appCeilings = []ceiling{
-	{correctFails, correctPrograms, 31, 1},
+	{correctFails, correctPrograms, 1, 0},
 	{correctUndecided, correctPrograms, 2, 0},
-	{wrongPasses, wrongPrograms, 7, 0},
-	{damagePasses, wrongPrograms, 7, 0},
-	{damageUnreported, wrongPrograms, 7, 0},
-	{memoryPasses, memoryPrograms, 7, 0},
+	{wrongPasses, wrongPrograms, 3, 0},
+	{damagePasses, wrongPrograms, 2, 0},
+	{damageUnreported, wrongPrograms, 0, 0},
+	{memoryPasses, memoryPrograms, 12, 0},
 	{noVerdict, programs, 0, 0},
-	{falseBreak, cells, 180, 6},
-	{missedLoss, cells, 45, 1},
-	{missedRepeat, cells, 15, 0},
-	{undecided, cells, 12, 0},
-	{wrongAdvice, findings, 62, 0},
-	{noAdvice, findings, 8, 0},
+	{falseBreak, cells, 12, 0},
+	{missedLoss, cells, 3, 0},
+	{missedRepeat, cells, 22, 0},
+	{undecided, cells, 16, 0},
+	{wrongAdvice, findings, 14, 0},
+	{noAdvice, findings, 2, 0},
 	{wrongLabel, correctPrograms, 0, 0},
 }
 

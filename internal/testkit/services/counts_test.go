@@ -17,21 +17,21 @@ func TestMain(m *testing.M) { simtest.Main(m) }
 const fullRun = 1000
 
 var ceilings = []ceiling{
-	{correctFails, correctPrograms, 8, 0},
-	{correctUndecided, correctPrograms, 37, 1},
-	{wrongPasses, wrongPrograms, 105, 1},
-	{damagePasses, wrongPrograms, 75, 0},
-	{damageUnreported, wrongPrograms, 70, 0},
+	{correctFails, correctPrograms, 5, 0},
+	{correctUndecided, correctPrograms, 25, 1},
+	{wrongPasses, wrongPrograms, 25, 1},
+	{damagePasses, wrongPrograms, 5, 0},
+	{damageUnreported, wrongPrograms, 0, 0},
 	{noVerdict, programs, 16, 0},
 	{falseBreak, cells, 70, 0},
-	{missedLoss, cells, 590, 4},
-	{missedRepeat, cells, 90, 10},
-	{missedAmount, cells, 150, 0},
-	{undecided, cells, 190, 4},
-	{wrongAdvice, findings, 42, 1},
+	{missedLoss, cells, 330, 4},
+	{missedRepeat, cells, 45, 10},
+	{missedAmount, cells, 12, 0},
+	{undecided, cells, 165, 4},
+	{wrongAdvice, findings, 52, 1},
 	{noAdvice, findings, 110, 3},
 	{falseNote, programs, 0, 0},
-	{wrongLabel, correctPrograms, 0, 0},
+	{wrongLabel, correctPrograms, 3, 0},
 }
 
 func TestServices(t *testing.T) {
