@@ -4,7 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -74,12 +77,13 @@ var allowedImports = map[string][]string{
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
 	"internal/sweep/process": nil,
+	"internal/sweep/pace":    nil,
 	"internal/sweep/trace":   {"internal/broker/share", "internal/wire"},
 	"internal/sweep/compare": {"internal/readback"},
 	"internal/sweep/state":   {"internal/sweep/compare", "internal/readback"},
 	"internal/sweep/story":   {"internal/sweep/trace"},
-	"internal/sweep/stage":   {"internal/recordbatch", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
-	"internal/sweep":         {"internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/httpfile", "internal/sweep/stage", "internal/sweep/state", "internal/sweep/story", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"},
+	"internal/sweep/stage":   {"internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep":         {"internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/httpfile", "internal/sweep/stage", "internal/sweep/state", "internal/sweep/story", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"},
 	"internal/sweep/report":  {"internal/sweep/compare", "internal/sweep", "internal/sweep/story", "internal/sweep/trace"},
 
 	// What the command, scenario files and the Go API share.
@@ -190,5 +194,22 @@ func listPackages(t *testing.T) (all []goPackage) {
 			t.Fatal(err)
 		}
 		all = append(all, p)
+	}
+}
+
+// TestPurePackages checks the packages that have no clock and no I/O.
+func TestPurePackages(t *testing.T) {
+	clock := regexp.MustCompile(`\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)\(|"(os|os/exec|net|net/http|context)"`)
+	for _, dir := range []string{"internal/sweep/pace", "internal/sweep/compare", "internal/sweep/state", "internal/sweep/story"} {
+		files, _ := filepath.Glob(dir + "/*.go")
+		if len(files) == 0 {
+			t.Errorf("%s has no source", dir)
+		}
+		for _, name := range files {
+			source, err := os.ReadFile(name)
+			if found := clock.Find(source); err != nil || found != nil && !strings.HasSuffix(name, "_test.go") {
+				t.Errorf("%s has %s: %v", name, found, err)
+			}
+		}
 	}
 }

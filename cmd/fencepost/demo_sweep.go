@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -20,8 +21,8 @@ import (
 )
 
 // demoTimers are shorter than the default, because the service of the demo is known to be quick.
-func demoTimers() sweep.Timers {
-	t := sweep.DefaultTimers
+func demoTimers() pace.Timers {
+	t := pace.DefaultTimers
 	t.Quiet, t.Flush, t.Lost = 300*time.Millisecond, time.Second, time.Second
 	return t
 }

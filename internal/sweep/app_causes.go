@@ -76,6 +76,9 @@ func (h *hearing) problem(o Outcome, request int, d state.Difference, what, advi
 	if harm == story.Missing && h.rec.Requests.Restarted != nil {
 		p.Evidence = fmt.Sprintf("still missing after a silence of %s, SIGTERM and a restart; if the program writes it later than that, use --wait", h.rec.Silence.Round(time.Second))
 	}
+	if harm == story.Missing && h.rec.Killed {
+		p.Because = joinClauses(p.Because, "the sweep then killed "+nameOf(h.rec.Cell.Process)+", because only its memory could have the request")
+	}
 	return p
 }
 

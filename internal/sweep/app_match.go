@@ -1,6 +1,11 @@
 package sweep
 
-import "github.com/fencepostmq/fencepost/internal/sweep/state"
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
+)
 
 // A match is how a state differs from an expected one.
 type match struct {
@@ -12,6 +17,11 @@ type match struct {
 }
 
 func (m match) isRight() bool { return m.expected != nil && m.wrong == 0 }
+
+// mayHeal reports whether further work could correct a difference.
+func (m match) mayHeal() bool {
+	return slices.ContainsFunc(m.differences, func(d state.Difference) bool { return d.Kind != compare.Duplicated && d.Kind != state.Repeated })
+}
 
 // closest compares a state with those of some runs after one request, and returns the best match.
 func (a *Application) closest(all []*Expected, request int, got state.View) (best match) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -140,7 +141,7 @@ func (q *requester) deny(i int) bool {
 
 // denialOf returns "" in a run without faults.
 func (q *requester) denialOf(i int, x Exchange) string {
-	if q.trial.fault.Goal == AnyOutputs {
+	if q.trial.fault.Goal == pace.AnyOutputs {
 		return ""
 	}
 	return q.base.App.denialOf(i, x)
@@ -152,7 +153,7 @@ const maxSends = 4
 // deliver sends a request, and again as a caller may. A refused connection has delivered nothing, so it is always tried again.
 func (q *requester) deliver(i int, x *Exchange) {
 	r := q.spec.requests.Requests[i]
-	mayRetry := (r.HasKey || q.spec.Retry) && q.trial.fault.Goal != AnyOutputs
+	mayRetry := (r.HasKey || q.spec.Retry) && q.trial.fault.Goal != pace.AnyOutputs
 	for refused := 0; !q.failed(); q.awaitUp() {
 		response := q.awaitResponse(q.send(r.Route))
 		if twin := q.twin; twin != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -17,8 +18,7 @@ import (
 // This file has the scripts of an application's runs without faults.
 
 // firstRequests learns when the application is ready, which calls are polls, and how long it may be silent while it works.
-var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *requester) {
-	t := q.spec.Timers
+var firstRequests = &Fault{Goal: pace.AnyOutputs, Script: withRequests(func(q *requester) {
 	q.rec.Survey = &Survey{}
 	q.learnHabits(q.closed)
 	if q.failed() || len(q.rec.Survey.Unknown) > 0 && q.spec.topics == nil {
@@ -32,7 +32,7 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 		if r.Writes && sent[r.Route] <= 2 {
 			outboxes = q.exchangePatiently(i, outboxes)
 		} else {
-			q.exchangeAlone(i, func(*stage.Snapshot) time.Duration { return max(t.Wave, t.Late) })
+			q.exchangeAlone(i, pace.FirstState, func(*pace.Situation, *stage.Snapshot) {})
 		}
 		if slices.ContainsFunc(q.run.Exchanges, Exchange.lacksResponse) { // that is an error, and each later request may wait as long
 			q.concludeAlone()
@@ -40,8 +40,12 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 		}
 	}
 	v := q.await(func(v *stage.Snapshot) bool {
-		silence := min(time.Since(v.Worked), time.Since(q.lastWrite(v, atStart)), time.Since(q.responded))
-		return silence >= max(t.Lost+t.Quiet, t.Late) && (!isBehind(&v.State) || silence >= t.Stalled)
+		s := q.situation(pace.FirstEnd, v)
+		s.Flow.Silence = min(time.Since(v.Worked), time.Since(q.lastWrite(v, atStart)), time.Since(q.responded))
+		if isBehind(&v.State) {
+			s.Flow.State = pace.Waiting
+		}
+		return q.next(s) == pace.Done
 	})
 	if q.failed() {
 		return
@@ -55,7 +59,7 @@ var firstRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *reques
 // exchangePatiently sends a request of the first run, and waits longer while it has changed a polled table and no record has followed. It
 // returns the tables without those that it has waited for in vain, so that a table which is no outbox costs that time only once.
 func (q *requester) exchangePatiently(i int, outboxes []string) []string {
-	t, before, written := q.spec.Timers, q.rec.Outputs, q.stage.Kafka.Trace.State().Written
+	before, written := q.rec.Outputs, q.stage.Kafka.Trace.State().Written
 	if i == 0 {
 		before = q.rec.Survey.Early
 	}
@@ -63,12 +67,11 @@ func (q *requester) exchangePatiently(i int, outboxes []string) []string {
 	waits := func(table string) bool {
 		return !isSent && !slices.EqualFunc(before[table], q.rec.Outputs[table], func(a, b compare.Record) bool { return reflect.DeepEqual(a, b) })
 	}
-	q.exchangeAlone(i, func(v *stage.Snapshot) time.Duration {
-		isSent = !maps.Equal(written, v.Written)
+	q.exchangeAlone(i, pace.FirstState, func(s *pace.Situation, v *stage.Snapshot) {
+		isSent, s.Flow.Writes = !maps.Equal(written, v.Written), true
 		if slices.ContainsFunc(outboxes, waits) {
-			return max(t.Lost+t.Quiet, t.Late)
+			s.Flow.State = pace.Waiting
 		}
-		return max(t.Quiet, t.Late)
 	})
 	return slices.DeleteFunc(outboxes, waits)
 }
@@ -97,39 +100,38 @@ func (q *requester) longestFirstSend() (longest time.Duration) {
 			longest = max(longest, time.Duration((a.Seconds-exchanges[ofRoute[0]].Began)*float64(time.Second)))
 		}
 	}
-	return min(longest, q.spec.Timers.Lost+q.spec.Timers.Quiet)
+	return min(longest, q.spec.Timers.LongestPause())
 }
 
 // plainRequests sends the requests of an application whose pace is known.
-var plainRequests = &Fault{Goal: AnyOutputs, Script: withRequests(func(q *requester) {
+var plainRequests = &Fault{Goal: pace.AnyOutputs, Script: withRequests(func(q *requester) {
 	q.rec.Survey = &Survey{Calls: slices.Clone(q.base.Load.Calls)}
 	q.awaitUp()
 	q.stage.RaiseSequences()
 	q.marks = q.stage.Marks()
 	q.lookEarly()
 	for i := range q.spec.requests.Requests {
-		q.exchangeAlone(i, func(v *stage.Snapshot) time.Duration { return q.pauseAlone(i, v) })
+		q.exchangeAlone(i, pace.UsualState, func(s *pace.Situation, v *stage.Snapshot) {
+			s.Flow.Writes, s.Flow.IsLast = q.spec.requests.Requests[i].Writes, i == len(q.spec.requests.Requests)-1
+			s.Flow.State = q.stateAlone(i, s.Flow.IsLast, v)
+		})
 	}
 	q.concludeAlone()
 })}
 
-// pauseAlone returns after which silence a run without faults is done with a request. On a busy machine a process may be silent for long, so
-// what earlier runs have shown is waited for.
-func (q *requester) pauseAlone(i int, v *stage.Snapshot) time.Duration {
-	t, a, isLast := q.spec.Timers, q.base.App, i == len(q.spec.requests.Requests)-1
-	switch {
+// stateAlone compares the last look of a run without faults with what earlier runs have shown.
+func (q *requester) stateAlone(i int, isLast bool, v *stage.Snapshot) pace.State {
+	switch a := q.base.App; {
 	case a == nil && !hasAsMany(q.rec.Outputs, q.base.first.Requests.Exchanges[i].Change):
-		return max(t.Lost, q.flowPause())
-	case a != nil && !isLast && a.closest([]*Expected{a.whole}, i, q.view).isRight():
-		return t.Handler
-	case a != nil && isLast && q.hasBacklog(v):
-		return max(t.Silent, 2*q.flowPause())
-	case a != nil && isLast:
-		return max(t.Flush, 2*q.flowPause())
-	case q.spec.requests.Requests[i].Writes || isLast:
-		return q.flowPause()
+		return pace.Lacking
+	case a == nil:
+		return pace.Unknown
+	case isLast && q.hasBacklog(v):
+		return pace.Waiting
+	case !isLast && a.closest([]*Expected{a.whole}, i, q.view).isRight():
+		return pace.Right
 	}
-	return max(t.Handler, q.base.Pace.Silence)
+	return pace.Wrong
 }
 
 // hasBacklog reports whether a record is not committed, or a row waits for a relay. If a relay deletes its rows, the table then has more than
@@ -148,13 +150,13 @@ func hasAsMany(run compare.Run, other state.Change) bool {
 }
 
 // exchangeAlone sends a request, and records its calls and the state after it.
-func (q *requester) exchangeAlone(i int, pause func(*stage.Snapshot) time.Duration) {
+func (q *requester) exchangeAlone(i int, g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) {
 	marks := q.stage.Marks()
 	if i > 0 {
 		q.earlier = q.rec.Outputs
 	}
 	q.exchange(i, func() {
-		q.awaitSilence(pause)
+		q.awaitFlow(g, assess)
 		x := &q.run.Exchanges[i]
 		x.Change = state.Diff(q.earlier, q.rec.Outputs)
 		for n, proxy := range q.stage.Proxies {

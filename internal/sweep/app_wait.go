@@ -6,33 +6,39 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// This file decides when an application is done with a request.
+// This file gathers what Next needs to decide when an application is done with a request.
 
-// flowPause returns the silence after which the flow of a request is over: 1.3 times its longest pause.
-func (q *requester) flowPause() time.Duration {
-	t := q.spec.Timers
-	return max(t.Hold, q.base.Pace.Silence*13/10, t.Late)
-}
-
-// awaitSilence waits until all processes are ready, and have been silent for as long as pause says. It keeps the last look up to date.
-func (q *requester) awaitSilence(pause func(*stage.Snapshot) time.Duration) (silence time.Duration) {
-	t := q.spec.Timers
+// awaitFlow waits for a goal of an application, and returns the silence then. It keeps the last look up to date, and assess adds what that shows.
+func (q *requester) awaitFlow(g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) (silence time.Duration) {
+	situation := func(v *stage.Snapshot, sinceLook time.Duration, isOutdated bool) pace.Situation {
+		s := q.situation(g, v)
+		s.Reached, s.Flow = q.sprung(), pace.Flow{Silence: silence, SinceLook: sinceLook}
+		if !isOutdated {
+			s.Outputs = pace.Some
+			assess(&s, v)
+		}
+		if !isOutdated && q.stage.Outputs.Unreadable() != nil {
+			s.Outputs = pace.Unreadable
+		}
+		return s
+	}
 	q.await(func(v *stage.Snapshot) bool {
 		silence = min(v.Idle, time.Since(q.responded))
-		if silence < t.Handler {
-			return false
-		}
-		if q.looked.Before(v.Active) || q.looked.Before(q.responded) || time.Since(q.looked) >= max(t.Wave, silence/4) || silence >= pause(v) {
+		isOutdated := q.looked.IsZero() || q.looked.Before(v.Active) || q.looked.Before(q.responded)
+		step := q.next(situation(v, max(1, time.Since(q.looked)), isOutdated))
+		if step == pace.Look {
 			q.look()
 			v = q.stage.Snapshot()
 			silence = min(silence, v.Idle)
+			step = q.next(situation(v, 0, false))
 		}
-		return silence >= pause(v) && (q.stage.Outputs.Unreadable() == nil || silence >= t.Lost)
+		return q.take(step)
 	})
 	return silence
 }
@@ -67,19 +73,15 @@ func (q *requester) hasUncommitted(v *stage.Snapshot) bool {
 // awaitCommits waits for the commits of earlier requests, if a trap would take them for those of the next one.
 func (q *requester) awaitCommits(isNeeded bool) {
 	if isNeeded {
-		q.awaitFor(q.commitPause(), func(v *stage.Snapshot) bool { return !isBehind(&v.State) })
+		q.awaitFor(q.base.Pace.CommitPause(q.spec.Timers), func(v *stage.Snapshot) bool { return !isBehind(&v.State) })
 	}
 }
 
 // awaitEarlyCommit waits while the write of a consumer is held, because a timer may commit the record that it works on.
 func (q *requester) awaitEarlyCommit() {
-	if pace := q.base.Pace; q.trial.isAfterFetch && pace.Commits && pace.CommitLag > q.spec.Timers.Hold {
+	if usual := q.base.Pace; q.trial.isAfterFetch && usual.Commits && usual.CommitLag > q.spec.Timers.Hold {
 		q.awaitCommits(true)
 	}
-}
-
-func (q *requester) commitPause() time.Duration {
-	return max(q.spec.Timers.Lost+q.spec.Timers.Quiet, q.base.Pace.CommitLag*3/2)
 }
 
 // match compares the last look with the states that the responses so far allow.
@@ -107,24 +109,35 @@ func (q *requester) isUnderway(v *stage.Snapshot, m match) bool {
 	return q.hasUncommitted(v) || len(v.Abandoned()) > 0 || slices.ContainsFunc(q.base.App.polled, waits)
 }
 
-// settle waits for the effects of a request in a cell, and reports whether the state is right. Once it has been wrong, it only waits for a silence.
+// assessCell adds to a situation how the state of a cell compares with those without faults.
+func (q *requester) assessCell(s *pace.Situation, v *stage.Snapshot) {
+	switch m := q.match(); {
+	case m.isRight() && len(q.base.App.lens.Strays(m.want, q.view)) == 0:
+		s.Flow.State = pace.Right
+	case m.isRight():
+		s.Flow.State = pace.Strays
+	case q.isUnderway(v, m):
+		s.Flow.State = pace.Waiting
+	default:
+		s.Flow.State = pace.Wrong
+		s.Flow.OnlyInMemory = s.Goal != pace.SameEndAgain && !m.isGivenUp && m.mayHeal() && q.isConfirmed() && !isBehind(&v.State)
+	}
+	_, s.HadFailure = q.lastFailure(v)
+	s.MayKill = q.trial.mayKill && !q.rec.Killed
+}
+
+// isConfirmed reports whether the response to the request with the fault has said that it is done.
+func (q *requester) isConfirmed() bool {
+	i, all := q.trial.request, q.run.Exchanges
+	return i < len(all) && isGood(all[i].Status) && q.denialOf(i, all[i]) == ""
+}
+
+// settle waits for the effects of a request in a cell, and reports whether the state is right.
 func (q *requester) settle(i int, wasRight bool) bool {
-	t, isHit := q.spec.Timers, i == q.trial.request
-	q.awaitSilence(func(v *stage.Snapshot) time.Duration {
-		q.abortOrphans(v)
-		switch m := q.match(); {
-		case isHit && !q.sprung() && q.trial.isAtCommit():
-			return q.commitPause()
-		case isHit && !q.sprung():
-			return max(t.Lost, q.flowPause())
-		case m.isRight() && !isHit && len(q.base.App.lens.Strays(m.want, q.view)) == 0:
-			return t.Handler
-		case m.isRight(), !wasRight:
-			return q.flowPause()
-		case q.isUnderway(v, m):
-			return max(t.Silent, 2*q.flowPause())
-		}
-		return max(2*t.Quiet, 2*q.flowPause())
+	q.awaitFlow(pace.SameState, func(s *pace.Situation, v *stage.Snapshot) {
+		q.assessCell(s, v)
+		s.Flow.IsHit, s.Flow.AtCommit, s.Flow.WasWrong = i == q.trial.request, q.trial.isAtCommit(), !wasRight
+		s.MayAbort = s.HasOrphans && !q.trial.keepOrphans
 	})
 	if q.failed() {
 		return false
@@ -135,22 +148,13 @@ func (q *requester) settle(i int, wasRight bool) bool {
 	return m.isRight()
 }
 
-// abortOrphans ends the transactions of dead processes, which would hide records until they time out.
-func (q *requester) abortOrphans(v *stage.Snapshot) {
-	if len(v.Abandoned()) > 0 && v.Idle >= q.spec.Timers.Flush && !q.trial.keepOrphans {
-		q.rec.Aborted = len(q.stage.Kafka.AbortAbandoned()) > 0 || q.rec.Aborted
-	}
-}
-
 // conclude waits for the end of a cell. If work is missing then, all processes are stopped and started again, which may let them finish it.
 func (q *requester) conclude() {
-	q.rec.Silence = q.awaitEnd(q.spec.Timers.Lost)
+	q.rec.Silence = q.awaitEnd(pace.SameEnd)
 	if q.failed() {
 		return
 	}
-	m := q.match()
-	mayHeal := func(d state.Difference) bool { return d.Kind != compare.Duplicated && d.Kind != state.Repeated }
-	if m.isRight() || m.isGivenUp || !slices.ContainsFunc(m.differences, mayHeal) {
+	if m := q.match(); m.isRight() || m.isGivenUp || !m.mayHeal() {
 		return
 	}
 	outputs := q.rec.Outputs
@@ -161,25 +165,16 @@ func (q *requester) conclude() {
 		in.Note(trace.Stopped, "", "SIGTERM, "+stopStalled)
 		in.Stop(q.spec.Timers.Flush + q.base.Pace.Startup)
 	}
-	q.awaitEnd(2 * q.spec.Timers.Quiet)
+	q.awaitEnd(pace.SameEndAgain)
 	if slices.ContainsFunc([]Ending{Crashing, TimedOut}, q.hasEnded) { // the restart is no fault of the cell
 		q.rec.Ending, q.rec.Outputs = Completed, nil
 	}
 	q.run.Restarted, q.rec.Outputs = q.rec.Outputs, outputs
 }
 
-// awaitEnd waits for a silence, which is at least long if the state is wrong, and takes a last look.
-func (q *requester) awaitEnd(long time.Duration) time.Duration {
-	t := q.spec.Timers
-	silence := q.awaitSilence(func(v *stage.Snapshot) time.Duration {
-		switch m := q.match(); {
-		case m.isRight():
-			return q.flowPause()
-		case q.isUnderway(v, m):
-			return max(t.Stalled, 2*q.flowPause(), q.commitPause())
-		}
-		return max(long, 2*q.flowPause())
-	})
+// awaitEnd waits for the end of a cell, takes a last look, and returns the silence before that.
+func (q *requester) awaitEnd(g pace.Goal) time.Duration {
+	silence := q.awaitFlow(g, q.assessCell)
 	if !q.failed() {
 		q.stage.Outputs.PollLast()
 		q.look()

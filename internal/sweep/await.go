@@ -7,16 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
-)
-
-const (
-	// tick is how often a run looks at its program.
-	tick = 20 * time.Millisecond
-	// slowTick replaces it while the program is quiet.
-	slowTick = 100 * time.Millisecond
-	// longWait is after how long a run says what it waits for. It says so again whenever the time has doubled.
-	longWait = 8 * time.Second
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // A clock is the time limit of a run. It starts again at each fault of the cell, so that those do not use it up.
@@ -61,13 +54,13 @@ func (p *player) pause(v *stage.Snapshot) {
 			detail += ": if that is no output, use --ignore"
 		}
 		p.end(TimedOut, detail)
-	case c.waiting != nil && running > max(longWait, 2*c.told, 2*p.base.Length):
+	case c.waiting != nil && running > max(pace.LongWait, 2*c.told, 2*p.base.Length):
 		c.told = running
 		c.waiting(fmt.Sprintf("after %s, %s", running.Round(time.Second), p.busyWith(v)))
 	}
-	interval := tick
-	if time.Since(v.Active) > p.spec.Timers.Quiet+slowTick {
-		interval = slowTick
+	interval := pace.Tick
+	if time.Since(v.Active) > p.spec.Timers.Quiet+pace.SlowTick {
+		interval = pace.SlowTick
 	}
 	p.stage.SleepUntil(interval, p.stage.Target.Exited(), sprung)
 }
@@ -113,26 +106,45 @@ func (p *player) awaitCommit(at stage.Location, limit time.Duration) bool {
 func (p *player) revive() { p.await(func(*stage.Snapshot) bool { return true }) }
 
 // situation returns what Next needs for the goals of a script.
-func (p *player) situation(g Goal, v *stage.Snapshot) Situation {
-	return Situation{
+func (p *player) situation(g pace.Goal, v *stage.Snapshot) pace.Situation {
+	return pace.Situation{
 		Goal: g, HasInput: p.spec.input.Len() > 0, HasGroup: len(v.Groups) > 0, HasOrphans: len(v.Abandoned()) > 0, HasSecond: p.stage.Second.IsAlive(),
 		Connected: v.Connected, Ready: v.Ready, Fetched: v.Fetched, Settled: v.Settled, OneShort: v.OneShort, Awaited: v.Awaited, Joining: v.Joining > 0, Behind: v.Behind,
 		Idle: v.Idle, Quiet: v.Quiet, SinceActive: time.Since(v.Active), SinceWork: time.Since(v.Worked),
+		Start: pace.Start{IsOver: !p.isStarting, HasTimeout: p.spec.Timeout > 0},
 	}
 }
 
+// next asks what to do in a situation.
+func (p *player) next(s pace.Situation) pace.Step { return pace.Next(s, p.base.Pace, p.spec.Timers) }
+
+// take takes a step during which the run goes on, and reports whether the wait is over instead.
+func (p *player) take(step pace.Step) (isOver bool) {
+	switch step {
+	case pace.Kill:
+		p.rec.Killed = true
+		p.stage.Target.Kill()
+	case pace.Abort:
+		for _, id := range p.stage.Kafka.AbortAbandoned() {
+			p.rec.Aborted = true
+			p.stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: "the sweep aborts transaction " + quote(id) + " of a dead process"})
+		}
+	}
+	return step >= pace.Done
+}
+
 // has reports whether the program has come to a goal of a script.
-func (p *player) has(g Goal, v *stage.Snapshot) bool {
-	return Next(p.situation(g, v), p.base.Pace, p.spec.Timers) == Done
+func (p *player) has(g pace.Goal, v *stage.Snapshot) bool {
+	return p.next(p.situation(g, v)) == pace.Done
 }
 
 // awaitGoal waits until the program has come to a goal of a script.
-func (p *player) awaitGoal(g Goal) *stage.Snapshot {
+func (p *player) awaitGoal(g pace.Goal) *stage.Snapshot {
 	return p.await(func(v *stage.Snapshot) bool { return p.has(g, v) })
 }
 
 // awaitTrap waits until the program has come to the trap, or to a goal.
-func (p *player) awaitTrap(g Goal) {
+func (p *player) awaitTrap(g pace.Goal) {
 	p.await(func(v *stage.Snapshot) bool { return p.sprung() || p.has(g, v) })
 }
 
@@ -144,7 +156,7 @@ func (p *player) follow(v *stage.Snapshot) {
 	} else {
 		p.meter.watch(s)
 	}
-	isDue := s.Outputs.Polled().Before(s.Input.FedAt()) || time.Since(s.Outputs.Polled()) >= p.spec.Timers.Quiet+tick
+	isDue := s.Outputs.Polled().Before(s.Input.FedAt()) || time.Since(s.Outputs.Polled()) >= p.spec.Timers.Quiet+pace.Tick
 	if s.Outputs.HasEffects() && s.Input.FedAll() && v.Idle >= p.spec.Timers.Wave && isDue {
 		s.Outputs.Poll()
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
@@ -25,7 +26,7 @@ type Baseline struct {
 	Run     string        // the name of the run that Survey is from
 	Length  time.Duration // of that run
 	Load    Load
-	Pace    Pace
+	Pace    pace.Pace
 	Cost    process.Usage
 	Notes   []Note
 
@@ -57,7 +58,7 @@ func Calibrate(s *Spec, service bool, a, b *Recording) (*Baseline, error) {
 	base := &Baseline{
 		Spec: s, Service: service, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
 		Load: loadOf(s, service, a), Notes: append(notesOf(service, a, b), s.registryNote()...),
-		Pace: Pace{
+		Pace: pace.Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
 			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Behind: max(x.Behind, y.Behind),
 			Stubborn: x.Stubborn || y.Stubborn,

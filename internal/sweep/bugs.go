@@ -1,8 +1,6 @@
 package sweep
 
-import (
-	"slices"
-)
+import "slices"
 
 // A Bug is what stays the same about a problem from one sweep to the next: what went wrong, in which output, after which kind of trouble.
 // The cell and the call are no part of it, because they change with the timing.

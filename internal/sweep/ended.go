@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -12,7 +13,7 @@ import (
 // This file has the scripts of a program that ends by itself, and judges its cells.
 
 var (
-	endsWithoutFaults = &Fault{Goal: AnyOutputs, Script: func(p *player) {
+	endsWithoutFaults = &Fault{Goal: pace.AnyOutputs, Script: func(p *player) {
 		if p.rec.Survey = (&Survey{}); len(p.spec.specs) > 0 {
 			p.lookEarly()
 		}

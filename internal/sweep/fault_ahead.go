@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -44,7 +45,7 @@ func playAhead(p *player) {
 	p.arm()
 	s.Input.Feed(max(p.base.Load.Prelude+1, p.spec.input.Thirds(2)))
 	for looks := 1; ; looks++ {
-		p.awaitTrap(PastTrap)
+		p.awaitTrap(pace.PastTrap)
 		if !p.sprung() || p.failed() {
 			break
 		}

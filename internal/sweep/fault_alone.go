@@ -1,5 +1,7 @@
 package sweep
 
+import "github.com/fencepostmq/fencepost/internal/sweep/pace"
+
 const faultAlone = "alone"
 
 // aloneFault feeds one record alone, and kills the program at a commit past it. Input that fills each batch hides a commit on a timer,
@@ -18,8 +20,8 @@ var aloneFault = &Fault{
 		p.begin()
 		p.feedPrelude()
 		s.Input.Feed(input + 1)
-		p.awaitGoal(GotInput)
-		isPassed := p.awaitCommit(s.Input.Locations()[input], max(p.base.Pace.CommitLag*3/2, p.spec.Timers.Quiet))
+		p.awaitGoal(pace.GotInput)
+		isPassed := p.awaitCommit(s.Input.Locations()[input], max(p.base.Pace.CommitTime(), p.spec.Timers.Quiet))
 		if !isPassed {
 			p.abandon("the program does not commit a record that comes alone")
 			return

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -26,7 +27,7 @@ func badInputFault(name string, value []byte) *Fault {
 	what := badRecords[name]
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Trouble: troubleInput,
-		Goal: PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: losses,
+		Goal: pace.PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: losses,
 		Cells: func(l *Load) ([]Trial, []Untried) {
 			switch {
 			case l.Records == 0:

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -65,7 +66,7 @@ func (l *Load) atCalls(phase, fault string, action stage.Action, chosen func(*Ca
 func playCall(p *player) {
 	p.begin()
 	p.spring()
-	p.awaitGoal(NextWave)
+	p.awaitGoal(pace.NextWave)
 	p.finish()
 }
 
@@ -73,7 +74,7 @@ func playCall(p *player) {
 func (p *player) warmUp(input int) {
 	if p.stage.Input.Fed() < input {
 		p.stage.Input.Feed(input)
-		p.awaitGoal(Rested)
+		p.awaitGoal(pace.Rested)
 	}
 }
 
@@ -87,7 +88,7 @@ const maxProbes = 4
 
 // findPoints is the script of a run without faults in which the second record with an effect is fed alone. Its calls are the points. The
 // next ones follow while a dependency has had no call, or nothing was written: the outputs do not always show which records the program filters out.
-var findPoints = &Fault{Goal: AnyOutputs, Script: func(p *player) {
+var findPoints = &Fault{Goal: pace.AnyOutputs, Script: func(p *player) {
 	p.beginSurvey()
 	probes := p.base.Effective[min(1, len(p.base.Effective)-1):]
 	for _, input := range probes[:min(len(probes), maxProbes)] {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 )
 
 const faultDeadLetter = "dead-letter"
@@ -16,7 +17,7 @@ const faultDeadLetter = "dead-letter"
 // deadLetterFault feeds two bad records. The first shows where dead letters go, and the write of the second fails.
 var deadLetterFault = &Fault{
 	Name: faultDeadLetter, Trouble: troubleFailure, Moment: "the write of a dead letter failed", Tried: "a dead letter that fails",
-	Goal: PastBadRecord, Gentle: always, Script: playDeadLetter, Judge: judgeDeadLetter, Follows: hasNewDeadLetters,
+	Goal: pace.PastBadRecord, Gentle: always, Script: playDeadLetter, Judge: judgeDeadLetter, Follows: hasNewDeadLetters,
 	Compare: func(*Baseline, compare.Run) []compare.Finding { return nil },
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		if bad, _ := garbageFault.Cells(l); bad == nil {
@@ -62,8 +63,8 @@ func playDeadLetter(p *player) {
 	marks := s.Marks()
 	probe := s.Input.FeedExtra(p.spec.badRecord(like, firstMarker.value()), like, "", badRecords[faultGarbage])
 	s.Input.Feed(max(like+1, p.spec.input.Thirds(1)))
-	p.awaitCommit(probe, p.base.Pace.stallTime(p.spec.Timers, true))
-	p.awaitGoal(Rested)
+	p.awaitCommit(probe, p.base.Pace.StallTime(p.spec.Timers, true))
+	p.awaitGoal(pace.Rested)
 	s.Outputs.Poll()
 	sinks := firstMarker.sinksIn(s.Outputs.Look())
 	i := slices.IndexFunc(sinks, p.base.Reference.MayTakeDeadLetters)
@@ -80,8 +81,8 @@ func playDeadLetter(p *player) {
 	at := s.Input.FeedExtra(p.spec.badRecord(like, secondMarker.value()), like, faultDeadLetter, badRecords[faultGarbage])
 	p.rec.DeadLetter = &DeadLetter{Location: at, Sink: sinks[i]}
 	s.Input.FeedRest()
-	p.awaitTrap(PastTrap)
-	p.awaitCommit(at, p.base.Pace.CommitLag*3/2)
+	p.awaitTrap(pace.PastTrap)
+	p.awaitCommit(at, p.base.Pace.CommitTime())
 	p.finish()
 }
 

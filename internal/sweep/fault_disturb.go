@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -34,7 +35,7 @@ func playDisturb(p *player) {
 	p.begin()
 	if p.trial.API == "input" && p.spec.input.Len() > 0 { // without input, the program is at work now
 		p.feedWaves(1)
-		p.awaitGoal(NextWave)
+		p.awaitGoal(pace.NextWave)
 	}
 	g := s.Commands.Start(p.spec.Disturb)
 	if g == nil {

@@ -4,13 +4,14 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 )
 
 const faultGaps = "gaps"
 
 // gapsFault writes the input in committed transactions, whose markers take offsets. Nothing fails, so a stall breaks its cell.
 var gapsFault = &Fault{
-	Name: faultGaps, Trouble: troubleInput, Moment: "the offsets of the input had gaps", Tried: "gaps in the offsets", Goal: SameCommits, Gentle: always,
+	Name: faultGaps, Trouble: troubleInput, Moment: "the offsets of the input had gaps", Tried: "gaps in the offsets", Goal: pace.SameCommits, Gentle: always,
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		switch {
 		case l.Records == 0:

@@ -3,6 +3,7 @@ package sweep
 import (
 	"fmt"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -38,7 +39,7 @@ func handoverCells(l *Load) ([]Trial, []Untried) {
 
 func playHandover(p *player) {
 	s, records := p.stage, p.spec.input.Len()
-	limit := 2 * p.base.Pace.stallTime(p.spec.Timers, false) // a cooperative group needs two rebalances
+	limit := p.base.Pace.MoveTime(p.spec.Timers)
 	p.begin()
 	p.startSecond()
 	reads := func(v *stage.Snapshot) bool { return len(v.Current(2).Positions) > 0 }
@@ -46,12 +47,14 @@ func playHandover(p *player) {
 		p.abandon(noPartition)
 	}
 	s.Input.Feed(records / 4)
-	v := p.await(func(v *stage.Snapshot) bool { return p.has(Handled, v) || !s.Second.IsAlive() || !s.First.IsAlive() })
+	v := p.await(func(v *stage.Snapshot) bool {
+		return p.has(pace.Handled, v) || !s.Second.IsAlive() || !s.First.IsAlive()
+	})
 	p.endSecond()
 	p.awaitFor(limit, func(now *stage.Snapshot) bool {
 		return (now.Current(1).Assigned > v.Current(1).Assigned || p.rec.Restarts > 0) && now.Ready && now.Idle >= p.spec.Timers.Wave
 	})
 	p.rebalance(max(1, records*3/4))
-	p.awaitGoal(Handled)
+	p.awaitGoal(pace.Handled)
 	p.finish()
 }

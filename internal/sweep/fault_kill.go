@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -39,8 +40,8 @@ func playKill(p *player) {
 		}
 	} else {
 		// A program that holds its outputs back comes to the request sooner when it is stopped.
-		v := p.awaitRule(func(v *stage.Snapshot) bool { return p.has(HeldBack, v) })
-		if !p.reached() && p.has(HeldBack, v) {
+		v := p.awaitRule(func(v *stage.Snapshot) bool { return p.has(pace.HeldBack, v) })
+		if !p.reached() && p.has(pace.HeldBack, v) {
 			p.stop(stopFlush)
 			p.restart()
 		}

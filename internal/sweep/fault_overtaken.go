@@ -57,7 +57,7 @@ func playOvertaken(p *player) {
 	if p.failed() {
 		return
 	}
-	hold := min(max(p.base.Pace.CommitLag*3/2, p.spec.Timers.Hold), p.spec.Timers.Silent)
+	hold := min(max(p.base.Pace.CommitTime(), p.spec.Timers.Hold), p.spec.Timers.Silent)
 	isPassed := p.awaitCommit(s.Input.Locations()[input], hold)
 	if isPassed && p.rec.Restarts == 0 {
 		s.First.Kill()

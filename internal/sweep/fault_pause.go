@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -41,7 +42,7 @@ func playPause(p *player) {
 		p.feedPrelude()
 		fed := time.Now()
 		s.Input.Feed(max(p.base.Load.Prelude+1, p.spec.input.Thirds(1)))
-		v := p.await(func(v *stage.Snapshot) bool { return v.Current(1).Delivered.After(fed) || p.has(Idle, v) })
+		v := p.await(func(v *stage.Snapshot) bool { return v.Current(1).Delivered.After(fed) || p.has(pace.Idle, v) })
 		s.Sleep(time.Until(v.Current(1).Delivered.Add(t.Handler)))
 	}
 	if p.failed() {
@@ -58,7 +59,7 @@ func playPause(p *player) {
 	p.reach()
 	// The second instance gets all input, so that no later record repairs an old value.
 	s.Input.FeedRest()
-	p.awaitGoal(TakenOver)
+	p.awaitGoal(pace.TakenOver)
 	if p.failed() {
 		return
 	}

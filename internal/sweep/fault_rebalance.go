@@ -3,6 +3,7 @@ package sweep
 import (
 	"cmp"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -45,7 +46,7 @@ func (l *Load) whyNoRebalance() string {
 // so one is held until then.
 func (p *player) rebalance(records int) {
 	s, t := p.stage, p.spec.Timers
-	v := p.awaitGoal(GotInput)
+	v := p.awaitGoal(pace.GotInput)
 	heartbeat := "heartbeat"
 	if v.Requests[kmsg.StreamsGroupHeartbeat].Arrived > 0 {
 		heartbeat = "streams_group_heartbeat"
@@ -68,7 +69,7 @@ func (p *player) rebalance(records int) {
 	joins := func(v *stage.Snapshot) int {
 		return v.Requests[kmsg.SyncGroup].Handled + v.Requests[kmsg.OffsetFetch].Handled
 	}
-	p.awaitFor(p.base.Pace.stallTime(t, v.Ready), func(now *stage.Snapshot) bool { return joins(now) > joins(v) && now.Idle >= t.Wave })
+	p.awaitFor(p.base.Pace.StallTime(t, v.Ready), func(now *stage.Snapshot) bool { return joins(now) > joins(v) && now.Idle >= t.Wave })
 }
 
 func causeOfRebalance(e *evidence) *cause {

@@ -3,6 +3,7 @@ package sweep
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -93,5 +94,7 @@ func (p *player) awaitRule(enough func(*stage.Snapshot) bool) *stage.Snapshot {
 		p.stage.Input.Feed(p.base.Load.Prelude + 1)
 	}
 	p.feedWaves(2)
-	return p.await(func(v *stage.Snapshot) bool { return p.reached() && v.InFlight == 0 || p.has(PastTrap, v) || enough(v) })
+	return p.await(func(v *stage.Snapshot) bool {
+		return p.reached() && v.InFlight == 0 || p.has(pace.PastTrap, v) || enough(v)
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -49,11 +50,11 @@ func playResponse(p *player) {
 	p.warmUp(input)
 	p.arm()
 	p.stage.Input.Feed(input + 1)
-	p.awaitTrap(PastTrap)
+	p.awaitTrap(pace.PastTrap)
 	if !p.sprung() {
 		p.abandon("")
 	}
-	p.awaitGoal(NextWave)
+	p.awaitGoal(pace.NextWave)
 	hasSeveral := func(a trace.Act) bool {
 		return a.Fault == faultResponse && slices.ContainsFunc(a.Inputs, func(other int) bool { return other != a.Inputs[0] })
 	}

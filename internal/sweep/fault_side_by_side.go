@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -50,7 +51,7 @@ func playSideBySide(p *player) {
 	if !s.Second.IsAlive() && !v.Current(2).Connected {
 		p.abandonSecond(v)
 	}
-	if step != Done { // otherwise neither is stopped, because the other one might repeat its uncommitted work
+	if step != pace.Done { // otherwise neither is stopped, because the other one might repeat its uncommitted work
 		p.endSecond()
 		p.finish()
 	}
@@ -67,7 +68,7 @@ func (p *player) awaitBoth() {
 	areIn := func(v *stage.Snapshot) bool {
 		return isIn(v.Current(1)) && isIn(v.Current(2)) && v.Ready && !p.isStarting
 	}
-	limit := 2 * p.base.Pace.stallTime(p.spec.Timers, false) // a cooperative group needs two rebalances
+	limit := p.base.Pace.MoveTime(p.spec.Timers)
 	v := p.awaitFor(limit, func(v *stage.Snapshot) bool {
 		return areIn(v) && v.Idle >= p.spec.Timers.Wave || !s.First.IsAlive() || !s.Second.IsAlive()
 	})

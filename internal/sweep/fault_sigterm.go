@@ -1,6 +1,10 @@
 package sweep
 
-import "cmp"
+import (
+	"cmp"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+)
 
 const faultSigterm = "sigterm"
 
@@ -16,7 +20,7 @@ var sigtermFault = &Fault{
 	Script: func(p *player) {
 		p.begin()
 		p.feedWaves(2)
-		p.awaitGoal(GotInput)
+		p.awaitGoal(pace.GotInput)
 		p.stage.Sleep(p.spec.Timers.Handler) // the client passes the records to the program
 		p.reach()
 		p.terminate(p.stage.First, faultSigterm, "as in a deployment")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -52,7 +53,7 @@ type Fault struct {
 	// Cause returns the cause of a finding, if the recording shows one that is special to this fault. It may be nil.
 	Cause func(*evidence) *cause
 
-	Goal         Goal
+	Goal         pace.Goal
 	EndsAtCommit bool // the outputs cannot show that the run is over
 	TwoInstances bool
 	Slow         bool // its cells start first

@@ -1,13 +1,16 @@
 package sweep
 
-import "github.com/fencepostmq/fencepost/internal/sweep/stage"
+import (
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
 
 // feedWaves feeds the first n thirds of the input, each after the program has got the one before.
 func (p *player) feedWaves(n int) {
 	for wave := 1; wave <= n; wave++ {
 		if in, to := p.stage.Input, p.spec.input.Thirds(wave); in.Fed() < to {
 			if in.Fed() > 0 {
-				p.awaitGoal(NextWave)
+				p.awaitGoal(pace.NextWave)
 			}
 			in.Feed(to)
 		}
@@ -20,7 +23,7 @@ func (p *player) feedLead() {
 	for n := p.stage.Input.Fed() + 1; n <= in.Lead; n++ {
 		if in.Index.Input(n).Topic != in.Index.Input(n-1).Topic {
 			p.stage.Input.Feed(n)
-			p.awaitGoal(Handled)
+			p.awaitGoal(pace.Handled)
 		}
 	}
 }
@@ -29,7 +32,7 @@ func (p *player) feedLead() {
 func (p *player) feedPrelude() {
 	if n := p.base.Load.Prelude; n > 0 {
 		p.stage.Input.Feed(n)
-		p.awaitGoal(NextWave)
+		p.awaitGoal(pace.NextWave)
 	}
 }
 
@@ -50,10 +53,10 @@ func (p *player) spring() (input int) {
 	for _, n := range steps {
 		if !p.sprung() && p.stage.Input.Fed() < min(n, in.Len()) {
 			p.stage.Input.Feed(n)
-			p.awaitTrap(Idle)
+			p.awaitTrap(pace.Idle)
 		}
 	}
-	p.awaitTrap(PastTrap)
+	p.awaitTrap(pace.PastTrap)
 	if !p.sprung() {
 		p.abandon("")
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -14,7 +15,7 @@ import (
 type finisher struct {
 	player *player
 
-	outputs  Outputs
+	outputs  pace.Outputs
 	lookedAt time.Time
 	flushed  int       // how many faults had happened when the program was last stopped to flush; -1 if it was not
 	orphaned time.Time // since when the transaction of a dead process has kept the run from ending
@@ -32,52 +33,42 @@ func (p *player) finish() {
 		if p.rec.Survey != nil {
 			p.surveyEnd(v)
 		}
-		if step == GiveUp && p.trial.fault.Goal == AnyOutputs {
+		if step == pace.GiveUp && p.trial.fault.Goal == pace.AnyOutputs {
 			p.stage.Fail(p.stage.Commands.Errorf("the program stopped reading its input, and was silent for %s", v.Idle.Round(time.Second)))
 		}
 		p.rec.Silence, p.rec.Terminated = v.Idle, p.stage.First.IsAlive()
-		p.stop(cmp.Or(map[Step]string{Flush: stopFlush, Restart: stopStalled}[step], stopDone))
+		p.stop(cmp.Or(map[pace.Step]string{pace.Flush: stopFlush, pace.Restart: stopStalled}[step], stopDone))
 		p.lookLast()
 		after := p.stage.Snapshot()
-		if after.Fired != v.Fired && interrupted < maxFailures { // a fault has hit the shutdown, so the program gets another chance
+		if after.Fired != v.Fired && interrupted < pace.MaxFailures { // a fault has hit the shutdown, so the program gets another chance
 			interrupted++
 		} else if f.isOver(step, v, after) {
 			break
 		}
 	}
-	if p.trial.fault.Goal != AnyOutputs {
+	if p.trial.fault.Goal != pace.AnyOutputs {
 		p.lookAtRemains()
 	}
 }
 
 // await returns the first step that stops the program.
-func (f *finisher) await() (step Step, v *stage.Snapshot) {
+func (f *finisher) await() (step pace.Step, v *stage.Snapshot) {
 	p := f.player
 	v = p.await(func(v *stage.Snapshot) bool {
 		s := f.situation(v)
-		if step = Next(s, p.base.Pace, p.spec.Timers); step == Look {
+		if step = p.next(s); step == pace.Look {
 			f.lookedAt, p.rec.Outputs = time.Now(), p.stage.Outputs.Look()
 			f.outputs = p.assess(&v.State)
 			s.Outputs = f.outputs
-			step = Next(s, p.base.Pace, p.spec.Timers)
+			step = p.next(s)
 		}
-		if step == Kill {
-			p.rec.Killed = true
-			p.stage.Target.Kill()
-		}
-		if step == Abort {
-			for _, id := range p.stage.Kafka.AbortAbandoned() {
-				p.rec.Aborted = true
-				p.stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: "the sweep aborts transaction " + quote(id) + " of a dead process"})
-			}
-		}
-		return step >= Done
+		return p.take(step)
 	})
 	return step, v
 }
 
 // situation adds what only the end of a run depends on.
-func (f *finisher) situation(v *stage.Snapshot) Situation {
+func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	p := f.player
 	if len(v.Commits) != f.commits {
 		f.commits, f.progress = len(v.Commits), time.Now()
@@ -96,11 +87,11 @@ func (f *finisher) situation(v *stage.Snapshot) Situation {
 	if f.lookedAt.After(v.Active) {
 		s.Outputs = f.outputs
 	}
-	s.MayAbort = s.HasOrphans && s.Goal != AnyOutputs && !p.trial.keepOrphans
+	s.MayAbort = s.HasOrphans && s.Goal != pace.AnyOutputs && !p.trial.keepOrphans
 	if v.Quiet >= p.spec.Timers.Quiet && p.stage.Outputs.HasOpenTransaction(&v.State) {
-		if s.Transaction = Open; s.HasOrphans {
+		if s.Transaction = pace.Open; s.HasOrphans {
 			f.orphaned = cmp.Or(f.orphaned, time.Now())
-			s.Transaction, p.rec.Waited = Orphaned, time.Since(f.orphaned)
+			s.Transaction, p.rec.Waited = pace.Orphaned, time.Since(f.orphaned)
 		}
 	}
 	return s
@@ -144,22 +135,22 @@ func sinceInput(s *stage.Stage, v *stage.Snapshot) time.Duration {
 }
 
 // isOver reports whether the run is over after the program was stopped for a step. v is the snapshot of that step.
-func (f *finisher) isOver(step Step, v, after *stage.Snapshot) bool {
+func (f *finisher) isOver(step pace.Step, v, after *stage.Snapshot) bool {
 	p := f.player
-	if p.failed() || step == Done {
+	if p.failed() || step == pace.Done {
 		return true
 	}
 	s := p.situation(p.trial.fault.Goal, after)
 	s.Fetched, s.Outputs, s.Stalled = v.Fetched, p.assess(&after.State), p.rec.Stalled
 	_, s.HadFailure = p.lastFailure(after)
-	switch AfterStop(step, s, p.base.Pace) {
-	case EndStuck:
+	switch pace.AfterStop(step, s, p.base.Pace) {
+	case pace.EndStuck:
 		p.rec.Stalled = v.Idle
 		p.end(Stuck, "the program does not get on")
-	case EndHung:
+	case pace.EndHung:
 		p.end(TimedOut, p.busyWith(v))
-	case StartAgain:
-		if step == Flush {
+	case pace.StartAgain:
+		if step == pace.Flush {
 			f.flushed = v.Fired
 		} else {
 			p.rec.Stalled = v.Idle
@@ -200,22 +191,22 @@ func (p *player) lookAtRemains() {
 }
 
 // assess says whether the outputs of the last look may still change for the better.
-func (p *player) assess(state *trace.State) Outputs {
+func (p *player) assess(state *trace.State) pace.Outputs {
 	outputs := p.rec.Outputs
 	switch fault := p.trial.fault; {
 	case p.stage.Outputs.Unreadable() != nil:
-		return Unreadable
-	case fault.Goal == AnyOutputs && countOutputs(outputs) == 0:
-		return None
-	case fault.Goal == AnyOutputs && len(p.spec.input.Index.Trace(outputs).None) == 0:
-		return Whole
-	case fault.Goal == AnyOutputs, fault.EndsAtCommit:
-		return Some
+		return pace.Unreadable
+	case fault.Goal == pace.AnyOutputs && countOutputs(outputs) == 0:
+		return pace.None
+	case fault.Goal == pace.AnyOutputs && len(p.spec.input.Index.Trace(outputs).None) == 0:
+		return pace.Whole
+	case fault.Goal == pace.AnyOutputs, fault.EndsAtCommit:
+		return pace.Some
 	}
 	outlook := newShortfall(standing{p.rec.Name, p.stage.Input.Locations(), state, outputs}, p.base, p.trial.fault).outlook()
 	isRejected := slices.ContainsFunc(state.Failures, func(f trace.Failure) bool { return f.Rejected })
-	if outlook == Whole && isRejected && len(p.spec.aggregates) > 0 {
-		return Doubtful
+	if outlook == pace.Whole && isRejected && len(p.spec.aggregates) > 0 {
+		return pace.Doubtful
 	}
 	return outlook
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -35,7 +36,7 @@ func (p *player) learnHabits(closed func() string) {
 				changed = time.Now()
 			}
 			survey.Habits[in.Name], isSilent = h, isSilent || h.Count() == 0
-			mayDoMore := time.Since(changed) < t.Stalled || (h.Count() == 0 || missing != "") && time.Since(began) < stage.MaxBusyStart
+			mayDoMore := time.Since(changed) < t.Stalled || (h.Count() == 0 || missing != "") && time.Since(began) < pace.MaxBusyStart
 			isJoining := len(life.Members) > 0 && life.Assigned == 0
 			if mayDoMore && (p.isBusy(in) || isJoining) || life.Joining > 0 {
 				active = time.Now()
@@ -44,14 +45,9 @@ func (p *player) learnHabits(closed func() string) {
 		if address := closed(); address != missing {
 			missing, changed = address, time.Now()
 		}
-		idle := min(time.Since(changed), time.Since(active))
-		switch {
-		case missing != "" || !v.Ready:
-			return p.spec.Timeout == 0 && idle >= t.Stalled
-		case isSilent:
-			return idle >= t.Stalled
-		}
-		return time.Since(changed) >= t.Polls && idle >= t.Wave
+		at := p.situation(pace.KnownHabits, v)
+		at.Start.SinceHabit, at.Start.SinceSign, at.Start.IsSilent, at.Start.IsClosed = time.Since(changed), time.Since(active), isSilent, missing != ""
+		return p.next(at) == pace.Done
 	})
 	waited := time.Since(began).Round(time.Second)
 	switch {
@@ -88,7 +84,7 @@ func (p *player) unknownTopics(state *trace.State) (topics []string) {
 }
 
 // findHabits is the script of a run in which the processes only start.
-var findHabits = &Fault{Goal: AnyOutputs, Script: func(p *player) {
+var findHabits = &Fault{Goal: pace.AnyOutputs, Script: func(p *player) {
 	p.rec.Survey = &Survey{}
 	p.clock.start()
 	p.startProcesses()

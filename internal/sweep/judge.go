@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -195,7 +196,7 @@ func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
 			switch d := m.doubtAbout(fate, f, r, fault.Goal); {
 			case fate == inBatch && len(m.base.Tail) > 0:
 				continue
-			case f.Kind == compare.Waiting && fault.Goal == PastBadRecord && r.Ending == Stuck: // the blocked process may be its relay, too
+			case f.Kind == compare.Waiting && fault.Goal == pace.PastBadRecord && r.Ending == Stuck: // the blocked process may be its relay, too
 				v.waitsIn = f.Holder.Sink
 				continue
 			case d != nil && doubts[*d] == nil:
@@ -203,7 +204,7 @@ func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
 				doubts[*d] = to
 			case d != nil:
 				to = doubts[*d]
-			case fate >= inBatch && (r.Ending != Completed || fault.Goal == PastBadRecord && !m.isSettled()):
+			case fate >= inBatch && (r.Ending != Completed || fault.Goal == pace.PastBadRecord && !m.isSettled()):
 				v.isBehind = true
 				continue
 			}
@@ -221,7 +222,7 @@ func rule(m *shortfall, r *Recording, fault *Fault) (v ruling) {
 }
 
 // doubtAbout returns why a run cannot tell whether a record is lost, or nil.
-func (m *shortfall) doubtAbout(fate fate, f compare.Finding, r *Recording, g Goal) *doubt {
+func (m *shortfall) doubtAbout(fate fate, f compare.Finding, r *Recording, g pace.Goal) *doubt {
 	switch {
 	case fate == inPassage && f.Kind == compare.Waiting:
 		return waitsIn(f.Holder.Sink)
@@ -229,7 +230,7 @@ func (m *shortfall) doubtAbout(fate fate, f compare.Finding, r *Recording, g Goa
 		return waitsIn(m.behindIn)
 	case fate == inBatch && r.Ending == Completed:
 		return &doubt{"and not committed, also after a restart", "if the program writes only full batches, let it write the rest after some time"}
-	case fate == unproven && (r.Ending != Completed || g == PastBadRecord):
+	case fate == unproven && (r.Ending != Completed || g == pace.PastBadRecord):
 		return &silentGroup
 	case r.Ending == Completed || fate >= inBatch:
 		return nil
@@ -259,7 +260,7 @@ func undecided(b *Baseline, f *compare.Finding, d doubt) Problem {
 // problemsOfEnding returns what is wrong with how a run has ended.
 func problemsOfEnding(c *CellResult, r *Recording, b *Baseline, f *Fault, v *ruling) []Problem {
 	switch {
-	case f.Goal == PastBadRecord && (r.Ending == Stuck || v.isBehind):
+	case f.Goal == pace.PastBadRecord && (r.Ending == Stuck || v.isBehind):
 		text := badRecords[r.Cell.Fault] + " blocks its partition"
 		if r.Restarts > 0 && r.ExitCode != 0 {
 			text += fmt.Sprintf(": the program exits with code %d again and again", r.ExitCode)

@@ -5,18 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file notices a service that lives on after its command has ended.
-
-const (
-	// maxDisconnect is how long a dead service may keep a connection open. --signal may return before the service is dead.
-	maxDisconnect = 10 * time.Second
-	// maxReconnect is how long a service that lives on takes to connect again, after a fault rule has closed its connection.
-	maxReconnect = 2 * time.Second
-)
 
 // A missedKillError ends a whole sweep, because no cell would show anything.
 type missedKillError struct {
@@ -37,19 +31,19 @@ func (e *missedKillError) Error() string {
 // One connection that the service has closed is enough, because those that stay open may belong to other clients.
 func (p *player) awaitDisconnect(in *stage.Instance) {
 	s := p.stage
-	for began := time.Now(); !p.failed(); s.Sleep(tick) {
+	for began := time.Now(); !p.failed(); s.Sleep(pace.Tick) {
 		conns := p.serviceConnections(in)
 		has := func(state trace.ConnState) bool {
 			return slices.ContainsFunc(conns, func(c trace.Connection) bool { return c.State == state })
 		}
-		mayReconnect := has(trace.ConnClosedByBroker) && time.Since(began) < maxReconnect
+		mayReconnect := has(trace.ConnClosedByBroker) && time.Since(began) < pace.MaxReconnect
 		switch {
 		case has(trace.ConnClosedByClient):
 			s.Kafka.Trace.MarkBystanders(in.Number)
 			return
 		case !has(trace.ConnOpen) && !mayReconnect:
 			return
-		case time.Since(began) >= maxDisconnect:
+		case time.Since(began) >= pace.MaxDisconnect:
 			p.checkOwners(in, conns)
 			return
 		}

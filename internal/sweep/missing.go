@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -205,7 +206,7 @@ func (m *shortfall) fateOf(input int, isStored bool) fate {
 }
 
 // outlook says whether the outputs may still change for the better.
-func (m *shortfall) outlook() Outputs {
+func (m *shortfall) outlook() pace.Outputs {
 	var fates []fate
 	for _, f := range m.findings {
 		if m.mayHeal(f) {
@@ -216,15 +217,15 @@ func (m *shortfall) outlook() Outputs {
 	hadTail := slices.ContainsFunc(fates, isTail)
 	switch fates = slices.DeleteFunc(fates, isTail); {
 	case len(fates) == 0 && hadTail:
-		return Batched
+		return pace.Batched
 	case len(fates) == 0:
-		return Whole
+		return pace.Whole
 	case slices.Contains(fates, inPassage) || slices.Contains(fates, unproven):
-		return Underway
+		return pace.Underway
 	case slices.Max(fates) > stored || slices.Contains(fates, skipped):
-		return Some
+		return pace.Some
 	case slices.Contains(fates, stored):
-		return Stored
+		return pace.Stored
 	}
-	return Gone
+	return pace.Gone
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 )
 
 func TestNoteOnAnotherRegistry(t *testing.T) {
@@ -27,7 +28,7 @@ func TestNoteOnAnotherRegistry(t *testing.T) {
 	} {
 		p := recorded.program()
 		p.Schemas.Values, p.Dependencies = []string{c.schema}, []string{c.dependency + "=http://127.0.0.1:8081"}
-		spec, err := sweep.NewSpec(p, sweep.Timers{}, 0, func(string) {})
+		spec, err := sweep.NewSpec(p, pace.Timers{}, 0, func(string) {})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -84,7 +85,7 @@ func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 		return &p.rec, err
 	}
 	p.spec.warnOfNearMisses(p.stage)
-	if t.fault.Goal != AnyOutputs {
+	if t.fault.Goal != pace.AnyOutputs {
 		p.stage.Kafka.Trace.CountGroups(p.base.groupsIn(p.rec.Name))
 	}
 	for _, topic := range p.spec.topics {
@@ -114,7 +115,7 @@ func (p *player) config(at Setting) *stage.Config {
 	s, t := at.Spec, p.trial
 	c := &stage.Config{
 		Name: p.rec.Name, Members: s.members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env,
-		Together: s.Listen != "", Target: t.Process, Habits: s.habits, Patience: at.Baseline.Pace.stallTime(s.Timers, false),
+		Together: s.Listen != "", Target: t.Process, Habits: s.habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
 		KeepsActs: len(s.Inputs) > 0 || s.requests != nil || len(s.Processes) > 0,
 		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.templates, NumbersInstances: s.Instances > 0,
 		Input: s.input, Aggregates: s.aggregateNames(), Servers: s.servers, Polls: at.Baseline.polls(), OtherIDs: t.otherIDs,

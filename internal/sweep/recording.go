@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -90,7 +91,7 @@ type Survey struct {
 
 	Habits map[string]stage.Habits `json:",omitempty"` // by process, from the first run of an application
 
-	Pace    Pace
+	Pace    pace.Pace
 	Usage   process.Usage
 	Settled bool // the program has committed all input before it was stopped
 	Replays bool `json:",omitempty"` // it has no group, and its next process began at the first record

@@ -16,6 +16,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -167,7 +168,7 @@ func (s *recordedSweep) load(t *testing.T) (spec *sweep.Spec, all []*sweep.Recor
 		}
 		all = append(all, r)
 	}
-	if spec, err = sweep.NewSpec(s.program(), sweep.Timers{}, 0, func(string) {}); err != nil {
+	if spec, err = sweep.NewSpec(s.program(), pace.Timers{}, 0, func(string) {}); err != nil {
 		t.Skip(err) // the system cannot run services
 	}
 	return spec, all

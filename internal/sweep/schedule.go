@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 )
 
 // A scheduler plays the trials of a sweep, several at a time.
@@ -212,9 +214,6 @@ const (
 	maxParallelUpstream = 8
 )
 
-// faultWait is about how long a program waits because of a fault: for a timeout, a retry or a restart.
-const faultWait = 3 * time.Second
-
 // parallelism returns how many cells run at a time, and the time between two starts. Programs mostly wait, so it is as many as
 // keep the processors busy. The gap spreads their starts, in which they use most of their CPU time. memory is in bytes; 0 for no limit.
 func (b *Baseline) parallelism(processors int, memory int64) (runs int, gap time.Duration) {
@@ -225,7 +224,7 @@ func (b *Baseline) parallelism(processors int, memory int64) (runs int, gap time
 	case b.Service:
 		cpu, size = 2*cpu, 2*size // it starts twice, or has two instances
 	}
-	length := b.Length + faultWait
+	length := b.Length + pace.FaultWait
 	runs = max(processors, min(maxParallel, int(length*time.Duration(processors)/cpu)))
 	if b.Cost.Memory == 0 && b.Cost.CPU == 0 || b.Spec.Signal != "" { // the cost is unknown, or is that of another process than the service
 		runs = processors

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -41,11 +42,10 @@ func (p *player) startSecond() {
 	isIn := func(v *stage.Snapshot) bool { return v.Current(2).Assigned > 0 }
 	began := time.Now()
 	v := p.await(func(v *stage.Snapshot) bool {
-		limit := p.base.Pace.stallTime(p.spec.Timers, false)
-		if len(v.Current(2).Members) > 0 { // in a consumer or Streams group, a partition moves only after a heartbeat of each member
-			limit *= 2
-		}
-		return isIn(v) || !s.Second.IsAlive() || min(time.Since(began), time.Since(v.Starting)) >= limit
+		at := p.situation(pace.SecondIn, v)
+		at.Start.SecondJoined, at.Start.SecondAssigned = len(v.Current(2).Members) > 0, isIn(v)
+		at.Start.SinceSign = min(time.Since(began), time.Since(v.Starting))
+		return p.next(at) == pace.Done
 	})
 	if !isIn(v) {
 		p.abandonSecond(v)
@@ -75,7 +75,7 @@ func (p *player) endSecond() {
 		p.terminate(s.Second, "", "to the second instance")
 	}
 	if !p.failed() {
-		p.bury(p.stage.Second, tick)
+		p.bury(p.stage.Second, pace.Tick)
 		p.dueAssignments = assignments(p.stage.Snapshot()) + 1
 	}
 }

@@ -45,7 +45,10 @@ func (s Selection) selectsService(l *Load, t Trial) bool {
 // matchesKill reports whether a pattern matches a cell that kills the program at a request to the broker.
 func (l *Load) matchesKill(pattern string) bool {
 	kills, _ := killCells(l)
-	return slices.ContainsFunc(kills, func(t Trial) bool { return t.Rule != "" && t.Matches(pattern) })
+	if l.Requests != nil {
+		kills, _ = l.plan()
+	}
+	return slices.ContainsFunc(kills, func(t Trial) bool { return t.Fault == faultKill && t.Rule != "" && t.Matches(pattern) })
 }
 
 // choose returns the chosen trials of a plan. possible has the cells that such a plan may have on any machine. The shard of

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -94,13 +95,13 @@ func (s *session) judgeSingle(ctx context.Context, r *Recording, result *SingleR
 }
 
 // once is the script of a single run. Its faults are the user's rules.
-var once = &Fault{Goal: AnyOutputs, Script: func(p *player) {
+var once = &Fault{Goal: pace.AnyOutputs, Script: func(p *player) {
 	s := p.stage
 	switch {
 	case p.spec.Service:
 		p.beginSurvey()
 		p.feedWaves(2)
-		p.awaitGoal(Idle)
+		p.awaitGoal(pace.Idle)
 		p.finish()
 	case p.spec.mayServe(): // it may end as soon as it has read what is there
 		s.Input.FeedRest()

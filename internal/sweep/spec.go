@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -22,7 +23,7 @@ import (
 // A Spec is a Program whose files are read. All runs share it, and none changes it.
 type Spec struct {
 	Program
-	Timers  Timers
+	Timers  pace.Timers
 	Timeout time.Duration // of one run; 0 for the default
 
 	members    []stage.Member          // with --input, the one that reads it is first once that is known
@@ -43,8 +44,8 @@ type Spec struct {
 }
 
 // NewSpec checks a program and reads its files. It calls notice for what the user should know.
-func NewSpec(p Program, t Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
-	s = &Spec{Program: p, Timers: cmp.Or(t, DefaultTimers), Timeout: timeout, brokers: newOtherBrokers(new(net.Dialer).DialContext)}
+func NewSpec(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
+	s = &Spec{Program: p, Timers: cmp.Or(t, pace.DefaultTimers), Timeout: timeout, brokers: newOtherBrokers(new(net.Dialer).DialContext)}
 	var once sync.Once
 	s.warnOfNearMisses = func(first *stage.Stage) {
 		once.Do(func() {
@@ -125,20 +126,14 @@ func (s *Spec) close() (err error) {
 	return err
 }
 
-// The timeouts of a run. A service may have to wait for an abandoned transaction, which takes a minute by default.
-const (
-	DefaultTimeout        = time.Minute
-	DefaultServiceTimeout = 3 * time.Minute
-)
-
 func (s *Spec) timeout(b *Baseline) time.Duration {
 	switch {
 	case s.Timeout > 0:
 		return s.Timeout + 2*s.Wait
 	case b.Service:
-		return DefaultServiceTimeout + 4*(b.Pace.Silence+b.Pace.Startup+s.Wait)
+		return pace.DefaultServiceTimeout + 4*(b.Pace.Silence+b.Pace.Startup+s.Wait)
 	}
-	return DefaultTimeout
+	return pace.DefaultTimeout
 }
 
 // whySerial returns why only one run at a time is possible, or "".

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -24,7 +25,9 @@ func (p *player) awaitReady() {
 		if !known || v.Joining > 0 {
 			waited = time.Now()
 		}
-		return v.Ready && v.Connected && !p.isStarting || !p.isStarting && p.spec.Timeout == 0 && min(time.Since(busy), time.Since(waited)) >= p.spec.Timers.Stalled
+		at := p.situation(pace.FirstRead, v)
+		at.Start.SinceSign = min(time.Since(busy), time.Since(waited))
+		return p.next(at) == pace.Done
 	})
 	if !v.Ready && !p.failed() { // on a busy machine, the snapshot that has ended the wait may be seconds old
 		v = s.Snapshot()

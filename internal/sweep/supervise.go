@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -13,7 +14,7 @@ import (
 func (p *player) begin() {
 	p.clock.start()
 	p.startProcesses()
-	p.await(func(v *stage.Snapshot) bool { return v.Ready && v.Connected && !p.isStarting })
+	p.awaitGoal(pace.Reading)
 	p.feedLead()
 }
 
@@ -25,8 +26,8 @@ func (p *player) handleExit() {
 	if started, _, _ := s.First.Times(); p.meter.hasWorked(v, started) {
 		r.Failures = 0
 	}
-	e := Exit{
-		Goal: p.trial.fault.Goal, State: s.First.State(), Code: s.First.ExitCode(), Service: p.spec.Service, Connected: v.Connected, Provoked: v.Fired > 0,
+	e := pace.Exit{
+		Goal: p.trial.fault.Goal, ByItself: s.First.State() == stage.Exited, Code: s.First.ExitCode(), Service: p.spec.Service, Connected: v.Connected, Provoked: v.Fired > 0,
 		AtEnd: s.Input.FedAll() && (v.Settled || v.Fetched && len(v.Groups) == 0), Restarts: r.Restarts, Exits: 1, Failures: r.Failures,
 	}
 	for _, l := range s.First.Lives() {
@@ -34,15 +35,15 @@ func (p *player) handleExit() {
 			e.Exits++
 		}
 	}
-	switch reaction := AfterExit(e); reaction {
-	case StartAgain:
+	switch reaction := pace.AfterExit(e); reaction {
+	case pace.StartAgain:
 		p.restart()
-	case Rest:
+	case pace.Rest:
 		s.First.Finish()
 	default:
 		r.ExitCode, r.Crashing = e.Code, s.First.Name
 		s.First.Note(trace.Exited, "", exitText(e.Code))
-		p.end(map[Reaction]Ending{EndExited: Exited, EndCrashing: Crashing, EndStuck: Stuck}[reaction], exitText(e.Code))
+		p.end(map[pace.Reaction]Ending{pace.EndExited: Exited, pace.EndCrashing: Crashing, pace.EndStuck: Stuck}[reaction], exitText(e.Code))
 	}
 }
 
@@ -70,7 +71,7 @@ func (p *player) terminate(in *stage.Instance, fault, reason string) {
 	if in.IsAlive() && !p.failed() {
 		in.Note(trace.Stopped, fault, "SIGTERM, "+reason)
 	}
-	in.Stop(p.base.Pace.grace(p.spec.Timers))
+	in.Stop(p.base.Pace.Grace(p.spec.Timers))
 }
 
 // restart starts a program again that has ended. The rest of the input arrives while it is down, so that only the new
@@ -87,7 +88,7 @@ func (p *player) restart() {
 		r.ExitCode = s.First.ExitCode()
 		r.Failures++
 	}
-	p.bury(s.First, min(p.spec.Timers.MinBackoff<<min(r.Failures, 10), p.spec.Timers.MaxBackoff))
+	p.bury(s.First, p.spec.Timers.Backoff(r.Failures))
 	s.Input.FeedRest()
 	r.Restarts++
 	s.First.Start()
@@ -99,7 +100,7 @@ func (p *player) bury(in *stage.Instance, pause time.Duration) {
 	s := p.stage
 	switch in.Reap(); in.State() {
 	case stage.Killed:
-		s.Sleep(tick) // so that the request comes first in the timeline
+		s.Sleep(pace.Tick) // so that the request comes first in the timeline
 		in.Note(trace.Killed, faultKill, "the program is killed")
 	case stage.Exited:
 		in.Note(trace.Exited, "", exitText(in.ExitCode()))

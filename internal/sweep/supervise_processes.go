@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -44,7 +45,7 @@ func (p *player) reviveProcess() bool {
 	if p.failed() {
 		return true
 	}
-	p.bury(in, min(p.spec.Timers.MinBackoff<<min(p.exits[in], 10), p.spec.Timers.MaxBackoff))
+	p.bury(in, p.spec.Timers.Backoff(p.exits[in]))
 	if !p.isStarting {
 		r.Restarts++
 	}
@@ -69,11 +70,11 @@ func (p *player) countExit(in *stage.Instance) {
 	if !p.isStarting {
 		p.rec.ExitCode = code
 	}
-	switch isAlone := p.trial.fault.Goal == AnyOutputs; {
+	switch isAlone := p.trial.fault.Goal == pace.AnyOutputs; {
 	case isAlone && (!p.isStarting || cannotStart || p.exits[in] >= maxExitsAtStart):
 		p.stage.Fail(p.exitError(in))
-	case p.exits[in] > maxFailures:
-		p.rec.ExitCode, p.rec.Failures, p.rec.Crashing = code, maxFailures, in.Name
+	case p.exits[in] > pace.MaxFailures:
+		p.rec.ExitCode, p.rec.Failures, p.rec.Crashing = code, pace.MaxFailures, in.Name
 		in.Note(trace.Exited, "", exitText(code))
 		p.end(Crashing, exitText(code))
 	}
@@ -98,7 +99,7 @@ func (p *player) isAnotherStarting(in *stage.Instance) bool {
 		started, _, _ := other.Times()
 		hasOutlived := other.IsAlive() && started.Before(own) // of two processes that exit again and again, only one excuses the other
 		switch {
-		case other == in || p.exits[other] > 0 && !hasOutlived || time.Since(started) > stage.MaxBusyStart:
+		case other == in || p.exits[other] > 0 && !hasOutlived || time.Since(started) > pace.MaxBusyStart:
 			return false
 		case p.spec.habits == nil:
 			return time.Since(started) < p.spec.Timers.Polls || hasOutlived && time.Since(started) < p.spec.Timers.Stalled || p.isBusy(other)

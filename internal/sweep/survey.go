@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -20,13 +21,13 @@ var (
 	inWaves = withoutFaults(func(p *player) { p.feedWaves(3) }, func(*player) {})
 	atOnce  = withoutFaults(func(p *player) {
 		if p.trial.otherIDs { // so that running totals differ, as ids do
-			p.stage.Input.FeedBackwards(func() { p.awaitGoal(NextWave) })
+			p.stage.Input.FeedBackwards(func() { p.awaitGoal(pace.NextWave) })
 		}
 	}, (*player).surveyReplay)
 )
 
 func withoutFaults(feed, then func(*player)) *Fault {
-	return &Fault{Goal: AnyOutputs, Script: func(p *player) {
+	return &Fault{Goal: pace.AnyOutputs, Script: func(p *player) {
 		p.beginSurvey()
 		feed(p)
 		p.finish()
@@ -38,24 +39,18 @@ func withoutFaults(feed, then func(*player)) *Fault {
 
 // A meter measures how a program behaves in time.
 type meter struct {
-	pace       Pace
+	pace       pace.Pace
 	lastActive time.Time
 	sampled    time.Time
 	peers      []stage.Stranger
 	written    int // the most records that it had written to a topic at an exit
 }
 
-// How often a meter looks at the connections of the program, without faults and in a cell.
-const (
-	sampleInterval     = 100 * time.Millisecond
-	cellSampleInterval = 500 * time.Millisecond
-)
-
 // maxStrangers is the number of addresses that a meter keeps.
 const maxStrangers = 20
 
 func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
-	if time.Since(m.sampled) >= sampleInterval {
+	if time.Since(m.sampled) >= pace.SampleInterval {
 		m.sample(s)
 		s.CheckBypass(m.strangers())
 	}
@@ -82,7 +77,7 @@ func (m *meter) sample(s *stage.Stage) {
 
 // watch is all that a meter does in a cell. A program may connect to another broker only after a fault, as for its dead letters.
 func (m *meter) watch(s *stage.Stage) {
-	if time.Since(m.sampled) >= cellSampleInterval {
+	if time.Since(m.sampled) >= pace.CellSampleInterval {
 		m.sample(s)
 	}
 }
@@ -182,7 +177,7 @@ func (p *player) surveyReplay() {
 		return
 	}
 	p.restart()
-	v := p.awaitFor(p.meter.pace.stallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
+	v := p.awaitFor(p.meter.pace.StallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
 	at := standing{fed: s.Input.Locations(), trace: &v.State}
 	p.rec.Survey.Replays = v.Ready && v.Connected
 	for input := range at.fed {

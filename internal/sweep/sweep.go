@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -40,7 +41,7 @@ type Options struct {
 	Parallel int           // runs at a time; 0 to choose from the run without faults
 	Timeout  time.Duration // of one run; 0 for the default
 	Delay    time.Duration // of the fault delay
-	Timers   Timers        // the zero value for DefaultTimers
+	Timers   pace.Timers   // the zero value for DefaultTimers
 
 	// Progress is called for each step, one call at a time. It may be nil.
 	Progress func(Progress)

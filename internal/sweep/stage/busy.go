@@ -3,17 +3,12 @@ package stage
 import (
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file tells a program that starts slowly from one that waits. On a busy machine a JVM may take ten times as long as in the run without
 // faults, but it uses the processor all the time.
-
-// busyCPU is the CPU time in one second above which a program counts as busy.
-const busyCPU = 30 * time.Millisecond
-
-// MaxBusyStart is how long the start of a process counts as work. A program may spin for ever.
-const MaxBusyStart = 90 * time.Second
 
 // A cpuWatch follows the CPU time of one process.
 type cpuWatch struct {
@@ -26,9 +21,9 @@ type cpuWatch struct {
 // LastBusy returns when the process was last seen to use the processor, and reports whether the system knows that. It looks once a second.
 func (in *Instance) LastBusy() (at time.Time, known bool) {
 	w := &in.watch
-	if in.IsAlive() && time.Since(w.sampled) >= time.Second {
+	if in.IsAlive() && time.Since(w.sampled) >= pace.BusyInterval {
 		u, known := in.group.Usage()
-		if u.CPU-w.cpu > busyCPU {
+		if u.CPU-w.cpu > pace.BusyCPU {
 			w.busy = time.Now()
 		}
 		w.sampled, w.cpu, w.unknown = time.Now(), u.CPU, !known
@@ -41,7 +36,7 @@ func (s *Stage) lastStarting(state *trace.State) (last time.Time) {
 	for _, in := range []*Instance{s.First, s.Second} {
 		started, _, _ := in.Times()
 		l := state.Current(in.Number)
-		if isStarting := l.Assigned == 0 && len(l.Positions) == 0; isStarting && len(s.Input.Ends()) > 0 && time.Since(started) < MaxBusyStart {
+		if isStarting := l.Assigned == 0 && len(l.Positions) == 0; isStarting && len(s.Input.Ends()) > 0 && time.Since(started) < pace.MaxBusyStart {
 			in.LastBusy()
 		}
 		if in.watch.busy.After(last) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -47,9 +48,6 @@ func (s *Stage) hasHabits(in *Instance, state *trace.State, usual Habits) bool {
 	return hasTraffic && (usual.Ports == 0 || in.listens() >= usual.Ports)
 }
 
-// portsInterval is the time between two looks at the ports of a process. The kernel needs milliseconds for each.
-const portsInterval = 100 * time.Millisecond
-
 // A portWatch has the result of the last look.
 type portWatch struct {
 	n      int
@@ -58,7 +56,7 @@ type portWatch struct {
 
 // listens returns on how many ports the running process of an instance has listened.
 func (in *Instance) listens() int {
-	if time.Since(in.ports.looked) < portsInterval {
+	if time.Since(in.ports.looked) < pace.PortsInterval {
 		return in.ports.n
 	}
 	in.ports = portWatch{looked: time.Now()}
@@ -106,7 +104,7 @@ func (s *Stage) unready(state *trace.State) (all []*Instance) {
 		}
 		started, _, _ := in.Times()
 		busy, _ := in.LastBusy()
-		hasStalled := min(time.Since(started), time.Since(busy)) >= s.config.Patience || time.Since(started) >= max(MaxBusyStart, s.config.Patience)
+		hasStalled := min(time.Since(started), time.Since(busy)) >= s.config.Patience || time.Since(started) >= max(pace.MaxBusyStart, s.config.Patience)
 		if in.IsAlive() && (hasStalled || s.hasHabits(in, state, usual)) {
 			in.ready = time.Now()
 		} else {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -28,12 +29,6 @@ type Snapshot struct {
 	Idle     time.Duration // since then; 0 while a request waits
 	Quiet    time.Duration // the part of Idle in which the effects are known not to have changed
 }
-
-// maxCallsAlone is how long calls to a dependency count as work without any other sign of it. A program may poll for ever.
-const maxCallsAlone = 10 * time.Second
-
-// maxWaitAlone is the same for a server that is slow to respond. A call may wait for a lock for ever.
-const maxWaitAlone = 90 * time.Second
 
 // Snapshot returns the state of the run.
 func (s *Stage) Snapshot() *Snapshot {
@@ -107,7 +102,7 @@ func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int
 
 // followCalls counts calls as work, for a limited time after the last other sign of it.
 func (v *Snapshot) followCalls(proxies []*Proxy, aside int) {
-	callsEnd, waitsEnd := v.Active.Add(maxCallsAlone), v.Active.Add(maxWaitAlone)
+	callsEnd, waitsEnd := v.Active.Add(pace.MaxCallsAlone), v.Active.Add(pace.MaxWaitAlone)
 	earlier := func(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
 	for _, p := range proxies {
 		a := p.Calls.Activity()

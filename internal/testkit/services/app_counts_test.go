@@ -16,7 +16,6 @@ var appCeilings = []ceiling{
 	{wrongPasses, wrongPrograms, 3, 0},
 	{damagePasses, wrongPrograms, 2, 0},
 	{damageUnreported, wrongPrograms, 0, 0},
-	{memoryPasses, memoryPrograms, 12, 0},
 	{noVerdict, programs, 0, 0},
 	{falseBreak, cells, 12, 0},
 	{missedLoss, cells, 3, 0},
@@ -37,14 +36,16 @@ var appAdvice = []struct {
 	{"let the relay mark or delete a row only after", func(d *appDesign) bool { return d.hasRelay() && (d.MarksEarly || d.IgnoresError) }},
 	{"store the idempotency key in the same transaction", func(d *appDesign) bool { return d.Idempotency == keyBefore || d.Idempotency == keyAfter }},
 	{"give the idempotency key a unique constraint", (*appDesign).hasKeyFlaw},
-	{"respond only after the broker has acknowledged", func(d *appDesign) bool { return d.RespondsEarly || d.IgnoresError || d.Flow == queueInMemory }},
+	{"respond only after the broker has acknowledged", func(d *appDesign) bool {
+		return d.RespondsEarly || d.IgnoresError || d.RetriesSend > 0 || d.Flow == queueInMemory
+	}},
 	{"respond only after the work is stored", func(d *appDesign) bool { return d.Flow == queueInMemory }},
 	{"send the same key and value in each attempt", func(d *appDesign) bool { return d.Flow == sendThenCommit }},
 	{"a record may come again: make the effect idempotent", func(d *appDesign) bool { return !d.Idempotent }},
 }
 
 func (d *appDesign) hasWorkerFlaw() bool {
-	return d.Books != "" && !d.Idempotent || d.Commits == beforeWork || d.Commits == timerFetched || d.OnFailure == skipsFailure
+	return d.Books != "" && !d.Idempotent || d.Commits == beforeWork || d.Commits == timerFetched || d.OnFailure == skipsFailure || d.OnFailure == retriesAside
 }
 
 func (d *appDesign) hasKeyFlaw() bool { return d.Idempotency != "" && d.Idempotency != keyWithWork }
@@ -61,19 +62,10 @@ func (d *appDesign) mistakeIn(f *sweep.Finding) mistake {
 	return wrongAdvice
 }
 
-// TestApplications counts an application that retries from memory only under memoryPasses, because no cell kills it after a failure.
 func TestApplications(t *testing.T) {
 	skipIfShort(t)
 	countMistakes(t, 6, fullAppRun, appCeilings, func(t *testing.T, seed uint64) (*swept, score) {
-		d := appDesignOf(seed)
-		s := sweepApp(t, d)
-		all := s.score()
-		if d.retriesFromMemory() {
-			all = score{map[mistake][]string{}, map[unit]int{memoryPrograms: 1}}
-		}
-		if d.retriesFromMemory() && s.Passed() {
-			all.add(memoryPasses, string(d.flaws()[0]))
-		}
-		return s, all
+		s := sweepApp(t, appDesignOf(seed))
+		return s, s.score()
 	})
 }

@@ -105,9 +105,6 @@ const recordsFailure onFailure = "records-failed"
 
 func (d *appDesign) hasRelay() bool { return d.Flow == viaOutbox || d.Flow == queueInTable }
 
-// retriesFromMemory reports whether only a kill after a failure loses an order.
-func (d *appDesign) retriesFromMemory() bool { return d.RetriesSend > 0 || d.OnFailure == retriesAside }
-
 func (d *appDesign) String() string { return strings.TrimSpace(simtest.Settings(*d)) }
 
 // flaws returns what is wrong with a design. It goes by the choices alone.

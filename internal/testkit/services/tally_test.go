@@ -22,7 +22,6 @@ const (
 	wrongPasses      mistake = "wrong programs that pass"
 	damagePasses     mistake = "wrong programs that pass with damage in a compared output"
 	damageUnreported mistake = "the same, and no cell reports that damage"
-	memoryPasses     mistake = "applications that retry from memory and pass"
 	noVerdict        mistake = "sweeps that end with an error"
 	falseBreak       mistake = "cells that break although nothing is damaged"
 	missedLoss       mistake = "cells that pass although an order is lost or half done"
@@ -42,7 +41,6 @@ const (
 	programs        unit = "programs"
 	correctPrograms unit = "correct programs"
 	wrongPrograms   unit = "wrong programs"
-	memoryPrograms  unit = "applications that retry from memory"
 	cells           unit = "cells"
 	findings        unit = "findings" // that break a cell of a wrong program
 )

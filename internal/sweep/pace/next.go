@@ -1,12 +1,7 @@
-package sweep
+// Package pace decides when a run is over, and when a script goes on. It has no clock and no I/O.
+package pace
 
-import (
-	"time"
-
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
-)
-
-// This file decides when a run is over, and when a script goes on. It has no clock and no I/O.
+import "time"
 
 // A Goal is what a run waits for.
 type Goal uint8
@@ -18,6 +13,14 @@ const (
 	SameCommits               // SameOutputs without a restart, and all input is committed if it is without faults
 	PastBadRecord             // SameOutputs, or the program does not get past a record
 
+	// An application is done with a request, see nextRequest.
+	SameState    // as without faults
+	SameEnd      // the same after the last request of a cell
+	SameEndAgain // the same after the restart that follows a wrong state
+	FirstState   // nothing is known about its pace
+	FirstEnd     // the same after the last request, so that slow polls and commits are seen
+	UsualState   // in a later run without faults
+
 	// A script waits for these before its next step. They do not wait for a program that has stalled.
 	GotInput  // the program has fetched its input so far
 	NextWave  // it has also been idle for a moment
@@ -27,6 +30,12 @@ const (
 	PastTrap  // it has done all that it is going to do, so it does not come to the trap
 	TakenOver // the second instance is done, or does not get on
 	HeldBack  // it may hold its outputs back until it is stopped
+
+	// The same for a start, see hasStarted.
+	Reading     // all processes are ready, and the input is read
+	FirstRead   // the same without faults, or the program does not get on with its start
+	KnownHabits // no process does anything new
+	SecondIn    // the group has given a second instance an assignment, or that does not get on
 )
 
 // Outputs says what the last look at the outputs has shown.
@@ -79,8 +88,10 @@ type Situation struct {
 
 	Outputs     Outputs
 	Transaction Transaction
-	MayAbort    bool          // the sweep may abort the transactions of dead processes
-	MayKill     bool          // the program has not been killed yet, and the user has not excused it from kills
+	MayAbort    bool // the sweep may abort the transactions of dead processes
+	MayKill     bool // the program has not been killed yet, and the user has not excused it from kills
+	Flow        Flow // of an application with requests
+	Start       Start
 	MayFlush    bool          // the program has not been stopped for that since the last fault
 	Stalled     time.Duration // how long it had been silent when it was started again; 0 if it was not
 }
@@ -92,7 +103,7 @@ type Step uint8
 const (
 	Wait    Step = iota
 	Look         // at the outputs, and ask again
-	Kill         // the program has committed a record whose write has failed, so only its memory may have it
+	Kill         // the program has confirmed a record or a request whose write has failed, so only its memory may have it
 	Abort        // the transactions of dead processes
 	Done         // nothing is missing
 	Flush        // the program may hold the rest back, and starts again if it does not write it
@@ -106,7 +117,11 @@ func Next(s Situation, p Pace, t Timers) Step {
 	switch {
 	case s.Goal >= GotInput && hasComeTo(s, p, t):
 		return Done
-	case s.Goal >= GotInput, s.SinceInput < t.Late:
+	case s.Goal >= GotInput:
+		return Wait
+	case s.Goal >= SameState:
+		return nextRequest(s, p, t)
+	case s.SinceInput < t.Late:
 		return Wait
 	case s.Goal == PastBadRecord && isBlocked(s, p, t):
 		return Block
@@ -131,12 +146,14 @@ func Next(s Situation, p Pace, t Timers) Step {
 // hasComeTo reports whether a script goes on.
 func hasComeTo(s Situation, p Pace, t Timers) bool {
 	// The transaction of a dead process can keep the next one from reading its offsets.
-	isStalled := s.Idle >= p.stallTime(t, s.Ready) || s.Idle >= t.Flush && s.HasOrphans
+	isStalled := s.Idle >= p.StallTime(t, s.Ready) || s.Idle >= t.Flush && s.HasOrphans
 	isCommitted := s.Settled && s.Idle >= t.Wave
 	isFetched := func(idle time.Duration) bool { return s.Fetched && s.Idle >= idle }
 	switch s.Goal {
+	case Reading, FirstRead, KnownHabits, SecondIn:
+		return hasStarted(s, p, t)
 	case PastTrap:
-		return s.Settled && s.HasInput && s.Idle >= t.Quiet || s.Idle >= p.patience(t.Flush)
+		return s.Settled && s.HasInput && s.Idle >= t.Quiet || s.Idle >= p.Patience(t.Flush)
 	case HeldBack:
 		return s.Fetched && !s.Settled && p.holdsBack(t) && s.Idle >= t.Flush
 	case TakenOver: // a call that waits for a lock is no work
@@ -148,7 +165,7 @@ func hasComeTo(s Situation, p Pace, t Timers) bool {
 	case Handled:
 		return isStalled || isCommitted || isFetched(t.Quiet)
 	case Rested: // a long silence is usually the wait for a commit
-		return isStalled || isFetched(p.patience(t.Quiet)) || s.Settled && isFetched(t.Lost+t.Quiet)
+		return isStalled || isFetched(p.Patience(t.Quiet)) || s.Settled && isFetched(t.LongestPause())
 	case Idle:
 		return isStalled || isFetched(t.Quiet)
 	case NextWave:
@@ -160,10 +177,10 @@ func hasComeTo(s Situation, p Pace, t Timers) bool {
 // isBlocked goes by commits if the program makes any, because one that reads a record again and again is never quiet. A program that
 // works on its first pass may only be slower than without faults.
 func isBlocked(s Situation, p Pace, t Timers) bool {
-	limit := p.stallTime(t, s.Ready)
+	limit := p.StallTime(t, s.Ready)
 	if p.Commits {
 		isAtWork := s.FirstPass && s.Idle < limit
-		return !s.Settled && !isAtWork && s.SinceCommit >= max(limit, p.Startup+p.CommitLag*3/2)
+		return !s.Settled && !isAtWork && s.SinceCommit >= max(limit, p.Startup+p.CommitTime())
 	}
 	return !s.Settled && s.Quiet >= limit
 }
@@ -173,13 +190,13 @@ func owesCommit(s Situation, p Pace) bool { return s.Behind > p.Behind }
 
 func nextCompared(s Situation, p Pace, t Timers) Step {
 	atEnd := s.Fetched && s.Transaction == NoTransaction
-	isWhole := s.Outputs == Whole || s.Outputs == Doubtful && s.Quiet >= p.patience(t.Lost) || s.Outputs == Batched && s.Quiet >= p.stallTime(t, true)
+	isWhole := s.Outputs == Whole || s.Outputs == Doubtful && s.Quiet >= p.Patience(t.Lost) || s.Outputs == Batched && s.Quiet >= p.StallTime(t, true)
 	awaitsCommit := s.Goal == SameCommits && p.Commits && !s.Settled
 	// A retry may still write a record, or write it again.
 	awaitsRetry := s.MayRetry && (owesCommit(s, p) || s.Outputs == Underway)
 	isDone := isWhole && !awaitsCommit && !(s.HadFailure && owesCommit(s, p))
 	// A fault at a commit that the program makes on a timer may still come.
-	awaitsFault := !s.Reached && !s.Settled && s.Quiet < p.patience(t.Flush)
+	awaitsFault := !s.Reached && !s.Settled && s.Quiet < p.Patience(t.Flush)
 	// While partitions are unassigned, work may wait in one that is no input, as in Kafka Streams.
 	isCommitted := (s.Outputs == Gone || s.Outputs == Stored || s.Settled && s.Outputs != Underway) && s.HasInput && !s.Unassigned
 	switch {
@@ -189,15 +206,15 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 		return Flush
 	case atEnd && s.Outputs == Gone && s.HadFailure && s.MayKill:
 		return Kill
-	case atEnd && isCommitted && s.Quiet < p.patience(t.Lost):
+	case atEnd && isCommitted && s.Quiet < p.Patience(t.Lost):
 	case atEnd && isCommitted && s.Outputs == Stored && s.Stalled == 0:
 		return Restart
 	case atEnd && isCommitted:
 		return GiveUp
 	case awaitsRetry:
-	case s.Stalled == 0 && s.Quiet >= p.stallTime(t, s.Ready):
+	case s.Stalled == 0 && s.Quiet >= p.StallTime(t, s.Ready):
 		return Restart
-	case s.Transaction == NoTransaction && s.Quiet >= max(p.patience(t.Silent)-s.Stalled, p.stallTime(t, s.Ready)):
+	case s.Transaction == NoTransaction && s.Quiet >= max(p.Patience(t.Silent)-s.Stalled, p.StallTime(t, s.Ready)):
 		return GiveUp
 	}
 	return Wait
@@ -212,7 +229,7 @@ func nextAlone(s Situation, t Timers) Step {
 	case s.Quiet >= t.Silent:
 		done = true
 	case !s.Fetched:
-	case s.HasTables && s.SinceWork < t.Lost+t.Quiet: // a relay may poll them
+	case s.HasTables && s.SinceWork < t.LongestPause(): // a relay may poll them
 	case s.Outputs == Unreadable:
 		done = s.Quiet >= t.Lost
 	case !s.HasInput:
@@ -246,58 +263,6 @@ func AfterStop(step Step, s Situation, p Pace) Reaction {
 		return StartAgain
 	case step == GiveUp || isWhole:
 		return Rest
-	}
-	return StartAgain
-}
-
-// An Exit is the end of a process, and what the run knows then.
-type Exit struct {
-	Goal      Goal
-	State     stage.State
-	Code      int
-	Service   bool // the user says that the program does not end by itself
-	Connected bool
-	Provoked  bool // a fault has happened
-	AtEnd     bool // it has handled all its input
-	Restarts  int
-	Exits     int // by the program itself, with this one
-	Failures  int // those in a row without any work, before this one
-}
-
-// A Reaction is what a run does after the program has ended.
-type Reaction uint8
-
-// The reactions.
-const (
-	StartAgain Reaction = iota
-	Rest                // the program had nothing left to do, and stays down
-	EndExited
-	EndCrashing
-	EndStuck
-	EndHung
-)
-
-const (
-	// maxFailures is how often in a row a program may exit without any work. With the pauses between them, that outlasts an outage.
-	maxFailures = 8
-	// maxExitsAtBadRecord is how often a program may exit before a bad record counts as blocking it.
-	maxExitsAtBadRecord = 3
-)
-
-// AfterExit decides whether a program starts again.
-func AfterExit(e Exit) Reaction {
-	alone := e.Goal == AnyOutputs
-	switch {
-	case e.State != stage.Exited:
-		return StartAgain
-	case alone && e.Code == 0 && !e.Service, alone && !e.Provoked && (e.Code != 0 || !e.Connected):
-		return EndExited
-	case e.Code == 0 && e.AtEnd && (e.Restarts > 0 || alone):
-		return Rest
-	case e.Goal == PastBadRecord && e.Exits >= maxExitsAtBadRecord:
-		return EndStuck
-	case e.Failures >= maxFailures:
-		return EndCrashing
 	}
 	return StartAgain
 }

@@ -1,12 +1,10 @@
-package sweep
+package pace
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 var stepNames = map[Step]string{Look: "look", Kill: "kill", Abort: "abort", Done: "done", Flush: "flush", Restart: "restart", GiveUp: "give up", Block: "block"}
@@ -183,18 +181,18 @@ func TestAfterExit(t *testing.T) {
 		exit Exit
 		want Reaction
 	}{
-		"killed":                         {Exit{State: stage.Killed, Code: 137, Failures: maxFailures}, StartAgain},
-		"an error in a cell":             {Exit{State: stage.Exited, Code: 1}, StartAgain},
-		"errors again and again":         {Exit{State: stage.Exited, Code: 1, Failures: maxFailures}, EndCrashing},
-		"done after a restart":           {Exit{State: stage.Exited, AtEnd: true, Restarts: 1}, Rest},
-		"done before any restart":        {Exit{State: stage.Exited, AtEnd: true}, StartAgain},
-		"twice at a bad record":          {Exit{Goal: PastBadRecord, State: stage.Exited, Code: 1, Exits: 2}, StartAgain},
-		"three times at a bad record":    {Exit{Goal: PastBadRecord, State: stage.Exited, Code: 1, Exits: 3}, EndStuck},
-		"a program that ends":            {Exit{Goal: AnyOutputs, State: stage.Exited, Connected: true}, EndExited},
-		"an error without faults":        {Exit{Goal: AnyOutputs, State: stage.Exited, Code: 1, Service: true, Connected: true}, EndExited},
-		"an error after the user's rule": {Exit{Goal: AnyOutputs, State: stage.Exited, Code: 1, Service: true, Connected: true, Provoked: true}, StartAgain},
-		"a service that never connects":  {Exit{Goal: AnyOutputs, State: stage.Exited, Service: true}, EndExited},
-		"a service that exits when idle": {Exit{Goal: AnyOutputs, State: stage.Exited, Service: true, Connected: true, AtEnd: true}, Rest},
+		"killed":                         {Exit{Code: 137, Failures: MaxFailures}, StartAgain},
+		"an error in a cell":             {Exit{ByItself: true, Code: 1}, StartAgain},
+		"errors again and again":         {Exit{ByItself: true, Code: 1, Failures: MaxFailures}, EndCrashing},
+		"done after a restart":           {Exit{ByItself: true, AtEnd: true, Restarts: 1}, Rest},
+		"done before any restart":        {Exit{ByItself: true, AtEnd: true}, StartAgain},
+		"twice at a bad record":          {Exit{Goal: PastBadRecord, ByItself: true, Code: 1, Exits: 2}, StartAgain},
+		"three times at a bad record":    {Exit{Goal: PastBadRecord, ByItself: true, Code: 1, Exits: 3}, EndStuck},
+		"a program that ends":            {Exit{Goal: AnyOutputs, ByItself: true, Connected: true}, EndExited},
+		"an error without faults":        {Exit{Goal: AnyOutputs, ByItself: true, Code: 1, Service: true, Connected: true}, EndExited},
+		"an error after the user's rule": {Exit{Goal: AnyOutputs, ByItself: true, Code: 1, Service: true, Connected: true, Provoked: true}, StartAgain},
+		"a service that never connects":  {Exit{Goal: AnyOutputs, ByItself: true, Service: true}, EndExited},
+		"a service that exits when idle": {Exit{Goal: AnyOutputs, ByItself: true, Service: true, Connected: true, AtEnd: true}, Rest},
 	} {
 		if got := AfterExit(c.exit); got != c.want {
 			t.Errorf("%s: got reaction %d, want %d", name, got, c.want)

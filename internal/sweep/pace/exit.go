@@ -1,0 +1,53 @@
+package pace
+
+// An Exit is the end of a process, and what the run knows then.
+type Exit struct {
+	Goal      Goal
+	ByItself  bool // it was neither killed nor stopped
+	Code      int
+	Service   bool // the user says that the program does not end by itself
+	Connected bool
+	Provoked  bool // a fault has happened
+	AtEnd     bool // it has handled all its input
+	Restarts  int
+	Exits     int // by the program itself, with this one
+	Failures  int // those in a row without any work, before this one
+}
+
+// A Reaction is what a run does after the program has ended.
+type Reaction uint8
+
+// The reactions.
+const (
+	StartAgain Reaction = iota
+	Rest                // the program had nothing left to do, and stays down
+	EndExited
+	EndCrashing
+	EndStuck
+	EndHung
+)
+
+const (
+	// MaxFailures is how often in a row a program may exit without any work. With the pauses between them, that outlasts an outage.
+	MaxFailures = 8
+	// maxExitsAtBadRecord is how often a program may exit before a bad record counts as blocking it.
+	maxExitsAtBadRecord = 3
+)
+
+// AfterExit decides whether a program starts again.
+func AfterExit(e Exit) Reaction {
+	alone := e.Goal == AnyOutputs
+	switch {
+	case !e.ByItself:
+		return StartAgain
+	case alone && e.Code == 0 && !e.Service, alone && !e.Provoked && (e.Code != 0 || !e.Connected):
+		return EndExited
+	case e.Code == 0 && e.AtEnd && (e.Restarts > 0 || alone):
+		return Rest
+	case e.Goal == PastBadRecord && e.Exits >= maxExitsAtBadRecord:
+		return EndStuck
+	case e.Failures >= MaxFailures:
+		return EndCrashing
+	}
+	return StartAgain
+}
