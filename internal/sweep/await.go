@@ -45,7 +45,7 @@ func (p *player) pause(v *stage.Snapshot) {
 			p.trap.Release()
 		}
 	}
-	_, _, paused := p.stage.First.Times()
+	_, _, paused := p.stage.Target.Times()
 	switch running := time.Since(c.began); {
 	case c.began.IsZero():
 	case time.Since(c.restarted) > c.limit+paused:
@@ -65,20 +65,15 @@ func (p *player) pause(v *stage.Snapshot) {
 	p.stage.SleepUntil(interval, p.stage.Target.Exited(), sprung)
 }
 
-// await waits until done reports true, and returns the last snapshot. Meanwhile it starts the program again whenever it ends. While a
-// second instance lives, the first stays down: with one transactional id they would fence each other for ever.
+// await waits until done reports true, and returns the last snapshot. Meanwhile it starts each process again that ends.
 func (p *player) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
 	for s := p.stage; !p.failed(); {
-		if p.reviveProcess() {
-			continue
-		}
-		if !p.isSupervised() && !s.First.IsAlive() && s.First.State() != stage.Finished && s.Second.State() == stage.Down {
-			p.handleExit()
+		if p.supervise() {
 			continue
 		}
 		v := s.Snapshot()
 		if p.spec.habits != nil && len(v.Unready) == 0 {
-			p.isStarting = false
+			p.endStart()
 		}
 		p.checkSurvivor(v)
 		p.follow(v)
@@ -108,7 +103,7 @@ func (p *player) revive() { p.await(func(*stage.Snapshot) bool { return true }) 
 // situation returns what Next needs for the goals of a script.
 func (p *player) situation(g pace.Goal, v *stage.Snapshot) pace.Situation {
 	return pace.Situation{
-		Goal: g, HasInput: p.spec.input.Len() > 0, HasGroup: len(v.Groups) > 0, HasOrphans: len(v.Abandoned()) > 0, HasSecond: p.stage.Second.IsAlive(),
+		Goal: g, HasInput: p.spec.input.Len() > 0, HasGroup: len(v.Groups) > 0, HasOrphans: len(v.Abandoned()) > 0, HasSecond: p.stage.Twin.IsAlive(),
 		Connected: v.Connected, Ready: v.Ready, Fetched: v.Fetched, Settled: v.Settled, OneShort: v.OneShort, Awaited: v.Awaited, Joining: v.Joining > 0, Behind: v.Behind,
 		Idle: v.Idle, Quiet: v.Quiet, SinceActive: time.Since(v.Active), SinceWork: time.Since(v.Worked),
 		Start: pace.Start{IsOver: !p.isStarting, HasTimeout: p.spec.Timeout > 0},

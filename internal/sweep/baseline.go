@@ -121,7 +121,7 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 		Responses: slices.Sorted(maps.Keys(s.responses)), CallPatterns: s.Calls,
 	}
 	for _, life := range r.Trace.Lives {
-		if life.Instance > stage.Second {
+		if life.Instance > stage.TwinNumber {
 			continue
 		}
 		if slices.ContainsFunc(life.Members, func(m trace.Member) bool { return m.Static }) {
@@ -145,7 +145,7 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 	case len(names) > 1:
 		l.Shares = sharesOf(s, r, r.Acts)
 	case names[0] != "":
-		l.Shares = []Share{{names[0], stage.First, l.Inputs, l.Outputs, l.Produces, l.Commits, l.TxnCommits, l.TxnEnds, l.Acknowledges}}
+		l.Shares = []Share{{names[0], stage.ReaderNumber, l.Inputs, l.Outputs, l.Produces, l.Commits, l.TxnCommits, l.TxnEnds, l.Acknowledges}}
 	}
 	return l
 }

@@ -41,8 +41,8 @@ func (p *player) runToEnd() {
 	if s.Input.FeedRest(); !p.single || p.spec.Timeout > 0 {
 		p.clock.start()
 	}
-	for s.First.Start(); !p.failed(); p.restart() {
-		for s.First.IsAlive() && !p.failed() {
+	for s.Reader.Start(); !p.failed(); p.restart(p.stage.Reader) {
+		for s.Reader.IsAlive() && !p.failed() {
 			v := s.Snapshot()
 			if p.rec.Survey != nil {
 				p.meter.follow(s, v)
@@ -51,15 +51,15 @@ func (p *player) runToEnd() {
 			}
 			p.pause(v)
 		}
-		if s.First.State() != stage.Killed {
+		if s.Reader.State() != stage.Killed {
 			break
 		}
 	}
 	if p.hasEnded(TimedOut); p.failed() {
 		return
 	}
-	s.First.Reap()
-	if p.rec.ExitCode = s.First.ExitCode(); p.spec.compares() || !s.Kafka.Criteria().Identity.Empty() {
+	s.Reader.Reap()
+	if p.rec.ExitCode = s.Reader.ExitCode(); p.spec.compares() || !s.Kafka.Criteria().Identity.Empty() {
 		p.lookLast()
 	} else {
 		p.broker.Finish(s.Context())

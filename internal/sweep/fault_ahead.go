@@ -49,20 +49,20 @@ func playAhead(p *player) {
 		if !p.sprung() || p.failed() {
 			break
 		}
-		s.First.Pause()
+		s.Target.Pause()
 		p.trap.Release()
 		p.reach()
 		if p.isAhead() {
-			s.First.Kill()
+			s.Target.Kill()
 			break
 		}
 		if looks == maxLooks {
 			break
 		}
 		p.arm()
-		s.First.Resume()
+		s.Target.Resume()
 	}
-	if s.First.Resume(); !p.failed() {
+	if s.Target.Resume(); !p.failed() {
 		p.trap.Release()
 	}
 	p.finish()

@@ -27,7 +27,7 @@ var aloneFault = &Fault{
 			return
 		}
 		p.reach()
-		s.First.Kill()
+		s.Target.Kill()
 		p.finish()
 	},
 }

@@ -42,17 +42,17 @@ func playHandover(p *player) {
 	limit := p.base.Pace.MoveTime(p.spec.Timers)
 	p.begin()
 	p.startSecond()
-	reads := func(v *stage.Snapshot) bool { return len(v.Current(2).Positions) > 0 }
-	if v := p.awaitFor(limit, func(v *stage.Snapshot) bool { return reads(v) || !s.Second.IsAlive() }); !reads(v) {
+	reads := func(v *stage.Snapshot) bool { return len(v.Current(stage.TwinNumber).Positions) > 0 }
+	if v := p.awaitFor(limit, func(v *stage.Snapshot) bool { return reads(v) || !s.Twin.IsAlive() }); !reads(v) {
 		p.abandon(noPartition)
 	}
 	s.Input.Feed(records / 4)
 	v := p.await(func(v *stage.Snapshot) bool {
-		return p.has(pace.Handled, v) || !s.Second.IsAlive() || !s.First.IsAlive()
+		return p.has(pace.Handled, v) || !s.Twin.IsAlive() || !s.Target.IsAlive()
 	})
 	p.endSecond()
 	p.awaitFor(limit, func(now *stage.Snapshot) bool {
-		return (now.Current(1).Assigned > v.Current(1).Assigned || p.rec.Restarts > 0) && now.Ready && now.Idle >= p.spec.Timers.Wave
+		return (now.Current(s.Target.Number).Assigned > v.Current(s.Target.Number).Assigned || p.rec.Restarts > 0) && now.Ready && now.Idle >= p.spec.Timers.Wave
 	})
 	p.rebalance(max(1, records*3/4))
 	p.awaitGoal(pace.Handled)

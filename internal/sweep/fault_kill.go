@@ -43,7 +43,7 @@ func playKill(p *player) {
 		v := p.awaitRule(func(v *stage.Snapshot) bool { return p.has(pace.HeldBack, v) })
 		if !p.reached() && p.has(pace.HeldBack, v) {
 			p.stop(stopFlush)
-			p.restart()
+			p.restart(p.stage.Reader)
 		}
 	}
 	p.finish()

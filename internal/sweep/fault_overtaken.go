@@ -60,7 +60,7 @@ func playOvertaken(p *player) {
 	hold := min(max(p.base.Pace.CommitTime(), p.spec.Timers.Hold), p.spec.Timers.Silent)
 	isPassed := p.awaitCommit(s.Input.Locations()[input], hold)
 	if isPassed && p.rec.Restarts == 0 {
-		s.First.Kill()
+		s.Target.Kill()
 		p.trap.Drop()
 	} else {
 		p.trap.Release()

@@ -42,15 +42,17 @@ func playPause(p *player) {
 		p.feedPrelude()
 		fed := time.Now()
 		s.Input.Feed(max(p.base.Load.Prelude+1, p.spec.input.Thirds(1)))
-		v := p.await(func(v *stage.Snapshot) bool { return v.Current(1).Delivered.After(fed) || p.has(pace.Idle, v) })
-		s.Sleep(time.Until(v.Current(1).Delivered.Add(t.Handler)))
+		v := p.await(func(v *stage.Snapshot) bool {
+			return v.Current(s.Target.Number).Delivered.After(fed) || p.has(pace.Idle, v)
+		})
+		s.Sleep(time.Until(v.Current(s.Target.Number).Delivered.Add(t.Handler)))
 	}
 	if p.failed() {
 		return
 	}
-	s.First.Pause()
-	s.First.Note(trace.Paused, faultPause, "the program is paused, and its group removes it")
-	members := s.Snapshot().Current(1).Members
+	s.Target.Pause()
+	s.Target.Note(trace.Paused, faultPause, "the program is paused, and its group removes it")
+	members := s.Snapshot().Current(s.Target.Number).Members
 	s.Kafka.RemoveMembers(members)
 	if p.base.Load.isShareConsumer() {
 		s.Kafka.EndShareSessions(members)
@@ -63,8 +65,8 @@ func playPause(p *player) {
 	if p.failed() {
 		return
 	}
-	s.First.Note(trace.Resumed, "", "the program goes on")
-	if s.First.Resume(); p.trap != nil {
+	s.Target.Note(trace.Resumed, "", "the program goes on")
+	if s.Target.Resume(); p.trap != nil {
 		p.trap.Release()
 	}
 	p.awaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Idle >= 2*t.Wave })

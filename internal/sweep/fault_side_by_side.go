@@ -39,7 +39,7 @@ func playSideBySide(p *player) {
 	s.Arm(stage.Point{Phase: before, Requests: "produce" + p.base.Load.produces().conditions}, slowProduce)
 	p.clock.start()
 	p.startProcesses()
-	s.Second.Start()
+	s.Twin.Start()
 	if p.spec.input.Len() > 0 {
 		p.awaitBoth()
 	}
@@ -48,7 +48,7 @@ func playSideBySide(p *player) {
 	p.note(trace.Disturbed, "both instances run")
 	s.Input.FeedRest()
 	step, v := (&finisher{player: p, flushed: -1, progress: time.Now()}).await()
-	if !s.Second.IsAlive() && !v.Current(2).Connected {
+	if !s.Twin.IsAlive() && !v.Current(stage.TwinNumber).Connected {
 		p.abandonSecond(v)
 	}
 	if step != pace.Done { // otherwise neither is stopped, because the other one might repeat its uncommitted work
@@ -66,16 +66,16 @@ func (p *player) awaitBoth() {
 		return isAssigned && (len(life.Positions) > 0 || mayIdle)
 	}
 	areIn := func(v *stage.Snapshot) bool {
-		return isIn(v.Current(1)) && isIn(v.Current(2)) && v.Ready && !p.isStarting
+		return isIn(v.Current(s.Target.Number)) && isIn(v.Current(stage.TwinNumber)) && v.Ready && !p.isStarting
 	}
 	limit := p.base.Pace.MoveTime(p.spec.Timers)
 	v := p.awaitFor(limit, func(v *stage.Snapshot) bool {
-		return areIn(v) && v.Idle >= p.spec.Timers.Wave || !s.First.IsAlive() || !s.Second.IsAlive()
+		return areIn(v) && v.Idle >= p.spec.Timers.Wave || !s.Target.IsAlive() || !s.Twin.IsAlive()
 	})
 	switch {
-	case !s.First.IsAlive():
+	case !s.Target.IsAlive():
 		p.abandon("the first instance exits next to a second one" + helpWithSecond)
-	case !areIn(v) || !s.Second.IsAlive():
+	case !areIn(v) || !s.Twin.IsAlive():
 		p.abandonSecond(v)
 	}
 }

@@ -23,8 +23,8 @@ var sigtermFault = &Fault{
 		p.awaitGoal(pace.GotInput)
 		p.stage.Sleep(p.spec.Timers.Handler) // the client passes the records to the program
 		p.reach()
-		p.terminate(p.stage.First, faultSigterm, "as in a deployment")
-		p.restart()
+		p.terminate(p.stage.Target, faultSigterm, "as in a deployment")
+		p.restart(p.stage.Reader)
 		p.finish()
 	},
 	Cause: func(e *evidence) *cause {

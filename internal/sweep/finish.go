@@ -28,7 +28,7 @@ func (p *player) finish() {
 	p.revive()
 	p.stage.Input.FeedRest()
 	f := &finisher{player: p, flushed: -1, progress: time.Now()}
-	for interrupted := 0; !p.failed(); p.restart() {
+	for interrupted := 0; !p.failed(); p.restart(p.stage.Reader) {
 		step, v := f.await()
 		if p.rec.Survey != nil {
 			p.surveyEnd(v)
@@ -36,7 +36,7 @@ func (p *player) finish() {
 		if step == pace.GiveUp && p.trial.fault.Goal == pace.AnyOutputs {
 			p.stage.Fail(p.stage.Commands.Errorf("the program stopped reading its input, and was silent for %s", v.Idle.Round(time.Second)))
 		}
-		p.rec.Silence, p.rec.Terminated = v.Idle, p.stage.First.IsAlive()
+		p.rec.Silence, p.rec.Terminated = v.Idle, p.stage.Reader.IsAlive()
 		p.stop(cmp.Or(map[pace.Step]string{pace.Flush: stopFlush, pace.Restart: stopStalled}[step], stopDone))
 		p.lookLast()
 		after := p.stage.Snapshot()
@@ -73,7 +73,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	if len(v.Commits) != f.commits {
 		f.commits, f.progress = len(v.Commits), time.Now()
 	}
-	started, _, _ := p.stage.First.Times()
+	started, _, _ := p.stage.Reader.Times()
 	s := p.situation(p.trial.fault.Goal, v)
 	s.Reached, s.HasTables = p.reached(), p.stage.Outputs.HasTables()
 	patience := min(p.spec.Timers.Silent, p.clock.limit/3) // it leaves most of a short --timeout to the restart
@@ -126,7 +126,7 @@ func (p *player) lastFailure(v *stage.Snapshot) (ago time.Duration, ok bool) {
 
 // sinceInput returns for how long the program has got no records, or since when it runs.
 func sinceInput(s *stage.Stage, v *stage.Snapshot) time.Duration {
-	started, _, _ := s.First.Times()
+	started, _, _ := s.Reader.Times()
 	since := min(time.Since(started), time.Since(s.Input.FedAt()))
 	for _, l := range v.Lives {
 		since = min(since, time.Since(l.Delivered))
@@ -176,7 +176,7 @@ func (p *player) lookAtRemains() {
 	if !slices.ContainsFunc([]Ending{Stuck, Crashing, TimedOut}, p.hasEnded) {
 		return
 	}
-	for _, in := range slices.Insert(s.Processes(), 0, s.Second) {
+	for _, in := range slices.Insert(s.Processes(), 0, s.Twin) {
 		if in.IsAlive() {
 			p.rec.Silence, p.rec.Terminated = 0, true
 			p.terminate(in, "", stopDone)

@@ -38,7 +38,8 @@ func (p *player) learnHabits(closed func() string) {
 			survey.Habits[in.Name], isSilent = h, isSilent || h.Count() == 0
 			mayDoMore := time.Since(changed) < t.Stalled || (h.Count() == 0 || missing != "") && time.Since(began) < pace.MaxBusyStart
 			isJoining := len(life.Members) > 0 && life.Assigned == 0
-			if mayDoMore && (p.isBusy(in) || isJoining) || life.Joining > 0 {
+			isLogging := (h.Count() == 0 || missing != "" || !v.Ready) && time.Since(in.LastLog()) < t.Polls
+			if mayDoMore && (p.isBusy(in) || isJoining) || isLogging || life.Joining > 0 {
 				active = time.Now()
 			}
 		}
@@ -60,7 +61,8 @@ func (p *player) learnHabits(closed func() string) {
 	case !v.Ready || p.rec.Ending == TimedOut:
 		s.Fail(p.notReady(s.Snapshot(), waited))
 	default:
-		p.meter.pace.Startup, p.isStarting = changed.Sub(began), false
+		p.meter.pace.Startup = changed.Sub(began)
+		p.endStart()
 		survey.Unknown = p.unknownTopics(&v.State)
 	}
 }

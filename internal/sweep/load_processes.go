@@ -62,7 +62,7 @@ func (s *Share) add(a *trace.Act, r *Recording, produces map[string]int) {
 func (l Load) of(s Share) *Load {
 	l.Outputs, l.Produces = s.Outputs, s.Produces
 	l.Commits, l.TxnCommits, l.TxnEnds, l.Acknowledges = s.Commits, s.TxnCommits, s.TxnEnds, s.Acknowledges
-	if s.Instance != stage.First {
+	if s.Instance != stage.ReaderNumber {
 		l.Inputs = s.Inputs
 	}
 	l.Shares, l.instance = nil, s.Instance

@@ -61,7 +61,7 @@ type player struct {
 	rec   Recording
 
 	isStarting     bool                    // some processes of an application have not been ready yet
-	exits          map[*stage.Instance]int // in a row, see countExit
+	exits          map[*stage.Instance]int // in a row, see exitOf
 	dueAssignments int                     // with so many, the partitions of the second instance have come back
 }
 

@@ -38,12 +38,12 @@ func (l *Load) whyOneInstance() []Untried {
 // startSecond starts the second instance, and waits until its group has given it an assignment. Otherwise it abandons the cell.
 func (p *player) startSecond() {
 	s := p.stage
-	s.Second.Start()
-	isIn := func(v *stage.Snapshot) bool { return v.Current(2).Assigned > 0 }
+	s.Twin.Start()
+	isIn := func(v *stage.Snapshot) bool { return v.Current(stage.TwinNumber).Assigned > 0 }
 	began := time.Now()
 	v := p.await(func(v *stage.Snapshot) bool {
 		at := p.situation(pace.SecondIn, v)
-		at.Start.SecondJoined, at.Start.SecondAssigned = len(v.Current(2).Members) > 0, isIn(v)
+		at.Start.SecondJoined, at.Start.SecondAssigned = len(v.Current(stage.TwinNumber).Members) > 0, isIn(v)
 		at.Start.SinceSign = min(time.Since(began), time.Since(v.Starting))
 		return p.next(at) == pace.Done
 	})
@@ -55,14 +55,14 @@ func (p *player) startSecond() {
 // abandonSecond abandons the cell, and says how far the second instance has come.
 func (p *player) abandonSecond(v *stage.Snapshot) {
 	switch s := p.stage; {
-	case !s.Second.IsAlive():
-		s.Second.Reap()
+	case !s.Twin.IsAlive():
+		s.Twin.Reap()
 		lines := strings.Split(strings.TrimSpace(s.Commands.Output()), "\n")
-		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Second.ExitCode(), quote(lines[len(lines)-1])) +
+		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Twin.ExitCode(), quote(lines[len(lines)-1])) +
 			"; the first may hold a lock" + helpWithSecond)
-	case !v.Current(2).Connected:
+	case !v.Current(stage.TwinNumber).Connected:
 		p.abandon("a second instance does not connect to the brokers that it is given" + helpWithSecond)
-	case len(v.Current(2).Members) > 0:
+	case len(v.Current(stage.TwinNumber).Members) > 0:
 		p.abandon(noPartition)
 	default:
 		p.abandon("a second instance does not join the group" + helpWithSecond)
@@ -71,11 +71,11 @@ func (p *player) abandonSecond(v *stage.Snapshot) {
 
 // endSecond stops the second instance, if it still runs. From then on the first one starts again after an exit.
 func (p *player) endSecond() {
-	if s := p.stage; s.Second.IsAlive() {
-		p.terminate(s.Second, "", "to the second instance")
+	if s := p.stage; s.Twin.IsAlive() {
+		p.terminate(s.Twin, "", "to the second instance")
 	}
 	if !p.failed() {
-		p.bury(p.stage.Second, pace.Tick)
+		p.bury(p.stage.Twin, pace.Tick)
 		p.dueAssignments = assignments(p.stage.Snapshot()) + 1
 	}
 }

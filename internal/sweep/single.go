@@ -116,11 +116,11 @@ var once = &Fault{Goal: pace.AnyOutputs, Script: func(p *player) {
 		p.rec.ExitCode = 0 // of a process that was started again
 	case p.hasEnded(Exited):
 		p.lookLast()
-	case s.Context().Err() != nil && len(s.First.Lives()) > 0:
+	case s.Context().Err() != nil && len(s.Reader.Lives()) > 0:
 		s.Recover() //nolint:errcheck // the user has interrupted the run
 		p.stop(stopDone)
 		if p.broker.Finish(s.Context()); !p.spec.mayServe() {
-			p.rec.ExitCode = s.First.ExitCode()
+			p.rec.ExitCode = s.Reader.ExitCode()
 		}
 	}
 	p.rec.Reached = s.Kafka.Fired() > 0

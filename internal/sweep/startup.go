@@ -15,13 +15,12 @@ import (
 
 // This file says why a program fails without faults.
 
-// awaitReady waits until the program reads its input for the first time, for as long as it is busy. A JVM on a busy machine takes long, but
-// does not wait.
+// awaitReady waits until the program reads its input for the first time, for as long as it is busy or logs something new.
 func (p *player) awaitReady() {
 	s := p.stage
 	waited := time.Now() // when it last had a reason to wait
 	v := p.await(func(v *stage.Snapshot) bool {
-		busy, known := s.First.LastBusy()
+		busy, known := s.Reader.LastSign()
 		if !known || v.Joining > 0 {
 			waited = time.Now()
 		}
@@ -32,7 +31,7 @@ func (p *player) awaitReady() {
 	if !v.Ready && !p.failed() { // on a busy machine, the snapshot that has ended the wait may be seconds old
 		v = s.Snapshot()
 	}
-	started, _, _ := s.First.Times()
+	started, _, _ := s.Reader.Times()
 	if v.Ready && v.Connected {
 		p.meter.pace.Startup = time.Since(started)
 	} else if !p.failed() || p.hasEnded(TimedOut) {

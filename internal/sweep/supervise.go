@@ -10,6 +10,24 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
+// This file starts and stops the processes of a run, and keeps them running.
+
+// startProcesses starts all processes. Until they are ready, each may exit because it needs another.
+func (p *player) startProcesses() {
+	p.isStarting = p.spec.isApplication()
+	for _, in := range p.stage.Processes() {
+		in.Start()
+	}
+}
+
+// endStart states that all processes have been ready.
+func (p *player) endStart() {
+	if p.isStarting && p.spec.requests == nil {
+		p.exits[p.stage.Reader] = 0
+	}
+	p.isStarting = false
+}
+
 // begin starts the program, and waits until it reads its input. Without input, it waits for the first request.
 func (p *player) begin() {
 	p.clock.start()
@@ -18,33 +36,36 @@ func (p *player) begin() {
 	p.feedLead()
 }
 
-// handleExit starts the program again, or ends the run.
-func (p *player) handleExit() {
-	s, r := p.stage, &p.rec
-	s.First.Reap()
-	v := s.Snapshot()
-	if started, _, _ := s.First.Times(); p.meter.hasWorked(v, started) {
-		r.Failures = 0
+// supervise reacts to one process that has ended, and reports whether there was one. While a second instance lives, the first stays down: with
+// one transactional id they would fence each other for ever.
+func (p *player) supervise() bool {
+	all := p.stage.Processes()
+	i := slices.IndexFunc(all, func(in *stage.Instance) bool {
+		return !in.IsAlive() && in.State() != stage.Down && in.State() != stage.Finished && !p.stage.IsReplaced(in)
+	})
+	if i < 0 {
+		return false
 	}
-	e := pace.Exit{
-		Goal: p.trial.fault.Goal, ByItself: s.First.State() == stage.Exited, Code: s.First.ExitCode(), Service: p.spec.Service, Connected: v.Connected, Provoked: v.Fired > 0,
-		AtEnd: s.Input.FedAll() && (v.Settled || v.Fetched && len(v.Groups) == 0), Restarts: r.Restarts, Exits: 1, Failures: r.Failures,
+	in, r := all[i], &p.rec
+	in.Reap()
+	e := p.exitOf(in)
+	reaction := pace.AfterExit(e)
+	if e.ByItself && !e.IsStarting && reaction != pace.Rest {
+		r.ExitCode = e.Code
 	}
-	for _, l := range s.First.Lives() {
-		if l.End == stage.Exited {
-			e.Exits++
-		}
-	}
-	switch reaction := pace.AfterExit(e); reaction {
+	switch reaction {
 	case pace.StartAgain:
-		p.restart()
+		p.restart(in)
 	case pace.Rest:
-		s.First.Finish()
+		in.Finish()
+	case pace.EndBroken:
+		p.stage.Fail(p.exitError(in))
 	default:
-		r.ExitCode, r.Crashing = e.Code, s.First.Name
-		s.First.Note(trace.Exited, "", exitText(e.Code))
+		r.ExitCode, r.Failures, r.Crashing = e.Code, e.Failures-1, in.Name
+		in.Note(trace.Exited, "", exitText(e.Code))
 		p.end(map[pace.Reaction]Ending{pace.EndExited: Exited, pace.EndCrashing: Crashing, pace.EndStuck: Stuck}[reaction], exitText(e.Code))
 	}
+	return true
 }
 
 func exitText(code int) string { return "the program exits with code " + strconv.Itoa(code) }
@@ -74,24 +95,23 @@ func (p *player) terminate(in *stage.Instance, fault, reason string) {
 	in.Stop(p.base.Pace.Grace(p.spec.Timers))
 }
 
-// restart starts a program again that has ended. The rest of the input arrives while it is down, so that only the new
+// restart starts an instance again that has ended. If it reads the input, the rest of that arrives while it is down, so that only the new
 // process can make the result whole.
-func (p *player) restart() {
+func (p *player) restart(in *stage.Instance) {
 	if p.failed() {
 		return
 	}
 	s, r := p.stage, &p.rec
-	if s.First.Reap(); r.Restarts == 0 && r.FirstOutput == "" {
+	if in.Reap(); r.Restarts == 0 && r.FirstOutput == "" && !p.isStarting {
 		r.FirstOutput = s.Commands.Output()
 	}
-	if s.First.State() == stage.Exited {
-		r.ExitCode = s.First.ExitCode()
-		r.Failures++
+	if p.bury(in, p.spec.Timers.Backoff(p.exits[in])); p.readsInput(in) {
+		s.Input.FeedRest()
 	}
-	p.bury(s.First, p.spec.Timers.Backoff(r.Failures))
-	s.Input.FeedRest()
-	r.Restarts++
-	s.First.Start()
+	if !p.isStarting {
+		r.Restarts++
+	}
+	in.Start()
 }
 
 // bury frees the partitions of a dead process at once, which Kafka would do after the session timeout. Static members
@@ -108,10 +128,10 @@ func (p *player) bury(in *stage.Instance, pause time.Duration) {
 	s.Sleep(pause) // meanwhile the broker reads what the program sent last
 	p.awaitDisconnect(in)
 	members := in.Bury().Members
-	if isAlone := in == s.First && len(s.Others()) == 0 && !p.single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
+	if isAlone := in != s.Twin && len(s.Processes()) == 1 && !p.single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
 		s.Kafka.EmptyGroups()
 	} else {
-		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in != s.Second }))
+		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in != s.Twin }))
 	}
 	if p.spec.AbortTransactions {
 		s.Kafka.AbortAbandoned()

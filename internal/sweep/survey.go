@@ -57,7 +57,7 @@ func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
 	if !v.Active.After(m.lastActive) {
 		return
 	}
-	started, _, _ := s.First.Times()
+	started, _, _ := s.Reader.Times()
 	hasInput := !s.Input.FedAt().IsZero() && !m.lastActive.Before(s.Input.FedAt())
 	hasStarted := len(s.Input.Ends()) == 0 && m.pace.Startup > 0 && v.Active.Sub(started) > m.pace.Startup
 	if hasInput || hasStarted {
@@ -173,10 +173,10 @@ func (p *player) surveyEnd(v *stage.Snapshot) {
 func (p *player) surveyReplay() {
 	s := p.stage
 	state := s.Kafka.Trace.State()
-	if p.failed() || p.spec.input.Len() == 0 || len(state.Groups)+len(state.Commits) > 0 || s.First.State() != stage.Stopped {
+	if p.failed() || p.spec.input.Len() == 0 || len(state.Groups)+len(state.Commits) > 0 || s.Reader.State() != stage.Stopped {
 		return
 	}
-	p.restart()
+	p.restart(p.stage.Reader)
 	v := p.awaitFor(p.meter.pace.StallTime(p.spec.Timers, false), func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
 	at := standing{fed: s.Input.Locations(), trace: &v.State}
 	p.rec.Survey.Replays = v.Ready && v.Connected
@@ -196,7 +196,7 @@ func (p *player) survey() {
 	s, v := p.stage, p.rec.Survey
 	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Criteria(), s.Kafka.Ordered, s.Kafka.Attached()
 	v.Pace, v.Strangers, v.Unserved, v.Tables = p.meter.pace, p.meter.strangers(), s.Kafka.Unserved(), s.Outputs.Tables()
-	v.Pace.Stubborn = slices.ContainsFunc(s.First.Lives(), func(l stage.Life) bool { return l.Stubborn })
+	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l stage.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)
 	for i := range v.Calls {

@@ -2,16 +2,21 @@ package pace
 
 // An Exit is the end of a process, and what the run knows then.
 type Exit struct {
-	Goal      Goal
-	ByItself  bool // it was neither killed nor stopped
-	Code      int
-	Service   bool // the user says that the program does not end by itself
-	Connected bool
-	Provoked  bool // a fault has happened
-	AtEnd     bool // it has handled all its input
-	Restarts  int
-	Exits     int // by the program itself, with this one
-	Failures  int // those in a row without any work, before this one
+	Goal     Goal
+	ByItself bool // it was neither killed nor stopped
+	Code     int
+	Failures int // its exits in a row without any work, with this one if it counts
+
+	IsStarting  bool // some processes of the program have not been ready yet
+	CannotStart bool // the shell has not found the command
+
+	ReadsInput bool // the other fields are about such a process
+	Service    bool // the user says that the program does not end by itself
+	Connected  bool
+	Provoked   bool // a fault has happened
+	AtEnd      bool // it has handled all its input
+	Restarts   int
+	Exits      int // by the program itself, with this one
 }
 
 // A Reaction is what a run does after the program has ended.
@@ -25,11 +30,14 @@ const (
 	EndCrashing
 	EndStuck
 	EndHung
+	EndBroken // it does not even run without faults
 )
 
 const (
 	// MaxFailures is how often in a row a program may exit without any work. With the pauses between them, that outlasts an outage.
 	MaxFailures = 8
+	// maxExitsAtStart is how often a process may exit without faults before it is ready.
+	maxExitsAtStart = 3
 	// maxExitsAtBadRecord is how often a program may exit before a bad record counts as blocking it.
 	maxExitsAtBadRecord = 3
 )
@@ -40,13 +48,17 @@ func AfterExit(e Exit) Reaction {
 	switch {
 	case !e.ByItself:
 		return StartAgain
+	case !e.ReadsInput && alone && (!e.IsStarting || e.CannotStart || e.Failures >= maxExitsAtStart):
+		return EndBroken
+	case !e.ReadsInput:
 	case alone && e.Code == 0 && !e.Service, alone && !e.Provoked && (e.Code != 0 || !e.Connected):
 		return EndExited
 	case e.Code == 0 && e.AtEnd && (e.Restarts > 0 || alone):
 		return Rest
 	case e.Goal == PastBadRecord && e.Exits >= maxExitsAtBadRecord:
 		return EndStuck
-	case e.Failures >= MaxFailures:
+	}
+	if e.Failures > MaxFailures {
 		return EndCrashing
 	}
 	return StartAgain

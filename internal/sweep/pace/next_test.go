@@ -181,18 +181,24 @@ func TestAfterExit(t *testing.T) {
 		exit Exit
 		want Reaction
 	}{
-		"killed":                         {Exit{Code: 137, Failures: MaxFailures}, StartAgain},
-		"an error in a cell":             {Exit{ByItself: true, Code: 1}, StartAgain},
-		"errors again and again":         {Exit{ByItself: true, Code: 1, Failures: MaxFailures}, EndCrashing},
-		"done after a restart":           {Exit{ByItself: true, AtEnd: true, Restarts: 1}, Rest},
-		"done before any restart":        {Exit{ByItself: true, AtEnd: true}, StartAgain},
-		"twice at a bad record":          {Exit{Goal: PastBadRecord, ByItself: true, Code: 1, Exits: 2}, StartAgain},
-		"three times at a bad record":    {Exit{Goal: PastBadRecord, ByItself: true, Code: 1, Exits: 3}, EndStuck},
-		"a program that ends":            {Exit{Goal: AnyOutputs, ByItself: true, Connected: true}, EndExited},
-		"an error without faults":        {Exit{Goal: AnyOutputs, ByItself: true, Code: 1, Service: true, Connected: true}, EndExited},
-		"an error after the user's rule": {Exit{Goal: AnyOutputs, ByItself: true, Code: 1, Service: true, Connected: true, Provoked: true}, StartAgain},
-		"a service that never connects":  {Exit{Goal: AnyOutputs, ByItself: true, Service: true}, EndExited},
-		"a service that exits when idle": {Exit{Goal: AnyOutputs, ByItself: true, Service: true, Connected: true, AtEnd: true}, Rest},
+		"killed":                         {Exit{Code: 137, Failures: MaxFailures + 1}, StartAgain},
+		"an error in a cell":             {Exit{ReadsInput: true, ByItself: true, Code: 1}, StartAgain},
+		"errors again and again":         {Exit{ReadsInput: true, ByItself: true, Code: 1, Failures: MaxFailures + 1}, EndCrashing},
+		"done after a restart":           {Exit{ReadsInput: true, ByItself: true, AtEnd: true, Restarts: 1}, Rest},
+		"done before any restart":        {Exit{ReadsInput: true, ByItself: true, AtEnd: true}, StartAgain},
+		"twice at a bad record":          {Exit{Goal: PastBadRecord, ReadsInput: true, ByItself: true, Code: 1, Exits: 2}, StartAgain},
+		"three times at a bad record":    {Exit{Goal: PastBadRecord, ReadsInput: true, ByItself: true, Code: 1, Exits: 3}, EndStuck},
+		"eight errors":                   {Exit{ByItself: true, Code: 1, Failures: MaxFailures}, StartAgain},
+		"another process, nine times":    {Exit{ByItself: true, Code: 1, Failures: MaxFailures + 1}, EndCrashing},
+		"another process without faults": {Exit{Goal: AnyOutputs, ByItself: true, Failures: 1}, EndBroken},
+		"the same at its start":          {Exit{Goal: AnyOutputs, ByItself: true, IsStarting: true, Failures: 2}, StartAgain},
+		"the same three times":           {Exit{Goal: AnyOutputs, ByItself: true, IsStarting: true, Failures: 3}, EndBroken},
+		"a command that does not exist":  {Exit{Goal: AnyOutputs, ByItself: true, IsStarting: true, CannotStart: true}, EndBroken},
+		"a program that ends":            {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Connected: true}, EndExited},
+		"an error without faults":        {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Code: 1, Service: true, Connected: true}, EndExited},
+		"an error after the user's rule": {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Code: 1, Service: true, Connected: true, Provoked: true}, StartAgain},
+		"a service that never connects":  {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Service: true}, EndExited},
+		"a service that exits when idle": {Exit{Goal: AnyOutputs, ReadsInput: true, ByItself: true, Service: true, Connected: true, AtEnd: true}, Rest},
 	} {
 		if got := AfterExit(c.exit); got != c.want {
 			t.Errorf("%s: got reaction %d, want %d", name, got, c.want)

@@ -1,6 +1,10 @@
 package stage
 
 import (
+	"bytes"
+	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -8,7 +12,7 @@ import (
 )
 
 // This file tells a program that starts slowly from one that waits. On a busy machine a JVM may take ten times as long as in the run without
-// faults, but it uses the processor all the time.
+// faults, but it uses the processor all the time. One that waits for a migration or a lock usually logs its steps.
 
 // A cpuWatch follows the CPU time of one process.
 type cpuWatch struct {
@@ -16,6 +20,8 @@ type cpuWatch struct {
 	cpu     time.Duration
 	unknown bool      // the system does not report it
 	busy    time.Time // when it was last seen busy
+
+	starting time.Time // its last sign before it had any partition
 }
 
 // LastBusy returns when the process was last seen to use the processor, and reports whether the system knows that. It looks once a second.
@@ -31,17 +37,78 @@ func (in *Instance) LastBusy() (at time.Time, known bool) {
 	return w.busy, !w.unknown
 }
 
-// lastStarting returns when an instance was last busy before it had any partition.
+// maxLineShapes is the number of different lines of one process that count as new, and maxLineShape the bytes of each that count.
+const maxLineShapes, maxLineShape = 10_000, 200
+
+// A logWatch follows when a process has last printed a line of a new kind. One that cannot connect repeats its error for ever, so words with a
+// digit do not count: they are times, ids and counters.
+type logWatch struct {
+	mu      sync.Mutex
+	line    []byte // the start of the current one
+	seen    map[string]bool
+	lastNew time.Time
+}
+
+func (w *logWatch) reset() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.line, w.seen, w.lastNew = nil, map[string]bool{}, time.Time{}
+}
+
+func (w *logWatch) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for part := range bytes.Lines(p) {
+		w.line = append(w.line, part[:min(len(part), maxLineShape-len(w.line))]...)
+		if part[len(part)-1] != '\n' {
+			break
+		}
+		words := slices.DeleteFunc(strings.Fields(string(w.line)), func(word string) bool { return strings.ContainsAny(word, "0123456789") })
+		if len(w.line) == maxLineShape && len(words) > 0 { // the last word may have lost its digits
+			words = words[:len(words)-1]
+		}
+		if shape := strings.Join(words, " "); !w.seen[shape] && len(w.seen) < maxLineShapes {
+			w.seen[shape], w.lastNew = true, time.Now()
+		}
+		w.line = w.line[:0]
+	}
+	return len(p), nil
+}
+
+// LastLog returns when the process has last printed something new while it may have been starting, or the zero time.
+func (in *Instance) LastLog() time.Time {
+	started, _, _ := in.Times()
+	in.log.mu.Lock()
+	defer in.log.mu.Unlock()
+	return slices.MinFunc([]time.Time{in.log.lastNew, started.Add(pace.MaxBusyStart)}, time.Time.Compare)
+}
+
+// LastSign is LastBusy, but a new line of output counts, too.
+func (in *Instance) LastSign() (at time.Time, known bool) {
+	at, known = in.LastBusy()
+	return slices.MaxFunc([]time.Time{at, in.LastLog()}, time.Time.Compare), known
+}
+
+// lastStarting returns when an instance that is going to read has last given a sign before it had any partition.
 func (s *Stage) lastStarting(state *trace.State) (last time.Time) {
-	for _, in := range []*Instance{s.First, s.Second} {
+	readers := []*Instance{s.Twin}
+	if len(s.Input.Ends()) > 0 {
+		readers = append(readers, s.Reader)
+	}
+	for _, in := range readers {
 		started, _, _ := in.Times()
 		l := state.Current(in.Number)
-		if isStarting := l.Assigned == 0 && len(l.Positions) == 0; isStarting && len(s.Input.Ends()) > 0 && time.Since(started) < pace.MaxBusyStart {
-			in.LastBusy()
+		if isStarting := l.Assigned == 0 && len(l.Positions) == 0; isStarting && s.readsTopics() && time.Since(started) < pace.MaxBusyStart {
+			in.watch.starting, _ = in.LastSign()
 		}
-		if in.watch.busy.After(last) {
-			last = in.watch.busy
+		if in.watch.starting.After(last) {
+			last = in.watch.starting
 		}
 	}
 	return last
+}
+
+// readsTopics reports whether the program gets input, or the process that faults hit usually fetches.
+func (s *Stage) readsTopics() bool {
+	return len(s.Input.Ends()) > 0 || len(s.config.Habits[s.Target.Name].Topics) > 0
 }

@@ -58,8 +58,11 @@ func (c *Commands) program(in *Instance) (all []process.Command) {
 	for _, m := range in.members {
 		cmd := c.command(m.Args, in.Number, nil)
 		if m.Name != "" {
-			output := &labelWriter{to: io.MultiWriter(&c.output, &in.output), label: m.Name + " | "}
+			output := &labelWriter{to: io.MultiWriter(&c.output, &in.output, &in.log), label: m.Name + " | "}
 			cmd.Stdout, cmd.Stderr, cmd.Env = output, output, append(cmd.Env, "FENCEPOST_PROCESS="+m.Name)
+		} else if c.config.Stdout == nil && c.config.Stderr == nil {
+			output := io.MultiWriter(&c.output, &in.log)
+			cmd.Stdout, cmd.Stderr = output, output
 		}
 		all = append(all, cmd)
 	}

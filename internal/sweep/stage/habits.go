@@ -99,11 +99,11 @@ func (s *Stage) countOpened(number int) map[string]int {
 func (s *Stage) unready(state *trace.State) (all []*Instance) {
 	for _, in := range s.Processes() {
 		usual, isKnown := s.config.Habits[in.Name]
-		if !isKnown || !in.ready.IsZero() && in.IsAlive() || in.State() == Finished || in == s.First && s.Second.State() != Down {
+		if !isKnown || !in.ready.IsZero() && in.IsAlive() || in.State() == Finished || s.IsReplaced(in) {
 			continue
 		}
 		started, _, _ := in.Times()
-		busy, _ := in.LastBusy()
+		busy, _ := in.LastSign()
 		hasStalled := min(time.Since(started), time.Since(busy)) >= s.config.Patience || time.Since(started) >= max(pace.MaxBusyStart, s.config.Patience)
 		if in.IsAlive() && (hasStalled || s.hasHabits(in, state, usual)) {
 			in.ready = time.Now()

@@ -50,6 +50,7 @@ type Instance struct {
 	usage    process.Usage
 	watch    cpuWatch
 	ports    portWatch
+	log      logWatch
 	output   process.Tail // of its named processes
 
 	mu        sync.Mutex
@@ -130,6 +131,7 @@ func (in *Instance) Start() {
 	defer in.mu.Unlock()
 	index := in.kafka.Trace.BeginLife(in.Number)
 	in.opened, in.ready = in.countOpened(in.Number), time.Time{}
+	in.log.reset()
 	g, err := startAll(in.commands.machine, commands)
 	if in.status.Fail(err); err != nil {
 		return
@@ -139,7 +141,7 @@ func (in *Instance) Start() {
 	switch in.lives = append(in.lives, Life{Index: index}); {
 	case len(in.lives) > 1:
 		in.Note(trace.Started, "", "the program starts again")
-	case in.Number != Second:
+	case in.Number != TwinNumber:
 		in.Note(trace.Started, "", "the program starts")
 	default:
 		in.Note(trace.Started, "", "a second instance starts")

@@ -42,7 +42,7 @@ func (k *Kafka) tellApart(instances []*Instance) {
 	k.Trace.SetInstances(k.numberOf, names...)
 }
 
-func (k *Kafka) numberOf(c *wire.Conn) int { return max(First, k.numbers[c.Port]) }
+func (k *Kafka) numberOf(c *wire.Conn) int { return max(ReaderNumber, k.numbers[c.Port]) }
 
 // aim lets a rule see only the requests of one instance.
 func (k *Kafka) aim(rule string, at *Instance) error {
@@ -53,7 +53,7 @@ func (k *Kafka) aim(rule string, at *Instance) error {
 func (k *Kafka) Name() string { return "" }
 
 func (k *Kafka) bootstrap(instance int) string {
-	if instance > First {
+	if instance > ReaderNumber {
 		return strings.Join(k.Listeners()[instance-1], ",")
 	}
 	return k.Broker.Bootstrap()

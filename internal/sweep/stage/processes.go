@@ -17,50 +17,61 @@ type Member struct {
 	Args []string
 }
 
-// The numbers of instances. Each has its own ports at the broker and at the proxies. The other processes have the numbers after Second.
+// Each instance has a number, and its own ports at the broker and at the proxies.
 const (
-	First  = 1
-	Second = 2
+	ReaderNumber = 1 // the first process, which reads the input
+	TwinNumber   = 2 // the second instance of the process that faults hit
 )
 
-// NumberOf returns the number of the instance of the process with an index.
+// NumberOf returns the number of the first instance of the process with an index.
 func NumberOf(index int) int {
 	if index == 0 {
-		return First
+		return ReaderNumber
 	}
-	return Second + index
+	return TwinNumber + index
 }
 
 // copyOf returns which copy of its process an instance is: 1 or 2.
 func copyOf(number int) int {
-	if number == Second {
+	if number == TwinNumber {
 		return 2
 	}
 	return 1
 }
 
-// newInstances returns all instances, in the order of their numbers.
-func (c *Config) newInstances() []*Instance {
-	parts := slices.Collect(slices.Chunk(c.Members, 1))
-	if c.Together {
-		parts = [][]Member{c.Members}
+// addInstances gives each process an instance, and a second one to the process that faults hit.
+func (s *Stage) addInstances() {
+	parts := slices.Collect(slices.Chunk(s.config.Members, 1))
+	if s.config.Together {
+		parts = [][]Member{s.config.Members}
 	}
-	var all []*Instance
-	for i, members := range slices.Insert(parts, 0, parts[0]) {
-		in := &Instance{Number: i + 1, members: members}
-		if len(members) == 1 {
-			in.Name = members[0].Name
-		}
-		all = append(all, in)
+	for i, members := range parts {
+		s.copies = append(s.copies, []*Instance{newInstance(NumberOf(i), members)})
+	}
+	target := max(0, slices.IndexFunc(s.Processes(), func(in *Instance) bool { return in.Name == s.config.Target }))
+	s.Reader, s.Target, s.Twin = s.copies[0][0], s.copies[target][0], newInstance(TwinNumber, parts[target])
+	s.copies[target] = append(s.copies[target], s.Twin)
+	s.Instances = slices.SortedFunc(slices.Values(slices.Concat(s.copies...)), func(a, b *Instance) int { return a.Number - b.Number })
+}
+
+func newInstance(number int, members []Member) *Instance {
+	in := &Instance{Number: number, members: members}
+	if len(members) == 1 {
+		in.Name = members[0].Name
+	}
+	return in
+}
+
+// Processes returns the first instance of each process.
+func (s *Stage) Processes() (all []*Instance) {
+	for _, copies := range s.copies {
+		all = append(all, copies[0])
 	}
 	return all
 }
 
-// Processes returns the first instance of each process.
-func (s *Stage) Processes() []*Instance { return slices.Concat([]*Instance{s.First}, s.Others()) }
-
-// Others returns the instances of all processes but the first.
-func (s *Stage) Others() []*Instance { return s.Instances[Second:] }
+// IsReplaced reports whether the second instance of a process has been started, and works in place of the first if that is down.
+func (s *Stage) IsReplaced(in *Instance) bool { return in == s.Target && s.Twin.State() != Down }
 
 // A labelWriter begins each line with the name of a process.
 type labelWriter struct {

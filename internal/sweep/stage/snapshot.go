@@ -34,11 +34,6 @@ type Snapshot struct {
 func (s *Stage) Snapshot() *Snapshot {
 	v := &Snapshot{State: s.Kafka.Trace.State()}
 	working, aside := s.working(&v.State)
-	for _, in := range s.Others() {
-		if l := v.Current(in.Number); !l.Ended {
-			working = append(working, l)
-		}
-	}
 	for _, l := range v.Lives {
 		if l.Instance != aside {
 			v.InFlight += l.InFlight
@@ -58,7 +53,7 @@ func (s *Stage) Snapshot() *Snapshot {
 	v.Worked = slices.MaxFunc([]time.Time{v.Starting, s.lastWork(&v.State)}, time.Time.Compare)
 	v.Active = v.Worked
 	v.followCalls(s.Proxies, aside)
-	if isPaused := aside == 0 && s.First.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
+	if isPaused := aside == 0 && s.Target.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
 		v.Idle = time.Since(v.Active)
 	}
 	if v.Quiet = v.Idle; s.Outputs.HasEffects() {
@@ -67,18 +62,17 @@ func (s *Stage) Snapshot() *Snapshot {
 	return v
 }
 
-// working returns the lives of the first process that count, and the instance that does not, or 0.
+// working returns the lives that count, and the instance that does not because its twin works in its place, or 0.
 func (s *Stage) working(state *trace.State) (lives []*trace.Life, aside int) {
-	first, second := state.Current(1), state.Current(2)
-	switch {
-	case second.Ended && first.Ended:
-		return nil, 0
-	case second.Ended:
-		return []*trace.Life{first}, 0
-	case first.Ended || s.First.State() == Paused:
-		return []*trace.Life{second}, 1
+	if !state.Current(TwinNumber).Ended && (state.Current(s.Target.Number).Ended || s.Target.State() == Paused) {
+		aside = s.Target.Number
 	}
-	return []*trace.Life{first, second}, 0
+	for _, in := range s.Instances {
+		if l := state.Current(in.Number); !l.Ended && in.Number != aside {
+			lives = append(lives, l)
+		}
+	}
+	return lives, aside
 }
 
 func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int64) {
@@ -123,7 +117,7 @@ func (s *Stage) lastWork(state *trace.State) time.Time {
 		times = append(times, changed, in.ready)
 	}
 	if len(s.Input.Ends()) == 0 && s.config.Habits == nil { // nothing shows that the program has started
-		started, _, _ := s.First.Times()
+		started, _, _ := s.Reader.Times()
 		times = append(times, started.Add(2*s.config.Startup))
 	}
 	for name, topic := range state.Topics {

@@ -50,16 +50,18 @@ type Config struct {
 // A Stage is one run. One goroutine uses it. After its first error, all methods that start or wait return at once.
 type Stage struct {
 	*Status
-	Instances     []*Instance // in the order of their numbers
-	First, Second *Instance   // of the first process, which reads the input
-	Target        *Instance   // that faults hit
-	Kafka         *Kafka
-	Proxies       []*Proxy
-	Commands      *Commands
-	Input         *Feeder
-	Outputs       *Reader
+	Instances []*Instance // in the order of their numbers
+	Reader    *Instance   // of the first process, which reads the input
+	Target    *Instance   // that faults hit
+	Twin      *Instance   // the second instance of that process
+	Kafka     *Kafka
+	Proxies   []*Proxy
+	Commands  *Commands
+	Input     *Feeder
+	Outputs   *Reader
 
 	config *Config
+	copies [][]*Instance // of each process
 }
 
 // errCompaction is why a run that reads its outputs back does not compact. The records that it removes would count as lost, and it would hide duplicates.
@@ -69,9 +71,7 @@ var errCompaction = errors.New("a sweep compares all records that the program wr
 func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s := &Stage{Status: newStatus(ctx), config: c}
 	s.alarm = c.bypassError
-	s.Instances = c.newInstances()
-	s.First, s.Second = s.Instances[First-1], s.Instances[Second-1]
-	s.Target = s.Instances[max(0, slices.IndexFunc(s.Instances, func(in *Instance) bool { return in.Name == c.Target }))]
+	s.addInstances()
 	l := c.Launch
 	if l.Run = c.Name; process.ErrCannotSupervise == nil {
 		l.Kill, l.Pause = s.Target.Kill, s.Target.pauseFor
@@ -132,7 +132,7 @@ func (s *Stage) Arm(at Point, a Action) Trap {
 	if s.Err() != nil {
 		return nil
 	}
-	if at.Dependency == "" && len(s.Others()) > 0 {
+	if at.Dependency == "" && len(s.copies) > 1 {
 		s.Fail(s.Kafka.aim(at.Rule(a), s.Target))
 	}
 	all := s.Commands.Variables.dependencies

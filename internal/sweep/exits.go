@@ -1,0 +1,80 @@
+package sweep
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file gathers what AfterExit needs to know about a process that has ended.
+
+// readsInput reports whether an instance is the one whose commits show how far the input is handled.
+func (p *player) readsInput(in *stage.Instance) bool {
+	return in == p.stage.Reader && !p.isStarting && p.spec.requests == nil
+}
+
+// exitOf counts the end of an instance, and describes it.
+func (p *player) exitOf(in *stage.Instance) pace.Exit {
+	s, v := p.stage, p.stage.Snapshot()
+	e := pace.Exit{
+		Goal: p.trial.fault.Goal, ByItself: in.State() == stage.Exited, Code: in.ExitCode(), IsStarting: p.isStarting, ReadsInput: p.readsInput(in),
+		Service: p.spec.Service, Connected: v.Connected, Provoked: v.Fired > 0, Restarts: p.rec.Restarts, Exits: 1,
+		AtEnd: s.Input.FedAll() && (v.Settled || v.Fetched && len(v.Groups) == 0),
+	}
+	e.CannotStart = e.Code == process.ExitNotFound || e.Code == process.ExitNotExecutable
+	for _, l := range in.Lives() {
+		if l.End == stage.Exited {
+			e.Exits++
+		}
+	}
+	started, _, _ := in.Times()
+	hasLived := e.ByItself && time.Since(started) > p.spec.Timers.Stalled+p.base.Pace.Startup
+	if e.ReadsInput && p.meter.hasWorked(v, started) || !e.ReadsInput && hasLived {
+		p.exits[in] = 0
+	}
+	if e.ByItself && (e.ReadsInput || e.CannotStart || !p.isAnotherStarting(in)) {
+		p.exits[in]++
+	}
+	e.Failures = p.exits[in]
+	return e
+}
+
+func (p *player) exitError(in *stage.Instance) error {
+	hint := See("it-exits")
+	if p.missesBroker() {
+		hint = "it has not connected to the broker: if it does not read KAFKA_BOOTSTRAP_SERVERS, use --env 'NAME={brokers}'; " + See("it-does-not-connect")
+	} else if in.ExitCode() == process.ExitNotFound && in.Name != "" && in.Name == strings.ToUpper(in.Name) {
+		hint = "if " + in.Name + " is a variable, put the name of the process before it, as in --process api='" + in.Name + "=... ./api'; " + hint
+	} else if in.ExitCode() == 0 {
+		hint = "a step that ends belongs in --setup, and a server has to stay in the foreground; " + hint
+	}
+	return in.Errorf("even without faults %s ended with exit code %d; %s", nameOf(in.Name), in.ExitCode(), hint)
+}
+
+// isAnotherStarting reports whether a process may have exited only because another is not ready yet.
+func (p *player) isAnotherStarting(in *stage.Instance) bool {
+	own, _, _ := in.Times()
+	return slices.ContainsFunc(p.stage.Processes(), func(other *stage.Instance) bool {
+		started, _, _ := other.Times()
+		hasOutlived := other.IsAlive() && started.Before(own) // of two processes that exit again and again, only one excuses the other
+		switch {
+		case other == in || p.exits[other] > 0 && !hasOutlived || time.Since(started) > pace.MaxBusyStart:
+			return false
+		case p.spec.habits == nil:
+			return time.Since(started) < p.spec.Timers.Polls || hasOutlived && time.Since(started) < p.spec.Timers.Stalled || p.isBusy(other)
+		}
+		return !other.WasReady() || !other.IsAlive()
+	})
+}
+
+// nameOf returns the name of a process in a sentence.
+func nameOf(process string) string {
+	if process == "" {
+		return "the program"
+	}
+	return process
+}
