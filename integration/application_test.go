@@ -69,6 +69,9 @@ func TestApplicationBugs(t *testing.T) {
 			[]string{`more than once in table "ledger": relay was killed after a Produce`, `without faults worker writes to table "ledger"`, "idempotent"}, quick},
 		{threeProcesses, "marks-first", "worker:DATABASE_URL/after/kill/POST-orders.1", sweeps.Lost, []string{`not in table "ledger"`, "came again and was skipped"}, !quick},
 		{threeProcesses, "books-in-parts", "worker:DATABASE_URL/after/kill/POST-orders.1", sweeps.Lost, []string{`lacks 1 of its 2 in table "ledger"`, "same transaction as all of its work"}, !quick},
+		{threeProcesses, "checks-then-books", "worker:pause", sweeps.Duplicated, []string{`more than once in table "ledger": worker was paused`, "a unique key"}, quick},
+		{threeProcesses, "retries-from-memory", "worker:DATABASE_URL/before/cut", sweeps.Lost, []string{`not in table "ledger"`, "only its memory could have the request"}, !quick},
+		{threeProcesses, "latest", "worker:fetch/after/kill/first", sweeps.Lost, []string{"POST /orders (line 3) got 201", "auto.offset.reset=earliest"}, !quick},
 		{threeProcesses, "no-group", "worker:DATABASE_URL/before/kill", sweeps.Lost, []string{"give the consumer a group"}, !quick},
 	} {
 		t.Run(c.application.String()+"/"+c.bug, func(t *testing.T) {
@@ -91,6 +94,17 @@ func TestApplicationThatCancels(t *testing.T) {
 	wantFinding(t, r, sweeps.HalfDone, `It is in table "orders", and not in topic "cancellations"`)
 	if !slices.ContainsFunc(r.NotTried, func(u sweeps.Untried) bool { return u.What == "--only end_txn" }) {
 		t.Errorf("the report does not name the pattern without a cell: %v", r.NotTried)
+	}
+}
+
+// TestApplicationAtBadEvent has a worker that exits at an event which it cannot read.
+func TestApplicationAtBadEvent(t *testing.T) {
+	needsAllPairs(t)
+	t.Parallel()
+	r := sweepCommand(t, nil, []string{"--only", "garbage"}, threeProcesses.args(t, servertest.StartPostgres(t), "stops-at-bad-event"))
+	isBlocked := func(n sweeps.Note) bool { return n.Name == "blocked" }
+	if len(r.Cells) != 1 || r.Cells[0].Name() != "worker:input/before/garbage/POST-orders" || r.Cells[0].Outcome != sweeps.Blocked || !slices.ContainsFunc(r.Notes, isBlocked) {
+		t.Errorf("want one cell that is blocked, and that note: %+v %v", r.Cells, r.Notes)
 	}
 }
 

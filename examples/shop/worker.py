@@ -27,9 +27,13 @@ def main() -> None:
         if message.error():
             print(message.error(), file=sys.stderr)
             continue
-        order = json.loads(message.value() or b"")
-        # An event may come twice: from the relay, or after a restart of the worker.
-        db.execute("insert into shipments values (%s) on conflict do nothing", (order["ref"],))
+        try:
+            order = json.loads(message.value() or b"")
+        except ValueError as error:  # otherwise one bad event would stop all later ones
+            print("skipping an event:", error, file=sys.stderr)
+        else:
+            # An event may come twice: from the relay, or after a restart of the worker.
+            db.execute("insert into shipments values (%s) on conflict do nothing", (order["ref"],))
         consumer.commit(message=message, asynchronous=False)
 
 

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -123,22 +125,35 @@ func checkKey(key string) error {
 
 // apiWorker books each order. With the bug no-group it has no offsets, and begins at the end of the topic.
 func apiWorker() {
-	if bug != "no-group" {
-		handleOrders(book)
+	options := append(consumerOptions(), kgo.DisableAutoCommit())
+	if bug == "no-group" {
+		options = append(producerOptions(), kgo.ConsumeTopics(name("orders")), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))
 	}
-	client := newClient(producerOptions(), kgo.ConsumeTopics(name("orders")), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()))
+	client := newClient(options)
 	for {
 		for r := range client.PollFetches(ctx).RecordsAll() {
-			check(book(client, orderOf(r)))
+			if json.Valid(r.Value) || bug == "stops-at-bad-event" {
+				check(book(orderOf(r)))
+			}
+			if bug != "no-group" {
+				check(client.CommitRecords(ctx, r))
+			}
 		}
 	}
 }
 
 // book writes a row of the ledger, once for each order unless it has a bug.
-func book(_ *kgo.Client, o order) error {
+func book(o order) error {
 	switch bug {
 	case "books-again":
 		return addRow(o).run()
+	case "checks-then-books":
+		return unless("ledger", o, addRow(o).run)
+	case "retries-from-memory":
+		if err := once(o, addRow(o)); err != nil {
+			time.AfterFunc(time.Minute, func() { check(book(o)) })
+		}
+		return nil
 	case "marks-first":
 		return unless("inbox", o, func() error { return oneByOne(markSeen(o), addRow(o)) })
 	case "books-in-parts":

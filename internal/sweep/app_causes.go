@@ -133,6 +133,8 @@ func (h *hearing) adviceForMissing(request int, d state.Difference, has []string
 		return "use acks=all: the leader had acknowledged the record before a follower had it"
 	case w.isConsumer && len(h.base.first.Trace.Groups)+len(h.base.first.Trace.Commits) == 0:
 		return "give the consumer a group, and commit each offset after its work: without one, a restart may skip records"
+	case w.isConsumer && h.beganLate(w):
+		return "set auto.offset.reset=earliest: the group had no commit yet, so the next process began after the record"
 	case w.isConsumer && h.wasFetchedAgain(request, w):
 		return "the record came again and was skipped: store the mark that it is handled in the same transaction as all of its work"
 	case w.isConsumer:

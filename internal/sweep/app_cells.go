@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,7 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file has the cells of an application.
+// This file finds the places at which a fault can meet a request.
 
 // A RequestLoad is what the processes do for one request without faults.
 type RequestLoad struct {
@@ -26,6 +27,9 @@ type RequestLoad struct {
 	First  *stage.Point // its first write, if it makes one before it responds
 
 	Consuming []string // the texts of the calls that a consumer makes for it
+
+	// Openers has the first request that gives each consumer a record, for those that first get one of this route.
+	Openers map[int]*RequestLoad // by instance
 }
 
 // loads returns the requests that get faults: the second of each route that has an effect, or its only one. The first fills pools and caches.
@@ -44,7 +48,25 @@ func (a *Application) loads(b *Baseline) (all []RequestLoad) {
 		}
 		all = append(all, l)
 	}
+	a.findNewReaders(b, all, byRoute)
 	return all
+}
+
+// findNewReaders sets Share.IsNew and RequestLoad.Openers.
+func (a *Application) findNewReaders(b *Baseline, all []RequestLoad, byRoute map[string][]int) {
+	read, isOpened := map[string]bool{}, map[int]bool{}
+	for i := range all {
+		l := &all[i]
+		opener := a.loadOf(b, byRoute[a.requests[l.Index].Route][0])
+		l.Openers = map[int]*RequestLoad{}
+		for n, s := range l.Shares {
+			topics := fmt.Sprint(s.Instance, s.Inputs)
+			l.Shares[n].IsNew, read[topics] = !read[topics], true
+			if len(s.Inputs) > 0 && !isOpened[s.Instance] {
+				isOpened[s.Instance], l.Openers[s.Instance] = true, &opener
+			}
+		}
+	}
 }
 
 var notInName = text.Regexp(`[^A-Za-z0-9_]+`)
@@ -59,6 +81,7 @@ func (a *Application) loadOf(b *Baseline, i int) RequestLoad {
 	for n, overall := range sharesOf(b.Spec, b.first, b.first.Acts) { // a commit on a timer comes after the request is done
 		if share := &l.Shares[n]; len(share.Inputs) > 0 {
 			share.Commits, share.Acknowledges = overall.Commits, overall.Acknowledges
+			share.Group = membershipOf(b.first.Trace.Current(share.Instance))
 		}
 	}
 	for n, c := range b.Load.Calls {
@@ -73,18 +96,35 @@ func (a *Application) loadOf(b *Baseline, i int) RequestLoad {
 			l.Consuming = appendNew(l.Consuming, act.Text)
 		}
 	}
-	l.First = a.firstWriteOf(&l)
+	l.First = a.firstWriteIn(&l, acts)
+	for n, s := range l.Shares {
+		var work []trace.Act
+		for i, act := range acts {
+			if act.Instance == s.Instance && isByConsumer(acts, i) {
+				work = append(work, act)
+			}
+		}
+		l.Shares[n].FirstWork = cmp.Or(a.firstWriteIn(&l, slices.DeleteFunc(slices.Clone(work), a.mayBeRelays)), a.firstWriteIn(&l, work))
+	}
 	return l
 }
 
-// firstWriteOf returns the point of a request's first write, or nil.
-func (a *Application) firstWriteOf(l *RequestLoad) *stage.Point {
-	for _, act := range actsOf(a.usual, l.Index) {
+// mayBeRelays reports whether an act names a table that is polled. A relay may share its process with a consumer.
+func (a *Application) mayBeRelays(act trace.Act) bool {
+	return slices.ContainsFunc(a.polled, func(table string) bool { return namesTable(act.WholeText(), userName(table)) })
+}
+
+// firstWriteIn returns the point of the first write among some acts of a request, or nil.
+func (a *Application) firstWriteIn(l *RequestLoad, acts []trace.Act) *stage.Point {
+	for _, act := range acts {
 		if act.Topic != "" {
 			return &stage.Point{Phase: before, Requests: producesTo(plainName(act.Topic, a.usual.Name))}
 		}
 		for _, c := range l.Calls {
-			if n := slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes && p.Text == act.Text }); n >= 0 && c.Dependency == act.Dependency {
+			isIt := func(p dependency.Point) bool {
+				return p.Writes && p.Text == act.Text && (p.Instance == 0 || p.Instance == act.Instance)
+			}
+			if n := slices.IndexFunc(c.Points, isIt); n >= 0 && c.Dependency == act.Dependency {
 				return &stage.Point{Dependency: c.Dependency, Phase: before, Call: c.Points[n]}
 			}
 		}
@@ -94,25 +134,8 @@ func (a *Application) firstWriteOf(l *RequestLoad) *stage.Point {
 
 func producesTo(topic string) string { return "produce" + topicCondition([]string{topic}) }
 
-const (
-	faultTwice = "twice"
-	// theProcess stands for the name of the cell's process in Fault.Moment.
-	theProcess = "{process}"
-)
-
-// requestFaults are the faults that an application meets, in the order of a report.
-var requestFaults = []*Fault{
-	{Name: faultKill, Trouble: troubleStop, Moment: theProcess + " was killed {}", Tried: "kills at {} to the broker", Script: playRequests(killHeld)},
-	{Name: faultSigterm, Trouble: troubleStop, Moment: theProcess + " got SIGTERM while a Produce was held", Tried: "SIGTERM", Script: playRequests(stopHeld)},
-	{Name: faultFatal, Trouble: troubleFailure, Moment: "a Produce of " + theProcess + " got a fatal error", Tried: failedWrites, Script: playRequests(nil)},
-	{Name: faultDisconnect, Trouble: troubleFailure, Moment: theProcess + " lost the response to a Produce", Tried: failedWrites, Script: playRequests(nil)},
-	{Name: faultOutage, Trouble: troubleFailure, Moment: theProcess + " found no leader for 3 s", Tried: failedWrites, Script: playRequests(nil), Slow: true},
-	{Name: faultLose, Trouble: troubleFailure, Moment: "a leader crashed before its followers had a batch of " + theProcess, Tried: failedBrokers, Script: playRequests(nil)},
-	{Name: faultCrash, Trouble: troubleFailure, Moment: "a broker crashed {} of " + theProcess, Tried: failedBrokers, Script: playRequests(nil)},
-	{Name: string(dependency.Cut), Trouble: troubleFailure, Moment: "the connection of " + theProcess + " was cut {}", Script: playRequests(nil)},
-	{Name: string(dependency.Unavailable), Trouble: troubleFailure, Moment: theProcess + " got status 503 {}", Script: playRequests(nil)},
-	{Name: faultTwice, Trouble: troubleTwice, Moment: "the request came twice at once, while " + theProcess + " was about to write", Tried: "two equal requests at once", Script: playRequests(sendTwin)},
-}
+// theProcess stands for the name of the cell's process in Fault.Moment.
+const theProcess = "{process}"
 
 // A hit is a fault at a kind of write.
 type hit struct {
@@ -121,45 +144,14 @@ type hit struct {
 	conditions   string // of its rule
 }
 
-// produceHits returns the faults at a Produce.
-func (l *Load) produceHits() []hit {
-	const once = " attempt=1"
-	all := []hit{
-		{before, faultKill, killInFlight, once}, {after, faultKill, "kill", once}, {before, faultSigterm, stage.Withhold, once},
-		{before, faultFatal, stage.Action(fatal.produce), once}, {after, faultDisconnect, "disconnect", once}, {before, faultOutage, outageAction, outageLength},
-	}
-	if l.canLose() {
-		all = append(all, hit{after, faultLose, loseAction, once})
-	}
-	for _, f := range l.clusterFaults() {
-		if f.name == faultCrash {
-			all = append(all, hit{after, faultCrash, stage.Action(f.produce), once})
-		}
-	}
-	return all
-}
+// firstAttempt is the condition for a Produce that is no retry.
+const firstAttempt = " attempt=1"
 
-const noKey = "a request has no Idempotency-Key"
-
-// planRequests is plan for an application.
-func (l *Load) planRequests() (all []Trial, left []Untried) {
-	for i := range l.Requests {
-		r := &l.Requests[i]
-		for _, s := range r.Shares {
-			all = slices.Concat(all, r.atCalls(s), r.atProduces(s, l.produceHits()), r.atCommits(s))
-		}
-		if r.HasKey && r.First != nil {
-			t := r.trial(r.firstWriter(), r.Route, hit{before, faultTwice, stage.Hold, ""}, *r.First)
-			t.API = "request"
-			t.Cell = t.withDeprecated()
-			all = append(all, t)
-		} else if !r.HasKey && l.Retries {
-			left = appendNew(left, Untried{What: "two equal requests at once", Why: noKey})
-		} else if !r.HasKey {
-			left = appendNew(left, Untried{What: "two equal requests at once, and a retry", Why: noKey, Flag: "--retry tries a retry"})
-		}
-	}
-	return all, append(left, Untried{What: "second instances and pauses, faults between two processes", Why: "requests have no such cells"})
+// at returns the load of one process at a request.
+func (l *Load) at(r *RequestLoad, s Share) *Load {
+	part := l.of(s)
+	part.request, part.Calls, part.Inputs, part.Group, part.Records = r, r.Calls, s.Inputs, s.Group, 1
+	return part
 }
 
 // possibleRequestTrials returns the trials of a request that does everything.
@@ -168,10 +160,12 @@ func possibleRequestTrials(dependencies []string) []Trial {
 		Label: "POST /", Route: "POST", HasKey: true, First: &stage.Point{Requests: "produce"},
 		Shares: []Share{{Outputs: []string{"*"}, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
 	}
+	reader := Share{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: dynamicGroup, FirstWork: r.First, IsNew: true}
+	r.Shares, r.Openers = append(r.Shares, reader), map[int]*RequestLoad{1: &r}
 	for _, name := range dependencies {
 		r.Calls = append(r.Calls, Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}})
 	}
-	all, _ := (&Load{Workload: Workload{Produces: 1, Brokers: 2}, Requests: []RequestLoad{r}}).planRequests()
+	all, _ := (&Load{Workload: Workload{Produces: 1, Brokers: 2}, Requests: []RequestLoad{r}, Responses: dependencies}).plan()
 	return all
 }
 
@@ -188,67 +182,82 @@ func (r *RequestLoad) firstWriter() Share {
 	return r.Shares[max(0, slices.IndexFunc(r.Shares, makes))]
 }
 
-func (r *RequestLoad) trial(s Share, position string, h hit, at stage.Point) Trial {
+// trial returns a cell that is named after its point.
+func (r *RequestLoad) trial(position string, h hit, at stage.Point) Trial {
 	at.Phase = h.phase
 	api, _, _ := strings.Cut(at.Dependency+at.Requests, " ")
 	if at.Requests != "" {
 		at.Requests += h.conditions
 	}
 	t := Trial{Cell: newCell(api, h.phase, h.fault, position, at.Rule(h.action)), point: at, action: h.action, request: r.Index}
-	t.Process, t.Request = s.Process, r.Label
-	t.fault = t.kind()
+	t.Request = r.Label
 	return t
 }
 
-// atCalls returns the cells at each commit, and at each write outside a transaction.
-func (r *RequestLoad) atCalls(s Share) (all []Trial) {
-	const cut, status = dependency.Cut, dependency.Unavailable
-	for _, c := range r.Calls {
-		hits := []hit{{before, faultKill, stage.Hold, ""}, {after, faultKill, stage.Hold, ""}, {before, string(cut), stage.Action(cut), ""}, {after, string(cut), stage.Action(cut), ""}}
-		if c.Kind == dependency.HTTP {
-			hits = append(hits, hit{before, string(status), stage.Action(status), ""})
-		}
-		isOther := func(p dependency.Point) bool {
-			return !p.Writes || p.InTxn || p.Instance != 0 && p.Instance != s.Instance
-		}
+// named returns a trial with another API and phase in its name.
+func (t Trial) named(api, phase string) Trial {
+	cell := newCell(api, phase, t.Fault, t.Position, t.Rule)
+	cell.Request = t.Request
+	t.Cell = cell
+	return t
+}
+
+// hitCalls returns the cells at the chosen commits, and writes outside a transaction, of a process at a request.
+func (l *Load) hitCalls(chosen func(*Calls, dependency.Point) bool, hits ...hit) (all []Trial) {
+	r := l.request
+	for i := range l.Calls {
+		c := &l.Calls[i]
+		isOther := func(p dependency.Point) bool { return !p.Writes || p.InTxn || !l.makes(p) }
 		for n, p := range slices.DeleteFunc(slices.Clone(c.Points), isOther) {
 			for _, h := range hits {
-				t := r.trial(s, fmt.Sprint(r.Route, ".", n+1), h, stage.Point{Dependency: c.Dependency, Call: p})
-				t.isAfterFetch = slices.Contains(r.Consuming, p.Text)
-				all = append(all, t)
+				t := r.trial(fmt.Sprint(r.Route, ".", n+1), h, stage.Point{Dependency: c.Dependency, Call: p})
+				if t.isAfterFetch = slices.Contains(r.Consuming, p.Text); chosen(c, p) {
+					all = append(all, t)
+				}
 			}
 		}
 	}
 	return all
 }
 
-func (r *RequestLoad) atProduces(s Share, hits []hit) (all []Trial) {
-	for _, topic := range s.Outputs[:min(len(s.Outputs), maxOwnCells)] {
-		position := r.Route
-		if len(s.Outputs) > 1 {
+// hitProduces returns the cells at the first Produce to each topic.
+func (l *Load) hitProduces(hits ...hit) (all []Trial) {
+	for _, topic := range l.Outputs[:min(len(l.Outputs), maxOwnCells)] {
+		position := l.request.Route
+		if len(l.Outputs) > 1 {
 			position += "." + topic
 		}
 		for _, h := range hits {
-			all = append(all, r.trial(s, position, h, stage.Point{Requests: producesTo(topic)}))
+			all = append(all, l.request.trial(position, h, stage.Point{Requests: producesTo(topic)}))
 		}
 	}
 	return all
 }
 
-func (r *RequestLoad) atCommits(s Share) (all []Trial) {
-	for _, t := range (Load{}).of(s).commits() {
-		for _, phase := range phases {
-			if t.requests > 0 && t.api != "txn_offset_commit" {
-				all = append(all, r.trial(s, r.Route, hit{phase, faultKill, "kill", ""}, stage.Point{Requests: t.api}))
-			}
-		}
-	}
-	return all
+// atProduce returns AtRequest.Cells for a fault that only hits a Produce.
+func atProduce(h hit) func(*Load) ([]Trial, []Untried) {
+	return func(l *Load) ([]Trial, []Untried) { return l.hitProduces(h), nil }
 }
 
-// callText returns the statement or request that the fault of a trial hits, or "".
+// hitWork returns a cell that holds the first write of a consumer.
+func (l *Load) hitWork(what, fault string) ([]Trial, []Untried) {
+	if l.share.FirstWork == nil {
+		return nil, untried(what+l.ofProcess(), "the sweep sees none of its writes", "--dependency")
+	}
+	return []Trial{l.request.trial(l.request.Route, hit{before, fault, stage.Hold, ""}, *l.share.FirstWork).named("fetch", after)}, nil
+}
+
+// ofProcess returns words that name the process of a load, or "".
+func (l *Load) ofProcess() string {
+	if l.share.Process == "" {
+		return ""
+	}
+	return " of " + l.share.Process
+}
+
+// callText returns the statement or request that the name of a trial has, or "".
 func (t Trial) callText() string {
-	if t.Fault == faultTwice {
+	if t.API != t.point.Dependency {
 		return ""
 	}
 	return t.point.Call.Text

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 )
@@ -36,7 +37,7 @@ func judgeRequests(c *CellResult, r *Recording, b *Baseline) {
 	}
 	a := b.App
 	h := &hearing{Application: a, rec: r, base: b, faulty: story.NewRun(r.Acts, &r.Trace), got: a.lens.View(r.Outputs)}
-	h.hit = b.Load.Requests[slices.IndexFunc(b.Load.Requests, func(l RequestLoad) bool { return l.Label == r.Cell.Request })].Index
+	h.hit = slices.IndexFunc(a.requests, func(request httpfile.Request) bool { return request.String() == r.Cell.Request })
 	if r.Requests.Restarted != nil {
 		h.restarted = a.lens.View(r.Requests.Restarted)
 	}

@@ -27,6 +27,7 @@ type requester struct {
 	call      *httpfile.Call   // of the request at work
 	twin      *send            // the same request once more, or nil
 	responded time.Time
+	injected  []stage.Location // bad records, which are no outputs
 
 	earlier compare.Run // the outputs after the request before, in a run without faults
 
@@ -57,25 +58,26 @@ func withRequests(play func(*requester)) func(*player) {
 	}
 }
 
-// playRequests returns the script of a cell.
-func playRequests(onTrap func(*requester)) func(*player) {
-	return withRequests(func(q *requester) {
-		q.onTrap = onTrap
-		q.awaitUp()
-		isRight := true
-		for i := range q.spec.requests.Requests {
-			if i == q.trial.request {
-				q.awaitCommits(q.trial.isAtCommit() && q.base.Pace.Commits)
-				q.arm()
-			}
-			q.exchange(i, func() { isRight = q.settle(i, isRight) })
-			if i == q.trial.request && !q.sprung() {
-				q.abandon("")
-			}
+// playRequests is the script of each cell of an application.
+var playRequests = withRequests(func(q *requester) {
+	way := q.trial.fault.AtRequest
+	q.onTrap = way.AtTrap
+	q.awaitUp()
+	isRight := true
+	for i := range q.spec.requests.Requests {
+		if i == q.trial.request && way.Before != nil {
+			way.Before(q)
+		} else if i == q.trial.request {
+			q.awaitCommits(q.trial.isAtCommit() && q.base.Pace.Commits)
+			q.arm()
 		}
-		q.conclude()
-	})
-}
+		q.exchange(i, func() { isRight = q.settle(i, isRight) })
+		if i == q.trial.request && !q.reached() {
+			q.abandon("")
+		}
+	}
+	q.conclude()
+})
 
 // await is that of a player, but it also causes the fault of the cell at its trap.
 func (q *requester) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
@@ -228,32 +230,4 @@ func (q *requester) awaitResponse(s *send) httpfile.Response {
 		return httpfile.Response{}
 	}
 	return s.response
-}
-
-// killHeld kills the process whose call is held. Before that, it has the time to respond or to commit. At the broker, the rule kills.
-func killHeld(q *requester) {
-	if q.trial.action != stage.Hold {
-		return
-	}
-	if q.trial.Phase == before {
-		q.stage.Sleep(q.spec.Timers.Hold)
-		q.awaitEarlyCommit()
-	}
-	q.stage.Target.Kill()
-	q.trap.Drop()
-}
-
-// stopHeld stops the process whose Produce is held. The broker never gets that, so a process that waits for it is killed in the end.
-func stopHeld(q *requester) {
-	in := q.stage.Target
-	in.Note(trace.Stopped, faultSigterm, "SIGTERM, as in a deployment")
-	in.Stop(q.spec.Timers.Flush)
-	q.trap.Drop()
-}
-
-// sendTwin sends the request again while its first write is held. The second may wait for a lock that the first has.
-func sendTwin(q *requester) {
-	q.twin = q.send(q.spec.requests.Requests[q.trial.request].Route)
-	q.stage.SleepUntil(q.spec.Timers.Quiet, q.twin.done, nil)
-	q.trap.Release()
 }

@@ -18,7 +18,7 @@ import (
 func (q *requester) awaitFlow(g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) (silence time.Duration) {
 	situation := func(v *stage.Snapshot, sinceLook time.Duration, isOutdated bool) pace.Situation {
 		s := q.situation(g, v)
-		s.Reached, s.Flow = q.sprung(), pace.Flow{Silence: silence, SinceLook: sinceLook}
+		s.Reached, s.Flow = q.reached(), pace.Flow{Silence: silence, SinceLook: sinceLook}
 		if !isOutdated {
 			s.Outputs = pace.Some
 			assess(&s, v)
@@ -46,7 +46,7 @@ func (q *requester) awaitFlow(g pace.Goal, assess func(*pace.Situation, *stage.S
 func (q *requester) look() {
 	q.stage.Outputs.Poll()
 	before := q.rec.Outputs
-	q.rec.Outputs = q.stage.Outputs.Look()
+	q.rec.Outputs = q.withoutInjected(q.stage.Outputs.Look())
 	if q.views != nil && (q.view == nil || !reflect.DeepEqual(before, q.rec.Outputs)) {
 		q.view, q.matched = q.views.Next(q.rec.Outputs), nil
 	}
@@ -134,6 +134,7 @@ func (q *requester) isConfirmed() bool {
 
 // settle waits for the effects of a request in a cell, and reports whether the state is right.
 func (q *requester) settle(i int, wasRight bool) bool {
+	q.awaitUnblocked()
 	q.awaitFlow(pace.SameState, func(s *pace.Situation, v *stage.Snapshot) {
 		q.assessCell(s, v)
 		s.Flow.IsHit, s.Flow.AtCommit, s.Flow.WasWrong = i == q.trial.request, q.trial.isAtCommit(), !wasRight

@@ -56,6 +56,20 @@ func (h *hearing) wasFetchedAgain(request int, w writer) bool {
 	return false
 }
 
+// beganLate reports whether a process of a writer began to read after records, although no earlier one had committed there.
+func (h *hearing) beganLate(w writer) bool {
+	t := &h.rec.Trace
+	for i, life := range t.Lives {
+		for p, at := range life.Positions {
+			isEarlier := func(c trace.Commit) bool { return c.Partition == p && c.Life < i }
+			if life.Instance == w.instance && at.First > 0 && !slices.ContainsFunc(t.Commits, isEarlier) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (h *hearing) writerAt(acts []trace.Act, i int) writer {
 	if i < 0 {
 		return writer{}

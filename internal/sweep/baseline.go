@@ -124,11 +124,7 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 		if life.Instance > stage.TwinNumber {
 			continue
 		}
-		if slices.ContainsFunc(life.Members, func(m trace.Member) bool { return m.Static }) {
-			l.Group = staticGroup
-		} else if len(life.Members) > 0 {
-			l.Group = max(l.Group, dynamicGroup)
-		}
+		l.Group = max(l.Group, membershipOf(&life))
 		for p := range life.Positions {
 			if slices.Contains(l.Inputs, plainName(p.Topic, r.Name)) {
 				l.Partitions = max(l.Partitions, int(p.Partition)+1)
@@ -145,7 +141,10 @@ func loadOf(s *Spec, service bool, r *Recording) Load {
 	case len(names) > 1:
 		l.Shares = sharesOf(s, r, r.Acts)
 	case names[0] != "":
-		l.Shares = []Share{{names[0], stage.ReaderNumber, l.Inputs, l.Outputs, l.Produces, l.Commits, l.TxnCommits, l.TxnEnds, l.Acknowledges}}
+		l.Shares = []Share{{
+			Process: names[0], Instance: stage.ReaderNumber, Inputs: l.Inputs, Outputs: l.Outputs,
+			Produces: l.Produces, Commits: l.Commits, TxnCommits: l.TxnCommits, TxnEnds: l.TxnEnds, Acknowledges: l.Acknowledges,
+		}}
 	}
 	return l
 }

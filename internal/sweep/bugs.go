@@ -26,9 +26,8 @@ const (
 
 // troubleOf returns the kind of a fault. The faults that no service meets are failures.
 func troubleOf(fault string) Trouble {
-	all := slices.Concat(serviceFaults, requestFaults)
-	if i := slices.IndexFunc(all, func(f *Fault) bool { return f.Name == fault }); i >= 0 {
-		return all[i].Trouble
+	if i := slices.IndexFunc(faults, func(f *Fault) bool { return f.Name == fault }); i >= 0 {
+		return faults[i].Trouble
 	}
 	return troubleFailure
 }

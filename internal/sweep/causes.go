@@ -154,7 +154,7 @@ func (e *evidence) causeOfDifference() *cause {
 // callOf returns the statement or request at which a cell is, or "".
 func (l *Load) callOf(c Cell) string {
 	if c.Request != "" {
-		trials, _ := l.planRequests()
+		trials, _ := l.plan()
 		return trials[slices.IndexFunc(trials, func(t Trial) bool { return t.Name() == c.Name() })].callText()
 	}
 	points, n := l.pointsOf(c)

@@ -22,7 +22,8 @@ func kindOf(c Cell, call string) string {
 	if kind, ok := endedTried[c.Fault]; ok {
 		return kind
 	}
-	return c.kind().Tried
+	_, kind := c.texts()
+	return kind
 }
 
 // tried returns a phrase for each kind of fault that has happened.

@@ -22,14 +22,15 @@ func (p *player) exitOf(in *stage.Instance) pace.Exit {
 	s, v := p.stage, p.stage.Snapshot()
 	e := pace.Exit{
 		Goal: p.trial.fault.Goal, ByItself: in.State() == stage.Exited, Code: in.ExitCode(), IsStarting: p.isStarting, ReadsInput: p.readsInput(in),
-		Service: p.spec.Service, Connected: v.Connected, Provoked: v.Fired > 0, Restarts: p.rec.Restarts, Exits: 1,
+		Service: p.spec.Service, Connected: v.Connected, Provoked: v.Fired > 0, Restarts: p.rec.Restarts,
 		AtEnd: s.Input.FedAll() && (v.Settled || v.Fetched && len(v.Groups) == 0),
 	}
 	e.CannotStart = e.Code == process.ExitNotFound || e.Code == process.ExitNotExecutable
-	for _, l := range in.Lives() {
-		if l.End == stage.Exited {
-			e.Exits++
-		}
+	switch {
+	case e.ReadsInput:
+		e.Exits = 1 + len(slices.DeleteFunc(slices.Clone(in.Lives()), func(l stage.Life) bool { return l.End != stage.Exited }))
+	case in == s.Target && p.spec.requests != nil && p.reached():
+		e.Exits = 1 + p.exits[in]
 	}
 	started, _, _ := in.Times()
 	hasLived := e.ByItself && time.Since(started) > p.spec.Timers.Stalled+p.base.Pace.Startup

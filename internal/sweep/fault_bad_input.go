@@ -27,7 +27,8 @@ func badInputFault(name string, value []byte) *Fault {
 	what := badRecords[name]
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Trouble: troubleInput,
-		Goal: pace.PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: losses,
+		Goal: pace.PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: []Outcome{Lost},
+		AtRequest: &AtRequest{Moment: theProcess + " got " + what, Cells: badRecordCells(name), Before: func(q *requester) { q.injectBad(value) }},
 		Cells: func(l *Load) ([]Trial, []Untried) {
 			switch {
 			case l.Records == 0:
@@ -73,17 +74,23 @@ func lostByWords(b *Baseline, outputs compare.Run) (lost []compare.Finding) {
 // topic share, because another one may be an id.
 func (s *Spec) badRecord(like int, value []byte) compare.Record {
 	in := s.input
-	r := compare.Record{Value: value, Headers: slices.Clone(in.Records[like].Headers)}
+	var ofTopic []compare.Record
 	keys := make(map[string]bool)
 	for i, other := range in.Records {
-		if keys[string(other.Key)] = true; in.Index.Input(i).Topic != in.Index.Input(like).Topic {
-			continue
+		if keys[string(other.Key)] = true; in.Index.Input(i).Topic == in.Index.Input(like).Topic {
+			ofTopic = append(ofTopic, other)
 		}
+	}
+	return lookalike(in.Records[like], ofTopic, value, func(key []byte) bool { return keys[string(key)] || in.Index.HasWord(string(key)) })
+}
+
+func lookalike(like compare.Record, ofTopic []compare.Record, value []byte, isTaken func(key []byte) bool) compare.Record {
+	r := compare.Record{Key: newKey(like.Key, isTaken), Value: value, Headers: slices.Clone(like.Headers)}
+	for _, other := range ofTopic {
 		r.Headers = slices.DeleteFunc(r.Headers, func(h readback.Header) bool {
 			return !slices.ContainsFunc(other.Headers, func(o readback.Header) bool { return o.Key == h.Key && bytes.Equal(o.Value, h.Value) })
 		})
 	}
-	r.Key = newKey(in.Records[like].Key, func(key []byte) bool { return keys[string(key)] || in.Index.HasWord(string(key)) })
 	return r
 }
 

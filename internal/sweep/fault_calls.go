@@ -13,10 +13,16 @@ import (
 // The faults of this file hit a call to a dependency. So do kill, pause and overtaken.
 
 var cutFault = &Fault{
-	Name: string(dependency.Cut), Trouble: troubleFailure, Moment: "the connection was cut {}", Script: playCall,
+	Name: string(dependency.Cut), Trouble: troubleFailure, Needs: needsWrite, Moment: "the connection was cut {}", Script: playCall,
+	AtRequest: &AtRequest{
+		Moment: "the connection of " + theProcess + " was cut {}",
+		Cells: func(l *Load) ([]Trial, []Untried) {
+			const cut = dependency.Cut
+			return l.hitCalls(anyCall, hit{before, string(cut), stage.Action(cut), ""}, hit{after, string(cut), stage.Action(cut), ""}), nil
+		},
+	},
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		const cut = dependency.Cut
-		all := func(*Calls, dependency.Point) bool { return true }
 		var none []Untried
 		for _, c := range l.Calls {
 			if len(c.Points) == 0 && !dependency.HidesCalls(c.Obstacle) {
@@ -24,17 +30,27 @@ var cutFault = &Fault{
 				none = append(none, Untried{What: "faults at " + c.Dependency, Why: why})
 			}
 		}
-		return slices.Concat(l.atCalls(before, string(cut), stage.Action(cut), all), l.atCalls(after, string(cut), stage.Action(cut), all)), none
+		return slices.Concat(l.atCalls(before, string(cut), stage.Action(cut), anyCall), l.atCalls(after, string(cut), stage.Action(cut), anyCall)), none
 	},
 }
 
 var unavailableFault = &Fault{
-	Name: string(dependency.Unavailable), Trouble: troubleFailure, Moment: "status 503 {}", Script: playCall,
+	Name: string(dependency.Unavailable), Trouble: troubleFailure, Needs: needsWrite, Moment: "status 503 {}", Script: playCall,
+	AtRequest: &AtRequest{
+		Moment: theProcess + " got status 503 {}",
+		Cells: func(l *Load) ([]Trial, []Untried) {
+			return l.hitCalls(isHTTP, hit{before, string(dependency.Unavailable), stage.Action(dependency.Unavailable), ""}), nil
+		},
+	},
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		const status = dependency.Unavailable
-		return l.atCalls(before, string(status), stage.Action(status), func(c *Calls, _ dependency.Point) bool { return c.Kind == dependency.HTTP }), nil
+		return l.atCalls(before, string(status), stage.Action(status), isHTTP), nil
 	},
 }
+
+func anyCall(*Calls, dependency.Point) bool { return true }
+
+func isHTTP(c *Calls, _ dependency.Point) bool { return c.Kind == dependency.HTTP }
 
 // hiddenCalls names the dependencies with calls that the proxy cannot read, also if other calls have cells.
 func (l *Load) hiddenCalls() (left []Untried) {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
@@ -18,6 +17,17 @@ const faultPause = "pause"
 var pauseFault = &Fault{
 	Name: faultPause, Trouble: troublePause, Moment: "paused {} while a second instance took over", Tried: secondInstance, Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
 	TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
+	AtRequest: &AtRequest{
+		Moment: theProcess + " was paused before its first write while a second instance took over",
+		Cells: func(l *Load) ([]Trial, []Untried) {
+			if why := l.whyOneInstance(); why != nil {
+				why[0].What += l.ofProcess()
+				return nil, why
+			}
+			return l.hitWork(secondInstance, faultPause)
+		},
+		AtTrap: func(q *requester) { q.pauseForSecond() },
+	},
 }
 
 func pauseCells(l *Load) ([]Trial, []Untried) {
@@ -30,7 +40,7 @@ func pauseCells(l *Load) ([]Trial, []Untried) {
 			all = append(all, t.trial(before, faultPause, stage.Hold, position{first, 1}))
 		}
 	}
-	return append(all, l.atCalls(before, faultPause, stage.Hold, func(*Calls, dependency.Point) bool { return true })...), nil
+	return append(all, l.atCalls(before, faultPause, stage.Hold, anyCall)...), nil
 }
 
 func playPause(p *player) {
@@ -47,6 +57,13 @@ func playPause(p *player) {
 		})
 		s.Sleep(time.Until(v.Current(s.Target.Number).Delivered.Add(t.Handler)))
 	}
+	p.pauseForSecond()
+	p.finish()
+}
+
+// pauseForSecond pauses the process that faults hit until a second instance has done its work.
+func (p *player) pauseForSecond() {
+	s, t := p.stage, p.spec.Timers
 	if p.failed() {
 		return
 	}
@@ -54,14 +71,14 @@ func playPause(p *player) {
 	s.Target.Note(trace.Paused, faultPause, "the program is paused, and its group removes it")
 	members := s.Snapshot().Current(s.Target.Number).Members
 	s.Kafka.RemoveMembers(members)
-	if p.base.Load.isShareConsumer() {
+	if v := s.Kafka.Trace.State(); v.IsShareConsumer() {
 		s.Kafka.EndShareSessions(members)
 	}
 	p.startSecond()
 	p.reach()
 	// The second instance gets all input, so that no later record repairs an old value.
 	s.Input.FeedRest()
-	p.awaitGoal(pace.TakenOver)
+	p.awaitTakeover()
 	if p.failed() {
 		return
 	}
@@ -71,7 +88,6 @@ func playPause(p *player) {
 	}
 	p.awaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Idle >= 2*t.Wave })
 	p.endSecond()
-	p.finish()
 }
 
 func causeOfZombie(e *evidence) *cause {

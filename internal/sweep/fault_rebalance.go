@@ -26,6 +26,28 @@ var rebalanceFault = &Fault{
 		p.rebalance(p.spec.input.Thirds(2))
 		p.finish()
 	},
+	Gentle: func(c Cell) bool { return c.Request != "" }, Breaks: damage,
+	AtRequest: &AtRequest{
+		Moment: "the group of " + theProcess + " rebalanced while it worked on the record",
+		Cells: func(l *Load) ([]Trial, []Untried) {
+			if why := l.whyNoRebalance(); why != "" {
+				return nil, untried("a rebalance"+l.ofProcess(), why, "")
+			}
+			return l.hitWork("a rebalance", faultRebalance)
+		},
+		AtTrap: rebalanceAtWork,
+	},
+}
+
+// rebalanceAtWork lets the groups rebalance while a write is held. A client that joins only between two polls cannot do so before the write goes on.
+func rebalanceAtWork(q *requester) {
+	s := q.stage
+	before := s.Snapshot().Current(s.Target.Number).Assigned
+	for _, group := range s.Kafka.Rebalance() {
+		q.note(trace.Disturbed, "group %s rebalances", group)
+	}
+	q.awaitFor(q.spec.Timers.Flush+q.spec.Timers.Hold, func(v *stage.Snapshot) bool { return v.Current(s.Target.Number).Assigned > before })
+	q.trap.Release()
 }
 
 func (l *Load) whyNoRebalance() string {

@@ -12,7 +12,8 @@ import (
 const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
-	Name: faultFatal, Trouble: troubleFailure, Moment: "a fatal error {}", Tried: failedWrites, Script: playRule,
+	Name: faultFatal, Trouble: troubleFailure, Needs: needsWrite, Moment: "a fatal error {}", Tried: failedWrites, Script: playRule,
+	AtRequest: &AtRequest{Moment: "a Produce of " + theProcess + " got a fatal error", Cells: atProduce(hit{before, faultFatal, stage.Action(fatal.produce), firstAttempt})},
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		action := stage.Action(fatal.produce)
 		return append(l.trials(l.produces(), before, faultFatal, action), l.inEachTopic(faultFatal, action)...), nil
@@ -20,7 +21,8 @@ var fatalFault = &Fault{
 }
 
 var disconnectFault = &Fault{
-	Name: faultDisconnect, Trouble: troubleFailure, Moment: "a disconnect {}", Tried: failedWrites, Script: playRule,
+	Name: faultDisconnect, Trouble: troubleFailure, Needs: needsWrite, Moment: "a disconnect {}", Tried: failedWrites, Script: playRule,
+	AtRequest: &AtRequest{Moment: theProcess + " lost the response to a Produce", Cells: atProduce(hit{after, faultDisconnect, "disconnect", firstAttempt})},
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		at := func(t target, phase string) []Trial { return l.trials(t, phase, faultDisconnect, "disconnect") }
 		return slices.Concat(at(l.acknowledgements(), before), at(l.acknowledgements(), after), at(l.produces(), after)), nil
@@ -28,7 +30,8 @@ var disconnectFault = &Fault{
 }
 
 var outageFault = &Fault{
-	Name: faultOutage, Trouble: troubleFailure, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
+	Name: faultOutage, Trouble: troubleFailure, Needs: needsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
+	AtRequest: &AtRequest{Moment: theProcess + " found no leader for 3 s", Cells: atProduce(hit{before, faultOutage, outageAction, outageLength})},
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		return l.trials(target{"produce", topicCondition(l.Outputs) + outageLength, min(1, l.Produces)}, before, faultOutage, outageAction), nil
 	},
@@ -37,7 +40,16 @@ var outageFault = &Fault{
 const failedBrokers = "brokers that crash"
 
 var loseFault = &Fault{
-	Name: faultLose, Trouble: troubleFailure, Moment: "a leader crashed before its followers had a batch", Tried: failedBrokers, Script: playRule,
+	Name: faultLose, Trouble: troubleFailure, Needs: needsWrite, Moment: "a leader crashed before its followers had a batch", Tried: failedBrokers, Script: playRule,
+	AtRequest: &AtRequest{
+		Moment: "a leader crashed before its followers had a batch of " + theProcess,
+		Cells: func(l *Load) ([]Trial, []Untried) {
+			if !l.canLose() {
+				return nil, nil
+			}
+			return l.hitProduces(hit{after, faultLose, loseAction, firstAttempt}), nil
+		},
+	},
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		if !l.canLose() {
 			return nil, nil
@@ -53,12 +65,21 @@ var loseFault = &Fault{
 }
 
 var crashFault = &Fault{
-	Name: faultCrash, Trouble: troubleFailure, Moment: "a broker crashed {}", Tried: failedBrokers, Script: playRule,
+	Name: faultCrash, Trouble: troubleFailure, Needs: needsWrite, Moment: "a broker crashed {}", Tried: failedBrokers, Script: playRule,
+	AtRequest: &AtRequest{
+		Moment: "a broker crashed {} of " + theProcess,
+		Cells: func(l *Load) ([]Trial, []Untried) {
+			if l.Brokers <= 1 {
+				return nil, nil
+			}
+			return l.hitProduces(hit{after, faultCrash, crashAction, firstAttempt}), nil
+		},
+	},
 	Cells: func(l *Load) ([]Trial, []Untried) { return l.atCluster(faultCrash), nil },
 }
 
 var moveFault = &Fault{
-	Name: faultMove, Trouble: troubleFailure, Moment: "a leader or coordinator moved {}", Tried: "leaders that move", Script: playRule,
+	Name: faultMove, Trouble: troubleFailure, Needs: needsWrite, Moment: "a leader or coordinator moved {}", Tried: "leaders that move", Script: playRule,
 	Cells: func(l *Load) ([]Trial, []Untried) { return l.atCluster(faultMove), nil },
 }
 

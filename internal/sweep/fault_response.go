@@ -15,7 +15,10 @@ const faultResponse = string(dependency.Respond)
 
 // responseFault gives a call the user's response in place of the server's. The response is about one record, so the call must not have others.
 var responseFault = &Fault{
-	Name: faultResponse, Trouble: troubleFailure, Moment: "the response of --response came {}", Script: playResponse,
+	Name: faultResponse, Trouble: troubleFailure, Needs: needsWrite, Moment: "the response of --response came {}", Script: playResponse,
+	AtRequest: &AtRequest{Cells: func(l *Load) ([]Trial, []Untried) {
+		return l.hitCalls(l.getsResponse, hit{before, faultResponse, stage.Action(dependency.Respond), ""}), nil
+	}},
 	Cells: func(l *Load) ([]Trial, []Untried) {
 		return l.atCalls(before, faultResponse, stage.Action(dependency.Respond), l.getsResponse), nil
 	},
@@ -72,8 +75,8 @@ func (p *Program) readResponses(specs []dependency.Spec) (map[string]*dependency
 		switch {
 		case name == "" || file == "":
 			return nil, fmt.Errorf("invalid --response %q: want NAME=FILE, such as SEARCH_URL=rejected.json", entry)
-		case len(p.Inputs) == 0:
-			return nil, fmt.Errorf("--response %s needs --input", name)
+		case len(p.Inputs) == 0 && p.Requests == "":
+			return nil, fmt.Errorf("--response %s needs --input or --requests", name)
 		case !slices.ContainsFunc(specs, func(d dependency.Spec) bool { return d.Name == name && d.Kind() == dependency.HTTP }):
 			return nil, fmt.Errorf("--response %s needs --dependency %[1]s with an http URL, or stub", name)
 		case all[name] != nil:

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,8 +11,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// serviceFaults are the faults that a service meets, in the order of a report. Each is in a file fault_*.go.
-var serviceFaults = []*Fault{
+// faults is the table of all faults, in the order of a report. Each is in a file fault_*.go.
+var faults = []*Fault{
 	killFault,
 	fatalFault,
 	disconnectFault,
@@ -37,6 +38,7 @@ var serviceFaults = []*Fault{
 	cutFault,
 	unavailableFault,
 	responseFault,
+	twiceFault,
 }
 
 // A Fault is one kind of thing that goes wrong.
@@ -47,7 +49,12 @@ type Fault struct {
 
 	Trouble Trouble // see Bug
 
-	// Cells returns the cells of a program, and what does not apply to it.
+	// Needs is what a process must have to get any cell.
+	Needs Need
+	// AtRequest is how the fault meets an application. It is nil if the fault needs the offsets of an input.
+	AtRequest *AtRequest
+
+	// Cells returns the cells of a process in a service, and what does not apply to it. It is nil if the fault needs a request.
 	Cells  func(*Load) ([]Trial, []Untried)
 	Script func(*player)
 	// Cause returns the cause of a finding, if the recording shows one that is special to this fault. It may be nil.
@@ -74,18 +81,66 @@ type Fault struct {
 	Judge func(*Recording, *Baseline) []Problem
 }
 
+// A Need is what a fault needs in a process.
+type Need uint8
+
+// The needs.
+const (
+	needsInput Need = iota // it reads the input of a service, or a record of a request
+	needsWrite             // any process that writes or calls
+	needsKey               // it makes the first write of a request with an idempotency key
+)
+
+// has reports whether the process of a load meets a need.
+func (l *Load) has(n Need) bool {
+	switch r := l.request; {
+	case n == needsWrite:
+		return true
+	case n == needsKey:
+		return r != nil && r.HasKey && r.First != nil && r.firstWriter().Instance == l.share.Instance
+	case r != nil:
+		return len(l.share.Inputs) > 0
+	}
+	return l.share.Instance <= stage.ReaderNumber
+}
+
+// An AtRequest is the part of a Fault that differs if requests are the input.
+type AtRequest struct {
+	Moment, Tried string // if they are "", those of the fault
+	Cells         func(*Load) ([]Trial, []Untried)
+	// Before is called in place of setting the trap, and AtTrap when the application has come to it. They may be nil.
+	Before, AtTrap func(*requester)
+}
+
+// cells returns the cells of one process.
+func (f *Fault) cells(l *Load) ([]Trial, []Untried) {
+	switch {
+	case !l.has(f.Needs):
+	case l.request == nil && f.Cells != nil:
+		return f.Cells(l)
+	case l.request != nil && f.AtRequest != nil:
+		return f.AtRequest.Cells(l)
+	}
+	return nil, nil
+}
+
 func always(Cell) bool { return true }
 
 // damage are the outcomes in which records are lost or doubled.
-var damage = []Outcome{Lost, Unexpected, Duplicated, WrongValue, Reordered}
+var damage = []Outcome{Lost, HalfDone, Unexpected, Duplicated, WrongValue, Reordered}
 
 // kind returns the fault of a cell of a service or an application.
 func (c Cell) kind() *Fault {
-	all := serviceFaults
+	return faults[slices.IndexFunc(faults, func(f *Fault) bool { return f.Name == c.Fault })]
+}
+
+// texts returns Fault.Moment and Fault.Tried for a cell.
+func (c Cell) texts() (moment, tried string) {
+	f := c.kind()
 	if c.Request != "" {
-		all = requestFaults
+		return cmp.Or(f.AtRequest.Moment, f.Moment), cmp.Or(f.AtRequest.Tried, f.Tried)
 	}
-	return all[slices.IndexFunc(all, func(f *Fault) bool { return f.Name == c.Fault })]
+	return f.Moment, f.Tried
 }
 
 func (f *Fault) isGentle(c Cell) bool { return f.Gentle != nil && f.Gentle(c) }
@@ -172,7 +227,7 @@ var requestNames = map[string]string{
 func (c Cell) moment(call string) string {
 	moment, ok := endedMoments[c.Fault]
 	if !ok || c.Request != "" {
-		moment = c.kind().Moment
+		moment, _ = c.texts()
 	}
 	if strings.Contains(moment, theProcess) {
 		moment = strings.ReplaceAll(moment, theProcess, nameOf(c.Process))

@@ -6,7 +6,7 @@ import "slices"
 
 // followUpsOf returns the names of the faults that a run calls for.
 func followUpsOf(r *Recording, b *Baseline) (names []string) {
-	for _, f := range serviceFaults {
+	for _, f := range faults {
 		if f.Follows != nil && f.Follows(r, b) {
 			names = append(names, f.Name)
 		}

@@ -35,6 +35,11 @@ func Judge(r *Recording, b *Baseline, excused Excuses) CellResult {
 	default:
 		judgeEnded(&c, r, b)
 	}
+	for i := range c.Problems {
+		if p := &c.Problems[i]; isGentle && r.Cell.kind().Breaks != nil && !slices.Contains(r.Cell.kind().Breaks, p.Outcome) {
+			p.Breaks = false
+		}
+	}
 	excused.Allowed = b.Load.allowancesFor(isGentle, excused.Allowed)
 	c.conclude(excused)
 	c.sightings = c.bugs()
@@ -153,12 +158,6 @@ func judgeService(c *CellResult, r *Recording, b *Baseline) {
 		fields = b.Reference.CompareFields(r.Outputs)
 	}
 	c.Problems = slices.Concat(explain(c, r, b, f, v.findings, fields), v.doubts, problemsOfEnding(c, r, b, f, &v))
-	for i := range c.Problems {
-		p := &c.Problems[i]
-		if f.isGentle(r.Cell) && f.Breaks != nil && !slices.Contains(f.Breaks, p.Outcome) {
-			p.Breaks = false
-		}
-	}
 	if r.Waited > b.Spec.Timers.Lost {
 		c.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
 			"--abort-transactions ends it at once", r.Waited.Round(time.Second))

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // A Load is what a service does without faults, as far as that decides which cells it has.
@@ -24,7 +25,8 @@ type Load struct {
 
 	Shares   []Share       // of each process, if they have names
 	Requests []RequestLoad // that get faults; nil without --requests
-	instance int           // of the one process that a load is about, see Load.of
+	share    Share         // of the one process that a load is about, see Load.of
+	request  *RequestLoad  // that it is about, or nil
 
 	Instances    int // see Program
 	FixedAddress bool
@@ -44,6 +46,16 @@ const (
 	staticGroup
 )
 
+func membershipOf(life *trace.Life) Membership {
+	switch {
+	case slices.ContainsFunc(life.Members, func(m trace.Member) bool { return m.Static }):
+		return staticGroup
+	case len(life.Members) > 0:
+		return dynamicGroup
+	}
+	return noGroup
+}
+
 // Reasons why a fault does not apply.
 const (
 	noInput  = "there is no --input"
@@ -53,29 +65,53 @@ const (
 
 func (l *Load) isShareConsumer() bool { return l.Acknowledges > 0 }
 
-// plan returns all trials of a service, also those that run only on request, and what does not apply to it.
+// plan returns all trials of a service or an application, also those that run only on request, and what does not apply to it.
 func (l *Load) plan() (all []Trial, left []Untried) {
-	switch {
-	case l.Requests != nil:
-		return l.planRequests()
-	case l.Shares != nil:
-		return l.planProcesses()
+	for _, part := range l.parts() {
+		for _, f := range faults {
+			trials, untried := f.cells(part)
+			for _, t := range trials {
+				t.fault, t.Process = f, part.share.Process
+				all = append(all, t)
+			}
+			if part.request == nil && !part.has(needsInput) { // the process that reads the input has said the same
+				continue
+			}
+			for _, u := range untried {
+				left = appendNew(left, u)
+			}
+		}
 	}
-	return l.planFaults(serviceFaults)
+	return all, append(left, l.leftForAll()...)
 }
 
-func (l *Load) planFaults(faults []*Fault) (all []Trial, left []Untried) {
-	for _, f := range faults {
-		trials, untried := f.Cells(l)
-		for _, t := range trials {
-			t.fault = f
-			all = append(all, t)
-		}
-		for _, u := range untried {
-			left = appendNew(left, u)
+// parts returns the load of each process, and with requests that of each process at each of them.
+func (l *Load) parts() (all []*Load) {
+	if l.Requests == nil && l.Shares == nil {
+		return []*Load{l}
+	}
+	if l.Requests == nil {
+		for _, s := range l.Shares {
+			all = append(all, l.of(s))
 		}
 	}
-	return all, left
+	for i := range l.Requests {
+		for _, s := range l.Requests[i].Shares {
+			all = append(all, l.at(&l.Requests[i], s))
+		}
+	}
+	return all
+}
+
+// leftForAll returns what no process has the needs for.
+func (l *Load) leftForAll() (left []Untried) {
+	if l.Requests != nil {
+		return append(l.whyNotTwice(), Untried{What: "faults between two processes", Why: "requests have no such cells"})
+	}
+	for _, s := range l.Shares[min(1, len(l.Shares)):] {
+		left = append(left, Untried{What: "a second instance of " + s.Process, Why: "it does not read the input"})
+	}
+	return left
 }
 
 // possibleServiceTrials returns the trials of all services that send everything several times.

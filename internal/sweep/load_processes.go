@@ -20,6 +20,11 @@ type Share struct {
 	Inputs, Outputs                        []string // topics
 	Produces, Commits, TxnCommits, TxnEnds int
 	Acknowledges                           int
+
+	// Only the share in a request has these.
+	Group     Membership
+	FirstWork *stage.Point // its first write after it has got a record, or nil
+	IsNew     bool         // no earlier route gives it records of the same topics
 }
 
 // sharesOf returns the share of each process in some acts of a run.
@@ -65,32 +70,13 @@ func (l Load) of(s Share) *Load {
 	if s.Instance != stage.ReaderNumber {
 		l.Inputs = s.Inputs
 	}
-	l.Shares, l.instance = nil, s.Instance
+	l.Shares, l.share = nil, s
 	return &l
 }
 
 // makes reports whether the process of a load makes a call.
-func (l *Load) makes(at dependency.Point) bool { return at.Instance == 0 || at.Instance == l.instance }
-
-// otherFaults are the faults that a process meets which does not read the input.
-var otherFaults = []*Fault{killFault, fatalFault, disconnectFault, outageFault, loseFault, crashFault, moveFault, cutFault, unavailableFault, responseFault}
-
-// planProcesses is plan for a service with named processes.
-func (l *Load) planProcesses() (all []Trial, left []Untried) {
-	for i, s := range l.Shares {
-		var trials []Trial
-		if i == 0 {
-			trials, left = l.of(s).plan()
-		} else {
-			trials, _ = l.of(s).planFaults(otherFaults)
-			left = append(left, Untried{What: "a second instance of " + s.Process, Why: "it does not read the input"})
-		}
-		for _, t := range trials {
-			t.Process = s.Process
-			all = append(all, t)
-		}
-	}
-	return all, left
+func (l *Load) makes(at dependency.Point) bool {
+	return at.Instance == 0 || at.Instance == l.share.Instance
 }
 
 // pointsIn returns the points among the calls for one record or request. With several processes, each point belongs to one.

@@ -58,6 +58,8 @@ const (
 // endedMoments are the moments of the faults that no service meets, see Fault.Moment.
 var endedMoments = map[string]string{faultDrop: "a drop {}", faultRetriable: "a retriable error {}", faultDelay: "a delay {}"}
 
+const crashAction = "crash 500ms"
+
 // loseAction loses a batch that was acknowledged with acks=1.
 const loseAction = "crash lose 500ms"
 
@@ -67,7 +69,7 @@ func (w Workload) canLose() bool { return w.Produces > 0 && w.Brokers > 1 && !w.
 // clusterFaults returns the faults that need several brokers. In a real cluster no leader can be moved.
 func (w Workload) clusterFaults() (kinds []faultKind) {
 	if w.Brokers > 1 {
-		kinds = append(kinds, faultKind{faultCrash, "crash 500ms", "crash 500ms"})
+		kinds = append(kinds, faultKind{faultCrash, crashAction, crashAction})
 	}
 	if w.Brokers > 1 && !w.Upstream {
 		kinds = append(kinds, faultKind{faultMove, "move", "move"})

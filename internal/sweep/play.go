@@ -22,9 +22,10 @@ type Trial struct {
 	action   stage.Action
 	atLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
 
-	request      int   // the index of the request that the fault is at
-	isAfterFetch bool  // the call is that of a consumer
-	leftOut      []int // the requests that a run without faults does not send
+	request      int      // the index of the request that the fault is at
+	isAfterFetch bool     // the call is that of a consumer
+	topics       []string // that get a bad record
+	leftOut      []int    // the requests that a run without faults does not send
 
 	spoiled []stage.Point // the writes that fail, too; see spoilTraces
 
@@ -97,7 +98,9 @@ func Play(ctx context.Context, at Setting, t Trial) (*Recording, error) {
 	for _, at := range t.spoiled {
 		p.failAt(at)
 	}
-	if p.stage.Err() == nil {
+	if p.stage.Err() == nil && t.Request != "" {
+		playRequests(p)
+	} else if p.stage.Err() == nil {
 		t.fault.Script(p)
 	}
 	err = p.record()
@@ -115,7 +118,7 @@ func (p *player) config(at Setting) *stage.Config {
 	s, t := at.Spec, p.trial
 	c := &stage.Config{
 		Name: p.rec.Name, Members: s.members, Dir: s.Dir, Managed: s.Managed(), Env: s.Env,
-		Together: s.Listen != "", Target: t.Process, Habits: s.habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
+		Together: s.Listen != "", SharesPorts: s.requests != nil && len(s.members) > 1, Target: t.Process, Habits: s.habits, Patience: at.Baseline.Pace.StallTime(s.Timers, false),
 		KeepsActs: len(s.Inputs) > 0 || s.requests != nil || len(s.Processes) > 0,
 		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.templates, NumbersInstances: s.Instances > 0,
 		Input: s.input, Aggregates: s.aggregateNames(), Servers: s.servers, Polls: at.Baseline.polls(), OtherIDs: t.otherIDs,

@@ -2,9 +2,11 @@ package sweep
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -27,6 +29,8 @@ func (l *Load) whyOneInstance() []Untried {
 		return untried(secondInstance, noInput, "")
 	case l.Group == noGroup:
 		return untried(secondInstance, noMember, "")
+	case l.Group == staticGroup && l.request != nil:
+		return untried(secondInstance, "it is a static member", "")
 	case l.Group == staticGroup && l.Instances == 0:
 		return untried(secondInstance, "it is a static member, so each instance needs its own group.instance.id, with {instance}", "--instances 2")
 	case l.FixedAddress:
@@ -50,6 +54,26 @@ func (p *player) startSecond() {
 	if !isIn(v) {
 		p.abandonSecond(v)
 	}
+}
+
+// awaitTakeover waits until the second instance has done the work of the first, or does not get on.
+func (p *player) awaitTakeover() {
+	s := p.stage
+	hasCalled := func(in *stage.Instance) bool {
+		return slices.ContainsFunc(s.Proxies, func(proxy *stage.Proxy) bool {
+			return slices.ContainsFunc(proxy.Calls.CallsSince(0), func(c dependency.Call) bool { return c.Instance == in.Number })
+		})
+	}
+	connects := hasCalled(s.Target)
+	p.await(func(v *stage.Snapshot) bool {
+		at := p.situation(pace.TakenOver, v)
+		connects = connects && !hasCalled(s.Twin)
+		at.Start.SecondConnects = connects
+		if p.spec.requests != nil {
+			at.Settled, at.Ready, at.Flow.IsHit = !isBehind(&v.State), len(v.Current(stage.TwinNumber).Positions) > 0, true
+		}
+		return p.next(at) == pace.Done
+	})
 }
 
 // abandonSecond abandons the cell, and says how far the second instance has come.

@@ -10,13 +10,13 @@ type Exit struct {
 	IsStarting  bool // some processes of the program have not been ready yet
 	CannotStart bool // the shell has not found the command
 
-	ReadsInput bool // the other fields are about such a process
+	ReadsInput bool // only such a process may have nothing left to do
 	Service    bool // the user says that the program does not end by itself
 	Connected  bool
 	Provoked   bool // a fault has happened
 	AtEnd      bool // it has handled all its input
 	Restarts   int
-	Exits      int // by the program itself, with this one
+	Exits      int // by the process itself, with this one; 0 unless it may have met a bad record
 }
 
 // A Reaction is what a run does after the program has ended.
@@ -50,15 +50,13 @@ func AfterExit(e Exit) Reaction {
 		return StartAgain
 	case !e.ReadsInput && alone && (!e.IsStarting || e.CannotStart || e.Failures >= maxExitsAtStart):
 		return EndBroken
-	case !e.ReadsInput:
-	case alone && e.Code == 0 && !e.Service, alone && !e.Provoked && (e.Code != 0 || !e.Connected):
+	case e.ReadsInput && alone && (e.Code == 0 && !e.Service || !e.Provoked && (e.Code != 0 || !e.Connected)):
 		return EndExited
-	case e.Code == 0 && e.AtEnd && (e.Restarts > 0 || alone):
+	case e.ReadsInput && e.Code == 0 && e.AtEnd && (e.Restarts > 0 || alone):
 		return Rest
 	case e.Goal == PastBadRecord && e.Exits >= maxExitsAtBadRecord:
 		return EndStuck
-	}
-	if e.Failures > MaxFailures {
+	case e.Failures > MaxFailures:
 		return EndCrashing
 	}
 	return StartAgain

@@ -158,6 +158,12 @@ func hasComeTo(s Situation, p Pace, t Timers) bool {
 		return s.Fetched && !s.Settled && p.holdsBack(t) && s.Idle >= t.Flush
 	case TakenOver: // a call that waits for a lock is no work
 		limit := 2 * t.Quiet
+		if s.Start.SecondConnects { // on a busy machine that takes seconds
+			limit = t.Stalled
+		}
+		if s.Flow.IsHit {
+			limit = max(limit, p.flowPause(t))
+		}
 		if !s.Ready {
 			limit += p.Startup
 		}

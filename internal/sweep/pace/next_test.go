@@ -141,6 +141,7 @@ func TestNext(t *testing.T) {
 		{"script: a slow program rests", fetched(Rested, Some), streams, "done at 45s"},
 		{"script: the same once it has committed", fetched(Rested, Some, committed), streams, "done at 6s"},
 		{"script: it does not come to the trap", fetched(PastTrap, Some), Pace{}, "done at 3s"},
+		{"script: the second instance has made no call yet", fetched(TakenOver, Some, second, func(at *Situation) { at.Start.SecondConnects = true }), Pace{}, "done at 10s"},
 		{"script: the second instance does not get on", fetched(TakenOver, Some, second), Pace{}, "done at 2s"},
 		{"script: outputs are held back", fetched(HeldBack, Some), streams, "done at 3s"},
 		{"script: a quick program holds none back", fetched(HeldBack, Some), Pace{}, ""},

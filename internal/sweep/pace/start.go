@@ -14,6 +14,7 @@ type Start struct {
 	IsClosed   bool          // nothing listens at the address of a request
 
 	SecondJoined, SecondAssigned bool
+	SecondConnects               bool // it has made no call yet, and the first has
 }
 
 // hasStarted reports whether the wait for a start is over.

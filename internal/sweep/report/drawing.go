@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -67,8 +66,11 @@ func draw(events []trace.Event, w window) drawing {
 
 // laneName returns the title of an instance's lane. names has the process of each instance.
 func laneName(names map[int]string, instance int) string {
-	if _, hasSecond := names[secondInstance]; hasSecond && instance <= secondInstance {
-		return fmt.Sprint(cmp.Or(names[instance], "Instance"), " ", instance)
+	switch twin, hasSecond := names[trace.Twin]; {
+	case instance == trace.Twin:
+		return cmp.Or(twin, "Instance") + " 2"
+	case hasSecond && names[instance] == twin:
+		return cmp.Or(twin, "Instance") + " 1"
 	}
 	return cmp.Or(names[instance], "Program")
 }

@@ -90,24 +90,17 @@ func eventText(e trace.Event) string {
 	return text.Printable(s)
 }
 
-// secondInstance is the number of the first process's second instance. Higher numbers are other processes.
-const secondInstance = 2
-
-func hasSecondInstance(events []trace.Event) bool {
-	return slices.ContainsFunc(events, func(e trace.Event) bool { return e.Instance == secondInstance })
-}
-
 // maxLane is the width of the lane of the first instance, at most. A longer text runs on into the other lane.
 const maxLane = 48
 
 // timeline returns the lines for the events in a window. Two instances have a lane each.
 func (p palette) timeline(events []trace.Event, w window) (lines []string) {
 	const noTime = "          "
-	steps, lane := w.steps(events), 0
-	if hasSecondInstance(events) {
+	steps, lane, twinned := w.steps(events), 0, trace.Twinned(events)
+	if twinned > 0 {
 		lane = len("instance 1")
 		for _, s := range steps {
-			if s.Instance == 1 {
+			if s.Instance == twinned {
 				lane = max(lane, min(maxLane, utf8.RuneCountInString(eventText(s.Event))))
 			}
 		}
@@ -123,19 +116,19 @@ func (p palette) timeline(events []trace.Event, w window) (lines []string) {
 		} else if s.Fault != "" {
 			code = bold
 		}
-		lines = append(lines, p.paint(code, fmt.Sprintf("%6.2f s  %s", s.Seconds, inLane(s.Event, lane))))
+		lines = append(lines, p.paint(code, fmt.Sprintf("%6.2f s  %s", s.Seconds, inLane(s.Event, twinned, lane))))
 	}
 	return lines
 }
 
 // inLane returns the text of an event in the lane of its instance. The width is 0 if there are no lanes.
-func inLane(e trace.Event, width int) string {
+func inLane(e trace.Event, twinned, width int) string {
 	switch s := eventText(e); {
 	case width == 0:
 		return s
-	case e.Instance == 0, e.Instance > secondInstance:
+	case e.Instance != twinned && e.Instance != trace.Twin:
 		return "(" + s + ")"
-	case e.Instance == secondInstance:
+	case e.Instance == trace.Twin:
 		return strings.Repeat(" ", width) + " | " + s
 	case utf8.RuneCountInString(s) > width:
 		return s

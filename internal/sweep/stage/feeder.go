@@ -224,6 +224,18 @@ func (f *Feeder) FeedExtra(extra compare.Record, like int, fault, what string) L
 	return Location{at, f.ends[at] - 1}
 }
 
+// Inject writes a record to a topic of the program's own.
+func (f *Feeder) Inject(at trace.Partition, r compare.Record, fault, what string) Location {
+	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: at.String() + " gets " + what})
+	r.Partition, r.Timestamp = at.Partition, time.Now()
+	stored, err := f.kafka.Write(f.status.Context(), at.Topic, []compare.Record{r})
+	if f.status.Fail(err); err != nil {
+		return Location{at, -1}
+	}
+	f.fedAt = time.Now()
+	return Location{at, stored[0].Offset}
+}
+
 // writeSize is how many records are written with one call, which has a short timeout.
 const writeSize = 10_000
 

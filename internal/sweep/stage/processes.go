@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // A Member is one process of the program.
@@ -19,8 +20,8 @@ type Member struct {
 
 // Each instance has a number, and its own ports at the broker and at the proxies.
 const (
-	ReaderNumber = 1 // the first process, which reads the input
-	TwinNumber   = 2 // the second instance of the process that faults hit
+	ReaderNumber = 1          // the first process, which reads the input
+	TwinNumber   = trace.Twin // the second instance of the process that faults hit
 )
 
 // NumberOf returns the number of the first instance of the process with an index.

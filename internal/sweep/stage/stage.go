@@ -22,10 +22,11 @@ type Config struct {
 	Managed bool     // placeholders are replaced, and the run has a directory
 	Env     []string
 
-	Together bool              // the processes share one address of the broker, and so start and end as one instance
-	Target   string            // the process that faults hit; "" for the first
-	Habits   map[string]Habits // by process; nil unless readiness goes by them
-	Patience time.Duration     // how long a silent process may take to become ready
+	Together    bool              // the processes share one address of the broker, and so start and end as one instance
+	SharesPorts bool              // a second instance has ports of its own only for the names that no other process gets
+	Target      string            // the process that faults hit; "" for the first
+	Habits      map[string]Habits // by process; nil unless readiness goes by them
+	Patience    time.Duration     // how long a silent process may take to become ready
 
 	Setup, Teardown, Effects, Signal string
 	Templates                        []Template

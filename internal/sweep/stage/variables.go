@@ -85,6 +85,9 @@ func (v *Variables) port(name string, instance int) int {
 	for _, server := range v.config.Servers {
 		shared = shared || strings.Contains(server.Spec().URL, "{"+name+"}")
 	}
+	if v.config.isForOthers("{" + name + "}") {
+		instance = ReaderNumber
+	}
 	if !shared {
 		name += "/" + strconv.Itoa(copyOf(instance))
 	}
@@ -96,6 +99,14 @@ func (v *Variables) port(name string, instance int) int {
 		v.ports[name] = port
 	}
 	return v.ports[name]
+}
+
+// isForOthers reports whether a placeholder may be how a second instance reaches another process.
+func (c *Config) isForOthers(placeholder string) bool {
+	has := func(s string) bool { return strings.Contains(s, placeholder) }
+	isOthers := func(m Member) bool { return m.Name != c.Target && slices.ContainsFunc(m.Args, has) }
+	isOwn := func(m Member) bool { return m.Name == c.Target && slices.ContainsFunc(m.Args, has) }
+	return c.SharesPorts && (!slices.ContainsFunc(c.Members, isOwn) || slices.ContainsFunc(c.Members, isOthers))
 }
 
 // Expand replaces the placeholders in a text.

@@ -140,7 +140,7 @@ func align(left, right []Line) (rows []Row) {
 
 // lines returns the steps in words. It joins an end with the start that follows, and counts what repeats.
 func (p *Path) lines() (lines []Line) {
-	hasTwo := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Instance == 2 })
+	twin := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Instance == trace.Twin })
 	steps := p.Steps
 	for len(steps) > 0 && steps[len(steps)-1].Kind == trace.Stopped && steps[len(steps)-1].Fault == "" { // the run is over
 		steps = steps[:len(steps)-1]
@@ -164,8 +164,10 @@ func (p *Path) lines() (lines []Line) {
 			l.Text, n = l.Text+", and "+p.line(&steps[i+1], 0).Text, 2
 		}
 		who := s.Process
-		if hasTwo && (s.Instance == 1 || s.Instance == 2) {
-			who = strings.TrimSpace(fmt.Sprint(who, " ", s.Instance))
+		if s.Instance == trace.Twin {
+			who = strings.TrimSpace(who + " 2")
+		} else if twin >= 0 && s.Instance > 0 && s.Process == p.Steps[twin].Process {
+			who = strings.TrimSpace(who + " 1")
 		}
 		if who != "" {
 			l.Text, l.key = who+": "+l.Text, s.Process+l.key

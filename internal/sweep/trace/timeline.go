@@ -117,3 +117,20 @@ func (t *Trace) Events() []Event {
 	slices.SortStableFunc(all, func(a, b Event) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	return all
 }
+
+// Twin is the number of the second instance of a process.
+const Twin = 2
+
+// Twinned returns the number of the instance that has a second one in some events, or 0.
+func Twinned(events []Event) int {
+	twin := slices.IndexFunc(events, func(e Event) bool { return e.Instance == Twin })
+	if twin < 0 {
+		return 0
+	}
+	for _, e := range events {
+		if e.Instance != 0 && e.Instance != Twin && e.Process == events[twin].Process {
+			return e.Instance
+		}
+	}
+	return 1
+}

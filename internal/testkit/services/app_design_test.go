@@ -45,6 +45,10 @@ type appDesign struct {
 	RetryAfter time.Duration
 	WorkTime   time.Duration
 
+	Latest      bool // a group without a commit begins at the end; no seed has it
+	ChecksFirst bool // the worker looks for a repeat in a transaction of its own; no seed has it
+	AtBadRecord appBad
+
 	RandomIDs bool // otherwise they come from a sequence
 	Times     bool // rows and events have them
 	Stock     bool // an order lowers it
@@ -81,6 +85,15 @@ type appErrors string
 const (
 	addsError appErrors = "member" // that no other response has
 	clearsOK  appErrors = "flag"   // that is true in all other responses
+)
+
+// appBad is what the worker does with a record that it cannot read. Without it, it skips the record.
+type appBad string
+
+const (
+	exitsOnBad   appBad = "exits"
+	insistsOnBad appBad = "insists"
+	skipsNextToo appBad = "skips-the-next" // no seed has it
 )
 
 // appBooks is what the worker writes. Without it, there is no worker.
@@ -128,6 +141,9 @@ func (d *appDesign) flaws() (all []flaw) {
 		{"commits what is fetched", d.Commits == timerFetched},
 		{"retries a send from memory", d.RetriesSend > 0},
 		{"commits while a retry waits", d.OnFailure == retriesAside},
+		{"begins at the latest offset", d.Latest},
+		{"checks for a repeat, then books", d.ChecksFirst},
+		{"skips the record after a bad one", d.AtBadRecord == skipsNextToo},
 		{"skips a failed write", d.OnFailure == skipsFailure},
 	} {
 		if f.has {
@@ -142,6 +158,7 @@ func appDesignOf(seed uint64) *appDesign {
 	r := rand.New(rand.NewPCG(seed, 1))
 	for {
 		if d := anyAppDesign(r, styleOf(seed)); len(d.flaws()) == int(seed%2) {
+			d.AtBadRecord = simtest.OneOf(r, "", "", exitsOnBad, insistsOnBad)
 			return d
 		}
 	}

@@ -2,6 +2,8 @@ package services
 
 import (
 	"cmp"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -44,6 +46,34 @@ func TestApplicationRules(t *testing.T) {
 			appDesign{Split: true, Flow: onlySends, Books: booksRows, Commits: timerFetched}, sweep.Lost, "commit the offset only after",
 		},
 		{
+			"a retry waits in memory", "worker:STORE/before/cut",
+			appDesign{Split: true, Flow: onlySends, Books: booksRows, OnFailure: retriesAside, RetryAfter: 3 * s}, sweep.Lost, "only its memory could have the request",
+		},
+		{
+			"a group begins at the latest offset", "worker:fetch/after/kill/first",
+			appDesign{Split: true, Flow: onlySends, Books: booksRows, Latest: true}, sweep.Lost, "auto.offset.reset=earliest",
+		},
+		{
+			"a worker checks for a repeat, and is paused", "worker:pause",
+			appDesign{Split: true, Flow: viaOutbox, PollEvery: s / 10, Books: booksRows, ChecksFirst: true}, sweep.Duplicated, "while a second instance took over",
+		},
+		{
+			"the same in one process", "pause",
+			appDesign{Flow: viaOutbox, PollEvery: s / 10, Books: booksRows, ChecksFirst: true}, sweep.Duplicated, "a unique key",
+		},
+		{
+			"a worker exits at a bad record", "garbage",
+			appDesign{Split: true, Flow: onlySends, Books: booksRows, AtBadRecord: exitsOnBad}, sweep.Blocked, "exits with code 1 again and again",
+		},
+		{
+			"a worker does not get past it", "tombstone",
+			appDesign{Flow: viaOutbox, PollEvery: 3 * s, Books: booksRows, AtBadRecord: insistsOnBad}, sweep.Blocked, "blocks its partition",
+		},
+		{
+			"a worker skips more than a bad record", "garbage",
+			appDesign{Split: true, Flow: onlySends, Books: booksRows, AtBadRecord: skipsNextToo}, sweep.Lost, "worker got a record that cannot be read",
+		},
+		{
 			"the handler writes after its own consumer has fetched", "produce/after/kill",
 			appDesign{Flow: sendThenCommit, Books: booksBalance}, sweep.HalfDone, "to an outbox table",
 		},
@@ -65,5 +95,21 @@ func TestApplicationRules(t *testing.T) {
 				t.Errorf("want %s, and %q:\n%s", c.want, c.says, r)
 			}
 		})
+	}
+}
+
+func TestApplicationWithResponse(t *testing.T) {
+	skipIfShort(t)
+	file := filepath.Join(t.TempDir(), "rejected.http")
+	if err := os.WriteFile(file, []byte("HTTP/1.1 429 Too Many Requests\n\n{}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for reaction, want := range map[onFailure]sweep.Outcome{retries: sweep.ExactlyOnce, skipsFailure: sweep.Lost} {
+		d := &appDesign{Split: true, Flow: onlySends, Books: booksRows, Orders: 3, Idempotent: true, Commits: afterRecord, OnFailure: reaction}
+		o := d.options(t, "worker:STORE/before/response")
+		o.Responses = []string{storeVariable + "=" + file}
+		if r := sweepModel(t, d, o); len(r.Cells) != 1 || r.Cells[0].Outcome != want || r.Cells[0].Breaks != r.ledgers[0].isBroken() {
+			t.Errorf("want %s:\n%s", want, r)
+		}
 	}
 }

@@ -23,10 +23,11 @@ type shop struct {
 	done     offsets // what the worker has handled
 	retrying string  // the ref whose booking the worker is going to try again
 
-	tasks    int // that a graceful process finishes
-	taskDone signal
-	stopping bool
-	hasSent  bool
+	tasks     int // that a graceful process finishes
+	taskDone  signal
+	stopping  bool
+	hasSent   bool
+	skipsNext bool
 }
 
 func newShop(w *appWorld, p *proc) *shop {
@@ -87,11 +88,14 @@ func (s *shop) main() {
 	}
 	s.home.state.Lock()
 	defer s.home.state.Unlock()
-	if s.is("api") {
+	isFirst := s.env["FENCEPOST_INSTANCE"] == "1" // a second instance has another port
+	if s.is("api") && isFirst {
 		s.home.api = s
 	}
 	if s.is("worker") && s.Books != "" {
-		s.home.worker = s
+		if isFirst {
+			s.home.worker = s
+		}
 		s.spawn(s.consume)
 	}
 }
@@ -244,7 +248,7 @@ func (s *shop) markSent(e event) error {
 const autoCommitInterval = 5 * time.Second
 
 func (s *shop) consume() {
-	s.consumer = s.subscribe(mainGroup, false, func() {})
+	s.consumer = s.subscribe(mainGroup, s.Latest, func() {})
 	committed := offsets{}
 	commit := func(all offsets) {
 		if all[0] > committed[0] {
@@ -265,13 +269,29 @@ func (s *shop) consume() {
 			}
 			s.task(func() {
 				s.sleep(s.WorkTime)
-				s.handle(s.eventOf(string(r.Value)), 1)
+				s.take(s.eventOf(string(r.Value)))
 				s.done[0] = r.Offset + 1
 			})
 			if s.Commits == afterRecord {
 				commit(s.done)
 			}
 		}
+	}
+}
+
+// take handles a record, which may be a bad one.
+func (s *shop) take(e event) {
+	switch {
+	case e.Ref != "" && s.skipsNext:
+		s.skipsNext = false
+	case e.Ref != "":
+		s.handle(e, 1)
+	case s.AtBadRecord == exitsOnBad:
+		s.exit(1)
+	case s.AtBadRecord == insistsOnBad:
+		s.hang()
+	default:
+		s.skipsNext = s.AtBadRecord == skipsNextToo
 	}
 }
 
@@ -312,8 +332,17 @@ func (s *shop) book(e event, attempt int) error {
 	if s.Confirms {
 		statement += "/orders"
 	}
+	isKnown := func(db *appDatabase) bool {
+		return db.find("inbox", "order_id", e.ID) != nil || db.find("bookings", "order_id", e.ID) != nil
+	}
+	if isRepeat := false; s.ChecksFirst {
+		err := s.transact("GET /select/bookings", func(db *appDatabase) { isRepeat = isKnown(db) })
+		if err != nil || isRepeat {
+			return err
+		}
+	}
 	return s.transact(statement, func(db *appDatabase) {
-		if s.Idempotent && (db.find("inbox", "order_id", e.ID) != nil || db.find("bookings", "order_id", e.ID) != nil) {
+		if s.Idempotent && !s.ChecksFirst && isKnown(db) {
 			return
 		}
 		db.booked[e.Ref]++

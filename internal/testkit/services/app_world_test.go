@@ -34,7 +34,7 @@ type appWorld struct {
 }
 
 func newAppWorld(d *appDesign, l stage.Launch) (*appWorld, error) {
-	w, err := newWorld(&design{style: d.style, Partitions: 1}, l)
+	w, err := newWorld(&design{style: d.style, Partitions: 1, Latest: d.Latest}, l)
 	if err != nil {
 		return nil, err
 	}
