@@ -96,15 +96,13 @@ func (a *Application) loadOf(b *Baseline, i int) RequestLoad {
 			l.Consuming = appendNew(l.Consuming, act.Text)
 		}
 	}
-	l.First = a.firstWriteIn(&l, acts)
+	l.First = l.firstWrite(acts, a.usual.Name, func(int) bool { return true })
 	for n, s := range l.Shares {
-		var work []trace.Act
-		for i, act := range acts {
-			if act.Instance == s.Instance && isByConsumer(acts, i) {
-				work = append(work, act)
-			}
-		}
-		l.Shares[n].FirstWork = cmp.Or(a.firstWriteIn(&l, slices.DeleteFunc(slices.Clone(work), a.mayBeRelays)), a.firstWriteIn(&l, work))
+		isWork := func(i int) bool { return acts[i].Instance == s.Instance && isByConsumer(acts, i) }
+		l.Shares[n].FirstWork = cmp.Or(
+			l.firstWrite(acts, a.usual.Name, func(i int) bool { return isWork(i) && !a.mayBeRelays(acts[i]) }),
+			l.firstWrite(acts, a.usual.Name, isWork),
+		)
 	}
 	return l
 }
@@ -114,18 +112,25 @@ func (a *Application) mayBeRelays(act trace.Act) bool {
 	return slices.ContainsFunc(a.polled, func(table string) bool { return namesTable(act.WholeText(), userName(table)) })
 }
 
-// firstWriteIn returns the point of the first write among some acts of a request, or nil.
-func (a *Application) firstWriteIn(l *RequestLoad, acts []trace.Act) *stage.Point {
-	for _, act := range acts {
-		if act.Topic != "" {
-			return &stage.Point{Phase: before, Requests: producesTo(plainName(act.Topic, a.usual.Name))}
+// firstWrite returns the point of the first write among the chosen acts of the request, or nil. The same process may have made that
+// write before, as a handler and then as a consumer.
+func (r *RequestLoad) firstWrite(acts []trace.Act, run string, chosen func(i int) bool) *stage.Point {
+	for i, act := range acts {
+		if !chosen(i) {
+			continue
 		}
-		for _, c := range l.Calls {
-			isIt := func(p dependency.Point) bool {
-				return p.Writes && p.Text == act.Text && (p.Instance == 0 || p.Instance == act.Instance)
-			}
-			if n := slices.IndexFunc(c.Points, isIt); n >= 0 && c.Dependency == act.Dependency {
-				return &stage.Point{Dependency: c.Dependency, Phase: before, Call: c.Points[n]}
+		earlier := len(slices.DeleteFunc(slices.Clone(acts[:i]), func(other trace.Act) bool {
+			return other.Instance != act.Instance || other.Topic != act.Topic || act.Topic == "" && other.Text != act.Text
+		}))
+		if act.Topic != "" {
+			return &stage.Point{Phase: before, Requests: producesTo(plainName(act.Topic, run)) + position{nth: earlier + 1}.condition()}
+		}
+		for _, c := range r.Calls {
+			points := slices.DeleteFunc(slices.Clone(c.Points), func(p dependency.Point) bool {
+				return !p.Writes || p.Text != act.Text || p.Instance != 0 && p.Instance != act.Instance
+			})
+			if earlier < len(points) && c.Dependency == act.Dependency {
+				return &stage.Point{Dependency: c.Dependency, Phase: before, Call: points[earlier]}
 			}
 		}
 	}
@@ -158,7 +163,7 @@ func (l *Load) at(r *RequestLoad, s Share) *Load {
 func possibleRequestTrials(dependencies []string) []Trial {
 	r := RequestLoad{
 		Label: "POST /", Route: "POST", HasKey: true, First: &stage.Point{Requests: "produce"},
-		Shares: []Share{{Outputs: []string{"*"}, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
+		Shares: []Share{{Outputs: []string{"*"}, Produces: 1, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
 	}
 	reader := Share{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: dynamicGroup, FirstWork: r.First, IsNew: true}
 	r.Shares, r.Openers = append(r.Shares, reader), map[int]*RequestLoad{1: &r}

@@ -120,7 +120,7 @@ func (q *requester) assessCell(s *pace.Situation, v *stage.Snapshot) {
 		s.Flow.State = pace.Waiting
 	default:
 		s.Flow.State = pace.Wrong
-		s.Flow.OnlyInMemory = s.Goal != pace.SameEndAgain && !m.isGivenUp && m.mayHeal() && q.isConfirmed() && !isBehind(&v.State)
+		s.Flow.OnlyInMemory = s.Flow.IsHit && !m.isGivenUp && m.mayHeal() && q.isConfirmed() && !isBehind(&v.State)
 	}
 	_, s.HadFailure = q.lastFailure(v)
 	s.MayKill = q.trial.mayKill && !q.rec.Killed
@@ -128,16 +128,16 @@ func (q *requester) assessCell(s *pace.Situation, v *stage.Snapshot) {
 
 // isConfirmed reports whether the response to the request with the fault has said that it is done.
 func (q *requester) isConfirmed() bool {
-	i, all := q.trial.request, q.run.Exchanges
-	return i < len(all) && isGood(all[i].Status) && q.denialOf(i, all[i]) == ""
+	i := q.trial.request
+	return isGood(q.run.Exchanges[i].Status) && q.denialOf(i, q.run.Exchanges[i]) == ""
 }
 
 // settle waits for the effects of a request in a cell, and reports whether the state is right.
 func (q *requester) settle(i int, wasRight bool) bool {
 	q.awaitUnblocked()
 	q.awaitFlow(pace.SameState, func(s *pace.Situation, v *stage.Snapshot) {
-		q.assessCell(s, v)
 		s.Flow.IsHit, s.Flow.AtCommit, s.Flow.WasWrong = i == q.trial.request, q.trial.isAtCommit(), !wasRight
+		q.assessCell(s, v)
 		s.MayAbort = s.HasOrphans && !q.trial.keepOrphans
 	})
 	if q.failed() {

@@ -11,7 +11,7 @@ func TestPatternsOfApplications(t *testing.T) {
 	for pattern, want := range map[string]bool{
 		"kill": true, "DB/after/kill": true, "DB/*/*/*": true, "worker": true, "worker:kill": true, "*:DB": true, cell.Name(): true,
 		"POST-orders": true, "POST-*": true, "DB/after/kill/POST-orders": true,
-		"api": false, "api:kill": false, "worker:cut": false, "POST-orders.1": false, "POST-payments": false, "twice": false, "pause": false, "garbage": false, "worker:fetch/after/kill/first": false, "produce/after/kill/POST-orders": false,
+		"api": false, "api:kill": false, "worker:cut": false, "POST-orders.1": false, "POST-payments": false, "twice": false, "lose": false, "crash": false, "pause": false, "garbage": false, "worker:fetch/after/kill/first": false, "produce/after/kill/POST-orders": false,
 	} {
 		if err := p.CheckPattern(pattern); err != nil || cell.Matches(pattern) != want {
 			t.Errorf("%s: matches is not %t, or %v", pattern, want, err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file gives the consumers of an application the records of fault_bad_input.go.
@@ -48,9 +49,21 @@ func (q *requester) injectBad(value []byte) {
 	q.awaitUp()
 }
 
+// isBefore reports whether a group that commits without faults has not committed past a record.
+func (q *requester) isBefore(v *stage.Snapshot, at stage.Location) bool {
+	first := q.base.first
+	for group, offset := range v.Inputs[at.Partition].Groups {
+		isOwn := func(c trace.Commit) bool { return plainName(c.Group, first.Name) == plainName(group, q.rec.Name) }
+		if offset <= at.Offset && slices.ContainsFunc(first.Trace.Commits, isOwn) {
+			return true
+		}
+	}
+	return v.Inputs[at.Partition].Committed <= at.Offset
+}
+
 // isPastInjected reports whether all groups have committed past the bad records.
 func (q *requester) isPastInjected(v *stage.Snapshot) bool {
-	return !slices.ContainsFunc(q.injected, func(at stage.Location) bool { return v.Inputs[at.Partition].Committed <= at.Offset })
+	return !slices.ContainsFunc(q.injected, func(at stage.Location) bool { return q.isBefore(v, at) })
 }
 
 // awaitUnblocked ends a cell whose request waits behind a bad record. It goes by time, because a process that tries again and again is never silent.
@@ -61,7 +74,7 @@ func (q *requester) awaitUnblocked() {
 	t, usual := q.spec.Timers, q.base.Pace
 	waits := func(v *stage.Snapshot) bool {
 		return slices.ContainsFunc(q.injected, func(at stage.Location) bool {
-			return v.Inputs[at.Partition].Committed <= at.Offset && v.Written[at.Partition] > at.Offset
+			return q.isBefore(v, at) && v.Written[at.Partition] > at.Offset
 		})
 	}
 	isThrough := func(v *stage.Snapshot) bool {

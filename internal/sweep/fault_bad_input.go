@@ -27,7 +27,7 @@ func badInputFault(name string, value []byte) *Fault {
 	what := badRecords[name]
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Trouble: troubleInput,
-		Goal: pace.PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: []Outcome{Lost},
+		Goal: pace.PastBadRecord, Compare: lostByWords, Slow: true, Gentle: always, Breaks: losses,
 		AtRequest: &AtRequest{Moment: theProcess + " got " + what, Cells: badRecordCells(name), Before: func(q *requester) { q.injectBad(value) }},
 		Cells: func(l *Load) ([]Trial, []Untried) {
 			switch {

@@ -39,14 +39,19 @@ var rebalanceFault = &Fault{
 	},
 }
 
-// rebalanceAtWork lets the groups rebalance while a write is held. A client that joins only between two polls cannot do so before the write goes on.
+// rebalanceAtWork lets the groups rebalance while a write is held, for longer than the usual interval of heartbeats.
+// A client that joins only between two polls cannot do so before the write goes on.
 func rebalanceAtWork(q *requester) {
 	s := q.stage
-	before := s.Snapshot().Current(s.Target.Number).Assigned
-	for _, group := range s.Kafka.Rebalance() {
+	assigned := s.Snapshot().Current(s.Target.Number).Assigned
+	groups := s.Kafka.Rebalance()
+	if groups == nil {
+		q.abandon("no group rebalances")
+	}
+	for _, group := range groups {
 		q.note(trace.Disturbed, "group %s rebalances", group)
 	}
-	q.awaitFor(q.spec.Timers.Flush+q.spec.Timers.Hold, func(v *stage.Snapshot) bool { return v.Current(s.Target.Number).Assigned > before })
+	q.awaitFor(q.spec.Timers.LongestPause(), func(v *stage.Snapshot) bool { return v.Current(s.Target.Number).Assigned > assigned })
 	q.trap.Release()
 }
 

@@ -74,7 +74,7 @@ func (p *player) awaitBoth() {
 	})
 	switch {
 	case !s.Target.IsAlive():
-		p.abandon("the first instance exits next to a second one" + helpWithSecond)
+		p.abandon("the first instance exits next to a second one" + p.helpWithSecond())
 	case !areIn(v) || !s.Twin.IsAlive():
 		p.abandonSecond(v)
 	}

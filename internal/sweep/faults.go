@@ -145,6 +145,15 @@ func (c Cell) texts() (moment, tried string) {
 
 func (f *Fault) isGentle(c Cell) bool { return f.Gentle != nil && f.Gentle(c) }
 
+// soften keeps the problems of a gentle cell from breaking it, unless they are among Breaks. A bad record may add to a count.
+func (f *Fault) soften(problems []Problem) {
+	for i, p := range problems {
+		if f.Breaks != nil && !slices.Contains(f.Breaks, p.Outcome) || f.Goal == pace.PastBadRecord && p.Direction == direction(true) {
+			problems[i].Breaks = false
+		}
+	}
+}
+
 func (f *Fault) differences(b *Baseline, outputs compare.Run) []compare.Finding {
 	if f.Compare != nil {
 		return f.Compare(b, outputs)

@@ -35,12 +35,10 @@ func Judge(r *Recording, b *Baseline, excused Excuses) CellResult {
 	default:
 		judgeEnded(&c, r, b)
 	}
-	for i := range c.Problems {
-		if p := &c.Problems[i]; isGentle && r.Cell.kind().Breaks != nil && !slices.Contains(r.Cell.kind().Breaks, p.Outcome) {
-			p.Breaks = false
-		}
+	if isGentle {
+		r.Cell.kind().soften(c.Problems)
+		excused.Allowed = b.Load.allowancesFor(r.Cell, excused.Allowed)
 	}
-	excused.Allowed = b.Load.allowancesFor(isGentle, excused.Allowed)
 	c.conclude(excused)
 	c.sightings = c.bugs()
 	return c

@@ -121,10 +121,10 @@ func allows(all []Allowance, c Cell, o Outcome) bool {
 	return slices.ContainsFunc(all, func(a Allowance) bool { return c.Matches(a.pattern) && (a.outcome == "" || a.outcome == o) })
 }
 
-// allowancesFor returns the allowances of a cell. One that matches a kill covers a gentle cell, too.
-func (l *Load) allowancesFor(isGentle bool, all []Allowance) []Allowance {
+// allowancesFor returns the allowances of a gentle cell. One that matches a kill covers it, too.
+func (l *Load) allowancesFor(c Cell, all []Allowance) []Allowance {
 	for _, a := range all {
-		if isGentle && l.matchesKill(a.pattern) {
+		if l.matchesKill(c, a.pattern) {
 			all = append(slices.Clip(all), Allowance{"*", a.outcome})
 		}
 	}

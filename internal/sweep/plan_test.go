@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 func names(cells []Cell) (all []string) {
@@ -177,5 +178,37 @@ func TestHiddenCalls(t *testing.T) {
 		if _, _, err := o.plan(b); err == nil || !strings.Contains(err.Error(), why) || strings.Contains(err.Error(), "--dependency") {
 			t.Errorf("%s: with --only the error is %v", name, err)
 		}
+	}
+}
+
+func TestKillCoversItsProcess(t *testing.T) {
+	produce := &stage.Point{Requests: "produce"}
+	route := func(name string) RequestLoad {
+		return RequestLoad{Label: name, Route: name, Shares: []Share{
+			{Process: "api", Instance: 1, Outputs: []string{"orders"}},
+			{Process: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: dynamicGroup, FirstWork: produce},
+		}}
+	}
+	l := &Load{Requests: []RequestLoad{route("POST-orders"), route("POST-refunds")}}
+	all, _ := l.plan()
+	pause := all[slices.IndexFunc(all, func(t Trial) bool { return t.Name() == "worker:fetch/after/pause/POST-orders" })]
+	for pattern, want := range map[string]bool{"kill": true, "worker:offset_commit/before/kill": true, "api:kill": false, "POST-refunds": false, "cut": false} {
+		if got := l.matchesKill(pause.Cell, pattern); got != want {
+			t.Errorf("%s covers the pause: %v, want %v", pattern, got, want)
+		}
+	}
+}
+
+func TestFirstWorkAfterHandler(t *testing.T) {
+	insert := trace.Act{Event: trace.Event{Instance: 1, Dependency: "DB", Text: "INSERT INTO audit"}}
+	send := trace.Act{Event: trace.Event{Instance: 1}, Topic: "events"}
+	point := func(nth int) dependency.Point { return dependency.Point{Text: insert.Text, Writes: true, Nth: nth} }
+	r := RequestLoad{Calls: []Calls{{Dependency: "DB", Points: []dependency.Point{point(1), point(2)}}}}
+	acts := []trace.Act{insert, send, insert, send}
+	if got := r.firstWrite(acts, "run", func(i int) bool { return i >= 2 }); got.Call.Nth != 2 {
+		t.Errorf("the consumer's insert is %+v", got)
+	}
+	if got := r.firstWrite(acts, "run", func(i int) bool { return i == 3 }); got.Requests != "produce topic=events nth=2" {
+		t.Errorf("the consumer's Produce is %+v", got)
 	}
 }

@@ -178,6 +178,12 @@ func (s *scheduler) unclaim(c *CellResult) {
 
 func (s *scheduler) try(ctx context.Context, b *Baseline, t Trial) (CellResult, *Recording, error) {
 	r, rec, err := s.playOnce(ctx, b, t)
+	if err == nil && b.App != nil && rec.Killed && len(r.Problems) == 0 { // only a run without the kill shows whether the work needs a restart
+		t.mayKill = false
+		seconds := r.Seconds
+		r, rec, err = s.playOnce(ctx, b, t)
+		r.Seconds += seconds
+	}
 	if err == nil {
 		r, err = s.spoilTraces(ctx, b, t, r, rec)
 	}

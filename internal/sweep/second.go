@@ -17,8 +17,15 @@ const (
 	secondInstance = "a second instance"
 	noPartition    = "a second instance gets no partition"
 	oneAddress     = "with --listen the broker cannot tell two instances apart"
-	helpWithSecond = "; if it needs a port or a directory of its own, give it {port:NAME}, or {instance} with --instances 2; if it never runs twice, use --instances 1"
 )
+
+func (p *player) helpWithSecond() string {
+	number := "{instance} with --instances 2"
+	if p.spec.requests != nil {
+		number = "$FENCEPOST_INSTANCE"
+	}
+	return "; if it needs a port or a directory of its own, give it {port:NAME}, or " + number + "; if it never runs twice, use --instances 1"
+}
 
 // whyOneInstance returns why no second instance runs, or nil.
 func (l *Load) whyOneInstance() []Untried {
@@ -83,13 +90,13 @@ func (p *player) abandonSecond(v *stage.Snapshot) {
 		s.Twin.Reap()
 		lines := strings.Split(strings.TrimSpace(s.Commands.Output()), "\n")
 		p.abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Twin.ExitCode(), quote(lines[len(lines)-1])) +
-			"; the first may hold a lock" + helpWithSecond)
+			"; the first may hold a lock" + p.helpWithSecond())
 	case !v.Current(stage.TwinNumber).Connected:
-		p.abandon("a second instance does not connect to the brokers that it is given" + helpWithSecond)
+		p.abandon("a second instance does not connect to the brokers that it is given" + p.helpWithSecond())
 	case len(v.Current(stage.TwinNumber).Members) > 0:
 		p.abandon(noPartition)
 	default:
-		p.abandon("a second instance does not join the group" + helpWithSecond)
+		p.abandon("a second instance does not join the group" + p.helpWithSecond())
 	}
 }
 

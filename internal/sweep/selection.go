@@ -36,19 +36,24 @@ func (s Selection) includesService(l *Load, t Trial) bool {
 func (s Selection) selectsService(l *Load, t Trial) bool {
 	isGentle := t.fault.isGentle(t.Cell)
 	isOnRequest := t.fault.OnRequest != nil && t.fault.OnRequest(l) || isGentle && l.Upstream
-	if isGentle && slices.ContainsFunc(s.Skip, l.matchesKill) {
+	if isGentle && slices.ContainsFunc(s.Skip, func(pattern string) bool { return l.matchesKill(t.Cell, pattern) }) {
 		return false
 	}
 	return s.Includes(t.Cell) && (t.isFirst() || s.requests(t.Cell, t.Position)) && (!isOnRequest || s.requests(t.Cell, t.Fault))
 }
 
-// matchesKill reports whether a pattern matches a cell that kills the program at a request to the broker.
-func (l *Load) matchesKill(pattern string) bool {
-	kills, _ := killCells(l)
-	if l.Requests != nil {
-		kills, _ = l.plan()
+// matchesKill reports whether a pattern matches a kill that covers a cell. In a service that is any kill at a request to the broker. In an
+// application it is one of the same process, at the same route.
+func (l *Load) matchesKill(c Cell, pattern string) bool {
+	if l.Requests == nil {
+		kills, _ := killCells(l)
+		return slices.ContainsFunc(kills, func(t Trial) bool { return t.Rule != "" && t.Matches(pattern) })
 	}
-	return slices.ContainsFunc(kills, func(t Trial) bool { return t.Fault == faultKill && t.Rule != "" && t.Matches(pattern) })
+	all, _ := l.plan()
+	return slices.ContainsFunc(all, func(t Trial) bool {
+		isBeside := t.Process == c.Process && (t.Request == c.Request || c.isBeforeFirstCommit())
+		return t.Fault == faultKill && !t.isBeforeFirstCommit() && isBeside && t.Matches(pattern)
+	})
 }
 
 // choose returns the chosen trials of a plan. possible has the cells that such a plan may have on any machine. The shard of

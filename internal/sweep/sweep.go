@@ -181,7 +181,7 @@ func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) 
 	if slices.ContainsFunc(all, includes) {
 		chosen = o.choose(all, possible, includes)
 		for i := range chosen {
-			chosen[i].mayKill = o.expectsKills(l)
+			chosen[i].mayKill = o.expectsKills(l, chosen[i].Cell)
 		}
 		return chosen, slices.Concat(left, o.unmatched(all), leftOut(b, all, chosen)), nil
 	}
@@ -203,9 +203,10 @@ func (o *Options) plan(b *Baseline) (chosen []Trial, left []Untried, err error) 
 		w.Produces, w.Inits, w.Commits, w.TxnEnds, hint)
 }
 
-// expectsKills reports whether the user holds a service to its promise when it is killed.
-func (o *Options) expectsKills(l *Load) bool {
-	return !slices.ContainsFunc(o.Skip, l.matchesKill) && !slices.ContainsFunc(o.Allow, func(a Allowance) bool { return l.matchesKill(a.pattern) })
+// expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
+func (o *Options) expectsKills(l *Load, c Cell) bool {
+	covers := func(pattern string) bool { return l.matchesKill(c, pattern) }
+	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a Allowance) bool { return covers(a.pattern) })
 }
 
 // runCells runs the trials, and adds their results in their order.
