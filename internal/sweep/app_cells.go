@@ -216,7 +216,8 @@ func (l *Load) hitCalls(chosen func(*Calls, dependency.Point) bool, hits ...hit)
 		for n, p := range slices.DeleteFunc(slices.Clone(c.Points), isOther) {
 			for _, h := range hits {
 				t := r.trial(fmt.Sprint(r.Route, ".", n+1), h, stage.Point{Dependency: c.Dependency, Call: p})
-				if t.isAfterFetch = slices.Contains(r.Consuming, p.Text); chosen(c, p) {
+				t.isAfterFetch = slices.Contains(r.Consuming, p.Text)
+				if chosen(c, p) {
 					all = append(all, t)
 				}
 			}

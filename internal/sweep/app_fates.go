@@ -98,7 +98,7 @@ func (q *inquiry) statusIn(d state.Difference) (found *excuse) {
 	return found
 }
 
-// strays returns the sinks outside the usual flow that have more than they should. One that is named for failures may be in use without faults.
+// strays returns the sinks outside the usual flow that have more than they should. A sink with a name for failures may be in use without faults.
 func (q *inquiry) strays(all []state.Difference) (sinks []string) {
 	isNamed := func(sink string) bool {
 		return state.IsForFailures(sink) || slices.Contains(q.base.Spec.GivenUp, userName(sink))

@@ -26,7 +26,7 @@ type Recording struct {
 	Reached  bool   // the fault has happened
 	ExitCode int    // of the last exit by the program itself
 	Restarts int
-	Failures int    // exits in a row without any work, before the one that has ended the run
+	Failures int    // exits in a row without any work, before the last
 	Crashing string `json:",omitempty"` // the process that has made those, if it has a name
 
 	Stalled    time.Duration `json:",omitempty"` // how long the program had been silent when the sweep ended it for that

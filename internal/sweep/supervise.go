@@ -102,10 +102,12 @@ func (p *player) restart(in *stage.Instance) {
 		return
 	}
 	s, r := p.stage, &p.rec
-	if in.Reap(); r.Restarts == 0 && r.FirstOutput == "" && !p.isStarting {
+	in.Reap()
+	if r.Restarts == 0 && r.FirstOutput == "" && !p.isStarting {
 		r.FirstOutput = s.Commands.Output()
 	}
-	if p.bury(in, p.spec.Timers.Backoff(p.exits[in])); p.readsInput(in) {
+	p.bury(in, p.spec.Timers.Backoff(p.exits[in]))
+	if p.readsInput(in) {
 		s.Input.FeedRest()
 	}
 	if !p.isStarting {

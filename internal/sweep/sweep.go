@@ -1,8 +1,8 @@
 // Package sweep runs a program without faults and then once for each cell, which is one fault at one moment, and
 // reports the cells that break it.
 //
-// Data flows one way: a Fault gives its cells, Play turns each into a Recording, and Judge reads that. Next decides when a run is over.
-// Judge, Next and Calibrate have no clock and no I/O. The package does not know how a broker works, and prints nothing.
+// Data flows one way: a Fault gives its cells, Play turns each into a Recording, and Judge reads that. Package pace decides when a run is over.
+// Judge and Calibrate have no clock and no I/O. The package does not know how a broker works, and prints nothing.
 package sweep
 
 import (

@@ -12,7 +12,7 @@ import (
 )
 
 // This file tells a program that starts slowly from one that waits. On a busy machine a JVM may take ten times as long as in the run without
-// faults, but it uses the processor all the time. One that waits for a migration or a lock usually logs its steps.
+// faults, but it uses the processor all the time. A program in a migration usually logs its steps.
 
 // A cpuWatch follows the CPU time of one process.
 type cpuWatch struct {
@@ -40,7 +40,7 @@ func (in *Instance) LastBusy() (at time.Time, known bool) {
 // maxLineShapes is the number of different lines of one process that count as new, and maxLineShape the bytes of each that count.
 const maxLineShapes, maxLineShape = 10_000, 200
 
-// A logWatch follows when a process has last printed a line of a new kind. One that cannot connect repeats its error for ever, so words with a
+// A logWatch follows when a process has last printed a line of a new kind. A client without a server repeats its error for ever, so words with a
 // digit do not count: they are times, ids and counters.
 type logWatch struct {
 	mu      sync.Mutex

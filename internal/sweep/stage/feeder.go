@@ -229,7 +229,8 @@ func (f *Feeder) Inject(at trace.Partition, r compare.Record, fault, what string
 	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: at.String() + " gets " + what})
 	r.Partition, r.Timestamp = at.Partition, time.Now()
 	stored, err := f.kafka.Write(f.status.Context(), at.Topic, []compare.Record{r})
-	if f.status.Fail(err); err != nil {
+	if err != nil {
+		f.status.Fail(err)
 		return Location{at, -1}
 	}
 	f.fedAt = time.Now()

@@ -70,7 +70,7 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// TestMemoryOfSteps has requests that each update one row, which moves to the end as in PostgreSQL. Each step reads the table anew.
+// TestMemoryOfSteps has requests that each update one row, which moves to the end as in PostgreSQL. Each step reads the table again.
 func TestMemoryOfSteps(t *testing.T) {
 	heap := func() int64 {
 		var m runtime.MemStats

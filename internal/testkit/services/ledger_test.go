@@ -12,7 +12,7 @@ import (
 // no word that the sweep sees.
 type ledger struct {
 	Lost    []string // an effect is missing, and no further start would write it
-	Half    []string // the same for an order of an application that has some effects, and whose caller was not told that it is done
+	Half    []string // the same for an order of an application that has some effects, and that no response has confirmed
 	Doubled []string // against the promise; also if the program was about to repeat a write that has had its effect
 	Wrong   []string // an invoice has another amount than the price
 	Pending []string // a further start would complete it

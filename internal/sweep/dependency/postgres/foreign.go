@@ -76,7 +76,7 @@ END`
 
 const protectStatement = "DO $protect$" + protectBlock + "$protect$"
 
-// watchStatement protects the foreign tables again after each change of the schema, whoever makes it. Only a superuser may create an
+// watchStatement protects the foreign tables again after any user's change of the schema. Only a superuser may create an
 // event trigger. As a member of an extension it stays out of pg_dump, with which some migration tools write the schema to a file.
 const watchStatement = `DO $watch$ BEGIN
 	IF current_setting('is_superuser') = 'on' AND to_regproc('pg_catalog.fencepost_protect') IS NULL THEN
