@@ -70,7 +70,7 @@ func TestApplicationBugs(t *testing.T) {
 		{threeProcesses, "marks-first", "worker:DATABASE_URL/after/kill/POST-orders.1", sweeps.Lost, []string{`not in table "ledger"`, "came again and was skipped"}, !quick},
 		{threeProcesses, "books-in-parts", "worker:DATABASE_URL/after/kill/POST-orders.1", sweeps.Lost, []string{`lacks 1 of its 2 in table "ledger"`, "same transaction as all of its work"}, !quick},
 		{threeProcesses, "checks-then-books", "worker:pause", sweeps.Duplicated, []string{`more than once in table "ledger": worker was paused`, "a unique key"}, quick},
-		{threeProcesses, "retries-from-memory", "worker:DATABASE_URL/before/cut", sweeps.Lost, []string{`not in table "ledger"`, "only its memory could have the request"}, !quick},
+		{threeProcesses, "retries-from-memory", "worker:DATABASE_URL/before/cut", sweeps.Lost, []string{`not in table "inbox" or table "ledger"`, "only its memory could have the request"}, !quick},
 		{threeProcesses, "latest", "worker:fetch/after/kill/first", sweeps.Lost, []string{"POST /orders (line 3) got 201", "auto.offset.reset=earliest"}, !quick},
 		{threeProcesses, "no-group", "worker:DATABASE_URL/before/kill", sweeps.Lost, []string{"give the consumer a group"}, !quick},
 	} {
