@@ -20,7 +20,6 @@
 package docs_test
 
 import (
-	"bufio"
 	"encoding/xml"
 	"fmt"
 	"io/fs"
@@ -166,20 +165,17 @@ func TestServed(t *testing.T) {
 	if !found || !ended {
 		t.Fatal("apis.md has no table of served versions")
 	}
-	var got []string
-	want := []string{"| API | versions |", "|---|---|"}
-	for lines := bufio.NewScanner(strings.NewReader(table)); lines.Scan(); {
-		if strings.HasPrefix(lines.Text(), "|") {
-			got = append(got, lines.Text())
-		}
-	}
+	got := regexp.MustCompile(`\w+ \d[\d-]*`).FindAllString(table, -1)
+	var want []string
 	for _, api := range wire.APIs() {
-		versions := fmt.Sprintf("%d to %d", api.Min, api.Max)
+		versions := fmt.Sprintf("%d-%d", api.Min, api.Max)
 		if api.Min == api.Max {
 			versions = fmt.Sprint(api.Min)
 		}
-		want = append(want, fmt.Sprintf("| %s | %s |", api.Name, versions))
+		want = append(want, api.Name+" "+versions)
 	}
+	slices.Sort(got)
+	slices.Sort(want)
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the table differs from the served versions (-want +got):\n%s", diff)
 	}

@@ -1,6 +1,7 @@
 package docs_test
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,9 +15,11 @@ var (
 	writtenTest = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(\w+ \*testing\.[TF]\)`)
 )
 
-// TestReliability checks that each guarantee in reliability.md names a test, and that these tests exist.
+const guaranteesPage = "../internal/testkit/README.md"
+
+// TestReliability checks that each guarantee names a test, and that these tests exist.
 func TestReliability(t *testing.T) {
-	text, err := os.ReadFile("reliability.md")
+	text, err := os.ReadFile(guaranteesPage)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,17 +31,38 @@ func TestReliability(t *testing.T) {
 		if inTable && !header && strings.HasPrefix(line, "| ") {
 			guarantees++
 			if len(named) == 0 {
-				t.Errorf("reliability.md:%d: this guarantee names no test: %s", n+1, line)
+				t.Errorf("%s:%d: this guarantee names no test: %s", guaranteesPage, n+1, line)
 			}
 		}
 		for _, name := range named {
 			if !written[name[1]] {
-				t.Errorf("reliability.md:%d: there is no test %s", n+1, name[1])
+				t.Errorf("%s:%d: there is no test %s", guaranteesPage, n+1, name[1])
 			}
 		}
 	}
 	if guarantees == 0 {
-		t.Error("reliability.md has no guarantees")
+		t.Errorf("%s has no guarantees", guaranteesPage)
+	}
+}
+
+// TestMethodPages checks the commands behind the manual's guarantees and figures, as TestCodeIsRun and TestCommands do for its own pages.
+func TestMethodPages(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{guaranteesPage, "../bench/README.md"} {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, b := range readPage(file, string(text)).blocks {
+			t.Run(fmt.Sprintf("%s line %d", filepath.Base(filepath.Dir(file)), b.line), func(t *testing.T) {
+				if err := checkRun(os.DirFS(".."), b); err != nil {
+					t.Error(err)
+				}
+				if b.kind == "console" {
+					newTranscript(t).run(t, b)
+				}
+			})
+		}
 	}
 }
 

@@ -37,7 +37,7 @@ var (
 	bothProtocols   = []string{"classic", "consumer"}
 )
 
-// stockClients are all clients in the order of docs/clients.md.
+// stockClients are all clients in the order of README.md.
 var stockClients = []*client{
 	{name: "franz-go", argv: []string{os.Args[0]}, env: []string{franzGoEnv + "=1"}, codecs: allCodecs, groups: classicProtocol, pipelined: true},
 	{name: "kcat", path: "kcat", argv: []string{"./kcat.sh"}, codecs: allCodecs, groups: classicProtocol},

@@ -1,5 +1,5 @@
 // Package clients tests how Kafka clients react to lost acknowledgements and to errors, and writes
-// docs/clients.md.
+// README.md.
 //
 // There is a program for each client. All programs have the same arguments. They read the
 // broker's address from KAFKA_BOOTSTRAP_SERVERS, and print results as lines of JSON.

@@ -13,14 +13,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var update = flag.Bool("update", false, "write the results to docs/clients.md")
+var update = flag.Bool("update", false, "write the results to README.md")
 
 // recoveryColumn has times, which are never compared.
 const recoveryColumn = "recovered after"
 
-const pageFile = "../../docs/clients.md"
+const pageFile = "README.md"
 
-// A page is docs/clients.md. It has a table after each comment "table NAME".
+// A page is README.md. It has a table after each comment "table NAME".
 type page struct {
 	mu   sync.Mutex
 	text string
@@ -89,7 +89,7 @@ func (p *page) set(t *testing.T, name, row, column, value string) {
 	case name != "lost" && boldPart(was) == boldPart(value):
 		fail = t.Logf // the reaction to an error may depend on the requests in flight
 	}
-	fail("%s, %s: got %q, but docs/clients.md has %q", row, column, value, was)
+	fail("%s, %s: got %q, but README.md has %q", row, column, value, was)
 }
 
 // boldPart returns the part of a cell that must not change.

@@ -25,7 +25,7 @@ const (
 
 var codecNames = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 
-// produceWithLostResponses fills a row of the table "lost" of docs/clients.md. The client produces
+// produceWithLostResponses fills a row of the table "lost" of README.md. The client produces
 // with each codec, and without idempotence, while the response to every tenth batch is lost.
 func (c *client) produceWithLostResponses(t *testing.T, p *page, b *fencepost.Broker) {
 	var safe, unsafe []string

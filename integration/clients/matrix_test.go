@@ -12,7 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 )
 
-// TestMatrix runs every client, and compares the results with docs/clients.md. With -update
+// TestMatrix runs every client, and compares the results with README.md. With -update
 // it writes that page.
 func TestMatrix(t *testing.T) {
 	t.Parallel()

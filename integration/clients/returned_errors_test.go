@@ -37,7 +37,7 @@ func producerFaults() (all []producerFault) {
 	return all
 }
 
-// row returns the fault's row in docs/clients.md.
+// row returns the fault's row in README.md.
 func (f producerFault) row() string {
 	if f.action == "disconnect" {
 		return f.action
@@ -47,7 +47,7 @@ func (f producerFault) row() string {
 
 func (f producerFault) topic(c *client) string { return c.topic(f.phase + "-" + f.row()) }
 
-// produceWithErrors fills a column of the tables "before" and "after" of docs/clients.md. It runs the
+// produceWithErrors fills a column of the tables "before" and "after" of README.md. It runs the
 // client with every fault, each with another producer and topic.
 func (c *client) produceWithErrors(t *testing.T, p *page, b *fencepost.Broker) {
 	mode := "idempotent"

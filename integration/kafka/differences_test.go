@@ -3,7 +3,6 @@ package kafka
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -38,6 +37,7 @@ var differences = []difference{
 		kafka:     "accepted without a sequence check; a known producer gets INVALID_PRODUCER_EPOCH",
 		ours:      "always INVALID_PRODUCER_EPOCH",
 		reason:    "epochs start at 0, and without a sequence check duplicates are not detected",
+		isDetail:  true,
 		where: append(
 			rejectedProduce("a negative epoch", "NONE", "INVALID_PRODUCER_EPOCH"),
 			occurrence{script: "a negative epoch", step: "Produce v12 | t-0: a *+1", field: "*.BaseOffset"}, // Kafka has one more batch
@@ -49,6 +49,7 @@ var differences = []difference{
 		kafka:     "no response, so the client waits until its timeout",
 		ours:      "INVALID_RECORD",
 		reason:    "the client should learn what is wrong",
+		isDetail:  true,
 		where:     []occurrence{{script: "malformed: a null record set", step: "Produce *", field: "response", kafka: "no response", ours: "*INVALID_RECORD*"}},
 	},
 	{
@@ -56,6 +57,7 @@ var differences = []difference{
 		kafka:     "UNKNOWN_SERVER_ERROR",
 		ours:      "INVALID_RECORD",
 		reason:    "the error is in the batch, not in the broker",
+		isDetail:  true,
 		where: []occurrence{
 			{step: "Produce *", field: "*.ErrorCode", kafka: "UNKNOWN_SERVER_ERROR", ours: "INVALID_RECORD"},
 		},
@@ -65,6 +67,7 @@ var differences = []difference{
 		kafka:     "accepted without changes if the batch is not compressed, else UNKNOWN_SERVER_ERROR",
 		ours:      "INVALID_RECORD",
 		reason:    "consumers would see an offset twice or miss one",
+		isDetail:  true,
 		where: append(
 			rejectedProduce("an offset delta inside a record", "NONE", "INVALID_RECORD"),
 			occurrence{script: "an offset delta inside a record", step: "ListOffsets *", field: "*.Offset", kafka: "2", ours: "0"},
@@ -76,6 +79,7 @@ var differences = []difference{
 		kafka:     "only the last entry is handled, and only it gets a response",
 		ours:      "all entries are handled in order, and each gets a response",
 		reason:    "no batch should be lost without an error",
+		isDetail:  true,
 		where: []occurrence{
 			{script: "a partition listed twice", step: "Produce *", field: "*, again 1]", kafka: "-", ours: "there"},
 			{script: "a partition listed twice", step: "ListOffsets *", field: "*.Offset", kafka: "1", ours: "2"},
@@ -113,6 +117,7 @@ var differences = []difference{
 		kafka:     `the error message is "NONE" in versions 1 to 3, and "" from 4 on`,
 		ours:      "the error message is null",
 		reason:    "there is no error",
+		isDetail:  true,
 		where: []occurrence{
 			{step: "FindCoordinator *", field: "ErrorMessage", kafka: `"NONE"`, ours: "-"},
 			{step: "FindCoordinator *", field: "Coordinators[*].ErrorMessage", kafka: `""`, ours: "-"},
@@ -123,6 +128,7 @@ var differences = []difference{
 		kafka:     "lists all aborted transactions from the offset to the end of the segment",
 		ours:      "lists those in the returned records",
 		reason:    "otherwise small reads of a log with many aborted transactions would return little else",
+		isDetail:  true,
 		where: []occurrence{
 			{script: "several transactions are aborted", step: "Fetch v12 read committed*", field: "*.AbortedTransactions[*", kafka: "there", ours: "-"},
 		},
@@ -132,6 +138,7 @@ var differences = []difference{
 		kafka:     "UNKNOWN_SERVER_ERROR",
 		ours:      "INVALID_REQUEST",
 		reason:    "the error is in the request, not in the broker",
+		isDetail:  true,
 		where: []occurrence{
 			{step: "ListOffsets v7 isolation 2 *", field: "*.ErrorCode", kafka: "UNKNOWN_SERVER_ERROR", ours: "INVALID_REQUEST"},
 			{step: "Fetch v12 isolation 2 *", field: "*ErrorCode", kafka: "UNKNOWN_SERVER_ERROR", ours: "INVALID_REQUEST"},
@@ -173,6 +180,7 @@ var differences = []difference{
 		kafka:     "may split adjacent acquired records into several ranges, and has no partitions if MaxRecords is 0",
 		ours:      "one range for each delivery count, and all partitions in the first response of a session",
 		reason:    "the client gets the same records",
+		isDetail:  true,
 		where: []occurrence{
 			{step: "ShareFetch * MaxRecords=2 ShareAcquireMode=1", field: "*.AcquiredRecords[*"},
 			{step: "ShareFetch * epoch 0 MaxRecords=0", field: "Topics[*]", kafka: "-", ours: "there"},
@@ -209,6 +217,7 @@ var differences = []difference{
 		kafka:     "the time of the EndTxn request",
 		ours:      "none (-1)",
 		reason:    "no transaction has started",
+		isDetail:  true,
 		where:     []occurrence{{script: "an empty transaction", step: "DescribeTransactions *", field: "*.StartTimestamp", kafka: "(now)", ours: "-1"}},
 	},
 	{
@@ -216,6 +225,7 @@ var differences = []difference{
 		kafka:     "the connection is closed, because Kafka expects tagged fields",
 		ours:      "UNSUPPORTED_VERSION, as with tagged fields",
 		reason:    "a newer client should learn the supported versions, whatever its header looks like",
+		isDetail:  true,
 		where:     []occurrence{{script: "unknown versions of ApiVersions", field: "response", kafka: "connection closed", ours: "response *0023"}},
 	},
 }
@@ -234,12 +244,13 @@ func rejectedProduce(script, kafka, ours string) []occurrence {
 	}
 }
 
-// A difference is one row of docs/differences.md.
+// A difference is one row of docs/differences.md, unless it is a detail.
 type difference struct {
 	situation string // for a reader of the page: on which occasion
 	kafka     string
 	ours      string // what fencepost does
 	reason    string // why
+	isDetail  bool   // only a malformed request or a reader of raw responses meets it
 
 	where []occurrence
 }
@@ -318,31 +329,21 @@ const pageHead = `<!-- Generated by: go test ./integration/kafka -update -->
 
 # Differences to Apache Kafka
 
-The tests in integration/kafka send the same requests to Fencepost and to Apache Kafka %s, and
-compare the responses field by field. These are all differences that they have found. They
-are intended.
+Tests send the same requests to Fencepost and to Apache Kafka %s, and compare the responses field by field, apart from
+[ids, addresses and times](../integration/kafka/ignored_fields_test.go). These differences are intended. Another %d concern
+only [malformed requests and details of the protocol](../integration/kafka/differences_test.go).
 
 | situation | Apache Kafka | Fencepost | reason |
 |---|---|---|---|
 `
 
-const ignoredHead = `
-The values of these fields differ between any two brokers, and are not compared:
-
-| field | reason |
-|---|---|
-`
-
 func differencesPage() []byte {
+	shown := slices.DeleteFunc(slices.Clone(differences), func(d difference) bool { return d.isDetail })
 	var b bytes.Buffer
-	fmt.Fprintf(&b, pageHead, version)
-	for i := range differences {
-		d := &differences[i]
+	fmt.Fprintf(&b, pageHead, version, len(differences)-len(shown))
+	for i := range shown {
+		d := &shown[i]
 		fmt.Fprintf(&b, "| %s | %s | %s | %s |\n", d.situation, d.kafka, d.ours, d.reason)
-	}
-	b.WriteString(ignoredHead)
-	for _, name := range slices.Sorted(maps.Keys(ignoredFields)) {
-		fmt.Fprintf(&b, "| %s | %s |\n", name, ignoredFields[name].reason)
 	}
 	return b.Bytes()
 }
