@@ -32,9 +32,7 @@ func TestDrivers(t *testing.T) {
 		if driver != "spring" {
 			return []string{"--input", input, "--dependency", "DATABASE_URL=" + database}
 		}
-		u, _ := url.Parse(database)
-		query := url.Values{"user": {servertest.User}, "password": {servertest.Password}}
-		return []string{"--input", input, "--dependency", "SPRING_DATASOURCE_URL=jdbc:postgresql://" + u.Host + u.Path + "?" + query.Encode()}
+		return []string{"--input", input, "--dependency", "SPRING_DATASOURCE_URL=" + jdbcURL("postgresql", database)}
 	}
 	for _, c := range []struct {
 		driver      string
@@ -55,4 +53,11 @@ func TestDrivers(t *testing.T) {
 		})
 	}
 	wantNoCopies(t, pg)
+}
+
+// jdbcURL returns the URL of a database of servertest.User for a JDBC driver.
+func jdbcURL(driver, database string) string {
+	u, _ := url.Parse(database)
+	query := url.Values{"user": {servertest.User}, "password": {servertest.Password}}
+	return "jdbc:" + driver + "://" + u.Host + u.Path + "?" + query.Encode()
 }

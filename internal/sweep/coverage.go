@@ -84,9 +84,12 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	if b.Spec.Background.Exists() && len(b.Spec.DependencySpecs) > 0 {
 		left = append(left, cell.Untried{What: "calls that the program also makes without input", Why: "only those with a word of the input get faults"})
 	}
-	seesEffects := b.Spec.Effects != "" || len(b.Survey.Tables) > 0 || len(b.Spec.Calls) > 0
-	if b.Service && !seesEffects {
+	seesRows := b.Spec.Effects != "" || len(b.Survey.Tables) > 0
+	if b.Service && !seesRows && len(b.Spec.Calls) == 0 {
 		left = append(left, cell.Untried{What: "effects outside Kafka", Flag: "--dependency or --effects"})
+	}
+	if b.App != nil && !seesRows {
+		left = append(left, cell.Untried{What: "a database in memory, such as H2", Why: "each kill empties it; see fencepost docs databases#h2"})
 	}
 	for _, d := range b.Spec.DependencySpecs {
 		switch {
