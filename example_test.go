@@ -27,7 +27,6 @@ func TestLostAck(t *testing.T) {
 	b.CheckExactlyOnce(t, "orders")
 }
 
-// docs/brokers.md shows this test.
 func TestFailover(t *testing.T) {
 	b := fencepost.RunT(t, fencepost.Brokers(3), fencepost.Topic("orders", 3))
 	producer, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(b.Bootstrap(), ",")...), kgo.DefaultProduceTopic("orders"))

@@ -260,7 +260,7 @@ func (c *commitRecords) add(batch []byte, group string, partition int32) {
 		for _, letter := range group {
 			hash = 31*hash + letter
 		}
-		right := partition == max(hash, -hash)%50 || partition == hash&0x7fffffff%50 // see docs/brokers.md
+		right := partition == max(hash, -hash)%50 || partition == hash&0x7fffffff%50 // see coordinatorKey.partition in internal/broker
 		record := commitRecord{Of: fmt.Sprintf("%s-%d, key version %d, right partition %v", key.Topic, key.Partition, key.Version, right), Tombstone: r.Value == nil}
 		if r.Value != nil {
 			record.Value.ReadFrom(r.Value) //nolint:errcheck // the comparison shows missing fields

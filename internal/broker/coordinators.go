@@ -23,6 +23,9 @@ func keyOfGroup(id string) coordinatorKey { return coordinatorKey{consumerOffset
 func keyOfTxn(id string) coordinatorKey   { return coordinatorKey{transactionState, id} }
 
 // partition returns the number of the key's partition.
+//
+// Difference from Apache Kafka: the hash loses its sign bit, whereas Kafka takes its absolute value. So about half of all ids
+// have another partition there.
 func (k coordinatorKey) partition() int32 {
 	hash := int32(0) // as String.hashCode of Java
 	for _, unit := range utf16.Encode([]rune(k.key)) {

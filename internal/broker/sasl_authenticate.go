@@ -16,7 +16,9 @@ import (
 //   - After SASL_AUTHENTICATION_FAILED the connection is closed.
 //   - A client that has authenticated, or need not, gets ILLEGAL_SASL_STATE.
 //
-// Difference from Apache Kafka: a client that authenticates again with another mechanism gets an error.
+// Differences from Apache Kafka:
+//   - A client that authenticates again with another mechanism gets an error. Kafka only closes the connection.
+//   - A failed authentication is reported at once. Kafka waits 100 ms.
 
 func (b *Broker) saslAuthenticate(c *wire.Conn, r *kmsg.SASLAuthenticateRequest) wire.Reply {
 	var token []byte

@@ -11,7 +11,8 @@ import (
 )
 
 // There is one copy of each log. A replica that goes down is a checkpoint in it. If that replica becomes the leader before it has caught up, the
-// partition returns to the checkpoint.
+// partition returns to the checkpoint. Sequence numbers and open transactions go back with it, and committed offsets stay. A transaction
+// whose marker is lost is open again, until its producer ends another one in that partition.
 //
 // Difference from Apache Kafka: the lost records are gone at once. In Kafka they are on the old leader until it follows the new one.
 

@@ -37,6 +37,8 @@ var synonyms = map[string]string{
 }
 
 // Parse parses the text of a rule. The error is a *SyntaxError.
+//
+// It also accepts 5 s or 5 seconds for 5s, 30 % or 0.3 for 30%, end-txn for end_txn, and a semicolon at the end.
 func Parse(text string) (Rule, error) {
 	tokens, err := lex(text)
 	if err != nil {

@@ -49,7 +49,8 @@ const (
 	// DelayOnly does nothing after the delay.
 	DelayOnly Action = iota
 	// Drop drops the request or response and all later ones of the connection, and keeps
-	// the connection open.
+	// the connection open. It never lets a later response pass, because no network does that, and clients treat it as
+	// a protocol violation. After a dropped response, later requests are still handled.
 	Drop
 	// Disconnect closes the connection.
 	Disconnect

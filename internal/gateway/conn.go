@@ -160,7 +160,8 @@ func (c *conn) pollClient() {
 	}
 }
 
-// watchesClient reports whether the connection ends when the client closes its own.
+// watchesClient reports whether the connection ends when the client closes its own. A client that closes only its sending half counts
+// as gone, so its last requests may not reach the cluster. No known Kafka client does that.
 func (c *conn) watchesClient() bool { return len(c.sent) > 0 && !c.acks0 && !c.endsTxnLocked() }
 
 // endsTxnLocked reports whether the broker handles EndTxn. Then the connection stays open without the client, because the verdict needs the

@@ -15,6 +15,7 @@ type failures struct {
 }
 
 // findBehind finds the batches that were on their way when another one failed. Some clients then fail or repeat all that is in flight.
+// A batch that arrives ClientTimeout or more after the error does not count, so a repeat of its records is only a doubt.
 func findBehind(all []*batch) {
 	f := failures{rejected: map[int64][]*batch{}, lost: map[string][]*batch{}, awaited: map[uint64][]*batch{}, retried: map[*batch]bool{}}
 	for len(all) > 0 {

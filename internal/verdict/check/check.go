@@ -1,15 +1,24 @@
 // Package check decides whether every record was written exactly once.
 //
 // Check is a pure function of what was seen on the wire, of what the log holds, and of what the user
-// knows to be true. It has no clock, lock or I/O, and no sentence for people. docs/verdict.md explains its seven rules:
+// knows to be true. It has no clock, lock or I/O, and no sentence for people. It has seven rules:
 //
-//  1. Sends: sends.go
-//  2. Match: match.go
-//  3. Count: topic.go
-//  4. One record, a guess: guess.go and behind.go
-//  5. Same key, a guess: transactions.go
-//  6. Skipped: groups.go
-//  7. Truth: truth.go
+//  1. Sends (sends.go): all deliveries of a record with one sequence number are one send. A send is acknowledged if its last
+//     delivery was. In a transaction, the commit's response decides.
+//  2. Match (match.go): if a send was not acknowledged, a later send of an equal record is its retry.
+//  3. Count (topic.go): a record is right if readers see one copy, and that copy was acknowledged.
+//  4. One record, a guess (guess.go, behind.go): two acknowledged, equal records are one if the program had a reason to write
+//     again, such as a late response or input that was read again.
+//  5. Same key, a guess (transactions.go): a record that was aborted after an error is lost if its group went on, and its key
+//     never came again.
+//  6. Skipped (groups.go): records are skipped if a group's position was reset past them, and the group then committed.
+//  7. Truth (truth.go): an identity and an expected number of records replace guesses and decide doubts.
+//
+// A finding that is no guess rests on three assumptions:
+//
+//   - A success that was written in time to an open connection has reached the client.
+//   - An equal record with the same sequence number is a retry.
+//   - After a failure, an equal record with the same timestamp and client id is a retry.
 //
 // There are two constants: no client gives up within 90 ms, and no application within 400 ms. So a response is late after 90 ms if a
 // fault rule held it up, and otherwise after 400 ms.

@@ -146,8 +146,8 @@ func newState(o Options, c verdict.Criteria) *state {
 }
 
 // Reset forgets everything but the expected numbers of records, as between two tests.
-// Requests that have already arrived are ignored. Subscribers stay, and see events numbered
-// from 1 again.
+// Requests that have already arrived are ignored, also if a fault still delays them, unless very many
+// wait on one connection. Subscribers stay, and see events numbered from 1 again.
 func (j *Journal) Reset() { j.withLock(func() { j.resetLocked(j.state.criteria) }) }
 
 func (j *Journal) resetLocked(c verdict.Criteria) {

@@ -87,7 +87,8 @@ func (d *sentBatches) findOrAdd(h *kmsg.RecordBatch) *sentBatch {
 	return b
 }
 
-// attempt counts the delivery of a batch to p, and returns what is remembered of the batch.
+// attempt counts the delivery of a batch to p, and returns what is remembered of the batch. Two batches are the same if they have the
+// same producer, epoch and sequence numbers. Without idempotence, the client id and the bytes must be the same.
 func (s *state) attempt(p *partition, b *wire.Batch, client string) (sent *sentBatch) {
 	if b.Header.ProducerID < 0 {
 		sent, _ = s.nonidempotent.findOrAdd(p.nonidempotentKey(&b.Header, client), maxNonidempotent)

@@ -587,7 +587,8 @@ paths:
         - name: when
           in: query
           description: |
-            Tells the broker when tests run. Topics that are created while no test runs are then emptied, and not deleted.
+            Tells the broker when tests run. Topics that are created or changed while no test runs are then emptied, and not deleted.
+            Send `before-test` with the scenario, `after-test` after the check, and `after-suite` after the last test of a class.
             `after-test` empties all topics, and `after-suite` also deletes those of the tests; both take no body. `in-sweep` is
             `before-test` for the broker of a sweep, whose fault rules, options and events stay.
           schema: {type: string, enum: [before-test, after-test, after-suite, in-sweep]}
