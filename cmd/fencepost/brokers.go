@@ -16,7 +16,7 @@ func newBrokers() *cobra.Command {
 	var c client
 	cmd := &cobra.Command{
 		Use:   "brokers",
-		Short: "List, stop, crash and start the brokers of a running cluster",
+		Short: "List, stop, crash and start brokers",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			_, err := printResponse(cmd, &c, http.MethodGet, "/brokers", nil, formatCluster)
@@ -34,7 +34,7 @@ func newBrokers() *cobra.Command {
 	}
 	cmd.AddCommand(
 		control("stop", "Shut a broker down; others take over first"),
-		control("start", "Start a broker that is down, at the same address and with all data"),
+		control("start", "Start a broker again, with its address and data"),
 		newCrash(&c),
 	)
 	return cmd
@@ -43,7 +43,7 @@ func newBrokers() *cobra.Command {
 func newCrash(c *client) *cobra.Command {
 	var detect, down time.Duration
 	cmd := &cobra.Command{
-		Use: "crash ID", Short: "Reset the connections of a broker and close its port", Args: cobra.ExactArgs(1),
+		Use: "crash ID", Short: "Reset a broker's connections and close its port", Args: cobra.ExactArgs(1),
 		Example: "  fencepost brokers crash 2 --detect 2s --down 10s",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.changeCluster(cmd, fmt.Sprintf("/brokers/%s/crash?detect=%s&down=%s", url.PathEscape(args[0]), detect, down))

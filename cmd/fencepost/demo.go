@@ -20,7 +20,7 @@ func newDemo() *cobra.Command {
 	var output outputFlag
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Show a producer that loses acknowledgements, and a service that loses an order when it is killed",
+		Short: "Show a lost acknowledgement and a sweep",
 		Long: `Show how the broker recognizes retries, with a real producer that loses acknowledgements.
 Then sweep a small billing service, which loses an order when it is killed.
 

@@ -26,7 +26,7 @@ func newEvents() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Print each batch that a running broker received, with its result",
+		Short: "Print each received batch with its result",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			query := url.Values{"follow": {strconv.FormatBool(follow)}, "topic": {topic}, "client": {clientID}, "faults-only": {strconv.FormatBool(faultsOnly)}}
@@ -43,9 +43,9 @@ func newEvents() *cobra.Command {
 	flags := cmd.Flags()
 	flags.BoolVarP(&follow, "follow", "f", false, "wait for new events until interrupted")
 	flags.StringVar(&topic, "topic", "", "print only batches for the topic `NAME`")
-	flags.StringVar(&clientID, "client", "", "print only events of clients with this `ID`")
-	flags.BoolVar(&faultsOnly, "faults-only", false, "print only events on which a fault rule fired")
-	flags.IntVarP(&limit, "limit", "n", 0, "print only the newest `N` of the stored events (default: all)")
+	flags.StringVar(&clientID, "client", "", "print only events of the client `ID`")
+	flags.BoolVar(&faultsOnly, "faults-only", false, "print only events with a fault")
+	flags.IntVarP(&limit, "limit", "n", 0, "print only the newest `N` events")
 	flags.Lookup("limit").DefValue = "0" // hides the default
 	return cmd
 }

@@ -17,7 +17,7 @@ func newExplain() *cobra.Command {
 	var output outputFlag
 	cmd := &cobra.Command{
 		Use:   "explain FILE|RULE",
-		Short: "Explain a scenario file or a fault rule in plain English, or report the mistake in it",
+		Short: "Check and explain a scenario file or a fault rule",
 		Long: `Explain a scenario file or a fault rule in plain English, or report the mistake in it.
 
 With --output json, a scenario file is printed as JSON. POST /scenario accepts it.`,

@@ -21,7 +21,7 @@ func newFaults() *cobra.Command {
 	}
 	cmd := &cobra.Command{
 		Use:   "faults",
-		Short: "List, add and remove the fault rules of a running broker",
+		Short: "List, add and remove fault rules",
 		Args:  noArgs,
 		RunE:  list,
 	}
@@ -42,7 +42,7 @@ func newFaults() *cobra.Command {
 		},
 		newFaultsWait(&c),
 		&cobra.Command{
-			Use: "release NAME|RULE", Short: "Let the requests continue that wait because of a rule with the action hold", Args: cobra.MinimumNArgs(1),
+			Use: "release NAME|RULE", Short: "Release the requests that a rule holds", Args: cobra.MinimumNArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				_, err := c.read(cmd.Context(), http.MethodPost, faultPath(args)+"/release", nil)
 				return err
@@ -88,7 +88,7 @@ the rule saw instead.`,
 			return failOnTimeout(cmd, err)
 		},
 	}
-	cmd.Flags().IntVar(&times, "times", 1, "wait until the rule has fired `N` times since it was added or reset")
+	cmd.Flags().IntVar(&times, "times", 1, "wait for `N` firings since the rule was added or reset")
 	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "give up after this time")
 	return cmd
 }

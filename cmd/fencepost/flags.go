@@ -74,27 +74,31 @@ type commonFlags struct {
 	schemas         schemaFlags
 }
 
-// register adds the flags. Their order is that of the help text.
+// register adds the flags. Within a group, their order is that of the help text.
 func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsage string) {
-	flags.StringArrayVar(&f.topics, "topic", nil, "create a topic, as `NAME[:PARTITIONS[:key=value,...]]`; repeatable")
-	flags.StringArrayVar(&f.groupConfigs, "group-config", nil, "set `[GROUP:]NAME=VALUE` for one group or all, such as share.auto.offset.reset=earliest; repeatable")
-	flags.IntVar(&f.brokers, "brokers", 1, "run `N` brokers, 1 to 9; their ports follow each other")
-	flags.StringVar(&f.upstream, "upstream", "", "pass requests on to the real Kafka cluster at `HOST:PORT,...` instead, see fencepost docs gateway")
-	flags.StringVar(&f.upstreamConfig, "upstream-config", "", "connect to the real cluster with the properties in `FILE`, as those of Kafka clients")
+	flags.StringArrayVar(&f.topics, "topic", nil, "create the topic `NAME[:PARTITIONS[:key=value,...]]`; repeatable")
+	flags.StringArrayVar(&f.groupConfigs, "group-config", nil, "set `[GROUP:]NAME=VALUE` for one group or all; repeatable")
+	flags.IntVar(&f.brokers, "brokers", 1, "run `N` brokers, 1 to 9")
+	flags.StringVar(&f.upstream, "upstream", "", "forward requests to the real cluster at `HOST:PORT,...`; see fencepost docs gateway")
+	flags.StringVar(&f.upstreamConfig, "upstream-config", "", "read that cluster's client properties from `FILE`")
 	flags.StringVar(&f.scenario, "scenario", "", "read options from a YAML `FILE`; flags override it")
-	flags.Var(&f.records, "records", "expect `TOPIC=N` records at the end; repeatable; 0 if the program writes nothing")
-	flags.StringArrayVar(&f.ignore, "ignore", nil, "do not judge the topics that match `PATTERN`, such as '*-changelog', or in a sweep such tables and fields; repeatable")
-	flags.StringArrayVar(&f.identity, "identity", nil, "report records with the same `[TOPIC:]PART` as duplicates: key, value, header=NAME or field=order.id; repeatable")
+	flags.Var(&f.records, "records", "expect `TOPIC=N` records, or 0 in all topics; repeatable")
+	flags.StringArrayVar(&f.ignore, "ignore", nil, "do not judge the topics, tables or fields that match `PATTERN`; repeatable")
+	flags.StringArrayVar(&f.identity, "identity", nil, "records with the same `[TOPIC:]PART` are duplicates: key, value, header=NAME or field=order.id; repeatable")
 	flags.BoolVar(&f.strict, "strict", false, "fail if the verdict has a doubt")
-	flags.BoolVar(&f.ordered, "ordered", false, "report records that are not in the order in which the client sent them")
-	flags.StringVar(&f.unknownProducer, "unknown-producer", "reject", "`reject|accept` the first batch of a producer if it does not begin at sequence 0; Apache Kafka accepts it")
-	flags.StringVar(&f.kafkaVersion, "kafka-version", "4.4", "serve the request versions of Apache Kafka `4.4|3.9`; old clients need 3.9")
-	flags.StringVar(&f.partitioner, "partitioner", "murmur2", "hash the keys of input and of POST /records with `murmur2|crc32`, as Java or as librdkafka")
+	flags.BoolVar(&f.ordered, "ordered", false, "report records that are out of order")
+	flags.StringVar(&f.unknownProducer, "unknown-producer", "reject", "`reject|accept` a producer's first batch if its sequence is not 0")
+	flags.StringVar(&f.kafkaVersion, "kafka-version", "4.4", "serve the requests of Kafka `4.4|3.9`")
+	flags.StringVar(&f.partitioner, "partitioner", "murmur2", "hash input keys with `murmur2|crc32`, as Java or librdkafka does")
 	flags.Uint64Var(&f.seed, "seed", defaultSeed, seedUsage)
-	flags.StringVar(&f.tls, "tls", "", "encrypt Kafka connections with the certificate `auto|CERT,KEY`; auto makes one and prints the file of its CA")
-	flags.StringArrayVar(&f.users, "sasl", nil, "let only this `USER[:PASSWORD]` connect; repeatable; a user without a password needs an OAUTHBEARER token")
-	flags.DurationVar(&f.saslLifetime, "sasl-lifetime", 0, "close the connections of clients that do not authenticate again within this time")
+	flags.StringVar(&f.tls, "tls", "", "encrypt Kafka connections with the certificate `auto|CERT,KEY`")
+	flags.StringArrayVar(&f.users, "sasl", nil, "let only `USER[:PASSWORD]` connect; repeatable; see fencepost docs security")
+	flags.DurationVar(&f.saslLifetime, "sasl-lifetime", 0, "clients must authenticate again within this time")
 	f.schemas.register(flags)
+	setGroup(flags, flagtable.Program, "scenario")
+	setGroup(flags, flagtable.Outcomes, "records", "ignore", "identity", "strict", "ordered")
+	setGroup(flags, flagtable.Broker, "topic", "group-config", "brokers", "upstream", "upstream-config", "unknown-producer", "kafka-version",
+		"partitioner", "seed", "tls", "sasl", "sasl-lifetime", "registry", "schema", "key-schema")
 }
 
 // options returns the options of the broker. changed reports whether a flag was given. The
@@ -245,31 +249,35 @@ type rootFlags struct {
 func (f *rootFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringArrayVar(&f.faults, "fault", nil, "add a fault `RULE`, see fencepost docs faults; repeatable")
-	f.commonFlags.register(flags, 0, "seed of all random choices (default: random, and printed)")
+	flags.StringArrayVar(&f.faults, "fault", nil, "add a fault `RULE`; repeatable; see fencepost docs faults")
+	f.commonFlags.register(flags, 0, "seed of all random choices (default: random)")
 	for _, flag := range f.program.Flags() {
 		if flag.Single {
 			declare(flags, flag)
 		}
 	}
-	flags.BoolVar(&f.check, "check", false, "connect to the cluster of --upstream, print what is missing, and end")
-	flags.StringArrayVar(&f.listen, "listen", []string{defaultListen}, "serve Kafka at `[PROTOCOL://]ADDR[=ADVERTISED]`; clients connect to ADVERTISED after the first connection; repeatable")
-	flags.StringVar(&f.http, "http", defaultHTTP, "serve the page, the HTTP API and metrics at `ADDR`, or off")
-	flags.StringVar(&f.registryListen, "registry-listen", "", "serve a schema registry at `ADDR`, such as 127.0.0.1:8081, and not at a free port")
-	flags.BoolVar(&f.autoCreate, "auto-create", true, "create topics when a client first asks for them")
-	flags.IntVar(&f.partitions, "partitions", 1, "default number of partitions of a topic")
-	flags.Var(&f.expect, "expect", "expect `exactly-once|at-least-once|nothing`; at least once, duplicates do not fail; with nothing, the report does not affect the exit code")
+	flags.BoolVar(&f.check, "check", false, "print what the cluster of --upstream lacks, and end")
+	flags.StringArrayVar(&f.listen, "listen", []string{defaultListen}, "serve Kafka at `[PROTOCOL://]ADDR[=ADVERTISED]`; repeatable")
+	flags.StringVar(&f.http, "http", defaultHTTP, "serve the page, API and metrics at `ADDR`, or off")
+	flags.StringVar(&f.registryListen, "registry-listen", "", "serve a schema registry at `ADDR`")
+	flags.BoolVar(&f.autoCreate, "auto-create", true, "create topics when a client asks for them")
+	flags.IntVar(&f.partitions, "partitions", 1, "default number of partitions")
+	flags.Var(&f.expect, "expect", "expect `exactly-once|at-least-once|nothing`; with nothing, the report does not affect the exit code")
 	flags.StringVar(&f.output, "output", outputText, "print the report as `text|json`")
 	flags.StringVar(&f.reportFile, "report", "", "write the report to `FILE`")
-	flags.StringVar(&f.ready, "ready", "", "print one line of `json` with the addresses once the broker serves, and nothing else to standard output; the default is free ports")
-	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end when standard input ends, so that the broker ends with the process that started it")
-	flags.DurationVar(&f.settle, "settle", verdict.DefaultRetryTimeout, "how long the broker waits for the retry of a record before it reports the record as missing or unconfirmed")
-	flags.StringVar(&f.memory, "memory", "", "store at most `SIZE` of records, such as 2GiB (default: half of the machine's or container's memory)")
-	flags.IntVar(&f.maxConnections, "max-connections", defaultMaxConnections(), "close further connections if `N` are open (default: 10000, or less if the limit of open files is lower)")
+	flags.StringVar(&f.ready, "ready", "", "print only one line of `json` with the addresses, which default to free ports")
+	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end when standard input ends")
+	flags.DurationVar(&f.settle, "settle", verdict.DefaultRetryTimeout, "wait this long for a record's retry before reporting it")
+	flags.StringVar(&f.memory, "memory", "", "store at most `SIZE` of records, such as 2GiB (default: half of the memory)")
+	flags.IntVar(&f.maxConnections, "max-connections", defaultMaxConnections(), "accept at most `N` connections (default: 10000, within the limit of open files)")
 	flags.Lookup("max-connections").DefValue = "0" // hides the default, which depends on the machine
 	flags.DurationVar(&f.idleTimeout, "idle-timeout", wire.DefaultIdleTimeout, "close idle connections after this time; 0 for never")
-	flags.StringVar(&f.logLevel, "log-level", "info", "log `debug|info|warn|error` messages and above")
+	flags.StringVar(&f.logLevel, "log-level", "info", "log `debug|info|warn|error` and above")
 	flags.StringVar(&f.logFormat, "log-format", "console", "log as `console|json`")
+	setGroup(flags, flagtable.Common, "fault", "topic", "scenario", "listen", "expect", "report")
+	setGroup(flags, flagtable.Broker, "check", "registry-listen", "auto-create", "partitions")
+	setGroup(flags, flagtable.Outcomes, "settle")
+	setGroup(flags, flagtable.Serving, "http", "output", "ready", "exit-on-eof", "memory", "max-connections", "idle-timeout", "log-level", "log-format")
 }
 
 // reservedFiles is the number of open files that are not connections of Kafka clients, such as

@@ -35,10 +35,10 @@ func newListing[T any](c *client, name, short string, format func(T) string) *co
 
 func newGroups() *cobra.Command {
 	var c client
-	cmd := newListing(&c, "groups", "List consumer groups with their members and their lag, and remove members", formatGroup)
+	cmd := newListing(&c, "groups", "List consumer groups with their members and lag", formatGroup)
 	cmd.AddCommand(&cobra.Command{
 		Use:   "remove-members GROUP [MEMBER...]",
-		Short: "Remove members by their id or instance id; without any, all that are not static",
+		Short: "Remove members by id or instance id (default: all but static ones)",
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/groups/" + url.PathEscape(args[0]) + "/members?" + url.Values{"member": args[1:]}.Encode()
@@ -91,7 +91,7 @@ func formatPartitions(byTopic map[string][]int32) string {
 }
 
 func newPositions() *cobra.Command {
-	return newListing(new(client), "positions", "List the offset that each client has last asked for in each partition", func(p fencepost.Position) string {
+	return newListing(new(client), "positions", "List the offsets that each client last asked for", func(p fencepost.Position) string {
 		return fmt.Sprintf("client %q  %s-%d  offset %d\n", p.ClientID, text.Printable(p.Topic), p.Partition, p.Offset)
 	})
 }
@@ -103,7 +103,7 @@ func newTransactions() *cobra.Command {
 			text.Printable(t.ID), t.ProducerID, t.Epoch, max(0, time.Until(t.Deadline)).Round(time.Second), formatPartitions(t.Partitions))
 	})
 	cmd.AddCommand(&cobra.Command{
-		Use: "abort TRANSACTIONAL_ID", Short: "Abort an open transaction, as if it had timed out", Args: cobra.ExactArgs(1),
+		Use: "abort TRANSACTIONAL_ID", Short: "Abort a transaction, as its timeout would", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			_, err := c.read(cmd.Context(), http.MethodPost, "/transactions/"+url.PathEscape(args[0])+"/abort", nil)
 			return err

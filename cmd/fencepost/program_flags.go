@@ -22,6 +22,7 @@ func declare(flags *pflag.FlagSet, f flagtable.Flag) {
 	case *time.Duration:
 		flags.DurationVar(field, f.Name, 0, f.Usage)
 	}
+	setGroup(flags, f.Group, f.Name)
 }
 
 // addTo returns the options of a sweep or a single run, with what they take from the flags of the broker.

@@ -11,7 +11,7 @@ func newRebalance() *cobra.Command {
 	var c client
 	cmd := &cobra.Command{
 		Use:   "rebalance GROUP",
-		Short: "Make a consumer group rebalance, as when a member joins or leaves",
+		Short: "Make a consumer group rebalance",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			_, err := c.read(cmd.Context(), http.MethodPost, "/rebalance?group="+url.QueryEscape(args[0]), nil)

@@ -15,7 +15,7 @@ func newRecords() *cobra.Command {
 	var committed, decode bool
 	cmd := &cobra.Command{
 		Use:     "records TOPIC",
-		Short:   "Print the records of a topic of a running broker",
+		Short:   "Print the records of a topic",
 		Args:    cobra.ExactArgs(1),
 		Example: "  fencepost records orders --output json | jq -r .value",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -46,7 +46,7 @@ func newRecords() *cobra.Command {
 		},
 	}
 	c.register(cmd)
-	cmd.Flags().BoolVar(&committed, "committed", false, "leave out the records of aborted and open transactions")
+	cmd.Flags().BoolVar(&committed, "committed", false, "leave out aborted and open transactions")
 	cmd.Flags().BoolVar(&decode, "decode", false, "print keys and values with a known schema as JSON")
 	return cmd
 }

@@ -51,7 +51,8 @@ Exit codes:
   2  invalid flags, or an address or a file that cannot be used
 If the report is good but the program fails, the exit code is the program's.`,
 		Example: `  fencepost --topic orders:3
-  fencepost --fault 'disconnect after produce attempt=1 times=all' -- ./my-producer`,
+  fencepost --fault 'disconnect after produce attempt=1 times=all' \
+    -- ./my-producer`,
 		Args:          func(cmd *cobra.Command, args []string) error { return checkProgram(cmd, args, f.faults) },
 		SilenceUsage:  true,
 		SilenceErrors: true,
@@ -71,6 +72,7 @@ If the report is good but the program fails, the exit code is the program's.`,
 		},
 	}
 	f.register(cmd)
+	cmd.SetHelpFunc(printHelp)
 	cmd.SetFlagErrorFunc(suggestFlag)
 	cmd.Version = fencepost.Version()
 	cmd.SetVersionTemplate(thisVersion().String())

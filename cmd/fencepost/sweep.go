@@ -36,44 +36,30 @@ func newSweep() *cobra.Command {
 	var f sweepFlags
 	cmd := &cobra.Command{
 		Use:   "sweep [flags] -- PROGRAM ARG...",
-		Short: "Run a program or a service once for each kind of fault, and name the records that it loses or repeats",
-		Long: `Run a program or a service once for each kind of fault, and name the records that
-it loses or repeats.
+		Short: "Run a program once for each kind of fault, and name what it loses or repeats",
+		Long: `Run a program once for each kind of fault, and name what it loses or repeats.
 
-Sweep first runs the program without faults. Then it runs it again for each cell,
-which is one fault at one moment. Each run has its own broker.
+The sweep first runs the program without faults. Then it runs it again for each
+cell, which is one fault at one moment, and compares the topics and tables. The
+input is records (--input) or HTTP requests (--requests). A program that ends by
+itself needs neither.
 
-A service (--input, --service) is fed its input, is killed and paused around each
-kind of write, and meets a second instance and bad input. Its topics, the tables of
---dependency and its --effects are compared with those without faults.
-See fencepost docs services.
+Each run has its own broker, at KAFKA_BOOTSTRAP_SERVERS. With any flag that
+describes the program, {brokers}, a free {port:NAME}, a new directory {dir} and a
+unique name {run} are replaced in all commands.
 
-An application (--requests, --process) gets the HTTP requests of a .http file, and may
-have several processes. Each fault hits one of them during a request. What a response
-has confirmed must be in the topics and tables, and no request may be half done.
-See fencepost docs applications.
-
-A program that ends meets a disconnect, a dropped request, a retriable and a fatal
-error and a delay, before and after its requests. The verdict judges each run. The
-program may fail after a fatal error. See fencepost docs sweep.
-
-The program finds the broker in KAFKA_BOOTSTRAP_SERVERS, the HTTP API in
-FENCEPOST_HTTP, the name of the cell in FENCEPOST_CELL, and a name that no other
-run has in FENCEPOST_RUN. With any flag that describes the program, {brokers}, {run},
-a free {port} and a new directory {dir} are replaced in all commands.
-
-For --only, --shard and the reports, see fencepost docs running.
+Start with fencepost docs tutorial.
 
 Exit codes:
   0  no cell breaks
   1  a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
   2  invalid flags, the program fails without faults, or a kill does not reach it`,
-		Example: `  fencepost sweep --input orders=orders.jsonl -- python3 billing.py
-  fencepost sweep --input orders=orders.jsonl --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
-  fencepost sweep --input orders=orders.jsonl --effects 'sqlite3 {dir}/db "select * from ledger"' -- ./billing {dir}/db
-  fencepost sweep --input lines=lines.txt --last counts -- java -jar wordcount.jar
-  fencepost sweep --requests orders.http --process api='PORT={port:web} ./api' --process worker=./worker
-  fencepost sweep --only 'produce/after/*/*' --report sweep.xml -- ./my-producer`,
+		Example: `  fencepost sweep --input orders=orders.jsonl \
+    --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
+  fencepost sweep --requests orders.http \
+    --process api='PORT={port:web} ./api' --process worker=./worker
+  fencepost sweep --scenario billing.yaml --list
+  fencepost sweep --report sweep.xml -- ./my-producer`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 || len(args)+len(f.program.Processes) == 0 && f.scenario == "" {
 				return errMissingProgram
@@ -96,16 +82,22 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 	for _, flag := range f.program.Flags() {
 		if flag.Name == "expect" {
 			flags.Var(&f.expect, flag.Name, flag.Usage)
+			setGroup(flags, flag.Group, flag.Name)
 		} else if flag.Usage != "" {
 			declare(flags, flag)
 		}
 	}
-	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8 on the second of eight machines")
-	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must be longer than the request timeout of the program")
+	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8")
+	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must exceed the program's request timeout")
 	flags.StringVar(&f.output, "output", outputText, "print `text|json|junit|html`")
-	flags.StringArrayVar(&f.reports, "report", nil, "also write the report to `FILE`: JSON for .json, JUnit for .xml, a page for .html, else text; repeatable")
-	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end as after Ctrl-C when standard input ends, so that the sweep ends with the process that started it")
+	flags.StringArrayVar(&f.reports, "report", nil, "also write the report to `FILE`: .json, .xml (JUnit), .html or text; repeatable")
+	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end when standard input ends")
 	f.commonFlags.register(flags, defaultSweepSeed, "seed of all random choices")
+	setGroup(flags, flagtable.Cells, "delay")
+	setGroup(flags, flagtable.Reports, "output", "report")
+	setGroup(flags, flagtable.Speed, "shard")
+	setGroup(flags, flagtable.Program, "exit-on-eof")
+	setGroup(flags, flagtable.Common, "input", "requests", "process", "dependency", "env", "list")
 }
 
 // check returns an error for an invalid flag, before anything runs.

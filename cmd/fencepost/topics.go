@@ -10,7 +10,7 @@ import (
 
 func newCompact() *cobra.Command {
 	var c client
-	cmd := c.topicCommand("compact", "Compact a topic now: the last record of each key remains", func() string { return "compact" })
+	cmd := c.topicCommand("compact", "Keep only the last record of each key", func() string { return "compact" })
 	c.register(cmd)
 	return cmd
 }
@@ -18,16 +18,16 @@ func newCompact() *cobra.Command {
 func newExpire() *cobra.Command {
 	var c client
 	cmd := &cobra.Command{
-		Use: "expire", Short: "Do now what Kafka does after days: delete old records, forget producers", Args: noArgs,
+		Use: "expire", Short: "Delete old records or forget producers now", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.register(cmd)
 	var after time.Duration
-	records := c.topicCommand("records", "Delete the records that are older than retention.ms, by default seven days",
+	records := c.topicCommand("records", "Delete records older than retention.ms, by default seven days",
 		func() string { return "expire-records?after=" + url.QueryEscape(after.String()) })
 	records.Example = "  fencepost expire records orders --after 168h"
 	records.Flags().DurationVar(&after, "after", 0, "act as if this much more time had passed")
-	cmd.AddCommand(records, c.topicCommand("producers", "Let the partitions of a topic forget their producers", func() string { return "expire-producers" }))
+	cmd.AddCommand(records, c.topicCommand("producers", "Let a topic forget its producers", func() string { return "expire-producers" }))
 	return cmd
 }
 

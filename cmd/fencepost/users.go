@@ -18,7 +18,7 @@ func newUsers() *cobra.Command {
 	path := func(user string) string { return "/users/" + url.PathEscape(user) }
 	cmd.AddCommand(
 		&cobra.Command{
-			Use: "set USER PASSWORD", Short: "Change the password of a user, or add a user", Args: cobra.ExactArgs(2),
+			Use: "set USER PASSWORD", Short: "Add a user, or change a password", Args: cobra.ExactArgs(2),
 			RunE: func(cmd *cobra.Command, args []string) error {
 				_, err := c.read(cmd.Context(), http.MethodPost, path(args[0]), []byte(args[1]))
 				return err

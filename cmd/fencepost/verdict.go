@@ -54,12 +54,12 @@ Exit codes:
 	c.register(cmd)
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.DurationVar(&wait, "wait", 0, "wait up to `DURATION` for records that a client may still send again")
-	flags.BoolVar(&final, "final", false, "all clients have ended: do not wait for records that are sent again")
+	flags.DurationVar(&wait, "wait", 0, "wait up to `DURATION` for retries")
+	flags.BoolVar(&final, "final", false, "all clients have ended, so expect no retries")
 	flags.StringArrayVar(&records, "records", nil, "expect `TOPIC=N` records; repeatable")
 	flags.StringVar(&expect, "expect", "", "expect `exactly-once|at-least-once` (default: as the broker does)")
 	flags.StringArrayVar(&ignore, "ignore", nil, "do not judge the topics that match `PATTERN`; repeatable")
 	flags.BoolVar(&strict, "strict", false, "fail if the verdict has a doubt")
-	flags.BoolVar(&ordered, "ordered", false, "report records that are not in the order in which the client sent them")
+	flags.BoolVar(&ordered, "ordered", false, "report records that are out of order")
 	return cmd
 }

@@ -16,7 +16,7 @@ func newWait() *cobra.Command {
 	var timeout time.Duration
 	cmd := &cobra.Command{
 		Use:   "wait",
-		Short: "Wait until a group has its partitions or has consumed a topic, or until a topic has records",
+		Short: "Wait for a group or a topic",
 		Long: `Wait until a group has its partitions or has consumed a topic, or until a topic has records.
 
 The exit code is 1 after the timeout. The message then says what is missing.`,
@@ -43,9 +43,9 @@ The exit code is 1 after the timeout. The message then says what is missing.`,
 		}
 	}
 	cmd.AddCommand(
-		condition("assigned GROUP [MEMBERS]", "Wait until a group is stable and has all its partitions, with 1 or more members", cobra.RangeArgs(1, 2), "group", "members"),
+		condition("assigned GROUP [MEMBERS]", "Wait until a stable group has its partitions, and at least MEMBERS", cobra.RangeArgs(1, 2), "group", "members"),
 		condition("consumed GROUP TOPIC", "Wait until a group has committed the end of a topic", cobra.ExactArgs(2), "group", "topic"),
-		condition("records TOPIC N", "Wait until a topic has N or more committed records", cobra.ExactArgs(2), "topic", "count"),
+		condition("records TOPIC N", "Wait for at least N committed records", cobra.ExactArgs(2), "topic", "count"),
 	)
 	return cmd
 }

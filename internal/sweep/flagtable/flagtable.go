@@ -9,8 +9,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Values holds the value of each flag.
@@ -26,6 +24,7 @@ type Flag struct {
 	// It points outside Values for a flag that also configures the broker, because the command stores those.
 	Field  any
 	Usage  string // the help text; "" if the command declares the flag with those of the broker
+	Group  Group  // in the help text; a flag with a Usage needs one
 	Single bool   // a single run has the flag, too
 
 	// These apply to the key in a scenario file.
@@ -46,49 +45,55 @@ const (
 // maxParallel is far more runs at a time than a sweep has cells.
 const maxParallel = 1000
 
-// Flags returns the table, with fields that point into v. Its order is that of the help text.
+// Flags returns the table, with fields that point into v. Within a group, its order is that of the help text.
 func (v *Values) Flags() []Flag {
 	return []Flag{
-		{Name: "input", Field: &v.Inputs, Single: true, Path: afterName, Usage: "feed a service the records of a file, as `TOPIC=FILE`; repeatable; see fencepost docs services"},
-		{Name: "input-key", Field: &v.InputKey, Single: true, Usage: "take the key of each input record from the JSON `FIELD`"},
-		{Name: "input-format", Field: &v.InputFormat, Single: true, Usage: recordfile.FormatUsage},
-		{Name: "service", Field: &v.Service, Single: true, Usage: "the program does not end by itself; --input implies it, unless the program ends"},
-		{Name: "dependency", Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "give the program a proxy to a server in a variable, as `NAME=URL`; the tables of PostgreSQL are compared; repeatable; see fencepost docs dependencies"},
-		{Name: "calls", Field: &v.Calls, Single: true, Usage: "HTTP requests that match `PATTERN` are effects, such as 'POST /charges'; repeatable"},
-		{Name: "calls-key", Field: &v.CallsKey, Single: true, Usage: "requests of --calls with the same value of `HEADER` count once (default: Idempotency-Key)"},
-		{Name: "allow-foreign-writes", Field: &v.AllowForeignWrites, Single: true, Usage: "let each run write to the foreign tables of PostgreSQL, and so to their real servers"},
-		{Name: "effects", Field: &v.Effects, Single: true, Usage: "`COMMAND` that prints one line for each effect outside Kafka, such as the rows of a table"},
-		{Name: "setup", Field: &v.Setup, Single: true, Usage: "`COMMAND` that runs before each run"},
-		{Name: "teardown", Field: &v.Teardown, Single: true, Usage: "`COMMAND` that runs after each run, also after Ctrl-C"},
-		{Name: "env", Field: &v.Env, Single: true, ByName: true, Usage: "set a variable, as `NAME=VALUE`, such as 'BROKERS={brokers}'; repeatable"},
-		{Name: "template", Field: &v.Templates, Single: true, Path: whole, Usage: "copy `FILE` to {dir}, with the placeholders replaced; repeatable"},
-		{Name: "signal", Field: &v.Signal, Single: true, Usage: "`COMMAND` that sends {signal} to a service that is no child of the program, as behind docker run"},
-		{Name: "wait", Field: &v.Wait, Single: true, Usage: "keep each run open for this time after its last input, for outputs that come late"},
-		{Name: "last", Field: &v.Last, Single: true, Usage: "`TOPIC[=FIELD]` holds updates of an aggregate: compare the last value of each key; repeatable"},
-		{Name: "abort-transactions", Field: &v.AbortTransactions, Single: true, Usage: "abort the open transactions of a killed program instead of waiting for their timeout"},
-		{Name: "timeout", Field: &v.Timeout, Single: true, Usage: "end a run after this time (default: 3m for a service, 1m for another program in a sweep)"},
+		{Name: "input", Group: Records, Field: &v.Inputs, Single: true, Path: afterName, Usage: "feed a service the records of a file, as `TOPIC=FILE`; repeatable"},
+		{Name: "input-key", Group: Records, Field: &v.InputKey, Single: true, Usage: "take each record's key from the JSON `FIELD`"},
+		{Name: "input-format", Group: Records, Field: &v.InputFormat, Single: true, Usage: recordfile.FormatUsage},
+		{Name: "service", Group: Records, Field: &v.Service, Single: true, Usage: "the program does not end by itself; rarely needed with --input"},
 
-		{Name: "requests", Field: &v.Requests, Path: whole, Usage: "send an application the HTTP requests of a .http `FILE`; see fencepost docs applications"},
-		{Name: "requests-env", Field: &v.RequestsEnv, Usage: "take the variables of the requests from the environment `NAME` of http-client.env.json, if that has several"},
-		{Name: "requests-var", Field: &v.RequestsVars, ByName: true, Usage: "set a variable of the requests, as `NAME=VALUE`, such as 'host=127.0.0.1:{port:web}'; repeatable"},
-		{Name: "requests-key", Field: &v.RequestsKeys, Usage: "the header, parameter or field `NAME` of a request is an idempotency key, such as params.request_id; repeatable"},
-		{Name: "process", Field: &v.Processes, Usage: "run a process of an application, as `NAME=COMMAND`, in place of the program after --; repeatable"},
-		{Name: "retry", Field: &v.Retry, Usage: "after no response or a 5xx, also retry the requests that have no idempotency key"},
-		{Name: "disturb", Field: &v.Disturb, Usage: "`COMMAND` that breaks a dependency of a service for a moment, in a cell of its own"},
-		{Name: "response", Field: &v.Responses, Path: afterName, ByName: true, Usage: "in a cell of its own, a call to an HTTP dependency gets an error from a file, as `NAME=FILE`: a body for status 200, or a whole response; up to 16 MiB; repeatable"},
-		{Name: "instances", Field: &v.Instances, Max: 2, Usage: "the service may run `N` times at once, 1 or 2; with this flag, {instance} is replaced (default: 2 for a member of a group)"},
-		{Name: "listen", Field: &v.Listen, Usage: "serve Kafka at `HOST:PORT`, for a program that has this address in its code; one run at a time"},
-		{Name: "expect", Field: new([]string), Usage: "expect `exactly-once|at-least-once`; at least once, duplicates do not break a cell; after OUTPUT=, only for one topic or table; repeatable"},
-		{Name: "given-up", Field: &v.GivenUp, Usage: "`NAME` is a status, topic or table by which the program records that it has given up a record or a request; repeatable"},
-		{Name: "only", Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as 'produce/after/*/*' or kill; repeatable"},
-		{Name: "allow", Field: &v.Allowed, Usage: "allow cells to break, as `PATTERN[=OUTCOME]`, such as 'produce/*/fatal/*=missing'; repeatable"},
-		{Name: "forbid", Field: &v.Forbid, Usage: "fail if the report has a note with this `NAME`: " + text.JoinOr(baseline.NoteNames) + "; repeatable"},
-		{Name: "fail-fast", Field: &v.FailFast, Usage: "end at the first cell that breaks, once a second run has confirmed it"},
-		{Name: "baseline", Field: &v.Earlier, Path: whole, Usage: "compare with the JSON report in `FILE`: list the bugs as gone, still there or new, and fail only for new ones"},
-		{Name: "repeat", Field: &v.Repeat, Max: sweep.MaxRepeat, Usage: "run each cell `N` times, and say how often it breaks"},
-		{Name: "list", Field: &v.List, Usage: "stop after the runs without faults, and print what is compared and the cells"},
-		{Name: "plain-starts", Field: &v.PlainStarts, Usage: "set nothing in JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, with which starts are cheaper"},
-		{Name: "parallel", Field: &v.Parallel, Max: maxParallel, Usage: "number of runs at a time (default: from the CPU time and the memory of the run without faults)"},
+		{Name: "requests", Group: Requests, Field: &v.Requests, Path: whole, Usage: "send an application the HTTP requests of a .http `FILE`"},
+		{Name: "requests-env", Group: Requests, Field: &v.RequestsEnv, Usage: "use the environment `NAME` of http-client.env.json"},
+		{Name: "requests-var", Group: Requests, Field: &v.RequestsVars, ByName: true, Usage: "set `NAME=VALUE` in the requests, such as 'host=127.0.0.1:{port:web}'; repeatable"},
+		{Name: "requests-key", Group: Requests, Field: &v.RequestsKeys, Usage: "the header, parameter or field `NAME` is an idempotency key; repeatable"},
+		{Name: "retry", Group: Requests, Field: &v.Retry, Usage: "also retry requests that have no idempotency key"},
+
+		{Name: "process", Group: Program, Field: &v.Processes, Usage: "run `NAME=COMMAND` in place of the program after --; repeatable"},
+		{Name: "env", Group: Program, Field: &v.Env, Single: true, ByName: true, Usage: "set the variable `NAME=VALUE`, such as 'BROKERS={brokers}'; repeatable"},
+		{Name: "template", Group: Program, Field: &v.Templates, Single: true, Path: whole, Usage: "copy `FILE` to {dir}, with placeholders replaced; repeatable"},
+		{Name: "setup", Group: Program, Field: &v.Setup, Single: true, Usage: "run `COMMAND` before each run"},
+		{Name: "teardown", Group: Program, Field: &v.Teardown, Single: true, Usage: "run `COMMAND` after each run, also after Ctrl-C"},
+		{Name: "signal", Group: Program, Field: &v.Signal, Single: true, Usage: "`COMMAND` sends {signal} to a container or a daemon"},
+		{Name: "instances", Group: Program, Field: &v.Instances, Max: 2, Usage: "allow `N` instances, 1 or 2 (default: 2 in a group)"},
+		{Name: "listen", Group: Program, Field: &v.Listen, Usage: "serve Kafka at `HOST:PORT`; one run at a time"},
+
+		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "proxy a database or an API, as `NAME=URL`; the program reads the variable NAME; repeatable"},
+		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "compare the HTTP calls that match `PATTERN`, such as 'POST /charges'; repeatable"},
+		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
+		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "`COMMAND` prints one line for each effect outside Kafka"},
+		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "allow writes to the real servers of foreign tables"},
+
+		{Name: "list", Group: Cells, Field: &v.List, Usage: "run without faults, and list the outputs and cells"},
+		{Name: "only", Group: Cells, Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as kill; repeatable"},
+		{Name: "repeat", Group: Cells, Field: &v.Repeat, Max: sweep.MaxRepeat, Usage: "run each cell `N` times"},
+		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "add a cell in which `COMMAND` breaks a dependency for a moment"},
+		{Name: "response", Group: Cells, Field: &v.Responses, Path: afterName, ByName: true, Usage: "add cells in which an HTTP dependency returns your error, as `NAME=FILE`; repeatable"},
+
+		{Name: "expect", Group: Outcomes, Field: new([]string), Usage: "expect `exactly-once|at-least-once`; after OUTPUT=, for one topic or table; repeatable"},
+		{Name: "last", Group: Outcomes, Field: &v.Last, Single: true, Usage: "compare only the last value of each key in `TOPIC[=FIELD]`; repeatable"},
+		{Name: "given-up", Group: Outcomes, Field: &v.GivenUp, Usage: "the status, topic or table `NAME` records work that was given up; repeatable"},
+		{Name: "allow", Group: Outcomes, Field: &v.Allowed, Usage: "let the cells `PATTERN[=OUTCOME]` break; repeatable"},
+
+		{Name: "forbid", Group: Reports, Field: &v.Forbid, Usage: "fail if the report has the note `NAME`; repeatable"},
+		{Name: "baseline", Group: Reports, Field: &v.Earlier, Path: whole, Usage: "fail only for bugs that the JSON report `FILE` lacks"},
+
+		{Name: "parallel", Group: Speed, Field: &v.Parallel, Max: maxParallel, Usage: "`N` runs at a time (default: by CPU and memory)"},
+		{Name: "fail-fast", Group: Speed, Field: &v.FailFast, Usage: "end at the first cell that breaks twice"},
+		{Name: "wait", Group: Speed, Field: &v.Wait, Single: true, Usage: "wait this long for late outputs"},
+		{Name: "timeout", Group: Speed, Field: &v.Timeout, Single: true, Usage: "limit each run (default: 3m for a service, otherwise 1m in a sweep)"},
+		{Name: "abort-transactions", Group: Speed, Field: &v.AbortTransactions, Single: true, Usage: "abort a killed program's transactions at once"},
+		{Name: "plain-starts", Group: Speed, Field: &v.PlainStarts, Usage: "set nothing in JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE"},
 
 		{Name: "ordered", Field: new(bool)},
 		{Name: "schema", Field: new([]string), Path: afterSchema},

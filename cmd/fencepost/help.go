@@ -1,0 +1,184 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+const (
+	defaultHelpWidth = 80 // without a terminal
+	minHelpWidth     = 50 // leaves some words beside the name of a flag
+	flagColumn       = 27 // where the text of a flag begins; after a longer name it begins in the next line
+	commandColumn    = 18 // the same for a command
+
+	groupAnnotation = "group"
+)
+
+// setGroup puts flags into a section of the help text, in place of any earlier one.
+func setGroup(flags *pflag.FlagSet, group flagtable.Group, names ...string) {
+	for _, name := range names {
+		if err := flags.SetAnnotation(name, groupAnnotation, []string{string(group)}); err != nil {
+			panic(err) // a name in this package is misspelt
+		}
+	}
+}
+
+// A flagSection is a heading of the help text, and the flags below it.
+type flagSection struct {
+	title  string
+	manual string // the command that prints more, or ""
+	flags  []*pflag.Flag
+}
+
+// flagSections returns the groups that have flags, and then a section with the flags that have no group.
+func flagSections(flags *pflag.FlagSet) (sections []flagSection) {
+	rest := visibleFlags(flags)
+	for _, g := range flagtable.Groups {
+		isMember := func(f *pflag.Flag) bool { return slices.Contains(f.Annotations[groupAnnotation], string(g.Group)) }
+		members := slices.DeleteFunc(slices.Clone(rest), func(f *pflag.Flag) bool { return !isMember(f) })
+		rest = slices.DeleteFunc(rest, isMember)
+		if len(members) > 0 {
+			sections = append(sections, flagSection{string(g.Group), g.Manual, members})
+		}
+	}
+	title := "Flags"
+	if len(sections) > 0 {
+		title = "Other flags"
+	}
+	if len(rest) > 0 {
+		sections = append(sections, flagSection{title: title, flags: rest})
+	}
+	return sections
+}
+
+func visibleFlags(flags *pflag.FlagSet) (visible []*pflag.Flag) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden {
+			visible = append(visible, f)
+		}
+	})
+	return visible
+}
+
+// describeFlag returns the name of a flag with its argument, and its text with its default.
+func describeFlag(f *pflag.Flag) (name, usage string) {
+	argument, usage := pflag.UnquoteUsage(f)
+	name = strings.TrimSpace("--" + f.Name + " " + argument)
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
+	}
+	if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
+		usage += " (default: " + strings.Trim(f.DefValue, "[]") + ")"
+	}
+	return name, usage
+}
+
+// printHelp prints the help of any command, as wide as the terminal.
+func printHelp(cmd *cobra.Command, _ []string) {
+	out := cmd.OutOrStdout()
+	fmt.Fprint(out, helpText(cmd, cmp.Or(columns(out), defaultHelpWidth)))
+}
+
+// helpText wraps everything but the examples, which must stay commands.
+func helpText(cmd *cobra.Command, width int) string {
+	h := helpWriter{width: max(width, minHelpWidth)}
+	h.prose(cmp.Or(cmd.Long, cmd.Short))
+	h.WriteString("\nUsage:\n")
+	if cmd.Runnable() {
+		h.wrap("  ", cmd.UseLine())
+	}
+	if cmd.HasAvailableSubCommands() {
+		h.wrap("  ", cmd.CommandPath()+" COMMAND [--help]")
+	}
+	if cmd.HasExample() {
+		h.WriteString("\nExamples:\n" + cmd.Example + "\n")
+	}
+	if cmd.HasAvailableSubCommands() {
+		h.WriteString("\nCommands:\n")
+	}
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			h.row(sub.Name(), sub.Short, commandColumn)
+		}
+	}
+	for _, section := range flagSections(cmd.Flags()) {
+		h.section(section)
+	}
+	return h.String()
+}
+
+// A helpWriter breaks lines at a width.
+type helpWriter struct {
+	strings.Builder
+	width int
+}
+
+func (h *helpWriter) section(s flagSection) {
+	heading := s.title
+	if s.manual != "" {
+		heading += " (see " + s.manual + ")"
+	}
+	h.WriteString("\n")
+	h.wrap("", heading+":")
+	for _, f := range s.flags {
+		name, usage := describeFlag(f)
+		h.row(name, usage, flagColumn)
+	}
+}
+
+// row writes a name, and its text from a column on.
+func (h *helpWriter) row(name, text string, column int) {
+	head := "  " + name
+	if len(head)+2 > column {
+		h.WriteString(head + "\n")
+		head = ""
+	}
+	h.wrap(fmt.Sprintf("%-*s", column, head), text)
+}
+
+var (
+	// softBreak matches a line break within a paragraph.
+	softBreak = regexp.MustCompile(`(?m)^\S.*(\n\S.*)+`)
+	// listHead matches the indentation of a line, with its label if it has one, such as an exit code.
+	listHead = regexp.MustCompile(`^( +(\S+  +)?)?`)
+	// helpWord keeps the command that prints a page in one line.
+	helpWord = regexp.MustCompile(`fencepost docs \S+|\S+`)
+)
+
+// prose fills paragraphs to the width. An indented line is an item of a list, or a command if a tab indents it.
+func (h *helpWriter) prose(text string) {
+	text = softBreak.ReplaceAllStringFunc(text, func(lines string) string { return strings.ReplaceAll(lines, "\n", " ") })
+	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
+		if strings.HasPrefix(line, "\t") {
+			h.WriteString(line + "\n")
+			continue
+		}
+		head := listHead.FindString(line)
+		h.wrap(head, line[len(head):])
+	}
+}
+
+// wrap writes head and then text, whose further lines are indented as far as head is long.
+func (h *helpWriter) wrap(head, text string) {
+	line := head
+	for i, word := range helpWord.FindAllString(text, -1) {
+		switch {
+		case i == 0:
+			line += word
+		case utf8.RuneCountInString(line+" "+word) <= h.width:
+			line += " " + word
+		default:
+			h.WriteString(line + "\n")
+			line = strings.Repeat(" ", len(head)) + word
+		}
+	}
+	h.WriteString(line + "\n")
+}

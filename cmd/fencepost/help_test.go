@@ -1,0 +1,94 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/spf13/cobra"
+)
+
+func TestHelpGroups(t *testing.T) {
+	for _, cmd := range []*cobra.Command{newRoot(), newSweep()} {
+		for _, section := range flagSections(cmd.Flags()) {
+			if section.title != "Other flags" {
+				continue
+			}
+			for _, f := range section.flags {
+				t.Errorf("%s --%s has no group: add Group to its row in flagtable, or name it in a call of setGroup", cmd.Name(), f.Name)
+			}
+		}
+	}
+}
+
+func TestHelpBeginsWithSixFlags(t *testing.T) {
+	_, rest, _ := strings.Cut(outputOf(t, "sweep", "--help"), "\nMost used:\n")
+	section, _, _ := strings.Cut(rest, "\n\n")
+	got := regexp.MustCompile(`(?m)^  --[\w-]+`).FindAllString(section, -1)
+	want := []string{"  --input", "  --requests", "  --process", "  --env", "  --dependency", "  --list"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestHelpOfEachCommand checks the help without a terminal. It has each flag once, also those of the parent command.
+func TestHelpOfEachCommand(t *testing.T) {
+	visitVisible(newRoot(), func(cmd *cobra.Command) {
+		help := outputOf(t, append(strings.Fields(cmd.CommandPath())[1:], "--help")...)
+		for line := range strings.SplitSeq(help, "\n") {
+			if len(line) > defaultHelpWidth {
+				t.Errorf("%s has a line of %d characters: %s", cmd.CommandPath(), len(line), line)
+			}
+		}
+		for _, f := range append(visibleFlags(cmd.LocalFlags()), visibleFlags(cmd.InheritedFlags())...) {
+			rows := regexp.MustCompile(`(?m)^  (-\w, )?--`+f.Name+`\s`).FindAllString(help, -1)
+			if len(rows) != 1 {
+				t.Errorf("%s has --%s %d times", cmd.CommandPath(), f.Name, len(rows))
+			}
+		}
+	})
+}
+
+func TestHelpWidth(t *testing.T) {
+	cmd := &cobra.Command{
+		Use:     "try",
+		Long:    "The first line of this paragraph\nis short. See fencepost docs faults.\n\nExit codes:\n  1  a text that is too long for a terminal of this width\nAfter the list.",
+		Example: "  try --a-flag-with-a-long-name 1 --short FILE --short FILE",
+		Run:     func(*cobra.Command, []string) {},
+	}
+	cmd.Flags().Int("a-flag-with-a-long-name", 3, "count to `N`")
+	cmd.Flags().StringP("short", "s", "", "read `FILE`, and wrap this text at the width")
+	const narrow = `The first line of this paragraph is short. See
+fencepost docs faults.
+
+Exit codes:
+  1  a text that is too long for a terminal of
+     this width
+After the list.
+
+Usage:
+  try [flags]
+
+Examples:
+  try --a-flag-with-a-long-name 1 --short FILE --short FILE
+
+Flags:
+  --a-flag-with-a-long-name N
+                           count to N (default: 3)
+  -s, --short FILE         read FILE, and wrap
+                           this text at the width
+`
+	for _, width := range []int{1, minHelpWidth} {
+		if diff := cmp.Diff(narrow, helpText(cmd, width)); diff != "" {
+			t.Errorf("at %d columns (-want +got):\n%s", width, diff)
+		}
+	}
+	wide := helpText(cmd, 120)
+	for _, line := range []string{"The first line of this paragraph is short. See fencepost docs faults.\n", " read FILE, and wrap this text at the width\n"} {
+		if !strings.Contains(wide, line) {
+			t.Errorf("at 120 columns the help lacks %q:\n%s", line, wide)
+		}
+	}
+}
