@@ -1,5 +1,5 @@
-// Package servertest starts a real PostgreSQL or Redis on loopback, and stops it when the test ends. If the server is not
-// installed, the test is skipped, or fails with CI=true.
+// Package servertest starts a real PostgreSQL, MySQL, MariaDB or Redis on loopback, and stops it when the test ends. If the
+// server is not installed, the test is skipped, or fails with CI=true.
 package servertest
 
 import (
@@ -8,6 +8,7 @@ import (
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/pem"
 	"fmt"
 	"net"
@@ -27,7 +28,7 @@ import (
 )
 
 const (
-	// User may create databases, and is no superuser. Admin is one. Both have Password, with SCRAM.
+	// User may create databases, and is no superuser. Admin is one. Both have Password, with SCRAM in PostgreSQL.
 	User, Admin = "billing", "admin"
 	Password    = "s3cret/pw"
 	// startTimeout allows for a busy machine.
@@ -152,17 +153,21 @@ func StartPostgres(t testing.TB) *Postgres {
 
 // prepareDir writes files, and returns the attributes of the server's processes.
 func prepareDir(t testing.TB, dir string, files map[string][]byte) *syscall.SysProcAttr {
-	paths := []string{dir}
+	return otherUser(t, append(writeFiles(t, dir, files), dir))
+}
+
+func writeFiles(t testing.TB, dir string, files map[string][]byte) (paths []string) {
 	for name, content := range files {
 		paths = append(paths, filepath.Join(dir, name))
 		must(0, os.WriteFile(filepath.Join(dir, name), content, 0o600))(t)
 	}
-	return otherUser(t, paths)
+	return paths
 }
 
 func selfSigned(t testing.TB) (certificate, key []byte) {
 	private := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
-	template := &x509.Certificate{NotAfter: time.Now().Add(24 * time.Hour), DNSNames: []string{"localhost"}}
+	subject := pkix.Name{CommonName: "localhost"} // Java rejects a certificate without an issuer
+	template := &x509.Certificate{Subject: subject, NotAfter: time.Now().Add(24 * time.Hour), DNSNames: []string{"localhost"}}
 	certificate = must(x509.CreateCertificate(rand.Reader, template, template, private.Public(), private))(t)
 	key = must(x509.MarshalPKCS8PrivateKey(private))(t)
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})
@@ -207,7 +212,11 @@ func (p *Postgres) Pooler(t testing.TB, database string) string {
 }
 
 // Query runs statements on a new connection, and returns the first column of the rows of the last one.
+// The URL is that of PostgreSQL, or starts with mysql://. MySQL passes over statements without a result set.
 func Query(url, sql string) (values []string, err error) {
+	if strings.HasPrefix(url, "mysql://") {
+		return queryMySQL(url, sql)
+	}
 	ctx := context.Background()
 	conn, err := pgconn.Connect(ctx, url)
 	if err != nil {
