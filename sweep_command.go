@@ -25,7 +25,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// A Program is what SweepCommand runs. Its fields are the flags of the command fencepost sweep, see docs/services.md.
+// A Program is what SweepCommand runs. Its fields are the flags of the command fencepost sweep, see docs/program.md.
 // In all commands {dir}, {port}, {brokers}, {run} and the other placeholders are replaced. The flags of the broker, such as --ordered,
 // --registry and --schema, are options of SweepBroker.
 type Program struct {
@@ -47,7 +47,7 @@ type Program struct {
 	Timeout           time.Duration // of one run; 0 for the default
 	Parallel          int           // runs at a time; 0 for the default
 
-	Dependencies map[string]string // the URL of each variable, see docs/dependencies.md
+	Dependencies map[string]string // the URL of each variable, see docs/program.md#databases-and-apis
 	Calls        []string          // the HTTP requests that are effects, such as "POST /charges"
 	CallsKey     string            // the header by which a server recognizes a repeated request
 	Expect       map[string]string // "at-least-once" or "exactly-once", for single topics, tables or calls

@@ -28,9 +28,12 @@ func Register(files fs.FS) { embedded = Manual{files} }
 func Embedded() Manual { return embedded }
 
 // Read returns a page such as clients, clients.md or docs/clients.md, or a section such as clients#java.
-// Without a name it returns the list of pages.
+// Without a name it returns the list of pages. For a name of an earlier release it returns the successor.
 func (m Manual) Read(reference string) (string, error) {
 	name, anchor, _ := strings.Cut(reference, "#")
+	if next, isMoved := successor(name, anchor); isMoved {
+		return m.Read(next)
+	}
 	name, err := m.find(name)
 	if err != nil {
 		return "", err
@@ -57,7 +60,7 @@ func (m Manual) find(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	want := pageName(strings.ToLower(strings.ReplaceAll(name, `\`, "/")))
+	want := typedName(name)
 	var names []string
 	for _, file := range files {
 		if strings.EqualFold(pageName(file), want) {
@@ -70,6 +73,9 @@ func (m Manual) find(name string) (string, error) {
 	}
 	return "", fmt.Errorf("unknown page %q", name)
 }
+
+// typedName returns the name of a page that a user has typed, perhaps as a path.
+func typedName(s string) string { return pageName(strings.ToLower(strings.ReplaceAll(s, `\`, "/"))) }
 
 func pageName(file string) string { return strings.TrimSuffix(path.Base(file), ".md") }
 

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -35,7 +36,7 @@ func tried(cells []CellResult) (phrases []string) {
 	}
 	for _, kind := range kinds {
 		n := len(places[kind])
-		phrases = append(phrases, strings.NewReplacer("{}", text.Plural(n, "request"), "#", text.Plural(n, "call")).Replace(kind))
+		phrases = append(phrases, strings.NewReplacer("{}", fmt.Sprint(n, " of its requests to Kafka"), "#", text.Plural(n, "call")).Replace(kind))
 	}
 	return phrases
 }

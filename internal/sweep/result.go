@@ -38,7 +38,7 @@ type Result struct {
 	WithoutFaults []string `json:"without_faults,omitempty"`
 	InOrder       bool     `json:"in_order,omitempty"` // each input file is fed whole before the next
 
-	Tried    []string        `json:"tried"` // each a phrase, such as: kills at 3 requests
+	Tried    []string        `json:"tried"` // each a phrase, such as: a rebalance
 	NotTried []cell.Untried  `json:"not_tried"`
 	Notes    []baseline.Note `json:"notes"`
 	Untested []string        `json:"untested,omitempty"` // the processes and topics that a pass says nothing about, each a phrase

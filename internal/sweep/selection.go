@@ -111,7 +111,7 @@ func CheckPattern(p *spec.Program, pattern string) error {
 	if len(p.Processes) > 0 {
 		want += ", also after " + strings.Join(p.ProcessNames(), ": or ") + ":"
 	}
-	return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as %s, with * for any, or one part such as kill; see fencepost docs running#select-and-allow-cells", pattern, want)
+	return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as %s, with * for any, or one part such as kill; see fencepost docs cells#select-and-allow-cells", pattern, want)
 }
 
 // routePattern matches the last part of a pattern if that begins with a method, as a route does.

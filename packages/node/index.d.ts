@@ -62,7 +62,7 @@ export interface StoredRecord {
 /** The values of a flag that takes NAME=VALUE. */
 export type Pairs = string | string[] | Record<string, string | number | boolean | undefined>
 
-/** The flags of `fencepost sweep`, see `fencepost docs services`. */
+/** The flags of `fencepost sweep`, see `fencepost docs program`. */
 export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed' | 'identity' | 'strict' | 'ignore' | 'partitioner' | 'registry' | 'flags'> {
   /** For each topic the name of a file, or values as in NewRecord. */
   input?: Record<string, string | unknown[]>

@@ -60,7 +60,8 @@ func (a *Application) allows(e *Expected, exchanges []recording.Exchange) bool {
 	return true
 }
 
-// maxExpected is the number of runs without faults that one cell may need.
+// maxExpected is the number of runs without faults that one cell may need. That covers all combinations of three failed requests.
+// With more, a cell is undecided unless one of these runs has its state.
 const maxExpected = 8
 
 // Combinations returns the sets of requests that a right state may leave out, the most likely first, and reports whether those are all.

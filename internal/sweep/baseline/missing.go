@@ -13,7 +13,8 @@ import (
 
 // This file says what has become of the records that an output lacks. Next and Judge both go by it.
 
-// A Fate is what a run shows about a missing record.
+// A Fate is what a run shows about a missing record. A record that is gone or skipped is lost however the run has ended. Stored and
+// Unproven records are lost only if it has come to its end, and a record that may still wait leaves the cell undecided.
 type Fate uint8
 
 const (

@@ -51,7 +51,7 @@ func (b *Baseline) inputsText(inputs []int) string {
 func twiceNotes(sinks []compare.Sink) (notes []Note) {
 	for _, s := range sinks {
 		if s.Twice {
-			notes = append(notes, Note{Name: NoteTwice, Text: "even without faults each record has equal outputs twice in " + phrase.SinkName(s.Name) + ": do two consumers handle it?"})
+			notes = append(notes, Note{Name: NoteTwice, Text: "without any fault, a single instance writes each output twice to " + phrase.SinkName(s.Name) + ": do two of its consumers handle each record?"})
 		}
 	}
 	return notes

@@ -13,7 +13,7 @@ const faultAborted = "aborted"
 
 // abortedFault writes one input record only in an aborted transaction.
 var abortedFault = &Fault{
-	Name: faultAborted, Trouble: cell.TroubleInput, Moment: "an input record was in an aborted transaction", Tried: "aborted input",
+	Name: faultAborted, Trouble: cell.TroubleInput, Moment: "an input record was in an aborted transaction", Tried: "an input record in an aborted transaction",
 	OnRequest: func(*cell.Load) bool { return true }, // Java's consumer reads aborted records by default
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		if l.Records == 0 {

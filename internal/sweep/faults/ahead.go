@@ -25,7 +25,7 @@ var aheadFault = &Fault{
 	},
 }
 
-const commitsAhead = "commits that are ahead"
+const commitsAhead = "a kill at a commit that is ahead of the outputs"
 
 // whyNotAhead returns why no cell looks for commits that are ahead of the outputs, or nil.
 func whyNotAhead(l *cell.Load) []cell.Untried {

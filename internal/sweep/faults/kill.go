@@ -11,10 +11,12 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
+const killsTried = "kills of the program at {}"
+
 // killFault sends SIGKILL before and after each kind of write.
 var killFault = &Fault{
-	Name: cell.Kill, Trouble: cell.TroubleStop, Needs: cell.NeedsWrite, Moment: "killed {}", Tried: "kills at {}", Cells: killCells, Script: playKill,
-	AtRequest: &AtRequest{Moment: cell.TheProcess + " was killed {}", Tried: "kills at {} to the broker", Cells: killsAtRequest, AtTrap: killHeld},
+	Name: cell.Kill, Trouble: cell.TroubleStop, Needs: cell.NeedsWrite, Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
+	AtRequest: &AtRequest{Moment: cell.TheProcess + " was killed {}", Tried: killsTried, Cells: killsAtRequest, AtTrap: killHeld},
 	Gentle:    isBeforeFirstCommit, Breaks: damage,
 }
 

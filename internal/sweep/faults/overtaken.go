@@ -11,10 +11,12 @@ import (
 
 const faultOvertaken = "overtaken"
 
+const overtakenWrite = "a slow write that a commit overtakes"
+
 // overtakenFault holds the first write for longer than a commit takes. If a commit passes its record meanwhile, the program is killed, and
 // the write is dropped.
 var overtakenFault = &Fault{
-	Name: faultOvertaken, Trouble: cell.TroubleStop, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: "a slow write",
+	Name: faultOvertaken, Trouble: cell.TroubleStop, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: overtakenWrite,
 	Cells: overtakenCells, Script: playOvertaken, Slow: true, Gentle: always, Breaks: losses,
 }
 
@@ -23,7 +25,7 @@ var losses = []cell.Outcome{cell.Lost, cell.WrongValue}
 
 func overtakenCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 	if l.Records == 0 || l.Commits+l.Acknowledges == 0 {
-		return nil, cell.NotTried("a slow write", whyNoCommit(l), "")
+		return nil, cell.NotTried(overtakenWrite, whyNoCommit(l), "")
 	}
 	if l.Produces > 0 {
 		all = append(all, l.ProduceTarget().Trial(cell.Before, faultOvertaken, stage.Withhold, cell.FirstRequest))
@@ -32,10 +34,10 @@ func overtakenCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
 	})...)
 	if hidden := l.HiddenCalls(); all == nil && hidden != nil {
-		return nil, cell.NotTried("a slow write", hidden[0].Why, "")
+		return nil, cell.NotTried(overtakenWrite, hidden[0].Why, "")
 	}
 	if all == nil {
-		return nil, cell.NotTried("a slow write", "the sweep sees none of its writes", "--dependency")
+		return nil, cell.NotTried(overtakenWrite, "the sweep sees none of its writes", "--dependency")
 	}
 	return all, nil
 }

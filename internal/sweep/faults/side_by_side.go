@@ -91,7 +91,7 @@ func causeOfTwoInstances(e *cause.Evidence) *cause.Cause {
 		Advice: "let only one instance take each piece of work: lock the rows of an outbox, as with FOR UPDATE SKIP LOCKED, or elect a leader; if it never runs twice, use --instances 1",
 	}
 	if e.AllowsDuplicates {
-		c.Note = &baseline.Note{Name: baseline.NoteDoubled, Text: "two instances side by side repeat outputs in " + phrase.SinkName(e.Finding.Sink) + ", although nothing fails"}
+		c.Note = &baseline.Note{Name: baseline.NoteDoubled, Text: "two instances side by side repeat outputs in " + phrase.SinkName(e.Finding.Sink) + ", although nothing fails: both do work that a single instance does once"}
 	}
 	return c
 }

@@ -34,7 +34,7 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 // leftForAll returns what no process has the needs for.
 func leftForAll(l *cell.Load) (left []cell.Untried) {
 	if l.Requests != nil {
-		return append(whyNotTwice(l), cell.Untried{What: "faults between two processes", Why: "requests have no such cells"})
+		return append(whyNotTwice(l), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults"})
 	}
 	for _, s := range l.Shares[min(1, len(l.Shares)):] {
 		left = append(left, cell.Untried{What: "a second instance of " + s.Process, Why: "it does not read the input"})

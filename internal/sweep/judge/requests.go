@@ -175,7 +175,7 @@ func (h *hearing) halfDone() *Problem {
 func (h *hearing) notes() (all []baseline.Note) {
 	for _, d := range state.Merge(h.best.Differences) {
 		if d.Kind == state.Repeated && h.Tolerates(d) {
-			all = append(all, baseline.Note{Name: baseline.NoteRepeated, Text: fmt.Sprintf("%s gets a record again %s, so its readers have to drop repeats", phrase.PlaceName(d.Sink), h.whyRepeated())})
+			all = append(all, baseline.Note{Name: baseline.NoteRepeated, Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), h.whyRepeated())})
 		}
 	}
 	strays := h.Lens.Strays(h.best.Want, h.got)
@@ -205,7 +205,7 @@ func (h *hearing) notes() (all []baseline.Note) {
 
 func (h *hearing) whyRepeated() string {
 	if h.rec.Cell.Fault == cell.Disconnect {
-		return "after a lost response, as a producer without idempotence sends it"
+		return "a producer without idempotence resends it if the response is lost"
 	}
-	return "if a fault comes after a send and before the program has noted that"
+	return "the program had sent it, but had not yet marked it as sent"
 }

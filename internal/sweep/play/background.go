@@ -33,6 +33,8 @@ type neverDone struct{ error }
 func (neverDone) Is(target error) bool { return target == ErrNeverQuiet }
 
 // Idle starts the program and gives it no input. A sink has a background if it changes in each of two long pauses, so that work after the start does not count.
+// It is played only if a run without faults shows a sign: outputs before the input, records with and without a word of the input in one
+// topic, or no end. So it misses a timer that is silent in those runs, and a timer that is slower than one pause.
 var Idle = surveying(func(p *Player) {
 	survey := &recording.Survey{}
 	p.Rec.Survey = survey

@@ -31,12 +31,15 @@ func compared(r *sweep.Result) []string {
 // method says how a sink is compared.
 func method(s compare.Sink) string {
 	var by []string
+	values := "values"
 	switch s.Method {
 	case compare.ByRows:
 		if len(s.Values) == 0 {
 			return "only by count, because no value is the same in two runs"
 		}
-		return "as whole rows"
+		return "by the whole content"
+	case compare.ByWords:
+		by, values = append(by, "the number of outputs of each input record"), "their values"
 	case compare.ByCount:
 		by = append(by, "count")
 	case compare.ByLast:
@@ -46,7 +49,7 @@ func method(s compare.Sink) string {
 		by = append(by, string(s.Method))
 	}
 	if len(s.Values)+len(s.Fields) > 0 || s.Method == compare.ByValues {
-		by = append(by, "values")
+		by = append(by, values)
 	}
 	if s.Ordered > 0 {
 		by = append(by, "the order within "+text.Plural(s.Ordered, "key"))
@@ -126,7 +129,7 @@ func (all *sinkGroups) add(sink, remark string) {
 	(*all)[i].names = append((*all)[i].names, name)
 }
 
-// items returns a phrase for each group, such as: tables ledger and accounts, by words.
+// items returns a phrase for each group, such as: tables ledger and accounts, by the whole content.
 func (all sinkGroups) items() (items []string) {
 	for _, g := range all {
 		switch names := text.JoinAnd(g.names); {

@@ -208,9 +208,9 @@ func where(r *sweep.Result, f *sweep.Finding) string {
 		moments += " (" + brokeIn(r.Cell(f)) + ")"
 	case again == nil:
 	case *again:
-		moments += " (also in a second run)"
+		moments += " (run twice, and it broke both times)"
 	default:
-		moments += " (not in a second run, so it depends on timing)"
+		moments += " (run twice, and it broke only once, so it depends on timing)"
 	}
 	return fmt.Sprintf("in %s: %s", text.Plural(len(f.Cells), "cell"), text.Printable(moments))
 }
