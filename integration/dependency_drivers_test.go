@@ -21,8 +21,8 @@ func TestDrivers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	env := []string{"NODE_PATH=" + cache + "/examples/billing-node/node_modules"}
-	python := []string{"--", cache + "/drivers/python/bin/python", "drivers/psycopg/billing.py"}
+	env := []string{"NODE_PATH=" + cache + "/drivers/node/node_modules"}
+	python := []string{"--", cache + "/drivers/python/bin/python", "drivers/python/on_psycopg.py"}
 	java := []string{
 		"--", "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Djava.io.tmpdir={dir}", "-cp", cache + "/drivers/spring/jars/*:" + cache + "/drivers/spring/classes",
 		"billing.Accounts", "--spring.kafka.bootstrap-servers={brokers}", "--spring.kafka.consumer.auto-offset-reset=earliest",
@@ -41,7 +41,7 @@ func TestDrivers(t *testing.T) {
 	}{
 		{"psycopg", python, "--wrong", "DATABASE_URL/after/cut/3"},
 		{"psycopg-pipeline", append(slices.Clone(python), "--pipeline"), "--wrong", "DATABASE_URL/after/cut/3"},
-		{"node-postgres", []string{"--", "node", "drivers/node-postgres.js"}, "--wrong", "DATABASE_URL/after/cut/3"},
+		{"node-postgres", []string{"--", "node", "drivers/node/node-postgres.js"}, "--wrong", "DATABASE_URL/after/cut/3"},
 		{"spring", java, "--wrong=true", "SPRING_DATASOURCE_URL/after/cut/4"},
 	} {
 		t.Run("wrong/"+c.driver, func(t *testing.T) {

@@ -1,10 +1,10 @@
 // Raises a customer's balance for each order, with node-postgres. With --wrong it commits the row of the inbox first.
-const { Kafka, logLevel } = require('kafkajs')
 const { Pool } = require('pg')
+const { consume } = require('./orders')
 
 const pool = new Pool({ connectionString: process.env.DATABASE_URL })
 
-/** @param {{ id: string, customer: string, cents: number }} order */
+/** @param {import('./orders').Order} order */
 async function bill(order) {
   const db = await pool.connect()
   try {
@@ -21,12 +21,4 @@ async function bill(order) {
   }
 }
 
-async function main() {
-  const kafka = new Kafka({ brokers: String(process.env.KAFKA_BOOTSTRAP_SERVERS).split(','), logLevel: logLevel.ERROR })
-  const consumer = kafka.consumer({ groupId: 'billing', maxWaitTimeInMs: 500 })
-  await consumer.connect()
-  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
-  await consumer.run({ eachMessage: ({ message }) => bill(JSON.parse(String(message.value))) })
-}
-
-main()
+consume(bill)
