@@ -34,6 +34,9 @@ func (m Manual) Read(reference string) (string, error) {
 	if next, isMoved := successor(name, anchor); isMoved {
 		return m.Read(next)
 	}
+	if pointer, isOutside := outside[typedName(name)]; isOutside {
+		return pointer, nil
+	}
 	name, err := m.find(name)
 	if err != nil {
 		return "", err

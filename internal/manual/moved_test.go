@@ -36,3 +36,20 @@ func TestMoved(t *testing.T) {
 		}
 	}
 }
+
+// TestMovedOutside checks that the page about releases names a section that exists.
+func TestMovedOutside(t *testing.T) {
+	got, err := Manual{os.DirFS("../..")}.Read("docs/releasing.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, target, _ := strings.Cut(strings.TrimSpace(got), repositoryURL)
+	file, anchor, _ := strings.Cut(target, "#")
+	source, err := os.ReadFile("../../" + file)
+	if err != nil {
+		t.Fatalf("%q names no file: %v", got, err)
+	}
+	if _, err := section(parse(string(source)), anchor); err != nil {
+		t.Errorf("%s: %v", file, err)
+	}
+}
