@@ -37,7 +37,7 @@ func passing() *sweep.Result {
 			{Name: "invoices", Method: compare.ByWords},
 			{Name: compare.TableSink.Named("accounts"), Method: compare.ByWords, Values: []string{"balance"}},
 		},
-		Tried:    []string{"kills at 3 requests", "a second instance", "bad input", "4 calls to DATABASE_URL"},
+		Tried:    []string{"kills of the program at 3 of its requests to Kafka", "a second instance", "bad input", "4 calls to DATABASE_URL"},
 		NotTried: []cell.Untried{{What: "brokers that crash", Flag: "--brokers 3"}, {What: "order", Flag: "--ordered"}},
 		Notes:    []baseline.Note{{Name: "blocked", Text: "a record that is not JSON blocks its partition"}},
 		Cells:    []sweep.CellResult{cellResult("fetch/after/kill/first", cell.ExactlyOnce), cellResult("produce/before/kill/first", cell.ExactlyOnce)},

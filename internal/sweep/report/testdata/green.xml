@@ -3,11 +3,11 @@
   <properties>
     <property name="result" value="billing kept its promise, exactly once, in 2 cells (14 s)"></property>
     <property name="compared" value="tables ledger and accounts, by the number of outputs of each input record and their values; topic invoices, by the number of outputs of each input record"></property>
-    <property name="tried" value="kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL"></property>
+    <property name="tried" value="kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL"></property>
     <property name="not tried" value="brokers that crash (--brokers 3); order (--ordered)"></property>
     <property name="note" value="a record that is not JSON blocks its partition (--forbid blocked)"></property>
   </properties>
   <testcase classname="fencepost.fetch" name="fetch/after/kill/first of billing" time="1.500"></testcase>
   <testcase classname="fencepost.produce" name="produce/before/kill/first of billing" time="1.500"></testcase>
-  <system-out>billing kept its promise, exactly once, in 2 cells (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  tried      kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
+  <system-out>billing kept its promise, exactly once, in 2 cells (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  tried      kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
 </testsuite>

@@ -3,7 +3,7 @@
   <properties>
     <property name="result" value="the sweep of billing was interrupted after 2 of 4 cells (14 s)"></property>
     <property name="compared" value="tables ledger and accounts, by the number of outputs of each input record and their values; topic invoices, by the number of outputs of each input record"></property>
-    <property name="tried" value="kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL"></property>
+    <property name="tried" value="kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL"></property>
     <property name="not tried" value="brokers that crash (--brokers 3); order (--ordered)"></property>
     <property name="not run" value="2 cells"></property>
     <property name="note" value="a record that is not JSON blocks its partition (--forbid blocked)"></property>
@@ -16,5 +16,5 @@
   <testcase classname="fencepost.fetch" name="fetch/after/handover/first of billing" time="0.000">
     <error message="not run: the sweep of billing was interrupted after 2 of 4 cells"></error>
   </testcase>
-  <system-out>the sweep of billing was interrupted after 2 of 4 cells (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  tried      kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  not run    2 cells&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
+  <system-out>the sweep of billing was interrupted after 2 of 4 cells (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  tried      kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  not run    2 cells&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
 </testsuite>

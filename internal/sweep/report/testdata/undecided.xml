@@ -4,7 +4,7 @@
     <property name="result" value="billing kept its promise, exactly once, in 2 of 3 cells; 1 is undecided (14 s)"></property>
     <property name="compared" value="tables ledger and accounts, by the number of outputs of each input record and their values; topic invoices, by the number of outputs of each input record"></property>
     <property name="no faults" value="the two runs agree only if each input file is whole before the next, so all cells are fed in that way; 1 output for each record in &#34;invoices&#34;"></property>
-    <property name="tried" value="kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL"></property>
+    <property name="tried" value="kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL"></property>
     <property name="not tried" value="brokers that crash (--brokers 3); order (--ordered)"></property>
     <property name="note" value="a record that is not JSON blocks its partition (--forbid blocked)"></property>
   </properties>
@@ -13,5 +13,5 @@
   <testcase classname="fencepost.produce" name="produce/before/fatal/first of billing" time="1.500">
     <skipped message="undecided: produce/before/fatal/first">undecided  orders &#34;o-01&#34; (line 1): not in &#34;invoices&#34;, but records still wait in table &#34;outbox&#34;</skipped>
   </testcase>
-  <system-out>billing kept its promise, exactly once, in 2 of 3 cells; 1 is undecided (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  no faults  the two runs agree only if each input file is whole before the next, so all cells are fed in that way&#xA;             1 output for each record in &#34;invoices&#34;&#xA;  tried      kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
+  <system-out>billing kept its promise, exactly once, in 2 of 3 cells; 1 is undecided (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  no faults  the two runs agree only if each input file is whole before the next, so all cells are fed in that way&#xA;             1 output for each record in &#34;invoices&#34;&#xA;  tried      kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
 </testsuite>

@@ -3,7 +3,7 @@
   <properties>
     <property name="result" value="billing broke its promise, exactly once, in 1 of 6 cells; 1 bug (14 s)"></property>
     <property name="compared" value="tables ledger and accounts, by the number of outputs of each input record and their values; topic invoices, by the number of outputs of each input record"></property>
-    <property name="tried" value="kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL"></property>
+    <property name="tried" value="kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL"></property>
     <property name="not tried" value="brokers that crash (--brokers 3); order (--ordered)"></property>
     <property name="note" value="a record that is not JSON blocks its partition (--forbid blocked)"></property>
   </properties>
@@ -22,5 +22,5 @@
   <testcase classname="fencepost.fetch" name="fetch/after/handover/3 of billing" time="1.500">
     <skipped message="not reached: fetch/after/handover/3">the group has one partition</skipped>
   </testcase>
-  <system-out>billing broke its promise, exactly once, in 1 of 6 cells; 1 bug (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  tried      kills at 3 requests, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;&#xA;bugs&#xA;  1. wrong value: accounts.balance of &#34;c-2&#34; is 97006, and 98503 without faults (at pause)&#xA;</system-out>
+  <system-out>billing broke its promise, exactly once, in 1 of 6 cells; 1 bug (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  tried      kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;&#xA;bugs&#xA;  1. wrong value: accounts.balance of &#34;c-2&#34; is 97006, and 98503 without faults (at pause)&#xA;</system-out>
 </testsuite>
