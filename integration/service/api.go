@@ -2,6 +2,7 @@ package main
 
 import (
 	"crypto/rand"
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"log"
@@ -9,12 +10,9 @@ import (
 	"os"
 	"strings"
 	"time"
-
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// These designs get their orders as HTTP requests on 127.0.0.1:$PORT, such as those of ../testdata. They use the PostgreSQL of
+// These designs get their orders as HTTP requests on 127.0.0.1:$PORT, such as those of ../testdata. They use the database of
 // DATABASE_URL with the tables of api.sql, and write the topics orders, payments and cancellations. Each is right without a bug.
 //
 //	api          writes a row and an event, with a relay in the same process; see save and saveOnce for the bugs
@@ -40,10 +38,8 @@ func init() {
 
 func withDatabase(run func()) func() {
 	return func() {
-		var err error
-		database, err = pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
-		check(err)
-		check(database.Ping(ctx))
+		database = open("DATABASE_URL")
+		check(database.Ping())
 		run()
 	}
 }
@@ -122,16 +118,17 @@ func orderOnTimer() {
 func runJob() error {
 	var id int64
 	var o newOrder
-	err := database.QueryRow(ctx, "SELECT id, ref, cents FROM jobs ORDER BY id LIMIT 1").Scan(&id, &o.Ref, &o.Cents)
+	err := statement{"SELECT id, ref, cents FROM jobs ORDER BY id LIMIT 1"}.scan(database, &id, &o.Ref, &o.Cents)
 	if err == nil {
-		err = save(func(tx pgx.Tx) (event, error) {
-			if err := tx.QueryRow(ctx, "DELETE FROM jobs WHERE id = $1 RETURNING id", id).Scan(&id); err != nil {
+		err = save(func(tx *sql.Tx) (event, error) {
+			err := statement{"DELETE FROM jobs WHERE id = $1", id}.change(tx, sql.ErrNoRows)
+			if err != nil {
 				return event{}, err
 			}
 			return insertOrder(o, new(int64))(tx)
 		})
 	}
-	if errors.Is(err, pgx.ErrNoRows) {
+	if errors.Is(err, sql.ErrNoRows) {
 		return nil
 	}
 	return err
@@ -181,7 +178,7 @@ func statusOf(err error) int {
 		return http.StatusUnauthorized
 	case errors.Is(err, errConflict):
 		return http.StatusConflict
-	case errors.Is(err, pgx.ErrNoRows):
+	case errors.Is(err, sql.ErrNoRows):
 		return http.StatusNotFound
 	}
 	return http.StatusServiceUnavailable

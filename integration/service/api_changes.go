@@ -1,36 +1,40 @@
 package main
 
 import (
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // A change writes rows, and returns the event that announces them.
-type change func(pgx.Tx) (event, error)
+type change func(*sql.Tx) (event, error)
 
 func insertOrder(o newOrder, id *int64) change {
-	return func(tx pgx.Tx) (event, error) {
-		return eventFor("orders", o), tx.QueryRow(ctx, "INSERT INTO orders (ref, cents) VALUES ($1, $2) RETURNING id", o.Ref, o.Cents).Scan(id)
+	return func(tx *sql.Tx) (event, error) {
+		return eventFor("orders", o), insert(tx, statement{"INSERT INTO orders (ref, cents) VALUES ($1, $2)", o.Ref, o.Cents}, id)
 	}
 }
 
-func payOrder(id string) change {
-	return func(tx pgx.Tx) (event, error) {
-		var o newOrder
-		err := tx.QueryRow(ctx, "UPDATE orders SET paid = true WHERE id::text = $1 RETURNING ref, cents", id).Scan(&o.Ref, &o.Cents)
-		return eventFor("payments", o), err
-	}
-}
+func payOrder(id string) change { return updateOrder(id, "paid = true", "payments") }
 
-func cancelOrder(id string) change {
-	return func(tx pgx.Tx) (event, error) {
+func cancelOrder(id string) change { return updateOrder(id, "status = 'cancelled'", "cancellations") }
+
+func updateOrder(id, assignment, topic string) change {
+	return func(tx *sql.Tx) (event, error) {
+		update := "UPDATE orders SET " + assignment + " WHERE id::text = $1"
+		query := update + " RETURNING ref, cents"
+		if isMySQL {
+			query = "SELECT ref, cents FROM orders WHERE id = $1"
+			if err := (statement{update, id}).runIn(tx); err != nil {
+				return event{}, err
+			}
+		}
 		var o newOrder
-		err := tx.QueryRow(ctx, "UPDATE orders SET status = 'cancelled' WHERE id::text = $1 RETURNING ref, cents", id).Scan(&o.Ref, &o.Cents)
-		return eventFor("cancellations", o), err
+		err := statement{query, id}.scan(tx, &o.Ref, &o.Cents)
+		return eventFor(topic, o), err
 	}
 }
 
@@ -41,7 +45,7 @@ func sendsAfterCommit() bool {
 // save commits a change together with its event in the outbox. Its bugs send the event before or after the commit.
 func save(c change) error {
 	var e event
-	err := pgx.BeginFunc(ctx, database, func(tx pgx.Tx) (err error) {
+	err := inTransaction(database, func(tx *sql.Tx) (err error) {
 		e, err = c(tx)
 		if err != nil || sendsAfterCommit() {
 			return err
@@ -49,8 +53,7 @@ func save(c change) error {
 		if bug == "sends-first" {
 			return send(e)
 		}
-		_, err = tx.Exec(ctx, "INSERT INTO outbox (topic, key, value) VALUES ($1, $2, $3)", e.Topic, e.Key, e.Value)
-		return err
+		return statement{"INSERT INTO outbox (topic, key, value) VALUES ($1, $2, $3)", e.Topic, e.Key, e.Value}.runIn(tx)
 	})
 	if err != nil || !sendsAfterCommit() {
 		return err
@@ -66,7 +69,7 @@ func saveOnce(key string, c change) (err error) {
 	case key == "":
 		return save(c)
 	case bug == "key-before":
-		err = keyInserted(database.QueryRow(ctx, insertKeySQL, key))
+		err = insertKey(database, key)
 		if err == nil {
 			err = save(c)
 		}
@@ -76,7 +79,7 @@ func saveOnce(key string, c change) (err error) {
 			err = save(c)
 		}
 		if err == nil {
-			err = statement{insertKeySQL, key}.run()
+			err = insertKey(database, key)
 		}
 	case bug == "checks-first":
 		err = checkKey(key)
@@ -92,11 +95,14 @@ func saveOnce(key string, c change) (err error) {
 	return err
 }
 
-const insertKeySQL = "INSERT INTO idempotency_keys VALUES ($1) ON CONFLICT DO NOTHING RETURNING key"
+// insertKey returns errRepeated if the key is there already.
+func insertKey(in session, key string) error {
+	return statement{"INSERT INTO idempotency_keys VALUES ($1) ON CONFLICT DO NOTHING", key}.change(in, errRepeated)
+}
 
 func withKey(key string, c change) change {
-	return func(tx pgx.Tx) (event, error) {
-		err := keyInserted(tx.QueryRow(ctx, insertKeySQL, key))
+	return func(tx *sql.Tx) (event, error) {
+		err := insertKey(tx, key)
 		reliesOnCheck := bug == "checks-first" && errors.Is(err, errRepeated)
 		if err != nil && !reliesOnCheck {
 			return event{}, err
@@ -105,18 +111,9 @@ func withKey(key string, c change) change {
 	}
 }
 
-// keyInserted reads the result of insertKeySQL.
-func keyInserted(result pgx.Row) error {
-	err := result.Scan(new(string))
-	if errors.Is(err, pgx.ErrNoRows) {
-		return errRepeated
-	}
-	return err
-}
-
 func checkKey(key string) error {
 	var found bool
-	err := database.QueryRow(ctx, "SELECT EXISTS (SELECT FROM idempotency_keys WHERE key = $1)", key).Scan(&found)
+	err := statement{"SELECT EXISTS (SELECT 1 FROM idempotency_keys WHERE key = $1)", key}.scan(database, &found)
 	if found {
 		return errRepeated
 	}

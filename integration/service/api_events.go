@@ -9,7 +9,6 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -22,6 +21,8 @@ type event struct {
 func eventFor(topic string, o newOrder) event {
 	return event{Topic: name(topic), Key: o.Ref, Value: fmt.Sprintf(`{"id": %q, "cents": %d}`, o.Ref, o.Cents)}
 }
+
+func (e *event) columns() []any { return []any{&e.ID, &e.Topic, &e.Key, &e.Value} }
 
 func (e event) record() *kgo.Record {
 	return &kgo.Record{Topic: e.Topic, Key: []byte(e.Key), Value: []byte(e.Value)}
@@ -63,8 +64,7 @@ func relayEvents() {
 
 // sendOutbox deletes each row after its acknowledgement. With the bug deletes-at-shutdown, SIGTERM ends that wait.
 func sendOutbox(running context.Context) error {
-	rows, _ := database.Query(ctx, "SELECT id, topic, key, value FROM outbox ORDER BY id")
-	events, err := pgx.CollectRows(rows, pgx.RowToStructByPos[event])
+	events, err := collect(statement{"SELECT id, topic, key, value FROM outbox ORDER BY id"}, (*event).columns)
 	if err != nil {
 		return err
 	}

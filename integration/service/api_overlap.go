@@ -1,11 +1,11 @@
 package main
 
 import (
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"net/http"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -40,8 +40,7 @@ func init() {
 }
 
 func sendAboveLastID() error {
-	rows, _ := database.Query(ctx, "SELECT id, topic, key, value FROM outbox WHERE id > (SELECT id FROM relay_position) ORDER BY id")
-	events, err := pgx.CollectRows(rows, pgx.RowToStructByPos[event])
+	events, err := collect(statement{"SELECT id, topic, key, value FROM outbox WHERE id > (SELECT id FROM relay_position) ORDER BY id"}, (*event).columns)
 	for _, e := range events {
 		if err == nil {
 			err = send(e)
@@ -69,10 +68,10 @@ func confirmOrders() {
 var errConflict = errors.New("sold out, or changed by another request")
 
 // apiStock takes the item of an order from its URL.
-func apiStock(take func(tx pgx.Tx, item string) error) {
+func apiStock(take func(tx *sql.Tx, item string) error) {
 	go relayEvents()
 	routeOrders(http.StatusCreated, func(r *http.Request, o newOrder) (any, error) {
-		return "ordered", save(func(tx pgx.Tx) (event, error) {
+		return "ordered", save(func(tx *sql.Tx) (event, error) {
 			if err := take(tx, r.FormValue("item")); err != nil {
 				return event{}, err
 			}
@@ -82,67 +81,59 @@ func apiStock(take func(tx pgx.Tx, item string) error) {
 	serve()
 }
 
-func takeLocked(tx pgx.Tx, item string) error {
+func takeLocked(tx *sql.Tx, item string) error {
 	query := "SELECT units FROM stock WHERE item = $1"
 	if bug == "" {
 		query += " FOR UPDATE"
 	}
 	var units int
-	err := tx.QueryRow(ctx, query, item).Scan(&units)
+	err := statement{query, item}.scan(tx, &units)
 	switch {
 	case err != nil:
 		return err
 	case units == 0:
 		return errConflict
 	case bug == "checks-then-takes":
-		return changeOne(tx, "UPDATE stock SET units = units - 1 WHERE item = $1", item)
+		return statement{"UPDATE stock SET units = units - 1 WHERE item = $1", item}.change(tx, errConflict)
 	}
-	return changeOne(tx, "UPDATE stock SET units = $2 WHERE item = $1", item, units-1)
+	return statement{"UPDATE stock SET units = $2 WHERE item = $1", item, units - 1}.runIn(tx)
 }
 
-func takeAtOnce(tx pgx.Tx, item string) error {
-	return changeOne(tx, "UPDATE stock SET units = units - 1 WHERE item = $1 AND units > 0", item)
+func takeAtOnce(tx *sql.Tx, item string) error {
+	return statement{"UPDATE stock SET units = units - 1 WHERE item = $1 AND units > 0", item}.change(tx, errConflict)
 }
 
-func takeIfUnchanged(tx pgx.Tx, item string) error {
+func takeIfUnchanged(tx *sql.Tx, item string) error {
 	var units, version int
-	if err := tx.QueryRow(ctx, "SELECT units, version FROM stock WHERE item = $1", item).Scan(&units, &version); err != nil {
+	err := statement{"SELECT units, version FROM stock WHERE item = $1", item}.scan(tx, &units, &version)
+	if err != nil {
 		return err
 	}
 	if units == 0 {
 		return errConflict
 	}
-	return changeOne(tx, "UPDATE stock SET units = $2, version = version + 1 WHERE item = $1 AND version = $3", item, units-1, version)
+	return statement{"UPDATE stock SET units = $2, version = version + 1 WHERE item = $1 AND version = $3", item, units - 1, version}.change(tx, errConflict)
 }
 
-func bookSeat(tx pgx.Tx, seat string) error {
+func bookSeat(tx *sql.Tx, seat string) error {
 	if bug == "" {
-		return changeOne(tx, "INSERT INTO seats (name, unique_name) VALUES ($1, $1) ON CONFLICT DO NOTHING", seat)
+		return statement{"INSERT INTO seats (name, unique_name) VALUES ($1, $1) ON CONFLICT DO NOTHING", seat}.change(tx, errConflict)
 	}
 	var isTaken bool
-	err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM seats WHERE name = $1)", seat).Scan(&isTaken)
+	err := statement{"SELECT EXISTS (SELECT 1 FROM seats WHERE name = $1)", seat}.scan(tx, &isTaken)
 	switch {
 	case err != nil:
 		return err
 	case isTaken:
 		return errConflict
 	}
-	return changeOne(tx, "INSERT INTO seats (name) VALUES ($1)", seat)
+	return statement{"INSERT INTO seats (name) VALUES ($1)", seat}.change(tx, errConflict)
 }
 
 // takeWithSalt changes the row of its item first, and then the row that all requests share.
-func takeWithSalt(tx pgx.Tx, item string) error {
+func takeWithSalt(tx *sql.Tx, item string) error {
 	if err := takeAtOnce(tx, item); err != nil {
 		return err
 	}
 	return takeLocked(tx, "salt")
-}
-
-// changeOne returns errConflict if a statement changes no row.
-func changeOne(tx pgx.Tx, sql string, values ...any) error {
-	tag, err := tx.Exec(ctx, sql, values...)
-	if err == nil && tag.RowsAffected() == 0 {
-		return errConflict
-	}
-	return err
 }

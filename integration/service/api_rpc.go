@@ -3,14 +3,11 @@ package main
 import (
 	"encoding/json"
 	"net/http"
-	"os"
 	"sync"
-
-	"github.com/jackc/pgx/v5/pgxpool"
 )
 
 // The design api-rpc has all its operations at POST /rpc, and their idempotency keys in the body. See saveWithKey and pay for its bugs.
-func init() { designs["api-rpc"] = apiRPC }
+func init() { designs["api-rpc"] = withDatabase(apiRPC) }
 
 // An rpcCall is the body of POST /rpc.
 type rpcCall struct {
@@ -23,10 +20,6 @@ type rpcCall struct {
 }
 
 func apiRPC() {
-	var err error
-	database, err = pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
-	check(err)
-	check(database.Ping(ctx))
 	go relayEvents()
 	route("POST /rpc", http.StatusOK, func(r *http.Request) (any, error) {
 		var c rpcCall
@@ -66,8 +59,12 @@ func saveWithKey(key string, c change) error {
 // pay marks an order as paid, and books its amount. With the bug pays-in-parts it has no transaction for the two.
 func pay(id string) error {
 	mark := statement{"UPDATE orders SET paid = true WHERE id::text = $1", id}
+	book := statement{"INSERT INTO ledger (order_id, cents) SELECT ref, cents FROM orders WHERE id::text = $1", id}
 	if bug == "pays-in-parts" {
-		return oneByOne(mark, statement{"INSERT INTO ledger (order_id, cents) SELECT ref, cents FROM orders WHERE id::text = $1", id})
+		return oneByOne(mark, book)
+	}
+	if isMySQL {
+		return transact(mark, book)
 	}
 	return statement{"WITH paid AS (UPDATE orders SET paid = true WHERE id::text = $1 RETURNING ref, cents) INSERT INTO ledger (order_id, cents) SELECT * FROM paid", id}.run()
 }

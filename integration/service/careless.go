@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -36,15 +35,12 @@ func noAcks() {
 }
 
 func recreates() {
-	conn, err := pgx.Connect(ctx, os.Getenv("DATABASE_URL"))
-	check(err)
-	run := func(sql string, values ...any) {
-		_, err := conn.Exec(ctx, sql, values...)
-		check(err)
-	}
-	run("DROP TABLE IF EXISTS parcels")
-	run("CREATE TABLE parcels (id text PRIMARY KEY)")
-	eachOrder(func(_ *kgo.Client, o order) { run("INSERT INTO parcels VALUES ($1) ON CONFLICT DO NOTHING", o.ID) })
+	database = open("DATABASE_URL")
+	check(statement{"DROP TABLE IF EXISTS parcels"}.run())
+	check(statement{"CREATE TABLE parcels (id varchar(20) PRIMARY KEY)"}.run())
+	eachOrder(func(_ *kgo.Client, o order) {
+		check(statement{"INSERT INTO parcels VALUES ($1) ON CONFLICT DO NOTHING", o.ID}.run())
+	})
 }
 
 func rewrites() {

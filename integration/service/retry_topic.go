@@ -3,23 +3,19 @@ package main
 import (
 	"encoding/json"
 	"log"
-	"os"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The designs of this file use the PostgreSQL of DATABASE_URL. sql-retries is the other two in one process.
+// The designs of this file use the database of DATABASE_URL. sql-retries is the other two in one process.
 func init() {
 	for name, run := range map[string]func(){
 		"sql-first-try": tryOnce, "sql-second-try": retryOrders,
 		"sql-retries": func() { go retryOrders(); tryOnce() },
 	} {
 		designs[name] = func() {
-			var err error
-			database, err = pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
-			check(err)
+			database = open("DATABASE_URL")
 			run()
 		}
 	}

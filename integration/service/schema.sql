@@ -1,4 +1,4 @@
--- The tables of the designs in postgres.go, and of the services in ../drivers.
+-- The tables of the designs in sql.go, and of the services in ../drivers.
 CREATE TABLE inbox (order_id text PRIMARY KEY, seen timestamptz DEFAULT now());
 CREATE TABLE ledger (id bigserial PRIMARY KEY, order_id text, cents integer);
 CREATE TABLE accounts (customer text PRIMARY KEY, balance bigint);

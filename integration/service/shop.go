@@ -3,11 +3,9 @@ package main
 import (
 	"encoding/json"
 	"log"
-	"os"
 	"slices"
 	"strings"
 
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -15,15 +13,13 @@ func init() { designs["sql-shop"] = sqlShop }
 
 // sqlShop writes a row of the ledger for each order. Its bugs are independent of each other, and BUG lists them with commas.
 func sqlShop() {
-	var err error
-	database, err = pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
-	check(err)
+	database = open("DATABASE_URL")
 	has := func(name string) bool { return slices.Contains(strings.Split(bug, ","), name) }
 	write := func(o order) error {
 		if has("checks-first") {
 			return unless("ledger", o, addRow(o).run)
 		}
-		return statement{"INSERT INTO ledger (order_id, cents) SELECT $1, $2 WHERE NOT EXISTS (SELECT FROM ledger WHERE order_id = $1)", o.ID, o.Cents}.run()
+		return statement{"INSERT INTO ledger (order_id, cents) SELECT $1, $2 WHERE NOT EXISTS (SELECT 1 FROM ledger WHERE order_id = $1)", o.ID, o.Cents}.run()
 	}
 	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
 	for {

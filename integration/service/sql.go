@@ -1,28 +1,24 @@
 package main
 
 import (
+	"database/sql"
 	"errors"
 	"log"
 	"os"
 	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// These designs use the PostgreSQL of DATABASE_URL, with the tables of schema.sql. Each is right without a bug.
+// These designs use the database of DATABASE_URL, with the tables of schema.sql. Each is right without a bug.
 func init() {
 	for name, handle := range map[string]func(*kgo.Client, order) error{
 		"sql-cache": sqlCache, "sql-inbox": sqlInbox, "sql-balance": sqlBalance, "sql-transfer": sqlTransfer, "sql-latest": sqlLatest,
 		"sql-outbox": sqlOutbox, "sql-pools": sqlPools,
 	} {
 		designs[name] = func() {
-			var err error
-			database, err = pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
-			check(err)
+			database = open("DATABASE_URL")
 			if name == "sql-outbox" && bug == "" {
 				go relayOutbox()
 			}
@@ -30,8 +26,6 @@ func init() {
 		}
 	}
 }
-
-var database *pgxpool.Pool
 
 // handleOrders commits each record after its work, and exits after an error.
 func handleOrders(handle func(*kgo.Client, order) error) {
@@ -44,30 +38,10 @@ func handleOrders(handle func(*kgo.Client, order) error) {
 	}
 }
 
-// A statement is SQL, followed by its arguments.
-type statement []any
-
-// transact runs statements in one transaction.
-func transact(statements ...statement) error {
-	return pgx.BeginFunc(ctx, database, func(tx pgx.Tx) error {
-		for _, s := range statements {
-			if _, err := tx.Exec(ctx, s[0].(string), s[1:]...); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-func (s statement) run() error {
-	_, err := database.Exec(ctx, s[0].(string), s[1:]...)
-	return err
-}
-
 // once runs statements in one transaction with the order's row in the inbox, unless it has one.
 func once(o order, statements ...statement) error {
 	err := transact(append([]statement{markSeen(o)}, statements...)...)
-	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "23505" { // unique_violation
+	if isDuplicateKey(err) {
 		return nil
 	}
 	return err
@@ -76,7 +50,8 @@ func once(o order, statements ...statement) error {
 // unless runs work if a table has no row for the order.
 func unless(table string, o order, work func() error) error {
 	var found bool
-	if err := database.QueryRow(ctx, "SELECT EXISTS (SELECT FROM "+table+" WHERE order_id = $1)", o.ID).Scan(&found); err != nil || found {
+	err := statement{"SELECT EXISTS (SELECT 1 FROM " + table + " WHERE order_id = $1)", o.ID}.scan(database, &found)
+	if err != nil || found {
 		return err
 	}
 	return work()
@@ -130,25 +105,18 @@ func sqlInbox(_ *kgo.Client, o order) error {
 }
 
 // second is the pool of REPORTING_URL.
-var second = sync.OnceValue(func() *pgxpool.Pool {
-	pool, err := pgxpool.New(ctx, os.Getenv("REPORTING_URL"))
-	check(err)
-	return pool
-})
+var second = sync.OnceValue(func() *sql.DB { return open("REPORTING_URL") })
 
 // sqlPools writes a row of the ledger, and one of the table latest with a second pool.
 func sqlPools(_ *kgo.Client, o order) (err error) {
-	const insert = "INSERT INTO latest VALUES ($1, $1, $2) ON CONFLICT DO NOTHING"
+	write := statement{"INSERT INTO latest VALUES ($1, $1, $2) ON CONFLICT DO NOTHING", o.ID, o.Cents}
 	switch {
 	case bug == "reads", bug == "writes-in-cells" && os.Getenv("FENCEPOST_CELL") == "none":
-		_, err = second().Exec(ctx, "SELECT FROM latest")
+		err = statement{"SELECT 1 FROM latest"}.runIn(second())
 	case bug == "transacts":
-		err = pgx.BeginFunc(ctx, second(), func(tx pgx.Tx) error {
-			_, err := tx.Exec(ctx, insert, o.ID, o.Cents)
-			return err
-		})
+		err = inTransaction(second(), func(tx *sql.Tx) error { return write.runIn(tx) })
 	default:
-		_, err = second().Exec(ctx, insert, o.ID, o.Cents)
+		err = write.runIn(second())
 	}
 	return errors.Join(err, once(o, addRow(o)))
 }
@@ -194,11 +162,18 @@ func sqlTransfer(_ *kgo.Client, o order) error {
 
 // sqlLatest stores each customer's last order.
 func sqlLatest(_ *kgo.Client, o order) error {
-	sql := "INSERT INTO latest VALUES ($1, $2, $3) ON CONFLICT (customer) DO UPDATE SET order_id = $2, cents = $3"
-	if bug != "overwrites" {
-		sql += " WHERE latest.order_id < $2"
+	var onConflict string
+	switch overwrites := bug == "overwrites"; {
+	case isMySQL && overwrites:
+		onConflict = "ON DUPLICATE KEY UPDATE order_id = $2, cents = $3"
+	case isMySQL:
+		onConflict = "ON DUPLICATE KEY UPDATE cents = IF(order_id < $2, $3, cents), order_id = GREATEST(order_id, $2)"
+	case overwrites:
+		onConflict = "ON CONFLICT (customer) DO UPDATE SET order_id = $2, cents = $3"
+	default:
+		onConflict = "ON CONFLICT (customer) DO UPDATE SET order_id = $2, cents = $3 WHERE latest.order_id < $2"
 	}
-	return statement{sql, o.Customer, o.ID, o.Cents}.run()
+	return statement{"INSERT INTO latest VALUES ($1, $2, $3) " + onConflict, o.Customer, o.ID, o.Cents}.run()
 }
 
 // sqlOutbox writes a row of the ledger, and sends an invoice at least once.
@@ -217,8 +192,7 @@ func sqlOutbox(client *kgo.Client, o order) error {
 func relayOutbox() {
 	client := newClient(producerOptions())
 	for range time.Tick(slowWork / 4) {
-		rows, _ := database.Query(ctx, "SELECT order_id FROM outbox ORDER BY id")
-		ids, err := pgx.CollectRows(rows, pgx.RowTo[string])
+		ids, err := collect(statement{"SELECT order_id FROM outbox ORDER BY id"}, func(id *string) []any { return []any{id} })
 		check(err)
 		for _, id := range ids {
 			check(client.ProduceSync(ctx, invoice(id)).FirstErr())
