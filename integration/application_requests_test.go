@@ -21,23 +21,26 @@ var (
 
 func TestApplicationWithKeyInBody(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testApplicationWithKeyInBody)
+}
+
+func testApplicationWithKeyInBody(t *testing.T, server sqlServer) {
 	afterCommit := []string{"--only", "DATABASE_URL/after/kill/POST-rpc.1"}
 	t.Run("a retry", func(t *testing.T) {
 		t.Parallel()
-		r := sweepCommand(t, nil, slices.Concat(afterCommit, keyInBody), withKeyInBody.args(t, pg, "key-in-memory"))
+		r := sweepCommand(t, nil, slices.Concat(afterCommit, keyInBody), withKeyInBody.args(t, server, "key-in-memory"))
 		wantFinding(t, r, cell.Duplicated, `got 200 after a retry, and it is more than once in table "orders"`, "store the idempotency key in the same transaction")
 	})
 	t.Run("twice", func(t *testing.T) {
 		needsAllPairs(t)
 		t.Parallel()
-		r := sweepCommand(t, nil, append([]string{"--only", "twice"}, keyInBody...), withKeyInBody.args(t, pg, "checks-first"))
+		r := sweepCommand(t, nil, append([]string{"--only", "twice"}, keyInBody...), withKeyInBody.args(t, server, "checks-first"))
 		wantFinding(t, r, cell.Duplicated, "twice at once", "unique constraint")
 	})
 	t.Run("without the flag", func(t *testing.T) {
 		needsAllPairs(t)
 		t.Parallel()
-		r := sweepCommand(t, nil, afterCommit, withKeyInBody.args(t, pg, "key-in-memory"))
+		r := sweepCommand(t, nil, afterCommit, withKeyInBody.args(t, server, "key-in-memory"))
 		suggests := func(u cell.Untried) bool { return strings.Contains(u.Flag, strings.Join(keyInBody, " ")) }
 		if !r.Passed() || !slices.ContainsFunc(r.NotTried, suggests) {
 			t.Errorf("%d cells break, and not tried are %v", r.Broken, r.NotTried)
@@ -48,9 +51,12 @@ func TestApplicationWithKeyInBody(t *testing.T) {
 // TestRightApplicationWithKeyInBody runs five whole sweeps.
 func TestRightApplicationWithKeyInBody(t *testing.T) {
 	needsAllPairs(t)
-	pg := servertest.StartPostgres(t)
-	for range 5 {
-		wantExactlyOnce(t, sweepCommand(t, nil, keyInBody, withKeyInBody.args(t, pg, "")))
+	onPostgres(t, testRightApplicationWithKeyInBody)
+}
+
+func testRightApplicationWithKeyInBody(t *testing.T, server sqlServer) {
+	for range repeats(server, 5) {
+		wantExactlyOnce(t, sweepCommand(t, nil, keyInBody, withKeyInBody.args(t, server, "")))
 	}
 }
 
@@ -59,7 +65,11 @@ var withOperations = application{"api-rpc", "rpc.http"}
 // TestApplicationWithOperations has a bug in the second operation at a path. The pattern has no number of an operation.
 func TestApplicationWithOperations(t *testing.T) {
 	t.Parallel()
-	r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill/POST-rpc.1"}, withOperations.args(t, servertest.StartPostgres(t), "pays-in-parts"))
+	onPostgres(t, testApplicationWithOperations)
+}
+
+func testApplicationWithOperations(t *testing.T, server sqlServer) {
+	r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill/POST-rpc.1"}, withOperations.args(t, server, "pays-in-parts"))
 	wantFinding(t, r, cell.HalfDone, `POST /rpc (line 24) got no response. It is in table "orders", and not in table "ledger"`)
 	var got []string
 	for _, c := range r.Cells {
@@ -73,9 +83,12 @@ func TestApplicationWithOperations(t *testing.T) {
 // TestRightApplicationWithOperations runs five whole sweeps.
 func TestRightApplicationWithOperations(t *testing.T) {
 	needsAllPairs(t)
-	pg := servertest.StartPostgres(t)
-	for range 5 {
-		r := sweepCommand(t, nil, nil, withOperations.args(t, pg, ""))
+	onPostgres(t, testRightApplicationWithOperations)
+}
+
+func testRightApplicationWithOperations(t *testing.T, server sqlServer) {
+	for range repeats(server, 5) {
+		r := sweepCommand(t, nil, nil, withOperations.args(t, server, ""))
 		if wantExactlyOnce(t, r); len(r.WithoutFaults) != 2 {
 			t.Errorf("want two operations: %q", r.WithoutFaults)
 		}

@@ -33,10 +33,10 @@ var (
 func (a application) String() string { return a.design + "/" + strings.TrimSuffix(a.requests, ".http") }
 
 // args returns the flags and the command of a sweep.
-func (a application) args(t *testing.T, pg *servertest.Postgres, bug string) []string {
+func (a application) args(t *testing.T, server sqlServer, bug string) []string {
 	args := []string{"--requests", "testdata/" + a.requests, "--env", "PORT={port:web}"}
 	if a != forwarding {
-		args = append(args, "--dependency", "DATABASE_URL="+pg.NewDatabase(t, readFile(t, "service/api.sql")))
+		args = append(args, "--dependency", "DATABASE_URL="+newDatabase(t, server, "api.sql"))
 	}
 	if a != threeProcesses {
 		return append(args, service(t, a.design, bug)...)
@@ -48,7 +48,10 @@ func (a application) args(t *testing.T, pg *servertest.Postgres, bug string) []s
 // TestApplicationBugs runs each bug in the cell that is there to find it.
 func TestApplicationBugs(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testApplicationBugs)
+}
+
+func testApplicationBugs(t *testing.T, server sqlServer) {
 	const quick = true // it also runs without -all-pairs
 	for _, c := range []struct {
 		application
@@ -77,21 +80,27 @@ func TestApplicationBugs(t *testing.T) {
 		{threeProcesses, "no-group", "worker:DATABASE_URL/before/kill", cell.Lost, []string{"give the consumer a group"}, !quick},
 	} {
 		t.Run(c.application.String()+"/"+c.bug, func(t *testing.T) {
+			if c.application == forwarding {
+				skipOnMySQL(t, server)
+			}
 			if !c.quick {
 				needsAllPairs(t)
 			}
 			t.Parallel()
-			wantFinding(t, sweepCommand(t, nil, []string{"--only", c.cell}, c.args(t, pg, c.bug)), c.outcome, c.words...)
+			wantFinding(t, sweepCommand(t, nil, []string{"--only", c.cell}, c.args(t, server, c.bug)), c.outcome, c.words...)
 		})
 	}
-	t.Cleanup(func() { wantNoCopies(t, pg) })
 }
 
 // TestApplicationThatCancels has a route that writes the status cancelled, which is no sign that the application has given up.
 func TestApplicationThatCancels(t *testing.T) {
 	needsAllPairs(t)
 	t.Parallel()
-	args := application{"api", "orders-with-cancel.http"}.args(t, servertest.StartPostgres(t), "commits-first")
+	onPostgres(t, testApplicationThatCancels)
+}
+
+func testApplicationThatCancels(t *testing.T, server sqlServer) {
+	args := application{"api", "orders-with-cancel.http"}.args(t, server, "commits-first")
 	r := sweepCommand(t, nil, []string{"--only", "produce/before/kill/POST-orders-id-cancel", "--only", "end_txn"}, args)
 	wantFinding(t, r, cell.HalfDone, `It is in table "orders", and not in topic "cancellations"`)
 	if !slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.What == "--only end_txn" }) {
@@ -103,7 +112,11 @@ func TestApplicationThatCancels(t *testing.T) {
 func TestApplicationAtBadEvent(t *testing.T) {
 	needsAllPairs(t)
 	t.Parallel()
-	r := sweepCommand(t, nil, []string{"--only", "garbage"}, threeProcesses.args(t, servertest.StartPostgres(t), "stops-at-bad-event"))
+	onPostgres(t, testApplicationAtBadEvent)
+}
+
+func testApplicationAtBadEvent(t *testing.T, server sqlServer) {
+	r := sweepCommand(t, nil, []string{"--only", "garbage"}, threeProcesses.args(t, server, "stops-at-bad-event"))
 	isBlocked := func(n baseline.Note) bool { return n.Name == "blocked" }
 	if len(r.Cells) != 1 || r.Cells[0].Name() != "worker:input/before/garbage/POST-orders" || r.Cells[0].Outcome != cell.Blocked || !slices.ContainsFunc(r.Notes, isBlocked) {
 		t.Errorf("want one cell that is blocked, and that note: %+v %v", r.Cells, r.Notes)
@@ -114,8 +127,18 @@ func TestApplicationAtBadEvent(t *testing.T) {
 func TestApplicationWithCounter(t *testing.T) {
 	needsAllPairs(t)
 	t.Parallel()
-	flags := []string{"--only", "worker:offset_commit/before/kill", "--ignore", "ledger", "--effects", `psql -Atc "select 'total', coalesce(sum(cents), 0) from ledger" {DATABASE_URL}`}
-	r := sweepCommand(t, nil, flags, threeProcesses.args(t, servertest.StartPostgres(t), "books-again"))
+	onPostgres(t, testApplicationWithCounter)
+}
+
+func testApplicationWithCounter(t *testing.T, server sqlServer) {
+	const query = `"select 'total', coalesce(sum(cents), 0) from ledger"`
+	effects := []string{"--effects", "psql -Atc " + query + " {DATABASE_URL}"}
+	if isMySQL(server) {
+		client := servertest.Find(t, "mariadb", "mariadb-client") + " --no-defaults -h {DATABASE_URL.host} -P {DATABASE_URL.port} -u " + servertest.User + " -p" + servertest.Password
+		effects = []string{"--copy", "DATABASE_URL", "--effects", client + " -Ne " + query + " {DATABASE_URL.database}"}
+	}
+	flags := append(effects, "--only", "worker:offset_commit/before/kill", "--ignore", "ledger")
+	r := sweepCommand(t, nil, flags, threeProcesses.args(t, server, "books-again"))
 	wantFinding(t, r, cell.WrongValue, `word 2 of the line with "total" in --effects is 6985, and 6155 without faults`, "probably a counter was changed twice")
 }
 
@@ -130,12 +153,18 @@ func TestApplicationWithAcks1(t *testing.T) {
 // TestRightApplications runs a few cells of the corrected programs. With -all-pairs it runs five whole sweeps of each.
 func TestRightApplications(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testRightApplications)
+}
+
+func testRightApplications(t *testing.T, server sqlServer) {
 	for a, quickCells := range map[application]string{
 		forwarding: "", withOutbox: "", withKeys: "", accepting: "", withLogin: "DATABASE_URL/*/kill/POST-orders.1", threeProcesses: "worker:offset_commit",
 	} {
 		t.Run(a.String(), func(t *testing.T) {
-			sweeps, flags := 5, []string{}
+			if a == forwarding {
+				skipOnMySQL(t, server)
+			}
+			sweeps, flags := repeats(server, 5), []string{}
 			if quickCells == "" {
 				needsAllPairs(t)
 			}
@@ -144,11 +173,10 @@ func TestRightApplications(t *testing.T) {
 				sweeps, flags = 1, []string{"--only", quickCells}
 			}
 			for range sweeps {
-				wantExactlyOnce(t, sweepCommand(t, nil, flags, a.args(t, pg, "")))
+				wantExactlyOnce(t, sweepCommand(t, nil, flags, a.args(t, server, "")))
 			}
 		})
 	}
-	t.Cleanup(func() { wantNoCopies(t, pg) })
 }
 
 func wantExactlyOnce(t *testing.T, r sweeps.Result) {
@@ -168,10 +196,13 @@ func wantExactlyOnce(t *testing.T, r sweeps.Result) {
 func TestApplicationPromises(t *testing.T) {
 	needsAllPairs(t)
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testApplicationPromises)
+}
+
+func testApplicationPromises(t *testing.T, server sqlServer) {
 	sweep := func(t *testing.T, flags ...string) sweeps.Result {
 		t.Parallel()
-		return sweepCommand(t, nil, flags, withOutbox.args(t, pg, ""))
+		return sweepCommand(t, nil, flags, withOutbox.args(t, server, ""))
 	}
 	t.Run("a repeated record is a note", func(t *testing.T) {
 		r := sweep(t, "--only", "produce/after/kill")
@@ -191,7 +222,10 @@ func TestApplicationPromises(t *testing.T) {
 func TestApplicationThatIsBroken(t *testing.T) {
 	needsAllPairs(t)
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testApplicationThatIsBroken)
+}
+
+func testApplicationThatIsBroken(t *testing.T, server sqlServer) {
 	for name, c := range map[string]struct {
 		worker string
 		notes  []string
@@ -201,7 +235,7 @@ func TestApplicationThatIsBroken(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			args := threeProcesses.args(t, pg, "")
+			args := threeProcesses.args(t, server, "")
 			args[len(args)-1] = strings.Replace(args[len(args)-1], "worker=", "worker="+c.worker, 1)
 			var notes []string
 			for _, n := range sweepCommand(t, nil, []string{"--list"}, args).Notes {

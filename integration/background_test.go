@@ -10,17 +10,20 @@ import (
 	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 // TestApplicationWithBackground has an API that also takes orders of its own, with the same statements and the same topic.
 func TestApplicationWithBackground(t *testing.T) {
 	needsAllPairs(t)
 	t.Parallel()
-	pg, a := servertest.StartPostgres(t), application{"api-timer", "orders.http"}
+	onPostgres(t, testApplicationWithBackground)
+}
+
+func testApplicationWithBackground(t *testing.T, server sqlServer) {
+	a := application{"api-timer", "orders.http"}
 	t.Run("right", func(t *testing.T) {
 		t.Parallel()
-		r := sweepCommand(t, nil, []string{"--only", "kill", "--only", "cut"}, a.args(t, pg, ""))
+		r := sweepCommand(t, nil, []string{"--only", "kill", "--only", "cut"}, a.args(t, server, ""))
 		wantNote(t, r, `table "orders" and topic "orders" without any input`)
 		wantNote(t, r, `table "outbox" is not judged`)
 		isAtCommit := func(c sweeps.CellResult) bool {
@@ -32,10 +35,9 @@ func TestApplicationWithBackground(t *testing.T) {
 	})
 	t.Run("commits-first", func(t *testing.T) {
 		t.Parallel()
-		r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill"}, a.args(t, pg, "commits-first"))
+		r := sweepCommand(t, nil, []string{"--only", "DATABASE_URL/after/kill"}, a.args(t, server, "commits-first"))
 		wantFinding(t, r, cell.HalfDone, `It is in table "orders", and not in topic "orders"`)
 	})
-	t.Cleanup(func() { wantNoCopies(t, pg) })
 }
 
 // TestServiceWithBackground has a service without a dependency, so only the time limit shows that it is never quiet.

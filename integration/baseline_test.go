@@ -10,21 +10,23 @@ import (
 	"testing"
 
 	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 // TestDependencyBaseline takes a service with two independent bugs from red to green. With -all-pairs it runs all cells, and ten sweeps
 // against its own report.
 func TestDependencyBaseline(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
-	saved, same := filepath.Join(t.TempDir(), "known.json"), 10
+	onPostgres(t, testDependencyBaseline)
+}
+
+func testDependencyBaseline(t *testing.T, server sqlServer) {
+	saved, same := filepath.Join(t.TempDir(), "known.json"), repeats(server, 10)
 	var cells []string
 	if !*allPairs {
 		cells, same = []string{"--only", "DATABASE_URL/before/cut/*", "--only", "DATABASE_URL/before/pause/*", "--only", "garbage"}, 0
 	}
 	sweep := func(t *testing.T, bugs string, flags ...string) sweeps.Result {
-		return sweepCommand(t, nil, slices.Concat(dependencyFlags(t, pg, "sql-shop"), cells, flags), service(t, "sql-shop", bugs))
+		return sweepCommand(t, nil, slices.Concat(dependencyFlags(t, server, "sql-shop"), cells, flags), service(t, "sql-shop", bugs))
 	}
 	wantChanges := func(t *testing.T, bugs string, want ...string) {
 		r := sweep(t, bugs, "--baseline", saved)

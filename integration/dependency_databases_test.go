@@ -82,9 +82,9 @@ func TestDependencyDatabases(t *testing.T) {
 	})
 	t.Run("a sweep that is killed", func(t *testing.T) {
 		writing(t).signal(t, syscall.SIGKILL)
-		left := copiesIn(t, pg)
+		left := pg.Copies(t)
 		wantError(t, sweep(t, database, "exit 3"), append(left, "dropdb")...)
-		if now := copiesIn(t, pg); len(left) == 0 || len(now) < len(left) {
+		if now := pg.Copies(t); len(left) == 0 || len(now) < len(left) {
 			t.Errorf("the killed sweep left %q, and the next one %q", left, now)
 		}
 	})

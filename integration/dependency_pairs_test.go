@@ -5,7 +5,6 @@ package integration
 import (
 	"encoding/json"
 	"flag"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -25,23 +24,13 @@ func needsAllPairs(t *testing.T) {
 	}
 }
 
-// newBilling returns the URL of a new database with the tables of the services.
-func newBilling(t *testing.T, pg *servertest.Postgres) string {
-	t.Helper()
-	schema, err := os.ReadFile("service/schema.sql")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pg.NewDatabase(t, string(schema))
-}
-
 // dependencyFlags returns the flags that a design needs. None has --effects.
-func dependencyFlags(t *testing.T, pg *servertest.Postgres, design string) []string {
+func dependencyFlags(t *testing.T, server sqlServer, design string) []string {
 	flags := []string{"--input", "orders=" + ordersFile(t)}
 	if design == "payments" {
 		return append(flags, "--dependency", "PAYMENTS_URL=stub", "--calls", "POST /charges")
 	}
-	flags = append(flags, "--dependency", "DATABASE_URL="+newBilling(t, pg))
+	flags = append(flags, "--dependency", "DATABASE_URL="+newBilling(t, server))
 	switch design {
 	case "sql-cache":
 		redis := servertest.Find(t, "redis-server", "redis-server")
@@ -118,7 +107,10 @@ func wantPass(t *testing.T, r sweeps.Result, others map[cell.Outcome][]string) {
 // TestDependencyPairs runs each bug in the cell that is there to find it, and the right programs.
 func TestDependencyPairs(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testDependencyPairs)
+}
+
+func testDependencyPairs(t *testing.T, server sqlServer) {
 	const quick = true // it also runs without -all-pairs
 	for _, c := range []struct {
 		design, bug, cell string
@@ -142,11 +134,14 @@ func TestDependencyPairs(t *testing.T) {
 		{"payments", "swallows-503", "PAYMENTS_URL/before/503/1", cell.Lost, []string{"o-02", "503"}, !quick},
 	} {
 		t.Run("wrong/"+c.design+"/"+c.bug, func(t *testing.T) {
+			if c.design == "payments" {
+				skipOnMySQL(t, server)
+			}
 			if !c.quick {
 				needsAllPairs(t)
 			}
 			t.Parallel()
-			r := sweepCommand(t, nil, append(dependencyFlags(t, pg, c.design), "--only", c.cell), service(t, c.design, c.bug))
+			r := sweepCommand(t, nil, append(dependencyFlags(t, server, c.design), "--only", c.cell), service(t, c.design, c.bug))
 			wantFinding(t, r, c.outcome, c.words...)
 		})
 	}
@@ -155,10 +150,13 @@ func TestDependencyPairs(t *testing.T) {
 		{"sql-inbox", ""}, {"sql-transfer", ""}, {"sql-latest", ""}, {"sql-outbox", ""},
 	} {
 		t.Run("right/"+c.design, func(t *testing.T) {
+			if c.design == "payments" {
+				skipOnMySQL(t, server)
+			}
 			if c.quickCell == "" {
 				needsAllPairs(t)
 			}
-			flags := dependencyFlags(t, pg, c.design)
+			flags := dependencyFlags(t, server, c.design)
 			if !*allPairs { // a whole sweep takes the machine for its own
 				t.Parallel()
 				flags = append(flags, "--only", c.quickCell)
@@ -169,17 +167,5 @@ func TestDependencyPairs(t *testing.T) {
 			}
 			wantPass(t, sweepCommand(t, nil, flags, service(t, c.design, "")), others)
 		})
-	}
-	t.Cleanup(func() { wantNoCopies(t, pg) })
-}
-
-func copiesIn(t *testing.T, pg *servertest.Postgres) []string {
-	return servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), "SELECT datname FROM pg_database WHERE datname LIKE 'fencepost%'")
-}
-
-func wantNoCopies(t *testing.T, pg *servertest.Postgres) {
-	t.Helper()
-	if left := copiesIn(t, pg); len(left) > 0 {
-		t.Errorf("the server still has the databases %q", left)
 	}
 }

@@ -9,23 +9,25 @@ import (
 
 	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 // sweepOverlaps runs some cells of a design of service/api_overlap.go.
-func sweepOverlaps(t *testing.T, pg *servertest.Postgres, design, bug string, flags ...string) sweeps.Result {
+func sweepOverlaps(t *testing.T, server sqlServer, design, bug string, flags ...string) sweeps.Result {
 	requests := "orders-of-items.http"
 	if design == "api-relays" || design == "api-confirms" {
 		requests = "orders.http"
 	}
-	url := pg.NewDatabase(t, readFile(t, "service/api.sql")+readFile(t, "service/api_overlap.sql"))
+	url := newDatabase(t, server, "api.sql", "api_overlap.sql")
 	flags = append(flags, "--requests", "testdata/"+requests, "--env", "PORT={port:web}", "--dependency", "DATABASE_URL="+url, "--topic", "orders")
 	return sweepCommand(t, nil, flags, service(t, design, bug))
 }
 
 func TestApplicationBugsOfTwoRequests(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testApplicationBugsOfTwoRequests)
+}
+
+func testApplicationBugsOfTwoRequests(t *testing.T, server sqlServer) {
 	for _, c := range []struct {
 		design, bug, cell string
 		outcome           cell.Outcome
@@ -43,26 +45,28 @@ func TestApplicationBugsOfTwoRequests(t *testing.T) {
 				needsAllPairs(t)
 			}
 			t.Parallel()
-			wantFinding(t, sweepOverlaps(t, pg, c.design, c.bug, "--only", c.cell), c.outcome, c.words...)
+			wantFinding(t, sweepOverlaps(t, server, c.design, c.bug, "--only", c.cell), c.outcome, c.words...)
 		})
 	}
-	t.Cleanup(func() { wantNoCopies(t, pg) })
 }
 
 // TestRightApplicationsWithTwoRequests has one short sweep. With -all-pairs it has five of each design.
 func TestRightApplicationsWithTwoRequests(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testRightApplicationsWithTwoRequests)
+}
+
+func testRightApplicationsWithTwoRequests(t *testing.T, server sqlServer) {
 	for design, cells := range map[string]int{"api-relays": 1, "api-confirms": 1, "api-locks": 3, "api-atomic": 3, "api-versions": 3, "api-salts": 3} {
 		t.Run(design, func(t *testing.T) {
 			sweeps := 1
 			if design != "api-locks" || *allPairs {
 				needsAllPairs(t)
-				sweeps = 5
+				sweeps = repeats(server, 5)
 			}
 			t.Parallel()
 			for range sweeps {
-				r := sweepOverlaps(t, pg, design, "", "--only", "slow-commit", "--only", "lost-update")
+				r := sweepOverlaps(t, server, design, "", "--only", "slow-commit", "--only", "lost-update")
 				wantExactlyOnce(t, r)
 				saysHow := slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return strings.Contains(u.Why, "add two requests that change the same row") })
 				if len(r.Cells) != cells || saysHow != (cells == 1) {
@@ -71,5 +75,4 @@ func TestRightApplicationsWithTwoRequests(t *testing.T) {
 			}
 		})
 	}
-	t.Cleanup(func() { wantNoCopies(t, pg) })
 }

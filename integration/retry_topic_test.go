@@ -10,17 +10,19 @@ import (
 
 	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 // TestDependencyRetryTopic has a service whose failed orders go to the topic later.
 func TestDependencyRetryTopic(t *testing.T) {
 	t.Parallel()
-	pg := servertest.StartPostgres(t)
+	onPostgres(t, testDependencyRetryTopic)
+}
+
+func testDependencyRetryTopic(t *testing.T, server sqlServer) {
 	// The patterns do not name the fault, so its cell runs only if the cut shows the topic.
 	oneCall := []string{"--only", "DATABASE_URL/before/cut/3", "--only", "DATABASE_URL/before/retry-*"}
 	sweep := func(t *testing.T, command []string, flags ...string) sweeps.Result {
-		return sweepCommand(t, nil, append(dependencyFlags(t, pg, "sql-retries"), flags...), command)
+		return sweepCommand(t, nil, append(dependencyFlags(t, server, "sql-retries"), flags...), command)
 	}
 	wantLoss := func(t *testing.T, r sweeps.Result) {
 		t.Helper()
@@ -48,7 +50,7 @@ func TestDependencyRetryTopic(t *testing.T) {
 		processes := []string{"--process", "billing=" + line("sql-first-try", ""), "--process", "retries=" + line("sql-second-try", "side-by-side")}
 		wantLoss(t, sweep(t, nil, slices.Concat(oneCall, processes, []string{"--topic", "later:16"})...))
 	})
-	for n := range 5 {
+	for n := range repeats(server, 5) {
 		t.Run("right in all cells/"+strconv.Itoa(n+1), func(t *testing.T) {
 			needsAllPairs(t)
 			wantOneCell(t, sweep(t, service(t, "sql-retries", ""), "--topic", "later"))

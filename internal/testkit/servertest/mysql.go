@@ -101,6 +101,12 @@ func (m *MySQL) NewDatabase(t testing.TB, sql string) string {
 	return m.URL(User, name)
 }
 
+// Copies returns the names of the databases that sweeps have created.
+func (m *MySQL) Copies(t testing.TB) []string {
+	t.Helper()
+	return MustQuery(t, m.URL(Admin, ""), "SHOW DATABASES LIKE 'fencepost%'")
+}
+
 func queryMySQL(address, statements string) (values []string, err error) {
 	u, err := url.Parse(address)
 	if err != nil {

@@ -211,6 +211,12 @@ func (p *Postgres) Pooler(t testing.TB, database string) string {
 	return pooled
 }
 
+// Copies returns the names of the databases that sweeps have created.
+func (p *Postgres) Copies(t testing.TB) []string {
+	t.Helper()
+	return MustQuery(t, p.URL(Admin, "postgres"), "SELECT datname FROM pg_database WHERE datname LIKE 'fencepost%'")
+}
+
 // Query runs statements on a new connection, and returns the first column of the rows of the last one.
 // The URL is that of PostgreSQL, or starts with mysql://. MySQL passes over statements without a result set.
 func Query(url, sql string) (values []string, err error) {
