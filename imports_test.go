@@ -103,8 +103,13 @@ var allowedImports = map[string][]string{
 	"internal/sweep/launch":    inSweep("play stage"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
-	"internal/sweep/dependency":          {"internal/sweep/dependency/postgres"},
-	"internal/sweep/dependency/postgres": nil,
+	"internal/sweep/dependency":          inSweep("dependency/address dependency/database dependency/mysql dependency/postgres"),
+	"internal/sweep/dependency/mysql":    inSweep("dependency/address dependency/database dependency/sqltext", "internal/server/listener/certificate"),
+	"internal/sweep/dependency/address":  nil,
+	"internal/sweep/dependency/database": inSweep("dependency/address"),
+	"internal/sweep/dependency/sqltext":  inSweep("dependency/database"),
+	"internal/sweep/dependency/postgres": inSweep("dependency/address dependency/database dependency/sqltext"),
+	"internal/testkit/databasetest":      inSweep("dependency/database"),
 	"internal/testkit/servertest":        nil,
 
 	// It reads a .http file and sends its requests.

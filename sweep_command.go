@@ -82,7 +82,9 @@ type Program struct {
 	RequestsEnv  string            // the environment in http-client.env.json, if that has several
 	RequestsVars map[string]string // variables of the requests, such as "host": "127.0.0.1:{port:web}"
 
-	AllowForeignWrites bool // each run may write to the foreign tables of PostgreSQL, and so to their real servers
+	AllowForeignWrites bool // each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL
+
+	Copies []string // the names of the Dependencies on MySQL that are copied also with Effects, Setup or a placeholder
 
 	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 
@@ -184,7 +186,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat,
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
-		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites,
+		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,
 		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{

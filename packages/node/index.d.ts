@@ -117,7 +117,9 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   calls?: string | string[]
   /** The header that makes two calls one. */
   callsKey?: string
-  /** Whether each run may write to the foreign tables of PostgreSQL, and so to their real servers. */
+  /** The names of the dependencies on MySQL that are copied also with `effects`, `setup` or a placeholder. */
+  copy?: string | string[]
+  /** Whether each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   allowForeignWrites?: boolean
   /** Whether to set nothing in `JAVA_TOOL_OPTIONS` and `NODE_COMPILE_CACHE`, with which starts are cheaper. */
   plainStarts?: boolean

@@ -234,14 +234,14 @@ func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recordi
 }
 
 func (b *Baseline) noEffect(r *recording.Recording) error {
-	hint := "if it writes to a database or a file, let --effects print one line for each effect, or name its PostgreSQL with --dependency"
+	hint := "if it writes to a database or a file, let --effects print one line for each effect, or name its database with --dependency"
 	switch {
 	case len(b.Survey.Skipped) > 0:
 		hint = "it writes only to " + strings.Join(b.Survey.Skipped, ", ") + ", which is not compared; " + hint
 	case b.Spec.Effects != "":
 		hint = "does --effects look where the program writes?"
 	case len(b.Spec.DependencySpecs) > 0:
-		hint = "does it take its server from the variable of --dependency? Only the tables of PostgreSQL and the requests of --calls are read; for others, use --effects"
+		hint = "does it take its server from the variable of --dependency? Only the tables of a copied database and the requests of --calls are read; for others, use --effects"
 	}
 	if len(b.Survey.Strangers) > 0 {
 		hint += "; it connects to " + strings.Join(b.Survey.Strangers, ", ")

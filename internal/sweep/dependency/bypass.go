@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
 const (
@@ -33,13 +33,13 @@ func (e *BypassError) Error() string { return e.text }
 type guard struct {
 	name        string // of the dependency
 	application string // of the service's sessions
-	source      *postgres.Source
-	observer    *postgres.Observer
+	source      database.Database
+	observer    database.Observer
 	notes       *noteList
 	stop        func()
 
 	// Only the goroutine that looks uses these.
-	last           postgres.Activity
+	last           database.Activity
 	versions       map[string]string
 	writes         int64           // last.Writes when versions was read
 	owned          map[string]bool // by PID, whether a session of last is the service's
@@ -57,11 +57,15 @@ type guard struct {
 	reported  bool // a run has ended with err
 }
 
-// startGuard begins to watch. Nobody else is connected to the database, because it has just been copied.
-func startGuard(ctx context.Context, s *Server, source *postgres.Source) (*guard, error) {
-	observer, err := source.Observer(ctx)
+// startGuard begins to watch a database, if that is possible.
+func (s *Server) startGuard(ctx context.Context, source database.Database) error {
+	watched, ok := source.(database.Watched)
+	if !ok {
+		return nil
+	}
+	observer, err := watched.Observer(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.spec.Name, err)
+		return fmt.Errorf("%s: %w", s.spec.Name, err)
 	}
 	g := &guard{
 		name: s.spec.Name, application: s.Application(), source: source, observer: observer, notes: &s.notes,
@@ -81,12 +85,13 @@ func startGuard(ctx context.Context, s *Server, source *postgres.Source) (*guard
 		for ctx.Err() == nil {
 			g.look(context.Background()) // to cancel a statement takes longer than to wait for it
 			select {
-			case <-time.After(lookInterval):
+			case <-time.After(max(lookInterval, g.last.Rest)):
 			case <-ctx.Done():
 			}
 		}
 	}()
-	return g, nil
+	s.guard = g
+	return nil
 }
 
 // look skips what fails, because the counters still show a change at the next look.
@@ -106,7 +111,7 @@ func (g *guard) look(ctx context.Context) {
 	versions, err := g.observer.Versions(ctx)
 	if err != nil {
 		g.rejected = time.Now()
-		g.notes.add("rejected", fmt.Sprintf("the sweep cannot see whether your database %q is changed: %v", g.source.Database(), err))
+		g.notes.add("rejected", fmt.Sprintf("the sweep cannot see whether your database %q is changed: %v", g.source.Name(), err))
 		return
 	}
 	g.known++
@@ -152,11 +157,19 @@ func (g *guard) lookAtSessions(ctx context.Context) error {
 		g.owned = g.owners(a)
 	}
 	g.last = a
+	g.noteHidden(a)
 	connected := g.noteSessions(now)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.connected, g.seen = connected, g.seen || connected
 	return nil
+}
+
+// noteHidden looks at the service's sockets for the sessions that the server does not show.
+func (g *guard) noteHidden(a database.Activity) {
+	if a.HidesSessions && len(g.servicePorts(a.Socket)) > len(a.Sessions) {
+		g.notes.add("hidden", fmt.Sprintf("the program connects to the server of your database %q past the proxy. If it uses that database, %s", g.source.Name(), g.remedy()))
+	}
 }
 
 // noteSessions records who was in the database at the last look, and reports whether the service was.
@@ -167,14 +180,14 @@ func (g *guard) noteSessions(now time.Time) (connected bool) {
 		case !g.owned[s.PID]:
 			g.other = now
 			g.notes.add("other", fmt.Sprintf("a client is connected to your database %q, and the sweep cannot tell whether it is the program. If it is, %s",
-				g.source.Database(), g.remedy()))
+				g.source.Name(), g.remedy()))
 		default:
 			g.service, connected = now, true
 			if s.Writes {
 				g.serviceWrote = now
 			}
 			g.notes.add("service", fmt.Sprintf("the program connects to your database %q past the proxy. These calls get no faults, and a write ends the sweep: %s",
-				g.source.Database(), g.remedy()))
+				g.source.Name(), g.remedy()))
 		}
 	}
 	return connected
@@ -182,7 +195,7 @@ func (g *guard) noteSessions(now time.Time) (connected bool) {
 
 // blame reports a change that was made after some time.
 func (g *guard) blame(table string, since time.Time) {
-	changed := fmt.Sprintf("your database %q has been changed, first in table %q", g.source.Database(), table)
+	changed := fmt.Sprintf("your database %q has been changed, first in table %q", g.source.Name(), table)
 	isAlone := g.service.After(since) && g.other.Before(since)
 	if !isAlone && !g.serviceWrote.After(since) {
 		g.notes.add("changed", changed+", and the sweep cannot tell by whom. If it was the program, "+g.remedy())

@@ -1,20 +1,19 @@
 package dependency
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
 // owners returns whether each session is the service's. A session shows that by its name or by its port. One on a unix socket has no
 // port, and one at the forwarded port of a container has another. Those are all the service's while that has as many such connections.
-func (g *guard) owners(a postgres.Activity) map[string]bool {
+func (g *guard) owners(a database.Activity) map[string]bool {
 	var ports []uint16
-	if slices.ContainsFunc(a.Sessions, func(s postgres.Session) bool { return s.InDatabase && s.Application != g.application }) {
-		ports = g.servicePorts()
+	if slices.ContainsFunc(a.Sessions, func(s database.Session) bool { return s.InDatabase && s.Application != g.application }) {
+		ports = g.servicePorts(a.Socket)
 	}
 	isCounted := func(port uint16) bool { return port == 0 || a.Forwarded }
 	others, mustRecount := 0, false
@@ -43,13 +42,13 @@ func (g *guard) owners(a postgres.Activity) map[string]bool {
 	return owned
 }
 
-func (g *guard) isNew(s postgres.Session) bool {
+func (g *guard) isNew(s database.Session) bool {
 	_, isOld := g.owned[s.PID]
 	return !isOld
 }
 
 // servicePorts returns the local ports of the connections that the service has to the server in all runs, and 0 for a unix socket.
-func (g *guard) servicePorts() (ports []uint16) {
+func (g *guard) servicePorts(socket string) (ports []uint16) {
 	g.mu.Lock()
 	proxies := slices.Collect(maps.Keys(g.proxies))
 	g.mu.Unlock()
@@ -60,7 +59,7 @@ func (g *guard) servicePorts() (ports []uint16) {
 		tcp, paths := p.run.Connections(p.server.addresses)
 		ports = append(ports, tcp...)
 		for _, name := range paths {
-			if _, port := g.source.Host(); strings.HasSuffix(name, fmt.Sprint("/.s.PGSQL.", port)) {
+			if strings.HasSuffix(name, socket) {
 				ports = append(ports, 0)
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
 // maxCalls is the number of calls that a Proxy remembers at least. Older ones are forgotten.
@@ -35,7 +35,7 @@ type Call struct {
 	Rows   *int  // that it has changed or returned, if the server has said so
 	Answer *bool // if it has returned one row with only true or false
 	Conn   int   // is the same for the calls of one connection
-	Txn    postgres.TxnPart
+	Txn    database.TxnPart
 }
 
 // WholeText returns the text of a call to look for a name in.
@@ -107,12 +107,11 @@ func (l *callLog) begin(sent Call) *call {
 
 // markLocked gives a call for the input a shape of its own, because the service may make the same call on a timer. The rest of its transaction follows it.
 func (l *callLog) markLocked(c *Call) {
-	isInTxn := c.Txn == postgres.Begins || c.Txn == postgres.Inside
-	isMarked := c.OfInput || c.Txn != "" && c.Txn != postgres.Begins && l.txnsOfInput[c.Conn]
+	isMarked := c.OfInput || c.Txn != "" && c.Txn != database.Begins && l.txnsOfInput[c.Conn]
 	if isMarked && c.Shape != "" {
 		c.Shape += " for the input"
 	}
-	if !isMarked || !isInTxn {
+	if !isMarked || !c.Txn.IsOpen() {
 		delete(l.txnsOfInput, c.Conn)
 		return
 	}
@@ -149,25 +148,6 @@ func (l *callLog) fail(c *call, problem string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c.Error = shorten(problem)
-}
-
-// complete records the tag with which PostgreSQL has completed a statement of a call. answer is that of its last row, or nil.
-func (l *callLog) complete(c *call, tag string, answer *bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if rows, ok := rowsIn(tag); ok {
-		if c.Rows != nil {
-			rows += *c.Rows
-		}
-		c.Rows = &rows
-	}
-	c.Answer = nil
-	if c.Rows != nil && *c.Rows == 1 {
-		c.Answer = answer
-	}
-	if tag == "ROLLBACK" && c.Txn == postgres.Commits { // a statement of the transaction has failed
-		c.Txn = postgres.Aborts
-	}
 }
 
 // end records that a call is over. Only the first end of a call counts.

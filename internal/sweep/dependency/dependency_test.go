@@ -50,10 +50,10 @@ func TestParse(t *testing.T) {
 		kind    Kind
 		secrets []string
 	}{
-		{"postgres://ana:p%40ss@localhost/billing", PostgreSQL, []string{"p%40ss", "p@ss"}},
-		{"postgresql:///billing?host={dir}", PostgreSQL, nil},
-		{"postgresql+psycopg://localhost/billing", PostgreSQL, nil},
-		{"jdbc:postgresql://[::1]:5432/billing?user=ana&password=pw&sslkey=file", PostgreSQL, []string{"pw"}},
+		{"postgres://ana:p%40ss@localhost/billing", "PostgreSQL", []string{"p%40ss", "p@ss"}},
+		{"postgresql:///billing?host={dir}", "PostgreSQL", nil},
+		{"postgresql+psycopg://localhost/billing", "PostgreSQL", nil},
+		{"jdbc:postgresql://[::1]:5432/billing?user=ana&password=pw&sslkey=file", "PostgreSQL", []string{"pw"}},
 		{"https://localhost/v1?api_key=k1", HTTP, []string{"k1"}},
 		{"stub", HTTP, nil},
 		{"stub:{dir}/charge.json", HTTP, nil},

@@ -17,6 +17,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 )
 
 // maxBody is the number of bytes of a request's body that are compared. The server gets all of them.
@@ -29,28 +31,28 @@ var (
 
 // An httpServer is a remote API, or a handler in this process.
 type httpServer struct {
-	address   address // without a host for a handler
+	address   address.Address // without a host for a handler
 	transport http.RoundTripper
 	options   Options
 }
 
-func remoteHTTP(a address, options Options) *httpServer {
+func remoteHTTP(a address.Address, options Options) *httpServer {
 	// On a connection that it has used before, the transport would repeat a failed request by itself.
 	return &httpServer{address: a, options: options, transport: &http.Transport{DisableKeepAlives: true, DisableCompression: true}}
 }
 
 func localHTTP(h http.Handler, options Options) *httpServer {
-	return &httpServer{address: address{scheme: "http"}, options: options, transport: localTransport{h}}
+	return &httpServer{address: address.Address{Scheme: "http"}, options: options, transport: localTransport{h}}
 }
 
-func (s *httpServer) host() (host, port string) { return s.address.hostPort() }
+func (s *httpServer) host() (host, port string) { return s.address.HostPort() }
 func (s *httpServer) close() error              { return nil }
 
 func (s *httpServer) start(_ context.Context, p *Proxy) (handler, error) {
 	if p.run.Stub != nil {
 		s = localHTTP(p.run.Stub, s.options)
 	}
-	return &httpHandler{server: s, proxy: p, accepted: newAccepted(s.options, s.address.path, p.run)}, nil
+	return &httpHandler{server: s, proxy: p, accepted: newAccepted(s.options, s.address.Path, p.run)}, nil
 }
 
 type httpHandler struct {
@@ -66,8 +68,8 @@ func (h *httpHandler) vars(port string) map[string]string {
 	if port == "" {
 		host, port = h.server.host()
 	} else {
-		a = a.at(host, port)
-		a.scheme = "http"
+		a = a.At(host, port)
+		a.Scheme = "http"
 	}
 	return vars(h.proxy.name(), a, host, port, "")
 }
@@ -95,8 +97,8 @@ func (h *httpHandler) serve(listener net.Listener, instance int) {
 }
 
 func (h *httpHandler) rewrite(r *httputil.ProxyRequest) {
-	if a := h.server.address; a.host != "" {
-		r.Out.URL.Scheme, r.Out.URL.Host, r.Out.Host = a.protocol(), a.host, a.host
+	if a := h.server.address; a.Host != "" {
+		r.Out.URL.Scheme, r.Out.URL.Host, r.Out.Host = a.Protocol(), a.Host, a.Host
 	}
 	// Java's client offers HTTP/2 in this way. After the upgrade, the proxy would see no more calls.
 	if strings.EqualFold(r.Out.Header.Get("Upgrade"), "h2c") {
@@ -119,15 +121,15 @@ func (h *httpHandler) relocate(header http.Header, proxyHost string) {
 		return
 	}
 	server := h.server.address
-	if named := (address{scheme: cmp.Or(to.Scheme, server.scheme), host: to.Host}); endpoint(named) == endpoint(server) {
+	if named := (address.Address{Scheme: cmp.Or(to.Scheme, server.Scheme), Host: to.Host}); endpoint(named) == endpoint(server) {
 		to.Scheme, to.Host = "http", proxyHost
 		header.Set("Location", to.String())
 	}
 }
 
 // endpoint is the same for two spellings of a server's host and port.
-func endpoint(a address) string {
-	host, port := a.hostPort()
+func endpoint(a address.Address) string {
+	host, port := a.HostPort()
 	if strings.EqualFold(host, "localhost") {
 		host = loopback
 	}

@@ -67,12 +67,17 @@ func (l *link) relay(requests, responses func()) {
 	<-done
 }
 
-// passRequest is pass for the goroutine that reads from the client. While the call is held, it notices a disconnect.
-// It invalidates what fromClient has returned.
-func (l *link) passRequest(c *call) bool {
+// passRequest is pass for the goroutine that reads from the client.
+func (l *link) passRequest(c *call) (passed bool) {
 	if !c.trapped(Before) {
 		return true
 	}
+	l.watch(func() { passed = c.pass(Before, l.ctx.Done()) })
+	return passed && l.ctx.Err() == nil
+}
+
+// watch calls wait, and cuts the link if the client disconnects meanwhile. It invalidates what fromClient has returned.
+func (l *link) watch(wait func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -81,9 +86,8 @@ func (l *link) passRequest(c *call) bool {
 			l.cut()
 		}
 	}()
-	passed := c.pass(Before, l.ctx.Done())
+	wait()
 	l.client.SetReadDeadline(time.Now())
 	<-done
 	l.client.SetReadDeadline(time.Time{})
-	return passed && l.ctx.Err() == nil
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -49,8 +48,7 @@ func Points(idle, busy []Call) (points []Point) {
 	for _, c := range busy {
 		seen[c.Shape]++
 		if !skipped[c.Shape] && !c.Chatter && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
-			inTxn := c.Txn == postgres.Begins || c.Txn == postgres.Inside
-			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Uncut: c.Uncut, Writes: c.Writes, InTxn: inTxn})
+			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Uncut: c.Uncut, Writes: c.Writes, InTxn: c.Txn.IsOpen()})
 		}
 	}
 	return points

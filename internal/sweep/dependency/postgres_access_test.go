@@ -61,7 +61,7 @@ func testProperties(t *testing.T, pg *servertest.Postgres) {
 	for range 2 {
 		p = start(t, server, run)
 	}
-	want := fmt.Sprintf(`DB: the clones of database %q lack the setting app.tenant and the setting role of "the ""app", `+
+	want := fmt.Sprintf(`DB: the copies of database %q lack the setting app.tenant and the setting role of "the ""app", `+
 		"which the URL's user cannot copy. A superuser can", database)
 	if !slices.Equal(notices, []string{want}) {
 		t.Errorf("notices %q, want %q", notices, want)

@@ -244,7 +244,7 @@ func testOtherNames(t *testing.T, pg *servertest.Postgres) {
 		p := start(t, server, Run{})
 		rest, hasScheme := strings.CutPrefix(p.Vars(1)["DB"], scheme+":")
 		servertest.MustQuery(t, "postgres:"+rest, "DELETE FROM accounts")
-		if got := servertest.MustQuery(t, url, "SELECT count(*) FROM accounts"); got[0] != "1" || !hasScheme || server.Kind() != PostgreSQL {
+		if got := servertest.MustQuery(t, url, "SELECT count(*) FROM accounts"); got[0] != "1" || !hasScheme || server.Kind() != "PostgreSQL" {
 			t.Errorf("%s: the user's table has %s rows, and the service gets %s of kind %s", scheme, got[0], p.Vars(1)["DB"], server.Kind())
 		}
 	}

@@ -253,7 +253,7 @@ func testChangesThatStay(t *testing.T, pg *servertest.Postgres) {
 		servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), "ALTER ROLE billing RESET ALL")
 	})
 	want := fmt.Sprintf(`DB: during the sweep, role "App reader" was created, role billing was changed, the owner, a grant or a limit of database %s was changed, `+
-		"the setting app.key of database %[1]s was created and the setting work_mem of the server was created. That stays, because it belongs to your server and to no clone. All runs share the roles, so let a migration accept one that exists", shop)
+		"the setting app.key of database %[1]s was created and the setting work_mem of the server was created. That stays, because it belongs to your server and to no copy. All runs share the roles, so let a migration accept one that exists", shop)
 	if got := server.Outside(t.Context()); !slices.Equal(got, []string{want}) {
 		t.Errorf("notes %q, want %q", got, want)
 	}
@@ -269,7 +269,7 @@ func testChangesThatStay(t *testing.T, pg *servertest.Postgres) {
 }
 
 func testPooler(t *testing.T, pg *servertest.Postgres) {
-	const remedy = "such as PgBouncer, which cannot reach the clones: put the server's own port in the URL"
+	const remedy = "such as PgBouncer, which cannot reach the copies: put the server's own port in the URL"
 	direct := pg.NewDatabase(t, "")
 	pooled := pg.Pooler(t, direct)
 	_, err := Open(t.Context(), Spec{"DB", pooled}, Options{})

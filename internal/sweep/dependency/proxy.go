@@ -8,9 +8,8 @@ import (
 	"net/netip"
 	"strconv"
 	"sync"
-	"sync/atomic"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
 const (
@@ -35,22 +34,17 @@ type Run struct {
 	Connections func(remote []netip.AddrPort) (ports []uint16, paths []string)
 
 	Listen func() (net.Listener, error) // opens a port of the proxy
-	Stub   http.Handler                 // responds in place of a stub; it has tables if it is a Database
+	Stub   http.Handler                 // responds in place of a stub; it has tables if it is a database.Reader
 }
 
-// A Database is a server whose tables are outputs.
-type Database interface {
-	Tables(ctx context.Context, skip func(name string) bool) ([]Table, error)
-}
-
-// The tables of a PostgreSQL database.
+// The tables of a database.
 type (
-	Table  = postgres.Table
-	Column = postgres.Column
+	Table  = database.Table
+	Column = database.Column
 )
 
 // ErrLocked is the error of Tables for a table that a transaction has locked.
-var ErrLocked = postgres.ErrLocked
+var ErrLocked = database.ErrLocked
 
 // A Proxy stands in front of a Server for one run. It has a port for each instance of the service.
 type Proxy struct {
@@ -60,7 +54,6 @@ type Proxy struct {
 	run       Run
 	handler   handler
 	listeners []net.Listener
-	sessions  atomic.Int64 // of PostgreSQL, so far
 
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
@@ -68,15 +61,16 @@ type Proxy struct {
 	close  func()
 }
 
-// Start clones a PostgreSQL database, and listens. The context bounds only the start.
+// Start clones a database, and listens. The context bounds only the start.
 func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
 	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe}, release: func() {}}
 	if s.upstream == nil {
-		p.server, p.release = &Server{spec: s.spec, options: s.options, touched: s.touched, warnings: s.warnings, outside: s.outside}, func() { s.closeOwn(p.server) }
+		p.server = &Server{spec: s.spec, options: s.options, touched: s.touched, warnings: s.warnings, outside: s.outside, whyPlain: s.whyPlain, isOfRun: true}
+		p.release = func() { s.closeOwn(p.server) }
 		if run.Expand != nil {
 			p.server.spec.URL = run.Expand(s.spec.URL)
 		}
-		if err := p.server.open(ctx, true); err != nil {
+		if err := p.server.open(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -141,19 +135,19 @@ func (p *Proxy) Addresses() (own, server []netip.AddrPort) {
 	return own, p.server.addresses
 }
 
-// RaiseSequences makes the sequences of a PostgreSQL database skip 1000 values.
+// RaiseSequences makes the sequences of a database skip 1000 values.
 func (p *Proxy) RaiseSequences(ctx context.Context) error {
-	if h, ok := p.handler.(*postgresHandler); ok {
-		return h.clone.RaiseSequences(ctx)
+	if clone, ok := p.handler.(database.Clone); ok {
+		return clone.RaiseSequences(ctx)
 	}
 	return nil
 }
 
-// Tables returns one snapshot of a PostgreSQL database, and nil for other kinds. It does not wait for a lock: see ErrLocked.
+// Tables returns one snapshot of a database, and nil for other kinds. It does not wait for a lock: see ErrLocked.
 func (p *Proxy) Tables(ctx context.Context) ([]Table, error) {
-	db, _ := p.run.Stub.(Database)
-	if h, ok := p.handler.(*postgresHandler); ok {
-		db = h.clone
+	db, _ := p.run.Stub.(database.Reader)
+	if clone, ok := p.handler.(database.Reader); ok {
+		db = clone
 	}
 	if db == nil {
 		return nil, nil
@@ -165,9 +159,9 @@ func (p *Proxy) Tables(ctx context.Context) ([]Table, error) {
 	return tables, nil
 }
 
-// Originals returns some tables of a PostgreSQL database as they were when the run began.
+// Originals returns some tables of a database as they were when the run began.
 func (p *Proxy) Originals(ctx context.Context, names []string) ([]Table, error) {
-	db, ok := p.server.upstream.(*postgresServer)
+	db, ok := p.server.upstream.(*databaseServer)
 	if !ok || len(names) == 0 {
 		return nil, nil
 	}

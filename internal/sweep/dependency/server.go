@@ -14,7 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -32,7 +33,9 @@ type Options struct {
 	Response *Response    // that the action Respond sends; may be nil without that action
 	Notice   func(string) // gets what the user should know, such as the databases that a killed sweep left
 
-	AllowForeignWrites bool // to the foreign tables of a clone
+	AllowForeignWrites bool     // to the data that has no clone: foreign tables, and other databases
+	Copies             []string // the names of the databases that are copied in any case
+	HasCommands        bool     // --effects or --setup, with which users make their own databases
 
 	Application string // a name for the service's sessions that no other sweep has
 }
@@ -64,40 +67,39 @@ type Server struct {
 	guard     *guard    // of the user's database; nil for others
 	notes     noteList  // about connections past the proxy
 	warnings  *noteList // the others, which only Options.Notice gets
-	touched   *postgres.Touched
+	touched   *database.Touched
 	outside   *outside
+	whyPlain  string // a database has no copies; "" if it has, and for other servers
+	isOfRun   bool
 
 	mu       sync.Mutex
 	closeErr error // of the servers of runs
 }
 
-// Open waits until the server is up, and copies a PostgreSQL database. For a URL with placeholders, Start does that.
+// Open waits until the server is up, and copies its database. For a URL with placeholders, Start does that.
 func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 	if err := CheckCalls(options.Calls); err != nil {
 		return nil, err
 	}
-	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(postgres.Touched)}
+	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(database.Touched)}
 	s.warnings = &noteList{name: spec.Name, notice: options.Notice}
 	s.outside = &outside{notes: noteList{name: spec.Name, notice: options.Notice}, hasOwnServer: spec.hasOwnServer()}
+	s.whyPlain = s.choosePlain()
 	if spec.BelongsToRun() {
+		s.warnIfShared()
 		return s, nil
 	}
-	if err := s.open(ctx, false); err != nil {
+	if err := s.open(ctx); err != nil {
 		return nil, err
 	}
 	switch u := s.upstream.(type) {
-	case *postgresServer:
-		guard, err := startGuard(ctx, s, u.source)
-		if err != nil {
+	case *databaseServer:
+		if err := s.startGuard(ctx, u.source); err != nil {
 			return nil, errors.Join(err, s.Close())
 		}
-		s.guard = guard
 	case tcpServer:
-		if defaultPort(u.address.protocol()) == "" && u.speaksPostgres(ctx, probeTimeout) {
-			s.notes.add("shared", fmt.Sprintf("the server is PostgreSQL, but the URL does not say so. All runs share its real database, and write to it. "+
-				"Each run gets a clone with --dependency %[1]s=postgres://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
-				spec.Name, net.JoinHostPort(u.host())))
-		}
+		s.warnIfShared()
+		s.warnOfHiddenDatabase(ctx, u)
 	}
 	return s, nil
 }
@@ -107,8 +109,8 @@ func Local(name string, h http.Handler) *Server {
 	return &Server{spec: Spec{Name: name, URL: "stub"}, upstream: localHTTP(h, Options{}), warnings: new(noteList)}
 }
 
-func (s *Server) open(ctx context.Context, forOneRun bool) (err error) {
-	if s.upstream, err = s.connect(ctx, forOneRun); err != nil {
+func (s *Server) open(ctx context.Context) (err error) {
+	if s.upstream, err = s.connect(ctx); err != nil {
 		return fmt.Errorf("%s: %w", s.spec.Name, err)
 	}
 	host, port := s.upstream.host()
@@ -122,7 +124,7 @@ func (s *Server) open(ctx context.Context, forOneRun bool) (err error) {
 	return nil
 }
 
-func (s *Server) connect(ctx context.Context, forOneRun bool) (upstream, error) {
+func (s *Server) connect(ctx context.Context) (upstream, error) {
 	if file, ok := s.spec.stub(); ok {
 		return openStub(file, s.options)
 	}
@@ -130,8 +132,10 @@ func (s *Server) connect(ctx context.Context, forOneRun bool) (upstream, error) 
 	if err != nil {
 		return nil, err
 	}
-	if a.kind() == PostgreSQL {
-		return s.openPostgres(ctx, a, forOneRun)
+	if e := engineOf(a); e != nil {
+		if db, err := s.openUnlessPlain(ctx, e, a); db != nil || err != nil {
+			return db, err
+		}
 	}
 	server := tcpServer{a}
 	err = waitUntilUp(ctx, func(error) bool { return true }, func(ctx context.Context) error {
@@ -141,10 +145,10 @@ func (s *Server) connect(ctx context.Context, forOneRun bool) (upstream, error) 
 		}
 		return err
 	})
-	if err == nil && a.protocol() == ecto && server.speaksPostgres(ctx, startTimeout) {
-		return s.openPostgres(ctx, a, forOneRun)
+	if e := likelyEngineOf(a); err == nil && e != nil && server.speaks(ctx, e, startTimeout) {
+		return s.openDatabase(ctx, e, a)
 	}
-	if a.kind() == HTTP {
+	if kindOf(a) == HTTP {
 		return remoteHTTP(a, s.options), err
 	}
 	return server, err
@@ -179,10 +183,19 @@ func waitUntilUp(ctx context.Context, isDown func(error) bool, try func(context.
 // Spec returns the name and the URL of the dependency.
 func (s *Server) Spec() Spec { return s.spec }
 
-// Kind returns the protocol of the server. One with Ecto's URL counts as PostgreSQL until it has shown that it is another.
+// Kind returns the protocol of the server. A server that each run has for itself counts as the database that its URL suggests.
 func (s *Server) Kind() Kind {
-	if _, isTCP := s.upstream.(tcpServer); !isTCP && splitAddress(s.spec.URL).protocol() == ecto {
-		return PostgreSQL
+	switch u := s.upstream.(type) {
+	case *databaseServer:
+		return Kind(u.engine.Name)
+	case tcpServer:
+		return TCP
+	}
+	if s.whyPlain != "" {
+		return TCP
+	}
+	if e := likelyEngineOf(address.Split(s.spec.URL)); e != nil {
+		return Kind(e.Name)
 	}
 	return s.spec.Kind()
 }
@@ -192,24 +205,24 @@ func (s *Server) Describe() string {
 	if _, ok := s.spec.stub(); ok {
 		return ""
 	}
-	a := splitAddress(s.spec.URL)
-	a.user, a.params = "", nil
-	if a.kind() == TCP {
-		a.path = ""
+	a := address.Split(s.spec.URL)
+	a.User, a.Params = "", nil
+	if s.Kind() == TCP {
+		a.Path = ""
 	}
 	where := a.String()
-	if p, ok := s.upstream.(*postgresServer); ok {
+	if p, ok := s.upstream.(*databaseServer); ok {
 		host, port := p.host()
-		where = fmt.Sprintf("copies of database %q at %s", p.source.Database(), net.JoinHostPort(host, port))
+		where = fmt.Sprintf("copies of database %q at %s", p.source.Name(), net.JoinHostPort(host, port))
 	}
 	return fmt.Sprintf("%s (%s)", s.spec.Name, text.Printable(where))
 }
 
-// SharesDatabase reports whether two servers have copied the same PostgreSQL database.
+// SharesDatabase reports whether two servers have copied the same database.
 func (s *Server) SharesDatabase(other *Server) bool {
-	a, isPostgres := s.upstream.(*postgresServer)
-	b, isToo := other.upstream.(*postgresServer)
-	if !isPostgres || !isToo || a.source.Database() != b.source.Database() {
+	a, isDatabase := s.upstream.(*databaseServer)
+	b, isToo := other.upstream.(*databaseServer)
+	if !isDatabase || !isToo || a.source.Name() != b.source.Name() {
 		return false
 	}
 	hostA, portA := a.source.Host()
@@ -220,7 +233,7 @@ func (s *Server) SharesDatabase(other *Server) bool {
 // MaxRuns returns how many runs the server has connections for at one time, if the service opens that many in each.
 // It returns 0 for no limit.
 func (s *Server) MaxRuns(connections int) int {
-	if p, ok := s.upstream.(*postgresServer); ok {
+	if p, ok := s.upstream.(*databaseServer); ok {
 		return max(1, p.source.FreeConnections()/(max(1, connections)+1)) // one more reads the tables
 	}
 	return 0
@@ -246,7 +259,7 @@ func (s *Server) Close() error {
 // closeOwn closes the server of a run, and keeps the error for Close. A server that the run has started may have stopped with it.
 func (s *Server) closeOwn(own *Server) {
 	err := own.Close()
-	if postgres.IsDown(err) && s.spec.hasOwnServer() {
+	if database.IsDown(err) && s.spec.hasOwnServer() {
 		return
 	}
 	s.mu.Lock()

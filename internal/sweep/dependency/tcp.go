@@ -7,15 +7,17 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 )
 
 // maxSilence ends an exchange that gets no response, because some protocols send none.
 const maxSilence = 5 * time.Second
 
 // A tcpServer speaks a protocol that the proxy does not know.
-type tcpServer struct{ address address }
+type tcpServer struct{ address address.Address }
 
-func (s tcpServer) host() (host, port string) { return s.address.hostPort() }
+func (s tcpServer) host() (host, port string) { return s.address.HostPort() }
 func (s tcpServer) close() error              { return nil }
 
 func (s tcpServer) dial(ctx context.Context) (net.Conn, error) {
@@ -39,9 +41,9 @@ func (h *tcpHandler) vars(port string) map[string]string {
 	if port == "" {
 		host, port = h.server.host()
 	} else {
-		a = a.at(host, port)
+		a = a.At(host, port)
 	}
-	return vars(h.proxy.name(), a, host, port, strings.TrimPrefix(a.path, "/"))
+	return vars(h.proxy.name(), a, host, port, strings.TrimPrefix(a.Path, "/"))
 }
 
 func (h *tcpHandler) serve(listener net.Listener, instance int) {

@@ -3,14 +3,16 @@ package dependency
 import (
 	"slices"
 	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
-// A Phase is the moment of a fault: before the server gets a call, or after it has responded.
-type Phase string
+// A Phase is the moment of a fault.
+type Phase = database.Phase
 
 const (
-	Before Phase = "before"
-	After  Phase = "after"
+	Before = database.Before
+	After  = database.After
 )
 
 // An Action is what happens to a call.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -22,7 +21,7 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 	isOwn := func(o cell.Overlap) bool { return o.Fault == name }
 	cells := func(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 		hasAny := slices.ContainsFunc(l.Requests, func(r cell.RequestLoad) bool { return slices.ContainsFunc(r.Overlaps, isOwn) })
-		if !hasAny && slices.ContainsFunc(l.Calls, func(c cell.Calls) bool { return c.Kind == dependency.PostgreSQL }) {
+		if !hasAny && slices.ContainsFunc(l.Calls, func(c cell.Calls) bool { return c.Kind.IsDatabase() }) {
 			return nil, cell.NotTried(tried, whyNot, "")
 		}
 		own := slices.DeleteFunc(slices.Clone(l.Request.Overlaps), func(o cell.Overlap) bool { return !isOwn(o) })

@@ -72,7 +72,8 @@ func (v *Values) Flags() []Flag {
 		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "compare the HTTP calls that match `PATTERN`, such as 'POST /charges'; repeatable"},
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
 		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "`COMMAND` prints one line for each effect outside Kafka"},
-		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "allow writes to the real servers of foreign tables"},
+		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "copy the MySQL database `NAME` also with --effects, --setup or a placeholder; repeatable"},
+		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "allow writes to data that has no copy: foreign tables, and other databases of MySQL"},
 
 		{Name: "list", Group: Cells, Field: &v.List, Usage: "run without faults, and list the outputs and cells"},
 		{Name: "only", Group: Cells, Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as kill; repeatable"},

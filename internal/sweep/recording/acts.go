@@ -42,7 +42,7 @@ func MatchesCall(pattern, call string) bool {
 
 // NamesTable reports whether a statement has the name of a table as a word.
 func NamesTable(statement, table string) bool {
-	isBreak := func(r rune) bool { return strings.ContainsRune(" \t\n\"(),;./", r) }
+	isBreak := func(r rune) bool { return strings.ContainsRune(" \t\n\"`(),;./", r) }
 	name := table[strings.LastIndexByte(table, '.')+1:]
 	return slices.ContainsFunc(strings.FieldsFunc(statement, isBreak), func(word string) bool { return strings.EqualFold(word, name) })
 }

@@ -52,7 +52,8 @@ type Program struct {
 	CallsKey     string   // the header by which a server recognizes a repeated request
 	Responses    []string // NAME=FILE, with a response by which a dependency rejects a call
 
-	AllowForeignWrites bool // the foreign tables of a clone can be written, and so their real servers
+	AllowForeignWrites bool     // a run may write to data that has no copy: foreign tables, and other databases
+	Copies             []string // the dependencies that are copied in any case
 
 	Last              []string      // TOPIC[=FIELD] of each aggregate
 	Promises          []string      // OUTPUT=PROMISE, for outputs with another promise than the rest
@@ -196,6 +197,11 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 			return nil, fmt.Errorf("--dependency %s is given twice", d.Name)
 		}
 		all = append(all, d)
+	}
+	for _, name := range p.Copies {
+		if !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Name == name && d.Kind().IsDatabase() }) {
+			return nil, fmt.Errorf("--copy %q: want the NAME of a --dependency with a URL of MySQL, MariaDB or PostgreSQL", name)
+		}
 	}
 	if len(p.Calls) > 0 && !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Kind() == dependency.HTTP }) {
 		return nil, errors.New("--calls needs a --dependency with an http URL, or stub")

@@ -97,10 +97,10 @@ func pathTokens(url string) []string {
 	})
 }
 
-// Redactor removes the secrets that the program and PGPASSWORD have, and some known ones.
+// Redactor removes the secrets that the program, PGPASSWORD and MYSQL_PWD have, and some known ones.
 func (p *Program) Redactor(known ...string) *text.Redactor {
 	secrets, public := slices.Clone(known), []string{"password", "postgres", os.Getenv("PGUSER")}
-	for _, entry := range slices.Concat(p.Env, p.RequestsVars, assignmentsIn(p.Processes), []string{"PGPASSWORD=" + os.Getenv("PGPASSWORD")}) {
+	for _, entry := range slices.Concat(p.Env, p.RequestsVars, assignmentsIn(p.Processes), []string{"PGPASSWORD=" + os.Getenv("PGPASSWORD"), "MYSQL_PWD=" + os.Getenv("MYSQL_PWD")}) {
 		name, value, _ := strings.Cut(entry, "=")
 		if text.IsSecretName(name) && !hasPlaceholder().MatchString(value) {
 			secrets = append(secrets, value)

@@ -100,7 +100,7 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 	var repeated []string
 	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + stage.NewRunName()}
-	options.AllowForeignWrites = s.AllowForeignWrites
+	options.AllowForeignWrites, options.Copies, options.HasCommands = s.AllowForeignWrites, s.Copies, s.Effects != "" || s.Setup != ""
 	for _, spec := range s.DependencySpecs {
 		options.Response = s.ResponseOf[spec.Name]
 		server, err := dependency.Open(ctx, spec, options)
@@ -140,9 +140,9 @@ func (s *Spec) WhySerial() string {
 	return ""
 }
 
-// HasDatabase reports whether a dependency is PostgreSQL.
+// HasDatabase reports whether the runs have copies of a database.
 func (s *Spec) HasDatabase() bool {
-	return slices.ContainsFunc(s.Servers, func(d *dependency.Server) bool { return d.Kind() == dependency.PostgreSQL })
+	return slices.ContainsFunc(s.Servers, func(d *dependency.Server) bool { return d.Kind().IsDatabase() })
 }
 
 func (s *Spec) AggregateNames() []string { return slices.Sorted(maps.Keys(s.Aggregates)) }

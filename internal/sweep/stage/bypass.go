@@ -5,19 +5,17 @@ import (
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 )
 
 // This file keeps the program out of the user's databases.
 
-// protect completes the environment of an instance. Each variable with the URL of a PostgreSQL dependency gets the proxy's, also one of
-// this process. Most drivers give their sessions the name in PGAPPNAME, by which those past the proxy are known.
+// protect completes the environment of an instance. Each variable with the URL of a database gets the proxy's, also one of
+// this process. Most drivers of PostgreSQL give their sessions the name in PGAPPNAME, by which those past the proxy are known.
 func (v *Variables) protect(env []string, instance int) []string {
 	values := valuesOf(env)
 	for _, d := range v.dependencies {
 		p, ok := d.(*Proxy)
-		if !ok || p.Kind != dependency.PostgreSQL {
+		if !ok || !p.Kind.IsDatabase() {
 			continue
 		}
 		server := p.Calls.Server()
@@ -67,14 +65,14 @@ func (c *Config) bypassError() error {
 // bypassGrace is how long a program has to connect to the proxy, after it has connected to the server.
 const bypassGrace = time.Second
 
-// CheckBypass ends the run if the program connects to a PostgreSQL server only past its proxy, and its writes there would not be noticed.
+// CheckBypass ends the run if the program connects to a database server only past its proxy, and its writes there would not be noticed.
 func (s *Stage) CheckBypass(strangers []string) {
 	for _, p := range s.Proxies {
 		_, server := p.Calls.Addresses()
 		i := slices.IndexFunc(server, func(a netip.AddrPort) bool { return slices.Contains(strangers, a.String()) })
 		isWatched, _ := p.Calls.Server().Bypass()
 		switch {
-		case i < 0 || p.Kind != dependency.PostgreSQL || p.Calls.Activity().Connections > 0 || isWatched:
+		case i < 0 || !p.Kind.IsDatabase() || p.Calls.Activity().Connections > 0 || isWatched:
 		case p.bypassed.IsZero():
 			p.bypassed = time.Now()
 		case time.Since(p.bypassed) >= bypassGrace:

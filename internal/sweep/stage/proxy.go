@@ -46,7 +46,7 @@ type FailedCall struct {
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	c := s.config
 	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores}
-	if slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind() == dependency.PostgreSQL }) {
+	if slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
 		p.prefix = p.name + "."
 	}
 	calls, err := server.Start(s.Context(), dependency.Run{

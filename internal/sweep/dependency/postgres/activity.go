@@ -3,38 +3,20 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
-
-// An Activity is what happens on the server outside the sweeps' databases.
-type Activity struct {
-	Sessions  []Session
-	Forwarded bool // the server sees other ports than its clients have
-	// These count for the user's database, since the server's statistics began.
-	Opened int64 // sessions; -1 before PostgreSQL 14
-	Writes int64 // rows, also of the catalog and of temporary tables
-}
-
-// A Session is a client's connection. The server hides Port and Writes of other roles.
-type Session struct {
-	PID         string
-	InDatabase  bool // in the user's
-	Application string
-	Port        uint16 // of the client; 0 for a unix socket
-	Writes      bool   // its current or last statement
-}
-
-// maxSessions is the number of sessions that an Activity has at most.
-const maxSessions = 1000
 
 const activityQuery = `
 SELECT coalesce((to_jsonb(d) ->> 'sessions')::bigint, -1), d.tup_inserted + d.tup_updated + d.tup_deleted,
 	a.pid, a.datid = d.datid, a.application_name, a.client_port, a.query ~* '^\s*(insert|update|delete|merge|truncate)\M', inet_client_port()
 FROM pg_stat_database d LEFT JOIN pg_stat_activity a ON a.usesysid IS NOT NULL AND coalesce(a.backend_type, 'client backend') = 'client backend'
-	AND a.datname !~ '^fencepost_[0-9a-f]{12}_[0-9]+$' AND a.application_name !~ '^fencepost_[0-9a-f]{12}$'
+	AND a.datname !~ '^` + database.IDPattern + `_[0-9]+$' AND a.application_name !~ '^` + database.IDPattern + `$'
 WHERE d.datname = $1 ORDER BY 4 DESC, 3 LIMIT $2`
 
 // An Observer looks at the user's database. One goroutine uses it.
@@ -44,8 +26,7 @@ type Observer struct {
 	conn   *pgconn.PgConn
 }
 
-// Observer returns an Observer, which the caller has to close before the Source.
-func (s *Source) Observer(ctx context.Context) (*Observer, error) {
+func (s *Source) Observer(ctx context.Context) (database.Observer, error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
 	home, err := s.createLocked(ctx, "template0")
@@ -59,18 +40,19 @@ func (s *Source) Observer(ctx context.Context) (*Observer, error) {
 func (o *Observer) Close() { disconnect(o.conn) }
 
 // Activity returns the sessions and the counters of now. It does not enter the user's database.
-func (o *Observer) Activity(ctx context.Context) (a Activity, err error) {
+func (o *Observer) Activity(ctx context.Context) (a database.Activity, err error) {
 	if o.conn == nil || o.conn.IsClosed() {
 		if err := o.connect(ctx); err != nil {
 			return a, err
 		}
 	}
-	args := [][]byte{[]byte(o.source.Database()), []byte(strconv.Itoa(maxSessions))}
+	args := [][]byte{[]byte(o.source.Name()), []byte(strconv.Itoa(database.MaxSessions))}
 	rows, err := textRows(o.conn.ExecPrepared(ctx, "activity", args, nil, nil))
 	if err != nil {
 		disconnect(o.conn)
 		return a, err
 	}
+	a.Socket = fmt.Sprint("/.s.PGSQL.", o.source.config.Port)
 	for _, row := range rows {
 		a.Opened, _ = strconv.ParseInt(row[0], 10, 64)
 		a.Writes, _ = strconv.ParseInt(row[1], 10, 64)
@@ -78,7 +60,7 @@ func (o *Observer) Activity(ctx context.Context) (a Activity, err error) {
 		a.Forwarded = isTCP && strconv.Itoa(local.Port) != row[7]
 		port, _ := strconv.ParseUint(row[5], 10, 16)
 		if row[2] != "" {
-			a.Sessions = append(a.Sessions, Session{PID: row[2], InDatabase: row[3] == "t", Application: row[4], Port: uint16(port), Writes: row[6] == "t"})
+			a.Sessions = append(a.Sessions, database.Session{PID: row[2], InDatabase: row[3] == "t", Application: row[4], Port: uint16(port), Writes: row[6] == "t"})
 		}
 	}
 	return a, nil
@@ -104,7 +86,7 @@ WHERE c.relkind IN ('r', 'p', 'm') AND n.nspname !~ '^pg_' AND n.nspname <> 'inf
 // Versions returns a text for each table of the user's database, which differs after a write. It opens one session there, and
 // closes it at once, because that keeps other sweeps from copying the database.
 func (o *Observer) Versions(ctx context.Context) (map[string]string, error) {
-	conn, err := o.source.connect(ctx, o.source.Database())
+	conn, err := o.source.connect(ctx, o.source.Name())
 	if err != nil {
 		return nil, errors.New(reason(err))
 	}

@@ -11,44 +11,18 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
-const (
-	// maxRows and maxBytes bound what Tables returns, for all tables together.
-	maxRows  = 1_000_000
-	maxBytes = 256 << 20
-	// moneyOID is the type money, which pgtype has no name for.
-	moneyOID = 790
-)
-
-// ErrLocked says that the tables cannot be read now.
-var ErrLocked = errors.New("a table is locked")
-
-// A Column is a column of a Table.
-type Column struct {
-	Name             string
-	Numeric, Integer bool
-	Generated        bool // serial or identity
-	Key              bool // part of the primary key, or of a unique index if the database generates the primary key
-}
-
-// A Table has the values of its rows as text, and nil for NULL. A bytea is its bytes.
-type Table struct {
-	Name    string // with its schema, unless that is public
-	Columns []Column
-	Rows    [][]*string
-	// Untouched is for a large table that no run has changed. Its rows are not read.
-	Untouched bool
-}
+// moneyOID is the type money, which pgtype has no name for.
+const moneyOID = 790
 
 // A Clone is the database of one run.
 type Clone struct {
-	Name     string
-	Readers  Readers
-	Uncopied []string // what the user's database has and the clone lacks, such as "the setting app.tenant"
-	// AllowsForeignWrites may be set before the first call of a method.
-	AllowsForeignWrites bool
-
+	name        string
+	readers     readerNames
+	uncopied    []string // what the user's database has and the clone lacks, such as "the setting app.tenant"
 	source      *Source
 	large       *largeTables
 	unprotected atomic.Value // a []unprotected, since Protect
@@ -57,13 +31,22 @@ type Clone struct {
 	conn *pgconn.PgConn
 }
 
+func (c *Clone) Name() string { return c.name }
+
+func (c *Clone) Uncopied() string {
+	if len(c.uncopied) == 0 {
+		return ""
+	}
+	return database.JoinSome(c.uncopied) + ", which the URL's user cannot copy. A superuser can"
+}
+
 // with calls f with the connection to the clone.
 func (c *Clone) with(ctx context.Context, f func(*pgconn.PgConn) error) (err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.conn == nil || c.conn.IsClosed() || execute(ctx, c.conn, ";") != nil {
 		disconnect(c.conn)
-		if c.conn, err = c.source.connect(ctx, c.Name); err != nil {
+		if c.conn, err = c.source.connect(ctx, c.name); err != nil {
 			return errors.New(reason(err))
 		}
 	}
@@ -73,17 +56,15 @@ func (c *Clone) with(ctx context.Context, f func(*pgconn.PgConn) error) (err err
 	return err
 }
 
-// Disconnect closes the connection to the clone, until a method needs it again.
 func (c *Clone) Disconnect() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	disconnect(c.conn)
 }
 
-// Drop drops the clone. If that fails, the Close of its Source tries again and reports it.
 func (c *Clone) Drop() {
 	c.Disconnect()
-	c.source.drop(c.Name)
+	c.source.drop(c.name)
 }
 
 const raiseQuery = `
@@ -125,16 +106,15 @@ WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' A
 	AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
 ORDER BY n.nspname, c.relname, a.attnum`
 
-// Tables returns one snapshot of the tables, except those that skip selects. Instead of waiting for a lock it returns ErrLocked.
-func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (tables []Table, err error) {
+func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (tables []database.Table, err error) {
 	err = c.with(ctx, func(conn *pgconn.PgConn) error {
 		tables, err = readTables(ctx, conn, skip, func(t relation) (bool, error) { return c.isUntouched(ctx, conn, t) })
 		return err
 	})
 	if code(err) == lockNotAvailable {
-		err = ErrLocked
+		err = database.ErrLocked
 	} else if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = errors.New("the server is too slow to return its tables in time; try a lower --parallel")
+		err = database.ErrSlow
 	}
 	if err != nil {
 		return nil, err
@@ -143,7 +123,7 @@ func (c *Clone) Tables(ctx context.Context, skip func(table string) bool) (table
 }
 
 // readTables reads one snapshot. It does not read the rows of a table that isUntouched selects.
-func readTables(ctx context.Context, conn *pgconn.PgConn, skip func(table string) bool, isUntouched func(relation) (bool, error)) (tables []Table, err error) {
+func readTables(ctx context.Context, conn *pgconn.PgConn, skip func(table string) bool, isUntouched func(relation) (bool, error)) (tables []database.Table, err error) {
 	if err := execute(ctx, conn, beginSnapshot); err != nil {
 		return nil, err
 	}
@@ -151,7 +131,7 @@ func readTables(ctx context.Context, conn *pgconn.PgConn, skip func(table string
 	if err != nil {
 		return nil, err
 	}
-	var size tableSize
+	var size database.Size
 	for _, r := range relations {
 		if skip != nil && skip(r.Name) {
 			continue
@@ -163,7 +143,7 @@ func readTables(ctx context.Context, conn *pgconn.PgConn, skip func(table string
 		}
 		switch {
 		case code(err) == lockNotAvailable:
-			return nil, fmt.Errorf("%w: %q", ErrLocked, table.Name)
+			return nil, fmt.Errorf("%w: %q", database.ErrLocked, table.Name)
 		case err != nil && ctx.Err() != nil:
 			return nil, err
 		case isRowSecurity(err):
@@ -185,12 +165,12 @@ func isRowSecurity(err error) bool {
 
 // A relation is a table without rows, and the parts of the statement that reads them.
 type relation struct {
-	Table
+	database.Table
 	columns, from string
 }
 
 func (r relation) selectAll() string {
-	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", r.columns, r.from, maxRows+1)
+	return fmt.Sprintf("SELECT %s FROM %s LIMIT %d", r.columns, r.from, database.MaxRows+1)
 }
 
 func listRelations(ctx context.Context, conn *pgconn.PgConn) (all []relation, err error) {
@@ -214,7 +194,7 @@ func firstRelation(columns [][]string) (r relation) {
 		if c[0] != schema || c[1] != name {
 			break
 		}
-		r.Columns = append(r.Columns, Column{Name: c[3], Generated: c[4] == "t", Key: c[5] == "t"})
+		r.Columns = append(r.Columns, database.Column{Name: c[3], Generated: c[4] == "t", Key: c[5] == "t"})
 		r.columns, separator = r.columns+separator+quote(c[3]), ", "
 		if isMoney := c[6] == "t"; isMoney {
 			r.columns += "::numeric"
@@ -226,9 +206,7 @@ func firstRelation(columns [][]string) (r relation) {
 	return r
 }
 
-type tableSize struct{ rows, bytes int }
-
-func readRows(ctx context.Context, conn *pgconn.PgConn, table *Table, sql string, size *tableSize) error {
+func readRows(ctx context.Context, conn *pgconn.PgConn, table *database.Table, sql string, size *database.Size) error {
 	result := conn.ExecParams(ctx, sql, nil, nil, nil, nil)
 	fields := slices.Clone(result.FieldDescriptions()) // for a domain they have the base type
 	for i, f := range fields {
@@ -237,20 +215,14 @@ func readRows(ctx context.Context, conn *pgconn.PgConn, table *Table, sql string
 		c.Numeric = c.Integer || slices.Contains([]uint32{pgtype.NumericOID, pgtype.Float4OID, pgtype.Float8OID}, f.DataTypeOID)
 	}
 	for result.NextRow() {
-		texts, row := make([]string, len(fields)), make([]*string, len(fields))
-		for i, value := range result.Values() {
-			if value == nil {
-				continue
-			}
+		values := slices.Clone(result.Values())
+		for i, value := range values {
 			if fields[i].DataTypeOID == pgtype.ByteaOID && len(value) >= len(`\x`) {
-				value, _ = hex.AppendDecode(nil, value[len(`\x`):])
+				values[i], _ = hex.AppendDecode([]byte{}, value[len(`\x`):])
 			}
-			texts[i], row[i] = string(value), &texts[i]
-			size.bytes += len(value)
 		}
-		table.Rows = append(table.Rows, row)
-		if size.rows++; size.rows > maxRows || size.bytes > maxBytes {
-			return fmt.Errorf("the tables have more than %d rows or %d MiB", maxRows, maxBytes>>20)
+		if err := size.Add(table, values); err != nil {
+			return err
 		}
 	}
 	_, err := result.Close()

@@ -7,22 +7,16 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
 )
 
 // This file rewrites the statements that would act outside a clone. A statement that must not run becomes one that raises an error,
 // so the server keeps the transaction and the protocol in the state that any other error leaves.
 
-// A lexeme is a token that is no blank, with its position in the query.
-type lexeme struct {
-	text  string
-	start int
-}
-
-func (l lexeme) end() int { return l.start + len(l.text) }
-
-// name returns the identifier that a word stands for. PostgreSQL folds only the letters of ASCII.
-func (l lexeme) name() string {
-	if inner, isQuoted := strings.CutPrefix(l.text, `"`); isQuoted {
+// nameOf returns the identifier that a word stands for. PostgreSQL folds only the letters of ASCII.
+func nameOf(l sqltext.Lexeme) string {
+	if inner, isQuoted := strings.CutPrefix(l.Text, `"`); isQuoted {
 		return strings.ReplaceAll(strings.TrimSuffix(inner, `"`), `""`, `"`)
 	}
 	return strings.Map(func(r rune) rune {
@@ -30,44 +24,26 @@ func (l lexeme) name() string {
 			return r | 0x20
 		}
 		return r
-	}, l.text)
-}
-
-// lexemes are those of one statement.
-type lexemes []lexeme
-
-// has reports whether some keywords begin at an index.
-func (s lexemes) has(at int, keywords ...string) bool {
-	return at+len(keywords) <= len(s) && slices.EqualFunc(s[at:at+len(keywords)], keywords, func(l lexeme, k string) bool { return strings.EqualFold(l.text, k) })
-}
-
-// after returns the index after the first occurrence of some keywords, or -1.
-func (s lexemes) after(keywords ...string) int {
-	for i := range s {
-		if s.has(i, keywords...) {
-			return i + len(keywords)
-		}
-	}
-	return -1
+	}, l.Text)
 }
 
 // databases returns the names of the databases that a statement changes.
-func (s lexemes) databases() (names []lexeme) {
+func databases(s sqltext.Lexemes) (names []sqltext.Lexeme) {
 	at := -1
 	switch {
-	case s.has(0, "alter", "database"):
+	case s.Has(0, "alter", "database"):
 		at = 2
-	case (s.has(0, "alter", "role") || s.has(0, "alter", "user")) && s.has(3, "in", "database"):
+	case (s.Has(0, "alter", "role") || s.Has(0, "alter", "user")) && s.Has(3, "in", "database"):
 		at = 5
-	case s.has(0, "grant") || s.has(0, "revoke") || s.has(0, "comment") || s.has(0, "security"):
-		at = s.after("on", "database")
-		if at > 0 && (s.has(at, "to") || s.has(at, "from") || s.has(at, ".") || s.has(at, ",")) { // a table or a schema has that name
+	case s.Has(0, "grant") || s.Has(0, "revoke") || s.Has(0, "comment") || s.Has(0, "security"):
+		at = s.After("on", "database")
+		if at > 0 && (s.Has(at, "to") || s.Has(at, "from") || s.Has(at, ".") || s.Has(at, ",")) { // a table or a schema has that name
 			at = -1
 		}
 	}
 	for ; at > 0 && at < len(s); at += 2 {
 		names = append(names, s[at])
-		if !s.has(at+1, ",") {
+		if !s.Has(at+1, ",") {
 			break
 		}
 	}
@@ -75,29 +51,25 @@ func (s lexemes) databases() (names []lexeme) {
 }
 
 // exposesForeignTable reports whether a statement may leave a foreign table without its trigger.
-func (s lexemes) exposesForeignTable() bool {
-	return s.has(0, "create", "foreign", "table") || s.has(0, "import", "foreign") || s.has(0, "alter", "foreign", "table") ||
-		s.has(0, "alter", "table") && s.after("disable", "trigger") > 0
+func exposesForeignTable(s sqltext.Lexemes) bool {
+	return s.Has(0, "create", "foreign", "table") || s.Has(0, "import", "foreign") || s.Has(0, "alter", "foreign", "table") ||
+		s.Has(0, "alter", "table") && s.After("disable", "trigger") > 0
 }
 
 var (
-	// confinedWords begin the statements that Confine reads.
+	// confinedWords begin the statements that confineQuery reads.
 	confinedWords = []string{"alter", "drop", "grant", "revoke", "comment", "security", "create", "import", "do"}
 	// blockWords precede a statement in PL/pgSQL.
 	blockWords = []string{"begin", "then", "else", "loop"}
 )
 
-func isOneOf(token string, keywords []string) bool {
-	return slices.ContainsFunc(keywords, func(k string) bool { return strings.EqualFold(k, token) })
-}
-
-// Confine returns a query that acts on the clone where it names the user's database, and that fails where it would change the server
+// confineQuery returns a query that acts on the clone where it names the user's database, and that fails where it would change the server
 // or another database. It reads the body of a DO block, too, but not the text that EXECUTE gets, and no function.
-func (c *Clone) Confine(sql string) string { return c.confine(sql, false) }
+func (c *Clone) confineQuery(sql string) string { return c.confine(sql, false) }
 
 func (c *Clone) confine(sql string, isBlock bool) string {
 	var out strings.Builder
-	var s lexemes
+	var s sqltext.Lexemes
 	copied, at, isFirst := 0, 0, true
 	firstWords := confinedWords
 	if len(c.unprotectedTables()) > 0 {
@@ -105,20 +77,20 @@ func (c *Clone) confine(sql string, isBlock bool) string {
 	}
 	finish := func() {
 		if len(s) > 0 {
-			out.WriteString(sql[copied:s[0].start] + c.confineStatement(sql, s, isBlock))
-			copied, s = s[len(s)-1].end(), nil
+			out.WriteString(sql[copied:s[0].Start] + c.confineStatement(sql, s, isBlock))
+			copied, s = s[len(s)-1].End(), nil
 		}
 	}
-	for kind, token := range tokens(sql) {
+	for kind, token := range dialect.Tokens(sql) {
 		switch {
-		case kind == blank:
+		case kind == sqltext.Blank:
 		case token == ";":
 			finish()
 			isFirst = true
-		case len(s) > 0 || isFirst && isOneOf(token, firstWords):
-			s = append(s, lexeme{token, at})
+		case len(s) > 0 || isFirst && sqltext.IsOneOf(token, firstWords):
+			s = append(s, sqltext.Lexeme{Kind: kind, Text: token, Start: at})
 		default:
-			isFirst = isBlock && isOneOf(token, blockWords)
+			isFirst = isBlock && sqltext.IsOneOf(token, blockWords)
 		}
 		at += len(token)
 	}
@@ -128,31 +100,31 @@ func (c *Clone) confine(sql string, isBlock bool) string {
 	return out.String() + sql[copied:]
 }
 
-func (c *Clone) confineStatement(sql string, s lexemes, isInBlock bool) string {
-	text := sql[s[0].start:s[len(s)-1].end()]
+func (c *Clone) confineStatement(sql string, s sqltext.Lexemes, isInBlock bool) string {
+	text := sql[s[0].Start:s[len(s)-1].End()]
 	switch {
-	case isOneOf(s[0].text, writingWords):
+	case sqltext.IsOneOf(s[0].Text, writingWords):
 		return cmp.Or(c.rejectUnprotected(s), text)
-	case s.has(0, "alter", "system"):
+	case s.Has(0, "alter", "system"):
 		return rejection("ALTER SYSTEM was rejected, because it would change your server. Run it yourself before the sweep, and not in the program")
-	case s.has(0, "drop", "database"):
-		return rejection("DROP DATABASE was rejected, because it would drop a real database. Each run begins with a new clone, so let the program skip it")
-	case s.has(0, "alter", "database") && s.has(3, "rename"):
-		return rejection("ALTER DATABASE RENAME was rejected, because your database and its clone must keep their names")
-	case s.exposesForeignTable() && !c.AllowsForeignWrites: // one statement, because Parse takes no more
+	case s.Has(0, "drop", "database"):
+		return rejection("DROP DATABASE was rejected, because it would drop a real database. Each run begins with a new copy, so let the program skip it")
+	case s.Has(0, "alter", "database") && s.Has(3, "rename"):
+		return rejection("ALTER DATABASE RENAME was rejected, because your database and its copy must keep their names")
+	case exposesForeignTable(s) && !c.source.allowsForeignWrites: // one statement, because Parse takes no more
 		return "DO " + dollarQuote("BEGIN EXECUTE "+dollarQuote(text)+"; "+protectStatement+"; END")
-	case s.has(0, "do") && !isInBlock:
-		return s.replace(sql, func(l lexeme) string { return c.confineBody(l.text) })
+	case s.Has(0, "do") && !isInBlock:
+		return s.Replace(sql, func(l sqltext.Lexeme) string { return c.confineBody(l.Text) })
 	}
-	names := s.databases()
-	if slices.ContainsFunc(names, func(l lexeme) bool { return l.name() != c.Name && l.name() != c.source.Database() }) {
-		return rejection("a change of another database was rejected, because only the database of the URL has a clone")
+	names := databases(s)
+	if slices.ContainsFunc(names, func(l sqltext.Lexeme) bool { return nameOf(l) != c.name && nameOf(l) != c.source.Name() }) {
+		return rejection("a change of another database was rejected, because only the database of the URL has a copy")
 	}
-	return s.replace(sql, func(l lexeme) string {
+	return s.Replace(sql, func(l sqltext.Lexeme) string {
 		if slices.Contains(names, l) {
-			return quote(c.Name)
+			return quote(c.name)
 		}
-		return l.text
+		return l.Text
 	})
 }
 
@@ -161,23 +133,12 @@ func (c *Clone) confineBody(token string) string {
 	if token[0] != '$' {
 		return token
 	}
-	tag := token[:past(token, 1, "$")]
+	tag := token[:sqltext.Past(token, 1, "$")]
 	body, isClosed := strings.CutSuffix(token[len(tag):], tag)
 	if confined := c.confine(body, true); isClosed && confined != body {
 		return dollarQuote(confined)
 	}
 	return token
-}
-
-// replace returns the text of a statement with other tokens, and with its own blanks.
-func (s lexemes) replace(sql string, with func(lexeme) string) string {
-	var out strings.Builder
-	copied := s[0].start
-	for _, l := range s {
-		out.WriteString(sql[copied:l.start] + with(l))
-		copied = l.end()
-	}
-	return out.String()
 }
 
 // dollarQuote returns a text as a constant.
@@ -193,8 +154,8 @@ func rejection(message string) string {
 	return "DO " + dollarQuote("BEGIN RAISE insufficient_privilege USING MESSAGE = '"+rejectedPrefix+message+"'; END")
 }
 
-// WhyRejected returns a sentence for an error that Confine or Protect has caused, and "" for any other.
-func (c *Clone) WhyRejected(e *pgproto3.ErrorResponse) string {
+// whyRejected returns a sentence for an error that confineQuery or Protect has caused, and "" for any other.
+func (c *Clone) whyRejected(e *pgproto3.ErrorResponse) string {
 	if why, ok := strings.CutPrefix(e.Message, rejectedPrefix); ok && e.Code == noPrivilege {
 		return why
 	}
@@ -202,7 +163,7 @@ func (c *Clone) WhyRejected(e *pgproto3.ErrorResponse) string {
 		why, _, _ := strings.Cut(quoted, foreignRemedy)
 		return why + foreignRemedy
 	}
-	if e.Routine == "postgresExecForeignTruncate" && e.Code == wrongState && !c.AllowsForeignWrites {
+	if e.Routine == "postgresExecForeignTruncate" && e.Code == wrongState && !c.source.allowsForeignWrites {
 		return "a TRUNCATE was rejected, " + foreignRemedy
 	}
 	return ""

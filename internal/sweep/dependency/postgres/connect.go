@@ -1,5 +1,5 @@
-// Package postgres copies a PostgreSQL database, gives each run a clone of the copy, and reads a clone's tables. It never
-// writes to the database that it copies, and drops only databases that it created. It knows nothing of faults.
+// Package postgres copies a PostgreSQL database, gives each run a clone of the copy, and reads a clone's tables and the
+// statements for it. See package database for the rules.
 package postgres
 
 import (
@@ -10,12 +10,13 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgconn/ctxwatch"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
 // cancelTimeout is how long a statement may take to end after its context has ended.
@@ -56,14 +57,6 @@ func reason(err error) string {
 	return first
 }
 
-// IsDown reports whether an error of Open may go away because the server is still starting.
-func IsDown(err error) bool {
-	_, ok := errors.AsType[downError](err)
-	return ok
-}
-
-type downError struct{ error }
-
 func parseConfig(url string) (*pgconn.Config, error) {
 	config, err := pgconn.ParseConfig(url)
 	if e, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
@@ -89,20 +82,11 @@ func parseConfig(url string) (*pgconn.Config, error) {
 	return config, nil
 }
 
-// Locate returns the host, the port and the database of a URL, with the defaults of libpq. They are empty for an invalid URL.
-func Locate(url string) (host, port, database string) {
-	config, err := parseConfig(url)
-	if err != nil {
-		return "", "", ""
-	}
-	return config.Host, strconv.Itoa(int(config.Port)), config.Database
-}
-
-func (s *Source) connect(ctx context.Context, database string) (*pgconn.PgConn, error) {
+func (s *Source) connect(ctx context.Context, db string) (*pgconn.PgConn, error) {
 	config := s.config.Copy()
-	config.Database = database
+	config.Database = db
 	conn, err := pgconn.ConnectConfig(ctx, config)
-	if code(err) == notAuthorized && strings.HasPrefix(database, s.id) {
+	if code(err) == notAuthorized && strings.HasPrefix(db, s.id) {
 		return nil, fmt.Errorf("%s; each copy has a new name, so pg_hba.conf must admit the user to all databases", reason(err))
 	}
 	return conn, err
@@ -111,11 +95,11 @@ func (s *Source) connect(ctx context.Context, database string) (*pgconn.PgConn, 
 // connectOutside connects to a database that is not a copy. The user's comes last, because a connection to it keeps
 // other sweeps from copying it.
 func (s *Source) connectOutside(ctx context.Context) (*pgconn.PgConn, error) {
-	for _, database := range []string{"postgres", "template1"} {
-		if database == s.config.Database {
+	for _, db := range []string{"postgres", "template1"} {
+		if db == s.config.Database {
 			continue
 		}
-		conn, err := s.connect(ctx, database)
+		conn, err := s.connect(ctx, db)
 		if !slices.Contains([]string{unknownDatabase, noPrivilege, notAuthorized, wrongPassword}, code(err)) {
 			return conn, err
 		}
@@ -127,11 +111,11 @@ func (s *Source) connectOutside(ctx context.Context) (*pgconn.PgConn, error) {
 func (s *Source) explainConnect(err error) error {
 	_, network := errors.AsType[*net.OpError](err)
 	if code(err) == startingUp || code(err) == "" && (network || errors.Is(err, context.DeadlineExceeded)) {
-		return downError{errors.New(reason(err))}
+		return database.DownError{Err: errors.New(reason(err))}
 	}
 	hint := ""
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Routine == "" { // PostgreSQL names the routine of each error
-		hint = "; this error seems to come from a pooler such as PgBouncer, which cannot reach the clones: put the server's own port in the URL"
+		hint = "; this error seems to come from a pooler such as PgBouncer, which cannot reach the copies: put the server's own port in the URL"
 	}
 	return fmt.Errorf("cannot connect as user %q: %s%s", s.config.User, reason(err), hint)
 }
@@ -146,8 +130,8 @@ func (s *Source) pin(conn *pgconn.PgConn) {
 	s.config.Fallbacks = nil
 }
 
-// Dial returns a connection to the server, with TLS as the URL says, on which no message has been sent yet.
-func (s *Source) Dial(ctx context.Context) (conn net.Conn, err error) {
+// dial returns a connection to the server, with TLS as the URL says, on which no message has been sent yet.
+func (s *Source) dial(ctx context.Context) (conn net.Conn, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	// pgconn has no function for this, so its attempt is ended where it would send the startup message.

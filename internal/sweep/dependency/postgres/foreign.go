@@ -20,7 +20,7 @@ const (
 	// rejectedPrefix begins the message of each error that the sweep makes the server raise.
 	rejectedPrefix = "fencepost: "
 	// foreignRemedy says why a foreign table cannot be written, and what helps.
-	foreignRemedy = "because the rows of a foreign table are on a real server, which has no clone. --allow-foreign-writes allows it"
+	foreignRemedy = "because the rows of a foreign table are on a real server, which has no copy. --allow-foreign-writes allows it"
 )
 
 // exposedQuery lists the foreign tables that can be written. PostgreSQL 14 and 15 can truncate one, but have no trigger for that.
@@ -100,9 +100,9 @@ FROM (` + exposedQuery + `) e, LATERAL (SELECT e.rel UNION SELECT relid FROM pg_
 	JOIN pg_class c ON c.oid = t.rel JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE is_writable AND tgenabled IS DISTINCT FROM 'O' AND has_table_privilege(c.oid, 'INSERT, UPDATE, DELETE, TRUNCATE')`
 
-// Protect makes the foreign tables reject writes. Where the URL's user may not do that, Confine rejects the statements that name them.
+// Protect makes the foreign tables reject writes. Where the URL's user may not do that, confineQuery rejects the statements that name them.
 func (c *Clone) Protect(ctx context.Context) error {
-	if c.AllowsForeignWrites {
+	if c.source.allowsForeignWrites {
 		return nil
 	}
 	return c.with(ctx, func(conn *pgconn.PgConn) error {
@@ -138,7 +138,7 @@ func (c *Clone) Leaks(ctx context.Context) (leaks []string) {
 		if len(rows) > 0 {
 			leaks = append(leaks, "the database has the extension dblink. What the program writes with it reaches a real server in each run, and is not compared")
 		}
-		if err != nil || c.AllowsForeignWrites {
+		if err != nil || c.source.allowsForeignWrites {
 			return err
 		}
 		rows, err = query(ctx, conn, leakQuery)

@@ -4,15 +4,17 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
 )
 
-// Readers has the names of the functions that change no table. All others count as writes, including those that a run creates.
-type Readers map[string]bool
+// readerNames has the names of the functions that change no table. All others count as writes, including those that a run creates.
+type readerNames map[string]bool
 
 // readersQuery lists the built-in functions, and those that are STABLE or IMMUTABLE.
 const readersQuery = `SELECT proname FROM pg_proc GROUP BY 1 HAVING bool_and(pronamespace = 'pg_catalog'::regnamespace OR provolatile <> 'v')`
 
-func (s *Source) listReaders(ctx context.Context, database string) (Readers, error) {
+func (s *Source) listReaders(ctx context.Context, database string) (readerNames, error) {
 	conn, err := s.connect(ctx, database)
 	if err != nil {
 		return nil, err
@@ -22,7 +24,7 @@ func (s *Source) listReaders(ctx context.Context, database string) (Readers, err
 	if err != nil {
 		return nil, err
 	}
-	readers := make(Readers, len(rows))
+	readers := make(readerNames, len(rows))
 	for _, row := range rows {
 		readers[row[0]] = true
 	}
@@ -69,15 +71,15 @@ func (p position) next(previous, token string) position {
 }
 
 // callsWriter reports whether a FROM clause calls a function that may write, as JDBC does for {call book(?)}.
-func (r Readers) callsWriter(sql string) bool {
+func (r readerNames) callsWriter(sql string) bool {
 	var outer []position
 	at, previous := inExpression, ""
-	for kind, token := range tokens(sql) {
-		if kind == word && token[0] != '"' {
+	for kind, token := range dialect.Tokens(sql) {
+		if kind == sqltext.Word && token[0] != '"' {
 			token = strings.ToLower(token)
 		}
 		switch {
-		case kind == blank:
+		case kind == sqltext.Blank:
 			continue
 		case token == "(" && at == afterName && !r[strings.Trim(previous, `"`)] && !slices.Contains(likeFunctions, previous):
 			return true

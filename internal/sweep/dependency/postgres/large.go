@@ -5,19 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/jackc/pgx/v5/pgconn"
-)
 
-// A table with more rows or bytes than these is large. Its rows are read only after a run has changed it.
-const (
-	largeRows  = 1000
-	largeBytes = 1 << 20
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
-
-// Touched has the names of the large tables that a run has changed. All later runs read those, so that they can be compared with it.
-type Touched struct{ names sync.Map }
 
 // largeTables describes the large tables of a template.
 type largeTables struct {
@@ -51,7 +43,7 @@ func (s *Source) findLargeLocked(ctx context.Context) *largeTables {
 	l.nextXID = next[0][0]
 	relations, _ := listRelations(ctx, conn)
 	for _, r := range relations {
-		size, err := query(ctx, conn, fmt.Sprintf("SELECT count(*) > %d OR sum(pg_column_size(t.*)) > %d FROM (SELECT * FROM %s LIMIT %[1]d + 1) t", largeRows, largeBytes, r.from))
+		size, err := query(ctx, conn, fmt.Sprintf("SELECT count(*) > %d OR sum(pg_column_size(t.*)) > %d FROM (SELECT * FROM %s LIMIT %[1]d + 1) t", database.LargeRows, database.LargeBytes, r.from))
 		if err != nil || size[0][0] != "t" {
 			continue
 		}
@@ -65,9 +57,9 @@ func (s *Source) findLargeLocked(ctx context.Context) *largeTables {
 // isUntouched reports whether a table is large, and as in the template in all runs so far. An insert or an update leaves a new row,
 // and a delete fewer rows.
 func (c *Clone) isUntouched(ctx context.Context, conn *pgconn.PgConn, r relation) (bool, error) {
-	touched := &c.source.touched.names
+	touched := c.source.touched
 	want, isLarge := c.large.byName[r.Name]
-	if _, isTouched := touched.Load(r.Name); isTouched || !isLarge {
+	if touched.Has(r.Name) || !isLarge {
 		return false, nil
 	}
 	rows, hasNew, err := c.large.count(ctx, conn, r)
@@ -75,14 +67,13 @@ func (c *Clone) isUntouched(ctx context.Context, conn *pgconn.PgConn, r relation
 		return false, err
 	}
 	if hasNew || want != (largeTable{r.columns, rows}) {
-		touched.Store(r.Name, true)
+		touched.Add(r.Name)
 		return false, nil
 	}
 	return true, nil
 }
 
-// Originals returns some tables as they are in a new clone.
-func (s *Source) Originals(ctx context.Context, names []string) ([]Table, error) {
+func (s *Source) Originals(ctx context.Context, names []string) ([]database.Table, error) {
 	s.creating.Lock() // nobody may be connected to a template while it is cloned
 	defer s.creating.Unlock()
 	conn, err := s.connect(ctx, s.template)

@@ -41,7 +41,6 @@ func (s *Source) readShared(ctx context.Context, conn *pgconn.PgConn) (map[strin
 	return values, nil
 }
 
-// RememberShared reads what SharedChanges compares with. A database that belongs to a run is left out, because it comes and goes.
 func (s *Source) RememberShared(ctx context.Context, isOfRun bool) (err error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
@@ -52,8 +51,6 @@ func (s *Source) RememberShared(ctx context.Context, isOfRun bool) (err error) {
 	return err
 }
 
-// SharedChanges returns a phrase for each role and setting that has changed since RememberShared, such as "role reader was created".
-// It also works after Close.
 func (s *Source) SharedChanges(ctx context.Context) (changes []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()

@@ -3,7 +3,6 @@ package postgres
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,6 +12,9 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
 const (
@@ -31,21 +33,23 @@ const (
 // Their names are fencepost_ID_N, where N is 0 for the copy. While the Source is open it has a connection with the
 // application name fencepost_ID. That tells other sweeps that these databases are in use.
 type Source struct {
-	config   *pgconn.Config
-	id       string
-	access   []property // the owner and the grants
-	settings []property
-	free     int // connections
-	touched  *Touched
-	shared   map[string]string // see RememberShared
-	watched  string            // the database whose properties are among them, or ""
+	config              *pgconn.Config
+	url                 address.Address
+	allowsForeignWrites bool
+	id                  string
+	access              []property // the owner and the grants
+	settings            []property
+	free                int // connections
+	touched             *database.Touched
+	shared              map[string]string // see RememberShared
+	watched             string            // the database whose properties are among them, or ""
 
 	creating sync.Mutex // guards the next six
 	conn     *pgconn.PgConn
 	template string
 	count    int
 	large    *largeTables // nil before the first clone
-	readers  Readers      // the same
+	readers  readerNames  // the same
 	uncopied []string     // the names of properties
 
 	dropping sync.Mutex // is locked while a database is dropped
@@ -53,15 +57,13 @@ type Source struct {
 	created  []string
 }
 
-// Open connects to the server of a URL, and checks that its database can be copied.
-func Open(ctx context.Context, url string, touched *Touched) (*Source, error) {
-	config, err := parseConfig(url)
+// open connects to the server of a URL, and checks that its database can be copied.
+func open(ctx context.Context, c database.Config) (database.Database, error) {
+	config, err := parseConfig(libpqURL(c.URL, slices.Concat(secureParams, ownParams)))
 	if err != nil {
 		return nil, err
 	}
-	var id [6]byte
-	rand.Read(id[:])
-	s := &Source{config: config, id: fmt.Sprintf("fencepost_%x", id), template: config.Database, touched: touched}
+	s := &Source{config: config, url: c.URL, id: database.NewID(), template: config.Database, touched: c.Touched, allowsForeignWrites: c.AllowsForeignWrites}
 	config.RuntimeParams["application_name"] = s.id
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -76,13 +78,10 @@ func Open(ctx context.Context, url string, touched *Touched) (*Source, error) {
 	return s, nil
 }
 
-// Database returns the name of the user's database.
-func (s *Source) Database() string { return s.config.Database }
+func (s *Source) Name() string { return s.config.Database }
 
-// Host returns the server's host, or the directory of its socket, and its port.
 func (s *Source) Host() (string, uint16) { return s.config.Host, s.config.Port }
 
-// FreeConnections returns how many connections the server had left for runs when it was opened.
 func (s *Source) FreeConnections() int { return s.free }
 
 const inspectQuery = `
@@ -92,8 +91,8 @@ SELECT current_setting('server_version_num'), r.rolsuper OR r.rolcreatedb, d.dat
 FROM pg_roles r LEFT JOIN pg_database d ON d.datname = $1 WHERE r.rolname = current_user`
 
 func (s *Source) inspect(ctx context.Context) error {
-	database, user := s.config.Database, s.config.User
-	rows, err := query(ctx, s.conn, inspectQuery, database)
+	db, user := s.config.Database, s.config.User
+	rows, err := query(ctx, s.conn, inspectQuery, db)
 	if err == nil {
 		err = s.readProperties(ctx)
 	}
@@ -108,20 +107,19 @@ func (s *Source) inspect(ctx context.Context) error {
 	case version < 130000:
 		return fmt.Errorf("the server is PostgreSQL %d: want 13 or later", version/10000)
 	case mayCopy == "":
-		return fmt.Errorf("database %q does not exist", database)
+		return fmt.Errorf("database %q does not exist", db)
 	case mayCreate != "t":
-		return fmt.Errorf("user %q may not create databases, and each run needs a copy of %q: ALTER ROLE %s CREATEDB", user, database, quote(user))
+		return fmt.Errorf("user %q may not create databases, and each run needs a copy of %q: ALTER ROLE %s CREATEDB", user, db, quote(user))
 	case mayCopy != "t":
-		return fmt.Errorf("user %q may not copy database %q: connect as its owner, or ALTER DATABASE %s IS_TEMPLATE true", user, database, quote(database))
+		return fmt.Errorf("user %q may not copy database %q: connect as its owner, or ALTER DATABASE %s IS_TEMPLATE true", user, db, quote(db))
 	}
 	return nil
 }
 
 const leftoverQuery = `
-SELECT datname FROM pg_database d WHERE datname ~ '^fencepost_[0-9a-f]{12}_[0-9]+$' AND pg_has_role(datdba, 'USAGE')
+SELECT datname FROM pg_database d WHERE datname ~ '^` + database.IDPattern + `_[0-9]+$' AND pg_has_role(datdba, 'USAGE')
 	AND NOT EXISTS (SELECT FROM pg_stat_activity WHERE application_name = left(d.datname, 22)) ORDER BY 1`
 
-// Leftovers returns the databases of sweeps that were killed.
 func (s *Source) Leftovers(ctx context.Context) (names []string, err error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
@@ -132,14 +130,11 @@ func (s *Source) Leftovers(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// DropCommand returns a shell command that drops databases of a sweep.
 func (s *Source) DropCommand(names []string) string {
-	word := func(w string) string { return "'" + strings.ReplaceAll(w, "'", `'\''`) + "'" }
 	return fmt.Sprintf("for d in %s; do dropdb --force -h %s -p %d -U %s $d; done",
-		strings.Join(names, " "), word(s.config.Host), s.config.Port, word(s.config.User))
+		strings.Join(names, " "), database.ShellWord(s.config.Host), s.config.Port, database.ShellWord(s.config.User))
 }
 
-// Copy copies the user's database, and makes later clones from the copy. So others may use the database meanwhile.
 func (s *Source) Copy(ctx context.Context) error {
 	s.creating.Lock()
 	defer s.creating.Unlock()
@@ -188,8 +183,7 @@ func (s *Source) createLocked(ctx context.Context, template string) (name string
 	return "", fmt.Errorf("cannot copy database %q: %s", template, reason(err))
 }
 
-// Clone creates a database for one run.
-func (s *Source) Clone(ctx context.Context) (*Clone, error) {
+func (s *Source) Clone(ctx context.Context) (database.Clone, error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
 	if s.large == nil {
@@ -204,10 +198,10 @@ func (s *Source) Clone(ctx context.Context) (*Clone, error) {
 	}
 	if s.readers == nil {
 		if s.readers, err = s.listReaders(ctx, name); err != nil {
-			return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot read the clone of database %q: %s", s.config.Database, reason(err)))
+			return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot read the copy of database %q: %s", s.config.Database, reason(err)))
 		}
 	}
-	return &Clone{Name: name, Readers: s.readers, Uncopied: slices.Clone(s.uncopied), source: s, large: s.large}, nil
+	return &Clone{name: name, readers: s.readers, uncopied: slices.Clone(s.uncopied), source: s, large: s.large}, nil
 }
 
 // drop drops a database of this Source. If it fails, Close tries again.
@@ -244,12 +238,12 @@ func (s *Source) drop(name string) error {
 }
 
 // rollBackPrepared ends the prepared transactions of a database, because even FORCE does not drop it with one.
-func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, database string) error {
-	statements, err := query(ctx, outside, "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $1", database)
+func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, db string) error {
+	statements, err := query(ctx, outside, "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $1", db)
 	if err != nil || len(statements) == 0 {
 		return err
 	}
-	conn, err := s.connect(ctx, database)
+	conn, err := s.connect(ctx, db)
 	if err != nil {
 		return err
 	}
@@ -268,7 +262,6 @@ func (s *Source) remaining() []string {
 	return slices.Clone(s.created)
 }
 
-// Close drops the databases that the Source has created.
 func (s *Source) Close() (err error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
@@ -280,7 +273,7 @@ func (s *Source) Close() (err error) {
 		if e := s.drop(name); e != nil {
 			err = e
 		}
-		if IsDown(err) {
+		if database.IsDown(err) {
 			break
 		}
 	}

@@ -1,6 +1,11 @@
 package postgres
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
+)
 
 func TestReadStatement(t *testing.T) {
 	type described struct {
@@ -21,28 +26,28 @@ func TestReadStatement(t *testing.T) {
 		"SET extra_float_digits = 3":    {Text: "SET extra_float_digits = ?"},
 		"select oid from pg_type":       {Text: "select oid from pg_type"},
 	} {
-		if got := ReadStatement(sql, nil); (described{got.Shape, got.Text, got.Writes, got.Ends}) != want {
+		if got := readStatement(sql, nil); (described{got.Shape, got.Text, got.Writes, got.Ends}) != want {
 			t.Errorf("%s:\ngot  %+v\nwant %+v", sql, got, want)
 		}
 	}
 }
 
 func TestConstantsAndTransactions(t *testing.T) {
-	for sql, want := range map[string]Statement{
+	for sql, want := range map[string]sqltext.Statement{
 		"INSERT INTO t VALUES ('o-1', 25, $1) -- 7": {Constants: "'o-1' 25 "},
-		"START TRANSACTION READ WRITE":              {Txn: Begins, LeavesOpen: true},
-		"BEGIN; DELETE FROM t; COMMIT":              {Txn: Commits},
-		"ROLLBACK; BEGIN":                           {Txn: Aborts, LeavesOpen: true},
+		"START TRANSACTION READ WRITE":              {Txn: database.Begins, LeavesOpen: true},
+		"BEGIN; DELETE FROM t; COMMIT":              {Txn: database.Commits},
+		"ROLLBACK; BEGIN":                           {Txn: database.Aborts, LeavesOpen: true},
 		"ROLLBACK TO SAVEPOINT a":                   {},
 	} {
-		if got := ReadStatement(sql, nil); got.Constants != want.Constants || got.Txn != want.Txn || got.LeavesOpen != want.LeavesOpen {
+		if got := readStatement(sql, nil); got.Constants != want.Constants || got.Txn != want.Txn || got.LeavesOpen != want.LeavesOpen {
 			t.Errorf("%s:\ngot  %+v\nwant %+v", sql, got, want)
 		}
 	}
 }
 
 func TestFunctionInFrom(t *testing.T) {
-	readers := Readers{"unnest": true, "generate_series": true}
+	readers := readerNames{"unnest": true, "generate_series": true}
 	for _, sql := range []string{
 		"select * from book($1, $2)  as result",
 		`SELECT * FROM "billing" . /* a */ Book ($1)`,
@@ -57,7 +62,7 @@ func TestFunctionInFrom(t *testing.T) {
 		"select a from t union select * from book(1)",
 		"set local a = 1; copy (select * from book(1)) to stdout",
 	} {
-		if !ReadStatement(sql, readers).Writes {
+		if !readStatement(sql, readers).Writes {
 			t.Errorf("%s is no write", sql)
 		}
 	}
@@ -72,7 +77,7 @@ func TestFunctionInFrom(t *testing.T) {
 		"select * from pg_type, other_catalog_function(oid)",
 		"select * from t))",
 	} {
-		if ReadStatement(sql, readers).Writes {
+		if readStatement(sql, readers).Writes {
 			t.Errorf("%s is a write", sql)
 		}
 	}
@@ -83,7 +88,7 @@ func FuzzReadStatement(f *testing.F) {
 		f.Add(sql)
 	}
 	f.Fuzz(func(t *testing.T, sql string) {
-		if s := ReadStatement(sql, nil); len(s.Text) > 2*maxStatement+1 {
+		if s := readStatement(sql, nil); len(s.Text) > 2*sqltext.MaxText+1 {
 			t.Errorf("the text has %d bytes", len(s.Text))
 		}
 	})

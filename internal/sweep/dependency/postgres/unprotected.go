@@ -3,6 +3,8 @@ package postgres
 import (
 	"fmt"
 	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
 )
 
 // This file rejects writes to a foreign table that can get no trigger, because the URL's user may write it and nothing more.
@@ -18,18 +20,18 @@ type unprotected struct {
 var writingWords = []string{"insert", "update", "delete", "merge", "truncate", "copy", "with", "prepare", "explain"}
 
 // targets returns the indexes at which a statement names the tables that it writes.
-func (s lexemes) targets() (all []int) {
-	isTruncate := s.has(0, "truncate")
+func targets(s sqltext.Lexemes) (all []int) {
+	isTruncate := s.Has(0, "truncate")
 	for i := range s {
 		at := i + 1
 		switch {
-		case s.has(i, "insert", "into"), s.has(i, "delete", "from"), s.has(i, "merge", "into"), s.has(i, "truncate", "table"):
+		case s.Has(i, "insert", "into"), s.Has(i, "delete", "from"), s.Has(i, "merge", "into"), s.Has(i, "truncate", "table"):
 			at++
-		case s.has(i, "update"), s.has(i, "truncate"), isTruncate && s.has(i, ","), s.has(i, "copy") && s.after("from") > 0:
+		case s.Has(i, "update"), s.Has(i, "truncate"), isTruncate && s.Has(i, ","), s.Has(i, "copy") && s.After("from") > 0:
 		default:
 			continue
 		}
-		if s.has(at, "only") {
+		if s.Has(at, "only") {
 			at++
 		}
 		if at < len(s) {
@@ -40,11 +42,11 @@ func (s lexemes) targets() (all []int) {
 }
 
 // isAt reports whether a statement has the name of the table at an index.
-func (t unprotected) isAt(s lexemes, at int) bool {
-	if s.has(at+1, ".") {
-		return at+2 < len(s) && s[at].name() == t.schema && s[at+2].name() == t.name
+func (t unprotected) isAt(s sqltext.Lexemes, at int) bool {
+	if s.Has(at+1, ".") {
+		return at+2 < len(s) && nameOf(s[at]) == t.schema && nameOf(s[at+2]) == t.name
 	}
-	return t.isVisible && s[at].name() == t.name
+	return t.isVisible && nameOf(s[at]) == t.name
 }
 
 func (c *Clone) unprotectedTables() []unprotected {
@@ -54,9 +56,9 @@ func (c *Clone) unprotectedTables() []unprotected {
 
 // rejectUnprotected returns a statement that fails if s writes an unprotected table, or else "". It fails as early as Parse,
 // because it lacks the parameters that a client would bind.
-func (c *Clone) rejectUnprotected(s lexemes) string {
+func (c *Clone) rejectUnprotected(s sqltext.Lexemes) string {
 	tables := c.unprotectedTables()
-	for _, at := range s.targets() {
+	for _, at := range targets(s) {
 		if i := slices.IndexFunc(tables, func(t unprotected) bool { return t.isAt(s, at) }); i >= 0 {
 			why := fmt.Sprintf("%sa write to %s.%s was rejected, %s", rejectedPrefix, tables[i].schema, tables[i].name, foreignRemedy)
 			return "SELECT " + dollarQuote(why) + "::int"

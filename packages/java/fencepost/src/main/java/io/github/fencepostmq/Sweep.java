@@ -126,7 +126,12 @@ public final class Sweep {
     return flags("--dependency=" + variable + "=" + url);
   }
 
-  /** Lets each run write to the foreign tables of PostgreSQL, and so to their real servers. */
+  /** Copies a dependency on MySQL also with {@code --effects}, {@code --setup} or a placeholder. */
+  public Sweep copy(String variable) {
+    return flags("--copy=" + variable);
+  }
+
+  /** Lets each run write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   public Sweep allowForeignWrites() {
     return flags("--allow-foreign-writes");
   }

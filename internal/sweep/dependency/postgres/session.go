@@ -1,4 +1,4 @@
-package dependency
+package postgres
 
 import (
 	"bufio"
@@ -6,16 +6,20 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"net"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
 )
 
 const (
+	// bufferSize is the size of the buffer for each direction.
+	bufferSize = 32 << 10
 	// headerSize is the size of a message's type and length.
 	headerSize = 5
 	// maxPrepared is the number of prepared statements, and of portals, that a session knows. Later ones are not calls.
@@ -25,37 +29,34 @@ const (
 // A session reads the messages of one PostgreSQL connection. A call is a Query or an Execute message. So it does not
 // matter whether a driver prepares a statement first, or how many it sends without waiting.
 type session struct {
-	*link
-	number  int
-	readers postgres.Readers
-	// confine returns the query that the server gets, and noteError gets each error of the server.
-	confine   func(sql string) string
-	noteError func(body []byte)
+	database.Link
+	clone          *Clone
+	client, server net.Conn
+	fromClient     *bufio.Reader
 
 	// Only the goroutine of the requests uses these.
-	statements map[string]postgres.Statement
+	statements map[string]sqltext.Statement
 	portals    map[string]portal
-	previous   string // the shape of the last statement
-	wrote      bool   // since the last COMMIT or ROLLBACK
+	history    sqltext.History
 	inTxn      bool
 
 	mu        sync.Mutex
-	waiting   []request // for their responses, oldest first
-	completed []*call   // have a response, but the Sync that commits them has none yet
+	waiting   []request       // for their responses, oldest first
+	completed []database.Call // have a response, but the Sync that commits them has none yet
 	copy      copyState
 	answer    *bool // of the last row, until its statement is complete
 }
 
 // A portal is a statement with its values.
 type portal struct {
-	postgres.Statement
-	carries Carries
+	sqltext.Statement
+	carries database.Carries
 }
 
 // A request is a message whose response the session waits for.
 type request struct {
-	kind byte  // Execute, or one that ends with ReadyForQuery
-	call *call // or nil
+	kind byte          // Execute, or one that ends with ReadyForQuery
+	call database.Call // or nil
 }
 
 // The types of the client's messages.
@@ -79,25 +80,28 @@ const (
 	copyEnded
 )
 
-func newSession(l *link, starting *call, readers postgres.Readers) *session {
-	return &session{
-		link: l, readers: readers, number: int(l.sessions.Add(1)), statements: map[string]postgres.Statement{}, portals: map[string]portal{},
-		waiting: []request{{msgSync, starting}}, // the startup message ends with ReadyForQuery, too
-	}
+func newSession(l database.Link, c *Clone) *session {
+	s := &session{Link: l, clone: c, statements: map[string]sqltext.Statement{}, portals: map[string]portal{}}
+	s.client, s.fromClient = l.Client()
+	return s
 }
 
-func (s *session) serve() {
-	s.relay(s.requests, s.responses)
+func (s *session) serve(starting database.Call) {
+	s.waiting = []request{{msgSync, starting}} // the startup message ends with ReadyForQuery, too
+	s.Relay(s.requests, s.responses)
 	for _, r := range s.waiting {
 		s.completed = append(s.completed, r.call)
 	}
-	s.endAll(s.completed, false)
+	endAll(s.completed, false)
 }
 
-func (s *session) endAll(calls []*call, answered bool) {
+// isTrapped is Trapped for a call that may be nil.
+func isTrapped(c database.Call, phase database.Phase) bool { return c != nil && c.Trapped(phase) }
+
+func endAll(calls []database.Call, answered bool) {
 	for _, c := range calls {
 		if c != nil {
-			s.end(c, answered)
+			c.End(answered)
 		}
 	}
 }
@@ -133,14 +137,14 @@ func (s *session) requests() {
 		}
 		c := s.readRequest(kind, body)
 		s.confineRequest(&out, kind, body)
-		if c.trapped(Before) {
-			if _, err := s.server.Write(out.Next(earlier)); err != nil || !s.passRequest(c) {
-				s.end(c, false)
+		if isTrapped(c, database.Before) {
+			if _, err := s.server.Write(out.Next(earlier)); err != nil || !c.Pass(database.Before) {
+				c.End(false)
 				return
 			}
 		}
 		if c != nil {
-			s.deliver(c)
+			c.Deliver()
 		}
 		if s.expect(kind, c) {
 			earlier = out.Len()
@@ -155,15 +159,15 @@ func (s *session) requests() {
 }
 
 // readRequest returns the call that a message begins, or nil. The server rejects a message that cannot be decoded.
-func (s *session) readRequest(kind byte, body []byte) *call {
+func (s *session) readRequest(kind byte, body []byte) database.Call {
 	switch kind {
 	case msgQuery:
 		if m := new(pgproto3.Query); m.Decode(body) == nil {
-			return s.beginCall(s.bind(postgres.ReadStatement(m.String, s.readers), nil))
+			return s.beginCall(s.bind(readStatement(m.String, s.clone.readers), nil))
 		}
 	case msgParse:
 		if m := new(pgproto3.Parse); m.Decode(body) == nil {
-			remember(s.statements, m.Name, postgres.ReadStatement(m.Query, s.readers))
+			remember(s.statements, m.Name, readStatement(m.Query, s.clone.readers))
 		}
 	case msgBind:
 		if m := new(pgproto3.Bind); m.Decode(body) == nil {
@@ -193,7 +197,7 @@ func (s *session) confineRequest(out *bytes.Buffer, kind byte, body []byte) {
 		start = bytes.IndexByte(body, 0) + 1 // after the name of the statement
 	}
 	sql, _, _ := bytes.Cut(body[start:], []byte{0})
-	confined := s.confine(string(sql))
+	confined := s.clone.confineQuery(string(sql))
 	if confined == string(sql) {
 		return
 	}
@@ -203,11 +207,11 @@ func (s *session) confineRequest(out *bytes.Buffer, kind byte, body []byte) {
 	out.Write(message)
 }
 
-func (s *session) bind(statement postgres.Statement, values [][]byte) portal {
+func (s *session) bind(statement sqltext.Statement, values [][]byte) portal {
 	if statement.Constants != "" {
 		values = append(values, []byte(statement.Constants))
 	}
-	return portal{statement, s.run.carries(values...)}
+	return portal{statement, s.Carries(values)}
 }
 
 func remember[T any](known map[string]T, name string, statement T) {
@@ -216,26 +220,21 @@ func remember[T any](known map[string]T, name string, statement T) {
 	}
 }
 
-func (s *session) beginCall(statement portal) *call {
+func (s *session) beginCall(statement portal) database.Call {
 	if statement.Shape == "" {
-		return s.beginChore(s.instance)
+		return s.BeginChore()
 	}
-	shape, writes := statement.Shape, statement.Writes
-	if statement.Ends { // the COMMIT of a handler is not that of a relay which polls
-		shape, writes = shape+" after "+s.previous, writes && s.wrote
-	}
-	s.previous, s.wrote = statement.Shape, !statement.Ends && (s.wrote || writes)
 	part := statement.Txn
 	if part != "" {
 		s.inTxn = statement.LeavesOpen
 	} else if s.inTxn {
-		part = postgres.Inside
+		part = database.Inside
 	}
-	return s.begin(Call{Instance: s.instance, Shape: shape, Text: statement.Text, Writes: writes, Carries: statement.carries, Conn: s.number, Txn: part})
+	return s.Begin(s.history.Next(statement.Statement, part, statement.carries))
 }
 
 // expect notes a message that gets a response of its own, and reports whether it is one.
-func (s *session) expect(kind byte, c *call) bool {
+func (s *session) expect(kind byte, c database.Call) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch kind {
@@ -246,7 +245,7 @@ func (s *session) expect(kind byte, c *call) bool {
 		if s.copy == copying {
 			return false
 		} else if len(s.waiting) == 0 { // it ends the preparation of a statement, or commits a pipeline
-			c = s.beginChore(s.instance)
+			c = s.BeginChore()
 		}
 	case msgQuery, msgExecute, msgFunctionCall:
 		s.copy = noCopy
@@ -271,8 +270,8 @@ func (s *session) responses() {
 			s.noteError(body)
 		}
 		ended, withhold := s.readResponse(kind, body)
-		passed := !slices.ContainsFunc(ended, func(c *call) bool { return !c.pass(After, s.ctx.Done()) })
-		if s.endAll(ended, passed); !passed {
+		passed := !slices.ContainsFunc(ended, func(c database.Call) bool { return !c.Pass(database.After) })
+		if endAll(ended, passed); !passed {
 			return
 		}
 		if shouldFlush(from, &out) && !withhold {
@@ -280,6 +279,17 @@ func (s *session) responses() {
 				return
 			}
 		}
+	}
+}
+
+// noteError reads an ErrorResponse.
+func (s *session) noteError(body []byte) {
+	var e pgproto3.ErrorResponse
+	if e.Decode(body) != nil {
+		return
+	}
+	if why := s.clone.whyRejected(&e); why != "" {
+		s.Note(why)
 	}
 }
 
@@ -298,7 +308,7 @@ func withoutChannelBinding(out *bytes.Buffer, body []byte) {
 
 // readResponse returns the calls that a message ends. It also reports whether a trap waits for the end of a call whose
 // response has begun.
-func (s *session) readResponse(kind byte, body []byte) (ended []*call, withhold bool) {
+func (s *session) readResponse(kind byte, body []byte) (ended []database.Call, withhold bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ready := slices.IndexFunc(s.waiting, func(r request) bool { return r.kind != msgExecute })
@@ -317,11 +327,11 @@ func (s *session) readResponse(kind byte, body []byte) (ended []*call, withhold 
 		fallthrough
 	case kind == msgComplete || kind == msgEmpty || kind == msgSuspended:
 		if c := s.waiting[0].call; kind == msgComplete && c != nil {
-			s.complete(c, strings.TrimSuffix(string(body), "\x00"), s.answer)
+			complete(c, strings.TrimSuffix(string(body), "\x00"), s.answer)
 		}
 		s.answer = nil
 		if s.waiting[0].kind != msgExecute { // a Query has more to come, at least its ReadyForQuery
-			return nil, s.waiting[0].call.trapped(After) || s.isWithholdingLocked()
+			return nil, isTrapped(s.waiting[0].call, database.After) || s.isWithholdingLocked()
 		}
 		s.completeLocked(1)
 	}
@@ -331,8 +341,18 @@ func (s *session) readResponse(kind byte, body []byte) (ended []*call, withhold 
 	return ended, s.isWithholdingLocked()
 }
 
+// complete records the tag with which the server has completed a statement of a call. answer is that of its last row, or nil.
+func complete(c database.Call, tag string, answer *bool) {
+	if rows, ok := rowsIn(tag); ok {
+		c.Count(rows, answer)
+	}
+	if tag == "ROLLBACK" { // a statement of the transaction may have failed
+		c.Correct(database.Commits, database.Aborts)
+	}
+}
+
 func (s *session) isWithholdingLocked() bool {
-	return slices.ContainsFunc(s.completed, func(c *call) bool { return c.trapped(After) })
+	return slices.ContainsFunc(s.completed, func(c database.Call) bool { return c.Trapped(database.After) })
 }
 
 func (s *session) completeLocked(n int) {
@@ -351,7 +371,7 @@ func (s *session) failLocked(body []byte) {
 		c = s.completed[len(s.completed)-1]
 	}
 	if m := new(pgproto3.ErrorResponse); c != nil && m.Decode(body) == nil {
-		s.fail(c, "SQLSTATE "+m.Code) // the message may have values
+		c.Fail("SQLSTATE " + m.Code)
 	}
 }
 

@@ -8,9 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgproto3"
-
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
 // leaksTimeout bounds the last look at a clone.
@@ -22,18 +20,19 @@ type outside struct {
 	hasOwnServer bool // each run has one, so nothing stays
 
 	mu    sync.Mutex
-	first *postgres.Source // remembers the server as it was before the first run
+	first database.Shared // remembers the server as it was before the first run
 }
 
-func (o *outside) watch(ctx context.Context, source *postgres.Source, isOfRun bool) error {
+func (o *outside) watch(ctx context.Context, source database.Database, isOfRun bool) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.first != nil || o.hasOwnServer {
+	shared, ok := source.(database.Shared)
+	if !ok || o.first != nil || o.hasOwnServer {
 		return nil
 	}
-	err := source.RememberShared(ctx, isOfRun)
+	err := shared.RememberShared(ctx, isOfRun)
 	if err == nil {
-		o.first = source
+		o.first = shared
 	}
 	return err
 }
@@ -49,7 +48,7 @@ func (s *Server) Outside(ctx context.Context) []string {
 	changes, err := o.first.SharedChanges(ctx)
 	s.warnUnlessSeen(err)
 	if len(changes) > 0 {
-		note := "during the sweep, " + joinSome(changes) + ". That stays, because it belongs to your server and to no clone"
+		note := "during the sweep, " + database.JoinSome(changes) + ". That stays, because it belongs to your server and to no copy"
 		if slices.ContainsFunc(changes, func(change string) bool { return strings.HasPrefix(change, "role ") }) {
 			note += ". All runs share the roles, so let a migration accept one that exists"
 		}
@@ -66,7 +65,7 @@ func (s *Server) warnUnlessSeen(err error) {
 
 // Protect keeps writes away from the foreign tables that were created past the proxy.
 func (p *Proxy) Protect(ctx context.Context) error {
-	if h, ok := p.handler.(*postgresHandler); ok {
+	if h, ok := p.handler.(*databaseHandler); ok {
 		if err := h.protect(ctx); err != nil {
 			return fmt.Errorf("%s: %w", p.name(), err)
 		}
@@ -74,34 +73,29 @@ func (p *Proxy) Protect(ctx context.Context) error {
 	return nil
 }
 
-func (h *postgresHandler) protect(ctx context.Context) error {
-	if err := h.clone.Protect(ctx); err != nil {
+func (h *databaseHandler) protect(ctx context.Context) error {
+	leaky, ok := h.Clone.(database.Leaky)
+	if !ok {
+		return nil
+	}
+	if err := leaky.Protect(ctx); err != nil {
 		return err
 	}
-	h.note(h.clone.Leaks(ctx)...)
+	h.proxy.noteOutside(leaky.Leaks(ctx)...)
 	return nil
 }
 
-// noteLeaks looks at a clone whose run has ended, because the program may have created a foreign table or dblink.
-func (h *postgresHandler) noteLeaks() {
+// noteLeaks looks at a clone whose run has ended, because the program may have created an object such as a foreign table.
+func (h *databaseHandler) noteLeaks() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaksTimeout)
 	defer cancel()
-	h.note(h.clone.Leaks(ctx)...)
-}
-
-// noteError reads an ErrorResponse.
-func (h *postgresHandler) noteError(body []byte) {
-	var e pgproto3.ErrorResponse
-	if e.Decode(body) != nil {
-		return
-	}
-	if why := h.clone.WhyRejected(&e); why != "" {
-		h.note(why)
+	if leaky, ok := h.Clone.(database.Leaky); ok {
+		h.proxy.noteOutside(leaky.Leaks(ctx)...)
 	}
 }
 
-func (h *postgresHandler) note(sentences ...string) {
+func (p *Proxy) noteOutside(sentences ...string) {
 	for _, s := range sentences {
-		h.proxy.server.outside.notes.add(s, s)
+		p.server.outside.notes.add(s, s)
 	}
 }

@@ -1,0 +1,147 @@
+package dependency
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/mysql"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// engines are the kinds of databases that the sweep copies.
+var engines = []*database.Engine{&postgres.Engine, &mysql.Engine}
+
+// engineOf returns the engine that has the scheme of an address, or nil.
+func engineOf(a address.Address) *database.Engine {
+	return findEngine(func(e *database.Engine) bool { return slices.Contains(e.Schemes, a.Protocol()) })
+}
+
+// likelyEngineOf returns the engine that shares the scheme of an address with other servers, or nil.
+func likelyEngineOf(a address.Address) *database.Engine {
+	return findEngine(func(e *database.Engine) bool { return slices.Contains(e.SharedSchemes, a.Protocol()) })
+}
+
+func findEngine(is func(*database.Engine) bool) *database.Engine {
+	if i := slices.IndexFunc(engines, is); i >= 0 {
+		return engines[i]
+	}
+	return nil
+}
+
+// probeTimeout is how long a server of an unknown kind has to show that it is a database.
+const probeTimeout = time.Second
+
+// speaks reports whether the server responds as an engine does.
+func (s tcpServer) speaks(ctx context.Context, e *database.Engine, timeout time.Duration) bool {
+	if e.Speaks == nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conn, err := s.dial(ctx)
+	if err != nil {
+		return false
+	}
+	context.AfterFunc(ctx, func() { conn.Close() })
+	return e.Speaks(conn)
+}
+
+// warnOfHiddenDatabase notes a server that could be copied, if its URL said what it is.
+func (s *Server) warnOfHiddenDatabase(ctx context.Context, server tcpServer) {
+	if server.address.DefaultPort() != "" {
+		return
+	}
+	if e := findEngine(func(e *database.Engine) bool { return server.speaks(ctx, e, probeTimeout) }); e != nil {
+		s.notes.add("shared", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
+			"Each run gets a copy with --dependency %[1]s=%[4]s://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
+			s.spec.Name, net.JoinHostPort(server.host()), e.Name, e.Schemes[0]))
+	}
+}
+
+// A databaseServer gives each run a clone of the user's database.
+type databaseServer struct {
+	engine   *database.Engine
+	source   database.Database
+	dropping sync.WaitGroup
+}
+
+// openDatabase copies the database, unless only one clone will be made.
+func (s *Server) openDatabase(ctx context.Context, e *database.Engine, a address.Address) (upstream, error) {
+	db := &databaseServer{engine: e}
+	err := waitUntilUp(ctx, database.IsDown, func(ctx context.Context) (err error) {
+		db.source, err = e.Open(ctx, database.Config{URL: a, Touched: s.touched, AllowsForeignWrites: s.options.AllowForeignWrites})
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.warnUnlessSeen(s.outside.watch(ctx, db.source, s.isOfRun))
+	if s.isOfRun {
+		return db, nil
+	}
+	if left, _ := db.source.Leftovers(ctx); len(left) > 0 {
+		s.warnings.add("left", fmt.Sprintf("a sweep that was killed left %s. To drop them: %s", text.Plural(len(left), "database"), db.source.DropCommand(left)))
+	}
+	if err := db.source.Copy(ctx); err != nil {
+		return nil, errors.Join(err, db.source.Close())
+	}
+	return db, nil
+}
+
+func (s *databaseServer) host() (host, port string) {
+	host, number := s.source.Host()
+	return host, strconv.Itoa(int(number))
+}
+
+func (s *databaseServer) start(ctx context.Context, p *Proxy) (handler, error) {
+	clone, err := s.source.Clone(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if lacking := clone.Uncopied(); lacking != "" {
+		p.server.warnings.add("uncopied", fmt.Sprintf("the copies of database %q lack %s", s.source.Name(), lacking))
+	}
+	h := &databaseHandler{Clone: clone, server: s, proxy: p}
+	defer clone.Disconnect() // --setup may drop the clone and create it again
+	return h, h.protect(ctx)
+}
+
+func (s *databaseServer) close() error {
+	s.dropping.Wait()
+	return s.source.Close()
+}
+
+type databaseHandler struct {
+	database.Clone
+	server   *databaseServer
+	proxy    *Proxy
+	sessions atomic.Int64 // so far
+}
+
+func (h *databaseHandler) vars(port string) map[string]string {
+	if port == "" {
+		host, port := h.server.host()
+		return vars(h.proxy.name(), h.URL(), host, port, h.Name())
+	}
+	return vars(h.proxy.name(), h.ProxyURL(loopback, port), loopback, port, h.Name())
+}
+
+func (h *databaseHandler) serve(listener net.Listener, instance int) {
+	h.proxy.accept(listener, instance, func(l *link) { h.Serve(databaseLink{l, int(h.sessions.Add(1))}) })
+}
+
+// close does not wait for the drop, which may make the server write a checkpoint.
+func (h *databaseHandler) close() {
+	h.noteLeaks()
+	h.server.dropping.Go(h.Drop)
+}

@@ -1,0 +1,135 @@
+// Package database says what the sweep needs of a kind of database server. A package for one kind exports an Engine, which package
+// dependency lists. An Engine never writes to the user's database, and drops only databases that it has created.
+package database
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// An Engine is a kind of database server.
+type Engine struct {
+	Name    string
+	Schemes []string // of its URLs, the usual one first
+	Open    func(context.Context, Config) (Database, error)
+
+	// Locate returns the parts of a URL with the engine's defaults. It is nil if a URL must have a host.
+	Locate func(address.Address) (host, port, database string)
+	// Speaks reports whether the server of a new connection is of this kind. It may be nil.
+	Speaks func(net.Conn) bool
+	// SharedSchemes are also those of other kinds of servers, so Speaks decides.
+	SharedSchemes []string
+	// IsOptional keeps a plain proxy for users who make their own databases, and after a DeniedError. Releases had only that for this engine.
+	IsOptional bool
+}
+
+// A Config has what Open needs.
+type Config struct {
+	URL                 address.Address
+	Touched             *Touched
+	AllowsForeignWrites bool // a clone may write to data that has no clone
+}
+
+// A DownError is an error that may go away because the server is still starting.
+type DownError struct{ Err error }
+
+func (e DownError) Error() string { return e.Err.Error() }
+
+// IsDown reports whether an error is a DownError.
+func IsDown(err error) bool {
+	_, ok := errors.AsType[DownError](err)
+	return ok
+}
+
+// A DeniedError says that the URL's user, or its server, does not allow a copy.
+type DeniedError struct{ Why string }
+
+func (e DeniedError) Error() string { return e.Why }
+
+// A Database is a user's database, and the databases that were made from it. It may also be Watched and Shared.
+type Database interface {
+	Name() string
+	// Host returns the server's host, or the directory of its socket, and its port.
+	Host() (string, uint16)
+	// FreeConnections returns how many connections the server had left for runs when it was opened.
+	FreeConnections() int
+	// Leftovers returns the databases of sweeps that were killed, and DropCommand a shell command that drops them.
+	Leftovers(context.Context) ([]string, error)
+	DropCommand(names []string) string
+	// Copy copies the user's database, and makes later clones from the copy. So others may use the database meanwhile.
+	Copy(context.Context) error
+	Clone(context.Context) (Clone, error)
+	// Originals returns some tables as they are in a new clone.
+	Originals(ctx context.Context, names []string) ([]Table, error)
+	// Close drops the databases that were made.
+	Close() error
+}
+
+// A Clone is the database of one run. It may also be Leaky.
+type Clone interface {
+	Reader
+	Name() string
+	// Uncopied returns a phrase for the parts of the user's database that the clone lacks, and why, or "".
+	Uncopied() string
+	// URL returns the clone's URL at the server, and ProxyURL that for a program which connects to the proxy.
+	URL() address.Address
+	ProxyURL(host, port string) address.Address
+	// Serve passes a connection of the program on to the clone, and reports its calls.
+	Serve(Link)
+	// RaiseSequences makes generated ids skip SequenceGap values.
+	RaiseSequences(context.Context) error
+	// Disconnect closes the connection to the clone, until a method needs it again.
+	Disconnect()
+	// Drop drops the clone. If that fails, the Close of its Database tries again and reports it.
+	Drop()
+}
+
+// SequenceGap is the number of ids that RaiseSequences skips.
+const SequenceGap = 1000
+
+// A Leaky clone has objects that lead outside it.
+type Leaky interface {
+	// Protect keeps writes away from those that exist by now, as far as it can.
+	Protect(context.Context) error
+	// Leaks returns a sentence for each that is not protected.
+	Leaks(context.Context) []string
+}
+
+// A Shared database notices changes of what all databases of its server share.
+type Shared interface {
+	// RememberShared reads what SharedChanges compares with. A database that belongs to a run is left out, because it comes and goes.
+	RememberShared(ctx context.Context, isOfRun bool) error
+	// SharedChanges returns a phrase for each change, such as "role reader was created". It also works after Close.
+	SharedChanges(context.Context) ([]string, error)
+}
+
+// NewID returns the beginning of the names of a Database's copies, which go on with _N. IDPattern matches it.
+func NewID() string {
+	var id [6]byte
+	rand.Read(id[:])
+	return fmt.Sprintf("fencepost_%x", id)
+}
+
+// IDPattern is a regular expression.
+const IDPattern = "fencepost_[0-9a-f]{12}"
+
+// ShellWord returns a text as one word of a shell command.
+func ShellWord(w string) string { return "'" + strings.ReplaceAll(w, "'", `'\''`) + "'" }
+
+// maxNamed is the number of names in a note.
+const maxNamed = 10
+
+// JoinSome joins the first names of a list, and counts the others.
+func JoinSome(names []string) string {
+	if len(names) > maxNamed {
+		names = append(names[:maxNamed:maxNamed], fmt.Sprint(len(names)-maxNamed, " more"))
+	}
+	return text.JoinAnd(names)
+}

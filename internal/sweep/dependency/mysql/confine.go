@@ -1,0 +1,190 @@
+package mysql
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
+)
+
+// This file keeps statements in the clone, because one connection reaches every database of its server.
+
+// borders are those of one clone.
+type borders struct {
+	original, clone string
+	databases       []string // all that the server had at the start
+	foldsCase       bool     // of their names
+	isReadOnly      bool     // the server lets the user only read the original
+	areOpen         bool     // other databases and the server may be changed
+}
+
+func (b borders) isSame(x, y string) bool { return x == y || b.foldsCase && strings.EqualFold(x, y) }
+
+// isOwn reports whether a name leads to the clone.
+func (b borders) isOwn(name string) bool {
+	return b.isSame(name, b.original) || b.isSame(name, b.clone)
+}
+
+// isClosed reports whether a database must not be changed. The catalog cannot be.
+func (b borders) isClosed(name string) bool {
+	return !b.areOpen && !b.isOwn(name) && !sqltext.IsOneOf(name, catalog)
+}
+
+const (
+	foreignRemedy = "--allow-foreign-writes lets each run do that"
+	// maxNesting is the depth to which a PREPARE is read in the text of another.
+	maxNesting = 4
+)
+
+func whyClosed(name string) string {
+	return fmt.Sprintf("a statement that may change database %q was rejected, because only the database of the URL has a copy; %s", name, foreignRemedy)
+}
+
+// An edits is a query whose tokens are being replaced.
+type edits struct {
+	borders
+	escapes bool
+	depth   int
+	texts   map[int]string // by the start of a token
+	why     string
+}
+
+// confine returns a query that names the clone in place of the original. If it would change anything else, confine returns why it is
+// rejected. The query then fails only when it gets there, so it can still define a routine.
+func (b borders) confine(sql string, escapes bool) (confined, why string) {
+	return (&edits{borders: b, escapes: escapes}).apply(sql)
+}
+
+func (e *edits) apply(sql string) (confined, why string) {
+	all := lexemes(sql, e.escapes)
+	e.texts = map[int]string{}
+	for rest := all; len(rest) > 0; {
+		end := rest.After(";")
+		if end < 0 {
+			end = len(rest) + 1
+		}
+		s := rest[:end-1]
+		e.redirect(s)
+		e.redirectCatalog(s)
+		e.separateLocks(s)
+		e.confinePrepared(s)
+		if changesServer(s) && !e.areOpen {
+			e.reject(fmt.Sprintf("%s was rejected, because it would change your server; %s", strings.ToUpper(s[0].Text+" "+s[min(1, len(s)-1)].Text), foreignRemedy))
+		}
+		rest = rest[min(end, len(rest)):]
+	}
+	if len(e.texts) == 0 {
+		return sql, e.why
+	}
+	return sql[:all[0].Start] + all.Replace(sql, e.textOf) + sql[all[len(all)-1].End():], e.why
+}
+
+func (e *edits) textOf(l sqltext.Lexeme) string {
+	if text, ok := e.texts[l.Start]; ok {
+		return text
+	}
+	return l.Text
+}
+
+func (e *edits) reject(why string) { e.why = cmp.Or(e.why, why) }
+
+// redirect replaces the names of databases. A rejected name becomes that of no database, which the server's error then quotes.
+func (e *edits) redirect(s sqltext.Lexemes) {
+	for _, m := range mentions(s) {
+		name := nameOf(s[m.at])
+		exists := slices.ContainsFunc(e.databases, func(db string) bool { return e.isSame(db, name) })
+		switch {
+		case e.isOwn(name):
+			e.texts[s[m.at].Start] = quote(e.clone)
+		case m.use == changed && (exists || m.isNew) && e.isClosed(name):
+			e.reject(whyClosed(name))
+			e.texts[s[m.at].Start] = quote("fencepost rejects writes to a database without a copy")
+		}
+	}
+}
+
+// redirectCatalog replaces the name in table_schema = 'shop', because a migration would otherwise see the tables of the original.
+func (e *edits) redirectCatalog(s sqltext.Lexemes) {
+	if !slices.ContainsFunc(s, func(l sqltext.Lexeme) bool { return strings.EqualFold(nameOf(l), "information_schema") }) {
+		return
+	}
+	for i := 2; i < len(s); i++ {
+		name, isText := textOf(s[i], e.escapes)
+		if isText && e.isOwn(name) && s.Has(i-1, "=") && strings.Contains(strings.ToLower(s[i-2].Text), "schema") {
+			e.texts[s[i].Start] = quoteText(e.clone, e.escapes)
+		}
+	}
+}
+
+// separateLocks gives each clone its own named locks. They belong to the server, so parallel runs would wait for each other.
+func (e *edits) separateLocks(s sqltext.Lexemes) {
+	for i := range s {
+		if !s.HasOneOf(i, "get_lock", "release_lock", "is_free_lock", "is_used_lock") || !s.Has(i+1, "(") {
+			continue
+		}
+		if end := argumentEnd(s, i+2); end < len(s) { // a name may have 64 characters
+			e.texts[s[i+1].Start] = "(sha2(concat(" + quoteText(e.clone, e.escapes) + ", "
+			e.texts[s[end].Start] = "), 256)" + s[end].Text
+		}
+	}
+}
+
+// argumentEnd returns the index of the comma or the parenthesis that ends an argument, or the length of the statement.
+func argumentEnd(s sqltext.Lexemes, i int) int {
+	for depth := 0; i < len(s); i++ {
+		switch {
+		case depth == 0 && s.HasOneOf(i, ",", ")"):
+			return i
+		case s.Has(i, "("):
+			depth++
+		case s.Has(i, ")"):
+			depth--
+		}
+	}
+	return i
+}
+
+// confinePrepared confines the text of PREPARE and EXECUTE IMMEDIATE. A computed text cannot be read, so only the server can guard against it.
+func (e *edits) confinePrepared(s sqltext.Lexemes) {
+	at := s.After("execute", "immediate")
+	if i := s.After("prepare"); i > 0 && s.Has(i+1, "from") {
+		at = i + 2
+	}
+	if at < 0 || at == len(s) {
+		return
+	}
+	text, isText := textOf(s[at], e.escapes)
+	switch isWhole := at+1 == len(s) || s.Has(at+1, "using"); {
+	case isText && isWhole && e.depth < maxNesting:
+		confined, why := (&edits{borders: e.borders, escapes: e.escapes, depth: e.depth + 1}).apply(text)
+		e.reject(why)
+		if confined != text {
+			e.texts[s[at].Start] = quoteText(confined, e.escapes)
+		}
+	case !e.isReadOnly && !e.areOpen:
+		e.reject("a computed statement was rejected, because it might name your database: let the URL's user only read that, and the program log in as that user")
+		for _, l := range s[at:] {
+			e.texts[l.Start] = ""
+		}
+		e.texts[s[at].Start] = "'DO `fencepost rejects a computed statement`'"
+	}
+}
+
+// changesServer reports whether a statement changes settings or accounts, which no clone has.
+func changesServer(s sqltext.Lexemes) bool {
+	if s.Has(0, "set") {
+		isGlobal := func(l sqltext.Lexeme) bool {
+			scope, _, _ := strings.Cut(strings.TrimPrefix(l.Text, "@@"), ".")
+			return sqltext.IsOneOf(scope, []string{"global", "persist", "persist_only", "password"})
+		}
+		for i := 1; i < len(s); i++ {
+			if (i == 1 || s.Has(i-1, ",")) && isGlobal(s[i]) {
+				return true
+			}
+		}
+	}
+	return s.HasOneOf(0, "grant", "revoke", "shutdown", "restart", "install", "uninstall") ||
+		s.HasOneOf(0, "create", "alter", "drop", "rename") && s.HasOneOf(1, "user", "role")
+}

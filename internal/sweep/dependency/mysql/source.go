@@ -1,0 +1,233 @@
+package mysql
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+)
+
+const (
+	// dropTimeout bounds the time to drop one database.
+	dropTimeout = time.Minute
+	// spareConnections are left for the copies, for the Observer, and for commands such as --setup.
+	spareConnections = 6
+	// grantForCopies lets a user create and use the copies.
+	grantForCopies = "GRANT ALL ON `fencepost\\_%%`.* TO %s"
+)
+
+// A Source is a user's database, and the databases that were made from it.
+//
+// Their names are fencepost_ID_N, where N is 0 for the copy. While the Source is open it holds the named lock fencepost_ID.
+// That tells other sweeps that these databases are in use.
+type Source struct {
+	target
+	url     address.Address
+	pool    *sql.DB
+	id      string
+	lock    conn
+	free    int // connections
+	grants  grants
+	borders borders
+	touched *database.Touched
+
+	reading  sync.Mutex // guards the next three
+	schema   *schema    // nil before the first copy
+	template string
+	large    map[string]string // the fingerprints of the template's large tables; nil before the first clone
+
+	mu      sync.Mutex
+	count   int
+	created []string
+}
+
+// open connects to the server of a URL, and checks that its database can be copied.
+func open(ctx context.Context, c database.Config) (database.Database, error) {
+	t, err := parseTarget(c.URL)
+	if err != nil {
+		return nil, err
+	}
+	s := &Source{target: t, url: c.URL, id: database.NewID(), touched: c.Touched, template: t.database}
+	s.borders = borders{original: t.database, areOpen: c.AllowsForeignWrites}
+	if s.pool, err = newPool(t); err != nil {
+		return nil, err
+	}
+	if s.lock, err = s.connect(ctx); err == nil {
+		err = s.inspect(ctx)
+	}
+	if err == nil {
+		return s, nil
+	}
+	s.Close()
+	if !database.IsDown(err) { // the server may also be another one with MySQL's protocol
+		err = denied("%v", err)
+	}
+	return nil, err
+}
+
+func (s *Source) Name() string         { return s.database }
+func (s *Source) FreeConnections() int { return s.free }
+
+func (s *Source) Host() (string, uint16) { return cmp.Or(s.socket, s.host), s.port }
+
+const inspectQuery = `
+SELECT version(), current_user(), @@lower_case_table_names, get_lock(?, 0),
+	least(@@max_connections, if(@@max_user_connections > 0, @@max_user_connections, @@max_connections)) - (SELECT count(*) FROM information_schema.processlist)`
+
+func (s *Source) inspect(ctx context.Context) error {
+	row, err := s.lock.row(ctx, inspectQuery, s.id)
+	if err != nil {
+		return err
+	}
+	lines, err := s.lock.column(ctx, "SHOW GRANTS")
+	if err != nil {
+		return err
+	}
+	if s.borders.databases, err = s.lock.column(ctx, "SHOW DATABASES"); err != nil {
+		return err
+	}
+	s.grants = parseGrants(lines)
+	s.borders.foldsCase, s.borders.isReadOnly = row[2] != "0", !s.grants.mayChange(s.database)
+	s.free, _ = strconv.Atoi(row[4])
+	s.free -= spareConnections
+
+	first, _, _ := strings.Cut(row[0], ".")
+	if major, _ := strconv.Atoi(first); major < 8 {
+		return fmt.Errorf("the server has version %s: want MySQL 8 or later, or MariaDB", row[0])
+	}
+	at := max(0, strings.LastIndex(row[1], "@"))
+	account := quote(row[1][:at]) + "@" + quote(strings.TrimPrefix(row[1][at:], "@"))
+	if len(s.grants.missing(s.id+"_0", "CREATE", "DROP", "ALTER", "INSERT", "SELECT")) > 0 {
+		return fmt.Errorf("user %q may not create the copies: "+grantForCopies, s.user, account)
+	}
+	// The server hides triggers from a user without TRIGGER, and the copy would lack them silently.
+	if missing := s.grants.missing(s.database, "SELECT", "TRIGGER"); len(missing) > 0 {
+		return fmt.Errorf("user %q may not read all of database %q: GRANT SELECT, SHOW VIEW, TRIGGER ON %s.* TO %s", s.user, s.database, quote(s.database), account)
+	}
+	return nil
+}
+
+const leftoverQuery = `
+SELECT schema_name FROM information_schema.schemata WHERE schema_name REGEXP '^` + database.IDPattern + `_[0-9]+$'
+	AND is_free_lock(substring_index(schema_name, '_', 2)) ORDER BY 1`
+
+func (s *Source) Leftovers(ctx context.Context) ([]string, error) {
+	return s.lock.column(ctx, leftoverQuery)
+}
+
+func (s *Source) DropCommand(names []string) string {
+	where := fmt.Sprintf("--protocol tcp -h %s -P %d", database.ShellWord(s.host), s.port)
+	if s.socket != "" {
+		where = "-S " + database.ShellWord(s.socket)
+	}
+	return fmt.Sprintf("mysql %s -u %s -p -e 'drop database %s'", where, database.ShellWord(s.user), strings.Join(names, "; drop database "))
+}
+
+func (s *Source) Copy(ctx context.Context) error {
+	s.reading.Lock()
+	defer s.reading.Unlock()
+	if err := s.readSchemaLocked(ctx); err != nil {
+		return s.explainCopy(ctx, err)
+	}
+	copied, err := s.create(ctx)
+	if err == nil {
+		s.template = copied.name
+	}
+	return err
+}
+
+func (s *Source) Clone(ctx context.Context) (database.Clone, error) {
+	if err := s.prepare(ctx); err != nil {
+		return nil, s.explainCopy(ctx, err)
+	}
+	return s.create(ctx)
+}
+
+// prepare reads what all clones share.
+func (s *Source) prepare(ctx context.Context) (err error) {
+	s.reading.Lock()
+	defer s.reading.Unlock()
+	if err = s.readSchemaLocked(ctx); err == nil && s.large == nil {
+		s.large, err = s.findLarge(ctx)
+	}
+	return err
+}
+
+// create makes a database from the schema and the rows of the template.
+func (s *Source) create(ctx context.Context) (*Clone, error) {
+	s.mu.Lock()
+	c := &Clone{name: fmt.Sprintf("%s_%d", s.id, s.count), source: s, borders: s.borders}
+	s.count++
+	s.created = append(s.created, c.name)
+	s.mu.Unlock()
+	c.borders.clone = c.name
+	if err := c.build(ctx); err != nil {
+		return nil, s.explainCopy(ctx, err)
+	}
+	return c, nil
+}
+
+func (s *Source) explainCopy(ctx context.Context, err error) error {
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case code(err) == protocol.ER_BINLOG_CREATE_ROUTINE_NEED_SUPER:
+		return denied("user %q may not create triggers and functions: SET GLOBAL log_bin_trust_function_creators = 1", s.user)
+	case slices.Contains(deniedCodes, code(err)):
+		return denied("%v", err)
+	}
+	return fmt.Errorf("cannot copy database %q: %w", s.database, err)
+}
+
+// drop drops a database of this Source. If it fails, Close tries again.
+func (s *Source) drop(name string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
+	defer cancel()
+	c, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	// A statement goes on after its client has left, and keeps its locks.
+	sessions, _ := c.column(ctx, "SELECT id FROM information_schema.processlist WHERE db = ?", name)
+	for _, id := range sessions {
+		c.execute(ctx, "KILL "+id) // fails if it has ended, or is another user's
+	}
+	if err := c.execute(ctx, "DROP DATABASE IF EXISTS "+quote(name)); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.created = slices.DeleteFunc(s.created, func(n string) bool { return n == name })
+	return nil
+}
+
+func (s *Source) remaining() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.created)
+}
+
+func (s *Source) Close() (err error) {
+	defer s.pool.Close()
+	defer s.lock.close()
+	for _, name := range s.remaining() {
+		if err = cmp.Or(s.drop(name), err); database.IsDown(err) {
+			break
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("cannot drop the sweep's databases: %w. To drop them later: %s", err, s.DropCommand(s.remaining()))
+	}
+	return nil
+}

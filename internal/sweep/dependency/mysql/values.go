@@ -1,0 +1,111 @@
+package mysql
+
+import (
+	"encoding/hex"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
+)
+
+// maxLongData is the number of bytes that are kept of a parameter which is sent in parts.
+const maxLongData = 1 << 20
+
+// A prepared statement has what its executions leave out.
+type prepared struct {
+	sqltext.Statement
+	parameters int
+	types      []byte         // two bytes for each parameter, as last sent
+	longData   map[int][]byte // by parameter, until the next execution
+}
+
+// addLongData reads a part of a parameter. The cursor is after the id of the statement.
+func (p *prepared) addLongData(c cursor) {
+	i := int(c.fixed(2))
+	if p.longData == nil {
+		p.longData = map[int][]byte{}
+	}
+	if i < p.parameters {
+		p.longData[i] = append(p.longData[i], c.rest[:min(len(c.rest), maxLongData-len(p.longData[i]))]...)
+	}
+}
+
+// bind returns the parameters of an execution as text. The cursor is after the id of the statement.
+func (p *prepared) bind(c cursor) (values [][]byte) {
+	defer clear(p.longData)
+	c.bytes(5) // flags, and a count that is always 1
+	nulls := c.bytes((p.parameters + 7) / 8)
+	if hasTypes := c.fixed(1) == 1; hasTypes {
+		p.types = slices.Clone(c.bytes(2 * p.parameters))
+	}
+	for i := 0; 2*i < len(p.types) && !c.isShort; i++ {
+		if long, ok := p.longData[i]; ok {
+			values = append(values, long)
+		} else if nulls[i/8]&(1<<(i%8)) == 0 {
+			values = append(values, c.value(p.types[2*i], p.types[2*i+1]&protocol.PARAM_UNSIGNED != 0))
+		}
+	}
+	return values
+}
+
+// value reads a parameter. It returns nil for a time, because that names no record.
+func (c *cursor) value(kind byte, isUnsigned bool) []byte {
+	size := 0
+	switch kind {
+	case protocol.MYSQL_TYPE_NULL:
+		return nil
+	case protocol.MYSQL_TYPE_TINY:
+		size = 1
+	case protocol.MYSQL_TYPE_SHORT, protocol.MYSQL_TYPE_YEAR:
+		size = 2
+	case protocol.MYSQL_TYPE_LONG, protocol.MYSQL_TYPE_INT24:
+		size = 4
+	case protocol.MYSQL_TYPE_LONGLONG:
+		size = 8
+	case protocol.MYSQL_TYPE_FLOAT:
+		return strconv.AppendFloat(nil, float64(math.Float32frombits(uint32(c.fixed(4)))), 'f', -1, 32)
+	case protocol.MYSQL_TYPE_DOUBLE:
+		return strconv.AppendFloat(nil, math.Float64frombits(c.fixed(8)), 'f', -1, 64)
+	case protocol.MYSQL_TYPE_DATE, protocol.MYSQL_TYPE_TIME, protocol.MYSQL_TYPE_DATETIME, protocol.MYSQL_TYPE_TIMESTAMP:
+		c.text()
+		return nil
+	default:
+		return withUUID(c.text())
+	}
+	n, unused := c.fixed(size), 64-8*size
+	if isUnsigned {
+		return strconv.AppendUint(nil, n, 10)
+	}
+	return strconv.AppendInt(nil, int64(n<<unused)>>unused, 10)
+}
+
+// withUUID adds the usual form to 16 bytes that are no text.
+func withUUID(v []byte) []byte {
+	if len(v) != 16 || !slices.ContainsFunc(v, func(b byte) bool { return b < ' ' || b > '~' }) {
+		return v
+	}
+	return fmt.Appendf(database.UUID(v), " %s", v)
+}
+
+var hexUUID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[xX]'?([[:xdigit:]]{32})\b`) })
+
+// withConstants adds the constants of a statement to its values. Most drivers put the values into the text, with escapes and in hex.
+func withConstants(values [][]byte, s sqltext.Statement) [][]byte {
+	if s.Constants == "" {
+		return values
+	}
+	values = append(values, []byte(strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\'`, "'", `\n`, "\n").Replace(s.Constants)))
+	for _, m := range hexUUID().FindAllStringSubmatch(s.Constants, -1) {
+		raw, _ := hex.DecodeString(m[1])
+		values = append(values, database.UUID(raw))
+	}
+	return values
+}

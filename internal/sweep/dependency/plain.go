@@ -1,0 +1,48 @@
+package dependency
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+)
+
+// This file decides whether a database gets a plain proxy in place of copies; see database.Engine.IsOptional.
+
+// isAskedFor reports whether the user wants copies of this database in any case.
+func (s *Server) isAskedFor() bool { return slices.Contains(s.options.Copies, s.spec.Name) }
+
+// choosePlain returns why the user's flags ask for a plain proxy, or "".
+func (s *Server) choosePlain() string {
+	switch e := engineOf(address.Split(s.spec.URL)); {
+	case e == nil || !e.IsOptional || s.isAskedFor():
+		return ""
+	case s.spec.BelongsToRun():
+		return "the URL has a placeholder. To get one, add --copy " + s.spec.Name
+	case s.options.HasCommands:
+		return "the sweep has --effects or --setup. To get one, add --copy " + s.spec.Name
+	}
+	return ""
+}
+
+// openUnlessPlain returns nil if the database gets a plain proxy.
+func (s *Server) openUnlessPlain(ctx context.Context, e *database.Engine, a address.Address) (upstream, error) {
+	if s.whyPlain != "" {
+		return nil, nil
+	}
+	u, err := s.openDatabase(ctx, e, a)
+	if denied, ok := errors.AsType[database.DeniedError](err); ok && e.IsOptional && !s.isAskedFor() {
+		s.whyPlain = denied.Why
+		return nil, nil
+	}
+	return u, err
+}
+
+// warnIfShared warns of a plain proxy to a database that does not belong to a run.
+func (s *Server) warnIfShared() {
+	if s.whyPlain != "" && !s.spec.hasOwnServer() && !placeholder().MatchString(address.Split(s.spec.URL).Path) {
+		s.warnings.add("plain", "all runs write to your real database, and its tables are not compared. There is no copy, because "+s.whyPlain)
+	}
+}
