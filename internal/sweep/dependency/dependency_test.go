@@ -1,6 +1,7 @@
 package dependency
 
 import (
+	"bytes"
 	"net"
 	"slices"
 	"strings"
@@ -44,6 +45,18 @@ func start(t *testing.T, s *Server, run Run) *Proxy {
 	return p
 }
 
+// carrying returns a Run.Carries for input records that each have one word.
+func carrying(words ...string) func([][]byte) (inputs, numbers []int) {
+	return func(values [][]byte) (inputs, _ []int) {
+		for i, word := range words {
+			if slices.ContainsFunc(values, func(v []byte) bool { return bytes.Contains(v, []byte(word)) }) {
+				inputs = append(inputs, i)
+			}
+		}
+		return inputs, nil
+	}
+}
+
 func TestParse(t *testing.T) {
 	for _, c := range []struct {
 		url     string
@@ -54,6 +67,9 @@ func TestParse(t *testing.T) {
 		{"postgresql:///billing?host={dir}", "PostgreSQL", nil},
 		{"postgresql+psycopg://localhost/billing", "PostgreSQL", nil},
 		{"jdbc:postgresql://[::1]:5432/billing?user=ana&password=pw&sslkey=file", "PostgreSQL", []string{"pw"}},
+		{"jdbc:mysql://localhost/shop?user=ana&password=pw", "MySQL", []string{"pw"}},
+		{"jdbc:mariadb://localhost:3307/shop", "MySQL", nil},
+		{"mysql+pymysql://ana:pw@localhost/shop", "MySQL", []string{"pw"}},
 		{"https://localhost/v1?api_key=k1", HTTP, []string{"k1"}},
 		{"stub", HTTP, nil},
 		{"stub:{dir}/charge.json", HTTP, nil},
@@ -94,8 +110,8 @@ func TestServerThatIsDown(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	l.Close()
-	for _, scheme := range []string{"postgres", "http", "redis"} {
-		_, err := Open(t.Context(), Spec{"DB", scheme + "://ana:s3cret@" + l.Addr().String()}, Options{})
+	for _, scheme := range []string{"postgres", "mysql", "http", "redis"} {
+		_, err := Open(t.Context(), Spec{"DB", scheme + "://ana:s3cret@" + l.Addr().String() + "/shop"}, Options{})
 		if err == nil || !strings.HasPrefix(err.Error(), "DB: the server is still down after 0.1 s: ") || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("%s: error %v", scheme, err)
 		}

@@ -5,7 +5,9 @@ package dependency
 import (
 	"context"
 	"database/sql"
+	"encoding/hex"
 	"errors"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -22,6 +24,13 @@ const mysqlAccounts = `CREATE TABLE accounts (customer varchar(50) PRIMARY KEY, 
 func TestMySQL(t *testing.T) {
 	my := servertest.StartMySQL(t)
 	server := open(t, "DB="+my.NewDatabase(t, mysqlAccounts), Options{})
+	t.Run("what a copy has", func(t *testing.T) { testMySQLCopy(t, my) })
+	t.Run("tables", func(t *testing.T) { testMySQLTables(t, my) })
+	t.Run("large tables", func(t *testing.T) { testMySQLLargeTables(t, my) })
+	t.Run("drops", func(t *testing.T) { testMySQLDrops(t, my) })
+	t.Run("plain proxies", func(t *testing.T) { testMySQLPlain(t, my) })
+	t.Run("the original stays", func(t *testing.T) { testMySQLOriginal(t, my) })
+	t.Run("what calls carry", func(t *testing.T) { testMySQLCarries(t, server) })
 	t.Run("logins", func(t *testing.T) { testMySQLLogins(t, my) })
 	t.Run("shapes", func(t *testing.T) { testMySQLShapes(t, server) })
 	t.Run("results", func(t *testing.T) { testMySQLResults(t, server) })
@@ -168,6 +177,28 @@ func testMySQLResults(t *testing.T, server *Server) {
 		}
 		if got := servertest.MustQuery(t, p.Vars(1)["DB"], "DELETE FROM accounts WHERE balance = 2; SELECT 1; SELECT customer FROM accounts ORDER BY 1"); !slices.Equal(got, []string{"ana", "bo"}) {
 			t.Errorf("the last of three statements returns %q", got)
+		}
+	}
+}
+
+func testMySQLCarries(t *testing.T, server *Server) {
+	const id = "0b9f3c1e-52aa-4c47-8d10-6f2e9a7b5c01"
+	uuid, err := hex.DecodeString(strings.ReplaceAll(id, "-", ""))
+	check(t, err)
+	p := start(t, server, Run{Carries: carrying("o-01", "70123", id)})
+	for _, parameters := range []string{"interpolateParams=false", "interpolateParams=true"} {
+		conn, mark := connectMySQL(t, p.Vars(1)["DB"], parameters), p.Mark()
+		check(t, errors.Join(execMySQL(conn, "BEGIN"), execMySQL(conn, mysqlRaise, 70123, "ana"), execMySQL(conn, mysqlRaise, 1, `{"id":"o-01"}`)))
+		if execMySQL(conn, "INSERT INTO accounts VALUES ('ana', 0)") == nil {
+			t.Fatal("the statement did not fail")
+		}
+		check(t, errors.Join(execMySQL(conn, "COMMIT"), execMySQL(conn, "SELECT hex(?) FROM accounts", uuid), execMySQL(conn, fmt.Sprintf("SELECT x'%x' FROM accounts", uuid))))
+		var got []string
+		for _, c := range p.CallsSince(mark) {
+			got = append(got, fmt.Sprintf("%v %s", c.Inputs, c.Txn))
+		}
+		if diff := cmp.Diff([]string{"[] begins", "[1] inside", "[0] inside", "[] inside", "[] commits", "[2] ", "[2] "}, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", parameters, diff)
 		}
 	}
 }

@@ -163,6 +163,21 @@ func testTables(t *testing.T, pg *servertest.Postgres) {
 	}
 }
 
+func wantUntouched(t *testing.T, p *Proxy, want ...string) {
+	t.Helper()
+	tables, err := p.Tables(t.Context())
+	check(t, err)
+	var got []string
+	for _, table := range tables {
+		if table.Untouched && table.Rows == nil {
+			got = append(got, table.Name)
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the tables %q are not read, want %q", got, want)
+	}
+}
+
 func testLargeTables(t *testing.T, pg *servertest.Postgres) {
 	changes := map[string]string{
 		"inserted": "INSERT INTO %s VALUES (0)", "updated": "UPDATE %s SET n = 0 WHERE n = 1", "deleted": "DELETE FROM %s WHERE n = 1",
@@ -174,32 +189,18 @@ func testLargeTables(t *testing.T, pg *servertest.Postgres) {
 		schema += fmt.Sprintf("CREATE TABLE %s AS SELECT generate_series(1, 2000) n;", name)
 	}
 	url := pg.NewDatabase(t, schema)
-	wantUntouched := func(p *Proxy, want ...string) {
-		t.Helper()
-		tables, err := p.Tables(t.Context())
-		check(t, err)
-		var got []string
-		for _, table := range tables {
-			if table.Untouched && table.Rows == nil {
-				got = append(got, table.Name)
-			}
-		}
-		if !slices.Equal(got, want) {
-			t.Errorf("the tables %q are not read, want %q", got, want)
-		}
-	}
 	for _, spec := range []string{url, strings.Replace(url, pg.Port, "{port}", 1)} {
 		server, run := open(t, "DB="+spec, Options{}), Run{Expand: strings.NewReplacer("{port}", pg.Port).Replace}
 		p := start(t, server, run)
-		wantUntouched(p, "altered", "deleted", "emptied", "inserted", "replaced", "same", "updated", "wide")
+		wantUntouched(t, p, "altered", "deleted", "emptied", "inserted", "replaced", "same", "updated", "wide")
 		for name, change := range changes {
 			servertest.MustQuery(t, p.Vars(1)["DB"], fmt.Sprintf(change, name))
 		}
-		wantUntouched(p, "same", "wide")
+		wantUntouched(t, p, "same", "wide")
 		if tables, err := p.Originals(t.Context(), []string{"emptied"}); err != nil || len(tables) != 1 || len(tables[0].Rows) != 2000 {
 			t.Errorf("%d original tables, want one with 2000 rows: %v", len(tables), err)
 		}
-		wantUntouched(start(t, server, run), "same", "wide") // a later run is compared with this one
+		wantUntouched(t, start(t, server, run), "same", "wide") // a later run is compared with this one
 		check(t, p.Close())
 	}
 }

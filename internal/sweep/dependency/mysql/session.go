@@ -186,7 +186,7 @@ func (s *session) run(statement sqltext.Statement, values [][]byte, command []by
 		part = database.Begins
 	}
 	s.inTxn = part.IsOpen() || statement.LeavesOpen
-	call := s.Begin(s.history.Next(statement, part, s.Carries(withConstants(values, statement))))
+	call := s.Begin(s.history.Next(statement, part, s.Carries(withConstants(values, statement, s.escapes()))))
 	return s.exchange(call, command, func(r *response) error {
 		err := r.results()
 		r.report(statement)

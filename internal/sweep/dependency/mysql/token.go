@@ -94,11 +94,15 @@ func textOf(l sqltext.Lexeme, escapes bool) (string, bool) {
 	if q != "'" && q != `"` {
 		return "", false
 	}
+	text := strings.TrimSuffix(l.Text[1:], q)
+	if !strings.ContainsAny(text, q+`\`) {
+		return text, true
+	}
 	pairs := []string{q + q, q}
 	if escapes {
 		pairs = append(pairs, `\\`, `\`, `\n`, "\n", `\r`, "\r", `\t`, "\t", `\b`, "\b", `\0`, "\x00", `\Z`, "\x1a", `\%`, `\%`, `\_`, `\_`, `\`, "")
 	}
-	return strings.NewReplacer(pairs...).Replace(strings.TrimSuffix(l.Text[1:], q)), true
+	return strings.NewReplacer(pairs...).Replace(text), true
 }
 
 // quoteText returns a text as a constant.

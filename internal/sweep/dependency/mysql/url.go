@@ -43,7 +43,7 @@ func param(a address.Address, keys ...string) string {
 		if !slices.Contains(keys, keyOf(key)) {
 			continue
 		}
-		if decoded, err := url.PathUnescape(value); err == nil {
+		if decoded, err := url.PathUnescape(value); err == nil && a.Scheme != "jdbc:mariadb" { // that driver decodes nothing
 			return decoded
 		}
 		return value

@@ -4,11 +4,9 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 
@@ -95,17 +93,23 @@ func withUUID(v []byte) []byte {
 	return fmt.Appendf(database.UUID(v), " %s", v)
 }
 
-var hexUUID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[xX]'?([[:xdigit:]]{32})\b`) })
-
-// withConstants adds the constants of a statement to its values. Most drivers put the values into the text, with escapes and in hex.
-func withConstants(values [][]byte, s sqltext.Statement) [][]byte {
-	if s.Constants == "" {
-		return values
-	}
-	values = append(values, []byte(strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\'`, "'", `\n`, "\n").Replace(s.Constants)))
-	for _, m := range hexUUID().FindAllStringSubmatch(s.Constants, -1) {
-		raw, _ := hex.DecodeString(m[1])
-		values = append(values, database.UUID(raw))
+// withConstants adds the constants of a statement to its values, because most drivers put the values into the text.
+func withConstants(values [][]byte, s sqltext.Statement, escapes bool) [][]byte {
+	for _, l := range lexemes(s.Constants, escapes) {
+		values = append(values, withUUID(valueOf(l.Text, escapes)))
 	}
 	return values
+}
+
+// valueOf returns the bytes that a constant stands for, such as _binary'a', x'61' or 0x61.
+func valueOf(constant string, escapes bool) []byte {
+	start := max(0, strings.IndexAny(constant, `'"`))
+	text, isText := textOf(sqltext.Lexeme{Text: constant[start:]}, escapes)
+	if !isText {
+		text = strings.TrimPrefix(constant, "0x")
+	}
+	if raw, err := hex.DecodeString(text); err == nil && (strings.EqualFold(constant[:start], "x") || strings.HasPrefix(constant, "0x")) {
+		return raw
+	}
+	return []byte(text)
 }
