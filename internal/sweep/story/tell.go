@@ -257,10 +257,17 @@ func (p *Path) start(s *Step) string {
 // maxCall is the length of the text of a call, in characters.
 const maxCall = 48
 
+// inserts are the words before the table in a statement that adds rows.
+var inserts = []string{"insert into", "insert ignore into", "replace into"}
+
 // brief leaves out the columns and values of an INSERT, and the end of a long statement.
 func brief(call string) string {
-	if words := strings.Fields(strings.Replace(call, "(", " (", 1)); len(words) > 3 && strings.EqualFold(words[0], "insert") && strings.EqualFold(words[1], "into") {
-		return strings.Join(words[:3], " ")
+	words := strings.Fields(strings.Replace(call, "(", " (", 1))
+	for _, insert := range inserts {
+		table := strings.Count(insert, " ") + 1
+		if len(words) > table+1 && strings.EqualFold(strings.Join(words[:table], " "), insert) {
+			return strings.Join(words[:table+1], " ")
+		}
 	}
 	if letters := []rune(call); len(letters) > maxCall {
 		return strings.TrimSpace(string(letters[:maxCall])) + "..."

@@ -18,3 +18,17 @@ func TestFaultAtAnotherCall(t *testing.T) {
 		}
 	}
 }
+
+func TestBrief(t *testing.T) {
+	for call, want := range map[string]string{
+		"insert into inbox(order_id) values ($1)":                      "insert into inbox",
+		"INSERT IGNORE INTO inbox (order_id) VALUES (?),(?)":           "INSERT IGNORE INTO inbox",
+		"REPLACE INTO latest VALUES (?, ?)":                            "REPLACE INTO latest",
+		"UPDATE accounts SET balance = balance + ? WHERE customer = ?": "UPDATE accounts SET balance = balance + ? WHERE...",
+		"COMMIT": "COMMIT",
+	} {
+		if got := brief(call); got != want {
+			t.Errorf("brief(%q) = %q, want %q", call, got, want)
+		}
+	}
+}
