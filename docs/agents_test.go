@@ -98,7 +98,8 @@ func setUpAgentsPage(t *testing.T, p page) (s *transcript, commands []string) {
 		name, isFile := b.marker("file")
 		if isFile {
 			s.write(t, name, strings.ReplaceAll(b.text(), "127.0.0.1:5432/shop?user=shop&password=secret", address))
-		} else {
+		}
+		if b.kind == "sh" {
 			commands = append(commands, b.lines...)
 		}
 	}
