@@ -42,6 +42,22 @@ func wantBypassNote(t *testing.T, r sweeps.Result, words string) {
 	}
 }
 
+// wantStop wants the error about a write past the proxy before the first cell.
+func wantStop(t *testing.T, database string, args ...[]string) {
+	t.Helper()
+	p := start(t, nil, "", fencepostCommand(t), slices.Concat(args...)...)
+	<-p.ended
+	output := p.out.String() + p.errors.String()
+	for _, words := range []string{fmt.Sprintf(`your database %q has been changed, first in table "latest": the program writes`, path.Base(database)), "={DATABASE_URL}"} {
+		if !strings.Contains(output, words) {
+			t.Errorf("the output lacks %q", words)
+		}
+	}
+	if code, rows := p.wait(t), usersRows(t, database); code != 2 || rows == "0" || strings.Contains(output, "only one of two") || strings.Contains(output, "at a time") {
+		t.Errorf("exit code %d with %s rows in the user's database, want 2 with some", code, rows)
+	}
+}
+
 // forwardPort returns an address that leads to a port of loopback, as the published port of a container does.
 func forwardPort(t *testing.T, port string) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -84,21 +100,6 @@ func TestDependencyBypass(t *testing.T) {
 		})
 	}
 	const quick = true
-	// wantStop wants the error before the first cell.
-	wantStop := func(t *testing.T, database string, args ...[]string) {
-		t.Helper()
-		p := start(t, nil, "", fencepostCommand(t), slices.Concat(args...)...)
-		<-p.ended
-		output := p.out.String() + p.errors.String()
-		for _, words := range []string{fmt.Sprintf(`your database %q has been changed, first in table "latest": the program writes`, path.Base(database)), "={DATABASE_URL}"} {
-			if !strings.Contains(output, words) {
-				t.Errorf("the output lacks %q", words)
-			}
-		}
-		if code, rows := p.wait(t), usersRows(t, database); code != 2 || rows == "0" || strings.Contains(output, "only one of two") || strings.Contains(output, "at a time") {
-			t.Errorf("exit code %d with %s rows in the user's database, want 2 with some", code, rows)
-		}
-	}
 	reporting := func(url string) []string { return []string{"--env", "REPORTING_URL=" + url} }
 	sweep := []string{"sweep"}
 	needsLinux := func(t *testing.T) {

@@ -61,11 +61,17 @@ func (s *Server) warnOfHiddenDatabase(ctx context.Context, server tcpServer) {
 	if server.address.DefaultPort() != "" {
 		return
 	}
-	if e := findEngine(func(e *database.Engine) bool { return server.speaks(ctx, e, probeTimeout) }); e != nil {
-		s.notes.add("shared", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
-			"Each run gets a copy with --dependency %[1]s=%[4]s://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
-			s.spec.Name, net.JoinHostPort(server.host()), e.Name, e.Schemes[0]))
+	e := findEngine(func(e *database.Engine) bool { return server.speaks(ctx, e, probeTimeout) })
+	if e == nil {
+		return
 	}
+	list := &s.notes
+	if e.IsOptional { // --forbid bypass must not fail a sweep that passes in earlier releases
+		list = s.warnings
+	}
+	list.add("shared", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
+		"Each run gets a copy with --dependency %[1]s=%[4]s://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
+		s.spec.Name, net.JoinHostPort(server.host()), e.Name, e.Schemes[0]))
 }
 
 // A databaseServer gives each run a clone of the user's database.

@@ -199,6 +199,11 @@ func testMySQLPlain(t *testing.T, my *servertest.MySQL) {
 			}
 		})
 	}
+	options, notices := noticing(Options{})
+	open(t, "DB=127.0.0.1:"+my.Port, options)
+	if len(*notices) != 1 || !strings.Contains((*notices)[0], "the server is MySQL, but the URL does not say so. All runs share its real database") {
+		t.Errorf("HOST:PORT has the warnings %q", *notices)
+	}
 	if _, err := Open(t.Context(), Spec{"DB", my.URL("app", name)}, Options{Copies: []string{asked}}); err == nil || !strings.Contains(err.Error(), "GRANT ALL") {
 		t.Errorf("--copy without the grant: error %v", err)
 	}

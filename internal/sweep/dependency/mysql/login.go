@@ -14,6 +14,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"time"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 )
@@ -39,6 +40,16 @@ const (
 	passwordIsNeeded = "\x01\x04"
 	publicKeyRequest = "\x02"
 )
+
+// greetingTimeout is short, because each sweep waits that long for a server of another kind.
+const greetingTimeout = 200 * time.Millisecond
+
+// speaks reports whether a server begins with a greeting in version 10 of the protocol.
+func speaks(conn net.Conn) bool {
+	conn.SetReadDeadline(time.Now().Add(greetingTimeout))
+	greeting, err := newPeer(conn).read()
+	return err == nil && greeting[0] == protocol.ClassicProtocolVersion
+}
 
 // logIn returns nil if commands follow.
 func (s *session) logIn() error {

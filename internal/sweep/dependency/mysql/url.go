@@ -19,7 +19,7 @@ import (
 )
 
 // Engine is MySQL 8 or later, and MariaDB.
-var Engine = database.Engine{Name: "MySQL", Schemes: []string{"mysql", "mariadb", "mysql2"}, Open: open, IsOptional: true}
+var Engine = database.Engine{Name: "MySQL", Schemes: []string{"mysql", "mariadb", "mysql2"}, Open: open, Speaks: speaks, IsOptional: true}
 
 // The keys that drivers have for one setting, as keyOf returns them.
 var (
