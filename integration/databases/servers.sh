@@ -40,7 +40,7 @@ start_mysql() {
   mariadb-install-db "${options[@]}" --auth-root-authentication-method=normal --skip-test-db >install.log
   serve mariadbd "${options[@]}" --bind-address=127.0.0.1 --port="${moved[3306]}" --socket="$PWD/socket"
   await mysql_root mysql -e 'select 1'
-  block 'MySQL and MariaDB' sql | mysql_root mysql
+  block 'MySQL with your own commands' sql | mysql_root mysql
   echo 'create table ledger (entry varchar(32) primary key, order_id varchar(32), cents int);' >schema.sql
   mysql_root mysql -e "create database billing; use billing; source schema.sql; insert into ledger values ('a', 'o-01', 1); create database sweep_mine"
 }
