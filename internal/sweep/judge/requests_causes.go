@@ -162,7 +162,11 @@ func (h *hearing) describeHalf(request int, has, lacks []state.Difference) Probl
 	if len(missing) == 0 {
 		return h.problem(cell.HalfDone, request, lacks[0], what+", but "+h.valueText(lacks[0]), h.cureForMissing(request, lacks[0].Sink, h.writerOfRows(request, lacks[0]), present))
 	}
-	what += ", and " + strings.TrimPrefix(h.lackText(request, missing), "is ")
+	lack := h.lackText(request, missing)
+	what += ", and " + strings.TrimPrefix(lack, "is ")
+	if slices.ContainsFunc(missing, func(d state.Difference) bool { return slices.Contains(present, d.Sink) }) {
+		what = ". It has some of its effects, but " + lack
+	}
 	return h.problem(cell.HalfDone, request, missing[0], what, h.cureForMissing(request, missing[0].Sink, h.writerOfRows(request, missing[0]), present))
 }
 
