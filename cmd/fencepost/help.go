@@ -3,14 +3,15 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const (
@@ -146,22 +147,22 @@ func (h *helpWriter) row(name, text string, column int) {
 
 var (
 	// softBreak matches a line break within a paragraph.
-	softBreak = regexp.MustCompile(`(?m)^\S.*(\n\S.*)+`)
+	softBreak = text.Regexp(`(?m)^\S.*(\n\S.*)+`)
 	// listHead matches the indentation of a line, with its label if it has one, such as an exit code.
-	listHead = regexp.MustCompile(`^( +(\S+  +)?)?`)
+	listHead = text.Regexp(`^( +(\S+  +)?)?`)
 	// helpWord keeps the command that prints a page in one line.
-	helpWord = regexp.MustCompile(`fencepost docs \S+|\S+`)
+	helpWord = text.Regexp(`fencepost docs \S+|\S+`)
 )
 
 // prose fills paragraphs to the width. An indented line is an item of a list, or a command if a tab indents it.
 func (h *helpWriter) prose(text string) {
-	text = softBreak.ReplaceAllStringFunc(text, func(lines string) string { return strings.ReplaceAll(lines, "\n", " ") })
+	text = softBreak().ReplaceAllStringFunc(text, func(lines string) string { return strings.ReplaceAll(lines, "\n", " ") })
 	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
 		if strings.HasPrefix(line, "\t") {
 			h.WriteString(line + "\n")
 			continue
 		}
-		head := listHead.FindString(line)
+		head := listHead().FindString(line)
 		h.wrap(head, line[len(head):])
 	}
 }
@@ -169,7 +170,7 @@ func (h *helpWriter) prose(text string) {
 // wrap writes head and then text, whose further lines are indented as far as head is long.
 func (h *helpWriter) wrap(head, text string) {
 	line := head
-	for i, word := range helpWord.FindAllString(text, -1) {
+	for i, word := range helpWord().FindAllString(text, -1) {
 		switch {
 		case i == 0:
 			line += word

@@ -2,20 +2,20 @@ package fault
 
 import (
 	"strconv"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
-	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // maxCode is higher than every error code of Kafka.
 const maxCode = 1000
 
-// codes maps the folded name of each Kafka error, old names included, to its code.
-// codeNames holds the current names in the order of their codes.
-var codes, codeNames = errorCodes()
-
-func errorCodes() (map[string]int16, []string) {
+// errorCodes returns the code for the folded name of each Kafka error, old names included, and the current names in the order of
+// their codes. Most starts of a broker need neither.
+var errorCodes = sync.OnceValues(func() (map[string]int16, []string) {
 	codes := make(map[string]int16)
 	var names []string
 	for code := int16(-1); code <= maxCode; code++ {
@@ -28,7 +28,7 @@ func errorCodes() (map[string]int16, []string) {
 		names = append(names, name)
 	}
 	return codes, names
-}
+})
 
 // codeName returns the name of an error code, or its number if it has none.
 func codeName(code int16) string {
@@ -44,6 +44,7 @@ func codeOf(word string) (code int16, ok bool) {
 		_, ok = wire.ErrorName(int16(n))
 		return int16(n), ok && n != 0
 	}
+	codes, _ := errorCodes()
 	code, ok = codes[text.Fold(word)]
 	return code, ok
 }

@@ -170,7 +170,8 @@ func (p *parser) errorCode() error {
 	}
 	code, ok := codeOf(t.text)
 	if !ok {
-		return p.fail(t, "unknown error "+strconv.Quote(t.text), want, text.Suggest(t.text, codeNames))
+		_, names := errorCodes()
+		return p.fail(t, "unknown error "+strconv.Quote(t.text), want, text.Suggest(t.text, names))
 	}
 	p.rule.Code = code
 	return nil

@@ -30,6 +30,7 @@ func anyRule() *rapid.Generator[Rule] {
 			r.Delay = rapid.OneOf(rapid.Just(UntilReleased), rapid.Map(rapid.Int64Range(1, int64(MaxDelay)), func(n int64) time.Duration { return time.Duration(n) })).Draw(t, "delay")
 		}
 		if r.Action == Error {
+			codes, codeNames := errorCodes()
 			r.Code = codes[text.Fold(rapid.SampledFrom(codeNames).Draw(t, "code"))]
 		}
 		if r.Action == Throttle {

@@ -4,7 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A grant is one line of SHOW GRANTS, which also has those of the user's active roles.
@@ -14,9 +15,7 @@ type grant struct {
 	isWhole    bool // it is not only for some tables or routines
 }
 
-var grantLine = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile("^GRANT (.+?) ON (?:[A-Z ]+ )?(\\*|`(?:[^`]|``)+`)\\.(\\*?)")
-})
+var grantLine = text.Regexp("^GRANT (.+?) ON (?:[A-Z ]+ )?(\\*|`(?:[^`]|``)+`)\\.(\\*?)")
 
 func parseGrants(lines []string) (all grants) {
 	wildcards := strings.NewReplacer("``", "`", `\\_`, "_", `\\%`, "%", "_", ".", "%", ".*")

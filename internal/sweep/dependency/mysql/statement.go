@@ -1,13 +1,12 @@
 package mysql
 
 import (
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 var (
@@ -65,7 +64,7 @@ func countsRows(s sqltext.Statement) bool {
 	return first == "select" || first == "with" || slices.Contains(changes, first)
 }
 
-var autocommitOn = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)^set .*autocommit ?= ?(\?|on|true)$`) })
+var autocommitOn = text.Regexp(`(?i)^set .*autocommit ?= ?(\?|on|true)$`)
 
 // turnsOnAutocommit reports whether a statement does that, which commits an open transaction.
 func turnsOnAutocommit(s sqltext.Statement) bool {

@@ -1,11 +1,10 @@
 package mysql
 
 import (
-	"regexp"
 	"strings"
-	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 func isNameByte(c byte) bool { return sqltext.IsWordByte(c) || c == '$' }
@@ -47,9 +46,7 @@ func blankLength(s string) int {
 	return 0
 }
 
-var number = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(0x[[:xdigit:]]+|0b[01]+|\d+(\.\d*)?([eE][-+]?\d+)?)`)
-})
+var number = text.Regexp(`^(0x[[:xdigit:]]+|0b[01]+|\d+(\.\d*)?([eE][-+]?\d+)?)`)
 
 // wordOrConstant reads a token that begins as a name does. A name may begin with a digit, and a text with its character set, as in x'0a'.
 func wordOrConstant(s string, escapes bool) (sqltext.Kind, int) {
