@@ -34,6 +34,9 @@ func dependencyFlags(t *testing.T, server sqlServer, design string) []string {
 	switch design {
 	case "sql-cache":
 		redis := servertest.Find(t, "redis-server", "redis-server")
+		if isMySQL(server) { // with --setup it gets no copy by default
+			flags = append(flags, "--copy", "DATABASE_URL")
+		}
 		return append(flags, "--setup", redis+" --bind 127.0.0.1 --port {port:cache} --dir {dir} &", "--dependency", "REDIS_URL=redis://127.0.0.1:{port:cache}")
 	case "sql-outbox":
 		return append(flags, "--expect", "invoices=at-least-once")
@@ -112,6 +115,10 @@ func TestDependencyPairs(t *testing.T) {
 
 func testDependencyPairs(t *testing.T, server sqlServer) {
 	const quick = true // it also runs without -all-pairs
+	commit := "commit" // as the driver spells it
+	if isMySQL(server) {
+		commit = "COMMIT"
+	}
 	for _, c := range []struct {
 		design, bug, cell string
 		outcome           cell.Outcome
@@ -123,7 +130,7 @@ func testDependencyPairs(t *testing.T, server sqlServer) {
 		{"sql-inbox", "checks-first", "DATABASE_URL/before/pause/2", cell.Duplicated, []string{"o-02", "ledger"}, !quick},
 		{"sql-inbox", "swallows-errors", "DATABASE_URL/before/cut/2", cell.Lost, []string{"o-02"}, !quick},
 		{"sql-balance", "retries-commit", "DATABASE_URL/after/cut/5", cell.WrongValue,
-			[]string{`accounts.balance of "cem" is 100028, and 100026 without faults`, "o-02", "commit", "UPDATE accounts SET balance"}, quick},
+			[]string{`accounts.balance of "cem" is 100028, and 100026 without faults`, "o-02", commit, "UPDATE accounts SET balance"}, quick},
 		{"sql-balance", "no-inbox", "DATABASE_URL/after/kill/1", cell.WrongValue, []string{"accounts.balance", "o-02"}, !quick},
 		{"sql-balance", "charges-a-fee", "DATABASE_URL/after/cut/4", cell.WrongValue, []string{`"o-02" (line 2) was booked twice`, "make the effect idempotent"}, !quick},
 		{"sql-transfer", "two-statements", "DATABASE_URL/before/cut/6", cell.WrongValue, []string{`accounts.balance of "shop" is 76, and 78`}, !quick},

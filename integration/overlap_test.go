@@ -45,7 +45,12 @@ func testApplicationBugsOfTwoRequests(t *testing.T, server sqlServer) {
 				needsAllPairs(t)
 			}
 			t.Parallel()
-			wantFinding(t, sweepOverlaps(t, server, c.design, c.bug, "--only", c.cell), c.outcome, c.words...)
+			r := sweepOverlaps(t, server, c.design, c.bug, "--only", c.cell)
+			if c.design == "api-confirms" && isMySQL(server) { // InnoDB lets an UPDATE wait for a row that is not yet committed, and PostgreSQL skips the row
+				wantExactlyOnce(t, r)
+				return
+			}
+			wantFinding(t, r, c.outcome, c.words...)
 		})
 	}
 }

@@ -44,8 +44,8 @@ func repeats(server sqlServer, onPostgres int) int {
 }
 
 // mysqlSchema translates the files service/*.sql.
-var mysqlSchema = strings.NewReplacer("bigserial", "bigint AUTO_INCREMENT", " text", " varchar(200)", "timestamptz", "datetime(6)", "now()", "now(6)",
-	" key ", " `key` ", "(key ", "(`key` ")
+var mysqlSchema = strings.NewReplacer("bigserial", "bigint AUTO_INCREMENT", "key text", "`key` varchar(200)", "text", "varchar(200)",
+	"timestamptz", "datetime(6)", "now()", "now(6)")
 
 // newDatabase returns the URL of a new database with the tables of some files in service.
 func newDatabase(t *testing.T, server sqlServer, files ...string) string {
