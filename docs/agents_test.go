@@ -34,7 +34,7 @@ func TestAgentsPageSize(t *testing.T) {
 
 // standInJava runs a program of integration/service in place of each jar of the page. Its API commits, and then sends.
 const standInJava = `#!/bin/sh
-export DATABASE_URL="${SPRING_DATASOURCE_URL#jdbc:}" PORT="${3#--server.port=}"
+export DATABASE_URL="${SPRING_DATASOURCE_URL#jdbc:}" PORT="$SERVER_PORT"
 case $2 in
   */api.jar) exec ./service api-alone "$FENCEPOST_DIR" commits-first ;;
   */worker.jar) exec ./service api-worker ;;

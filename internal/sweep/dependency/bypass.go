@@ -209,7 +209,8 @@ func (g *guard) blame(table string, since time.Time) {
 }
 
 func (g *guard) remedy() string {
-	return fmt.Sprintf("give each of its connections the proxy's URL, as with --env 'OTHER_URL={%s}', or {%[1]s.host} and {%[1]s.port}", g.name)
+	return fmt.Sprintf("give each of its connections the proxy's URL, as with --env 'OTHER_URL={%s}', or {%[1]s.host} and {%[1]s.port}. "+
+		"An address in its code has to become a setting first", g.name)
 }
 
 // add makes the connections of a run's service known, until the function that it returns is called.
