@@ -209,7 +209,7 @@ func (s *transcript) run(t *testing.T, b block) {
 			t.Errorf("$ %s\ngot exit code %d, want %d:\n%s", c.text, code, c.code, got)
 		}
 		if diff := mismatch(c.output, got); diff != "" {
-			t.Errorf("$ %s\nthe output differs (-want +got):\n%s", c.text, diff)
+			t.Errorf("$ %s\nthe output differs (-want +got):\n%s\nall of it:\n%s", c.text, diff, got)
 		}
 	}
 }

@@ -139,19 +139,12 @@ func (d driver) with(arguments ...string) driver {
 	return d
 }
 
-func (d driver) variable() string {
-	if d.jdbc != "" {
-		return "SPRING_DATASOURCE_URL"
-	}
-	return "DATABASE_URL"
-}
-
 // dependency returns the value of --dependency for the URL of a database.
 func (d driver) dependency(database string) string {
 	if d.jdbc != "" {
-		database = jdbcURL(d.jdbc, database)
+		return "SPRING_DATASOURCE_URL=" + jdbcURL(d.jdbc, database)
 	}
-	return d.variable() + "=" + database
+	return "DATABASE_URL=" + database
 }
 
 func (d driver) sweep(t *testing.T, dependency string, flags ...string) sweeps.Result {
@@ -164,7 +157,8 @@ func (d driver) testWrong(t *testing.T, dependency string) {
 	if d.jdbc != "" { // Hibernate also reads the account after that COMMIT
 		commit--
 	}
-	r := d.with(d.wrong).sweep(t, dependency, "--only", fmt.Sprintf("%s/after/cut/%d", d.variable(), commit))
+	name, _, _ := strings.Cut(dependency, "=")
+	r := d.with(d.wrong).sweep(t, dependency, "--only", fmt.Sprintf("%s/after/cut/%d", name, commit))
 	wantFinding(t, r, cell.WrongValue, `accounts.balance of "cem" is 100024, and 100026 without faults`, "COMMIT")
 	wantStory(t, r, "inbox (1 row)", "handled, but the response is lost", d.seesMark)
 }
