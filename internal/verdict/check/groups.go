@@ -92,6 +92,7 @@ type reader struct {
 	firsts      []*facts.GroupEvent // that sent new offsets, sorted by To
 	jumps       []Skip
 	start       int64             // where the group began; what is before is not its business
+	began       int64             // what a member committed before the group was sent anything, -1 for none
 	position    int64             // after what was sent last
 	committed   int64             // -1 for none
 	failed      *facts.GroupEvent // the last commit that failed
@@ -117,7 +118,7 @@ func (c *checker) checkGroups() {
 			continue
 		}
 		if readers[e.Input] == nil {
-			readers[e.Input], inputs = &reader{log: c.log.Partitions[e.Partition], start: -1, committed: -1}, append(inputs, e.Input)
+			readers[e.Input], inputs = &reader{log: c.log.Partitions[e.Partition], start: -1, began: -1, committed: -1}, append(inputs, e.Input)
 		}
 		c.follow(readers[e.Input], e, joined[e.Group])
 	}
@@ -178,6 +179,11 @@ func (c *checker) follow(r *reader, e, joined *facts.GroupEvent) {
 		r.fetched, r.reset, r.position = true, e, max(e.From, e.To) // what retention has removed cannot be sent
 	case facts.Moved:
 		r.start, r.position, r.committed, r.reset, r.sent, r.firsts = e.To, e.To, e.To, nil, nil, nil
+		r.began = -1
+	case facts.Began:
+		if r.start < 0 && r.began < 0 {
+			r.began = e.To
+		}
 	case facts.Committed:
 		r.jumpTo(e.To)
 		r.committed, c.committedAt[e.Group] = e.To, e.At
@@ -249,6 +255,10 @@ func (r *reader) addTo(g *Group, partition int32) {
 	if r.log != nil {
 		end = min(end, r.log.End)
 	}
-	g.Passed += r.log.Count(explained.Gaps(facts.Span{From: r.start, To: end})...)
+	from := r.start
+	if r.began >= 0 { // it is no Skip, because the program may seek on purpose
+		from = min(from, r.began)
+	}
+	g.Passed += r.log.Count(explained.Gaps(facts.Span{From: from, To: end})...)
 	slices.SortFunc(g.Skips, func(a, b Skip) int { return cmp.Or(cmp.Compare(a.Partition, b.Partition), cmp.Compare(a.From, b.From)) })
 }

@@ -180,6 +180,7 @@ const (
 	CommitFailed                       // a commit was rejected, or its response was lost
 	Moved                              // somebody who is no member committed To, such as an admin tool
 	OffsetRead                         // OffsetFetch returned To
+	Began                              // a member committed To before the group was sent anything
 )
 
 // A Share is what a share group (KIP-932) did in one partition.

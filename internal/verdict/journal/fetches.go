@@ -26,6 +26,7 @@ type consumers struct {
 	readers   map[named]*reader   // by group
 	known     map[named][]*reader // by client id, the newest last
 	positions map[onConnection]*position
+	ungrouped map[wire.TopicPartition]bool // a Fetch has belonged to no known group, and may have been that of any
 }
 
 // named is a partition with the name of a group or a client id.
@@ -100,6 +101,12 @@ func (c *consumers) moved(req *wire.Request, tp wire.TopicPartition, offset int6
 		}
 	}
 	p.bound = len(known) > 0
+	put(&c.ungrouped, tp, true)
+}
+
+// isUnsent reports whether a group has not been sent anything of a partition. A consumer that asks for no offset fetches before its group is known.
+func (c *consumers) isUnsent(r *reader, tp wire.TopicPartition) bool {
+	return r.next < 0 && (r.starting > 0 || !c.ungrouped[tp])
 }
 
 // bind chooses the newest of the groups that fit. The others are its rivals, and so is the group that the connection had before.

@@ -33,7 +33,7 @@ func (j *Journal) addGroupEventLocked(e facts.GroupEvent) {
 }
 
 // foldEvents joins, in the older half of the events, the fetches that follow each other. It keeps only the last of several commits and of several offsets
-// that were read.
+// that were read, and the first of several beginnings.
 func foldEvents(all []facts.GroupEvent) (kept []facts.GroupEvent) {
 	type key struct {
 		facts.Input
@@ -45,11 +45,15 @@ func foldEvents(all []facts.GroupEvent) (kept []facts.GroupEvent) {
 		switch {
 		case known && e.Kind == facts.Sent && kept[i].To == e.From:
 			kept[i].To = e.To
+		case known && e.Kind == facts.Began:
 		case known && (e.Kind == facts.Committed || e.Kind == facts.CommitFailed || e.Kind == facts.OffsetRead && e.To >= 0 && kept[i].To >= 0):
 			kept[i] = e
 		default:
-			if e.Kind == facts.OutOfRange {
+			switch e.Kind {
+			case facts.OutOfRange:
 				delete(last, key{e.Input, facts.Sent})
+			case facts.Moved:
+				delete(last, key{e.Input, facts.Began})
 			}
 			last[key{e.Input, e.Kind}], kept = len(kept), append(kept, e)
 		}
@@ -115,6 +119,8 @@ func (j *Journal) committed(r *request, commit *kmsg.OffsetCommitRequest, reply 
 			own := c.Offset >= reader.committed && c.Offset <= reader.next // of a consumer that assigns its partitions itself
 			if e.Kind, reader.committed = facts.Committed, c.Offset; commit.Generation < 0 && !own {
 				e.Kind = facts.Moved
+			} else if j.consumers.isUnsent(reader, c.TopicPartition) {
+				j.addGroupEventLocked(facts.GroupEvent{Input: in, Kind: facts.Began, At: e.At, To: c.Offset})
 			}
 			j.addGroupEventLocked(e)
 		}

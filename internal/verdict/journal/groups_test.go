@@ -36,8 +36,19 @@ func (p *peer) fetch(topic string, offset int64, maxBytes int32) {
 	}}})
 }
 
-func (p *peer) commitInput(group string, offset int64) {
-	p.handle(&kmsg.OffsetCommitRequest{Version: 7, Group: group, Generation: -1, Topics: []kmsg.OffsetCommitRequestTopic{{
+func (p *peer) commitInput(group string, offset int64) { p.commitAs(group, "", -1, offset) }
+
+// member joins a group without asking for its offsets, and returns how to commit as that member.
+func (p *peer) member(group string) (commit func(offset int64)) {
+	joined := p.handle(&kmsg.JoinGroupRequest{
+		Version: 3, Group: group, ProtocolType: "consumer", SessionTimeoutMillis: 30_000, RebalanceTimeoutMillis: 30_000, Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range"}},
+	}).Response.(*kmsg.JoinGroupResponse)
+	p.handle(&kmsg.SyncGroupRequest{Version: 3, Group: group, Generation: joined.Generation, MemberID: joined.MemberID})
+	return func(offset int64) { p.commitAs(group, joined.MemberID, joined.Generation, offset) }
+}
+
+func (p *peer) commitAs(group, member string, generation int32, offset int64) {
+	p.handle(&kmsg.OffsetCommitRequest{Version: 7, Group: group, MemberID: member, Generation: generation, Topics: []kmsg.OffsetCommitRequestTopic{{
 		Topic: "a", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: offset}},
 	}}})
 }
@@ -177,6 +188,43 @@ group "billing" consumed 0 records of a: 0 read again, 10 skipped, lag 0`},
 		}, `
 orders is exactly once: 1 record in 1 batch
 group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 0`},
+		{"a member commits before it fetches, and then seeks", "", verdict.Query{Topics: []string{"a"}}, func(_ *setup, p *peer) {
+			commit := p.member("billing")
+			commit(0)
+			for range 20 { // so that the events are folded
+				commit(2)
+			}
+			p.fetchInput(6)
+			commit(10)
+		}, `
+a is exactly once unless a consumer group skipped input by mistake (decided by --records for its output): it was only read
+  doubt  6 records were never sent to group "billing", which went past them: after a seek, or after retention had removed them
+group "billing" consumed 4 records of a: 0 read again, 6 skipped, lag 0`},
+		{"a member begins at its first commit", "", verdict.Query{Strict: true}, func(_ *setup, p *peer) {
+			commit := p.member("billing")
+			commit(6)
+			p.fetchInput(6)
+			commit(10)
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 0`},
+		{"an admin tool moves a group that has only committed", "", verdict.Query{Strict: true}, func(s *setup, p *peer) {
+			p.member("billing")(0)
+			<-time.After(time.Minute) // the session of the member ends
+			s.peer("tool").commitInput("billing", 6)
+			p.fetchInput(6)
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 4 records of a: 0 read again, 0 skipped, lag 4`},
+		{"a member that asks for no offset has fetched more than it commits", "", verdict.Query{Strict: true}, func(_ *setup, p *peer) {
+			commit := p.member("billing")
+			p.fetchInput(0)
+			commit(3)
+			p.fetchInput(10)
+			commit(10)
+		}, `
+orders is exactly once: 1 record in 1 batch
+group "billing" consumed 0 records of a: 0 read again, 0 skipped, lag 0`},
 		{"three consumers with one client id", "", verdict.Query{}, func(s *setup, p *peer) {
 			other := s.peer("service")
 			p.join("billing")
