@@ -29,6 +29,10 @@ const (
 
 // TestMain runs a producer instead of the tests if a sweep started this program.
 func TestMain(m *testing.M) {
+	if len(os.Args) == 2 && testPrograms[os.Args[1]] != nil {
+		testPrograms[os.Args[1]]()
+		return
+	}
 	if os.Getenv("FENCEPOST_CELL") == "" {
 		os.Exit(m.Run())
 	}

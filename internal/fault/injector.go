@@ -56,6 +56,8 @@ type Injector struct {
 	// no lock. It is nil while there are no rules.
 	rulesByAPI atomic.Pointer[ruleIndex]
 
+	unacknowledged unacknowledged // has its own lock
+
 	// mu guards the fields below. It is never held during a delay or while the next handler
 	// runs.
 	mu               sync.Mutex
@@ -187,6 +189,7 @@ func (in *Injector) Clear() {
 func (in *Injector) Reset() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	in.unacknowledged.reset()
 	requests := in.requestCounts()
 	for i, a := range in.rules {
 		in.rules[i] = newActiveRule(a.rule, in.seed, requests)

@@ -37,6 +37,7 @@ const (
 	partitionMatcher
 	producerMatcher
 	attemptMatcher
+	batchMatcher
 	sequenceMatcher
 	offsetMatcher
 	matcherCount
@@ -82,6 +83,11 @@ var matchers = [matcherCount]matcher{
 		key: "attempt", phrase: "with attempt",
 		ranges: func(r *Rule) Ranges { return r.Attempt },
 		value:  func(t *target) value { return number(t.attempt) },
+	},
+	batchMatcher: {
+		key: "batch", phrase: "with batch",
+		names: func(r *Rule) []string { return r.Batch },
+		value: func(t *target) value { return value{name: t.batch, unknown: t.batch == ""} },
 	},
 	sequenceMatcher: {
 		key: "sequence", phrase: "with sequence",
@@ -171,7 +177,7 @@ func (r *Rule) matches(t *target) bool { return r.firstMismatch(t) == matcherCou
 // to a batch in a Produce request, and to the whole request elsewhere.
 func (r *Rule) isPartial() bool {
 	return len(r.Topic) > 0 || len(r.Partition) > 0 || len(r.Offset) > 0 ||
-		isProduce(r.API) && (len(r.Producer) > 0 || len(r.Attempt) > 0 || len(r.Sequence) > 0)
+		isProduce(r.API) && (len(r.Producer) > 0 || len(r.Attempt) > 0 || len(r.Batch) > 0 || len(r.Sequence) > 0)
 }
 
 // matchGlob reports whether a name matches a glob, in which * is any text and ? is one

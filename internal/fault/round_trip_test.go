@@ -66,6 +66,9 @@ func drawMatchers(t *rapid.T, r *Rule) {
 	if draw("client") {
 		r.Client = sortedSet(t, rapid.OneOf(rapid.StringN(0, 8, 40), rapid.StringMatching(`[ =,"';“\\a\n\x00\xff-]{0,5}`)), "clients")
 	}
+	if draw("batch") {
+		r.Batch = []string{rapid.SampledFrom([]string{batchNew, batchRetry}).Draw(t, "kind")}
+	}
 	if draw("group") {
 		r.Group = sortedSet(t, rapid.StringN(1, 8, 40), "groups")
 	}

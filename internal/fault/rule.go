@@ -126,6 +126,7 @@ type Rule struct {
 	Txn       []string // transactional ids with * and ?
 	Producer  Ranges   // producer ids; -1 for none
 	Attempt   Ranges   // how often the batch was sent, counted from 1
+	Batch     []string // "new" or "retry"; a retry may have other bytes than the first attempt
 	Sequence  Ranges   // sequence numbers of the records in a batch
 	Offset    Ranges   // offsets of the records in a batch, or the offset that a Fetch reads from
 

@@ -46,6 +46,7 @@ var keys = []key{
 	namesKey("txn", func(r *Rule) *[]string { return &r.Txn }, checkNotEmpty, needsTxn),
 	numbersKey("producer", func(r *Rule) *Ranges { return &r.Producer }, Range{-1, math.MaxInt64}, needsProducer),
 	numbersKey("attempt", func(r *Rule) *Ranges { return &r.Attempt }, Range{1, math.MaxInt32}, needsBatches),
+	namesKey("batch", func(r *Rule) *[]string { return &r.Batch }, checkBatch, needsBatches),
 	numbersKey("sequence", func(r *Rule) *Ranges { return &r.Sequence }, Range{0, math.MaxInt32}, needsBatches),
 	numbersKey("offset", func(r *Rule) *Ranges { return &r.Offset }, Range{0, math.MaxInt64}, needsOffsets),
 	countKey("nth", func(r *Rule) *int { return &r.Nth }),
@@ -110,6 +111,13 @@ func checkTopic(word string) error {
 func checkNotEmpty(word string) error {
 	if word == "" {
 		return &valueError{"an empty id", "an id, with * and ? as wildcards", ""}
+	}
+	return nil
+}
+
+func checkBatch(word string) error {
+	if word != batchNew && word != batchRetry {
+		return &valueError{strconv.Quote(word) + " is no kind of batch", batchNew + " or " + batchRetry, ""}
 	}
 	return nil
 }

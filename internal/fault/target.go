@@ -24,6 +24,7 @@ type target struct {
 	partition     int64  // or unknown
 	producer      int64  // -1 for no producer id, or unknown
 	attempt       int64  // or unknown
+	batch         string // batchNew or batchRetry, "" if unknown
 	firstSequence int64  // or unknown
 	records       int32  // at least 1
 	offsets       Range  // of the batch, or First == unknown. For a Fetch, the offset to read from.
@@ -80,6 +81,10 @@ func (t *target) setBatch(b *wire.Batch) {
 	if b.Attempt > 0 {
 		t.attempt = int64(b.Attempt)
 	}
+	t.batch = batchNew
+	if b.Attempt > 1 || b.RepeatsRecords {
+		t.batch = batchRetry
+	}
 	if b.Err != nil {
 		return
 	}
@@ -128,21 +133,27 @@ func setOffsets(targets []target, req *wire.Request, resp kmsg.Response) {
 	}
 }
 
-// setAppendedOffsets sets the offsets of each batch that was appended. For a duplicate,
-// the broker returns the offsets of the first copy.
-func setAppendedOffsets(targets []target, resp *kmsg.ProduceResponse) {
-	baseOffsets := make(map[wire.TopicPartition]int64)
+// baseOffsets returns the offset of each batch that was appended. For a duplicate,
+// the broker returns the offset of the first copy.
+func baseOffsets(resp *kmsg.ProduceResponse) map[wire.TopicPartition]int64 {
+	offsets := make(map[wire.TopicPartition]int64)
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		for j := range t.Partitions {
 			if p := &t.Partitions[j]; p.ErrorCode == 0 && p.BaseOffset >= 0 {
-				baseOffsets[wire.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.BaseOffset
+				offsets[wire.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.BaseOffset
 			}
 		}
 	}
+	return offsets
+}
+
+// setAppendedOffsets sets the offsets of each batch that was appended.
+func setAppendedOffsets(targets []target, resp *kmsg.ProduceResponse) {
+	offsets := baseOffsets(resp)
 	for i := range targets {
 		t := &targets[i]
-		if base, ok := baseOffsets[t.topicPartition()]; ok {
+		if base, ok := offsets[t.topicPartition()]; ok {
 			t.offsets = Range{base, base + int64(t.records) - 1}
 		}
 	}

@@ -102,6 +102,9 @@ type Batch struct {
 	// Attempt counts how often the client has sent this batch, beginning with 1. The journal
 	// sets it; it is 0 without a journal.
 	Attempt int
+	// RepeatsRecords means that the client has sent one of the records before, without an acknowledgement.
+	// The fault injector sets it, and only if a rule needs it.
+	RepeatsRecords bool
 }
 
 // Clone returns a copy of a Produce request that stays valid. It has no Body.

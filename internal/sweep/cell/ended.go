@@ -87,8 +87,8 @@ func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
 			for _, at := range positions(produces) {
 				cells = append(cells, New("produce", phase, f.Name, at.name, rule+at.condition()))
 			}
-			if produces > 1 {
-				cells = append(cells, New("produce", phase, f.Name, Each, rule+" times=all"))
+			if produces > 1 { // attempt=1 would also match each retry that has a new timestamp
+				cells = append(cells, New("produce", phase, f.Name, Each, fmt.Sprintf("%s %s produce batch=new times=all", f.Produce, phase)))
 			}
 		}
 	}

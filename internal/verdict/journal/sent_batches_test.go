@@ -64,6 +64,31 @@ func TestAttemptAfterRejection(t *testing.T) {
 	}
 }
 
+// The rule rejects each new batch, so the responses show which batches count as retries.
+func TestRetryWithOtherBytes(t *testing.T) {
+	s := newSetup(t, Options{}, "error NOT_LEADER_OR_FOLLOWER before produce batch=new times=all")
+	p := s.peer("client")
+	for _, tt := range []struct {
+		name, topic string
+		partition   int32
+		batch       batch
+		isNew       bool
+	}{
+		{"the first attempt", "orders", 0, plain("a", "b", "b"), true},
+		{"the same record in another topic", "audit", 0, plain("a"), true},
+		{"a retry with a new record", "orders", 0, plain("a", "c").at(1), false},
+		{"a retry in another partition", "orders", 1, plain("b").at(2), false},
+		{"the retry of the equal record", "orders", 0, plain("b").at(3), false},
+		{"a record that equals an acknowledged one", "orders", 0, plain("b").at(4), true},
+		{"an equal record of an idempotent producer", "orders", 0, by(1000, 0, "b"), true},
+		{"its retry", "orders", 0, by(1000, 0, "b"), false},
+	} {
+		if isNew := p.sendTo(tt.topic, tt.partition, tt.batch.raw()).ErrorCode != 0; isNew != tt.isNew {
+			t.Errorf("%s: new is %t, want %t", tt.name, isNew, tt.isNew)
+		}
+	}
+}
+
 func TestAttemptByPartition(t *testing.T) {
 	s := newSetup(t, Options{})
 	p, b := s.peer("client"), by(1000, 0, "v")

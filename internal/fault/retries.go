@@ -1,0 +1,101 @@
+package fault
+
+import (
+	"context"
+	"hash/maphash"
+	"slices"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// The values of the condition batch.
+const (
+	batchNew   = "new"
+	batchRetry = "retry"
+)
+
+// maxUnacknowledged is the number of records that are remembered. If there are more, the older ones are forgotten.
+const maxUnacknowledged = 100_000
+
+// unacknowledged has the records without a producer id that were sent and not acknowledged. It recognizes a retry that has other bytes,
+// because some clients give it new timestamps, more records or another partition.
+type unacknowledged struct {
+	mu     sync.Mutex
+	counts map[uint64]int // by hash, because a program may write equal records
+}
+
+var recordSeed = maphash.MakeSeed()
+
+// hashRecords hashes the topic, key and value of each record. It returns nil for a batch that its sequence numbers identify.
+func hashRecords(b *wire.Batch) (hashes []uint64) {
+	if b.Err != nil || b.Header.ProducerID >= 0 {
+		return nil
+	}
+	topic := maphash.String(recordSeed, b.Topic)
+	recordbatch.Scan(b.Raw, recordbatch.MaxDecompressed, func(r recordbatch.Record) error { //nolint:errcheck // the broker rejects such a batch
+		if len(hashes) < maxUnacknowledged {
+			hashes = append(hashes, maphash.Comparable(recordSeed, [3]uint64{topic, maphash.Bytes(recordSeed, r.Key), maphash.Bytes(recordSeed, r.Value)}))
+		}
+		return nil
+	})
+	return hashes
+}
+
+// add remembers the records of a batch, and reports whether it has known any of them.
+func (u *unacknowledged) add(hashes []uint64) (isRetry bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	fresh := slices.DeleteFunc(slices.Clone(hashes), func(h uint64) bool { return u.counts[h] > 0 })
+	if u.counts == nil || len(u.counts)+len(fresh) > maxUnacknowledged {
+		u.counts = map[uint64]int{}
+	}
+	for _, h := range fresh {
+		u.counts[h]++
+	}
+	return len(fresh) < len(hashes)
+}
+
+func (u *unacknowledged) remove(hashes []uint64) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, h := range hashes {
+		u.counts[h]--
+		if u.counts[h] <= 0 {
+			delete(u.counts, h)
+		}
+	}
+}
+
+func (u *unacknowledged) reset() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	clear(u.counts)
+}
+
+// asksForRetries reports whether a rule has the condition batch. Only then are records read.
+func (x *ruleIndex) asksForRetries() bool {
+	asks := func(a *activeRule) bool { return len(a.rule.Batch) > 0 }
+	return slices.ContainsFunc(x.get(int16(kmsg.Produce), Before), asks) || slices.ContainsFunc(x.get(int16(kmsg.Produce), After), asks)
+}
+
+// injectKnowingRetries is injectBefore for a Produce request, and sets RepeatsRecords of its batches. A success counts as an
+// acknowledgement only if no rule has fired, because after a delay the client may no longer wait for it.
+func (in *Injector) injectKnowingRetries(ctx context.Context, req *wire.Request) wire.Reply {
+	sent := make(map[wire.TopicPartition][]uint64)
+	for i := range req.Batches {
+		b := &req.Batches[i]
+		hashes := hashRecords(b)
+		b.RepeatsRecords = in.unacknowledged.add(hashes)
+		sent[wire.TopicPartition{Topic: b.Topic, Partition: b.Partition}] = hashes
+	}
+	reply := in.injectBefore(ctx, req)
+	if resp, ok := reply.Response.(*kmsg.ProduceResponse); ok && len(reply.Fired) == 0 && hasResponse(req, reply) {
+		for tp := range baseOffsets(resp) {
+			in.unacknowledged.remove(sent[tp])
+		}
+	}
+	return reply
+}
