@@ -56,7 +56,7 @@ func SweepAll() SweepOption {
 }
 
 // DefaultSweepDelay is the default of SweepDelay.
-const DefaultSweepDelay = 5 * time.Second
+const DefaultSweepDelay = sweep.DefaultDelay
 
 // SweepDelay sets how long the delay cells delay a request or a response. It must be longer than
 // the request timeout of the producer.

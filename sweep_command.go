@@ -101,7 +101,7 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 	}
 	ctx, stop := sweepContext(t)
 	defer stop()
-	result, err := p.sweep(ctx, &c)
+	result, err := p.sweep(ctx, t, &c)
 	if err != nil {
 		t.Fatalf("fencepost: %v", err)
 		return
@@ -146,7 +146,7 @@ func sweepContext(t TB) (_ context.Context, stop func()) {
 	}
 }
 
-func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, error) {
+func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*sweep.Result, error) {
 	if len(p.Command)+len(p.Processes) == 0 {
 		return nil, errors.New("missing Command in the Program")
 	}
@@ -162,6 +162,11 @@ func (p *Program) sweep(ctx context.Context, c *sweepConfig) (*sweep.Result, err
 		return nil, err
 	}
 	o.IsCrowded = new(process.Load).IsCrowded
+	o.Progress = func(step sweep.Progress) {
+		if step.Note != "" {
+			t.Logf("fencepost: %s", step.Note)
+		}
+	}
 	o.Schemas, o.Secrets, o.Start = broker.registry.flags, broker.users.Passwords(), c.launch
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
 		if err := sweep.CheckPattern(&o.Program, pattern); err != nil {

@@ -20,6 +20,10 @@ import (
 // runProgram runs a program against the broker. Standard output is left to the program.
 func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	p := &s.flags.program
+	o := s.flags.addTo(p.Options)
+	for _, warning := range o.IdleInSingleRun() {
+		(&progress{w: s.err}).show(sweep.Progress{Note: warning})
+	}
 	if p.Command = args; p.Managed() || p.Timeout > 0 || p.InputKey+p.InputFormat+p.CallsKey != "" || p.Wait != 0 || len(p.Calls) > 0 {
 		return s.supervise(cmd)
 	}

@@ -68,6 +68,9 @@ type Progress struct {
 	Waiting       string      // what a run that takes long waits for, if Cell is nil
 }
 
+// DefaultDelay is the Options.Delay of the command and of the Go API.
+const DefaultDelay = 5 * time.Second
+
 // MaxRepeat is the limit of Options.Repeat.
 const MaxRepeat = 1000
 
@@ -124,6 +127,9 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	b, err := s.calibrateTuned(ctx)
 	if err != nil {
 		return err
+	}
+	for _, warning := range o.idleInSweep(b) {
+		s.notice(warning)
 	}
 	r.describe(b)
 	r.Tuned = s.tuning.Settings()

@@ -18,6 +18,7 @@ var (
 		}
 		p.runToEnd()
 		p.checkEnded()
+		p.checkCounts() // checkEnded ignores the verdict of a program that has only other effects
 		p.survey()
 	})
 	EndsWithFault = &Script{Play: func(p *Player) {

@@ -59,6 +59,7 @@ var FirstRequests = surveying(withRequests(func(q *Requester) {
 	q.meter.pace.Silence, q.meter.pace.CommitLag = q.longestSilence(), v.CommitLag
 	q.meter.pace.Commits = len(v.Commits) > 0 && !isBehind(&v.State)
 	q.concludeAlone()
+	q.checkCounts()
 }))
 
 func (q *Requester) longestSilence() time.Duration {

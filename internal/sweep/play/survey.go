@@ -141,7 +141,7 @@ func (p *Player) lookEarly() {
 	p.Rec.Survey.Early = p.lookNow()
 }
 
-// checkCounts fails a service without faults if a topic does not have the number of records that the user expects. The
+// checkCounts fails a run without faults if a topic does not have the number of records that the user expects. The
 // comparison then holds each cell to that number.
 func (p *Player) checkCounts() {
 	if p.Failed() {
