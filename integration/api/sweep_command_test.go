@@ -79,8 +79,12 @@ func TestSweepCommand(t *testing.T) {
 	t.Run("only the list", func(t *testing.T) {
 		t.Parallel()
 		listed := service
-		listed.List = true
-		fencepost.SweepCommand(t, listed) // its kill would break
+		listed.List, listed.AllowForeignWrites = true, true
+		var passing fakeT
+		fencepost.SweepCommand(&passing, listed) // its kill would break
+		if passing.Failed() || !strings.Contains(strings.Join(passing.logs, ""), "--allow-foreign-writes has no effect") {
+			t.Errorf("got errors %q and logs %q, want only a warning", passing.errors, passing.logs)
+		}
 	})
 	t.Run("at least once", func(t *testing.T) {
 		t.Parallel()
