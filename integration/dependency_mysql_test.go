@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
@@ -46,6 +47,29 @@ func TestMySQLOriginal(t *testing.T) {
 		env := []string{"SOCKET=" + my.Socket, "PASSWORD=" + servertest.Password, "DATABASE=" + path.Base(database)}
 		r := sweepCommand(t, env, oneCell(t, database, "--setup", write, "--copy", "DATABASE_URL"), service(t, "sql-inbox", ""))
 		wantBypassNote(t, r, `has been changed, first in table "inbox", and the sweep cannot tell by whom`)
+	})
+	t.Run("a login that only the program has", func(t *testing.T) {
+		database := newBilling(t, my)
+		name := path.Base(database)
+		flags := []string{
+			"--input", "orders=" + ordersFile(t), "--list", "--forbid", "bypass", "--dependency", "DB=mysql://127.0.0.1:" + my.Port + "/" + name,
+			"--env", "DATABASE_URL=" + strings.Replace(my.URL(servertest.Admin, name), ":"+my.Port, ":{DB.port}", 1),
+		}
+		program := service(t, "sql-outbox", "no-outbox") // also writes to a topic, because a plain proxy compares no tables
+		p := start(t, nil, "", fencepostCommand(t), slices.Concat(sweep, flags, program)...)
+		<-p.ended
+		if code := p.wait(t); code != 2 || !strings.Contains(p.errors.String(), "the URL names no user") {
+			t.Errorf("exit code %d, want 2 and the missing user", code)
+		}
+		wantRows(t, database, "0")
+
+		r := sweepCommand(t, nil, append(flags, "--allow-foreign-writes"), program)
+		isWarning := func(n baseline.Note) bool {
+			return n.Name == "no-copy" && strings.Contains(n.Text, "your real database")
+		}
+		if rows := usersRows(t, database); !r.Passed() || !slices.ContainsFunc(r.Notes, isWarning) || rows == "0" {
+			t.Errorf("with --allow-foreign-writes the notes are %v, and the user's database has %s rows", r.Notes, rows)
+		}
 	})
 	t.Run("Ctrl-C", func(t *testing.T) {
 		database := newBilling(t, my)

@@ -17,9 +17,18 @@ func (s *session) outside(ctx context.Context) (notes []string) {
 }
 
 // reportOutside adds those notes to a result, and to the error of the sweep. A rejected statement or a role that stays is often its cause.
+// The result also names each database that has no clones.
 func (s *session) reportOutside(ctx context.Context, r *Result, err error) error {
+	add := func(name, text string) {
+		r.Notes = append(r.Notes, baseline.Note{Name: name, Text: text, Forbidden: slices.Contains(s.options.Forbid, name)})
+	}
+	for _, server := range s.spec.Servers {
+		for _, note := range server.NoCopy() {
+			add(baseline.NoteNoCopy, note)
+		}
+	}
 	for _, note := range s.outside(ctx) {
-		r.Notes = append(r.Notes, baseline.Note{Name: baseline.NoteOutside, Text: note, Forbidden: slices.Contains(s.options.Forbid, baseline.NoteOutside)})
+		add(baseline.NoteOutside, note)
 		if err != nil {
 			err = fmt.Errorf("%w\n%s", err, s.secrets().Redact(note))
 		}

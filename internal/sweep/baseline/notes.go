@@ -28,6 +28,7 @@ const (
 	NoteTeardown     = "teardown"
 	NoteBypass       = "bypass"
 	NoteOutside      = "outside-clone"
+	NoteNoCopy       = "no-copy"
 	NoteTwice        = "twice"
 	noteNewTopic     = "new-topic"
 	NoteRepeated     = "repeated"
@@ -54,7 +55,7 @@ func (n Note) IsBypass() bool { return n.Name == NoteBypass }
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, NoteBlocked, NoteStale, NoteTeardown, NoteBypass, NoteTwice, noteNewTopic, NoteUndecided,
 	NoteRepeated, NoteGivenUp, NoteStillFailing, noteIdle, noteFailingCall, NoteMoved, NoteDoubled, noteRegistry, NoteOutside,
-	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired,
+	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy,
 }
 
 // notesOf returns what the user should know about two runs without faults.

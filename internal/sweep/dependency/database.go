@@ -67,9 +67,9 @@ func (s *Server) warnOfHiddenDatabase(ctx context.Context, server tcpServer) {
 	}
 	list := &s.notes
 	if e.IsOptional { // --forbid bypass must not fail a sweep that passes in earlier releases
-		list = s.warnings
+		list = &s.noCopy
 	}
-	list.add("shared", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
+	list.add("plain", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
 		"Each run gets a copy with --dependency %[1]s=%[4]s://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
 		s.spec.Name, net.JoinHostPort(server.host()), e.Name, e.Schemes[0]))
 }

@@ -27,6 +27,7 @@ func (d databaseLink) Watch(wait func())                { d.link.watch(wait) }
 func (d databaseLink) Carries(values [][]byte) Carries  { return d.link.run.carries(values...) }
 func (d databaseLink) Abort(err error)                  { d.link.setErr(fmt.Errorf("%s: %w", d.link.name(), err)) }
 func (d databaseLink) Note(sentence string)             { d.link.noteOutside(sentence) }
+func (d databaseLink) Miss(why string)                  { d.link.setObstacle(why) }
 
 func (d databaseLink) Begin(r database.Request) database.Call {
 	sent := Call{Instance: d.link.instance, Shape: r.Shape, Text: r.Text, Writes: r.Writes, Carries: r.Carries, Conn: d.number, Txn: r.Txn}

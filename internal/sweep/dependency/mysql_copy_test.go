@@ -181,7 +181,7 @@ func testMySQLPlain(t *testing.T, my *servertest.MySQL) {
 		{"a server of the run", strings.Replace(admin, my.Port, "{port}", 1), Options{}, false, ""},
 		{"a placeholder elsewhere", admin + "?name={run}", Options{}, false, "the URL has a placeholder. To get one, add --copy DB"},
 		{"no grant", my.URL("app", name), Options{}, false, "user \"app\" may not create the copies: GRANT ALL ON `fencepost\\_%`.* TO `app`@`%`"},
-		{"no user", "mysql://127.0.0.1:" + my.Port + "/" + name, Options{}, false, "the URL names no user"},
+		{"no user and --allow-foreign-writes", "mysql://127.0.0.1:" + my.Port + "/" + name, Options{AllowForeignWrites: true}, false, "the URL names no user"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			options, notices := noticing(c.options)
@@ -194,14 +194,14 @@ func testMySQLPlain(t *testing.T, my *servertest.MySQL) {
 			if c.why != "" {
 				want = []string{warning + c.why}
 			}
-			if !slices.Equal(*notices, want) {
-				t.Errorf("the warnings are %q, want %q", *notices, want)
+			if !slices.Equal(*notices, want) || !slices.Equal(server.NoCopy(), want) {
+				t.Errorf("the warnings are %q and the notes %q, want %q", *notices, server.NoCopy(), want)
 			}
 		})
 	}
 	options, notices := noticing(Options{})
-	open(t, "DB=127.0.0.1:"+my.Port, options)
-	if len(*notices) != 1 || !strings.Contains((*notices)[0], "the server is MySQL, but the URL does not say so. All runs share its real database") {
+	server := open(t, "DB=127.0.0.1:"+my.Port, options)
+	if len(*notices) != 1 || !slices.Equal(server.NoCopy(), *notices) || !strings.Contains((*notices)[0], "the server is MySQL, but the URL does not say so. All runs share its real database") {
 		t.Errorf("HOST:PORT has the warnings %q", *notices)
 	}
 	if _, err := Open(t.Context(), Spec{"DB", my.URL("app", name)}, Options{Copies: []string{asked}}); err == nil || !strings.Contains(err.Error(), "GRANT ALL") {

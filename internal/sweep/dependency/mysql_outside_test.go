@@ -120,6 +120,21 @@ func testMySQLOriginal(t *testing.T, my *servertest.MySQL) {
 			t.Errorf("error %v", err)
 		}
 	})
+	t.Run("a database that the URL's user cannot see", func(t *testing.T) {
+		_, seen := newMySQLShop(t, my, "")
+		servertest.MustQuery(t, my.URL(servertest.Admin, ""), names.Replace("REVOKE ALL ON OTHER.* FROM "+servertest.User))
+		defer servertest.MustQuery(t, my.URL(servertest.Admin, ""), names.Replace("GRANT SELECT, SHOW VIEW, TRIGGER ON OTHER.* TO "+servertest.User))
+		server := open(t, "DB="+my.URL(servertest.User, seen), Options{})
+		program := strings.Replace(start(t, server, Run{}).Vars(1)["DB"], servertest.User, servertest.Admin, 1)
+		for _, sql := range []string{"INSERT INTO OTHER.audit VALUES ('new')", "USE OTHER; DELETE FROM items", "DELETE i.* FROM OTHER.items i", "DROP DATABASE OTHER"} {
+			if _, err := servertest.Query(program, names.Replace(sql)); err == nil || !strings.Contains(err.Error(), "only the database of the URL has a copy") {
+				t.Errorf("%s: error %v", sql, err)
+			}
+		}
+		if after := mysqlState(t, my, shop, other); !slices.Equal(before, after) || len(server.Outside(t.Context())) != 1 {
+			t.Errorf("the notes are %q, and the databases have gone from\n%q to\n%q", server.Outside(t.Context()), before, after)
+		}
+	})
 	t.Run("named locks", func(t *testing.T) {
 		one, two := start(t, server, Run{}), start(t, server, Run{})
 		var got []int

@@ -34,11 +34,12 @@ func TestMySQL(t *testing.T) {
 	t.Run("logins", func(t *testing.T) { testMySQLLogins(t, my) })
 	t.Run("shapes", func(t *testing.T) { testMySQLShapes(t, server) })
 	t.Run("results", func(t *testing.T) { testMySQLResults(t, server) })
+	t.Run("commands", func(t *testing.T) { testMySQLCommands(t, my) })
 	t.Run("faults", func(t *testing.T) { testMySQLFaults(t, server) })
 }
 
 // dialMySQL opens one connection to a mysql:// URL, with parameters of the driver.
-func dialMySQL(t *testing.T, address, parameters string) (*sql.Conn, error) {
+func dialMySQL(t *testing.T, address, parameters string, changes ...func(*mysql.Config)) (*sql.Conn, error) {
 	t.Helper()
 	u, err := url.Parse(address)
 	check(t, err)
@@ -46,6 +47,9 @@ func dialMySQL(t *testing.T, address, parameters string) (*sql.Conn, error) {
 	check(t, err)
 	config.User, config.Logger = u.User.Username(), new(mysql.NopLogger)
 	config.Passwd, _ = u.User.Password()
+	for _, change := range changes {
+		change(config)
+	}
 	connector, err := mysql.NewConnector(config)
 	check(t, err)
 	db := sql.OpenDB(connector)
@@ -111,12 +115,26 @@ func testMySQLLogins(t *testing.T, my *servertest.MySQL) {
 			}
 		})
 	}
-	t.Run("an unknown certificate", func(t *testing.T) {
-		_, err := Open(t.Context(), Spec{"DB", address + "?ssl-mode=VERIFY_CA"}, Options{Copies: []string{"DB"}})
-		if err == nil || !strings.Contains(err.Error(), "certificate") {
-			t.Errorf("error %v", err)
-		}
-	})
+	servertest.MustQuery(t, my.URL(servertest.Admin, ""), "CREATE USER expired IDENTIFIED BY '"+servertest.Password+"' PASSWORD EXPIRE")
+	for _, c := range []struct{ name, url, why, remedy string }{
+		{"no user", "mysql://127.0.0.1:" + my.Port + "/shop", "names no user", "user=USER"},
+		{"a wrong password", strings.Replace(address, "s3cret", "wrong", 1), "Error 1045", "MYSQL_PWD"},
+		{"an expired password", my.URL("expired", "shop"), "password", "MYSQL_PWD"},
+		{"an unknown certificate", address + "?ssl-mode=VERIFY_CA", "certificate", "ssl-ca"},
+		{"a missing certificate", address + "?ssl-ca=missing.pem", "missing.pem", "ssl-ca"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			_, err := Open(t.Context(), Spec{"DB", c.url}, Options{})
+			for _, want := range []string{c.why, c.remedy, "--allow-foreign-writes"} {
+				if err == nil || !strings.Contains(err.Error(), want) {
+					t.Errorf("error %v, want %q", err, want)
+				}
+			}
+			if kind := open(t, "DB="+c.url, Options{AllowForeignWrites: true}).Kind(); kind != TCP {
+				t.Errorf("with --allow-foreign-writes the proxy is for %s", kind)
+			}
+		})
+	}
 }
 
 func testMySQLShapes(t *testing.T, server *Server) {

@@ -3,6 +3,7 @@ package dependency
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
@@ -33,16 +34,30 @@ func (s *Server) openUnlessPlain(ctx context.Context, e *database.Engine, a addr
 		return nil, nil
 	}
 	u, err := s.openDatabase(ctx, e, a)
-	if denied, ok := errors.AsType[database.DeniedError](err); ok && e.IsOptional && !s.isAskedFor() {
-		s.whyPlain = denied.Why
-		return nil, nil
+	if !e.IsOptional || s.isAskedFor() {
+		return u, err
 	}
-	return u, err
+	denied, isDenied := errors.AsType[database.DeniedError](err)
+	login, isLogin := errors.AsType[database.LoginError](err)
+	switch {
+	case isDenied:
+		s.whyPlain = denied.Why
+	case isLogin && s.options.AllowForeignWrites:
+		s.whyPlain = login.Why
+	case isLogin:
+		return nil, fmt.Errorf("%w. The sweep needs a login to copy the database. With --allow-foreign-writes it makes no copy, and all runs write to your real database", err)
+	default:
+		return u, err
+	}
+	return nil, nil
 }
+
+// NoCopy returns a note if all runs write to the user's database through a plain proxy.
+func (s *Server) NoCopy() []string { return s.noCopy.list() }
 
 // warnIfShared warns of a plain proxy to a database that does not belong to a run.
 func (s *Server) warnIfShared() {
 	if s.whyPlain != "" && !s.spec.hasOwnServer() && !placeholder().MatchString(address.Split(s.spec.URL).Path) {
-		s.warnings.add("plain", "all runs write to your real database, and its tables are not compared. There is no copy, because "+s.whyPlain)
+		s.noCopy.add("plain", "all runs write to your real database, and its tables are not compared. There is no copy, because "+s.whyPlain)
 	}
 }

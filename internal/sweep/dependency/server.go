@@ -66,6 +66,7 @@ type Server struct {
 	addresses []netip.AddrPort
 	guard     *guard    // of the user's database; nil for others
 	notes     noteList  // about connections past the proxy
+	noCopy    noteList  // about a plain proxy to the user's database
 	warnings  *noteList // the others, which only Options.Notice gets
 	touched   *database.Touched
 	outside   *outside
@@ -82,6 +83,7 @@ func Open(ctx context.Context, spec Spec, options Options) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{spec: spec, options: options, notes: noteList{name: spec.Name, notice: options.Notice}, touched: new(database.Touched)}
+	s.noCopy = noteList{name: spec.Name, notice: options.Notice}
 	s.warnings = &noteList{name: spec.Name, notice: options.Notice}
 	s.outside = &outside{notes: noteList{name: spec.Name, notice: options.Notice}, hasOwnServer: spec.hasOwnServer()}
 	s.whyPlain = s.choosePlain()

@@ -26,7 +26,7 @@ func converse(t *testing.T, scheme, path string, turns ...turn) *Proxy {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
 	defer listener.Close()
-	s := open(t, "DB="+scheme+"://"+listener.Addr().String()+path, Options{})
+	s := open(t, "DB="+scheme+"://"+listener.Addr().String()+path, Options{AllowForeignWrites: true})
 	probe, err := listener.Accept()
 	check(t, err)
 	probe.Close()

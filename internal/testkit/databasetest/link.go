@@ -16,6 +16,8 @@ type Link struct {
 	client, server *peer
 	fromClient     *bufio.Reader
 	InFlight       int // the calls that have begun and not ended
+	Missed         string
+	Aborted        error
 }
 
 // NewLink returns a link whose client and server send some bytes, and then close their connections.
@@ -42,8 +44,9 @@ func (l *Link) Relay(requests, responses func()) {
 func (l *Link) Watch(wait func())                    { wait() }
 func (l *Link) Carries([][]byte) database.Carries    { return database.Carries{} }
 func (l *Link) Begin(database.Request) database.Call { return l.BeginChore() }
-func (l *Link) Abort(error)                          {}
+func (l *Link) Abort(err error)                      { l.Aborted = err }
 func (l *Link) Note(string)                          {}
+func (l *Link) Miss(why string)                      { l.Missed = why }
 
 func (l *Link) BeginChore() database.Call {
 	l.InFlight++

@@ -53,6 +53,11 @@ type DeniedError struct{ Why string }
 
 func (e DeniedError) Error() string { return e.Why }
 
+// A LoginError says that the sweep cannot log in with the URL, although the program may have a login of its own.
+type LoginError struct{ Why, Remedy string }
+
+func (e LoginError) Error() string { return e.Why + ": " + e.Remedy }
+
 // A Database is a user's database, and the databases that were made from it. It may also be Watched and Shared.
 type Database interface {
 	Name() string

@@ -27,6 +27,8 @@ type Link interface {
 	Abort(error)
 	// Note records what the program has done or tried outside its clone.
 	Note(sentence string)
+	// Miss records why a command of the program gets no cell.
+	Miss(why string)
 }
 
 // A Request is what the proxy knows of a call before its response.

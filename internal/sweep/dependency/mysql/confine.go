@@ -14,10 +14,9 @@ import (
 // borders are those of one clone.
 type borders struct {
 	original, clone string
-	databases       []string // all that the server had at the start
-	foldsCase       bool     // of their names
-	isReadOnly      bool     // the server lets the user only read the original
-	areOpen         bool     // other databases and the server may be changed
+	foldsCase       bool // of their names
+	isReadOnly      bool // the server lets the user only read the original
+	areOpen         bool // other databases and the server may be changed
 }
 
 func (b borders) isSame(x, y string) bool { return x == y || b.foldsCase && strings.EqualFold(x, y) }
@@ -94,11 +93,10 @@ func (e *edits) reject(why string) { e.why = cmp.Or(e.why, why) }
 func (e *edits) redirect(s sqltext.Lexemes) {
 	for _, m := range mentions(s) {
 		name := nameOf(s[m.at])
-		exists := slices.ContainsFunc(e.databases, func(db string) bool { return e.isSame(db, name) })
 		switch {
 		case e.isOwn(name):
 			e.texts[s[m.at].Start] = quote(e.clone)
-		case m.use == changed && (exists || m.isNew) && e.isClosed(name):
+		case m.use == changed && e.isClosed(name):
 			e.reject(whyClosed(name))
 			e.texts[s[m.at].Start] = quote("fencepost rejects writes to a database without a copy")
 		}

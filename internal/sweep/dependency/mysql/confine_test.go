@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-var shop = borders{original: "shop", clone: "copy", databases: []string{"shop", "crm", "mysql"}}
+var shop = borders{original: "shop", clone: "copy"}
 
 func TestConfine(t *testing.T) {
 	// In each statement, SHOP is the name that must become that of the copy.
@@ -17,6 +17,7 @@ func TestConfine(t *testing.T) {
 		"SELECT extract(year FROM shop.opened), SHOP.total(1) FROM shop",
 		"UPDATE LOW_PRIORITY SHOP.shop SET shop.name = 'x', shop.n = 1",
 		"DELETE shop FROM shop JOIN (SHOP.a, SHOP.b) ON shop.id = a.id",
+		"DELETE shop.*, o.* FROM shop JOIN orders o; DELETE FROM shop.* USING SHOP.shop; DELETE SHOP.shop.* FROM SHOP.shop",
 		"INSERT IGNORE SHOP.shop VALUES (1) ON DUPLICATE KEY UPDATE shop.n = shop.n + 1",
 		"LOCK TABLES SHOP.shop WRITE, SHOP.b READ; TRUNCATE SHOP.shop",
 		"CREATE TABLE IF NOT EXISTS SHOP.a (LIKE SHOP.shop); CREATE INDEX i ON SHOP.shop (n)",

@@ -19,6 +19,12 @@ import (
 // connectTimeout bounds a new connection, for a server that accepts it and says nothing.
 const connectTimeout = 10 * time.Second
 
+// The remedies for a login that fails.
+const (
+	giveLogin = "put the login into the URL, as in mysql://USER:PASSWORD@HOST/DATABASE or jdbc:mysql://HOST/DATABASE?password=PASSWORD&user=USER. The password may also be in MYSQL_PWD"
+	giveTLS   = "check the URL's settings for TLS. The sweep reads no Java key store, only the PEM files in the parameters ssl-ca, ssl-cert and ssl-key"
+)
+
 // deniedCodes are the errors of a user who lacks a right.
 var deniedCodes = []uint16{
 	protocol.ER_DBACCESS_DENIED_ERROR, protocol.ER_TABLEACCESS_DENIED_ERROR, protocol.ER_COLUMNACCESS_DENIED_ERROR,
@@ -83,7 +89,11 @@ func (s *Source) explainConnect(err error) error {
 	if isNetwork || errors.Is(err, driver.ErrInvalidConn) || errors.Is(err, context.DeadlineExceeded) {
 		return database.DownError{Err: err}
 	}
-	return fmt.Errorf("cannot connect as user %q: %w", s.user, err)
+	failure := database.LoginError{Why: fmt.Sprintf("cannot connect as user %q: %v", s.user, err), Remedy: giveLogin}
+	if code(err) == 0 && s.security >= encrypted {
+		failure.Remedy = giveTLS
+	}
+	return failure
 }
 
 func (c conn) close() {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	protocol "github.com/go-mysql-org/go-mysql/mysql"
+
 	"github.com/fencepostmq/fencepost/internal/testkit/databasetest"
 )
 
@@ -51,6 +53,25 @@ func TestSessions(t *testing.T) {
 		got := serveBytes(s[0], s[1]).ToServer()
 		if bytes.Count(got, []byte("copy")) != bytes.Count(s[0], []byte("shop")) || !bytes.HasSuffix(bytes.ReplaceAll(bytes.ReplaceAll(got, []byte("`"), nil), []byte("copy"), []byte("shop")), s[0][len(s[0])-6:]) {
 			t.Errorf("session %d: the server gets %q", i, got)
+		}
+	}
+}
+
+func TestUnknownExecution(t *testing.T) {
+	requests := packets("10", login, "\x17\x07\x00\x00\x00\x00\x01\x00\x00\x00")
+	for response, isMissed := range map[string]bool{okPacket: true, "\xff\xdb\x04#HY000unknown statement": false} {
+		if got := serveBytes(requests, packets("021", greeting, okPacket, response)).Missed; (got != "") != isMissed {
+			t.Errorf("after the response %q the proxy reports %q", response, got)
+		}
+	}
+}
+
+func TestCompressionWithoutOffer(t *testing.T) {
+	asking := string(login[0]|byte(protocol.CLIENT_COMPRESS)) + login[1:]
+	for command, isAborted := range map[string]bool{"\x00\x00\x00\x01\x00\x00\x00\x0e": true, "\x0e": false} {
+		err := serveBytes(packets("10", asking, command), packets("021", greeting, okPacket, okPacket)).Aborted
+		if got := err != nil && strings.Contains(err.Error(), "compression"); got != isAborted {
+			t.Errorf("command %q has the error %v", command, err)
 		}
 	}
 }

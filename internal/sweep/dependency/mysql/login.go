@@ -61,7 +61,9 @@ func (s *session) logIn() error {
 		return err
 	}
 	c := cursor{rest: login}
-	s.capabilities = uint32(c.fixed(4)) &^ hiddenCapabilities &^ protocol.CLIENT_SSL
+	asked := uint32(c.fixed(4))
+	s.asksToCompress = asked&(protocol.CLIENT_COMPRESS|protocol.CLIENT_ZSTD_COMPRESSION_ALGORITHM) != 0 // most drivers ask, and then follow the offer
+	s.capabilities = asked &^ hiddenCapabilities &^ protocol.CLIENT_SSL
 	s.isServerSecure = s.isClientSecure || s.clone.source.security >= encrypted
 	if s.isServerSecure {
 		s.capabilities |= protocol.CLIENT_SSL

@@ -11,9 +11,8 @@ import (
 
 // A mention is a token that names a database.
 type mention struct {
-	at    int
-	use   use
-	isNew bool // the statement creates it
+	at  int
+	use use
 }
 
 // A use is what a statement does with the database that it mentions.
@@ -90,6 +89,7 @@ func mentions(s sqltext.Lexemes) (all []mention) {
 	for i := range s {
 		isQualifier := s.Has(i+1, ".") && !s.Has(i-1, ".") && nameOf(s[i]) != ""
 		switch {
+		case s.Has(i+1, ".", "*") && !s.Has(i-1, "on"): // a table, as in DELETE a.* FROM a. Only GRANT and REVOKE have ON db.*
 		case isQualifier && (l.expects || s.HasOneOf(i+3, ".", "(")):
 			all = append(all, mention{at: i, use: l.useOf(s, i)})
 		case isQualifier && !unqualified[strings.ToLower(nameOf(s[i]))]:
@@ -133,12 +133,12 @@ func databaseStatement(s sqltext.Lexemes) (m mention, ok bool) {
 	}
 	for i := range s {
 		if s.HasOneOf(i, "create", "replace", "alter", "drop") && s.HasOneOf(i+1, "database", "schema") && !s.Has(0, "alter", "table") {
-			m = mention{at: i + 2, use: changed, isNew: s.Has(i, "create") || s.Has(i, "replace")}
+			m = mention{at: i + 2, use: changed}
 			for s.HasOneOf(m.at, "if", "not", "exists") {
 				m.at++
 			}
 			if s.Has(0, "show") {
-				m.use, m.isNew = reads, false
+				m.use = reads
 			}
 			return m, m.at < len(s)
 		}

@@ -17,6 +17,9 @@ import (
 // maxPrepared is the number of prepared statements that a session knows. Later ones are not calls.
 const maxPrepared = 100_000
 
+// lastPrepared is MariaDB's id for the statement that was prepared last. With it, a driver sends the execution before it knows the real id.
+const lastPrepared = math.MaxUint32
+
 // A session reads the commands of one connection, each with its whole response, as the server does. A call is a query or the
 // execution of a prepared statement.
 type session struct {
@@ -30,11 +33,13 @@ type session struct {
 	capabilities                   uint32
 	scramble                       []byte
 	isClientSecure, isServerSecure bool
+	asksToCompress                 bool
 
 	status     uint16 // of the server's last response
 	inTxn      bool   // a call has begun a transaction, and the server has not ended it
 	history    sqltext.History
 	statements map[uint32]*prepared
+	lastID     uint32 // of the last preparation, or 0 if that has failed
 }
 
 func (c *Clone) Serve(l database.Link) {
@@ -80,18 +85,18 @@ func (s *session) serveCommand() error {
 	case protocol.COM_QUERY, protocol.COM_STMT_PREPARE:
 		return s.serveText(command)
 	case protocol.COM_STMT_EXECUTE:
-		p := s.statements[uint32(c.fixed(4))]
+		p := s.statements[s.statementID(&c)]
 		if p == nil {
-			return s.exchange(s.BeginChore(), command, (*response).results)
+			return s.runUnknown(command)
 		}
 		return s.run(p.Statement, p.bind(c), command)
 	case protocol.COM_STMT_SEND_LONG_DATA:
-		if p := s.statements[uint32(c.fixed(4))]; p != nil {
+		if p := s.statements[s.statementID(&c)]; p != nil {
 			p.addLongData(c)
 		}
 		return s.server.send(command)
 	case protocol.COM_STMT_CLOSE:
-		delete(s.statements, uint32(c.fixed(4)))
+		delete(s.statements, s.statementID(&c))
 		return s.server.send(command)
 	case protocol.COM_QUIT:
 		return cmp.Or(s.server.send(command), io.EOF)
@@ -107,7 +112,35 @@ func (s *session) serveCommand() error {
 	case protocol.COM_PING, protocol.COM_STMT_RESET, protocol.COM_SET_OPTION, protocol.COM_STATISTICS, protocol.COM_PROCESS_KILL:
 		return s.exchange(s.BeginChore(), command, (*response).single)
 	}
-	return s.reject(fmt.Sprintf("command %#02x of the protocol was rejected, because it acts on the whole server, as the reading of its binary log does", command[0]))
+	if command[0] == protocol.COM_SLEEP && s.asksToCompress { // no client sends that command, but a short compressed packet begins so
+		return s.abort(errors.New("the program compresses its statements, although the proxy does not offer compression: turn it off in the driver, as with compress=False"))
+	}
+	s.Miss(fmt.Sprintf("the proxy cannot read command %#02x of the protocol", command[0]))
+	return s.reject(fmt.Sprintf("command %#02x of the protocol was rejected, because it may act on the whole server, as the reading of its binary log does", command[0]))
+}
+
+// statementID reads the id of a prepared statement. After a failed preparation it replaces lastPrepared in the command with an id that
+// no statement has. The server has not seen a preparation that the proxy has rejected, and would execute the one before.
+func (s *session) statementID(c *cursor) uint32 {
+	field := c.bytes(4)
+	if id := uint32(protocol.FixedLengthInt(field)); id != lastPrepared {
+		return id
+	}
+	if s.lastID == 0 {
+		clear(field)
+	}
+	return s.lastID
+}
+
+// runUnknown serves the execution of a statement whose text the session does not know. Usually the server does not know it either.
+func (s *session) runUnknown(command []byte) error {
+	return s.exchange(s.BeginChore(), command, func(r *response) error {
+		err := r.results()
+		if err == nil && r.failure == nil {
+			s.Miss(fmt.Sprintf("the proxy does not know the text of a prepared statement; it remembers %d for each connection", maxPrepared))
+		}
+		return err
+	})
 }
 
 func (s *session) reject(why string) error {
@@ -137,6 +170,9 @@ func (s *session) changeUser(command []byte, c cursor) error {
 
 // serveText serves a query, or the preparation of a statement.
 func (s *session) serveText(command []byte) error {
+	if command[0] == protocol.COM_STMT_PREPARE {
+		s.lastID = 0
+	}
 	sql := string(command[1:])
 	statement := readStatement(sql, s.escapes())
 	confined, why := s.borders.confine(sql, s.escapes())
@@ -150,6 +186,7 @@ func (s *session) serveText(command []byte) error {
 	}
 	return s.exchange(s.BeginChore(), command, func(r *response) error {
 		id, parameters, err := r.preparation()
+		s.lastID = id
 		if r.failure != nil {
 			s.recordFailure(statement, r.failure)
 		} else if err == nil && len(s.statements) < maxPrepared {

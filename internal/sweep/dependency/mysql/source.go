@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -69,10 +70,13 @@ func open(ctx context.Context, c database.Config) (database.Database, error) {
 		return s, nil
 	}
 	s.Close()
-	if !database.IsDown(err) { // the server may also be another one with MySQL's protocol
-		err = denied("%v", err)
+	switch _, isLogin := errors.AsType[database.LoginError](err); {
+	case isLogin || database.IsDown(err):
+		return nil, err
+	case code(err) == protocol.ER_MUST_CHANGE_PASSWORD: // MariaDB accepts an expired password, and then no statement
+		return nil, s.explainConnect(err)
 	}
-	return nil, err
+	return nil, denied("%v", err) // the server may also be another one with MySQL's protocol
 }
 
 func (s *Source) Name() string         { return s.database }
@@ -91,9 +95,6 @@ func (s *Source) inspect(ctx context.Context) error {
 	}
 	lines, err := s.lock.column(ctx, "SHOW GRANTS")
 	if err != nil {
-		return err
-	}
-	if s.borders.databases, err = s.lock.column(ctx, "SHOW DATABASES"); err != nil {
 		return err
 	}
 	s.grants = parseGrants(lines)

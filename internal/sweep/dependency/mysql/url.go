@@ -78,10 +78,10 @@ func parseTarget(a address.Address) (t target, err error) {
 	case t.database == "":
 		return t, denied("the URL names no database")
 	case t.user == "":
-		return t, denied("the URL names no user")
+		return t, database.LoginError{Why: "the URL names no user", Remedy: giveLogin}
 	}
 	if t.tls, err = t.security.config(a); err != nil {
-		return t, denied("%v", err)
+		return t, database.LoginError{Why: err.Error(), Remedy: giveTLS}
 	}
 	return t, nil
 }
