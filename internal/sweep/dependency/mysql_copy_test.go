@@ -73,6 +73,50 @@ func testMySQLCopy(t *testing.T, my *servertest.MySQL) {
 			t.Errorf("the warnings are %q", got)
 		}
 	}
+	t.Run("the collation of views and routines", func(t *testing.T) {
+		const names = "SET NAMES utf8mb4 COLLATE utf8mb4_unicode_ci; "
+		url := my.NewDatabase(t, names+`CREATE TABLE t (n int, label varchar(50)); INSERT INTO t VALUES (1, '');
+			CREATE VIEW sized AS SELECT CASE WHEN n > 0 THEN 'lärge' ELSE 'small' END AS size FROM t;
+			CREATE PROCEDURE p() SELECT collation('a');
+			CREATE TRIGGER named BEFORE UPDATE ON t FOR EACH ROW SET NEW.label = collation('a')`)
+		copied := start(t, open(t, "DB="+url, Options{}), Run{}).Vars(1)["DB"]
+		for sql, want := range map[string]string{
+			"SELECT size FROM sized WHERE size = 'lärge'": "lärge", "CALL p()": "utf8mb4_unicode_ci", "UPDATE t SET n = 2; SELECT label FROM t": "utf8mb4_unicode_ci",
+		} {
+			if got, err := servertest.Query(copied, names+sql); !slices.Equal(got, []string{want}) {
+				t.Errorf("%s returns %q, want %q: %v", sql, got, want, err)
+			}
+		}
+	})
+	t.Run("a package", func(t *testing.T) {
+		if !my.IsMariaDB {
+			t.Skip("MySQL has none")
+		}
+		const mode = "SET sql_mode = ORACLE; "
+		url := my.NewDatabase(t, mode+`CREATE PACKAGE books AS FUNCTION total RETURN int; END;
+			CREATE PACKAGE BODY books AS FUNCTION total RETURN int AS BEGIN RETURN 7; END; END`)
+		copied := start(t, open(t, "DB="+url, Options{}), Run{}).Vars(1)["DB"]
+		if got, err := servertest.Query(copied, mode+"SELECT books.total()"); !slices.Equal(got, []string{"7"}) {
+			t.Errorf("the function returns %q: %v", got, err)
+		}
+		if _, err := servertest.Query(copied, "INSERT INTO books.t (n) VALUES (1)"); err == nil || !strings.Contains(err.Error(), "was rejected") {
+			t.Errorf("a write to a database of that name has the error %v", err)
+		}
+	})
+	t.Run("what the server hides", func(t *testing.T) {
+		name := path.Base(my.NewDatabase(t, `CREATE PROCEDURE p() DO 0;
+			CREATE TABLE moods (m enum('😀', 'ok')) CHARACTER SET utf8mb4; INSERT INTO moods VALUES ('😀'); CREATE TABLE questions (q enum('why?')); INSERT INTO questions VALUES ('why?')`))
+		servertest.MustQuery(t, my.URL(servertest.Admin, ""), fmt.Sprintf(
+			"CREATE USER narrow IDENTIFIED BY '%s'; GRANT ALL ON `fencepost\\_%%`.* TO narrow; GRANT SELECT, SHOW VIEW, TRIGGER ON %s.* TO narrow", servertest.Password, name))
+		for user, hidesRoutines := range map[string]bool{"narrow": true, servertest.User: false} {
+			options, notices := noticing(Options{})
+			start(t, open(t, "DB="+my.URL(user, name), options), Run{})
+			got := strings.Join(*notices, "\n")
+			if strings.Contains(got, "GRANT SHOW_ROUTINE") != hidesRoutines || !strings.Contains(got, `values of the table "moods"`) || strings.Contains(got, "questions") {
+				t.Errorf("the warnings for %s are %q", user, got)
+			}
+		}
+	})
 	t.Run("a database that the program creates", func(t *testing.T) {
 		p := start(t, open(t, "DB="+my.URL(servertest.Admin, "later"), Options{}), Run{})
 		servertest.MustQuery(t, p.Vars(1)["DB"], "CREATE DATABASE IF NOT EXISTS later; CREATE TABLE later.t (n int)")

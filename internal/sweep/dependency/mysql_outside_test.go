@@ -146,6 +146,15 @@ func testMySQLOriginal(t *testing.T, my *servertest.MySQL) {
 			t.Errorf("two runs, and then the first again, get %v", got)
 		}
 	})
+	t.Run("the names of columns", func(t *testing.T) {
+		direct, proxied := connectMySQL(t, my.URL(servertest.Admin, shop), ""), connectMySQL(t, start(t, server, Run{}).Vars(1)["DB"], "")
+		sql := names.Replace("SELECT GET_LOCK( 'a', 0), is_free_lock(concat('b', 1)) = 1, SHOP.total() FROM SHOP.orders WHERE id = ")
+		for end, args := range map[string][]any{"1": nil, "?": {1}} {
+			if got, want := readMySQL(t, proxied, sql+end, args...), readMySQL(t, direct, sql+end, args...); !slices.Equal(got, want) {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+	})
 	t.Run("--allow-foreign-writes", func(t *testing.T) {
 		p := start(t, open(t, "DB="+my.URL(servertest.Admin, shop), Options{AllowForeignWrites: true}), Run{})
 		servertest.MustQuery(t, p.Vars(1)["DB"], names.Replace("DELETE FROM OTHER.items; DELETE FROM SHOP.items"))

@@ -35,6 +35,8 @@ func TestMySQL(t *testing.T) {
 	t.Run("shapes", func(t *testing.T) { testMySQLShapes(t, server) })
 	t.Run("results", func(t *testing.T) { testMySQLResults(t, server) })
 	t.Run("commands", func(t *testing.T) { testMySQLCommands(t, my) })
+	t.Run("the catalog", func(t *testing.T) { testMySQLCatalog(t, my) })
+	t.Run("XA", func(t *testing.T) { testMySQLXA(t, my) })
 	t.Run("faults", func(t *testing.T) { testMySQLFaults(t, server) })
 }
 
@@ -71,6 +73,29 @@ func connectMySQL(t *testing.T, address, parameters string) *sql.Conn {
 func execMySQL(conn *sql.Conn, query string, args ...any) error {
 	_, err := conn.ExecContext(context.Background(), query, args...)
 	return err
+}
+
+// readMySQL returns the names of a query's columns and then its rows, each as one line.
+func readMySQL(t *testing.T, conn *sql.Conn, query string, args ...any) []string {
+	t.Helper()
+	rows, err := conn.QueryContext(t.Context(), query, args...)
+	check(t, err)
+	defer rows.Close()
+	values, err := rows.Columns()
+	check(t, err)
+	lines, fields := []string{strings.Join(values, "|")}, make([]any, len(values))
+	for i := range fields {
+		fields[i] = new(sql.NullString)
+	}
+	for rows.Next() {
+		check(t, rows.Scan(fields...))
+		for i, f := range fields {
+			values[i] = f.(*sql.NullString).String
+		}
+		lines = append(lines, strings.Join(values, "|"))
+	}
+	check(t, rows.Err())
+	return lines
 }
 
 const mysqlRaise = "UPDATE accounts SET balance = balance + ? WHERE customer = ?"

@@ -20,16 +20,20 @@ type Clone struct {
 	source   *Source
 	borders  borders
 	uncopied []string // phrases
+	lost     []string // phrases for values that did not fit. A clone of this clone lacks them, too, without a warning of the server
 
 	mu   sync.Mutex
 	conn conn
 }
 
 func (c *Clone) Name() string     { return c.name }
-func (c *Clone) Uncopied() string { return database.JoinSome(c.uncopied) }
+func (c *Clone) Uncopied() string { return database.JoinSome(slices.Concat(c.uncopied, c.lost)) }
 
-// forSnapshots are the settings of a connection that reads tables. The server has no shorter timeout.
-var forSnapshots = []string{"SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1", "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"}
+// shortWaits sets the shortest timeouts that the server has.
+const shortWaits = "SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1"
+
+// forSnapshots are the settings of a connection that reads tables.
+var forSnapshots = []string{shortWaits, "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ"}
 
 // with calls f with the connection for the clone.
 func (c *Clone) with(ctx context.Context, f func(conn) error) (err error) {

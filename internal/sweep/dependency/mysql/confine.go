@@ -14,8 +14,11 @@ import (
 // borders are those of one clone.
 type borders struct {
 	original, clone string
-	foldsCase       bool // of their names
-	isReadOnly      bool // the server lets the user only read the original
+	foldsCase       bool     // of their names
+	isReadOnly      bool     // the server lets the user only read the original
+	usesOriginal    bool     // the connection has chosen its database by the name of the original
+	packages        []string // of the clone, in MariaDB
+	xids            *xids
 	areOpen         bool // other databases and the server may be changed
 }
 
@@ -48,6 +51,7 @@ type edits struct {
 	depth   int
 	texts   map[int]string // by the start of a token
 	why     string
+	undo    undo
 }
 
 // confine returns a query that names the clone in place of the original. If it would change anything else, confine returns why it is
@@ -68,6 +72,7 @@ func (e *edits) apply(sql string) (confined, why string) {
 		e.redirect(s)
 		e.redirectCatalog(s)
 		e.separateLocks(s)
+		e.separateXIDs(s)
 		e.confinePrepared(s)
 		if changesServer(s) && !e.areOpen {
 			e.reject(fmt.Sprintf("%s was rejected, because it would change your server; %s", strings.ToUpper(s[0].Text+" "+s[min(1, len(s)-1)].Text), foreignRemedy))
@@ -87,6 +92,14 @@ func (e *edits) textOf(l sqltext.Lexeme) string {
 	return l.Text
 }
 
+// replace replaces a token with a text that has the clone's name. A column that the server names after its expression gets the token back.
+func (e *edits) replace(l sqltext.Lexeme, text string) {
+	e.texts[l.Start] = text
+	if !slices.Contains(e.undo.inNames, text) {
+		e.undo.inNames = append(e.undo.inNames, text, l.Text)
+	}
+}
+
 func (e *edits) reject(why string) { e.why = cmp.Or(e.why, why) }
 
 // redirect replaces the names of databases. A rejected name becomes that of no database, which the server's error then quotes.
@@ -95,7 +108,9 @@ func (e *edits) redirect(s sqltext.Lexemes) {
 		name := nameOf(s[m.at])
 		switch {
 		case e.isOwn(name):
-			e.texts[s[m.at].Start] = quote(e.clone)
+			e.replace(s[m.at], quote(e.clone))
+			e.noteName(s, name)
+		case m.isRoutine && sqltext.IsOneOf(name, e.packages): // billing.total() has the same form for a package and a database
 		case m.use == changed && e.isClosed(name):
 			e.reject(whyClosed(name))
 			e.texts[s[m.at].Start] = quote("fencepost rejects writes to a database without a copy")
@@ -103,28 +118,18 @@ func (e *edits) redirect(s sqltext.Lexemes) {
 	}
 }
 
-// redirectCatalog replaces the name in table_schema = 'shop', because a migration would otherwise see the tables of the original.
-func (e *edits) redirectCatalog(s sqltext.Lexemes) {
-	if !slices.ContainsFunc(s, func(l sqltext.Lexeme) bool { return strings.EqualFold(nameOf(l), "information_schema") }) {
-		return
-	}
-	for i := 2; i < len(s); i++ {
-		name, isText := textOf(s[i], e.escapes)
-		if isText && e.isOwn(name) && s.Has(i-1, "=") && strings.Contains(strings.ToLower(s[i-2].Text), "schema") {
-			e.texts[s[i].Start] = quoteText(e.clone, e.escapes)
-		}
-	}
-}
+var lockFunctions = []string{"get_lock", "release_lock", "is_free_lock", "is_used_lock"}
 
 // separateLocks gives each clone its own named locks. They belong to the server, so parallel runs would wait for each other.
 func (e *edits) separateLocks(s sqltext.Lexemes) {
 	for i := range s {
-		if !s.HasOneOf(i, "get_lock", "release_lock", "is_free_lock", "is_used_lock") || !s.Has(i+1, "(") {
+		if !s.HasOneOf(i, lockFunctions...) || !s.Has(i+1, "(") {
 			continue
 		}
 		if end := argumentEnd(s, i+2); end < len(s) { // a name may have 64 characters
-			e.texts[s[i+1].Start] = "(sha2(concat(" + quoteText(e.clone, e.escapes) + ", "
-			e.texts[s[end].Start] = "), 256)" + s[end].Text
+			clone := quoteText(e.clone, e.escapes)
+			e.replace(s[i+1], "(sha2(concat("+clone+", ")
+			e.replace(s[end], ", "+clone+"), 256)"+s[end].Text)
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-var shop = borders{original: "shop", clone: "copy"}
+var shop = borders{original: "shop", clone: "copy", xids: new(xids)}
 
 func TestConfine(t *testing.T) {
 	// In each statement, SHOP is the name that must become that of the copy.
@@ -19,6 +19,7 @@ func TestConfine(t *testing.T) {
 		"DELETE shop FROM shop JOIN (SHOP.a, SHOP.b) ON shop.id = a.id",
 		"DELETE shop.*, o.* FROM shop JOIN orders o; DELETE FROM shop.* USING SHOP.shop; DELETE SHOP.shop.* FROM SHOP.shop",
 		"INSERT IGNORE SHOP.shop VALUES (1) ON DUPLICATE KEY UPDATE shop.n = shop.n + 1",
+		"INSERT INTO a VALUES (1, 'shop.a'), (2, now()), (SHOP.total(), (3)), (4, NULL), (5, (SELECT 1 FROM SHOP.b)); DELETE FROM SHOP.a",
 		"LOCK TABLES SHOP.shop WRITE, SHOP.b READ; TRUNCATE SHOP.shop",
 		"CREATE TABLE IF NOT EXISTS SHOP.a (LIKE SHOP.shop); CREATE INDEX i ON SHOP.shop (n)",
 		"RENAME TABLE SHOP.shop TO SHOP.b, SHOP.c TO SHOP.shop",
@@ -55,5 +56,28 @@ func TestConfineFollowsSettings(t *testing.T) {
 	}
 	if got, _ := folding.confine(sql, true); got != strings.Replace(sql, "SHOP", "`copy`", 1) {
 		t.Errorf("with lower_case_table_names: %s", got)
+	}
+}
+
+func TestConfineCatalog(t *testing.T) {
+	for _, condition := range []string{
+		"t.table_schema = 'SHOP' AND table_name = 'shop'",
+		"'SHOP' = t.`TABLE_SCHEMA` AND 'shop' = table_name",
+		"table_schema IN ('crm', 'SHOP') AND table_name IN ('shop')",
+		"lower(table_schema) LIKE BINARY lower('SHOP') OR ('shop' = table_name)",
+		"schema_name = coalesce('SHOP', database()) AND own.schema = 'shop'",
+	} {
+		sql := "SELECT 'shop' FROM information_schema.tables t WHERE " + condition
+		if got, _ := shop.confine(strings.ReplaceAll(sql, "SHOP", "shop"), true); got != strings.ReplaceAll(sql, "SHOP", "copy") {
+			t.Errorf("%s becomes %s", condition, got)
+		}
+	}
+}
+
+func TestLexemesOfDump(t *testing.T) {
+	const row = "(1, -2.5, 'a', NULL, now())"
+	one, many := lexemes("INSERT INTO a VALUES "+row, true), lexemes("INSERT INTO a VALUES "+row+strings.Repeat(", "+row, 1000), true)
+	if len(many) != len(one) {
+		t.Errorf("%d tokens are kept, want those of the first row, %d", len(many), len(one))
 	}
 }

@@ -157,6 +157,7 @@ func (s *session) redirect(payload []byte, c cursor, capabilities uint32) ([]byt
 	}
 	s.borders = s.clone.borders
 	s.borders.isReadOnly = s.borders.isReadOnly && s.user == s.clone.source.user
+	s.borders.usesOriginal = s.borders.isSame(name, s.borders.original)
 	switch {
 	case c.isShort:
 		return nil, errMalformed

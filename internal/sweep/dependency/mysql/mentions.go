@@ -11,8 +11,9 @@ import (
 
 // A mention is a token that names a database.
 type mention struct {
-	at  int
-	use use
+	at        int
+	use       use
+	isRoutine bool // the statement calls the name that follows
 }
 
 // A use is what a statement does with the database that it mentions.
@@ -91,7 +92,7 @@ func mentions(s sqltext.Lexemes) (all []mention) {
 		switch {
 		case s.Has(i+1, ".", "*") && !s.Has(i-1, "on"): // a table, as in DELETE a.* FROM a. Only GRANT and REVOKE have ON db.*
 		case isQualifier && (l.expects || s.HasOneOf(i+3, ".", "(")):
-			all = append(all, mention{at: i, use: l.useOf(s, i)})
+			all = append(all, mention{at: i, use: l.useOf(s, i), isRoutine: s.Has(i-1, "call") || !l.expects && s.Has(i+3, "(")})
 		case isQualifier && !unqualified[strings.ToLower(nameOf(s[i]))]:
 			all = append(all, mention{at: i, use: unknown})
 		}

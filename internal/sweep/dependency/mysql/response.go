@@ -21,32 +21,45 @@ type response struct {
 	held   [][]byte
 	size   int // of held
 
+	undo     undo
+	isBinary bool     // its rows are those of a prepared statement
+	columns  [][]byte // the definitions for the current rows, if undo needs them
+
 	rows    int
 	lastRow []byte
 	failure []byte // the error packet
 }
 
 // next reads a packet of the server, and passes it on.
-func (r *response) next() (payload []byte, err error) {
+func (r *response) next() ([]byte, error) {
+	payload, err := r.receive()
+	if err != nil {
+		return nil, err
+	}
+	return payload, r.pass(payload)
+}
+
+func (r *response) receive() (payload []byte, err error) {
 	if r.server.BufferedPacketSize() < 0 {
 		r.Watch(func() { payload, err = r.server.read() })
 	} else {
 		payload, err = r.server.read()
 	}
-	if err != nil {
-		return nil, err
-	}
-	if payload[0] == protocol.ERR_HEADER {
+	if err == nil && payload[0] == protocol.ERR_HEADER {
 		r.failure = payload
 	}
+	return payload, err
+}
+
+func (r *response) pass(payload []byte) error {
 	if !r.isHeld {
-		return payload, r.client.write(payload)
+		return r.client.write(payload)
 	}
 	r.held, r.size = append(r.held, payload), r.size+len(payload)
 	if r.size > maxResponse {
-		return nil, packet.ErrPacketTooLarge
+		return packet.ErrPacketTooLarge
 	}
-	return payload, nil
+	return nil
 }
 
 // release sends the client all that has been read.
@@ -70,24 +83,41 @@ func (r *response) single() error {
 
 // list reads columns or rows, which end with an EOF packet or an error.
 func (r *response) list() error {
-	_, _, err := r.items()
+	_, _, err := r.items(func(payload []byte) []byte { return payload })
 	return err
 }
 
-func (r *response) items() (count int, last []byte, err error) {
+// definitions reads the columns of a result.
+func (r *response) definitions() error {
+	r.columns = nil
+	_, _, err := r.items(r.restoreColumn)
+	return err
+}
+
+// items passes on what restore returns for each item, unless that is nil.
+func (r *response) items(restore func([]byte) []byte) (count int, last []byte, err error) {
 	const shortestRow = 9 // of those that begin as an EOF packet does
-	for ; ; count++ {
-		payload, err := r.next()
-		if err != nil || r.failure != nil {
+	for {
+		payload, err := r.receive()
+		if err != nil {
 			return count, nil, err
+		}
+		if r.failure != nil {
+			return count, nil, r.pass(payload)
 		}
 		if payload[0] == protocol.EOF_HEADER && len(payload) < shortestRow {
 			c := cursor{rest: payload}
 			c.bytes(3) // the header and the number of warnings
 			r.setStatus(c)
-			return count, last, nil
+			return count, last, r.pass(payload)
 		}
-		last = payload
+		if payload = restore(payload); payload == nil {
+			continue
+		}
+		if err := r.pass(payload); err != nil {
+			return count, nil, err
+		}
+		count, last = count+1, payload
 	}
 }
 
@@ -115,14 +145,14 @@ func (r *response) results() error {
 }
 
 func (r *response) resultSet() error {
-	if err := r.list(); err != nil || r.failure != nil {
+	if err := r.definitions(); err != nil || r.failure != nil {
 		return err
 	}
 	if r.status&protocol.SERVER_STATUS_CURSOR_EXISTS != 0 { // the client fetches the rows later
 		r.rows = -1
 		return nil
 	}
-	rows, last, err := r.items()
+	rows, last, err := r.items(r.restoreRow)
 	r.rows, r.lastRow = r.rows+rows, last
 	return err
 }
@@ -156,7 +186,7 @@ func (r *response) preparation() (id uint32, parameters int, err error) {
 		err = r.list()
 	}
 	if columns > 0 && err == nil && r.failure == nil {
-		err = r.list()
+		err = r.definitions()
 	}
 	return id, parameters, err
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
@@ -27,9 +28,14 @@ type object struct {
 	kind, name, definition string
 	columns                string // of a table, those that store a value
 	mode                   string // the sql_mode of a routine or a trigger
+	collation              string // of the connection that has created a view, a routine or a trigger. Its texts have that collation
 }
 
 func (o object) String() string { return fmt.Sprintf("the %s %q", strings.ToLower(o.kind), o.name) }
+
+func (o object) setCollation() string {
+	return "SET collation_connection = " + quoteText(o.collation, true)
+}
 
 // objectsQuery lists the kind, the name and the engine of each object.
 const objectsQuery = `
@@ -64,8 +70,21 @@ func (s *Source) readSchemaLocked(ctx context.Context) error {
 	if err := read.addObjects(ctx, c, s.database); err != nil {
 		return err
 	}
+	if !s.seesRoutines(ctx, c) {
+		read.uncopied = append(read.uncopied, "its routines, if it has any (they are hidden from the user: "+grantForRoutines+")")
+	}
 	s.schema = read
 	return nil
+}
+
+const grantForRoutines = "GRANT SHOW_ROUTINE ON *.* in MySQL, or GRANT SELECT ON mysql.proc in MariaDB"
+
+// seesRoutines reports whether the catalog lists the database's routines for the user. One privilege for routines is enough.
+func (s *Source) seesRoutines(ctx context.Context, c conn) bool {
+	has := func(privilege string) bool { return len(s.grants.missing(s.database, privilege)) == 0 }
+	readsAllDatabases := len(s.grants.missing("", "SELECT")) == 0
+	return slices.ContainsFunc([]string{"SHOW_ROUTINE", "SHOW CREATE ROUTINE", "CREATE ROUTINE", "ALTER ROUTINE", "EXECUTE"}, has) ||
+		readsAllDatabases || c.execute(ctx, "SELECT 1 FROM mysql.proc LIMIT 0") == nil
 }
 
 func (s *schema) addObjects(ctx context.Context, c conn, db string) error {
@@ -103,13 +122,13 @@ func (s *schema) add(ctx context.Context, c conn, db string, o object) error {
 		o.definition = row[1]
 		s.tables = append(s.tables, o)
 	case "VIEW":
-		o.definition = withoutDefiner(row[1])
+		o.definition, o.collation = withoutDefiner(row[1]), row[3]
 		s.views = append(s.views, o)
 	default:
 		if row[2] == "" {
-			return denied("its text is hidden from the user: GRANT SHOW_ROUTINE ON *.* in MySQL, or GRANT SELECT ON mysql.proc in MariaDB")
+			return denied("its text is hidden from the user: " + grantForRoutines)
 		}
-		o.mode, o.definition = row[1], withoutDefiner(row[2])
+		o.mode, o.definition, o.collation = row[1], withoutDefiner(row[2]), row[4]
 		s.programs = append(s.programs, o)
 	}
 	return nil
@@ -144,7 +163,12 @@ func (c *Clone) build(ctx context.Context) error {
 	if err := to.execute(creating, "CREATE DATABASE "+quote(c.name)+" "+schema.options, "USE "+quote(c.name)); err != nil {
 		return err
 	}
-	c.uncopied = slices.Clone(schema.uncopied)
+	for _, o := range schema.programs {
+		if o.kind == "PACKAGE" {
+			c.borders.packages = append(c.borders.packages, o.name)
+		}
+	}
+	c.uncopied = slices.Concat(schema.uncopied, c.source.lost)
 	if _, err := createInAnyOrder(ctx, schema.tables, func(o object) error { return c.createTable(ctx, to, o) }); err != nil {
 		return err
 	}
@@ -184,7 +208,15 @@ func (c *Clone) createTable(ctx context.Context, to conn, o object) error {
 	if err := to.execute(ctx, definition); err != nil && code(err) != protocol.ER_TABLE_EXISTS_ERROR {
 		return err
 	}
-	return to.execute(ctx, fmt.Sprintf("INSERT INTO %s (%s) SELECT %[2]s FROM %s", quote(c.name, o.name), o.columns, quote(c.source.template, o.name)))
+	err := to.execute(ctx, fmt.Sprintf("INSERT INTO %s (%s) SELECT %[2]s FROM %s", quote(c.name, o.name), o.columns, quote(c.source.template, o.name)))
+	if err != nil || !strings.Contains(definition, "?") {
+		return err
+	}
+	warnings, err := to.query(ctx, "SHOW WARNINGS")
+	if slices.ContainsFunc(warnings, func(row []string) bool { return row[1] == strconv.Itoa(protocol.WARN_DATA_TRUNCATED) }) {
+		c.lost = append(c.lost, fmt.Sprintf("values of %v (SHOW CREATE TABLE prints ? for an emoji in an ENUM or a SET)", o))
+	}
+	return err
 }
 
 func (c *Clone) createProgram(ctx context.Context, to conn, o object) error {
@@ -192,7 +224,7 @@ func (c *Clone) createProgram(ctx context.Context, to conn, o object) error {
 	if why != "" {
 		c.uncopied = append(c.uncopied, fmt.Sprintf("a statement of %v (%s)", o, why))
 	}
-	return to.execute(ctx, "SET sql_mode = "+quoteText(o.mode, true), definition)
+	return to.execute(ctx, "SET sql_mode = "+quoteText(o.mode, true), o.setCollation(), definition)
 }
 
 // createView makes a view of another database read-only.
@@ -205,5 +237,5 @@ func (c *Clone) createView(ctx context.Context, to conn, o object) error {
 		_, rest, _ := strings.Cut(strings.TrimPrefix(definition, "CREATE "), " ") // after its own algorithm
 		definition = "CREATE ALGORITHM=TEMPTABLE " + rest
 	}
-	return to.execute(ctx, definition)
+	return to.execute(ctx, o.setCollation(), definition)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 	"github.com/go-mysql-org/go-mysql/packet"
@@ -89,7 +90,7 @@ func (s *session) serveCommand() error {
 		if p == nil {
 			return s.runUnknown(command)
 		}
-		return s.run(p.Statement, p.bind(c), command)
+		return s.execute(p, command, c)
 	case protocol.COM_STMT_SEND_LONG_DATA:
 		if p := s.statements[s.statementID(&c)]; p != nil {
 			p.addLongData(c)
@@ -104,7 +105,9 @@ func (s *session) serveCommand() error {
 		return s.use(string(c.rest), command)
 	case protocol.COM_CHANGE_USER:
 		return s.changeUser(command, c)
-	case protocol.COM_FIELD_LIST, protocol.COM_STMT_FETCH:
+	case protocol.COM_STMT_FETCH:
+		return s.fetch(s.statements[s.statementID(&c)], command)
+	case protocol.COM_FIELD_LIST:
 		return s.exchange(s.BeginChore(), command, (*response).list)
 	case protocol.COM_RESET_CONNECTION:
 		clear(s.statements)
@@ -132,6 +135,35 @@ func (s *session) statementID(c *cursor) uint32 {
 	return s.lastID
 }
 
+// execute serves the execution of a prepared statement. The cursor is after its id.
+func (s *session) execute(p *prepared, command []byte, c cursor) error {
+	u := p.undo
+	values, command := p.bind(command, c, func(parameter int, value []byte) []byte {
+		if !slices.Contains(u.schemaParameters, parameter) || !s.borders.matchesOriginal(string(value)) {
+			return nil
+		}
+		u.showsOriginal = true
+		return encodeText(s.borders.clone)
+	})
+	return s.run(p.Statement, values, command, func(r *response) error {
+		r.undo, r.isBinary = u, true
+		err := r.results()
+		p.cursorUndo, p.cursorColumns = u, r.columns
+		return err
+	})
+}
+
+// fetch serves a request for the rows of a cursor. The statement is nil if it is unknown.
+func (s *session) fetch(p *prepared, command []byte) error {
+	return s.exchange(s.BeginChore(), command, func(r *response) error {
+		if p != nil {
+			r.undo, r.columns, r.isBinary = p.cursorUndo, p.cursorColumns, true
+		}
+		_, _, err := r.items(r.restoreRow)
+		return err
+	})
+}
+
 // runUnknown serves the execution of a statement whose text the session does not know. Usually the server does not know it either.
 func (s *session) runUnknown(command []byte) error {
 	return s.exchange(s.BeginChore(), command, func(r *response) error {
@@ -155,6 +187,7 @@ func (s *session) use(name string, command []byte) error {
 	if s.borders.isOwn(name) {
 		command = append(command[:1], s.clone.name...)
 	}
+	s.borders.usesOriginal = s.borders.isSame(name, s.borders.original)
 	return s.exchange(s.BeginChore(), command, (*response).single)
 }
 
@@ -175,22 +208,28 @@ func (s *session) serveText(command []byte) error {
 	}
 	sql := string(command[1:])
 	statement := readStatement(sql, s.escapes())
-	confined, why := s.borders.confine(sql, s.escapes())
+	e := &edits{borders: s.borders, escapes: s.escapes()}
+	confined, why := e.apply(sql)
 	if why != "" {
 		s.recordFailure(statement, errorPacket(why))
 		return s.reject(why)
 	}
 	command = append(command[:1], confined...)
 	if command[0] == protocol.COM_QUERY {
-		return s.run(statement, nil, command)
+		s.borders.usesOriginal = e.usesOriginal
+		return s.run(statement, nil, command, func(r *response) error {
+			r.undo = e.undo
+			return r.results()
+		})
 	}
 	return s.exchange(s.BeginChore(), command, func(r *response) error {
+		r.undo = e.undo
 		id, parameters, err := r.preparation()
 		s.lastID = id
 		if r.failure != nil {
 			s.recordFailure(statement, r.failure)
 		} else if err == nil && len(s.statements) < maxPrepared {
-			s.statements[id] = &prepared{Statement: statement, parameters: parameters}
+			s.statements[id] = &prepared{Statement: statement, parameters: parameters, undo: e.undo}
 		}
 		return err
 	})
@@ -208,13 +247,13 @@ func (s *session) recordFailure(statement sqltext.Statement, failure []byte) {
 }
 
 // run serves a command that executes a statement.
-func (s *session) run(statement sqltext.Statement, values [][]byte, command []byte) error {
+func (s *session) run(statement sqltext.Statement, values [][]byte, command []byte, read func(*response) error) error {
 	isAutocommit := s.status&protocol.SERVER_STATUS_AUTOCOMMIT != 0
 	if s.inTxn && !isAutocommit && turnsOnAutocommit(statement) {
 		statement = sqltext.Statement{Shape: "commit", Text: statement.Text, Writes: true, Ends: true, Txn: database.Commits}
 	}
 	if statement.Shape == "" || statement.Ends && !s.inTxn { // pools roll back each connection that they get back
-		return s.exchange(s.BeginChore(), command, (*response).results)
+		return s.exchange(s.BeginChore(), command, read)
 	}
 	part := statement.Txn
 	if part == "" && s.inTxn {
@@ -225,7 +264,7 @@ func (s *session) run(statement sqltext.Statement, values [][]byte, command []by
 	s.inTxn = part.IsOpen() || statement.LeavesOpen
 	call := s.Begin(s.history.Next(statement, part, s.Carries(withConstants(values, statement, s.escapes()))))
 	return s.exchange(call, command, func(r *response) error {
-		err := r.results()
+		err := read(r)
 		r.report(statement)
 		return err
 	})

@@ -42,9 +42,12 @@ type Source struct {
 	borders borders
 	touched *database.Touched
 
-	reading  sync.Mutex // guards the next three
+	stranded map[string][]string // see strandedXIDs; Leftovers sets it
+
+	reading  sync.Mutex // guards the next four
 	schema   *schema    // nil before the first copy
 	template string
+	lost     []string          // see Clone.lost; of the template
 	large    map[string]string // the fingerprints of the template's large tables; nil before the first clone
 
 	mu      sync.Mutex
@@ -59,7 +62,7 @@ func open(ctx context.Context, c database.Config) (database.Database, error) {
 		return nil, err
 	}
 	s := &Source{target: t, url: c.URL, id: database.NewID(), touched: c.Touched, template: t.database}
-	s.borders = borders{original: t.database, areOpen: c.AllowsForeignWrites}
+	s.borders = borders{original: t.database, areOpen: c.AllowsForeignWrites, xids: new(xids)}
 	if s.pool, err = newPool(t); err != nil {
 		return nil, err
 	}
@@ -123,6 +126,7 @@ SELECT schema_name FROM information_schema.schemata WHERE schema_name REGEXP '^`
 	AND is_free_lock(substring_index(schema_name, '_', 2)) ORDER BY 1`
 
 func (s *Source) Leftovers(ctx context.Context) ([]string, error) {
+	s.stranded = strandedXIDs(ctx, s.lock)
 	return s.lock.column(ctx, leftoverQuery)
 }
 
@@ -131,7 +135,11 @@ func (s *Source) DropCommand(names []string) string {
 	if s.socket != "" {
 		where = "-S " + database.ShellWord(s.socket)
 	}
-	return fmt.Sprintf("mysql %s -u %s -p -e 'drop database %s'", where, database.ShellWord(s.user), strings.Join(names, "; drop database "))
+	var statements []string
+	for _, name := range names {
+		statements = slices.Concat(statements, s.stranded[name], []string{"drop database " + name})
+	}
+	return fmt.Sprintf("mysql %s -u %s -p -e '%s'", where, database.ShellWord(s.user), strings.Join(statements, "; "))
 }
 
 func (s *Source) Copy(ctx context.Context) error {
@@ -142,7 +150,7 @@ func (s *Source) Copy(ctx context.Context) error {
 	}
 	copied, err := s.create(ctx)
 	if err == nil {
-		s.template = copied.name
+		s.template, s.lost = copied.name, copied.lost
 	}
 	return err
 }
@@ -194,23 +202,37 @@ func (s *Source) explainCopy(ctx context.Context, err error) error {
 func (s *Source) drop(name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
 	defer cancel()
-	c, err := s.connect(ctx)
+	c, err := s.connect(ctx, shortWaits)
 	if err != nil {
 		return err
 	}
 	defer c.close()
-	// A statement goes on after its client has left, and keeps its locks.
-	sessions, _ := c.column(ctx, "SELECT id FROM information_schema.processlist WHERE db = ?", name)
-	for _, id := range sessions {
-		c.execute(ctx, "KILL "+id) // fails if it has ended, or is another user's
+	// A prepared transaction cannot be rolled back until the server has ended its session, so the first attempt may miss it.
+	for isLocked := true; isLocked; isLocked = isBusy(err) {
+		s.unlock(ctx, c, name)
+		err = c.execute(ctx, "DROP DATABASE IF EXISTS "+quote(name))
 	}
-	if err := c.execute(ctx, "DROP DATABASE IF EXISTS "+quote(name)); err != nil {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%s is still locked after %g s", name, dropTimeout.Seconds())
+	} else if err != nil {
 		return err
 	}
+	s.borders.xids.forget(name)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.created = slices.DeleteFunc(s.created, func(n string) bool { return n == name })
 	return nil
+}
+
+// unlock ends the statements and the prepared transactions in a database, because both keep their locks after their client has left.
+func (s *Source) unlock(ctx context.Context, c conn, name string) {
+	sessions, _ := c.column(ctx, "SELECT id FROM information_schema.processlist WHERE db = ?", name)
+	for _, id := range sessions {
+		c.execute(ctx, "KILL "+id) // fails if it has ended, or is another user's
+	}
+	for _, rollback := range s.borders.xids.rollbacks(name) {
+		c.execute(ctx, rollback)
+	}
 }
 
 func (s *Source) remaining() []string {

@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
@@ -51,6 +52,9 @@ var number = text.Regexp(`^(0x[[:xdigit:]]+|0b[01]+|\d+(\.\d*)?([eE][-+]?\d+)?)`
 // wordOrConstant reads a token that begins as a name does. A name may begin with a digit, and a text with its character set, as in x'0a'.
 func wordOrConstant(s string, escapes bool) (sqltext.Kind, int) {
 	n := sqltext.Span(s, 0, isNameByte)
+	if sqltext.Span(s, 0, sqltext.IsDigit) == n && !strings.HasPrefix(s[n:], ".") { // the pattern is slow
+		return sqltext.Constant, n
+	}
 	if sqltext.IsDigit(s[0]) {
 		if length := len(number().FindString(s)); length >= n {
 			return sqltext.Constant, length
@@ -62,16 +66,35 @@ func wordOrConstant(s string, escapes bool) (sqltext.Kind, int) {
 	return sqltext.Word, n
 }
 
-// lexemes returns the tokens of a query that are no blanks.
+// lexemes returns the tokens of a query that are no blanks. It leaves out the later rows of VALUES that need no edit, because a dump has millions.
 func lexemes(sql string, escapes bool) (all sqltext.Lexemes) {
-	at := 0
+	at, depth, open, isRow := 0, 0, 0, false
 	for kind, token := range lexer(escapes).Tokens(sql) {
 		if kind != sqltext.Blank {
 			all = append(all, sqltext.Lexeme{Kind: kind, Text: token, Start: at})
 		}
 		at += len(token)
+		switch {
+		case token == "(":
+			depth++
+			if depth == 1 {
+				open = len(all) - 1
+				isRow = all.HasOneOf(open-1, "values", "value") || isRow && all.Has(open-2, ")", ",")
+			}
+		case token == ")" && depth > 0:
+			depth--
+			isLaterRow := depth == 0 && isRow && all.Has(open-1, ",")
+			if isLaterRow && !slices.ContainsFunc(all[open:], mayNeedEdit) {
+				all = all[:open-1]
+			}
+		}
 	}
 	return all
+}
+
+// mayNeedEdit reports whether a token in a row may name a database or a lock, is a parameter, or ends a broken statement.
+func mayNeedEdit(l sqltext.Lexeme) bool {
+	return l.Text == "." || l.Text == "?" || l.Text == ";" || l.Kind == sqltext.Word && sqltext.IsOneOf(l.Text, lockFunctions)
 }
 
 // nameOf returns the identifier that a token stands for, or "". With ANSI_QUOTES a name may be in double quotes.

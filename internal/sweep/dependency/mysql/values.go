@@ -23,6 +23,11 @@ type prepared struct {
 	parameters int
 	types      []byte         // two bytes for each parameter, as last sent
 	longData   map[int][]byte // by parameter, until the next execution
+
+	undo undo
+	// The rows of a cursor come after the execution, and need its undo and its columns.
+	cursorUndo    undo
+	cursorColumns [][]byte
 }
 
 // addLongData reads a part of a parameter. The cursor is after the id of the statement.
@@ -36,8 +41,9 @@ func (p *prepared) addLongData(c cursor) {
 	}
 }
 
-// bind returns the parameters of an execution as text. The cursor is after the id of the statement.
-func (p *prepared) bind(c cursor) (values [][]byte) {
+// bind returns the parameters of an execution as text, and the command with the fields that replace returns for them, unless it returns nil.
+// The cursor is after the id of the statement.
+func (p *prepared) bind(command []byte, c cursor, replace func(parameter int, value []byte) []byte) (values [][]byte, replaced []byte) {
 	defer clear(p.longData)
 	c.bytes(5) // flags, and a count that is always 1
 	nulls := c.bytes((p.parameters + 7) / 8)
@@ -48,13 +54,18 @@ func (p *prepared) bind(c cursor) (values [][]byte) {
 		if long, ok := p.longData[i]; ok {
 			values = append(values, long)
 		} else if nulls[i/8]&(1<<(i%8)) == 0 {
-			values = append(values, c.value(p.types[2*i], p.types[2*i+1]&protocol.PARAM_UNSIGNED != 0))
+			start := len(command) - len(c.rest)
+			value := c.value(p.types[2*i], p.types[2*i+1]&protocol.PARAM_UNSIGNED != 0)
+			if field := replace(i, value); field != nil {
+				command = slices.Concat(command[:start], field, c.rest)
+			}
+			values = append(values, value)
 		}
 	}
-	return values
+	return values, command
 }
 
-// value reads a parameter. It returns nil for a time, because that names no record.
+// value reads a parameter, or a field of a binary row. It returns nil for a time, because that names no record.
 func (c *cursor) value(kind byte, isUnsigned bool) []byte {
 	size := 0
 	switch kind {
