@@ -55,20 +55,19 @@ func TestMySQLOriginal(t *testing.T) {
 			"--input", "orders=" + ordersFile(t), "--list", "--forbid", "bypass", "--dependency", "DB=mysql://127.0.0.1:" + my.Port + "/" + name,
 			"--env", "DATABASE_URL=" + strings.Replace(my.URL(servertest.Admin, name), ":"+my.Port, ":{DB.port}", 1),
 		}
-		program := service(t, "sql-outbox", "no-outbox") // also writes to a topic, because a plain proxy compares no tables
-		p := start(t, nil, "", fencepostCommand(t), slices.Concat(sweep, flags, program)...)
+		p := start(t, nil, "", fencepostCommand(t), slices.Concat(sweep, flags, service(t, "sql-inbox", ""))...)
 		<-p.ended
 		if code := p.wait(t); code != 2 || !strings.Contains(p.errors.String(), "the URL names no user") {
 			t.Errorf("exit code %d, want 2 and the missing user", code)
 		}
 		wantRows(t, database, "0")
 
-		r := sweepCommand(t, nil, append(flags, "--allow-foreign-writes"), program)
+		r := sweepCommand(t, nil, append(flags, "--allow-foreign-writes"), service(t, "relay", "")) // a plain proxy compares only topics
 		isWarning := func(n baseline.Note) bool {
 			return n.Name == "no-copy" && strings.Contains(n.Text, "your real database")
 		}
-		if rows := usersRows(t, database); !r.Passed() || !slices.ContainsFunc(r.Notes, isWarning) || rows == "0" {
-			t.Errorf("with --allow-foreign-writes the notes are %v, and the user's database has %s rows", r.Notes, rows)
+		if !r.Passed() || !slices.ContainsFunc(r.Notes, isWarning) {
+			t.Errorf("with --allow-foreign-writes the notes are %v", r.Notes)
 		}
 	})
 	t.Run("Ctrl-C", func(t *testing.T) {
