@@ -5,6 +5,7 @@ package integration
 import (
 	"fmt"
 	"net/url"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -34,9 +35,10 @@ func TestDriversMySQL(t *testing.T) {
 	needsAllPairs(t)
 	server := servertest.StartMySQL(t)
 	testDrivers(t, server, map[string]driver{
-		"pymysql":     pythonDriver(t, "on_pymysql.py", "INSERT INTO inbox: error 1062 (SQLSTATE 23000)", "INSERT", "UPDATE", "COMMIT"),
-		"mysql2":      mysql2(t),
-		"connector-j": connectorJ(t, server),
+		"pymysql":      pythonDriver(t, "on_pymysql.py", "INSERT INTO inbox: error 1062 (SQLSTATE 23000)", "INSERT", "UPDATE", "COMMIT"),
+		"mysql2":       mysql2(t),
+		"node-mariadb": nodeDriver(t, "mariadb.js", "INSERT IGNORE INTO inbox (0 rows)", "START", "INSERT", "UPDATE", "COMMIT"),
+		"connector-j":  connectorJ(t, server),
 	})
 }
 
@@ -70,6 +72,31 @@ func TestDriversMySQLSettings(t *testing.T) {
 				servertest.MustQuery(t, server.URL(servertest.Admin, u.Path[1:]), "DROP TABLE inbox")
 			}
 			c.driver.testWrong(t, c.driver.dependency(database)+c.parameters)
+		})
+	}
+	wantNoCopies(t, server)
+}
+
+// TestDriversMySQLRealName restarts programs whose migration knows the database by its real name, and creates the inbox unless the catalog has it.
+func TestDriversMySQLRealName(t *testing.T) {
+	needsAllPairs(t)
+	server := servertest.StartMySQL(t)
+	liquibase := mysql2(t)
+	liquibase.command = []string{"--", "sh", "-c", `java -XX:TieredStopAtLevel=1 -cp "$0" liquibase.integration.commandline.LiquibaseCommandLine update \
+		--url "jdbc:mysql://{DATABASE_URL.host}:{DATABASE_URL.port}/{DATABASE_URL.database}" --default-schema-name "$REAL_NAME" \
+		--changelog-file drivers/liquibase/changelog.sql && exec node drivers/node/mysql2.js`, driverCache(t) + "/liquibase/jars/*"}
+	liquibase.env = append(liquibase.env, "LIQUIBASE_COMMAND_USERNAME="+servertest.User, "LIQUIBASE_COMMAND_PASSWORD="+servertest.Password)
+	for name, d := range map[string]driver{"liquibase": liquibase, "typeorm": nodeDriver(t, "typeorm.js", "")} {
+		t.Run(name, func(t *testing.T) {
+			database := newBilling(t, server)
+			original := path.Base(database)
+			servertest.MustQuery(t, server.URL(servertest.Admin, original), "DROP TABLE inbox")
+			before := servertest.MustQuery(t, database, "SHOW TABLES")
+			r := d.sweep(t, d.dependency(database), "--env", "REAL_NAME="+original, "--only", "DATABASE_URL/after/kill/2")
+			wantPass(t, r, nil)
+			if after := servertest.MustQuery(t, database, "SHOW TABLES"); !slices.Equal(before, after) {
+				t.Errorf("the user's database has the tables %q, want %q", after, before)
+			}
 		})
 	}
 	wantNoCopies(t, server)
