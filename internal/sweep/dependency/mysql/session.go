@@ -116,7 +116,9 @@ func (s *session) serveCommand() error {
 		return s.exchange(s.BeginChore(), command, (*response).single)
 	}
 	if command[0] == protocol.COM_SLEEP && s.asksToCompress { // no client sends that command, but a short compressed packet begins so
-		return s.abort(errors.New("the program compresses its statements, although the proxy does not offer compression: turn it off in the driver, as with compress=False"))
+		const why = "the program compresses its statements, although the proxy does not offer compression: turn it off in the driver, as with compress=False"
+		s.Note(why) // the driver cannot read the error, and may exit before the run fails
+		return s.abort(errors.New(why))
 	}
 	s.Miss(fmt.Sprintf("the proxy cannot read command %#02x of the protocol", command[0]))
 	return s.reject(fmt.Sprintf("command %#02x of the protocol was rejected, because it may act on the whole server, as the reading of its binary log does", command[0]))
