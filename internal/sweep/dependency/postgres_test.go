@@ -41,6 +41,8 @@ func TestPostgres(t *testing.T) {
 	t.Run("foreign tables", func(t *testing.T) { testForeignTables(t, pg) })
 	t.Run("statements for the server", func(t *testing.T) { testServerStatements(t, pg) })
 	t.Run("changes that stay", func(t *testing.T) { testChangesThatStay(t, pg) })
+	t.Run("replication slots", func(t *testing.T) { testSlots(t, pg) })
+	t.Run("prepared transactions", func(t *testing.T) { testPrepared(t, pg) })
 	t.Run("a pooler", func(t *testing.T) { testPooler(t, pg) })
 	server := open(t, "DB="+pg.NewDatabase(t, accounts), Options{})
 	t.Run("shapes", func(t *testing.T) { testShapes(t, server) })

@@ -142,7 +142,7 @@ func StartPostgres(t testing.TB) *Postgres {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
 	p.Port = FreePort(t) // only now, because another socket could take it during initdb
-	cmd := command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300", "--max_prepared_transactions=10",
+	cmd := command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300", "--max_prepared_transactions=10", "--wal_level=logical",
 		"--ssl=on", "--ssl_cert_file=../server.crt", "--ssl_key_file=../server.key")
 	serve(t, cmd, syscall.SIGQUIT, func() error {
 		_, err := Query(p.URL(Admin, "postgres"), fmt.Sprintf("CREATE ROLE %s LOGIN CREATEDB PASSWORD '%s'", User, Password))

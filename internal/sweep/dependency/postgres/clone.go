@@ -21,6 +21,8 @@ const moneyOID = 790
 // A Clone is the database of one run.
 type Clone struct {
 	name        string
+	prefix      string // of its slots and prepared transactions
+	existing    existing
 	readers     readerNames
 	uncopied    []string // what the user's database has and the clone lacks, such as "the setting app.tenant"
 	source      *Source
@@ -64,6 +66,7 @@ func (c *Clone) Disconnect() {
 
 func (c *Clone) Drop() {
 	c.Disconnect()
+	c.source.release(c.name) // at once, because other runs may need its slots
 	c.source.drop(c.name)
 }
 

@@ -58,7 +58,7 @@ func exposesForeignTable(s sqltext.Lexemes) bool {
 
 var (
 	// confinedWords begin the statements that confineQuery reads.
-	confinedWords = []string{"alter", "drop", "grant", "revoke", "comment", "security", "create", "import", "do"}
+	confinedWords = []string{"alter", "drop", "grant", "revoke", "comment", "security", "create", "import", "do", "prepare", "commit", "rollback"}
 	// blockWords precede a statement in PL/pgSQL.
 	blockWords = []string{"begin", "then", "else", "loop"}
 )
@@ -103,6 +103,8 @@ func (c *Clone) confine(sql string, isBlock bool) string {
 func (c *Clone) confineStatement(sql string, s sqltext.Lexemes, isInBlock bool) string {
 	text := sql[s[0].Start:s[len(s)-1].End()]
 	switch {
+	case namesPrepared(s):
+		return sql[s[0].Start:s[2].Start] + c.ownTransaction(s[2].Text)
 	case sqltext.IsOneOf(s[0].Text, writingWords):
 		return cmp.Or(c.rejectUnprotected(s), text)
 	case s.Has(0, "alter", "system"):
@@ -133,8 +135,7 @@ func (c *Clone) confineBody(token string) string {
 	if token[0] != '$' {
 		return token
 	}
-	tag := token[:sqltext.Past(token, 1, "$")]
-	body, isClosed := strings.CutSuffix(token[len(tag):], tag)
+	body, _, isClosed := unquote(token)
 	if confined := c.confine(body, true); isClosed && confined != body {
 		return dollarQuote(confined)
 	}

@@ -30,6 +30,8 @@ const (
 	unknownDatabase   = "3D000"
 	noPrivilege       = "42501"
 	wrongObjectType   = "42809"
+	undefinedObject   = "42704"
+	duplicateObject   = "42710"
 	duplicateDatabase = "42P04"
 	objectInUse       = "55006"
 	wrongState        = "55000"

@@ -100,12 +100,16 @@ FROM (` + exposedQuery + `) e, LATERAL (SELECT e.rel UNION SELECT relid FROM pg_
 	JOIN pg_class c ON c.oid = t.rel JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE is_writable AND tgenabled IS DISTINCT FROM 'O' AND has_table_privilege(c.oid, 'INSERT, UPDATE, DELETE, TRUNCATE')`
 
-// Protect makes the foreign tables reject writes. Where the URL's user may not do that, confineQuery rejects the statements that name them.
+// Protect leads the clone's functions to the run's slots, and makes the foreign tables reject writes. Where the URL's user may not do
+// that, confineQuery rejects the statements that name such a table.
 func (c *Clone) Protect(ctx context.Context) error {
-	if c.source.allowsForeignWrites {
-		return nil
-	}
 	return c.with(ctx, func(conn *pgconn.PgConn) error {
+		if err := cmp.Or(c.readExisting(ctx, conn), c.renameInStored(ctx, conn)); err != nil && code(err) != noPrivilege {
+			return cmp.Or(context.Cause(ctx), fmt.Errorf("cannot give the run its own replication slots: %s", reason(err)))
+		}
+		if c.source.allowsForeignWrites {
+			return nil
+		}
 		rows, err := protect(ctx, conn)
 		if err != nil {
 			return cmp.Or(context.Cause(ctx), fmt.Errorf("cannot keep writes away from foreign tables: %s; --allow-foreign-writes goes on without that", reason(err)))

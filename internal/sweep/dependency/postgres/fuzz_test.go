@@ -3,6 +3,7 @@ package postgres
 import (
 	"bufio"
 	"bytes"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -70,6 +71,20 @@ func FuzzStartup(f *testing.F) {
 		message, err := clone.redirect(append(make([]byte, 4), body...))
 		if err == nil && !bytes.Contains(message, []byte("database\x00clone\x00")) {
 			t.Errorf("the server gets %q", message)
+		}
+	})
+}
+
+// FuzzRename checks that no text makes the rewriting panic, and that a stored function is rewritten only once.
+func FuzzRename(f *testing.F) {
+	f.Add(`SELECT pg_copy_logical_replication_slot($1, dst_slot_name => 'b') FROM pg_catalog.pg_replication_slots WHERE database = $2`)
+	f.Add(`DO $$ BEGIN EXECUTE 'SELECT pg_drop_replication_slot(''' || a || ''')'; END $$; TABLE pg_prepared_xacts; COMMIT PREPARED E'a'`)
+	clone := &Clone{name: "clone", prefix: prefixOf("clone"), source: &Source{config: &pgconn.Config{Database: "billing"}}}
+	f.Fuzz(func(t *testing.T, sql string) {
+		renamed := clone.rename(sql, 0)
+		clone.confineQuery(renamed)
+		if strings.Contains(renamed, clone.prefix) && clone.rename(renamed, 0) != renamed {
+			t.Errorf("%q is rewritten twice", sql)
 		}
 	})
 }

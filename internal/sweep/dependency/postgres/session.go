@@ -36,6 +36,7 @@ type session struct {
 
 	// Only the goroutine of the requests uses these.
 	statements map[string]sqltext.Statement
+	ofSlots    map[string]bool // the statements whose parameters may be slots
 	portals    map[string]portal
 	history    sqltext.History
 	inTxn      bool
@@ -81,7 +82,7 @@ const (
 )
 
 func newSession(l database.Link, c *Clone) *session {
-	s := &session{Link: l, clone: c, statements: map[string]sqltext.Statement{}, portals: map[string]portal{}}
+	s := &session{Link: l, clone: c, statements: map[string]sqltext.Statement{}, ofSlots: map[string]bool{}, portals: map[string]portal{}}
 	s.client, s.fromClient = l.Client()
 	return s
 }
@@ -136,7 +137,11 @@ func (s *session) requests() {
 			return
 		}
 		c := s.readRequest(kind, body)
-		s.confineRequest(&out, kind, body)
+		if err := s.confineRequest(&out, kind, body); err != nil {
+			s.Abort(err)
+			endAll([]database.Call{c}, false)
+			return
+		}
 		if isTrapped(c, database.Before) {
 			if _, err := s.server.Write(out.Next(earlier)); err != nil || !c.Pass(database.Before) {
 				c.End(false)
@@ -187,24 +192,41 @@ func (s *session) readRequest(kind byte, body []byte) database.Call {
 	return nil
 }
 
-// confineRequest rewrites the query of the last message in out.
-func (s *session) confineRequest(out *bytes.Buffer, kind byte, body []byte) {
-	if kind != msgQuery && kind != msgParse {
-		return
+// confineRequest rewrites the query of the last message in out, and creates the slots that the message expects.
+func (s *session) confineRequest(out *bytes.Buffer, kind byte, body []byte) (err error) {
+	if m := new(pgproto3.Bind); kind == msgBind && len(s.ofSlots) > 0 && m.Decode(body) == nil && s.ofSlots[m.PreparedStatement] {
+		return s.clone.copySlots(string(bytes.Join(m.Parameters, []byte(" "))))
 	}
-	start := 0
+	if kind != msgQuery && kind != msgParse {
+		return nil
+	}
+	start, name := 0, ""
 	if kind == msgParse {
-		start = bytes.IndexByte(body, 0) + 1 // after the name of the statement
+		start = bytes.IndexByte(body, 0) + 1
+		name = string(body[:max(0, start-1)])
+		delete(s.ofSlots, name)
 	}
 	sql, _, _ := bytes.Cut(body[start:], []byte{0})
-	confined := s.clone.confineQuery(string(sql))
-	if confined == string(sql) {
-		return
+	confined := string(sql)
+	if mayNeedRenaming(confined) {
+		if kind == msgParse {
+			remember(s.ofSlots, name, true)
+		}
+		if confined, err = s.clone.useOwnSlots(confined); err != nil {
+			return err
+		}
 	}
-	message := slices.Concat([]byte{kind, 0, 0, 0, 0}, body[:start], []byte(confined), body[start+len(sql):])
-	binary.BigEndian.PutUint32(message[1:], uint32(len(message)-1))
-	out.Truncate(out.Len() - headerSize - len(body))
-	out.Write(message)
+	if confined = s.clone.confineQuery(confined); confined != string(sql) {
+		replaceBody(out, kind, body, slices.Concat(body[:start], []byte(confined), body[start+len(sql):]))
+	}
+	return nil
+}
+
+// replaceBody gives the last message in out another body.
+func replaceBody(out *bytes.Buffer, kind byte, old, body []byte) {
+	out.Truncate(out.Len() - headerSize - len(old))
+	out.Write(binary.BigEndian.AppendUint32([]byte{kind}, uint32(headerSize-1+len(body))))
+	out.Write(body)
 }
 
 func (s *session) bind(statement sqltext.Statement, values [][]byte) portal {
@@ -263,6 +285,10 @@ func (s *session) responses() {
 		kind, body, err := readMessage(from, &out)
 		if err != nil {
 			return
+		}
+		if plain := s.clone.withoutPrefix(kind, body); plain != nil {
+			replaceBody(&out, kind, body, plain)
+			body = plain
 		}
 		if kind == msgAuthentication {
 			withoutChannelBinding(&out, body)

@@ -11,12 +11,15 @@ import (
 // This file notices changes of what all databases of a server share. No clone can hold these, and a function can make them
 // without a statement that the proxy sees.
 
-// sharedQuery returns a name and a value for each role, and for each property of the user's database.
+// sharedQuery returns a name and a value for each role, and for each property and each replication slot of the user's database.
 const sharedQuery = `
 SELECT format('role %I', rolname), concat(r, array(SELECT roleid FROM pg_auth_members WHERE member = r.oid ORDER BY 1)) FROM pg_roles r
 UNION ALL
 SELECT format('the owner, a grant or a limit of database %I', datname), concat_ws(' ', datdba, datacl, datconnlimit, datallowconn, datistemplate)
 FROM pg_database WHERE datname = $1
+UNION ALL
+SELECT format('replication slot %I', slot_name), plugin FROM pg_replication_slots
+WHERE NOT temporary AND coalesce(database, $1) = nullif($1, '') AND slot_name !~ '` + prefixPattern + `'
 UNION ALL
 SELECT format('the setting %s of %s', split_part(c, '=', 1), coalesce('database ' || quote_ident(datname), 'all databases'))
 	|| coalesce(' for role ' || nullif(setrole, 0)::regrole, ''), c

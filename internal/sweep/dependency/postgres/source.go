@@ -201,7 +201,18 @@ func (s *Source) Clone(ctx context.Context) (database.Clone, error) {
 			return nil, cmp.Or(context.Cause(ctx), fmt.Errorf("cannot read the copy of database %q: %s", s.config.Database, reason(err)))
 		}
 	}
-	return &Clone{name: name, readers: s.readers, uncopied: slices.Clone(s.uncopied), source: s, large: s.large}, nil
+	return &Clone{name: name, prefix: prefixOf(name), readers: s.readers, uncopied: slices.Clone(s.uncopied), source: s, large: s.large}, nil
+}
+
+// release ends the prepared transactions and drops the slots of a clone, as far as it can. It does not wait for the drop of another clone.
+func (s *Source) release(name string) {
+	ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
+	defer cancel()
+	if conn, err := s.connectOutside(ctx); err == nil {
+		defer disconnect(conn)
+		s.rollBackPrepared(ctx, conn, name)
+		dropSlots(ctx, conn, name)
+	}
 }
 
 // drop drops a database of this Source. If it fails, Close tries again.
@@ -218,6 +229,7 @@ func (s *Source) drop(name string) error {
 	if err := s.rollBackPrepared(ctx, conn, name); err != nil {
 		return fmt.Errorf("cannot roll back a prepared transaction: %s", reason(err))
 	}
+	slotsErr := dropSlots(ctx, conn, name)
 	sql := "DROP DATABASE IF EXISTS " + quote(name)
 	err = execute(ctx, conn, sql+" WITH (FORCE)")
 	if code(err) == wrongObjectType { // the program has made it a template
@@ -231,6 +243,11 @@ func (s *Source) drop(name string) error {
 	if err != nil {
 		return errors.New(reason(err))
 	}
+	if slotsErr != nil { // a user who may not drop a slot has dropped the logical ones with the database
+		if err := dropSlots(ctx, conn, name); err != nil {
+			return err
+		}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.created = slices.DeleteFunc(s.created, func(n string) bool { return n == name })
@@ -239,7 +256,7 @@ func (s *Source) drop(name string) error {
 
 // rollBackPrepared ends the prepared transactions of a database, because even FORCE does not drop it with one.
 func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, db string) error {
-	statements, err := query(ctx, outside, "SELECT format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $1", db)
+	statements, err := query(ctx, outside, "SELECT format('ROLLBACK PREPARED %L', gid), owner FROM pg_prepared_xacts WHERE database = $1", db)
 	if err != nil || len(statements) == 0 {
 		return err
 	}
@@ -249,6 +266,7 @@ func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, d
 	}
 	defer disconnect(conn)
 	for _, statement := range statements {
+		execute(ctx, conn, "SET ROLE "+quote(statement[1])) //nolint:errcheck // ROLLBACK then says who may end it
 		if err := execute(ctx, conn, statement[0]); err != nil {
 			return err
 		}
