@@ -165,3 +165,28 @@ func TestScenarioProgram(t *testing.T) {
 		})
 	}
 }
+
+func TestExplainHidesSecrets(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "s.yaml")
+	const content = `sweep:
+  dependency: DB=postgres://shop:hunter@localhost/shop
+  env: [API_TOKEN=tok-0123456789, PGPASSWORD=sesame, TOPIC=orders]
+  setup: mysql -u shop --password=Pa55word <schema.sql
+  command: [./billing, --password, 0pen-5esame, --auth, tok-0123456789]
+  parallel: 2
+`
+	if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, format := range []string{"text", "json"} {
+		got := outputOf(t, "explain", "--output", format, file)
+		for _, secret := range []string{"hunter", "tok-0123456789", "sesame", "Pa55word", "0pen-5esame"} {
+			if strings.Contains(got, secret) {
+				t.Errorf("the %s has %s:\n%s", format, secret, got)
+			}
+		}
+		if !strings.Contains(got, "DB=postgres://shop:***@localhost/shop") || !strings.Contains(got, "TOPIC=orders") {
+			t.Errorf("the %s lacks a setting:\n%s", format, got)
+		}
+	}
+}

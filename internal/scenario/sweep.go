@@ -89,6 +89,29 @@ func (d *decoder) words(n ast.Node) string {
 	return text
 }
 
+// Redact removes the secrets that a report of the sweep would hide.
+func (s Sweep) Redact() {
+	var v flagtable.Values
+	v.Command = s.Texts("command")
+	for _, flag := range v.Flags() {
+		switch field := flag.Field.(type) {
+		case *string:
+			*field, _ = s[flag.Name].(string)
+		case *[]string:
+			*field = s.Texts(flag.Name)
+		}
+	}
+	secrets := v.Redactor()
+	for key, value := range s {
+		switch value := value.(type) {
+		case string:
+			s[key] = secrets.RedactCommand([]string{value})[0]
+		case []string:
+			s[key] = secrets.RedactCommand(value)
+		}
+	}
+}
+
 // describe returns a line for each value.
 func (s Sweep) describe() (lines []string) {
 	if command := s.Texts("command"); command != nil {
