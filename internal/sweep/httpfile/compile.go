@@ -2,6 +2,7 @@ package httpfile
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -53,6 +54,10 @@ func compile(path string, s *source, e *expander, keys *keyFinder) *File {
 			if !slices.ContainsFunc(t.url, func(p part) bool { return p.isBroken }) && !e.hasEnded() {
 				s.problems.add(err)
 			}
+		}
+		if source.noEncoding && len(f.Warnings) == 0 {
+			f.Warnings = append(f.Warnings, fmt.Sprintf("%s:%d: @no-auto-encoding has no effect: a sign that no URL or form may have is still percent-encoded. "+
+				`To send a body unchanged, write "< file"`, text.Printable(path), r.Line))
 		}
 		keys.find(&r, &t)
 		e.assign(i, source.assignments)

@@ -29,6 +29,7 @@ const (
 type File struct {
 	Path     string
 	Requests []Request
+	Warnings []string
 
 	templates []requestTemplate // one for each request
 	secrets   secretSet

@@ -303,3 +303,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestNoAutoEncoding(t *testing.T) {
+	const request = "# @no-auto-encoding\nPOST " + web + "/a\n###\n"
+	if got := mustParse(t, login+request+request).Warnings; len(got) != 1 || !strings.HasPrefix(got[0], "a.http:5: @no-auto-encoding has no effect") {
+		t.Errorf("warnings %q", got)
+	}
+	if got := mustParse(t, login).Warnings; got != nil {
+		t.Errorf("without the comment, warnings %q", got)
+	}
+}

@@ -25,6 +25,7 @@ type sourceRequest struct {
 	name        string
 	noCookies   bool
 	noRedirects bool
+	noEncoding  bool
 	method      string
 	url         []line // with its continuation lines
 	headers     []sourceHeader
@@ -159,6 +160,8 @@ func (r *sourceRequest) readDirective(l line) error {
 		r.noCookies = true
 	case "no-redirect":
 		r.noRedirects = true
+	case "no-auto-encoding":
+		r.noEncoding = true
 	case "prompt":
 		return errorAt(l.number, "@prompt is not supported: write @name = value, or @name = {{$processEnv NAME}}")
 	}

@@ -90,7 +90,11 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 		return nil, err
 	}
 	s.Framed = slices.DeleteFunc(p.inputTopics(), func(topic string) bool { return !schemas.IsFramed(topic) })
-	for _, warning := range stage.EnvWarnings(p.Env) {
+	warnings := stage.EnvWarnings(p.Env)
+	if s.RequestFile != nil {
+		warnings = append(warnings, s.RequestFile.Warnings...)
+	}
+	for _, warning := range warnings {
 		notice(warning)
 	}
 	return s, nil
