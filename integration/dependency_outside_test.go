@@ -64,3 +64,14 @@ func TestDependencyOutsideClone(t *testing.T) {
 	})
 	wantNoCopies(t, pg)
 }
+
+func TestDependencyTooManyRuns(t *testing.T) {
+	t.Parallel()
+	pg := servertest.StartPostgres(t)
+	flags := oneCell(t, newBilling(t, pg), "--parallel", "2", "--repeat", "2")
+	servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"), "ALTER ROLE "+servertest.User+" CONNECTION LIMIT 12")
+	_, p := sweepProcess(t, nil, flags, service(t, "sql-inbox", ""))
+	if want := "DATABASE_URL: the server may have too few connections for 2 runs at a time"; !strings.Contains(p.errors.String(), want) {
+		t.Errorf("the sweep does not say %q", want)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -295,13 +297,28 @@ func parallelism(b *baseline.Baseline, processors int, memory int64) (runs int, 
 		runs = min(runs, int(max(1, memory/size)))
 	}
 	for _, server := range b.Spec.Servers {
-		connections := 0
-		for _, c := range b.Load.Calls {
-			if c.Dependency == server.Spec().Name {
-				connections = 2 * c.Connections // of two instances
-			}
-		}
-		runs = min(runs, cmp.Or(server.MaxRuns(connections), runs))
+		runs = min(runs, cmp.Or(maxRuns(b, server), runs))
 	}
 	return runs, min(b.Cost.CPU/time.Duration(processors), length/time.Duration(runs))
+}
+
+// maxRuns returns how many runs a server has connections for, or 0 for no limit.
+func maxRuns(b *baseline.Baseline, server *dependency.Server) int {
+	connections := 0
+	for _, c := range b.Load.Calls {
+		if c.Dependency == server.Spec().Name {
+			connections = 2 * c.Connections // of two instances
+		}
+	}
+	return server.MaxRuns(connections)
+}
+
+// warnOfTooManyRuns names each server that may lack connections for the user's --parallel.
+func (s *session) warnOfTooManyRuns(b *baseline.Baseline, runs int) {
+	for _, server := range b.Spec.Servers {
+		if limit := maxRuns(b, server); limit > 0 && runs > limit {
+			s.notice(fmt.Sprintf("%s: the server may have too few connections for %d runs at a time, and cells are then not reached or break. "+
+				"Use --parallel %d, or raise its max_connections", server.Spec().Name, runs, limit))
+		}
+	}
 }

@@ -228,6 +228,7 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 		parallel, gap = cmp.Or(o.Parallel, 1), 0
 	}
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
+	s.warnOfTooManyRuns(b, r.Parallel)
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel})
 	done, confirmed := 0, []CellResult{}
 	cells := &scheduler{
