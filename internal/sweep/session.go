@@ -91,6 +91,9 @@ func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err
 	}
 	for {
 		b, err = s.calibrate(ctx)
+		if err == nil && !s.options.List && s.tuning.HasUntriedArchive() {
+			return s.tryArchives(ctx, b)
+		}
 		if err == nil || ctx.Err() != nil || play.IsBypass(err) {
 			return b, err
 		}
@@ -98,8 +101,21 @@ func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err
 		if dropped == "" {
 			return nil, err
 		}
-		s.notice("a JVM has failed, so the sweep begins again without " + dropped)
+		s.notice("a JVM has failed, so the sweep begins again without " + dropped + plainStartsHint)
 	}
+}
+
+const plainStartsHint = "; --plain-starts saves this attempt"
+
+// tryArchives runs the program without faults again, because a cell would blame it for a start that fails with its new archive.
+func (s *session) tryArchives(ctx context.Context, without *baseline.Baseline) (*baseline.Baseline, error) {
+	b, err := s.calibrate(ctx)
+	if err == nil || ctx.Err() != nil || play.IsBypass(err) {
+		return b, err
+	}
+	s.tuning.DropArchives()
+	s.notice("a run with the sweep's options for the JVM has failed, so the sweep goes on without a class archive" + plainStartsHint)
+	return without, nil
 }
 
 // calibrate runs the program without faults. If those runs disagree, it tries them with the input files in order.

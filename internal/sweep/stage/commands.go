@@ -64,7 +64,7 @@ func (c *Commands) program(in *Instance) (all []process.Command) {
 			output := io.MultiWriter(&c.output, &in.log)
 			cmd.Stdout, cmd.Stderr = output, output
 		}
-		tuned, env := c.config.Tuning.begin(m.Name, cmd.Env)
+		tuned, env := c.config.Tuning.begin(m.Name, cmd.Args, cmd.Env)
 		if tuned != nil {
 			output := io.MultiWriter(cmd.Stdout, tuned)
 			cmd.Env, cmd.Stdout, cmd.Stderr, in.tuned = env, output, output, append(in.tuned, tuned)

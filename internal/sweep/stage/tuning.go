@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file makes the starts of a JVM and of Node cheaper, through their environment.
@@ -37,6 +39,7 @@ type Tuning struct {
 	records    bool              // starts may write an archive
 	claimed    map[string]bool   // the processes of which a start has been asked for an archive
 	archives   map[string]string // the complete ones, by process
+	untried    map[string]bool   // the processes that have not started with their archive yet
 	hasJVM     bool
 	hasFailed  bool // a JVM has ended by itself with an error
 	isRejected bool // the same, without the archive that it was asked for
@@ -48,7 +51,7 @@ func NewTuning() (*Tuning, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Tuning{dir: dir, records: true, claimed: map[string]bool{}, archives: map[string]string{}}, nil
+	return &Tuning{dir: dir, records: true, claimed: map[string]bool{}, archives: map[string]string{}, untried: map[string]bool{}}, nil
 }
 
 // Close removes the archives.
@@ -73,6 +76,25 @@ func (t *Tuning) Retreat() (dropped string) {
 	}
 	t.isRejected, t.hasFailed = false, false
 	return dropped
+}
+
+// HasUntriedArchive reports whether a process has written an archive, and has not started with it yet. It may be unable to: a script can
+// run two JVMs, and an archive conflicts with the option AOTCache.
+func (t *Tuning) HasUntriedArchive() bool {
+	if t == nil {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return !t.isOff && len(t.untried) > 0
+}
+
+// DropArchives lets all later starts go without an archive.
+func (t *Tuning) DropArchives() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.records = false
+	clear(t.archives)
 }
 
 // Settings names what has had an effect so far, each in a phrase.
@@ -102,12 +124,27 @@ func (t *Tuning) nodeCache() string { return filepath.Join(t.dir, "node") }
 type tunedStart struct {
 	tuning  *Tuning
 	process string
-	archive string // that it is asked to write, or ""
-	isJVM   atomic.Bool
+	archive string      // that it is asked to write, or ""
+	isSeen  atomic.Bool // a JVM, in its output
+	hasJava bool        // by its command, or because the process has written an archive
 }
 
+// javaCommand matches a command or a shell line that starts a JVM.
+var javaCommand = text.Regexp(`(?:^|[\s/\\;&|(])java(?:\.exe)?\s`)
+
+// isJVM also recognizes a JVM whose output goes to a file. From Java 9 on, it creates its log before it rejects a later option.
+func (s *tunedStart) isJVM() bool {
+	if s.isSeen.Load() || s.archive == "" {
+		return s.isSeen.Load()
+	}
+	_, err := os.Stat(s.log())
+	return err == nil
+}
+
+func (s *tunedStart) log() string { return s.archive + ".log" }
+
 // begin returns an environment with the settings for one start. The start is nil if there are none.
-func (t *Tuning) begin(process string, env []string) (*tunedStart, []string) {
+func (t *Tuning) begin(process string, args, env []string) (*tunedStart, []string) {
 	if t == nil {
 		return nil, env
 	}
@@ -119,11 +156,14 @@ func (t *Tuning) begin(process string, env []string) (*tunedStart, []string) {
 	s, options, own := &tunedStart{tuning: t, process: process}, []string{quickCompiler}, valuesOf(env)
 	switch archive := t.archives[process]; {
 	case archive != "":
+		delete(t.untried, process)
+		s.hasJava = true
 		options = append(options, quietArchive, "-XX:SharedArchiveFile="+archive)
 	case t.records && !t.claimed[process] && !needsQuotes(t.dir):
 		t.claimed[process] = true
 		s.archive = filepath.Join(t.dir, fmt.Sprint(len(t.claimed), ".jsa"))
-		options = append(options, quietArchive, "-XX:ArchiveClassesAtExit="+s.archive)
+		s.hasJava = javaCommand().MatchString(strings.Join(args, " "))
+		options = append(options, "-Xlog:all=off:file="+s.log(), quietArchive, "-XX:ArchiveClassesAtExit="+s.archive)
 	}
 	env = append(env, javaVariable+"="+strings.TrimSpace(strings.Join(append(options, own[javaVariable]), " ")))
 	if _, isSet := own[nodeVariable]; !isSet {
@@ -133,14 +173,14 @@ func (t *Tuning) begin(process string, env []string) (*tunedStart, []string) {
 }
 
 func (s *tunedStart) Write(p []byte) (int, error) {
-	if !s.isJVM.Load() && bytes.Contains(p, []byte(pickedUp)) {
-		s.isJVM.Store(true)
+	if !s.isSeen.Load() && bytes.Contains(p, []byte(pickedUp)) {
+		s.isSeen.Store(true)
 	}
 	return len(p), nil
 }
 
 // isSaving reports whether the process writes an archive if it gets the time to end.
-func (s *tunedStart) isSaving() bool { return s.archive != "" && s.isJVM.Load() }
+func (s *tunedStart) isSaving() bool { return s.archive != "" && s.isJVM() }
 
 // end records how a process has ended. A killed process may have written half an archive.
 func (s *tunedStart) end(wasKilled, hasFailed bool) {
@@ -148,12 +188,12 @@ func (s *tunedStart) end(wasKilled, hasFailed bool) {
 	_, err := os.Stat(s.archive)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.hasJVM = t.hasJVM || s.isJVM.Load()
+	t.hasJVM = t.hasJVM || s.isJVM()
 	switch {
-	case hasFailed && s.isJVM.Load():
-		t.hasFailed, t.isRejected = true, t.isRejected || s.isSaving() && err != nil
+	case hasFailed && (s.isJVM() || s.hasJava):
+		t.hasFailed, t.isRejected = true, t.isRejected || s.archive != "" && err != nil
 	case !wasKilled && err == nil:
-		t.archives[s.process] = s.archive
+		t.archives[s.process], t.untried[s.process] = s.archive, true
 	}
 }
 
