@@ -138,7 +138,7 @@ func testSlots(t *testing.T, pg *servertest.Postgres) {
 		}
 		wantRows(t, db+"&replication=database", "DROP_REPLICATION_SLOT relay WAIT")
 		wantRows(t, db, list)
-		wantRows(t, db, "GRANT EXECUTE ON FUNCTION pg_drop_replication_slot(name), pg_replication_slot_advance(name, pg_lsn) TO billing; SELECT 'FROM pg_replication_slots'", "FROM pg_replication_slots")
+		wantRows(t, db, "GRANT EXECUTE ON FUNCTION pg_drop_replication_slot(name), pg_replication_slot_advance(name, pg_lsn) TO billing; WITH t(function) AS (SELECT 'FROM pg_replication_slots') TABLE t", "FROM pg_replication_slots")
 		wantOutside(t, server)
 		end(server, p)
 	})

@@ -75,7 +75,7 @@ func (c *Clone) rename(sql string, depth int) string {
 			hasCode, isGrant, hasView = depth > 0, false, false
 		case isGrant || r.s.HasOneOf(i, "grant", "revoke"):
 			isGrant = true
-		case r.s.HasOneOf(i, "do") && !r.s.HasOneOf(i+1, "update"), r.s.HasOneOf(i, "function", "procedure"):
+		case r.s.Has(i, "do") && (i == 0 || r.s.Has(i-1, ";")), r.s.HasOneOf(i-1, "create", "replace") && r.s.HasOneOf(i, "function", "procedure"):
 			hasCode = true
 		case l.Kind == sqltext.Constant && hasCode:
 			r.texts[i] = c.renameInConstant(l.Text, depth+1)
