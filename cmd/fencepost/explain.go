@@ -37,7 +37,6 @@ With --output json, a scenario file is printed as JSON. POST /scenario accepts i
 			if err != nil {
 				return err
 			}
-			s.Sweep.Redact()
 			return output.print(cmd, s, s.Describe())
 		},
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/goccy/go-yaml/ast"
 )
 
@@ -89,8 +90,8 @@ func (d *decoder) words(n ast.Node) string {
 	return text
 }
 
-// Redact removes the secrets that a report of the sweep would hide.
-func (s Sweep) Redact() {
+// redactor hides the secrets that a report of the sweep would hide.
+func (s Sweep) redactor() *text.Redactor {
 	var v flagtable.Values
 	v.Command = s.Texts("command")
 	for _, flag := range v.Flags() {
@@ -101,24 +102,17 @@ func (s Sweep) Redact() {
 			*field = s.Texts(flag.Name)
 		}
 	}
-	secrets := v.Redactor()
-	for key, value := range s {
-		switch value := value.(type) {
-		case string:
-			s[key] = secrets.RedactCommand([]string{value})[0]
-		case []string:
-			s[key] = secrets.RedactCommand(value)
-		}
-	}
+	return v.Redactor()
 }
 
-// describe returns a line for each value.
+// describe returns a line for each value, without secrets.
 func (s Sweep) describe() (lines []string) {
+	secrets := s.redactor()
 	if command := s.Texts("command"); command != nil {
-		lines = append(lines, "command "+strconv.Quote(strings.Join(command, " ")))
+		lines = append(lines, "command "+strconv.Quote(strings.Join(secrets.RedactCommand(command), " ")))
 	}
 	for _, flag := range new(flagtable.Values).Flags() {
-		for _, value := range s.Texts(flag.Name) {
+		for _, value := range secrets.RedactCommand(s.Texts(flag.Name)) {
 			lines = append(lines, flag.Name+" "+strconv.Quote(value))
 		}
 	}
