@@ -56,7 +56,7 @@ func TestProgramErrors(t *testing.T) {
 		{"an unknown outcome", Program{Command: []string{"./api"}, Allow: []string{"kill=nonsense"}}, "--allow "},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if _, err := c.program.sweep(t.Context(), new(sweepConfig)); err == nil || !strings.Contains(err.Error(), c.want) {
+			if _, err := c.program.sweep(t.Context(), t, new(sweepConfig)); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want an error with %q", err, c.want)
 			}
 		})
