@@ -168,7 +168,7 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("error UNKNOWN_SERVER_ERROR before end_txn"))
+			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("error TRANSACTION_ABORTABLE before end_txn"))
 			client := b.transactionalClient(t, "tx")
 			if writeOrAbort(t, client, "o-0") || !writeOrAbort(t, client, tt.next) {
 				t.Fatal("want that only the first commit fails")
@@ -251,8 +251,8 @@ func TestVerdictAbortAndRetry(t *testing.T) {
 		log         string
 		findings    []string
 	}{
-		{"commit rejected", "error UNKNOWN_SERVER_ERROR before end_txn", kversion.Stable(), "o o", nil},
-		{"commit rejected, with transaction version 1", "error UNKNOWN_SERVER_ERROR before end_txn", kversion.V3_9_0(), "o o", nil},
+		{"commit rejected", "error TRANSACTION_ABORTABLE before end_txn", kversion.Stable(), "o o", nil},
+		{"commit rejected, with transaction version 1", "error TRANSACTION_ABORTABLE before end_txn", kversion.V3_9_0(), "o o", nil},
 		{"commit confirmed late", "delay 300ms after end_txn", kversion.Stable(), "o o", nil},
 		{"batch reported as failed", "error UNKNOWN_SERVER_ERROR after produce", kversion.Stable(), "o o", nil},
 		{"batch reported as failed, with transaction version 1", "error UNKNOWN_SERVER_ERROR after produce", kversion.V3_9_0(), "o",
