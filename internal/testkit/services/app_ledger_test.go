@@ -17,7 +17,7 @@ type trail struct {
 }
 
 func (w *appWorld) trailOf(ref string) trail {
-	db, next := w.db, w.nextStart(0)
+	db, next := w.db, w.nextStart(ordersTopic, 0)
 	t := trail{rows: len(db.where("orders", "ref", ref)), bookings: db.booked[ref], isGivenUp: db.gaveUp[ref]}
 	t.isQueued = slices.ContainsFunc(db.where("outbox", "sent_at", ""), func(r row) bool { return w.eventOf(r["payload"]).Ref == ref && !w.app.isPassed(db, r) })
 	for _, r := range w.read(ordersTopic, 0) {

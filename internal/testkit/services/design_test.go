@@ -12,6 +12,7 @@ import (
 // A design has the choices that the author of a service makes.
 type design struct {
 	style
+	handlers
 
 	Commits     commits
 	CommitEvery time.Duration // on a timer
@@ -135,6 +136,9 @@ type flaw string
 
 // flaws returns what is wrong with a design. It goes by the choices alone.
 func (d *design) flaws() (all []flaw) {
+	if d.Flaw != "" {
+		return []flaw{d.Flaw}
+	}
 	commits := d.Commits != never // otherwise the next start reads everything again
 	canFail := d.Sink != toFile && commits || d.hasOutbox() && d.Key
 	for _, f := range []struct {
@@ -242,6 +246,7 @@ type order struct {
 	Customer string `json:"customer"`
 	Cents    int    `json:"cents"`
 	Test     bool   `json:"test"` // a service may filter it out
+	Type     string `json:"type,omitempty"`
 	Attempts int    `json:"attempts,omitempty"`
 }
 
@@ -251,7 +256,10 @@ var customers = []string{"ana", "bob", "cem", "dia"}
 
 func (d *design) orders() (all []order) {
 	for i := 1; i <= d.Records; i++ {
-		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: d.amount(i), Test: i%5 == 3}
+		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: d.amount(i), Test: i%5 == 3 && d.Handlers == 0}
+		if d.By == byField {
+			o.Type = d.word(eventTypes[d.handler(o)])
+		}
 		if d.LateCustomer {
 			o.Customer = customers[min(1, i-1)]
 		}

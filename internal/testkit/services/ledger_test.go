@@ -41,7 +41,10 @@ func (out output) of(o order) []order {
 
 // outputs returns the sink that must not repeat an order, and the end of an order's way.
 func (w *world) outputs() (unique, last output) {
-	stored, published := output{w.word("ledger"), w.store.written()}, output{w.topic(invoicesTopic), w.ordersIn(invoicesTopic)}
+	stored, published := output{w.word("ledger"), w.store.written()}, output{name: w.topic(invoicesTopic)}
+	for _, topic := range w.design.ownNames(invoicesTopic) {
+		published.invoices = append(published.invoices, w.ordersIn(topic)...)
+	}
 	switch w.design.Sink {
 	case toTopic:
 		return published, published
@@ -58,16 +61,24 @@ func (w *world) outputs() (unique, last output) {
 }
 
 func (w *world) audit() *ledger {
-	l, d := &ledger{}, w.design
+	l := &ledger{}
+	for _, input := range w.design.inputs() {
+		w.auditInput(l, input)
+	}
+	return l
+}
+
+func (w *world) auditInput(l *ledger, input string) {
+	d := w.design
 	unique, last := w.outputs()
 	unsent, dead := w.store.unsent(), w.ordersIn(deadTopic)
 	waiting := w.waitingRetries()
 	for partition := range int32(d.Partitions) {
-		next := w.nextStart(partition)
-		for _, r := range w.read(ordersTopic, partition) {
+		next := w.nextStart(input, partition)
+		for _, r := range w.read(input, partition) {
 			o, ok := w.parse(r)
 			copies := unique.of(o)
-			isWrittenAgain := (r.Offset >= next || slices.ContainsFunc(waiting, o.isSame)) && (len(copies) == 0 || !d.Key)
+			isWrittenAgain := (r.Offset >= next || slices.ContainsFunc(waiting, o.isSame)) && (len(copies) == 0 || !d.of(o).Key)
 			switch {
 			case !ok && d.OnBad == movesBad && r.Offset < next && !w.hasDeadLetter(r.Value):
 				l.Lost = append(l.Lost, "a bad record")
@@ -88,7 +99,6 @@ func (w *world) audit() *ledger {
 			}
 		}
 	}
-	return l
 }
 
 func (w *world) hasDeadLetter(value []byte) bool {
@@ -100,7 +110,9 @@ func (w *world) hasDeadLetter(value []byte) bool {
 }
 
 func (w *world) isAboutToRepeat(o order) bool {
-	return !w.design.dropsRepeats() && !w.design.hasOutbox() && w.services[len(w.services)-1].retrying[o.ID] > 0
+	last := w.services[len(w.services)-1]
+	isRetrying := slices.ContainsFunc(append([]*service{last}, last.others...), func(s *service) bool { return s.retrying[o.ID] > 0 })
+	return !w.design.of(o).dropsRepeats() && !w.design.hasOutbox() && isRetrying
 }
 
 // ask sends a request of the audit, after the fault rules are gone.
@@ -134,8 +146,8 @@ func (w *world) ordersIn(topic string) (all []order) {
 }
 
 // nextStart returns the offset at which the service would begin now.
-func (w *world) nextStart(partition int32) int64 {
-	committed := w.ask(w.offsetFetchRequest(mainGroup, ordersTopic, partition, false)).(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset
+func (w *world) nextStart(input string, partition int32) int64 {
+	committed := w.ask(w.offsetFetchRequest(groupOf(input), input, partition, false)).(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0].Offset
 	if committed < 0 && w.design.Latest {
 		return 1 << 62
 	}

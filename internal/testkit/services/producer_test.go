@@ -70,7 +70,7 @@ func (p *producer) commit(c *consumer, all offsets) error {
 		return err
 	}
 	p.isOpen = true
-	topic := kmsg.TxnOffsetCommitRequestTopic{Topic: p.world.topic(ordersTopic)}
+	topic := kmsg.TxnOffsetCommitRequestTopic{Topic: p.world.topic(c.input())}
 	for _, partition := range slices.Sorted(maps.Keys(all)) {
 		topic.Partitions = append(topic.Partitions, kmsg.TxnOffsetCommitRequestTopicPartition{Partition: partition, Offset: all[partition], LeaderEpoch: -1})
 	}

@@ -84,7 +84,7 @@ func (s *service) retry(r *kgo.Record) {
 		o.Attempts = 2
 	}
 	s.sleep(s.RetryAfter)
-	for s.write(o) != nil && s.CallTimeout == 0 {
+	for s.write(s.design, o) != nil && s.CallTimeout == 0 {
 		s.sleep(backoff)
 	}
 }

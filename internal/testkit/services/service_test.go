@@ -18,9 +18,11 @@ type service struct {
 	*design
 	*client
 	start    int // how many processes the run had before
+	input    string
 	consumer *consumer
 	producer *producer
 	meter    meter
+	others   []*service // in the same process, one for each further topic
 
 	open       []*kgo.Record // taken, and not done
 	taken      offsets       // after the last record that it has taken
@@ -41,27 +43,26 @@ type service struct {
 
 func newService(p *proc, start int) *service {
 	s := &service{
-		design: p.world.design, client: &client{proc: p}, start: start,
+		design: p.world.design, client: &client{proc: p}, start: start, input: ordersTopic,
 		taken: offsets{}, committed: offsets{}, known: map[string]bool{}, knownUpTo: offsets{0: 0}, retrying: map[string]int{},
 	}
 	if s.ForgetsTable {
 		s.knownUpTo[0] = p.world.customersRead.Load()
-	}
-	p.onTerm = func() {
-		if s.stopping = true; !s.Graceful || s.consumer == nil {
-			p.exit(terminated)
-		}
 	}
 	return s
 }
 
 func (s *service) main() {
 	s.sleep(s.Startup)
-	s.producer, s.meter = s.newProducer(s.transactionalID()), s.newMeter()
-	if s.Assigns {
-		s.consumer = &consumer{client: s.client, positions: offsets{0: 0}}
-	} else {
-		s.consumer = s.subscribe(mainGroup, s.Latest, s.revoke)
+	s.connectClients()
+	running, ended := len(s.others), signal{}
+	for _, other := range s.others {
+		s.spawn(func() {
+			other.connectClients()
+			other.consume()
+			running--
+			ended.notify()
+		})
 	}
 	if s.Counts {
 		s.spawn(s.count)
@@ -72,6 +73,32 @@ func (s *service) main() {
 	if s.OnFailure == retriesByTopic {
 		s.spawn(s.readRetries)
 	}
+	s.consume()
+	s.waitUntil(&ended, func() bool { return running == 0 })
+	s.exit(0)
+}
+
+func (s *service) terminate() {
+	for _, each := range append([]*service{s}, s.others...) {
+		each.stopping = true
+	}
+	if !s.Graceful || s.consumer == nil {
+		s.exit(terminated)
+	}
+}
+
+func (s *service) connectClients() {
+	s.producer, s.meter = s.newProducer(s.transactionalID()), s.newMeter()
+	if s.Assigns {
+		s.consumer = &consumer{client: s.client, positions: offsets{0: 0}}
+	} else {
+		s.consumer = s.subscribe(groupOf(s.input), s.Latest, s.revoke)
+		s.consumer.source = s.input
+	}
+}
+
+// consume handles the orders of one topic until SIGTERM.
+func (s *service) consume() {
 	if s.CommitEvery > 0 {
 		s.spawn(s.commitOnTimer)
 	}
@@ -87,7 +114,6 @@ func (s *service) main() {
 	}
 	s.release()
 	s.consumer.leave()
-	s.exit(0)
 }
 
 func (s *service) transactionalID() *string {
@@ -95,9 +121,9 @@ func (s *service) transactionalID() *string {
 	case s.Commits != inTransaction:
 		return nil
 	case s.NewTxnID:
-		return new(fmt.Sprint("billing-start-", s.start))
+		return new(fmt.Sprint(groupOf(s.input), "-start-", s.start))
 	}
-	return new("billing-" + s.env["FENCEPOST_INSTANCE"])
+	return new(groupOf(s.input) + "-" + s.env["FENCEPOST_INSTANCE"])
 }
 
 const maxKept = 10
@@ -223,27 +249,29 @@ func (s *service) writeBad(value []byte) error {
 func (s *service) work(r *kgo.Record) {
 	o, _ := s.parse(r)
 	s.sleep(s.WorkTime)
-	cents, attempts := o.Cents*s.rateOf(o), 0
+	d := s.choose(o)
+	cents, attempts := o.Cents*s.rateOf(d, o), 0
 	write := func() error {
 		attempts++
 		invoice := o
 		invoice.Cents = cents
-		if s.AddsAtRetry {
+		if d.AddsAtRetry {
 			invoice.Cents *= attempts
 		}
 		if s.Attempts {
 			invoice.Attempts = attempts
 		}
-		return s.write(invoice)
+		return s.write(d, invoice)
 	}
-	s.attempt(o, write)
+	s.attempt(d, o, write)
 	if s.WritesTwice {
-		s.attempt(o, write)
+		s.attempt(d, o, write)
 	}
+	s.world.done.Store(o.number(), true)
 	s.done(r)
 }
 
-func (s *service) rateOf(o order) int {
+func (s *service) rateOf(d *design, o order) int {
 	if s.Rate == 0 {
 		return 1
 	}
@@ -254,13 +282,13 @@ func (s *service) rateOf(o order) int {
 			return response.Rate
 		}
 		s.complain(o, cmp.Or(err, errors.New("the response has no rate")))
-		if s.DefaultsRate {
+		if d.DefaultsRate {
 			return 0
 		}
 	}
 }
 
-func (s *service) write(o order) error {
+func (s *service) write(d *design, o order) error {
 	switch {
 	case s.Sink == toTopic:
 		return s.publish(o)
@@ -271,26 +299,26 @@ func (s *service) write(o order) error {
 		s.locksFile.Add(-1)
 		return nil
 	case s.Sink == toAPI:
-		return s.charge(o)
+		return s.charge(d, o)
 	}
-	return s.call(s.insertStatement(), "", o, nil)
+	return s.call(s.own(s.insertStatement(), s.handler(o)), "", o, nil)
 }
 
-func (s *service) charge(o order) error {
+func (s *service) charge(d *design, o order) error {
 	key := ""
-	if s.Key {
+	if s.of(o).Key {
 		key = o.ID
 	}
 	var response struct{ Errors bool }
-	err := s.call(postCharge, key, o, &response)
-	if err == nil && response.Errors && !s.IgnoresBody {
+	err := s.call(s.own(postCharge, s.handler(o)), key, o, &response)
+	if err == nil && response.Errors && !d.IgnoresBody {
 		return errors.New("the charge is rejected")
 	}
 	return err
 }
 
 func (s *service) publish(o order) error {
-	return s.produce(invoicesTopic, s.encode(o))
+	return s.produce(s.own(invoicesTopic, s.handler(o)), s.encode(o))
 }
 
 // produce exits if the producer is fenced.
@@ -319,7 +347,7 @@ func (s *service) complain(o order, err error) {
 }
 
 // attempt makes a write, and returns when the service takes it for done.
-func (s *service) attempt(o order, write func() error) {
+func (s *service) attempt(d *design, o order, write func() error) {
 	err := errors.New("the connection is closed")
 	if !s.isBroken {
 		err = write()
@@ -333,9 +361,9 @@ func (s *service) attempt(o order, write func() error) {
 		s.retrying[o.ID]++
 		s.sleep(max(s.RetryAfter, backoff))
 		s.retrying[o.ID]--
-		s.attempt(o, write)
+		s.attempt(d, o, write)
 	}
-	switch s.OnFailure {
+	switch d.OnFailure {
 	case exitsAtFailure:
 		if s.CommitsAtExit {
 			s.consumer.commit(s.consumer.positions)
@@ -373,7 +401,7 @@ func (s *service) sendOutbox() {
 		if s.ClaimsRows && s.call(updateOutbox, "", m, nil) != nil {
 			return
 		}
-		s.attempt(m.Order, func() error { return s.publish(m.Order) })
+		s.attempt(s.design, m.Order, func() error { return s.publish(m.Order) })
 		if !s.ClaimsRows && s.call(updateOutbox, "", m, nil) != nil {
 			return
 		}

@@ -38,8 +38,8 @@ func (s *store) write(o order) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first := slices.IndexFunc(s.invoices, o.isSame)
-	isDropped := s.design.Key && first >= 0
-	if !isDropped || s.design.AddsAgain {
+	isDropped := s.design.of(o).Key && first >= 0
+	if !isDropped || s.design.of(o).AddsAgain {
 		s.added = append(s.added, o)
 	}
 	if isDropped {
@@ -138,7 +138,7 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			s.markSent(m.Serial)
 		}
 	default:
-		if read(&m.Order) && !s.write(m.Order) && d.RejectsRepeat {
+		if r.Method != http.MethodGet && read(&m.Order) && !s.write(m.Order) && d.RejectsRepeat {
 			w.WriteHeader(http.StatusConflict)
 		}
 		io.WriteString(w, "{}")
@@ -198,9 +198,10 @@ func (db database) Tables(context.Context, func(string) bool) ([]dependency.Tabl
 
 func (db database) invoiceTables() []dependency.Table {
 	d := db.design
-	var invoices []row
+	byTable := map[string][]row{}
 	for _, o := range db.invoices {
-		invoices = append(invoices, row{"order_id": o.ID, "cents": strconv.Itoa(o.Cents), "attempts": strconv.Itoa(o.Attempts)})
+		table := d.own("ledger", d.handler(o))
+		byTable[table] = append(byTable[table], row{"order_id": o.ID, "cents": strconv.Itoa(o.Cents), "attempts": strconv.Itoa(o.Attempts)})
 	}
 	var counter []string
 	if d.Attempts {
@@ -210,9 +211,13 @@ func (db database) invoiceTables() []dependency.Table {
 	case !d.hasTable():
 		return nil
 	case d.Sink != toBalance:
-		return []dependency.Table{d.table("ledger", append([]string{"order_id", "cents"}, counter...), invoices)}
+		var tables []dependency.Table
+		for _, name := range d.ownNames("ledger") {
+			tables = append(tables, d.table(name, append([]string{"order_id", "cents"}, counter...), byTable[name]))
+		}
+		return tables
 	case d.Key:
-		return []dependency.Table{db.balances(), d.table("inbox", append([]string{"order_id"}, counter...), invoices)}
+		return []dependency.Table{db.balances(), d.table("inbox", append([]string{"order_id"}, counter...), byTable["ledger"])}
 	}
 	return []dependency.Table{db.balances()}
 }

@@ -98,6 +98,9 @@ func sweepDesign(t *testing.T, d *design, change func(*sweep.Options)) *swept {
 // program returns the flags that the manual asks for.
 func (d *design) program(t *testing.T) spec.Program {
 	p := spec.Program{Command: []string{"billing"}, Inputs: []string{writeInput(t, d.style, d.topic(ordersTopic), d.orders())}}
+	if d.Handlers > 0 {
+		p.Inputs = d.handlerInputs(t)
+	}
 	if d.Joins {
 		var rows []map[string]string
 		for _, name := range customers {
@@ -108,11 +111,11 @@ func (d *design) program(t *testing.T) spec.Program {
 	if d.Sink == toFile {
 		p.Effects = "cat ledger"
 	}
-	if d.hasTable() || d.Sink == toAPI || d.Audit || d.Rate > 0 {
+	if d.hasTable() || d.Sink == toAPI || d.Audit || d.Rate > 0 || d.By == byState || d.Depends || d.Sink == toFile && d.Handlers > 1 {
 		p.Dependencies = []string{storeVariable + "=stub"}
 	}
 	if d.Sink == toAPI {
-		p.Calls = []string{postCharge}
+		p.Calls = d.ownNames(postCharge)
 	}
 	if d.HasResponse {
 		p.Responses = []string{writeInput(t, style{}, storeVariable, []map[string]bool{{"errors": true}})}

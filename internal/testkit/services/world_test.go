@@ -36,6 +36,7 @@ type world struct {
 	store  *store
 
 	customersRead atomic.Int64 // by any process
+	done          sync.Map     // the numbers of the orders that a process has finished
 
 	prelude func(*proc) // what each process does first; may be nil
 
@@ -54,10 +55,15 @@ const firstBrokerPort = 9092
 func newWorld(d *design, l stage.Launch) (*world, error) {
 	options := []fencepost.Option{
 		fencepost.InMemory(), fencepost.Seed(42), fencepost.CountWorkload(), fencepost.OnKill(l.Kill),
-		fencepost.Topic(d.topic(ordersTopic), d.Partitions), fencepost.Topic(d.topic(deadTopic), 1),
+		fencepost.Topic(d.topic(deadTopic), 1),
+	}
+	for _, topic := range d.inputs() {
+		options = append(options, fencepost.Topic(d.topic(topic), d.Partitions))
 	}
 	if d.Sink == toTopic || d.hasOutbox() {
-		options = append(options, fencepost.Topic(d.topic(invoicesTopic), 1))
+		for _, topic := range d.ownNames(invoicesTopic) {
+			options = append(options, fencepost.Topic(d.topic(topic), 1))
+		}
 	}
 	if d.OnFailure == retriesByTopic {
 		options = append(options, fencepost.Topic(d.topic(retryTopic), d.Partitions))
@@ -94,6 +100,11 @@ func (w *world) Start(c process.Command) (stage.Process, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	s := newService(p, len(w.services))
+	for _, topic := range w.design.inputs()[1:] {
+		other := newService(p, s.start)
+		other.input, s.others = topic, append(s.others, other)
+	}
+	p.onTerm = s.terminate
 	w.services = append(w.services, s)
 	p.logf("started")
 	p.start(s.main)
