@@ -144,6 +144,9 @@ func (v *values) explainAmount(s *Subject, excess, change *big.Rat, holderOf fun
 			s.Input = fitting[0]
 		}
 	}
+	if s.Means == Lost && s.Input != NoInput { // its own amount is missing, whatever the others add
+		s.Holder = holderOf(s.Input)
+	}
 	if s.Means == "" && more*grown < 0 && slices.ContainsFunc(inputs, isHeld) {
 		s.Holder = Holder{Sink: weakestHolder(inputs, holderOf).Sink, Has: HasOther}
 	}
@@ -180,6 +183,15 @@ func (s sample) hasNamesake(path string) bool {
 	return false
 }
 
+// minAmount is the least number that is unlikely to be a version, a flag or a count of attempts.
+const minAmount = 100
+
+// copiesAmount reports whether a sample is an amount that the input has under the same name.
+func (s sample) copiesAmount(path string) bool {
+	n, ok := amountIn(s.values[0])
+	return ok && math.Abs(n) >= minAmount && len(s.values) == 1 && s.hasNamesake(path)
+}
+
 // followsInput reports whether each value of a field is a copy from its own input record, or a multiple of one of its numbers.
 func followsInput(path string, samples []sample) bool {
 	var values []string
@@ -187,8 +199,8 @@ func followsInput(path string, samples []sample) bool {
 		values = append(values, s.values...)
 	}
 	values = slices.Compact(slices.Sorted(slices.Values(values)))
-	if len(values) < minFollowing {
-		return false
+	if len(values) < minFollowing { // the few outputs of a rare handler
+		return len(samples) > 0 && len(samples) < minFollowing && !slices.ContainsFunc(samples, func(s sample) bool { return !s.copiesAmount(path) })
 	} else if arePositions(values) { // only an equal name tells a copy from a sequence number
 		return !slices.ContainsFunc(samples, func(s sample) bool { return len(s.values) > 1 || !s.hasNamesake(path) })
 	}

@@ -24,6 +24,23 @@ func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 	return slices.Compact(inputs), slices.Compact(append(numbers, named...))
 }
 
+// Shared returns the first input record for each word of a record that several input records have in place of a word of their own.
+func (x *Index) Shared(r *Record) (firsts []int) {
+	s := scanner{index: x}
+	for _, seen := range s.sightings(r) {
+		if w := &x.words[seen.word]; w.tier == shared {
+			firsts = append(firsts, int(w.input))
+		}
+	}
+	return slices.Compact(firsts)
+}
+
+// SharesWord reports whether an input record has any word of a text.
+func (x *Index) SharesWord(input int, text string) (found bool) {
+	eachWord([]byte(text), func(word []byte) { found = found || x.Mentions(input, string(word)) })
+	return found
+}
+
 // Mentions reports whether an input record has a word.
 func (x *Index) Mentions(input int, word string) (found bool) {
 	eachField(&x.input[input].Record, func(_ int, field []byte) { found = found || hasWord(field, word) })

@@ -134,6 +134,8 @@ type Sink struct {
 	Ordered int `json:"ordered,omitempty"`
 	// PerRecord has the least and the most outputs of an input record that has any. It is nil unless words show that.
 	PerRecord []int `json:"per_record,omitempty"`
+	// Traced is the number of input records that PerRecord is about.
+	Traced int `json:"traced,omitempty"`
 	// Twice says that each output has an equal one.
 	Twice bool `json:"twice,omitempty"`
 }
@@ -208,6 +210,9 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 		}
 		if r.fields[sink] == nil && s.Method != NotAtAll {
 			s.Skipped = unowned(&s, e, rules.Tables[sink])
+		}
+		if s.PerRecord != nil && w != nil {
+			s.Traced = len(w.records)
 		}
 		s.Twice = s.PerRecord != nil && areAllRepeated(rules.readable(sink, a[sink]))
 		r.sinks, r.expectations[sink] = append(r.sinks, s), e

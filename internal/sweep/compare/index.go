@@ -130,6 +130,9 @@ func (x *Index) Name(i int) string {
 	return "record " + strconv.Itoa(i+1)
 }
 
+// HasOwnWord reports whether an input record has a word that no other has. Only then can an output or a call name it.
+func (x *Index) HasOwnWord(i int) bool { return x.names[i] >= 0 && x.words[x.names[i]].tier != shared }
+
 // Find returns the input record that an identity belongs to, or NoInput.
 func (x *Index) Find(id string) int {
 	s := scanner{index: x}

@@ -99,7 +99,7 @@ func expectValues(x *Index, clock Clock, columns []Column, early, a, b []Record)
 		case c.Generated || slices.Contains(v.identity, c):
 		case !c.Numeric && v.isState(c, other):
 			v.states = append(v.states, c)
-		case c.Numeric && !isConstantCounter(c, early, a) && !clock.areTimes(v.changesOf(c)) && !slices.ContainsFunc(v.want.ids, disagree):
+		case c.Numeric && !isConstantCounter(c, early, a, v.isOfRareRecords()) && !clock.areTimes(v.changesOf(c)) && !slices.ContainsFunc(v.want.ids, disagree):
 			v.amounts = append(v.amounts, c)
 		}
 	}
@@ -146,14 +146,19 @@ func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
 	})
 }
 
-// minConstantRows is the number of rows from which equal integers are no amounts.
+// isOfRareRecords reports whether a table has few rows only because few input records add one.
+func (v *values) isOfRareRecords() bool {
+	return len(v.early.ids) == 0 && len(v.identity) > 0 && len(v.want.ids) > 0 && !v.isMerged() && v.index.Len() >= minConstantRows+len(v.want.ids)
+}
+
+// minConstantRows is the number of rows from which equal integers are no amounts, unless the rows are those of a rare handler.
 const minConstantRows = 3
 
 // isConstantCounter reports whether a column has one integer in all rows, which the input has raised by at most 1. A counter of deliveries
 // has that without faults. A greater change is an amount, also if it is the same in all rows.
-func isConstantCounter(c Column, early, rows []Record) bool {
+func isConstantCounter(c Column, early, rows []Record, isRare bool) bool {
 	differs := func(row Record) bool { return string(cell(&row, c.Name)) != string(cell(&rows[0], c.Name)) }
-	if !c.Integer || len(rows) < minConstantRows || slices.ContainsFunc(rows, differs) {
+	if !c.Integer || len(rows) < minConstantRows && !isRare || slices.ContainsFunc(rows, differs) {
 		return false
 	}
 	value := func(row *Record) int64 {
