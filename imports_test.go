@@ -88,6 +88,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/lists":     nil,
 	"internal/sweep/phrase":    inSweep("compare stage"),
 	"internal/sweep/spec":      inSweep("compare dependency httpfile lists pace phrase process stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/kinds":     inSweep("compare phrase"),
 	"internal/sweep/cell":      inSweep("compare dependency spec stage trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording": inSweep("cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
 	"internal/sweep/baseline":  inSweep("cell compare dependency httpfile lists pace phrase process recording spec stage state story trace", "internal/verdict"),
@@ -225,7 +226,7 @@ func listPackages(t *testing.T) (all []goPackage) {
 // TestPurePackages checks the packages that have no clock and no I/O.
 func TestPurePackages(t *testing.T) {
 	clock := regexp.MustCompile(`\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)\(|"(os|os/exec|net|net/http|context)"`)
-	for _, dir := range inSweep("pace compare state story baseline cause judge") {
+	for _, dir := range inSweep("pace compare state story kinds baseline cause judge") {
 		files, _ := filepath.Glob(dir + "/*.go")
 		if len(files) == 0 {
 			t.Errorf("%s has no source", dir)
