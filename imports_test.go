@@ -91,7 +91,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/kinds":     inSweep("compare phrase"),
 	"internal/sweep/cell":      inSweep("compare dependency spec stage trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording": inSweep("cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
-	"internal/sweep/baseline":  inSweep("cell compare dependency httpfile lists pace phrase process recording spec stage state story trace", "internal/verdict"),
+	"internal/sweep/baseline":  inSweep("cell compare dependency httpfile kinds lists pace phrase process recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile lists pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/cause":     inSweep("baseline cell compare dependency lists phrase recording stage story trace"),
 	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile lists pace phrase recording spec stage state story trace", "internal/verdict"),
@@ -100,7 +100,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/report":    inSweep("baseline cell compare judge lists story trace", "internal/sweep"),
 
 	// What the command, scenario files and the Go API share.
-	"internal/sweep/flagtable": inSweep("baseline", "internal/recordfile", "internal/sweep"),
+	"internal/sweep/flagtable": inSweep("baseline spec", "internal/recordfile", "internal/sweep"),
 	"internal/sweep/launch":    inSweep("play stage"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.

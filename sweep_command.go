@@ -69,6 +69,7 @@ type Program struct {
 	Baseline string // the file with the JSON report of an earlier sweep; only new bugs fail the test
 	Report   string // a file that gets the report: JSON for .json, JUnit for .xml, a page for .html, else text
 	Repeat   int    // how often each cell runs
+	MaxKinds int    // of records, or further kinds of requests, that get cells; 0 for the default
 	List     bool   // stop after the runs without faults, and log the cells
 
 	Allow []string // PATTERN[=OUTCOME] of the cells that may break
@@ -188,7 +189,7 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*sweep.Resul
 func (p *Program) values(c *sweepConfig) *flagtable.Values {
 	program := spec.Program{
 		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
-		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat,
+		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat, MaxKinds: p.MaxKinds,
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,

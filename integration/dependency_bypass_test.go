@@ -149,7 +149,7 @@ func TestDependencyBypass(t *testing.T) {
 		r := sweepCommand(t, nil, append(flags, reporting(database+"?sslmode=disable")...), service(t, "sql-pools", "reads"))
 		wantBypassNote(t, r, "the program connects to your database")
 		wantBypassNote(t, r, "cannot tell by whom")
-		wantRows(t, database, "4") // of three runs without faults, and the cell
+		wantRows(t, database, "5") // of three runs without faults, the second delivery, and the cell
 	})
 	run("the user's psql and another sweep", !quick, func(t *testing.T, database string) {
 		args := slices.Concat(sweep, oneCell(t, database), reporting(database+"?sslmode=disable"), service(t, "sql-pools", "reads"))

@@ -2,16 +2,16 @@ package fault
 
 import "github.com/fencepostmq/fencepost/internal/wire"
 
-// An aim limits one rule to some connections.
+// An aim limits one rule to some requests.
 type aim struct {
 	text string // of the rule, in canonical form
-	hits func(*wire.Conn) bool
+	hits func(*wire.Request) bool
 }
 
-func (a aim) misses(r *activeRule, c *wire.Conn) bool { return r.text == a.text && !a.hits(c) }
+func (a aim) misses(r *activeRule, req *wire.Request) bool { return r.text == a.text && !a.hits(req) }
 
-// Aim lets a rule see only the requests of some connections, also if it is added later. It replaces an earlier aim.
-func (in *Injector) Aim(rule string, hits func(*wire.Conn) bool) error {
+// Aim lets a rule see only some requests, also if it is added later. It replaces an earlier aim.
+func (in *Injector) Aim(rule string, hits func(*wire.Request) bool) error {
 	r, err := Parse(rule)
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 
 func TestAim(t *testing.T) {
 	s := newInjector(t, newBroker(), "disconnect after produce topic=audit")
-	if err := s.Aim("disconnect  before produce", func(c *wire.Conn) bool { return c.ID == 2 }); err != nil {
+	if err := s.Aim("disconnect  before produce", func(r *wire.Request) bool { return r.Conn.ID == 2 }); err != nil {
 		t.Fatal(err)
 	}
 	add(t, s, "disconnect before produce")

@@ -167,7 +167,7 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 	var first *activeRule
 	for _, a := range rules {
 		switch {
-		case in.aim.misses(a, req.Conn), !a.check(targets):
+		case in.aim.misses(a, req), !a.check(targets):
 		case a.rule.needsRecords() && !returnsRecords(reply.Result):
 			a.noRecords++
 		case first != nil:

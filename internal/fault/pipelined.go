@@ -55,7 +55,7 @@ func (in *Injector) count(phase Phase, req *wire.Request, result kmsg.Response) 
 	sender := target{node: int64(req.Node()), client: req.Client}
 	targets := in.targetsLocked(rules, req, result)
 	for _, a := range rules {
-		if !a.canFireOn(&sender) && !in.aim.misses(a, req.Conn) && a.check(targets) {
+		if !a.canFireOn(&sender) && !in.aim.misses(a, req) && a.check(targets) {
 			a.matched++
 		}
 	}

@@ -102,12 +102,17 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	return baseline.Calibrate(s, false, a, b)
 }
 
-// calibrateService runs a service a third time if it has dependencies, to find their points.
+// calibrateService runs a service a third time if it has dependencies or several kinds of records, to find the calls and writes of each.
 func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Recording) (*baseline.Baseline, error) {
 	s := c.at.Spec
 	base, err := baseline.Calibrate(s, true, a, b)
-	if err != nil || len(s.DependencySpecs) == 0 || s.Input.Len() == 0 {
+	if err != nil || s.Input.Len() == 0 {
 		return base, err
+	}
+	base.FindKinds(a, b)
+	if len(s.DependencySpecs) == 0 && len(base.Load.Kinds) < 2 {
+		base.FindSteps(nil)
+		return base, nil
 	}
 	c.at.Baseline = base
 	r, err := c.play(ctx, play.FindPoints, cell.Trial{})
@@ -119,6 +124,7 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Record
 			base.Load.Calls[i].Points, base.Load.Calls[i].Record = calls.Points, calls.Record
 		}
 	}
+	base.FindSteps(r)
 	return base, nil
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -32,12 +33,13 @@ type CellResult struct {
 	Output      string          `json:"output"`                 // the end of what the program printed
 	FirstOutput string          `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
-	compared  bool            // the outcome is that of the comparison
-	sequel    string          // see Recording.Sequel
-	sightings []Bug           // the bugs of each run
-	notes     []baseline.Note // for the result of the sweep
-	followUps []string        // the faults that it calls for, see Fault.Follows
-	strays    []string        // the sinks outside the usual flow that the run has written to
+	compared  bool                 // the outcome is that of the comparison
+	sequel    string               // see Recording.Sequel
+	sightings []Bug                // the bugs of each run
+	notes     []baseline.Note      // for the result of the sweep
+	followUps []string             // the faults that it calls for, see Fault.Follows
+	doubled   []compare.Difference // by the run that delivers all input again
+	strays    []string             // the sinks outside the usual flow that the run has written to
 }
 
 // Excuses are the reasons why a problem does not break its cell.
@@ -56,41 +58,16 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, strays: v.Strays, compared: v.Compared,
 		followUps: faults.FollowUpsOf(r, b), sequel: r.Sequel(),
 	}
+	if r.Cell.Fault == cell.Replay {
+		c.doubled = faults.DoubledIn(r, b)
+	}
+	c.findHandlers(r, b)
 	if rules.IsGentle {
 		excused.Allowed = allowancesFor(&b.Load, r.Cell, excused.Allowed)
 	}
 	c.conclude(excused)
 	c.sightings = c.bugs()
 	return c
-}
-
-// JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
-func JudgeInOrder(first, again CellResult) CellResult {
-	first.Seconds += again.Seconds
-	if len(again.sightings) > 0 {
-		first.BrokeAgain, first.sightings = new(true), append(first.sightings, again.sightings...)
-	}
-	if len(again.sightings) > 0 || again.Outcome == cell.NotReached {
-		return first
-	}
-	for i, p := range first.Problems {
-		if dependsOnOrder(p) {
-			first.Problems[i] = judge.Problem{
-				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Key: "order",
-				Text:   p.Text + "; the cell passes if each input file is whole before the next",
-				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, this cell is no concern",
-			}
-		}
-	}
-	first.Report = ""
-	first.conclude(Excuses{})
-	first.sightings = first.bugs()
-	return first
-}
-
-// dependsOnOrder reports whether the order of several inputs can explain a problem.
-func dependsOnOrder(p judge.Problem) bool {
-	return p.IsBug() && (p.Outcome == cell.Lost || p.Outcome == cell.Unexpected)
 }
 
 // JudgeUnconfirmed excuses the new bugs of a sweep that only one run has shown, because an earlier sweep may have missed them by chance.

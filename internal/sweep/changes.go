@@ -83,6 +83,16 @@ func knownBugs(earlier *Result) []Bug {
 	return tallyOf(earlier.Cells, (*judge.Problem).IsBug).order
 }
 
+// cellsWithBugs returns the names of the cells in which an earlier report has a bug.
+func cellsWithBugs(earlier *Result) (names []string) {
+	for _, c := range earlier.Cells {
+		if len(c.bugs()) > 0 {
+			names = append(names, c.Name())
+		}
+	}
+	return names
+}
+
 // isConfirmed reports whether two runs have shown a bug.
 func isConfirmed(b Bug, cells []CellResult) bool {
 	runs := 0

@@ -31,7 +31,7 @@ func tried(cells []CellResult) (phrases []string) {
 	places := make(map[string][]string)
 	for _, c := range cells {
 		if kind := kindOf(c.Cell, c.Call); c.Outcome != cell.NotReached && c.Outcome != cell.CouldNotRun {
-			kinds, places[kind] = lists.AppendNew(kinds, kind), lists.AppendNew(places[kind], c.Process+":"+c.API+"/"+c.Position)
+			kinds, places[kind] = lists.AppendNew(kinds, kind), lists.AppendNew(places[kind], c.Process+":"+c.API+"/"+placeName(c))
 		}
 	}
 	for _, kind := range kinds {
@@ -39,6 +39,14 @@ func tried(cells []CellResult) (phrases []string) {
 		phrases = append(phrases, strings.NewReplacer("{}", fmt.Sprint(n, " of its requests to Kafka"), "#", text.Plural(n, "call")).Replace(kind))
 	}
 	return phrases
+}
+
+// placeName is the same for the same call or request of several kinds of records.
+func placeName(c CellResult) string {
+	if c.Request != "" {
+		return c.Position
+	}
+	return cell.WithoutKind(c.Position) + c.Call
 }
 
 // notReached returns the kinds of faults of which no cell was reached.
@@ -60,7 +68,9 @@ func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untri
 		f := faults.Of(t.Cell)
 		switch {
 		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Service && !t.IsFirst():
-		case f.Follows != nil: // it may not apply
+		case f.Follows != nil, t.IsRedundant: // it may not apply
+		case t.Kind != "" && b.Load.Upstream:
+			left = lists.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Load):
 			left = lists.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
 		case f.IsGentle(t.Cell) && b.Load.Upstream:
@@ -105,7 +115,7 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	}
 	hasOrder := b.Reference != nil && slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })
 	switch {
-	case b.App != nil:
+	case b.App != nil, !b.Service && b.Compares():
 	case !b.Survey.Ordered && b.Load.Produces > 0:
 		left = append(left, cell.Untried{What: "order", Flag: "--ordered"})
 	case b.Survey.Ordered && b.Service && !hasOrder:

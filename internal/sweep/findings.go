@@ -13,11 +13,12 @@ import (
 
 // This file groups the problems of all cells by what has to change.
 
-// A Finding is one mistake of one process, with the problems of all cells that it explains. Its Problem is that of the first cell.
+// A Finding is one mistake of one process or handler, with the problems of all cells that it explains. Its Problem is that of the first cell.
 type Finding struct {
 	judge.Problem
 	Cells   []string `json:"cells"`
 	Sinks   []string `json:"sinks,omitempty"`  // of all its problems
+	Kinds   []string `json:"kinds,omitempty"`  // the same, if the mistake is one of a handler and the input has several kinds
 	Moments []string `json:"moments"`          // what happened in these cells, each once
 	Repeat  string   `json:"repeat,omitempty"` // a command that repeats the first cell; the caller of Run sets it
 
@@ -27,7 +28,8 @@ type Finding struct {
 // A sighting is a problem in its cell.
 type sighting struct {
 	*judge.Problem
-	cell *CellResult
+	cell    *CellResult
+	handler int // the same for problems in one handler; 0 if it may be any
 }
 
 // Cell returns the result of the first cell of a finding.
@@ -39,7 +41,7 @@ func (r *Result) Cell(f *Finding) *CellResult {
 func findingsOf(cells []CellResult) []Finding {
 	all := []Finding{}
 	for _, s := range sightingsOf(cells) {
-		i := slices.IndexFunc(all, func(f Finding) bool { return f.hasCauseOf(s.Problem) })
+		i := slices.IndexFunc(all, func(f Finding) bool { return f.hasCauseOf(s.Problem) && f.mayBeIn(s) })
 		if i < 0 {
 			i = slices.IndexFunc(all, func(f Finding) bool { return slices.ContainsFunc(f.members, s.follows) })
 		}
@@ -63,15 +65,16 @@ func sightingsOf(cells []CellResult) (all []sighting) {
 	for i := range cells {
 		for j := range cells[i].Problems {
 			if p := &cells[i].Problems[j]; p.Breaks || p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided {
-				all = append(all, sighting{p, &cells[i]})
+				all = append(all, sighting{Problem: p, cell: &cells[i]})
 			}
 		}
 	}
+	setHandlers(all)
 	standing := func(s sighting) int {
 		return slices.Index([]bool{s.Mistake != "" && s.Breaks, s.Mistake != "", s.Breaks, true}, true)
 	}
 	slices.SortStableFunc(all, func(a, b sighting) int {
-		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), a.cell.flakiness()-b.cell.flakiness())
+		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), min(1, b.handler)-min(1, a.handler), a.cell.flakiness()-b.cell.flakiness())
 	})
 	return all
 }
@@ -89,7 +92,7 @@ func (s sighting) follows(other sighting) bool {
 	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || harmOf(s.Problem) == "" || harmOf(other.Problem) == "" {
 		return false
 	}
-	return s.cell == other.cell || s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem)
+	return s.cell == other.cell || s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && !s.isApartFrom(other)
 }
 
 // harmOf returns "" for a problem that is no damage in an output.
@@ -113,6 +116,9 @@ func (f *Finding) add(s sighting) {
 	f.Cells, f.Moments = lists.AppendNew(f.Cells, s.cell.Name()), lists.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.sequel)
 	if s.Sink != "" {
 		f.Sinks = lists.AppendNew(f.Sinks, s.Sink)
+	}
+	if s.handler > 0 && s.Kind != "" && f.Mistake.IsOfHandler() {
+		f.Kinds = lists.AppendNew(f.Kinds, s.Kind)
 	}
 	f.Breaks = f.Breaks || s.Breaks
 	f.Known = !f.Breaks && (f.Known || s.Known)

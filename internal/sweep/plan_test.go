@@ -52,7 +52,7 @@ func TestCells(t *testing.T) {
 func TestCheckPattern(t *testing.T) {
 	for pattern, ok := range map[string]bool{
 		"produce/after/*/*": true, "disconnect": true, "each": true, "init_producer_id/before/drop/first": true, "*": true, "kill": true, "aborted": true,
-		"offset_commit/after/kill": true, "produce/before/fatal/first-in-audit": true,
+		"offset_commit/after/kill": true, "produce/before/fatal/first-in-audit": true, "@events-9": true, "kill@1": true, "kil@1": false,
 		"produce/aftr/*/*": false, "prodce": false, "": false, "[": false, "init_producer_id/after/drop/each": false,
 	} {
 		if err := CheckPattern(new(spec.Program), pattern); (err == nil) != ok {

@@ -126,7 +126,7 @@ func (s *recordedSweep) record(t *testing.T, service string) *sweep.Result {
 		}
 		if r.Survey != nil {
 			r.Events = nil
-		} else if slices.ContainsFunc(all, func(other *recording.Recording) bool { return other.Cell == r.Cell }) {
+		} else if r.Cell.Fault == cell.Replay || slices.ContainsFunc(all, func(other *recording.Recording) bool { return other.Cell == r.Cell }) {
 			return
 		}
 		all = append(all, r)

@@ -38,10 +38,12 @@ type Result struct {
 	WithoutFaults []string `json:"without_faults,omitempty"`
 	InOrder       bool     `json:"in_order,omitempty"` // each input file is fed whole before the next
 
+	Kinds []CoveredKind `json:"kinds,omitempty"` // of records or requests
+
 	Tried    []string        `json:"tried"` // each a phrase, such as: a rebalance
 	NotTried []cell.Untried  `json:"not_tried"`
 	Notes    []baseline.Note `json:"notes"`
-	Untested []string        `json:"untested,omitempty"` // the processes and topics that a pass says nothing about, each a phrase
+	Untested []string        `json:"untested,omitempty"` // the processes, topics, kinds and writes that a pass says nothing about, each a phrase
 
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of Options.Earlier
 	Listed  []ListedCell `json:"listed,omitzero"`    // with Options.List
@@ -56,7 +58,8 @@ type Result struct {
 	RunName  string `json:"-"` // of the run that Workload is from
 	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
 
-	secrets *text.Redactor
+	secrets  *text.Redactor
+	replayed bool // a run has delivered all input again
 
 	Tuned []string `json:"tuned,omitempty"` // what the sweep has set for cheaper starts, each a phrase
 
@@ -93,7 +96,10 @@ func (r *Result) list(b *baseline.Baseline, trials []cell.Trial) {
 
 // conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
 func (r *Result) conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
-	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(unseen(b), notReached(r.Cells), left))
+	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left))
+	if r.replayed {
+		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
+	}
 	var all []baseline.Note
 	for _, note := range b.Spec.Brokers.Notes() {
 		all = append(all, baseline.Note{Name: baseline.NoteBypass, Text: note})

@@ -168,7 +168,7 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, erro
 			r.BrokeAgain = new(first.Breaks)
 		}
 	case s.inOrder != nil && slices.ContainsFunc(r.Problems, dependsOnOrder):
-		return s.tryInOrder(ctx, t, r)
+		return s.tryInOrder(ctx, t, r, rec)
 	case s.times == 0 && r.needsRepeat() && s.claim(&r):
 		var again CellResult
 		again, err = playAgain()
@@ -183,24 +183,6 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, erro
 // needsRepeat reports whether a second run tells more about a cell. A program that fails has already done so many times.
 func (c *CellResult) needsRepeat() bool {
 	return c.Breaks && c.compared && c.Outcome != cell.Hung && c.Outcome != cell.ProgramFailed
-}
-
-// tryInOrder plays a trial again with each input file whole before the next. The first result stands if the program cannot be swept so.
-func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResult) (CellResult, error) {
-	b, err := s.inOrder()
-	if play.IsBypass(err) {
-		return first, err
-	} else if err != nil {
-		return first, nil
-	}
-	trials, _ := faults.Plan(&b.Load)
-	i := slices.IndexFunc(trials, func(other cell.Trial) bool { return other.Name() == t.Name() })
-	if i < 0 {
-		return first, nil
-	}
-	trials[i].MayKill = t.MayKill
-	again, _, err := s.try(ctx, b, trials[i])
-	return JudgeInOrder(first, again), err
 }
 
 // claim reports whether a cell is the first with one of its causes.

@@ -18,6 +18,8 @@ import (
 type Selection struct {
 	Only, Skip []string // patterns, see Cell.Matches
 	Shard      Shard
+
+	needed []string // the cells that have shown a bug in an earlier report
 }
 
 // Includes reports whether the patterns choose a cell.
@@ -27,7 +29,9 @@ func (s Selection) Includes(c cell.Cell) bool {
 
 // requests reports whether a pattern that matches the cell spells out a word.
 func (s Selection) requests(c cell.Cell, word string) bool {
-	return slices.ContainsFunc(s.Only, func(p string) bool { return c.Matches(p) && slices.Contains(strings.Split(p, "/"), word) })
+	return slices.ContainsFunc(s.Only, func(p string) bool {
+		return c.Matches(p) && slices.Contains(strings.Split(cell.WithoutKind(p), "/"), word)
+	})
 }
 
 // includesService reports whether a cell of a service runs, whatever the other cells show.
@@ -44,17 +48,26 @@ func (s Selection) selectsService(l *cell.Load, t cell.Trial) bool {
 	if isGentle && slices.ContainsFunc(s.Skip, func(pattern string) bool { return faults.MatchesKill(l, t.Cell, pattern) }) {
 		return false
 	}
-	return s.Includes(t.Cell) && (t.IsFirst() || s.requests(t.Cell, t.Position)) && (!isOnRequest || s.requests(t.Cell, t.Fault))
+	if t.IsRedundant && len(s.Only) == 0 && !slices.Contains(s.needed, t.Name()) {
+		return false
+	}
+	namesKind := func(pattern string) bool { return t.Kind != "" && cell.KindIn(pattern) != "" && t.Matches(pattern) }
+	isRequested := s.requests(t.Cell, t.Fault) || slices.ContainsFunc(s.Only, namesKind)
+	return s.Includes(t.Cell) && (t.IsFirst() || s.requests(t.Cell, t.Position)) && (!isOnRequest || isRequested)
 }
 
 // choose returns the chosen trials of a plan. possible has the cells that such a plan may have on any machine. The shard of
-// a cell follows from them, because two machines may count different requests.
+// a cell follows from them, because two machines may count different requests. It does not depend on the record of a kind either.
 func (s Selection) choose(plan, possible []cell.Trial, includes func(cell.Trial) bool) (chosen []cell.Trial) {
 	possible = slices.DeleteFunc(possible, func(t cell.Trial) bool { return !includes(t) })
 	for _, t := range plan {
-		i := slices.IndexFunc(possible, func(p cell.Trial) bool { return p.Name() == t.Name() })
+		name := t.Name()
+		if t.Request == "" {
+			name = cell.WithoutKind(name)
+		}
+		i := slices.IndexFunc(possible, func(p cell.Trial) bool { return p.Name() == name })
 		if i < 0 {
-			i = int(crc32.ChecksumIEEE([]byte(t.Name())) % maxShards)
+			i = int(crc32.ChecksumIEEE([]byte(name)) % maxShards)
 		}
 		if includes(t) && (s.Shard.Count == 0 || i%s.Shard.Count == s.Shard.Index-1) {
 			chosen = append(chosen, t)
@@ -94,7 +107,10 @@ func ParseShard(text string) (Shard, error) {
 func CheckPattern(p *spec.Program, pattern string) error {
 	trials, want := slices.Concat(cell.EndedTrials(cell.PossibleCells(2, false)), faults.PossibleServiceTrials(2, false, p.DependencyNames()...)), "produce/after/disconnect/first"
 	anyTopic, _, hasTopic := strings.Cut(pattern, cell.FirstIn)
-	general := pattern
+	general := cell.WithoutKind(pattern)
+	if general == "" && pattern != "" {
+		general = "*"
+	}
 	if hasTopic {
 		general = anyTopic + cell.First
 	}

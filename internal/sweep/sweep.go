@@ -13,7 +13,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -111,6 +110,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 		if earlier, err = readEarlier(o.Earlier); err != nil {
 			return err
 		}
+		o.needed = cellsWithBugs(earlier)
 	}
 	var topics topicUse
 	o.Recorded = topics.watch(o.Recorded)
@@ -141,7 +141,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	if o.List {
 		r.list(b, trials)
 	} else {
-		err = s.runCells(ctx, b, trials, earlier, r)
+		trials, err = s.runCells(ctx, b, trials, earlier, r)
 	}
 	if earlier != nil && !o.List {
 		r.Changes = r.changesSince(earlier, o.Earlier, o.cellNames(b), err == nil && ctx.Err() == nil && len(r.NotRun) == 0)
@@ -150,7 +150,9 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	if b.Service {
 		all, _ := o.allTrials(b)
 		empty, spare := topics.untested(b)
-		r.Untested, left = append(untestedProcesses(b.Spec, all), empty...), append(left, spare...)
+		usual := slices.DeleteFunc(slices.Clone(all), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Load, t) })
+		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all), empty, r.uncovered(b, append(usual, trials...))), append(left, spare...)
+		r.cover(b, trials)
 	}
 	r.conclude(b, left, o.Forbid)
 	return err
@@ -160,7 +162,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried) {
 	if b.Service {
 		all, left := faults.Plan(&b.Load)
-		return all, append(b.Load.HiddenCalls(), left...)
+		return append(all, o.namedKills(b)...), append(b.Load.HiddenCalls(), left...)
 	}
 	return cell.EndedTrials(append(cell.StrictCells(b.Load.Workload, o.Delay), cell.LenientCells(b.Load.Workload)...)), nil
 }
@@ -216,8 +218,8 @@ func (o *Options) expectsKills(l *cell.Load, c cell.Cell) bool {
 	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a Allowance) bool { return covers(a.pattern) })
 }
 
-// runCells runs the trials, and adds their results in their order.
-func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *Result, r *Result) error {
+// runCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
+func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *Result, r *Result) ([]cell.Trial, error) {
 	o := &s.options
 	memory, _ := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)() // 0 if the system does not report it
 	parallel, gap := parallelism(b, runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
@@ -235,16 +237,24 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 		at: s.setting(b.Spec, b), excused: Excuses{o.Allow, knownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, serially: parallel == 1,
 		room: room{isCrowded: o.IsCrowded},
 		done: func(c *CellResult) {
+			if c.Fault == cell.Replay {
+				return
+			}
 			done++
 			s.report(Progress{Done: done, Planned: r.Planned, Cell: c})
 			confirmed = s.announce(c, confirmed)
 		},
 	}
 	if b.Service && b.Spec.Input.InOrder != nil {
-		cells.inOrder = sync.OnceValues(func() (*baseline.Baseline, error) { return s.calibrateInOrder(ctx) })
+		cells.inOrder = s.inOrderOnce(ctx)
 	}
-	results, err := cells.run(ctx, trials, parallel, gap)
-	if due := o.followUps(b, results); err == nil && len(due) > 0 {
+	results, err := cells.run(ctx, slices.Concat(trials, o.replayFor(b, trials)), parallel, gap)
+	results, replays := results[:len(trials)], results[len(trials):]
+	due := o.followUps(b, results)
+	if len(replays) > 0 && replays[0] != nil {
+		r.replayed, due = replays[0].isDecided(), append(due, o.killsAfter(b, replays[0], results)...)
+	}
+	if err == nil && len(due) > 0 {
 		trials, r.Planned = slices.Concat(trials, due), r.Planned+len(due)
 		var more []*CellResult
 		more, err = cells.run(ctx, due, parallel, gap)
@@ -264,9 +274,9 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 		})
 	}
 	if r.FailedFast = errors.Is(err, errFailFast) && len(r.NotRun) > 0; errors.Is(err, errFailFast) || ctx.Err() != nil {
-		return nil
+		return trials, nil
 	}
-	return err
+	return trials, err
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.

@@ -66,6 +66,9 @@ func (u *topicUse) untested(b *baseline.Baseline) (phrases []string, left []cell
 	if empty != nil {
 		phrases = []string{phrase.TopicList(empty) + " got no record"}
 	}
+	if b.WritesNoRecord() && empty == nil {
+		phrases = append(phrases, "Kafka got no record")
+	}
 	if b.Unjudged != nil {
 		phrases = append(phrases, "nothing is judged in "+phrase.PlaceList(b.Unjudged))
 	}

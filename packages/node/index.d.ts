@@ -105,6 +105,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   report?: string | string[]
   /** How often each cell runs. */
   repeat?: number
+  /** How many kinds of records, or further kinds of requests, get cells. */
+  maxKinds?: number
   /** Whether the sweep stops after the runs without faults, and returns the cells. */
   list?: boolean
   /** How long the service may be silent while it works, such as `30s`. */

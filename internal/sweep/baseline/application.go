@@ -135,12 +135,13 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {
 		return nil, err
 	}
-	b.Load.Requests, b.Load.LeftOut = a.loads(b, a.operations(b.Load.Calls, x, y))
+	b.Load.MaxOperations, b.Load.Writes = cmp.Or(s.MaxKinds, cell.MaxOperations), b.commonWrites(x, y)
+	b.Load.Requests, b.Load.LeftOut = a.loads(b, b.withBranches(a.operations(b.Load.Calls, x, y)))
 	if b.Load.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
 	b.findOverlaps()
-	b.Outputs, b.Notes = a.describe(b.Load.Requests), slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes(), b.describeBackground(x))
+	b.Outputs, b.Notes = a.describe(b.Load.Requests), slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
 	return b, nil
 }
 
@@ -223,6 +224,9 @@ func IndexOfWrite(acts []trace.Act, sink, run string) int {
 // describe says what the requests with faults do without them, and names those that fail.
 func (a *Application) describe(loads []cell.RequestLoad) (phrases []string) {
 	for _, l := range loads {
+		if l.IsBranch {
+			continue
+		}
 		phrases = append(phrases, fmt.Sprintf("%s gets %d, and is in %s", l.Label, a.Whole.Statuses[l.Index], phrase.PlaceList(a.Effects[l.Index])))
 	}
 	failing := 0

@@ -56,6 +56,12 @@ type Baseline struct {
 	First         *recording.Recording // the run in which the pace of an application was learned
 	Usual         *story.Run           // the acts of the run that Survey is from, or nil
 	UsualFed      []stage.Location
+	Alone         *story.Run // the acts of the run that has fed the record of each kind alone, or nil
+	AloneFed      []stage.Location
+	AloneRun      string
+	usualActs     []trace.Act
+	actsOf        [][]string   // the calls and writes with the words of each record, see phraseOf
+	kindOf        []int        // see KindOf
 	leftOut       map[int]bool // the Tail of both runs
 	passageTables []string
 	groups        map[trace.Partition][]string // that commit, see commonGroups

@@ -19,13 +19,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// loads returns the requests that get faults, one for each operation, and the labels of those beyond cell.MaxOperations.
+// loads returns the requests that get faults, one for each operation, and the labels of those beyond the limit. It sets Load.Kinds.
 func (a *Application) loads(b *Baseline, operations []operation) (all []cell.RequestLoad, leftOut []string) {
 	names := map[string]string{} // by route
 	for _, o := range operations {
 		r := a.Requests[o.hit]
-		if o.number > 1 && len(all) == len(names)+cell.MaxOperations {
-			leftOut = append(leftOut, r.String())
+		if o.number > 1 && len(all) == len(names)+b.Load.MaxOperations {
+			leftOut, b.Load.Kinds = append(leftOut, r.String()), append(b.Load.Kinds, b.kindOfOperation(o, nil))
 			continue
 		}
 		l := a.loadOf(b, o.hit)
@@ -35,8 +35,8 @@ func (a *Application) loads(b *Baseline, operations []operation) (all []cell.Req
 			l.Route += "-" + strconv.Itoa(r.Line)
 		}
 		names[r.Route] = cmp.Or(names[r.Route], l.Route)
-		l.Peers = o.requests
-		all = append(all, l)
+		l.Peers, l.Kind, l.IsBranch = o.requests, len(b.Load.Kinds), o.isBranch
+		all, b.Load.Kinds = append(all, l), append(b.Load.Kinds, b.kindOfOperation(o, &l))
 	}
 	a.findNewReaders(b, all, operations)
 	return all, leftOut

@@ -29,6 +29,7 @@ const (
 	NoteBypass       = "bypass"
 	NoteOutside      = "outside-clone"
 	NoteNoCopy       = "no-copy"
+	noteNoRecord     = "no-record"
 	NoteTwice        = "twice"
 	noteNewTopic     = "new-topic"
 	NoteRepeated     = "repeated"
@@ -55,7 +56,7 @@ func (n Note) IsBypass() bool { return n.Name == NoteBypass }
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, NoteBlocked, NoteStale, NoteTeardown, NoteBypass, NoteTwice, noteNewTopic, NoteUndecided,
 	NoteRepeated, NoteGivenUp, NoteStillFailing, noteIdle, noteFailingCall, NoteMoved, NoteDoubled, noteRegistry, NoteOutside,
-	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy,
+	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy, noteNoRecord,
 }
 
 // notesOf returns what the user should know about two runs without faults.
@@ -82,6 +83,18 @@ func notesOf(service bool, a, b *recording.Recording) (notes []Note) {
 		add(NoteBypass, "%s", sentence)
 	}
 	return slices.Concat(notes, ExpiredNotes(a), ExpiredNotes(b), TeardownNote(a), TeardownNote(b))
+}
+
+// WritesNoRecord reports whether Kafka gets nothing from an application.
+func (b *Baseline) WritesNoRecord() bool {
+	return b.App != nil && len(b.Survey.Written)+len(b.Survey.Skipped) == 0
+}
+
+func (b *Baseline) noRecordNotes() []Note {
+	if !b.WritesNoRecord() {
+		return nil
+	}
+	return []Note{{Name: noteNoRecord, Text: "without faults no process writes a record to Kafka: do the requests cause events, and does the relay send them?"}}
 }
 
 // registryNote warns if the input has the ids of the run's own registry, and the program asks another one for their schemas.

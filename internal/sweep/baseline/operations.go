@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -19,6 +20,10 @@ type operation struct {
 	number   int // within its route, from 1
 	hit      int // the request that gets faults
 	opener   int // the request at which a consumer is killed before its first commit
+
+	path     []string // its writes, see kinds.Unit
+	kind     kinds.Kind
+	isBranch bool // see withBranches; it has no requests of its own
 }
 
 // A writeSet has the outputs that a request changes, and the shapes of its calls that write. A count would make a route of each size of an order.
@@ -34,14 +39,19 @@ func (w writeSet) differs(other writeSet) bool {
 	return hasMore(w, other) || hasMore(other, w)
 }
 
+func (w writeSet) path() []string { return slices.Sorted(maps.Keys(w.always)) }
+
 func (a *Application) writesOf(request int, dependencies []cell.Calls, runs []*recording.Recording) writeSet {
 	w, count := writeSet{map[string]bool{}, map[string]bool{}}, map[string]int{}
 	for _, r := range runs {
-		writes := slices.Clone(a.Effects[request])
+		var writes []string
+		for _, sink := range a.Effects[request] {
+			writes = append(writes, writeTo(sink))
+		}
 		for n, d := range dependencies {
 			for _, p := range dependency.Points(d.Idle, r.Requests.Exchanges[request].Calls[n]) {
 				if p.Writes && d.Dependency != stage.RegistryVariable {
-					writes = lists.AppendNew(writes, d.Dependency+" "+p.Shape)
+					writes = lists.AppendNew(writes, callTo(d.Dependency, p.Shape))
 				}
 			}
 		}
@@ -81,9 +91,9 @@ func (a *Application) operations(dependencies []cell.Calls, runs ...*recording.R
 			}
 			groups[n] = append(groups[n], i)
 		}
-		first = append(first, operation{groups[0], 1, second(requests), requests[0]})
+		first = append(first, operation{requests: groups[0], number: 1, hit: second(requests), opener: requests[0], path: writes[0].path()})
 		for n, group := range groups[1:] {
-			further = append(further, operation{group, n + 2, second(group), group[0]})
+			further = append(further, operation{requests: group, number: n + 2, hit: second(group), opener: group[0], path: writes[n+1].path()})
 		}
 	}
 	return append(first, further...)

@@ -32,7 +32,7 @@ func loadsOf(requests ...string) (got []string, l cell.Load) {
 			r.Requests.Exchanges = append(r.Requests.Exchanges, recording.Exchange{Calls: [][]dependency.Call{calls}})
 		}
 	}
-	b := &Baseline{Spec: &spec.Spec{}, First: x, Load: cell.Load{Calls: []cell.Calls{{Dependency: "DB", Idle: []dependency.Call{{Shape: "poll"}}}}}}
+	b := &Baseline{Spec: &spec.Spec{}, First: x, App: a, Load: cell.Load{MaxOperations: cell.MaxOperations, Calls: []cell.Calls{{Dependency: "DB", Idle: []dependency.Call{{Shape: "poll"}}}}}}
 	b.Load.Requests, b.Load.LeftOut = a.loads(b, a.operations(b.Load.Calls, x, y))
 	for _, l := range b.Load.Requests {
 		got = append(got, fmt.Sprint(l.Route, ":", l.Index+1))

@@ -23,13 +23,22 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 		if s.PerRecord[0] < s.PerRecord[1] {
 			outputs = fmt.Sprint(s.PerRecord[0], " to ", outputs)
 		}
-		phrases = append(phrases, outputs+" for each record in "+phrase.SinkName(s.Name))
+		records := "each record"
+		if all := b.Spec.Input.Len() - len(b.leftOut); s.Traced < all {
+			records = fmt.Sprintf("%d of %d records", s.Traced, all)
+		}
+		phrases = append(phrases, outputs+" for "+records+" in "+phrase.SinkName(s.Name))
 	}
 	if phrases == nil {
 		return nil
 	}
 	none, _ := StandingOf(r).withoutOutput(b.Spec.Input.Index)
-	if none = slices.DeleteFunc(none, func(input int) bool { return b.leftOut[input] }); len(none) > 0 {
+	none = slices.DeleteFunc(none, func(input int) bool { return b.leftOut[input] })
+	sharesID := func(input int) bool { return !b.Spec.Input.Index.HasOwnWord(input) }
+	if slices.ContainsFunc(none, sharesID) {
+		phrases = append(phrases, "some records share an id, so their outputs cannot be told apart")
+	}
+	if none = slices.DeleteFunc(none, sharesID); len(none) > 0 {
 		phrases = append(phrases, "no output names "+b.inputsText(none))
 	}
 	if len(b.leftOut) > 0 {

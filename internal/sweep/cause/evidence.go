@@ -23,11 +23,12 @@ type Evidence struct {
 	IsAggregate      bool
 	AllowsDuplicates bool
 
-	record int             // its index, or compare.NoInput
-	Input  *stage.Location // nil if no record is named
-	GotBy  []int           // the lives that have got it
-	Commit *trace.Commit   // the first one past it, or nil
-	Reread bool            // it was delivered twice; without a record, any input was
+	record   int             // its index, or compare.NoInput
+	siblings []int           // all records with its id, if it shares that
+	Input    *stage.Location // nil if no record is named
+	GotBy    []int           // the lives that have got it
+	Commit   *trace.Commit   // the first one past it, or nil
+	Reread   bool            // it was delivered twice; without a record, any input was
 
 	// The paths of the record with the fault and without. They are nil if a run has too many acts.
 	Path, Usual *story.Path
@@ -44,6 +45,10 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 	}
 	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return baseline.IsNamed(s) && r.Fed[s.Input].Offset >= 0 }); i >= 0 {
 		e.record = f.Subjects[i].Input
+	}
+	unnamed := *e
+	if e.record == compare.NoInput && r.Aimed > 0 {
+		e.findSibling(r.Aimed - 1)
 	}
 	if run != nil && b.Usual != nil && f.Kind == compare.WrongValue && !e.isOwn() {
 		e.findWriter(run)
@@ -65,14 +70,64 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 	if run != nil && b.Usual != nil {
 		e.Path, e.Usual = e.follow(run, e.record)
 	}
+	if len(f.Subjects) == 0 && e.siblings != nil && !e.explainsCount() {
+		return &unnamed
+	}
 	return e
+}
+
+// explainsCount reports whether the path of the record shows why there are fewer or more outputs.
+func (e *Evidence) explainsCount() bool {
+	if e.Path == nil || e.Finding.Kind == compare.Duplicated {
+		return e.Reread
+	}
+	return !e.Reread && e.Path.Find((*story.Step).Failed) != nil
+}
+
+// Record returns the index of the input record that the evidence is about, or compare.NoInput. An amount alone does not name one.
+func (e *Evidence) Record() int {
+	if e.isGuess() {
+		return compare.NoInput
+	}
+	return e.record
+}
+
+// findSibling takes the record that the fault was aimed at, if the finding names an id that it shares with others, or could only count it.
+func (e *Evidence) findSibling(aimed int) {
+	x := e.Base.Spec.Input.Index
+	subjects := e.Finding.Subjects
+	if len(subjects) == 0 && !x.HasOwnWord(aimed) {
+		subjects = []compare.Subject{{Name: x.Name(aimed), Shared: true}}
+	}
+	i := slices.IndexFunc(subjects, func(s compare.Subject) bool { return s.Shared && x.Mentions(aimed, s.Name) })
+	if i < 0 || e.Finding.Kind == compare.WrongValue || e.IsAggregate {
+		return
+	}
+	e.record = aimed
+	for input := subjects[i].Input; input < x.Len() && len(e.siblings) < MaxSuspects; input++ {
+		if x.Mentions(input, subjects[i].Name) {
+			e.siblings = append(e.siblings, input)
+		}
+	}
 }
 
 func (e *Evidence) follow(run *story.Run, input int) (path, usual *story.Path) {
 	in := func(fed []stage.Location) story.Record {
-		return story.Record{Input: input, Partition: fed[input].Partition, Offset: fed[input].Offset}
+		at := func(i int) story.Record {
+			return story.Record{Input: i, Partition: fed[i].Partition, Offset: fed[i].Offset}
+		}
+		record := at(input)
+		for _, sibling := range e.siblings {
+			record.Siblings = append(record.Siblings, at(sibling))
+		}
+		return record
 	}
-	return run.Follow(in(e.Rec.Fed), recording.WritesTo(e.Finding.Sink, e.Rec.Name)), e.Base.Usual.Follow(in(e.Base.UsualFed), recording.WritesTo(e.Finding.Sink, e.Base.Run))
+	b := e.Base
+	path = run.Follow(in(e.Rec.Fed), recording.WritesTo(e.Finding.Sink, e.Rec.Name))
+	if (e.siblings != nil || e.Rec.Cell.Kind != "") && b.Alone != nil && slices.Contains(b.Probed(), input) {
+		return path, b.Alone.Follow(in(b.AloneFed), recording.WritesTo(e.Finding.Sink, b.AloneRun))
+	}
+	return path, b.Usual.Follow(in(b.UsualFed), recording.WritesTo(e.Finding.Sink, b.Run))
 }
 
 // MaxSuspects is the number of input records among which the cause of a wrong value is looked for. Faults hit the first ones.

@@ -1,6 +1,6 @@
 package cause
 
-// A Mistake is a kind of mistake that has one cure. The problems of one process with the same mistake are one finding.
+// A Mistake is a kind of mistake that has one cure. The problems of one process with the same mistake are one finding, unless they are in different handlers.
 type Mistake string
 
 // The mistakes of a consumer.
@@ -40,6 +40,15 @@ const (
 	LosesUpdate      Mistake = "loses-update"
 	WipesTables      Mistake = "wipes-tables"
 )
+
+// IsOfHandler reports whether each handler can make a mistake on its own. The others are in the loop or in the settings that handlers share.
+func (m Mistake) IsOfHandler() bool {
+	switch m {
+	case "", CommitsPastFailure, MarksBeforeWork, RepeatsWork, GoesOnWrongly, RespondsEarly, WritesApart, LacksTransaction:
+		return true
+	}
+	return false
+}
 
 // A Reach says how much of its mistake an advice cures. A finding has the advice that reaches furthest.
 type Reach uint8

@@ -2,6 +2,7 @@
 package cell
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -18,6 +19,7 @@ type Cell struct {
 
 	Process string `json:"process,omitempty"` // that the fault hits, if the program has named ones
 	Request string `json:"request,omitempty"` // that the fault is at, such as POST /orders (line 12)
+	Kind    string `json:"kind,omitempty"`    // the name of the record or operation, if the fault is aimed at a further kind
 
 	// Deprecated: Use Phase, Fault and Rule.
 	Place, Trouble, Sentence string `json:"-"`
@@ -51,6 +53,7 @@ const (
 	Twice      = "twice"
 	Garbage    = "garbage"
 	DeadLetter = "dead-letter"
+	Replay     = "replay"
 )
 
 // The positions of cells.
@@ -82,14 +85,16 @@ func (c Cell) nameInProcess() string {
 
 // Matches reports whether a pattern matches the name of the cell, such as produce/after/*/*, the name without its
 // position, or one part of the name, such as disconnect. Patterns are those of path.Match. A pattern matches in every process, unless
-// it begins with one, as relay:kill does. The name of a process matches all its cells. A route matches all its operations.
+// it begins with one, as relay:kill does. The name of a process matches all its cells. A route matches all its operations,
+// and a pattern matches the cells of all kinds of records, unless it ends with one, as kill@events-9 does. The cells without a record are @1.
 func (c Cell) Matches(pattern string) bool {
 	if process, rest, hasProcess := strings.Cut(pattern, ":"); hasProcess && c.Process != "" {
 		return matches(process, c.Process) && c.Matches(rest)
 	}
-	if c.Request != "" {
-		c.Position = c.positionFor(pattern)
+	if general, kind, hasKind := strings.Cut(pattern, operationSign); hasKind && c.Request == "" {
+		return matches(kind, cmp.Or(c.Kind, "1")) && c.Matches(cmp.Or(general, "*"))
 	}
+	c.Position = c.positionFor(pattern)
 	name := c.nameInProcess()
 	route := c.Route()
 	parts := append(strings.Split(name, "/"), name, path.Dir(name))

@@ -17,6 +17,10 @@ type Load struct {
 	Group           Membership
 	Calls           []Calls
 
+	Kinds  []Kind
+	Data   []string // the fields that get no kinds although they have few values, see kinds.Choice
+	Writes []Step   // each that both runs without faults make
+
 	Records    int // of the input
 	Prelude    int // how many of them precede the first record with all effects
 	Partitions int // of the input topic with the most
@@ -29,6 +33,8 @@ type Load struct {
 	LeftOut  []string      // the labels of the operations that get none
 	Share    Share         // of the one process that a load is about, see Load.of
 	Request  *RequestLoad  // that it is about, or nil
+
+	MaxOperations int // see the constant
 
 	Instances    int // see Program
 	FixedAddress bool
@@ -84,6 +90,8 @@ type Calls struct {
 	Obstacle    string `json:",omitempty"` // see dependency.Activity
 	Points      []dependency.Point
 	Record      int // the input record whose calls are the points
+
+	LacksTransactions bool `json:",omitempty"` // the database has a table that a rollback does not restore
 }
 
 // A Need is what a fault needs in a process.
@@ -109,15 +117,21 @@ func (l *Load) Has(n Need) bool {
 	return l.Share.Instance <= stage.ReaderNumber
 }
 
-// RecordOf returns the input record whose calls are the points of a dependency.
-func (l *Load) RecordOf(name string) int {
-	return l.Calls[slices.IndexFunc(l.Calls, func(c Calls) bool { return c.Dependency == name })].Record
+// CallsTo returns the calls to a dependency.
+func (l *Load) CallsTo(name string) Calls {
+	return l.Calls[slices.IndexFunc(l.Calls, func(c Calls) bool { return c.Dependency == name })]
 }
+
+// RecordOf returns the input record whose calls are the points of a dependency.
+func (l *Load) RecordOf(name string) int { return l.CallsTo(name).Record }
 
 // PointsOf returns the points of a cell's dependency, and the cell's number among them, or 0.
 func (l *Load) PointsOf(c Cell) ([]dependency.Point, int) {
-	n, _ := strconv.Atoi(c.Position)
+	n, _ := strconv.Atoi(WithoutKind(c.Position))
 	for _, calls := range l.Calls {
+		if i := slices.IndexFunc(l.Kinds, func(k Kind) bool { return k.Name == c.Kind }); i >= 0 && c.Kind != "" {
+			calls.Points = PointsAt(l.Kinds[i].Steps, calls.Dependency)
+		}
 		if calls.Dependency == c.API && 1 <= n && n <= len(calls.Points) {
 			return calls.Points, n
 		}

@@ -10,7 +10,7 @@ import (
 
 // This file names the operations that share a route, such as the mutations at /graphql.
 
-// MaxOperations is the number of operations that get faults, besides the first of each route.
+// MaxOperations is the number of operations that get faults, besides the first of each route, unless Program.MaxKinds is set.
 const MaxOperations = 20
 
 // maxNamed is the number of operations without faults that a report names.
@@ -22,9 +22,12 @@ const operationSign = "@"
 // OperationName returns the name of an operation that is not the first of its route, such as POST-graphql@2.
 func OperationName(route string, number int) string { return fmt.Sprint(route, operationSign, number) }
 
-// positionFor returns the position of a cell at a request, with the number of its operation only if a pattern has one.
+// positionFor returns the position of a cell, without its record, and with the number of its operation only if a pattern has one.
 func (c Cell) positionFor(pattern string) string {
-	operation, _, _ := strings.Cut(c.Position, ".")
+	operation := c.Position
+	if c.Request != "" {
+		operation = c.Route()
+	}
 	route, number, _ := strings.Cut(operation, operationSign)
 	if strings.Contains(pattern, operationSign) {
 		route += operationSign + cmp.Or(number, "1")
@@ -32,7 +35,7 @@ func (c Cell) positionFor(pattern string) string {
 	return route + c.Position[len(operation):]
 }
 
-// OperationsLeftOut names the operations beyond MaxOperations.
+// OperationsLeftOut names the operations beyond that limit.
 func (l *Load) OperationsLeftOut() []Untried {
 	if l.LeftOut == nil {
 		return nil
@@ -41,6 +44,6 @@ func (l *Load) OperationsLeftOut() []Untried {
 	if more := len(named) - maxNamed; more > 0 {
 		named = append(named[:maxNamed:maxNamed], fmt.Sprint(more, " more"))
 	}
-	why := fmt.Sprintf("only %d operations get faults besides the first of each method and path", MaxOperations)
-	return NotTried("faults at "+text.JoinAnd(named), why, "--requests with a file of their own")
+	why := fmt.Sprintf("only %d operations get faults besides the first of each method and path", l.MaxOperations)
+	return NotTried("faults at "+text.JoinAnd(named), why, fmt.Sprint("--max-kinds ", l.MaxOperations+len(l.LeftOut)))
 }

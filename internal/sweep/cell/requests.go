@@ -20,6 +20,9 @@ type RequestLoad struct {
 	HasKey bool
 	Peers  []int // all requests of the route that have an effect
 
+	Kind     int  // its index in Load.Kinds
+	IsBranch bool // only its body sets it apart from an earlier operation
+
 	LikeKey string // see httpfile.Request
 
 	Shares []Share
@@ -134,7 +137,7 @@ func (l *Load) HitCalls(chosen func(*Calls, dependency.Point) bool, hits ...Hit)
 
 // HitProduces returns the cells at the first Produce to each topic.
 func (l *Load) HitProduces(hits ...Hit) (all []Trial) {
-	for _, topic := range l.Outputs[:min(len(l.Outputs), maxOwnCells)] {
+	for _, topic := range l.Outputs[:min(len(l.Outputs), MaxOwnCells)] {
 		position := l.Request.Route
 		if len(l.Outputs) > 1 {
 			position += "." + topic

@@ -17,6 +17,10 @@ type Trial struct {
 	Action   stage.Action
 	AtLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
 
+	Record int // that the fault is aimed at if the cell of a service has a Kind, or AnyRecord
+	// IsRedundant says that other cells find the same. It runs only if a pattern or an earlier report asks for it.
+	IsRedundant bool
+
 	RequestIndex int      // the index of the request that the fault is at
 	IsAfterFetch bool     // the call is that of a consumer
 	Topics       []string // that get a bad record
@@ -80,13 +84,13 @@ func (l *Load) CommitTargets() []Target {
 	return []Target{{"offset_commit", "", l.Commits}, {"txn_offset_commit", "", l.TxnCommits}, {"end_txn", "", l.TxnEnds}, l.AcknowledgeTarget()}
 }
 
-// maxOwnCells is the number of output topics that get cells of their own.
-const maxOwnCells = 10
+// MaxOwnCells is the number of output topics that get cells of their own.
+const MaxOwnCells = 10
 
 // InEachTopic returns a cell for the first Produce of each output topic, if there are several. A program may wait for the result in
 // one topic, and not in another.
 func (l *Load) InEachTopic(fault string, action stage.Action) (all []Trial) {
-	for _, topic := range l.Outputs[:min(len(l.Outputs), maxOwnCells)] {
+	for _, topic := range l.Outputs[:min(len(l.Outputs), MaxOwnCells)] {
 		if len(l.Outputs) > 1 {
 			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, position{FirstIn + topic, 1})
 			t.AtLaunch = true

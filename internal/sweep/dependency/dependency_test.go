@@ -46,14 +46,14 @@ func start(t *testing.T, s *Server, run Run) *Proxy {
 }
 
 // carrying returns a Run.Carries for input records that each have one word.
-func carrying(words ...string) func([][]byte) (inputs, numbers []int) {
-	return func(values [][]byte) (inputs, _ []int) {
+func carrying(words ...string) func([][]byte) (inputs, numbers, shared []int) {
+	return func(values [][]byte) (inputs, _, _ []int) {
 		for i, word := range words {
 			if slices.ContainsFunc(values, func(v []byte) bool { return bytes.Contains(v, []byte(word)) }) {
 				inputs = append(inputs, i)
 			}
 		}
-		return inputs, nil
+		return inputs, nil, nil
 	}
 }
 

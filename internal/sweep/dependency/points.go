@@ -28,13 +28,17 @@ type Point struct {
 	Writes   bool
 	Instance int  `json:",omitempty"` // that makes the call; 0 for any
 	InTxn    bool `json:",omitempty"` // the call is in a transaction, and does not end it
+
+	Of    int    `json:",omitempty"` // 1 + the input record of which the call has a word; 0 for any
+	EndOf string `json:",omitempty"` // the point is the commit after a call with this shape, and Of is about that call
 }
 
 // WholeText is that of the point's call.
 func (p Point) WholeText() string { return cmp.Or(p.Uncut, p.Text) }
 
+// matches reports whether a call is like the point's, or like the one whose transaction the point ends.
 func (p Point) matches(c *Call) bool {
-	return p.Shape == c.Shape && (p.Instance == 0 || p.Instance == c.Instance)
+	return cmp.Or(p.EndOf, p.Shape) == c.Shape && (p.Instance == 0 || p.Instance == c.Instance) && (p.Of == 0 || slices.Contains(c.Inputs, p.Of-1))
 }
 
 // Points returns the points among the calls for one record. It skips the shapes that also occur without input,

@@ -26,7 +26,7 @@ type Run struct {
 	SkipTable   func(name string) bool // Tables does not read these
 	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
 	// Carries returns the input records whose words are in the values of a call; see the type Carries. Any goroutine calls it.
-	Carries func(values [][]byte) (inputs, numbers []int)
+	Carries func(values [][]byte) (inputs, numbers, shared []int)
 	// IsOfInput tells the values of a call from those that the service writes on its own. It needs Carries, and may be nil.
 	IsOfInput func(values [][]byte) bool
 	// Connections returns the local ports of the service's open connections to some addresses, and the paths of the unix sockets

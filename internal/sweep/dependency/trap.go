@@ -33,6 +33,7 @@ type Trap struct {
 	action Action
 	seen   int   // calls of its shape; the lock of the log guards it
 	call   *call // that it sprang on; the same
+	conn   int   // 1 + the connection whose commit it waits for; the same
 
 	sprung, decided chan struct{}
 	decide          sync.Once
@@ -51,7 +52,7 @@ func (l *callLog) Arm(point Point, phase Phase, action Action) *Trap {
 // matchLocked counts a call, and returns its trap or nil.
 func (l *callLog) matchLocked(c *Call) (match *Trap) {
 	l.traps = slices.DeleteFunc(l.traps, func(t *Trap) bool {
-		if !t.point.matches(c) || t.isDecided() {
+		if !t.counts(c) || t.isDecided() {
 			return t.isDecided()
 		}
 		t.seen++
@@ -61,6 +62,17 @@ func (l *callLog) matchLocked(c *Call) (match *Trap) {
 		return match == t
 	})
 	return match
+}
+
+// counts reports whether a call counts for the trap's point.
+func (t *Trap) counts(c *Call) bool {
+	if t.point.EndOf == "" {
+		return t.point.matches(c)
+	}
+	if t.point.matches(c) {
+		t.conn = c.Conn + 1
+	}
+	return t.conn == c.Conn+1 && c.Txn == database.Commits
 }
 
 // Sprung is closed when the fault has happened, or the call is held.

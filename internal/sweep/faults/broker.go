@@ -114,6 +114,11 @@ func awaitRule(p *play.Player, enough func(*stage.Snapshot) bool) *stage.Snapsho
 		p.FeedWaves(3)
 		return &stage.Snapshot{}
 	}
+	if p.Trial.Kind != "" {
+		p.Spring()
+		p.Await(func(v *stage.Snapshot) bool { return v.InFlight == 0 })
+		return &stage.Snapshot{}
+	}
 	if !p.Trial.AtLaunch {
 		p.FeedPrelude()
 		p.Arm()

@@ -26,8 +26,9 @@ var cutFault = &Fault{
 		const cut = dependency.Cut
 		var none []cell.Untried
 		for _, c := range l.Calls {
-			if len(c.Points) == 0 && !dependency.HidesCalls(c.Obstacle) {
-				why := cmp.Or(c.Obstacle, "no call to it was seen that belongs to an input record")
+			isCalled := slices.ContainsFunc(l.Kinds, func(k cell.Kind) bool { return cell.PointsAt(k.Steps, c.Dependency) != nil })
+			if len(c.Points) == 0 && !isCalled && !dependency.HidesCalls(c.Obstacle) {
+				why := cmp.Or(c.Obstacle, "the records that were fed alone have caused no call to it")
 				none = append(none, cell.Untried{What: "faults at " + c.Dependency, Why: why})
 			}
 		}

@@ -46,6 +46,7 @@ var table = []*Fault{
 	twiceFault,
 	slowCommitFault,
 	lostUpdateFault,
+	replayFault,
 }
 
 // A Fault is one kind of thing that goes wrong.
@@ -146,6 +147,9 @@ func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	if b.Service {
 		rules.Aim, rules.Cause, rules.Judge, rules.IsGentle, rules.Breaks = f.Aim, f.Cause, f.Judge, f.IsGentle(c), f.Breaks
 	}
+	if c.Kind != "" {
+		rules.Breaks = damage
+	}
 	return rules
 }
 
@@ -158,7 +162,8 @@ func TextsOf(c cell.Cell) (moment, tried string) {
 	return f.Moment, f.Tried
 }
 
-func (f *Fault) IsGentle(c cell.Cell) bool { return f.Gentle != nil && f.Gentle(c) }
+// IsGentle also holds for each cell of a further kind.
+func (f *Fault) IsGentle(c cell.Cell) bool { return c.Kind != "" || f.Gentle != nil && f.Gentle(c) }
 
 // requestNames are the APIs of cells in words.
 var requestNames = map[string]string{

@@ -52,12 +52,15 @@ func getsResponse(l *cell.Load) func(*cell.Calls, dependency.Point) bool {
 }
 
 func playResponse(p *play.Player) {
-	input := p.Base.Load.RecordOf(p.Trial.Point.Dependency)
 	p.Begin()
-	p.WarmUp(input)
-	p.Arm()
-	p.Stage.Input.Feed(input + 1)
-	p.AwaitTrap(pace.PastTrap)
+	if input := p.Base.Load.RecordOf(p.Trial.Point.Dependency); p.Trial.Kind == "" {
+		p.WarmUp(input)
+		p.Arm()
+		p.Stage.Input.Feed(input + 1)
+		p.AwaitTrap(pace.PastTrap)
+	} else {
+		p.Spring()
+	}
 	if !p.Sprung() {
 		p.Abandon("")
 	}

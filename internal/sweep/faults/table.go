@@ -18,7 +18,12 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 			trials, untried := f.cells(part)
 			for _, t := range trials {
 				t.Process = part.Share.Process
-				all = append(all, t)
+				if part.Request == nil && t.Point.Dependency != "" {
+					t.IsRedundant = isRedundant(l, l.CallsTo(t.Point.Dependency).Points, t)
+				}
+				if part.Request == nil || thinOperation(part, &t) {
+					all = append(all, t)
+				}
 			}
 			if part.Request == nil && !part.Has(cell.NeedsInput) { // the process that reads the input has said the same
 				continue
@@ -26,6 +31,12 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 			for _, u := range untried {
 				left = lists.AppendNew(left, u)
 			}
+		}
+	}
+	for _, part := range l.Parts() {
+		for _, t := range kindCells(part) {
+			t.Process = part.Share.Process
+			all = append(all, t)
 		}
 	}
 	return all, slices.Concat(left, l.OperationsLeftOut(), leftForAll(l))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
 // Values holds the value of each flag.
@@ -77,6 +78,7 @@ func (v *Values) Flags() []Flag {
 
 		{Name: "list", Group: Cells, Field: &v.List, Usage: "run without faults, and list the outputs and cells"},
 		{Name: "only", Group: Cells, Field: &v.Only, Usage: "run only the cells that match `PATTERN`, such as kill; repeatable"},
+		{Name: "max-kinds", Group: Cells, Field: &v.MaxKinds, Max: spec.MostKinds, Usage: "give cells to `N` kinds of records (default 12), or further kinds of requests (default 20)"},
 		{Name: "repeat", Group: Cells, Field: &v.Repeat, Max: sweep.MaxRepeat, Usage: "run each cell `N` times"},
 		{Name: "disturb", Group: Cells, Field: &v.Disturb, Usage: "add a cell in which `COMMAND` breaks a dependency for a moment"},
 		{Name: "response", Group: Cells, Field: &v.Responses, Path: afterName, ByName: true, Usage: "add cells in which an HTTP dependency returns your error, as `NAME=FILE`; repeatable"},
@@ -105,8 +107,8 @@ func (v *Values) Flags() []Flag {
 // Parsed returns the options of the sweep.
 func (v *Values) Parsed() (sweep.Options, error) {
 	o := v.Options
-	for _, spec := range v.Allowed {
-		a, err := sweep.ParseAllowance(&v.Program, spec)
+	for _, entry := range v.Allowed {
+		a, err := sweep.ParseAllowance(&v.Program, entry)
 		if err != nil {
 			return o, fmt.Errorf("--allow %w", err)
 		}

@@ -104,6 +104,18 @@ func (f *File) Texts() (all []string) {
 	return all
 }
 
+// Body returns the body of the request with an index. It has 0 in place of each secret, and of each value of a run.
+func (f *File) Body(i int) string {
+	var body strings.Builder
+	for _, p := range f.templates[i].body {
+		if p.isUnknown() || p.secret {
+			p.text = "0"
+		}
+		body.WriteString(p.text)
+	}
+	return strings.TrimSpace(body.String())
+}
+
 // Mentions reports whether the URL or the body of a request has a text.
 func (f *File) Mentions(s string) bool {
 	return slices.ContainsFunc(f.templates, func(t requestTemplate) bool { return t.mentions(s) })

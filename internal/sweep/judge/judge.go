@@ -255,7 +255,7 @@ func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 	f := e.Finding
 	p := Problem{
 		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.Text, Because: why.Because, Advice: why.Advice,
-		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach,
+		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Record: e.Record() + 1,
 		Text: cause.ProblemText(e, why.Text),
 	}
 	if f.Kind != compare.Moved {

@@ -28,6 +28,8 @@ type Problem struct {
 	Process string        `json:"process,omitempty"` // that has to change, if the program has named ones
 	Number  int           `json:"finding,omitempty"` // of its finding, from 1
 
+	Kind string `json:"kind,omitempty"` // the label of its record's or request's kind, if the input has several
+
 	Direction string       `json:"direction,omitempty"` // of a wrong amount: too high or too low
 	Story     *story.Story `json:"story,omitempty"`     // of its first record
 
@@ -38,6 +40,14 @@ type Problem struct {
 	Key     string      `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
 	Reach   cause.Reach `json:"-"`
 	IsTrace bool        `json:"-"` // see spoilTraces
+	Record  int         `json:"-"` // 1 + the input record that it is about; 0 if none is known
+	Handler Handler     `json:"-"`
+}
+
+// A Handler says in which part of the program a problem is. Each field is 1 + the index of a kind, or 0 if that is not known.
+type Handler struct {
+	Kind int // of its record or request
+	Like int // the first kind with the same steps
 }
 
 // Lines returns a problem for the report of its cell, without advice that the report already has.

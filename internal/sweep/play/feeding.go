@@ -1,6 +1,9 @@
 package play
 
 import (
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -39,6 +42,9 @@ func (p *Player) FeedPrelude() {
 // Spring arms the trap of the cell, and feeds up to two thirds of the input until the program has come to it. It returns the input record that
 // the trap is meant for. If the program does not come to it, the cell is abandoned.
 func (p *Player) Spring() (input int) {
+	if p.Trial.Kind != "" {
+		return p.springAtKind()
+	}
 	in := p.Spec.Input
 	input = p.Base.Load.Prelude
 	steps := []int{max(input+1, in.Thirds(1)), in.Thirds(2)}
@@ -47,6 +53,7 @@ func (p *Player) Spring() (input int) {
 	} else if at != stage.RegistryVariable { // a client asks the registry only once
 		input = p.Base.Load.RecordOf(at)
 		p.WarmUp(input)
+		p.Rec.Aimed = input + 1
 		steps = append([]int{input + 1}, steps...)
 	}
 	p.Arm()
@@ -61,6 +68,56 @@ func (p *Player) Spring() (input int) {
 		p.Abandon("")
 	}
 	return input
+}
+
+// springAtKind is Spring for a cell that is aimed at one record, or at a write that any may cause.
+func (p *Player) springAtKind() (input int) {
+	t, in := p.Trial, p.Stage.Input
+	p.FeedCalmly(t.Record)
+	p.Arm()
+	p.Rec.Aimed = t.Record + 1
+	in.Feed(t.Record + 1)
+	if t.Record != cell.AnyRecord {
+		p.AwaitTrap(pace.PastTrap)
+	}
+	hitsNoOther := t.Point.Of+t.Point.Call.Of > 0 || t.Record == cell.AnyRecord
+	for wave := 1; wave <= 3 && hitsNoOther && !p.Sprung(); wave++ { // the record may wait for a full batch
+		in.Feed(p.Spec.Input.Thirds(wave))
+		p.AwaitTrap(pace.NextWave)
+	}
+	// A relay or a loader writes after the commit, and a loader may first have to start again.
+	p.AwaitFor(p.Base.Length+p.Base.Pace.StallTime(p.Spec.Timers, false), func(v *stage.Snapshot) bool {
+		if p.Sprung() || v.Idle < p.Base.Pace.Patience(p.Spec.Timers.Flush) {
+			return p.Sprung()
+		}
+		hasWorked, _ := p.Base.HasWorkedOn(in.Fed(), p.Stage.Kafka.Trace.Acts(), p.Rec.Name)
+		return hasWorked
+	})
+	if !p.Sprung() {
+		p.Abandon("")
+	}
+	return t.Record
+}
+
+// FeedCalmly feeds records until there are n, and waits until the program has done for them what it does without faults, or else rests.
+func (p *Player) FeedCalmly(n int) {
+	if p.Stage.Input.Fed() >= n {
+		return
+	}
+	p.Stage.Input.Feed(n)
+	p.clock.restart()
+	var looked time.Time
+	var hasWorked, isKnown bool
+	p.Await(func(v *stage.Snapshot) bool {
+		if isFedMore := p.Stage.Input.Fed() > n; isFedMore || !p.Has(pace.Handled, v) { // a restart feeds the rest
+			return isFedMore
+		}
+		if looked.Before(v.Active) {
+			looked = time.Now()
+			hasWorked, isKnown = p.Base.HasWorkedOn(n, p.Stage.Kafka.Trace.Acts(), p.Rec.Name)
+		}
+		return hasWorked && isKnown || p.Has(pace.Rested, v)
+	})
 }
 
 // WarmUp lets the program handle the records before one, so that its pools and caches are filled.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // maxProbes is the number of records that are fed alone to find the points.
@@ -12,25 +13,46 @@ const maxProbes = 4
 
 // FindPoints is the script of a run without faults in which the second record with an effect is fed alone. Its calls are the points. The
 // next ones follow while a dependency has had no call, or nothing was written: the outputs do not always show which records the program filters out.
+// The record of each kind is fed alone, too.
 var FindPoints = surveying(func(p *Player) {
 	p.beginSurvey()
-	probes := p.Base.Effective[min(1, len(p.Base.Effective)-1):]
-	for _, input := range probes[:min(len(probes), maxProbes)] {
-		p.WarmUp(input)
-		marks := p.Stage.Marks()
-		if p.WarmUp(input + 1); p.Failed() {
+	var probes []int
+	if len(p.Spec.DependencySpecs) > 0 {
+		probes = p.Base.Effective[min(1, len(p.Base.Effective)-1):]
+		probes = probes[:min(len(probes), maxProbes)]
+	}
+	ofKinds, timeline, isWhole := p.Base.Probed(), p.Stage.Kafka.Trace, true
+	p.Rec.Survey.Alone = map[int][]trace.Act{}
+	for _, input := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(probes, ofKinds)))) {
+		feed, isProbe := p.FeedCalmly, slices.Contains(probes, input)
+		if isProbe {
+			feed = p.WarmUp
+		} else if !slices.Contains(ofKinds, input) {
+			continue
+		}
+		feed(input)
+		isWhole = !timeline.MakeRoom() && isWhole
+		marks, earlier := p.Stage.Marks(), len(p.actsOfInput())
+		if feed(input + 1); p.Failed() {
 			return
 		}
-		all := p.Rec.Survey.Calls
-		for i, proxy := range p.Stage.Proxies {
-			points := cell.PointsIn(p.Spec, slices.Concat(all[i].Idle, p.Base.Load.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
-			if len(all[i].Points) == 0 || !cell.HasWrite(all[i].Points) && cell.HasWrite(points) {
-				all[i].Points, all[i].Record = points, input
-			}
-		}
-		isUnused := func(c cell.Calls) bool { return len(c.Points) == 0 && c.Dependency != stage.RegistryVariable }
-		if !slices.ContainsFunc(all, isUnused) && slices.ContainsFunc(all, func(c cell.Calls) bool { return cell.HasWrite(c.Points) }) {
-			return
+		p.Rec.Survey.Alone[input] = p.actsOfInput()[earlier:]
+		if isProbe && p.takePoints(input, marks) {
+			probes = nil
 		}
 	}
+	p.Rec.Survey.LacksActs = !isWhole
 })
+
+// takePoints takes the calls since some marks for those of a record, and reports whether they are enough.
+func (p *Player) takePoints(input int, marks []int) bool {
+	all := p.Rec.Survey.Calls
+	for i, proxy := range p.Stage.Proxies {
+		points := cell.PointsIn(p.Spec, slices.Concat(all[i].Idle, p.Base.Load.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
+		if len(all[i].Points) == 0 || !cell.HasWrite(all[i].Points) && cell.HasWrite(points) {
+			all[i].Points, all[i].Record = points, input
+		}
+	}
+	isUnused := func(c cell.Calls) bool { return len(c.Points) == 0 && c.Dependency != stage.RegistryVariable }
+	return !slices.ContainsFunc(all, isUnused) && slices.ContainsFunc(all, func(c cell.Calls) bool { return cell.HasWrite(c.Points) })
+}

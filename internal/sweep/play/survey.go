@@ -199,7 +199,7 @@ func (p *Player) survey() {
 	for i := range v.Calls {
 		proxy := s.Proxies[i]
 		activity := proxy.Calls.Activity()
-		v.Calls[i].Connections, v.Calls[i].Obstacle = activity.Connections, activity.Obstacle
+		v.Calls[i].Connections, v.Calls[i].Obstacle, v.Calls[i].LacksTransactions = activity.Connections, activity.Obstacle, proxy.LacksTransactions
 		calls := proxy.Calls.CallsSince(p.marks[i])
 		v.WrittenTables = append(v.WrittenTables, writtenTables(v.Tables, slices.Concat(v.Calls[i].Idle, calls))...)
 		if points := dependency.Points(nil, calls); proxy.Name() == stage.RegistryVariable {

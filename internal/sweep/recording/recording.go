@@ -41,6 +41,7 @@ type Recording struct {
 	KilledAfter time.Duration `json:",omitempty"` // the SIGTERM that is the fault of the cell, because the process had not ended
 	Failing     *trace.Streak `json:",omitempty"` // the error that the program kept getting when the sweep ended it
 
+	Aimed       int  `json:",omitempty"` // 1 + the input record that the fault was aimed at; 0 for none
 	MissedInput bool `json:",omitempty"` // the fault has hit only records that the program writes without input
 
 	Lives       []stage.Life // of all instances
@@ -126,6 +127,9 @@ type Survey struct {
 	Strangers []string `json:",omitempty"` // other addresses that it connects to
 
 	Calls []cell.Calls `json:",omitempty"`
+
+	Alone     map[int][]trace.Act `json:"-"` // the acts that followed each record of a kind, when it was fed alone
+	LacksActs bool                `json:"-"` // that run has forgotten some to make room
 }
 
 // Life returns the life with an index of trace.State.Lives.

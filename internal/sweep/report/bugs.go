@@ -62,6 +62,9 @@ func bugLine(f *sweep.Finding) string {
 		line += ": " + f.Cause
 	}
 	moment := shorten(cmp.Or(f.Moments...))
+	if len(f.Kinds) == 1 {
+		line += ", for " + kindsOf(f)
+	}
 	if more := len(f.Cells) - 1; more > 0 {
 		moment += ", and " + text.Plural(more, "more cell")
 	}

@@ -26,7 +26,7 @@ var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"conclusion": conclusion, "overview": overview, "workload": workload, "closing": closing, "cellReport": cellReport,
 		"heading": heading, "bugs": bugs, "changes": changes, "remark": func(c sweep.CellResult) string { return remark(&c) },
-		"where": where, "outputsOf": outputsOf, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
+		"where": where, "grids": grids, "kindsOf": kindsOf, "outputsOf": outputsOf, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
 		"draw": func(events []trace.Event, wide bool) drawing {
 			if wide {
 				return draw(events, drawnWideWindow)

@@ -203,6 +203,7 @@ func overview(r *sweep.Result) (rows []row) {
 	add("compared", false, compared(r)...)
 	add("not compared", false, notCompared(r)...)
 	add("no faults", false, withoutFaults(r)...)
+	add("kinds", false, kinds(r)...)
 	add("tried", false, r.Tried...)
 	add("not tried", false, notTried(r)...)
 	add("for speed", false, shortcuts(r)...)
@@ -243,7 +244,7 @@ func (p palette) table(rows []row, width int) string {
 		if row.Fails {
 			label = p.paint(red, label)
 		}
-		if len(indent)+utf8.RuneCountInString(items) > maxWidth {
+		if len(indent)+utf8.RuneCountInString(items) > maxWidth || row.Label == "kinds" {
 			items = strings.Join(row.Items, "\n")
 		}
 		fmt.Fprintf(&s, "  %s  %s\n", label, strings.ReplaceAll(items, "\n", "\n"+indent))

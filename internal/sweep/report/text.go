@@ -259,6 +259,9 @@ func (p palette) finding(r *sweep.Result, i int) string {
 	if len(f.Sinks) > 1 {
 		line(depth, outputsOf(f))
 	}
+	if len(f.Kinds) > 0 {
+		line(depth, "for "+kindsOf(f))
+	}
 	c := r.Cell(f)
 	for _, l := range p.course(f, c) {
 		line(depth, l)

@@ -38,6 +38,7 @@ type Program struct {
 	Inputs      []string // TOPIC=FILE
 	InputKey    string   // the JSON field that is the key of each input record
 	InputFormat string
+	MaxKinds    int          // of records, or of further operations, that get cells; 0 for the default
 	Schemas     schema.Flags // with which the input is encoded; the broker must have the same
 
 	// These are command lines for a shell.
@@ -85,6 +86,9 @@ const (
 	maxWait         = 24 * time.Hour
 )
 
+// MostKinds is the limit of Program.MaxKinds.
+const MostKinds = 1000
+
 var envEntry = text.Regexp(`^[^=\x00]+=[^\x00]*$`)
 
 func (p *Program) check() error {
@@ -110,6 +114,8 @@ func (p *Program) check() error {
 		return errors.New("--wait needs --input or --service")
 	case p.Wait < 0 || p.Wait > maxWait:
 		return fmt.Errorf("invalid --wait %s: want up to %s", p.Wait, maxWait)
+	case p.MaxKinds < 0 || p.MaxKinds > MostKinds:
+		return fmt.Errorf("invalid --max-kinds %d: want 1 to %d", p.MaxKinds, MostKinds)
 	case p.Instances < 0 || p.Instances > 2:
 		return fmt.Errorf("invalid --instances %d: want 1 or 2", p.Instances)
 	case p.Signal != "" && !strings.Contains(p.Signal, "{signal}"):

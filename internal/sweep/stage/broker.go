@@ -58,8 +58,8 @@ type Internals struct {
 	// Pipe connects to broker 1 without a network, as if it listened at a port.
 	Pipe     func(port int32) (net.Conn, error)
 	ReadBack func(topic string, committed bool) *readback.Topic
-	// Aim lets a rule see only the requests of some connections.
-	Aim func(rule string, hits func(*wire.Conn) bool) error
+	// Aim lets a rule see only some requests.
+	Aim func(rule string, hits func(*wire.Request) bool) error
 	// DisableCompaction lets the brokers in memory keep all records.
 	DisableCompaction func(reason error)
 	// CreateTopic succeeds if the topic exists.

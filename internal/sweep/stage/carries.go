@@ -2,6 +2,7 @@ package stage
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
@@ -31,6 +32,7 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 		}
 		record = registry.DecodeRecord(b.Topic, record)
 		inputs, numbers := s.config.Input.Index.Carried(&record)
+		c.Shared = append(c.Shared, s.config.Input.Index.Shared(&record)...)
 		c.Inputs, c.Numbers = append(c.Inputs, inputs...), append(c.Numbers, numbers...)
 		c.OfInput = s.sieve.isOfInput(&record) || c.OfInput
 		if seen++; seen == maxCarriers {
@@ -44,9 +46,31 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 	return c
 }
 
+// hits returns a function that reports whether a request is one of the target, and is about the record of a point. That record must be written, or the next of its partition.
+func (s *Stage) hits(at Point) func(*wire.Request) bool {
+	var record Location
+	if at.Of > 0 {
+		record = s.Input.Locations()[at.Of-1]
+	}
+	partition, offset, target := record.Partition, record.Offset, s.Target.Number
+	if offset < 0 {
+		offset = s.Input.Ends()[partition]
+	}
+	isPast := func(c wire.Commit) bool { return trace.Partition(c.TopicPartition) == partition && c.Offset > offset }
+	hasRecord := func(b wire.Batch) bool { return slices.Contains(s.batchCarries(&b).Inputs, at.Of-1) }
+	return func(req *wire.Request) bool {
+		if len(s.copies) > 1 && s.Kafka.numberOf(req.Conn) != target {
+			return false
+		}
+		return at.Of == 0 || slices.ContainsFunc(wire.Commits(req.Body, nil, nil), isPast) || slices.ContainsFunc(req.Batches, hasRecord)
+	}
+}
+
 // valuesCarry is for dependency.Run.Carries.
-func (in *Input) valuesCarry(values [][]byte) (inputs, numbers []int) {
-	return in.Index.Carried(recordOf(values))
+func (in *Input) valuesCarry(values [][]byte) (inputs, numbers, shared []int) {
+	record := recordOf(values)
+	inputs, numbers = in.Index.Carried(record)
+	return inputs, numbers, in.Index.Shared(record)
 }
 
 func recordOf(values [][]byte) *compare.Record {

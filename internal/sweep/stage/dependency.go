@@ -25,6 +25,7 @@ type Point struct {
 	Phase      string // before or after
 
 	Requests string           // at the broker: the API and the conditions of a fault rule
+	Of       int              `json:",omitempty"` // at the broker: 1 + the input record that the request has or commits; 0 for any
 	Call     dependency.Point // at another dependency
 }
 

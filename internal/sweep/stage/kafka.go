@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -43,11 +44,6 @@ func (k *Kafka) tellApart(instances []*Instance) {
 }
 
 func (k *Kafka) numberOf(c *wire.Conn) int { return max(ReaderNumber, k.numbers[c.Port]) }
-
-// aim lets a rule see only the requests of one instance.
-func (k *Kafka) aim(rule string, at *Instance) error {
-	return k.Aim(rule, func(c *wire.Conn) bool { return k.numberOf(c) == at.Number })
-}
 
 // Name implements Dependency.
 func (k *Kafka) Name() string { return "" }
@@ -170,6 +166,24 @@ func (k *Kafka) EndShareSessions(members []trace.Member) {
 func (k *Kafka) EmptyGroups() {
 	for group := range k.Trace.State().Groups {
 		k.Broker.RemoveMembers(k.status.Context(), group) //nolint:errcheck // otherwise their sessions end
+	}
+}
+
+// Rewind sets each group that has committed some records back to the first of them. The groups must have no members.
+func (k *Kafka) Rewind(records []Location) {
+	state, byGroup := k.Trace.State(), map[string]kadm.Offsets{}
+	for _, at := range slices.Backward(records) {
+		for group := range state.Inputs[at.Partition].Groups {
+			offsets, p := byGroup[group], at.Partition
+			offsets.Delete(p.Topic, p.Partition)
+			offsets.AddOffset(p.Topic, p.Partition, at.Offset, -1)
+			byGroup[group] = offsets
+		}
+	}
+	for group, offsets := range byGroup {
+		k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+			return kadm.NewClient(client).CommitAllOffsets(ctx, group, offsets)
+		}))
 	}
 }
 

@@ -24,6 +24,8 @@ type Proxy struct {
 	name  string
 	traps []callTrap
 
+	LacksTransactions bool // a table that was read does
+
 	prefix  string // of the names of tables, if the program has several databases
 	ignores func(name string) bool
 
@@ -94,7 +96,7 @@ func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
 		Request: delivery[call.Delivered], Response: delivery[call.Answered],
 	}
 	t.NoteAct(call.Began, trace.Act{
-		Event: e, Uncut: call.Uncut, Carries: trace.Carries(call.Carries), Writes: call.Writes, Applied: call.Delivered && call.Error == "", Rows: call.Rows,
+		Event: e, Shape: call.Shape, Uncut: call.Uncut, Carries: trace.Carries(call.Carries), Writes: call.Writes, Applied: call.Delivered && call.Error == "", Rows: call.Rows,
 		Chatter: call.Chatter, Answer: call.Answer, Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
 	})
 	if call.Fault == dependency.Cut || call.Fault == dependency.Unavailable || call.Fault == dependency.Respond {
@@ -185,7 +187,7 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 	e := Effects{Outputs: compare.Run{}, Tables: map[string][]compare.Column{}}
 	for _, t := range tables {
 		sink, columns, rows := p.sinkOf(t)
-		e.Tables[sink] = columns
+		e.Tables[sink], p.LacksTransactions = columns, p.LacksTransactions || t.LacksTransactions
 		if !t.Untouched {
 			e.Outputs[sink] = rows
 		} else if !slices.Contains(p.untouched, t.Name) {

@@ -138,8 +138,8 @@ func (s *Stage) Arm(at Point, a Action) Trap {
 	if s.Err() != nil {
 		return nil
 	}
-	if at.Dependency == "" && len(s.copies) > 1 {
-		s.Fail(s.Kafka.aim(at.Rule(a), s.Target))
+	if at.Dependency == "" && (len(s.copies) > 1 || at.Of > 0) {
+		s.Fail(s.Kafka.Aim(at.Rule(a), s.hits(at)))
 	}
 	all := s.Commands.Variables.dependencies
 	trap, err := all[slices.IndexFunc(all, func(d Dependency) bool { return d.Name() == at.Dependency })].Arm(at, a)

@@ -20,6 +20,7 @@ type Run struct {
 
 type facts struct {
 	owners  []int   // by the words of the act, or else of its transaction
+	ids     []int   // the same by ids that several records have, see trace.Carries
 	shared  bool    // the owners are those of the transaction
 	alone   *Record // the only record that was delivered and not committed when the act began; its Input is unknown
 	applied bool    // it has had its effect, also in the end of its transaction
@@ -31,6 +32,7 @@ type Record struct {
 	Input     int
 	Partition trace.Partition
 	Offset    int64
+	Siblings  []Record // all records with its id in their order, if it shares that
 }
 
 // NewRun returns nil if the acts of a run are not all there.
@@ -40,7 +42,7 @@ func NewRun(acts []trace.Act, state *trace.State) *Run {
 	}
 	r := &Run{acts: acts, state: state, facts: make([]facts, len(acts))}
 	for i, a := range acts {
-		r.facts[i] = facts{owners: a.Inputs, applied: a.Applied && (a.Rows == nil || *a.Rows > 0), settled: a.Ended}
+		r.facts[i] = facts{owners: a.Inputs, ids: a.Shared, applied: a.Applied && (a.Rows == nil || *a.Rows > 0), settled: a.Ended}
 	}
 	r.joinTransactions()
 	r.findAlone()
@@ -77,9 +79,9 @@ func (r *Run) joinTransactions() {
 }
 
 func (r *Run) join(members []int, isCommitted bool) {
-	var owners []int
+	var owners, ids []int
 	for _, i := range members {
-		owners = append(owners, r.acts[i].Inputs...)
+		owners, ids = append(owners, r.acts[i].Inputs...), append(ids, r.acts[i].Shared...)
 	}
 	slices.Sort(owners)
 	owners = slices.Compact(owners)
@@ -87,6 +89,9 @@ func (r *Run) join(members []int, isCommitted bool) {
 		f := &r.facts[i]
 		if len(f.owners) == 0 {
 			f.owners, f.shared = owners, true
+		}
+		if len(f.ids) == 0 {
+			f.ids = ids
 		}
 		if f.applied = f.applied && isCommitted; isCommitted {
 			f.settled = r.acts[members[len(members)-1]].Ended
@@ -146,6 +151,11 @@ const (
 // ownerOf also returns how many other records the act belongs to. isHeld says that the process of the act has got the record.
 func (r *Run) ownerOf(i int, record Record, isHeld bool) (o owner, others int) {
 	a, f := &r.acts[i], &r.facts[i]
+	if len(record.Siblings) > 0 && len(f.owners) == 0 && len(f.ids) > 0 {
+		if o := r.ownerAmongSiblings(i, record); o != unknown {
+			return o, 0
+		}
+	}
 	isOneOf := func(n int) bool { return len(f.owners) == 0 || slices.Contains(f.owners, n) }
 	owners := f.owners
 	switch numbers := slices.DeleteFunc(slices.Clone(a.Numbers), func(n int) bool { return !isOneOf(n) }); {

@@ -19,6 +19,7 @@ type Act struct {
 	Ranges  map[Partition]Range `json:",omitempty"` // that a fetch has delivered
 	Offsets map[Partition]int64 `json:",omitempty"` // that a commit has
 	Topic   string              `json:",omitempty"` // of a Produce, which has an act for each
+	Shape   string              `json:",omitempty"` // of a call
 	Uncut   string              `json:",omitempty"` // the text of a call before it was cut, if it was
 	Carries
 
@@ -41,6 +42,7 @@ func (a *Act) WholeText() string { return cmp.Or(a.Uncut, a.Text) }
 type Carries struct {
 	Inputs  []int `json:",omitempty"` // by a word that names the record
 	Numbers []int `json:",omitempty"` // by a number of the record, which the request may have by chance
+	Shared  []int `json:",omitempty"` // by an id that several records have: the first of them
 
 	OfInput bool `json:",omitempty"` // a word tells it from what the program writes on its own; false if it writes nothing so
 }
@@ -71,6 +73,17 @@ func (t *Trace) Acts() []Act {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.acts)
+}
+
+// MakeRoom forgets the acts so far if they are more than half of MaxActs, and reports whether it has.
+func (t *Trace) MakeRoom() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	isFull := len(t.acts) > MaxActs/2
+	if isFull {
+		t.acts = nil
+	}
+	return isFull
 }
 
 func (t *Trace) keepsActsLocked() bool { return t.carries != nil && len(t.acts) < MaxActs }
@@ -120,7 +133,7 @@ func carriedBy(req *wire.Request, carries func(*wire.Batch) Carries) map[string]
 	for i := range req.Batches {
 		b := &req.Batches[i]
 		c, earlier := carries(b), all[b.Topic]
-		all[b.Topic] = Carries{append(earlier.Inputs, c.Inputs...), append(earlier.Numbers, c.Numbers...), earlier.OfInput || c.OfInput}
+		all[b.Topic] = Carries{append(earlier.Inputs, c.Inputs...), append(earlier.Numbers, c.Numbers...), append(earlier.Shared, c.Shared...), earlier.OfInput || c.OfInput}
 	}
 	return all
 }

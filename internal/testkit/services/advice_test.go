@@ -56,6 +56,7 @@ func (d *design) mistakeIn(f *sweep.Finding) mistake {
 	if f.Advice == "" {
 		return noAdvice
 	}
+	d = d.flawed()
 	for _, a := range advice {
 		if strings.HasPrefix(f.Advice, a.begins) && a.helps(d) {
 			return ""

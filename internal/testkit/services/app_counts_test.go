@@ -18,6 +18,7 @@ var appCeilings = []ceiling{
 	{damageUnreported, wrongPrograms, 0, 0},
 	{noVerdict, programs, 0, 0},
 	{falseBreak, cells, 12, 0},
+	{falseKindBreak, cells, 0, 0},
 	{missedLoss, cells, 3, 0},
 	{missedRepeat, cells, 40, 0},
 	{undecided, cells, 20, 0},

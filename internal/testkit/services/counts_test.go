@@ -24,6 +24,7 @@ var ceilings = []ceiling{
 	{damageUnreported, wrongPrograms, 0, 0},
 	{noVerdict, programs, 16, 0},
 	{falseBreak, cells, 70, 0},
+	{falseKindBreak, cells, 12, 0},
 	{missedLoss, cells, 330, 4},
 	{missedRepeat, cells, 45, 10},
 	{missedAmount, cells, 12, 0},

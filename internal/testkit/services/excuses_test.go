@@ -51,7 +51,7 @@ func TestExcusesOfServices(t *testing.T) {
 				t.Parallel()
 				d := plain(c.design)
 				d.style = s.with(d.style)
-				r := sweepDesign(t, d, only(c.cell))
+				r := sweepDesign(t, d, only(c.cell+firstKind))
 				if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || r.ledgers[0].isBroken() != c.breaks || !strings.Contains(r.String(), c.says) {
 					t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
 				}

@@ -1,9 +1,6 @@
 package services
 
 import (
-	"encoding/json"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -102,11 +99,7 @@ func TestChangesOfFindings(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			saved, err := json.Marshal(sweepDesign(t, plain(c.before), only(c.only...)).Result)
-			file := filepath.Join(t.TempDir(), "known.json")
-			if err != nil || os.WriteFile(file, saved, 0o600) != nil {
-				t.Fatal("the report cannot be saved: ", err)
-			}
+			file := saved(t, sweepDesign(t, plain(c.before), only(c.only...)))
 			r := sweepDesign(t, plain(c.after), func(o *sweep.Options) { o.Only, o.Earlier = c.only, file })
 			if !r.Passed() || r.Changes.Count(c.status) != 1 || !strings.Contains(r.String(), c.says) {
 				t.Errorf("want a pass with one finding that is %s, and %q:\n%s", c.status, c.says, r)

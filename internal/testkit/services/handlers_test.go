@@ -66,7 +66,15 @@ func (h *handlers) handler(o order) int {
 
 // of returns the design by which an order is handled.
 func (d *design) of(o order) *design {
-	if d.Flaw == "" || d.handler(o) != d.Flawed {
+	if d.handler(o) != d.Flawed {
+		return d
+	}
+	return d.flawed()
+}
+
+// flawed returns the design of the handler with the flaw.
+func (d *design) flawed() *design {
+	if d.Flaw == "" {
 		return d
 	}
 	flawed := *d
@@ -190,13 +198,14 @@ const (
 const handlerRun = 200
 
 var handlerCeilings = []ceiling{
-	{correctFails, correctPrograms, 3, 0},
+	{correctFails, correctPrograms, 1, 0},
 	{correctUndecided, correctPrograms, 8, 0},
-	{wrongPasses, wrongPrograms, 30, 1},
-	{rarePasses, rarePrograms, 20, 1},
+	{wrongPasses, wrongPrograms, 13, 1},
+	{rarePasses, rarePrograms, 8, 1},
 	{noVerdict, programs, 3, 0},
-	{falseBreak, cells, 12, 0},
-	{extraFinding, failingPrograms, 14, 2},
+	{falseBreak, cells, 20, 0},
+	{falseKindBreak, cells, 9, 0},
+	{extraFinding, failingPrograms, 22, 2},
 }
 
 func TestHandlers(t *testing.T) {

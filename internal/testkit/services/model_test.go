@@ -54,7 +54,7 @@ func TestLedgers(t *testing.T) {
 	for _, s := range []style{{}, {Names: 1, Nonsense: true, Least: 2e9, Audit: true, Metrics: namesFailure, Attempts: true}} {
 		service := func(d design, cell string) *swept {
 			d.style = s
-			return sweepDesign(t, plain(d), only(cell))
+			return sweepDesign(t, plain(d), only(cell+firstKind))
 		}
 		app := func(d appDesign, cell string) *swept {
 			d.style, d.Orders, d.Flow, d.Books, d.Idempotent, d.Commits = s, 2, onlySends, booksRows, true, afterRecord

@@ -20,6 +20,9 @@ func plain(d design) *design {
 	return &d
 }
 
+// firstKind makes a pattern leave out the cells of further kinds, such as those of the test orders.
+const firstKind = "@1"
+
 func only(patterns ...string) func(*sweep.Options) {
 	return func(o *sweep.Options) { o.Only = patterns }
 }
@@ -83,7 +86,7 @@ func TestRules(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			r := sweepDesign(t, plain(c.design), only(c.cell))
+			r := sweepDesign(t, plain(c.design), only(c.cell+firstKind))
 			if len(r.Cells) != 1 || r.Cells[0].Outcome != c.want || r.Passed() == c.breaks || !strings.Contains(r.String(), c.says) {
 				t.Errorf("want %s, breaks=%v, and %q:\n%s", c.want, c.breaks, c.says, r)
 			}

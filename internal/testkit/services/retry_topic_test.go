@@ -125,6 +125,7 @@ var retryCeilings = []ceiling{
 	{correctUndecided, correctPrograms, 2, 0},
 	{wrongPasses, wrongPrograms, 20, 1},
 	{falseBreak, cells, 2, 0},
+	{falseKindBreak, cells, 0, 0},
 	{wrongAdvice, findings, 2, 0},
 	{noAdvice, findings, 0, 0},
 }

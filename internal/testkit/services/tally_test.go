@@ -27,6 +27,7 @@ const (
 	damageUnreported mistake = "the same, and no cell reports that damage"
 	noVerdict        mistake = "sweeps that end with an error"
 	falseBreak       mistake = "cells that break although nothing is damaged"
+	falseKindBreak   mistake = "the same, among the cells of further kinds"
 	missedLoss       mistake = "cells that pass although an order is lost or half done"
 	missedRepeat     mistake = "cells that pass although an order is doubled"
 	missedAmount     mistake = "cells that pass although an amount is wrong"
@@ -159,6 +160,8 @@ func reportsDamage(c *sweep.CellResult, outputs []string) bool {
 // mistakeIn returns what is wrong with the result of a cell, or "".
 func (l *ledger) mistakeIn(c *sweep.CellResult) mistake {
 	switch {
+	case c.Breaks && !l.isBroken() && c.Kind != "":
+		return falseKindBreak
 	case c.Breaks && !l.isBroken():
 		return falseBreak
 	case c.Breaks:

@@ -68,6 +68,22 @@ func TestUntestedPartsOfApplication(t *testing.T) {
 		o := d.options(t, "api:STORE/after/kill")
 		wantUntested(t, sweepModel(t, d, o), `relay got no cell, and topic "`+ordersTopic+`" and "`+deadTopic+`" got no record`)
 	})
+	t.Run("no topic at all", func(t *testing.T) {
+		d := &appDesign{Flow: viaOutbox, PollEvery: time.Hour, Orders: 2}
+		o := d.options(t, "STORE/after/kill")
+		start := o.Start
+		o.Promises, o.Start = nil, func(l stage.Launch) (play.Broker, error) {
+			b, err := start(l)
+			if err == nil {
+				stage.InternalsOf(b).Declared = nil
+			}
+			return b, err
+		}
+		r := sweepModel(t, d, o)
+		if wantUntested(t, r, "Kafka got no record"); !strings.Contains(r.String(), "--forbid no-record") {
+			t.Error(r)
+		}
+	})
 	t.Run("a topic that only a fault fills", func(t *testing.T) {
 		d := worker
 		d.style, d.OnFailure = style{Names: 7, Nonsense: true}, movesFailure

@@ -82,6 +82,7 @@ func (p TxnPart) IsOpen() bool { return p == Begins || p == Inside }
 type Carries struct {
 	Inputs  []int // by a word that names the record
 	Numbers []int // by a number of the record, which the call may have by chance
+	Shared  []int `json:",omitempty"` // by an id that several records have: the first of them
 
 	OfInput bool `json:",omitempty"` // the program does not write these values on its own
 }

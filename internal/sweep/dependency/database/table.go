@@ -37,6 +37,8 @@ type Table struct {
 	Rows    [][]*string
 	// Untouched is for a large table that no run has changed. Its rows are not read.
 	Untouched bool
+	// LacksTransactions is for a table that a rollback may not restore, as one of MyISAM.
+	LacksTransactions bool
 }
 
 // ErrLocked says that the tables cannot be read now.

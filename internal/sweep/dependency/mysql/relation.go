@@ -34,7 +34,7 @@ const nextValue = "next_val"
 
 // These queries are not joined, because MariaDB would read the catalog of all databases for that.
 const (
-	tablesQuery  = `SELECT table_name, table_type FROM information_schema.tables WHERE table_schema = ? AND table_type <> 'VIEW'`
+	tablesQuery  = `SELECT table_name, table_type, coalesce(engine, '') FROM information_schema.tables WHERE table_schema = ? AND table_type <> 'VIEW'`
 	columnsQuery = `
 SELECT table_name, column_name, data_type, column_type, extra, coalesce(column_default, ''), coalesce(generation_expression, '')
 FROM information_schema.columns WHERE table_schema = ? ORDER BY ordinal_position`
@@ -64,7 +64,9 @@ func listRelations(ctx context.Context, c conn, db string) (all []relation, err 
 	tables, columns, keys := byTable[0], byTable[1], byTable[2]
 	for _, name := range slices.Sorted(maps.Keys(tables)) {
 		if len(columns[name]) > 0 { // or it was dropped meanwhile
-			all = append(all, newRelation(name, tables[name][0][0], columns[name], keys[name]))
+			r := newRelation(name, tables[name][0][0], columns[name], keys[name])
+			r.LacksTransactions = !strings.EqualFold(tables[name][0][1], "InnoDB")
+			all = append(all, r)
 		}
 	}
 	return all, nil

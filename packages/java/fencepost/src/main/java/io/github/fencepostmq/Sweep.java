@@ -176,6 +176,11 @@ public final class Sweep {
     return flags("--repeat=" + times);
   }
 
+  /** Gives cells to so many kinds of records, or further kinds of requests. */
+  public Sweep maxKinds(int kinds) {
+    return flags("--max-kinds=" + kinds);
+  }
+
   /** Stops after the runs without faults. The report then has the cells. */
   public Sweep list() {
     return flags("--list");

@@ -1,0 +1,229 @@
+package baseline
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file sorts the input records of a service into kinds, by what both runs without faults show.
+
+// FindKinds sets Load.Kinds, but not their steps. The first kind is that of the record whose calls have the cells without a record.
+func (b *Baseline) FindKinds(x, y *recording.Recording) {
+	index := b.Spec.Input.Index
+	if len(b.Effective) == 0 {
+		return
+	}
+	first := b.Effective[0]
+	if len(b.Spec.DependencySpecs) > 0 {
+		first = b.Effective[min(1, len(b.Effective)-1)]
+	}
+	b.usualActs, b.Load.Writes = x.Acts, b.commonWrites(x, y)
+	b.actsOf = agreed(b.actsByRecord(x), b.actsByRecord(y))
+	sinks, units := b.sinksByRecord(), make([]kinds.Unit, index.Len())
+	results, otherResults := b.resultsOf(x), b.resultsOf(y)
+	for i := range units {
+		if b.leftOut[i] && i != first {
+			continue
+		}
+		maps.DeleteFunc(results[i], func(field, value string) bool { return otherResults[i][field] != value })
+		units[i] = kinds.Unit{Source: index.Input(i).Topic, Path: slices.Clone(b.actsOf[i]), Fields: fieldsOf(&index.Input(i).Record), Results: results[i]}
+		units[i].IsUntraced = !index.HasOwnWord(i)
+		for _, sink := range sinks[i] {
+			units[i].Path = append(units[i].Path, writeTo(sink))
+		}
+		units[i].Path = slices.Compact(slices.Sorted(slices.Values(units[i].Path)))
+	}
+	choice := kinds.Choose(units, []int{first}, b.Spec.MaxKinds)
+	b.kindOf, b.Load.Data = choice.Of, choice.Data
+	for n, k := range choice.Kinds {
+		in := index.Input(k.Unit)
+		b.Load.Kinds = append(b.Load.Kinds, cell.Kind{
+			Name: b.NameOf(k.Unit), Label: strings.TrimSpace(in.Topic + " " + k.Label), Source: in.Topic, Record: k.Unit, Line: in.Line, Count: len(k.Members),
+			Sinks: sinks[k.Unit], IsLeftOut: n >= cmp.Or(b.Spec.MaxKinds, cell.DefaultMaxKinds),
+		})
+	}
+}
+
+// KindOf returns the index of the kind of an input record or a request, or kinds.None.
+func (b *Baseline) KindOf(unit int) int {
+	if unit < 0 || unit >= len(b.kindOf) {
+		return kinds.None
+	}
+	return b.kindOf[unit]
+}
+
+// NameOf returns the name of an input record in the name of a cell: its topic, and its number there.
+func (b *Baseline) NameOf(record int) string {
+	x, n := b.Spec.Input.Index, 0
+	for i := range record + 1 {
+		if x.Input(i).Topic == x.Input(record).Topic {
+			n++
+		}
+	}
+	return fmt.Sprint(x.Input(record).Topic, "-", n)
+}
+
+// RecordNamed is the inverse of NameOf.
+func (b *Baseline) RecordNamed(name string) (record int, ok bool) {
+	dash := strings.LastIndexByte(name, '-')
+	n, _ := strconv.Atoi(name[dash+1:])
+	for i := 0; dash > 0 && n > 0 && i < b.Spec.Input.Len(); i++ {
+		if b.Spec.Input.Index.Input(i).Topic != name[:dash] {
+			continue
+		}
+		n--
+		if n == 0 {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// fieldsOf returns the members of a record's value, its key and its headers.
+func fieldsOf(r *compare.Record) map[string]string {
+	fields := map[string]string{}
+	for path, value := range compare.FieldsOf(compare.TopicSink, r, compare.Clock{}) {
+		fields[strings.TrimPrefix(path, "value.")] = value
+	}
+	for _, h := range r.Headers[:min(len(r.Headers), compare.MaxFields)] {
+		fields[kinds.Header+h.Key] = string(h.Value)
+	}
+	return fields
+}
+
+func writeTo(sink string) string { return "a write to " + phrase.PlaceName(sink) }
+
+func callTo(name, shape string) string { return fmt.Sprintf("the call %q to %s", shape, name) }
+
+// phraseOf returns a call or a write as a part of a path, or "".
+func (b *Baseline) phraseOf(a *trace.Act, run string) string {
+	switch s, ok := b.stepOf(a, run); {
+	case !ok:
+		return ""
+	case s.Topic != "":
+		return writeTo(s.Topic)
+	case s.InTxn:
+		return callTo(s.Dependency, s.Shape) + " in a transaction"
+	default:
+		return callTo(s.Dependency, s.Shape)
+	}
+}
+
+// A recordSet has some phrases for each input record.
+type recordSet []map[string]bool
+
+// actsByRecord returns the calls and writes that have a word of each record. It returns none if the run has more acts than it keeps.
+func (b *Baseline) actsByRecord(r *recording.Recording) recordSet {
+	if len(r.Acts) >= trace.MaxActs {
+		return b.carried(nil, r.Name)
+	}
+	return b.carried(r.Acts, r.Name)
+}
+
+func (b *Baseline) carried(acts []trace.Act, run string) recordSet {
+	all := make(recordSet, b.Spec.Input.Len())
+	for n := range acts {
+		if len(acts[n].Inputs) == 0 {
+			continue
+		}
+		what := b.phraseOf(&acts[n], run)
+		for _, i := range acts[n].Inputs {
+			if all[i] == nil {
+				all[i] = map[string]bool{}
+			}
+			all[i][what] = what != ""
+		}
+	}
+	return all
+}
+
+// agreed returns what each record has in both runs. It leaves out a call about which the runs mostly disagree, such as one for the last record of each batch.
+func agreed(x, y recordSet) [][]string {
+	all, lead := make([][]string, len(x)), map[string]int{}
+	for i := range x {
+		for _, pair := range [][2]map[string]bool{{x[i], y[i]}, {y[i], x[i]}} {
+			for what := range pair[0] {
+				lead[what] += map[bool]int{true: 1, false: -1}[pair[1][what]]
+			}
+		}
+	}
+	for i := range x {
+		for what := range x[i] {
+			if y[i][what] && lead[what] > 0 {
+				all[i] = append(all[i], what)
+			}
+		}
+	}
+	return all
+}
+
+// HasWorkedOn reports whether a run has made the calls and writes that the first n records have without faults. isKnown is false if no
+// record has any, because none has a word of the input.
+func (b *Baseline) HasWorkedOn(n int, acts []trace.Act, run string) (hasWorked, isKnown bool) {
+	seen := b.carried(acts, run)
+	hasWorked = true
+	for i, usual := range b.actsOf {
+		isKnown = isKnown || len(usual) > 0
+		if i < n && slices.ContainsFunc(usual, func(what string) bool { return !seen[i][what] }) {
+			hasWorked = false
+		}
+	}
+	return hasWorked, isKnown
+}
+
+// sinksByRecord returns the sinks whose outputs name each record.
+func (b *Baseline) sinksByRecord() [][]string {
+	all := make([][]string, b.Spec.Input.Len())
+	if b.Words == nil {
+		return all
+	}
+	for _, f := range b.Words.Compare(nil) {
+		for _, s := range f.Subjects {
+			if f.Kind == compare.Lost && IsNamed(s) {
+				all[s.Input] = append(all[s.Input], f.Sink)
+			}
+		}
+	}
+	return all
+}
+
+// maxResults is the number of outputs of a sink in which resultsOf looks.
+const maxResults = 10_000
+
+// resultsOf returns kinds.Unit.Results of each record. A status such as DECLINED shows a branch that no call and no field of the input shows.
+func (b *Baseline) resultsOf(r *recording.Recording) []map[string]string {
+	x, rules := b.Spec.Input.Index, b.rules(r)
+	all := make([]map[string]string, x.Len())
+	for sink, outputs := range r.Outputs {
+		kind, _ := compare.SplitSink(sink)
+		for n := range outputs[:min(len(outputs), maxResults)] {
+			owners, _ := x.Carried(&outputs[n])
+			if len(owners) != 1 {
+				continue
+			}
+			i := owners[0]
+			for path, value := range compare.FieldsOf(kind, &outputs[n], rules.Clock) {
+				name := compare.FieldName(sink, path)
+				if value == "" || strings.ContainsAny(value, "0123456789") || x.SharesWord(i, value) || rules.Ignores(name) {
+					continue
+				}
+				if all[i] == nil {
+					all[i] = map[string]string{}
+				}
+				all[i][name] = max(all[i][name], value) // of several outputs, the same one in each run
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,147 @@
+package faults
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file chooses the cells of each kind of record or request. A kind with steps of its own gets the kills and the failed calls. One with
+// the steps of an earlier kind gets only the errors, because those are what two handlers with the same calls may treat differently.
+
+// kindCells returns the cells of one process of a service, at the steps that the cells without a record do not hit.
+func kindCells(l *cell.Load) (all []cell.Trial) {
+	for n := 0; n < len(l.Kinds) && l.Request == nil; n++ {
+		k := &l.Kinds[n]
+		steps, isNew := ownSteps(l, n), !slices.ContainsFunc(l.Kinds[:n], func(earlier cell.Kind) bool { return k.HasStepsOf(&earlier, l.Share.Instance) })
+		for i, s := range steps {
+			for _, t := range cellsAtStep(l, k, s) {
+				if !s.HasCells && !isRedundant(l, cell.PointsAt(steps, s.Dependency), t) && (isNew || isForAlike(steps, i, t)) {
+					all = append(all, t)
+				}
+			}
+		}
+		isUnseen := len(k.Steps) == 0 && len(k.Sinks) > 0 && !k.IsLeftOut && k.Record > l.Prelude // only --effects shows its work
+		if isUnseen && len(l.Kinds) > 1 && l.Has(cell.NeedsInput) && l.Commits > 0 {
+			all = append(all, KillAtCommit(cell.After, k.Name, k.Record))
+		}
+	}
+	return all
+}
+
+// KillAtCommit returns the cell that kills the program at the first commit past a record.
+func KillAtCommit(phase, name string, record int) cell.Trial {
+	t := cell.NewTarget("offset_commit", "", 1).Trial(phase, cell.Kill, "kill", cell.FirstRequest)
+	t.Point.Of = record + 1
+	return t.At(name, record)
+}
+
+// ownSteps returns the steps of the load's process for a kind. A relay does the same for every kind, so only its first one has its steps.
+func ownSteps(l *cell.Load, kind int) []cell.Step {
+	return slices.DeleteFunc(l.Kinds[kind].StepsOf(l.Share.Instance), func(s cell.Step) bool {
+		isRelays := s.IsRelays || len(l.Share.Inputs) == 0 && l.Request == nil && !l.Has(cell.NeedsInput)
+		return isRelays && slices.ContainsFunc(l.Kinds[:kind], func(earlier cell.Kind) bool {
+			return slices.ContainsFunc(earlier.Steps, func(other cell.Step) bool { return other.Key() == s.Key() })
+		})
+	})
+}
+
+// cellsAtStep returns all cells that a step may get.
+func cellsAtStep(l *cell.Load, k *cell.Kind, s cell.Step) (all []cell.Trial) {
+	add := func(phase, fault string, action stage.Action) {
+		all = append(all, l.AtStep(k, s, phase, fault, action))
+	}
+	if s.Topic != "" {
+		add(cell.Before, cell.Kill, killInFlight)
+		add(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce))
+		return all
+	}
+	if s.Writes {
+		add(cell.After, cell.Kill, stage.Hold)
+	}
+	for _, phase := range cell.Phases {
+		add(phase, string(dependency.Cut), stage.Action(dependency.Cut))
+	}
+	calls := l.CallsTo(s.Dependency)
+	calls.Points = cell.PointsAt(k.Steps, s.Dependency)
+	if calls.Kind == dependency.HTTP {
+		add(cell.Before, string(dependency.Unavailable), stage.Action(dependency.Unavailable))
+	}
+	if getsResponse(l)(&calls, s.Point) {
+		add(cell.Before, faultResponse, stage.Action(dependency.Respond))
+	}
+	return all
+}
+
+// isForAlike reports whether a kind with the steps of an earlier one gets a cell at the step with an index. It gets an error at each Produce, at
+// each read outside a transaction, before the first write and after the last. It gets kills only if two of its writes last.
+func isForAlike(steps []cell.Step, i int, t cell.Trial) bool {
+	s, lasting := steps[i], 0
+	for _, other := range steps {
+		if other.Writes && !other.InTxn {
+			lasting++
+		}
+	}
+	switch {
+	case t.Fault == cell.Kill:
+		return lasting >= 2 && !s.InTxn && (t.Phase == cell.Before) == (s.Topic != "")
+	case s.Topic != "":
+		return t.Fault == cell.Fatal
+	case !slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse}, t.Fault):
+		return false
+	case !s.Writes:
+		return t.Phase == cell.Before && !s.InTxn
+	case t.Phase == cell.Before:
+		return !cell.HasWrite(cell.PointsAt(steps[:i], s.Dependency))
+	}
+	return !cell.HasWrite(cell.PointsAt(steps[i+1:], s.Dependency))
+}
+
+// isRedundant reports whether another cell in the same transaction finds what a cell at a call would. points are the calls to its dependency.
+func isRedundant(l *cell.Load, points []dependency.Point, t cell.Trial) bool {
+	at := t.Point.Call
+	if !at.InTxn || l.CallsTo(t.Point.Dependency).LacksTransactions {
+		return false
+	}
+	i := slices.Index(points, at)
+	isOutside := func(p dependency.Point) bool { return !p.InTxn || p.Instance != at.Instance }
+	switch t.Fault {
+	case cell.Kill: // the server rolls all of it back, so the last write stands for the others
+		rest := points[i+1:]
+		if end := slices.IndexFunc(rest, isOutside); end >= 0 {
+			rest = rest[:end]
+		}
+		return cell.HasWrite(rest)
+	case string(dependency.Cut): // the program gets the same error as before the call, and nothing lasts
+		return t.Phase == cell.After
+	case cell.Pause: // the first statement holds no lock yet, and a write after a read may use an old value
+		isFirst := i == 0 || isOutside(points[i-1]) || onlyBegins(points[i-1])
+		return onlyBegins(at) || !isFirst && !(at.Writes && !points[i-1].Writes)
+	}
+	return false
+}
+
+func onlyBegins(p dependency.Point) bool {
+	return !p.Writes && (strings.HasPrefix(p.Shape, "begin") || strings.HasPrefix(p.Shape, "start transaction")) && !strings.Contains(p.Shape, "select")
+}
+
+// thinOperation decides about a cell at a further operation of a route, and reports whether it exists. A process that takes the steps of an
+// earlier operation gets the errors if a body may select a branch there: one new value may only be what selects the other process's steps.
+func thinOperation(l *cell.Load, t *cell.Trial) (exists bool) {
+	r := l.Request
+	if len(l.Kinds) == 0 || !r.IsBranch && (l.Like(r.Kind, l.Share.Instance) == r.Kind || t.Pair != cell.Pair{} || isBeforeFirstCommit(t.Cell)) {
+		return true
+	}
+	steps := slices.DeleteFunc(ownSteps(l, r.Kind), func(s cell.Step) bool { return s.InTxn })
+	i := slices.IndexFunc(steps, func(s cell.Step) bool { return s.IsHitBy(*t) })
+	isNeeded := i >= 0 && isForAlike(steps, i, *t)
+	if r.IsBranch {
+		t.Kind = r.Route
+		return isNeeded
+	}
+	t.IsRedundant = !isNeeded || l.Kinds[r.Kind].NewValues < 2
+	return true
+}

@@ -1,0 +1,52 @@
+package faults
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+)
+
+// replayFault delivers all input again, after a kill and a reset of the group. No real fault does that, so its run is no cell and accuses
+// nobody. It shows at which records a kill before the commit is worth a cell.
+var replayFault = &Fault{
+	Name: cell.Replay, Trouble: cell.TroubleStop, Tried: "a second delivery of every record", Script: play.Replay, Gentle: always,
+	Judge: func(*recording.Recording, *baseline.Baseline) []judge.Problem { return nil },
+}
+
+// Replay returns the trial of that run, and reports whether it can show anything.
+func Replay(b *baseline.Baseline) (t cell.Trial, applies bool) {
+	l := &b.Load
+	if b.App != nil || len(l.Kinds) == 0 || l.Commits == 0 || l.TxnCommits > 0 || l.Upstream {
+		return t, false
+	}
+	t = cell.Scripted("input", cell.After, cell.Replay)[0]
+	if len(l.Shares) > 0 {
+		t.Process = l.Shares[0].Process
+	}
+	return t, slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Method != compare.NotAtAll && !b.AllowsDuplicates(s.Name) })
+}
+
+// DoubledIn returns the differences that the second delivery has made, in outputs that must not repeat. One that names no record has
+// compare.NoInput. So does the only one of a run that could not be played.
+func DoubledIn(r *recording.Recording, b *baseline.Baseline) (all []compare.Difference) {
+	if r.Error != "" || !r.Reached || r.Outputs == nil {
+		return []compare.Difference{{Subject: compare.Subject{Input: compare.NoInput}}}
+	}
+	for _, f := range b.Reference.Compare(r.Outputs) {
+		if f.Kind != compare.Duplicated && f.Kind != compare.WrongValue || b.AllowsDuplicates(f.Sink) {
+			continue
+		}
+		for _, d := range f.Differences() {
+			if f.Kind == compare.WrongValue || d.Shared {
+				d.Input = compare.NoInput
+			}
+			all = append(all, d)
+		}
+	}
+	return all
+}

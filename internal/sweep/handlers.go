@@ -1,0 +1,76 @@
+package sweep
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file tells the problems of different handlers apart, so that each handler gets a finding of its own.
+
+// findHandlers gives each problem the kind of its record, or else of the record or request that the fault was aimed at.
+func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) {
+	l := &b.Load
+	if len(l.Kinds) == 0 {
+		return
+	}
+	aimed := b.KindOf(r.Aimed - 1)
+	if c.Request != "" {
+		aimed = slices.IndexFunc(l.Kinds, func(k cell.Kind) bool { return k.Name == c.Route() })
+	}
+	for i := range c.Problems {
+		p, kind, instance := &c.Problems[i], aimed, 0
+		if p.Record > 0 {
+			kind = b.KindOf(p.Record - 1)
+		}
+		isRelays := c.Request == "" && cell.KindIn(c.Position) == "" && harmOf(p) == cell.Duplicated && isRelayed(l, p.Sink)
+		if isRelays { // it does the same for every kind
+			kind = 0
+		}
+		if n := slices.Index(b.Spec.InstanceNames(), p.Process); n >= 0 {
+			instance = stage.NumberOf(n)
+		}
+		if kind >= 0 {
+			p.Handler = judge.Handler{Kind: kind + 1, Like: l.Like(kind, instance) + 1}
+		}
+		if kind >= 0 && len(l.Kinds) > 1 && !isRelays && (c.Request == "" || l.Kinds[kind].Label != l.Kinds[kind].Source) { // a problem names its route
+			p.Kind = l.Kinds[kind].Label
+		}
+	}
+}
+
+func isRelayed(l *cell.Load, topic string) bool {
+	return slices.ContainsFunc(l.Kinds, func(k cell.Kind) bool {
+		return slices.ContainsFunc(k.Steps, func(s cell.Step) bool { return s.IsRelays && s.Topic == topic })
+	})
+}
+
+// setHandlers takes kinds with the same steps for one handler if the first of them has a bug, too. Otherwise a value selects code of their own.
+func setHandlers(all []sighting) {
+	hasBug := map[int]bool{}
+	for _, s := range all {
+		hasBug[s.Handler.Kind] = hasBug[s.Handler.Kind] || s.IsBug()
+	}
+	for i, s := range all {
+		switch {
+		case !s.IsBug() || !s.Mistake.IsOfHandler():
+		case hasBug[s.Handler.Like]:
+			all[i].handler = s.Handler.Like
+		default:
+			all[i].handler = s.Handler.Kind
+		}
+	}
+}
+
+func (s sighting) isApartFrom(other sighting) bool {
+	return s.handler != 0 && other.handler != 0 && s.handler != other.handler
+}
+
+// mayBeIn reports whether a problem may be in the handler of a finding.
+func (f *Finding) mayBeIn(s sighting) bool {
+	return !slices.ContainsFunc(f.members, func(m sighting) bool { return m.Mistake == s.Mistake && s.isApartFrom(m) })
+}

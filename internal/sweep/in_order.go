@@ -1,0 +1,99 @@
+package sweep
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+)
+
+// This file finds out whether a record is missing only because it came before one that it needs from another topic.
+
+// inOrderOnce returns scheduler.inOrder. Its callers wait on a channel, because a simulation's clock stands still while one waits for a mutex.
+func (s *session) inOrderOnce(ctx context.Context) func() (*baseline.Baseline, error) {
+	once, turn := sync.OnceValues(func() (*baseline.Baseline, error) { return s.calibrateInOrder(ctx) }), make(chan struct{}, 1)
+	return func() (*baseline.Baseline, error) {
+		turn <- struct{}{}
+		defer func() { <-turn }()
+		return once()
+	}
+}
+
+// tryInOrder plays a trial again with each input file whole before the next. The first result stands if the program cannot be swept so.
+func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResult, rec *recording.Recording) (CellResult, error) {
+	b, err := s.inOrder()
+	if play.IsBypass(err) {
+		return first, err
+	} else if err != nil {
+		return first, nil
+	}
+	record, isAimed := 0, false
+	if rec.Aimed > 0 {
+		record, isAimed = b.RecordNamed(s.at.Baseline.NameOf(rec.Aimed - 1))
+	}
+	isInLead := isAimed && record < b.Spec.Input.Lead // no fault hits those records
+	isOwn := func(p judge.Problem) bool { return dependsOnOrder(p) && p.Record == rec.Aimed }
+	switch trials, _ := faults.Plan(&b.Load); {
+	case isInLead && slices.ContainsFunc(first.Problems, isOwn) && hasHadAllItNeeds(b, record, rec):
+		return first, nil
+	case isInLead && t.Kind != "":
+		return blameOrder(first, "the fault may only have delayed a record that another one needs"), nil
+	case isAimed && t.Kind != "":
+		t = t.For(record)
+	case t.Kind == "":
+		i := slices.IndexFunc(trials, func(other cell.Trial) bool { return other.Name() == t.Name() })
+		if i < 0 {
+			return first, nil
+		}
+		trials[i].MayKill = t.MayKill
+		t = trials[i]
+	}
+	again, _, err := s.try(ctx, b, t)
+	return JudgeInOrder(first, again), err
+}
+
+// hasHadAllItNeeds reports whether the order of the input files cannot explain the loss of a record that a fault was aimed at. The record has an
+// output if they are fed in order, and either no file precedes its own, or the process that had got all earlier records has lived on.
+func hasHadAllItNeeds(inOrder *baseline.Baseline, record int, rec *recording.Recording) bool {
+	kind, in := inOrder.KindOf(record), inOrder.Spec.Input
+	return kind >= 0 && len(inOrder.Load.Kinds[kind].Sinks) > 0 && (in.Index.Input(record).Topic == in.Topics[0] || rec.Restarts == 0 || rec.Killed && rec.Restarts == 1)
+}
+
+// JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
+func JudgeInOrder(first, again CellResult) CellResult {
+	first.Seconds += again.Seconds
+	if len(again.sightings) > 0 {
+		first.BrokeAgain, first.sightings = new(true), append(first.sightings, again.sightings...)
+	}
+	if len(again.sightings) > 0 || again.Outcome == cell.NotReached {
+		return first
+	}
+	return blameOrder(first, "the cell passes if each input file is whole before the next")
+}
+
+// blameOrder makes the problems of a cell undecided that the order of several inputs can explain.
+func blameOrder(c CellResult, why string) CellResult {
+	for i, p := range c.Problems {
+		if dependsOnOrder(p) {
+			c.Problems[i] = judge.Problem{
+				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Key: "order", Text: p.Text + "; " + why,
+				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, this cell is no concern",
+			}
+		}
+	}
+	c.Report = ""
+	c.conclude(Excuses{})
+	c.sightings = c.bugs()
+	return c
+}
+
+// dependsOnOrder reports whether the order of several inputs can explain a problem.
+func dependsOnOrder(p judge.Problem) bool {
+	return p.IsBug() && (p.Outcome == cell.Lost || p.Outcome == cell.Unexpected)
+}

@@ -1,0 +1,99 @@
+package sweep
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+)
+
+// This file chooses the records at whose commit the program is killed, by one run that delivers all input again.
+
+// replayFor returns that run, if the chosen trials have the kill before the first commit, and not only for the first record.
+func (o *Options) replayFor(b *baseline.Baseline, chosen []cell.Trial) []cell.Trial {
+	replay, applies := faults.Replay(b)
+	isKill := func(t cell.Trial) bool { return t.Name() == cell.WithoutKind(killBeforeCommit(b, 0).Name()) }
+	if !applies || !slices.ContainsFunc(chosen, isKill) || !o.Includes(killBeforeCommit(b, b.Load.Kinds[0].Record).Cell) {
+		return nil
+	}
+	return []cell.Trial{replay}
+}
+
+func killBeforeCommit(b *baseline.Baseline, record int) cell.Trial {
+	t := faults.KillAtCommit(cell.Before, b.NameOf(record), record)
+	if len(b.Load.Shares) > 0 {
+		t.Process = b.Load.Shares[0].Process
+	}
+	return t
+}
+
+// namedKills returns the kills at the records that a pattern or the earlier report names.
+func (o *Options) namedKills(b *baseline.Baseline) (all []cell.Trial) {
+	var records []int
+	for _, name := range slices.Concat(o.Only, o.needed) {
+		if record, ok := b.RecordNamed(cell.KindIn(name)); ok && record >= b.Spec.Input.Lead && b.Load.Commits > 0 {
+			records = lists.AppendNew(records, record)
+		}
+	}
+	for _, record := range records {
+		t := killBeforeCommit(b, record)
+		t.IsRedundant = true
+		all = append(all, t)
+	}
+	return all
+}
+
+// killsAfter returns a kill for the first record of each kind that the replay has doubled in an output, unless a cell has shown that repeat.
+// If no difference names a record, each kind gets one.
+func (o *Options) killsAfter(b *baseline.Baseline, replay *CellResult, cells []*CellResult) (due []cell.Trial) {
+	type repeat struct {
+		kind int
+		sink string
+	}
+	known := map[repeat]bool{}
+	for _, c := range cells {
+		for _, p := range c.repeats() {
+			known[repeat{p.Handler.Kind - 1, p.Sink}], known[repeat{p.Handler.Kind - 1, ""}] = true, true
+		}
+	}
+	add := func(record int, sink string) {
+		kind, t := b.KindOf(record), killBeforeCommit(b, record)
+		if kind < 0 || record < b.Spec.Input.Lead || known[repeat{kind, sink}] || known[repeat{b.Load.Like(kind, 0), sink}] {
+			return
+		}
+		hasRun := slices.ContainsFunc(cells, func(c *CellResult) bool { return c != nil && c.Name() == t.Name() })
+		hasRun = hasRun || len(b.Probed()) == 1 && record == b.Spec.Input.Lead // as the kill before the first commit
+		if !hasRun && !slices.ContainsFunc(due, func(d cell.Trial) bool { return d.Record == record }) {
+			t.MayKill = o.expectsKills(&b.Load, t.Cell)
+			due = append(due, t)
+		}
+	}
+	isTaken := map[repeat]bool{}
+	for _, d := range replay.doubled {
+		if at := (repeat{b.KindOf(d.Input), d.Sink}); d.Input != compare.NoInput && !isTaken[at] {
+			isTaken[at] = true
+			add(d.Input, phrase.UserName(d.Sink))
+		}
+	}
+	if len(replay.doubled) > 0 && len(isTaken) == 0 && len(b.Probed()) > 1 {
+		for _, record := range b.Probed() {
+			add(record, "")
+		}
+	}
+	return due
+}
+
+// repeats returns the problems of a cell in which work is done twice. The cell may be nil.
+func (c *CellResult) repeats() (all []judge.Problem) {
+	for i := 0; c != nil && i < len(c.Problems); i++ {
+		if harmOf(&c.Problems[i]) == cell.Duplicated {
+			all = append(all, c.Problems[i])
+		}
+	}
+	return all
+}
