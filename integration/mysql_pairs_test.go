@@ -19,6 +19,7 @@ func TestMySQLPairs(t *testing.T) {
 		quick bool
 	}{
 		{"DependencyPairs", testDependencyPairs, quick},
+		{"DependencyHandlers", testDependencyHandlers, !quick},
 		{"DependencyBaseline", testDependencyBaseline, !quick},
 		{"DependencyRetryTopic", testDependencyRetryTopic, !quick},
 		{"DependencyDropsTable", testDependencyDropsTable, !quick},

@@ -16,6 +16,7 @@ type rpcCall struct {
 		newOrder
 		ID        json.Number
 		RequestID string `json:"request_id"`
+		Shipping  string
 	}
 }
 
@@ -30,6 +31,9 @@ func apiRPC() {
 		case "order":
 			var id int64 // stays 0 for a repeated key
 			err := saveWithKey(c.Params.RequestID, insertOrder(c.Params.newOrder, &id))
+			if bug == "express-always-succeeds" && c.Params.Shipping == "express" {
+				err = nil
+			}
 			return map[string]int64{"id": id}, err
 		case "pay":
 			return "paid", pay(c.Params.ID.String())
