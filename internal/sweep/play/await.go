@@ -96,7 +96,12 @@ func (p *Player) AwaitFor(limit time.Duration, done func(*stage.Snapshot) bool) 
 // AwaitCommit waits for a commit past a record, and reports whether one has come in time.
 func (p *Player) AwaitCommit(at stage.Location, limit time.Duration) bool {
 	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
-	return isPassed(p.AwaitFor(limit, isPassed)) && !p.Failed()
+	left := pace.NewCountdown(limit)
+	v := p.Await(func(v *stage.Snapshot) bool {
+		left.Tick()
+		return isPassed(v) || left.IsOver()
+	})
+	return isPassed(v) && !p.Failed()
 }
 
 // revive starts the program again if the script has killed it.
