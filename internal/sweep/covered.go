@@ -20,7 +20,7 @@ type CoveredKind struct {
 	Label   string        `json:"label"`          // its topic or route, and what sets it apart there
 	Name    string        `json:"name,omitempty"` // in the names of its cells
 	Count   int           `json:"count"`          // of its records or requests; 0 for the writes that none of the chosen ones makes
-	Line    int           `json:"line,omitempty"` // of the one that faults hit
+	Line    int           `json:"line,omitempty"` // where the input file has the record or request that faults hit
 	Writes  []string      `json:"writes"`         // its outputs, each a phrase
 	Cells   int           `json:"cells"`
 	LeftOut bool          `json:"left_out,omitempty"` // it is beyond --max-kinds
@@ -54,7 +54,8 @@ func placeOf(b *baseline.Baseline, t cell.Trial) (kind, step int) {
 	}
 	switch {
 	case t.Request != "":
-		if kind = slices.IndexFunc(l.Kinds, func(k cell.Kind) bool { return k.Name == t.Route() }); kind < 0 {
+		kind = slices.IndexFunc(l.Kinds, func(k cell.Kind) bool { return k.Name == t.Route() })
+		if kind < 0 {
 			kind = b.KindOf(t.RequestIndex)
 		}
 	case t.Kind == cell.OtherWrites:
@@ -154,23 +155,16 @@ func (r *Result) uncovered(b *baseline.Baseline, trials []cell.Trial) (phrases [
 		}
 	}
 	if labels != nil {
-		phrases = append(phrases, fewOf(labels, "other kind")+" got no cell")
+		phrases = append(phrases, text.JoinSome(labels, maxInFirstLine, "other kind")+" got no cell")
 	}
 	if writes != nil {
-		phrases = append(phrases, "no fault hit "+fewOf(writes, "other write"))
+		phrases = append(phrases, "no fault hit "+text.JoinSome(writes, maxInFirstLine, "other write"))
 	}
 	return phrases
 }
 
 // maxInFirstLine is the number of kinds, or of writes, that the first line of a report names.
 const maxInFirstLine = 3
-
-func fewOf(names []string, other string) string {
-	if more := len(names) - maxInFirstLine; more > 0 {
-		names = append(names[:maxInFirstLine:maxInFirstLine], text.Plural(more, other))
-	}
-	return text.JoinAnd(names)
-}
 
 // kindsNotTried returns the kinds of records beyond the limit, and the fields whose values get no kinds.
 func kindsNotTried(b *baseline.Baseline) (left []cell.Untried) {
@@ -185,7 +179,7 @@ func kindsNotTried(b *baseline.Baseline) (left []cell.Untried) {
 	}
 	if len(l.Data) > 0 {
 		flag := fmt.Sprint("--max-kinds ", max(cell.MaxOperations, 2*len(l.Kinds)))
-		left = append(left, cell.Untried{What: "faults at each value of " + fewOf(l.Data, "other field"), Why: "it seems to select no handler", Flag: flag})
+		left = append(left, cell.Untried{What: "faults at each value of " + text.JoinSome(l.Data, maxInFirstLine, "other field"), Why: "it seems to select no handler", Flag: flag})
 	}
 	return left
 }

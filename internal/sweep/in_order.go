@@ -25,7 +25,8 @@ func (s *session) inOrderOnce(ctx context.Context) func() (*baseline.Baseline, e
 	}
 }
 
-// tryInOrder plays a trial again with each input file whole before the next. The first result stands if the program cannot be swept so.
+// tryInOrder plays a trial again with each input file whole before the next. It returns the first result if the program fails with that order
+// even without faults.
 func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResult, rec *recording.Recording) (CellResult, error) {
 	b, err := s.inOrder()
 	if play.IsBypass(err) {
@@ -39,7 +40,7 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 	}
 	isInLead := isAimed && record < b.Spec.Input.Lead // no fault hits those records
 	isOwn := func(p judge.Problem) bool { return dependsOnOrder(p) && p.Record == rec.Aimed }
-	switch trials, _ := faults.Plan(&b.Load); {
+	switch {
 	case isInLead && slices.ContainsFunc(first.Problems, isOwn) && hasHadAllItNeeds(b, record, rec):
 		return first, nil
 	case isInLead && t.Kind != "":
@@ -47,6 +48,7 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 	case isAimed && t.Kind != "":
 		t = t.For(record)
 	case t.Kind == "":
+		trials, _ := faults.Plan(&b.Load)
 		i := slices.IndexFunc(trials, func(other cell.Trial) bool { return other.Name() == t.Name() })
 		if i < 0 {
 			return first, nil
@@ -58,8 +60,8 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 	return JudgeInOrder(first, again), err
 }
 
-// hasHadAllItNeeds reports whether the order of the input files cannot explain the loss of a record that a fault was aimed at. The record has an
-// output if they are fed in order, and either no file precedes its own, or the process that had got all earlier records has lived on.
+// hasHadAllItNeeds reports whether the order of the input files cannot explain the loss of a record that a fault was aimed at. The record must
+// have an output when the files are fed in order. It must also be in the first file, or the process must have lived on after the earlier records.
 func hasHadAllItNeeds(inOrder *baseline.Baseline, record int, rec *recording.Recording) bool {
 	kind, in := inOrder.KindOf(record), inOrder.Spec.Input
 	return kind >= 0 && len(inOrder.Load.Kinds[kind].Sinks) > 0 && (in.Index.Input(record).Topic == in.Topics[0] || rec.Restarts == 0 || rec.Killed && rec.Restarts == 1)

@@ -11,6 +11,14 @@ func JoinOr(words []string) string { return join(words, " or ") }
 // JoinAnd joins words, such as: a, b and c.
 func JoinAnd(words []string) string { return join(words, " and ") }
 
+// JoinSome is JoinAnd for the first n words, with the number of the rest, such as: a, b and 2 other kinds. rest is the noun for one of those.
+func JoinSome(words []string, n int, rest string) string {
+	if more := len(words) - n; more > 0 {
+		words = append(words[:n:n], Plural(more, rest))
+	}
+	return JoinAnd(words)
+}
+
 func join(words []string, conjunction string) string {
 	if len(words) < 2 {
 		return strings.Join(words, "")

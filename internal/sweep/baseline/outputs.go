@@ -38,7 +38,8 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 	if slices.ContainsFunc(none, sharesID) {
 		phrases = append(phrases, "some records share an id, so their outputs cannot be told apart")
 	}
-	if none = slices.DeleteFunc(none, sharesID); len(none) > 0 {
+	none = slices.DeleteFunc(none, sharesID)
+	if len(none) > 0 {
 		phrases = append(phrases, "no output names "+b.inputsText(none))
 	}
 	if len(b.leftOut) > 0 {

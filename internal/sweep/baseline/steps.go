@@ -158,7 +158,8 @@ func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen fu
 			open[conn] = s
 		}
 		seen[s.Key()]++
-		if s.Nth = seen[s.Key()]; s.Nth == 1 || s.Topic == "" && s.EndOf == "" && s.Nth <= dependency.MaxPointsOfShape {
+		s.Nth = seen[s.Key()]
+		if s.Nth == 1 || s.Topic == "" && s.EndOf == "" && s.Nth <= dependency.MaxPointsOfShape {
 			steps = append(steps, s)
 		}
 	}

@@ -31,8 +31,8 @@ func Replay(b *baseline.Baseline) (t cell.Trial, applies bool) {
 	return t, slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Method != compare.NotAtAll && !b.AllowsDuplicates(s.Name) })
 }
 
-// DoubledIn returns the differences that the second delivery has made, in outputs that must not repeat. One that names no record has
-// compare.NoInput. So does the only one of a run that could not be played.
+// DoubledIn returns the differences that the second delivery has made, in outputs that must not repeat. A difference that belongs to
+// no single record has the input compare.NoInput. If the run could not be played, the result is one such difference.
 func DoubledIn(r *recording.Recording, b *baseline.Baseline) (all []compare.Difference) {
 	if r.Error != "" || !r.Reached || r.Outputs == nil {
 		return []compare.Difference{{Subject: compare.Subject{Input: compare.NoInput}}}

@@ -251,9 +251,4 @@ func (c *chooser) shapesOf(units []int) (all []*feature) {
 // maxMembers is the number of members that a label names.
 const maxMembers = 3
 
-func some(names []string) string {
-	if len(names) > maxMembers {
-		names = append(names[:maxMembers-1:maxMembers-1], text.Plural(len(names)-maxMembers+1, "other member"))
-	}
-	return text.JoinAnd(names)
-}
+func some(names []string) string { return text.JoinSome(names, maxMembers, "other member") }

@@ -86,11 +86,12 @@ func (p *Player) springAtKind() (input int) {
 		p.AwaitTrap(pace.NextWave)
 	}
 	// A relay or a loader writes after the commit, and a loader may first have to start again.
+	work := p.watchWork()
 	p.AwaitFor(p.Base.Length+p.Base.Pace.StallTime(p.Spec.Timers, false), func(v *stage.Snapshot) bool {
 		if p.Sprung() || v.Idle < p.Base.Pace.Patience(p.Spec.Timers.Flush) {
 			return p.Sprung()
 		}
-		hasWorked, _ := p.Base.HasWorkedOn(in.Fed(), p.Stage.Kafka.Trace.Acts(), p.Rec.Name)
+		hasWorked, _ := work(v)
 		return hasWorked
 	})
 	if !p.Sprung() {
@@ -106,18 +107,27 @@ func (p *Player) FeedCalmly(n int) {
 	}
 	p.Stage.Input.Feed(n)
 	p.clock.restart()
-	var looked time.Time
-	var hasWorked, isKnown bool
+	work := p.watchWork()
 	p.Await(func(v *stage.Snapshot) bool {
 		if isFedMore := p.Stage.Input.Fed() > n; isFedMore || !p.Has(pace.Handled, v) { // a restart feeds the rest
 			return isFedMore
 		}
-		if looked.Before(v.Active) {
-			looked = time.Now()
-			hasWorked, isKnown = p.Base.HasWorkedOn(n, p.Stage.Kafka.Trace.Acts(), p.Rec.Name)
-		}
+		hasWorked, isKnown := work(v)
 		return hasWorked && isKnown || p.Has(pace.Rested, v)
 	})
+}
+
+// watchWork returns Baseline.HasWorkedOn for the input so far. That is expensive, so it looks again only after the program has been active.
+func (p *Player) watchWork() func(*stage.Snapshot) (hasWorked, isKnown bool) {
+	var looked time.Time
+	var hasWorked, isKnown bool
+	return func(v *stage.Snapshot) (bool, bool) {
+		if looked.Before(v.Active) {
+			looked = time.Now()
+			hasWorked, isKnown = p.Base.HasWorkedOn(p.Stage.Input.Fed(), p.Stage.Kafka.Trace.Acts(), p.Rec.Name)
+		}
+		return hasWorked, isKnown
+	}
 }
 
 // WarmUp lets the program handle the records before one, so that its pools and caches are filled.

@@ -33,7 +33,8 @@ var FindPoints = surveying(func(p *Player) {
 		feed(input)
 		isWhole = !timeline.MakeRoom() && isWhole
 		marks, earlier := p.Stage.Marks(), len(p.actsOfInput())
-		if feed(input + 1); p.Failed() {
+		feed(input + 1)
+		if p.Failed() {
 			return
 		}
 		p.Rec.Survey.Alone[input] = p.actsOfInput()[earlier:]

@@ -10,7 +10,8 @@ func Replay(p *Player) {
 	s := p.Stage
 	p.Begin()
 	s.Input.FeedRest()
-	if p.AwaitFinish(); p.Failed() {
+	p.AwaitFinish()
+	if p.Failed() {
 		return
 	}
 	s.Reader.Kill()

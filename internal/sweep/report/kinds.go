@@ -59,11 +59,7 @@ func kindLine(r *sweep.Result, k sweep.CoveredKind) string {
 const maxKinds = 3
 
 func kindsOf(f *sweep.Finding) string {
-	names := slices.Clone(f.Kinds)
-	if more := len(names) - maxKinds; more > 0 {
-		names = append(names[:maxKinds], text.Plural(more, "more kind"))
-	}
-	return text.Printable(text.JoinAnd(names))
+	return text.Printable(text.JoinSome(f.Kinds, maxKinds, "more kind"))
 }
 
 // A grid has the steps of one kind against the faults. Its texts are printable.

@@ -111,7 +111,8 @@ func (r *response) items(restore func([]byte) []byte) (count int, last []byte, e
 			r.setStatus(c)
 			return count, last, r.pass(payload)
 		}
-		if payload = restore(payload); payload == nil {
+		payload = restore(payload)
+		if payload == nil {
 			continue
 		}
 		if err := r.pass(payload); err != nil {

@@ -212,11 +212,13 @@ func (s *session) confineRequest(out *bytes.Buffer, kind byte, body []byte) (err
 		if kind == msgParse {
 			remember(s.ofSlots, name, true)
 		}
-		if confined, err = s.clone.useOwnSlots(confined); err != nil {
+		confined, err = s.clone.useOwnSlots(confined)
+		if err != nil {
 			return err
 		}
 	}
-	if confined = s.clone.confineQuery(confined); confined != string(sql) {
+	confined = s.clone.confineQuery(confined)
+	if confined != string(sql) {
 		replaceBody(out, kind, body, slices.Concat(body[:start], []byte(confined), body[start+len(sql):]))
 	}
 	return nil
