@@ -18,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A scheduler plays the trials of a sweep, several at a time.
@@ -293,6 +294,18 @@ func maxRuns(b *baseline.Baseline, server *dependency.Server) int {
 		}
 	}
 	return server.MaxRuns(connections)
+}
+
+// withinSlots lowers a number of runs at a time to what each server has replication slots for.
+func (s *session) withinSlots(b *baseline.Baseline, runs int) int {
+	for _, server := range b.Spec.Servers {
+		if limit := server.MaxClones(); limit > 0 && runs > limit {
+			runs = limit
+			s.notice(fmt.Sprintf("%s: the server has free replication slots for %s at a time; for more, raise its max_replication_slots and max_wal_senders",
+				server.Spec().Name, text.Plural(limit, "run")))
+		}
+	}
+	return runs
 }
 
 // warnOfTooManyRuns names each server that may lack connections for the user's --parallel.

@@ -229,6 +229,7 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 	if o.Parallel > 0 || b.Spec.WhySerial() != "" {
 		parallel, gap = cmp.Or(o.Parallel, 1), 0
 	}
+	parallel = s.withinSlots(b, parallel)
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.warnOfTooManyRuns(b, r.Parallel)
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel})

@@ -76,7 +76,7 @@ func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline
 		Pace: pace.Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
 			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Behind: max(x.Behind, y.Behind),
-			Stubborn: x.Stubborn || y.Stubborn,
+			Stubborn: x.Stubborn || y.Stubborn, Spins: x.Spins && y.Spins,
 		},
 	}
 	for _, address := range b.Survey.Strangers {

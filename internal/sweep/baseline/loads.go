@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -78,6 +79,7 @@ func (a *Application) loadOf(b *Baseline, i int) cell.RequestLoad {
 	for n, c := range b.Load.Calls {
 		if c.Dependency != stage.RegistryVariable {
 			c.Points = cell.PointsIn(b.Spec, c.Idle, a.Usual.Requests.Exchanges[i].Calls[n])
+			c.Streams = dependency.StreamPoints(a.Usual.Requests.Exchanges[i].Calls[n])
 			l.Calls = append(l.Calls, c)
 		}
 	}

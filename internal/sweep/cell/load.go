@@ -89,7 +89,8 @@ type Calls struct {
 	Connections int
 	Obstacle    string `json:",omitempty"` // see dependency.Activity
 	Points      []dependency.Point
-	Record      int // the input record whose calls are the points
+	Record      int                // the input record whose calls are the points
+	Streams     []dependency.Point `json:",omitempty"` // see dependency.StreamPoints
 
 	LacksTransactions bool `json:",omitempty"` // the database has a table that a rollback does not restore
 }

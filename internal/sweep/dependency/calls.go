@@ -24,7 +24,7 @@ type Call struct {
 	Text         string // for reports: short and printable, and without the values of a statement
 	Uncut        string `json:",omitempty"` // the same before it was cut, if it was
 	Writes       bool   // it may change something
-	Chatter      bool   // the driver makes it for its connection, and not for a record
+	Chatter      bool   // the driver makes it for its connection, or it is a part of a stream
 	Delivered    bool   // the server got it
 	Answered     bool   // the client got the response
 	Error        string // such as an SQLSTATE or an HTTP status
@@ -44,6 +44,7 @@ func (c *Call) WholeText() string { return cmp.Or(c.Uncut, c.Text) }
 // An Activity says whether the service is working with a dependency. Ignored calls are no work.
 type Activity struct {
 	Opened      map[int]int // how many connections each instance has opened to a database or a TCP server
+	Subscribed  map[int]int // on how many of those it waits for the server now, as for a replication stream
 	InFlight    map[int]int // by instance; also connections that start, and a driver's own queries
 	Waited      time.Time   // when the last of those ended that was slow
 	Last        time.Time   // when a call last began or ended
@@ -72,7 +73,7 @@ type callLog struct {
 	traps                        []*Trap
 	last, waited                 time.Time
 	connections, mostConnections int
-	opened                       map[int]int
+	opened, subscribed           map[int]int
 	rhythms                      map[string]rhythm // by shape
 	txnsOfInput                  map[int]bool      // by Call.Conn
 	obstacle                     string
@@ -184,6 +185,15 @@ func (l *callLog) countOpened(instance int) {
 	l.opened[instance]++
 }
 
+func (l *callLog) countSubscriptions(instance, change int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.subscribed == nil {
+		l.subscribed = map[int]int{}
+	}
+	l.subscribed[instance] += change
+}
+
 func (l *callLog) countConnections(change int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -258,7 +268,7 @@ func (l *callLog) Activity() Activity {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	a := Activity{Opened: maps.Clone(l.opened), InFlight: map[int]int{}, Last: l.last, Waited: l.waited, Connections: l.mostConnections, Changes: l.changes}
-	a.Obstacle = l.obstacle
+	a.Obstacle, a.Subscribed = l.obstacle, maps.Clone(l.subscribed)
 	for c := range l.inFlight {
 		if !l.isIgnoredLocked(c) {
 			a.InFlight[c.Instance]++

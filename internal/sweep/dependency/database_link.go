@@ -29,8 +29,15 @@ func (d databaseLink) Abort(err error)                  { d.link.setErr(fmt.Erro
 func (d databaseLink) Note(sentence string)             { d.link.noteOutside(sentence) }
 func (d databaseLink) Miss(why string)                  { d.link.setObstacle(why) }
 
+func (d databaseLink) Subscribe() {
+	if !d.link.isSubscribed.Swap(true) {
+		d.link.countSubscriptions(d.link.instance, 1)
+	}
+}
+
 func (d databaseLink) Begin(r database.Request) database.Call {
 	sent := Call{Instance: d.link.instance, Shape: r.Shape, Text: r.Text, Writes: r.Writes, Carries: r.Carries, Conn: d.number, Txn: r.Txn}
+	sent.Chatter = r.Shape == database.StreamShape
 	return databaseCall{d.link, d.link.begin(sent)}
 }
 

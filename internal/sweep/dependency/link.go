@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,6 +21,7 @@ type link struct {
 	fromClient     *bufio.Reader
 	ctx            context.Context // ends when the link is cut
 	cut            context.CancelFunc
+	isSubscribed   atomic.Bool
 }
 
 // accept calls serve for each connection, and closes both sides when it returns or the link is cut.
@@ -41,6 +43,9 @@ func (p *Proxy) accept(listener net.Listener, instance int, serve func(*link)) {
 			defer l.cut()
 			context.AfterFunc(l.ctx, func() { client.Close() })
 			serve(l)
+			if l.isSubscribed.Load() {
+				p.countSubscriptions(instance, -1)
+			}
 		})
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -63,6 +64,17 @@ func PointsOf(instance int, idle, busy []Call) []Point {
 	points := Points(idle, slices.DeleteFunc(slices.Clone(busy), func(c Call) bool { return c.Instance != instance }))
 	for i := range points {
 		points[i].Instance = instance
+	}
+	return points
+}
+
+// StreamPoints returns the first change that each instance has got from the log of a database.
+func StreamPoints(calls []Call) (points []Point) {
+	for _, c := range calls {
+		p := Point{Shape: c.Shape, Nth: 1, Text: c.Text, Instance: c.Instance}
+		if c.Shape == database.StreamShape && !slices.Contains(points, p) {
+			points = append(points, p)
+		}
 	}
 	return points
 }

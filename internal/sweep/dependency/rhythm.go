@@ -26,6 +26,24 @@ func (l *callLog) timeLocked(c *Call) {
 	l.rhythms[c.Shape] = r
 }
 
+// HasRepeated reports whether an instance has made two calls with one shape at least some time apart.
+func (l *callLog) HasRepeated(instance int, apart time.Duration) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	first := map[string]time.Time{}
+	for _, c := range l.calls {
+		began, isKnown := first[c.Shape]
+		switch {
+		case c.Instance != instance:
+		case !isKnown:
+			first[c.Shape] = c.Began
+		case c.Began.Sub(began) >= apart:
+			return true
+		}
+	}
+	return false
+}
+
 // Interval returns the time between the last two rounds of calls with a shape, also of ignored ones. It is 0 before the second round.
 func (l *callLog) Interval(shape string) time.Duration {
 	l.mu.Lock()

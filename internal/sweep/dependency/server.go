@@ -241,6 +241,16 @@ func (s *Server) MaxRuns(connections int) int {
 	return 0
 }
 
+// MaxClones returns how many runs the server has replication slots for at one time, or 0 for no limit. Start waits for them.
+func (s *Server) MaxClones() int {
+	if p, ok := s.upstream.(*databaseServer); ok {
+		if limited, ok := p.source.(database.Limited); ok {
+			return limited.MaxClones()
+		}
+	}
+	return 0
+}
+
 // Close drops the databases that this sweep has created. The error names each that is left, also of a Proxy that is closed.
 func (s *Server) Close() error {
 	var bypass error

@@ -15,11 +15,13 @@ import (
 
 var cutFault = &Fault{
 	Name: string(dependency.Cut), Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "the connection was cut {}", Script: playCall,
+	Gentle: isAtStream, Breaks: damage,
 	AtRequest: &AtRequest{
 		Moment: "the connection of " + cell.TheProcess + " was cut {}",
 		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 			const cut = dependency.Cut
-			return l.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, string(cut), stage.Action(cut), ""), cell.NewHit(cell.After, string(cut), stage.Action(cut), "")), nil
+			all := l.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, string(cut), stage.Action(cut), ""), cell.NewHit(cell.After, string(cut), stage.Action(cut), ""))
+			return append(all, streamCells(l)...), nil
 		},
 	},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
@@ -32,7 +34,8 @@ var cutFault = &Fault{
 				none = append(none, cell.Untried{What: "faults at " + c.Dependency, Why: why})
 			}
 		}
-		return slices.Concat(l.AtCalls(cell.Before, string(cut), stage.Action(cut), cell.AnyCall), l.AtCalls(cell.After, string(cut), stage.Action(cut), cell.AnyCall)), none
+		before, after := l.AtCalls(cell.Before, string(cut), stage.Action(cut), cell.AnyCall), l.AtCalls(cell.After, string(cut), stage.Action(cut), cell.AnyCall)
+		return slices.Concat(before, after, streamCells(l)), none
 	},
 }
 

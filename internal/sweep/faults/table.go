@@ -18,7 +18,7 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 			trials, untried := f.cells(part)
 			for _, t := range trials {
 				t.Process = part.Share.Process
-				if part.Request == nil && t.Point.Dependency != "" {
+				if part.Request == nil && t.Point.Dependency != "" && !isAtStream(t.Cell) {
 					t.IsRedundant = isRedundant(l, l.CallsTo(t.Point.Dependency).Points, t)
 				}
 				if part.Request == nil || thinOperation(part, &t) {
@@ -111,6 +111,9 @@ func CallOf(l *cell.Load, c cell.Cell) string {
 	if c.Request != "" {
 		trials, _ := Plan(l)
 		return trials[slices.IndexFunc(trials, func(t cell.Trial) bool { return t.Name() == c.Name() })].CallText()
+	}
+	if isAtStream(c) {
+		return l.CallsTo(c.API).Streams[0].Text
 	}
 	points, n := l.PointsOf(c)
 	if n == 0 {

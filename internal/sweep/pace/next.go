@@ -79,6 +79,7 @@ type Situation struct {
 	HasOrphans                         bool  // a dead process has left a transaction open
 	HasSecond                          bool  // a second instance lives
 	Reached                            bool  // the fault has happened
+	Recovers                           bool  // a process computes, or has still to open a stream again
 	Unassigned                         bool  // a second instance has ended, and the first has got no assignment since
 
 	Idle, Quiet time.Duration // see stage.Snapshot
@@ -213,6 +214,7 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 		return Flush
 	case atEnd && s.Outputs == Gone && s.HadFailure && s.MayKill:
 		return Kill
+	case s.Recovers:
 	case atEnd && isCommitted && s.Quiet < p.Patience(t.Lost):
 	case atEnd && isCommitted && s.Outputs == Stored && s.Stalled == 0:
 		return Restart

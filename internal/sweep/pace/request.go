@@ -46,10 +46,16 @@ func nextRequest(s Situation, p Pace, t Timers) Step {
 		return Abort
 	case f.OnlyInMemory && s.HadFailure && s.MayKill && f.Silence >= t.Quiet:
 		return Kill
+	case s.Recovers && lacksWork(s):
 	case isOver && (s.Outputs != Unreadable || f.Silence >= t.Lost):
 		return Done
 	}
 	return Wait
+}
+
+// lacksWork reports whether the last look has shown that an output is missing. Without faults, a state may differ on purpose.
+func lacksWork(s Situation) bool {
+	return s.Flow.State == Lacking || s.Flow.State == Waiting || s.Flow.State == Wrong && s.Goal != UsualState
 }
 
 // flowPause returns the silence after which the flow of a request is over: 1.3 times its longest pause.

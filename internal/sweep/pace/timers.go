@@ -44,6 +44,7 @@ const (
 // The limits of what counts as work.
 const (
 	BusyCPU       = 30 * time.Millisecond // in one BusyInterval, above which a process is busy
+	ComputingCPU  = 80 * time.Millisecond // the same for more than a process needs to wait for work
 	MaxBusyStart  = 90 * time.Second      // of a start, because a program may spin or log for ever
 	MaxCallsAlone = 10 * time.Second      // of calls to a dependency without any other sign of work, because it may poll for ever
 	MaxWaitAlone  = 90 * time.Second      // the same for a server that is slow to respond, because a call may wait for a lock for ever
@@ -78,6 +79,7 @@ type Pace struct {
 	Commits   bool          // it commits all its input while it runs
 	Behind    int64         `json:",omitempty"` // the offsets that it leaves uncommitted
 	Stubborn  bool          // it ignores SIGTERM
+	Spins     bool          `json:",omitempty"` // it computes also when it has no work
 }
 
 // Patience returns a time to wait, or more if the program is slow.

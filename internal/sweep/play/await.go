@@ -112,7 +112,8 @@ func (p *Player) situation(g pace.Goal, v *stage.Snapshot) pace.Situation {
 	return pace.Situation{
 		Goal: g, HasInput: p.Spec.Input.Len() > 0, HasGroup: len(v.Groups) > 0, HasOrphans: len(v.Abandoned()) > 0, HasSecond: p.Stage.Twin.IsAlive(),
 		Connected: v.Connected, Ready: v.Ready, Fetched: v.Fetched, Settled: v.Settled, OneShort: v.OneShort, Awaited: v.Awaited, Joining: v.Joining > 0, Behind: v.Behind,
-		Idle: v.Idle, Quiet: v.Quiet, SinceActive: time.Since(v.Active), SinceWork: time.Since(v.Worked),
+		Recovers: p.recovery.isGoingOn,
+		Idle:     v.Idle, Quiet: v.Quiet, SinceActive: time.Since(v.Active), SinceWork: time.Since(v.Worked),
 		Start: pace.Start{IsOver: !p.IsStarting, HasTimeout: p.Spec.Timeout > 0},
 	}
 }
@@ -153,6 +154,7 @@ func (p *Player) AwaitTrap(g pace.Goal) {
 // follow polls the effects from time to time, and measures a run without faults.
 func (p *Player) follow(v *stage.Snapshot) {
 	s := p.Stage
+	p.followRecovery(v)
 	if p.Rec.Survey != nil {
 		p.meter.follow(s, v)
 	} else {

@@ -33,6 +33,7 @@ func (p *Player) learnHabits(closed func() string) {
 		isSilent := false
 		for _, in := range s.Processes() {
 			h, life := s.HabitsOf(in, &v.State), v.Current(in.Number)
+			h.Subscriptions = max(h.Subscriptions, survey.Habits[in.Name].Subscriptions) // a connection may be renewed
 			if h.Count() != survey.Habits[in.Name].Count() {
 				changed = time.Now()
 			}
@@ -40,7 +41,8 @@ func (p *Player) learnHabits(closed func() string) {
 			mayDoMore := time.Since(changed) < t.Stalled || (h.Count() == 0 || missing != "") && time.Since(began) < pace.MaxBusyStart
 			isJoining := len(life.Members) > 0 && life.Assigned == 0
 			isLogging := (h.Count() == 0 || missing != "" || !v.Ready) && time.Since(in.LastLog()) < t.Polls
-			if mayDoMore && (p.isBusy(in) || isJoining) || isLogging || life.Joining > 0 {
+			isComputing := !mayDoMore && in.IsComputing() && time.Since(changed) < p.busyLimit() && !p.isAtWork(in, h)
+			if mayDoMore && (p.isBusy(in) || isJoining || s.WaitsForDatabase(in)) || isComputing || isLogging || life.Joining > 0 {
 				active = time.Now()
 			}
 		}

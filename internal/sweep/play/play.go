@@ -63,6 +63,9 @@ type Player struct {
 	Trap  stage.Trap // of the cell; nil until it is armed
 	clock clock
 	meter meter
+
+	recovery recovery
+
 	marks []int // of the proxies, when the input began
 	Rec   recording.Recording
 

@@ -57,6 +57,7 @@ var FirstRequests = surveying(withRequests(func(q *Requester) {
 	}
 	q.learnSlowPolls(v, atStart)
 	q.meter.pace.Silence, q.meter.pace.CommitLag = q.longestSilence(), v.CommitLag
+	q.meter.pace.Spins = q.isComputing()
 	q.meter.pace.Commits = len(v.Commits) > 0 && !isBehind(&v.State)
 	q.concludeAlone()
 	q.checkCounts()

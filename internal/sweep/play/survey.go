@@ -159,7 +159,7 @@ func (p *Player) checkCounts() {
 // surveyEnd measures a program that is about to be stopped. The calls that it has made since it was done are polls, too.
 func (p *Player) surveyEnd(v *stage.Snapshot) {
 	survey := p.Rec.Survey
-	survey.Settled, p.meter.pace.Behind = v.Settled, v.Behind
+	survey.Settled, p.meter.pace.Behind, p.meter.pace.Spins = v.Settled, v.Behind, p.isComputing()
 	for i := 0; i < len(survey.Calls) && !p.Failed() && p.Spec.Input.Len() > 0; i++ {
 		isWork := func(c dependency.Call) bool { return c.Began.Before(v.Worked.Add(p.Spec.Timers.Quiet)) }
 		survey.Calls[i].Idle = append(survey.Calls[i].Idle, slices.DeleteFunc(p.Stage.Proxies[i].Calls.CallsSince(p.marks[i]), isWork)...)
@@ -201,6 +201,7 @@ func (p *Player) survey() {
 		activity := proxy.Calls.Activity()
 		v.Calls[i].Connections, v.Calls[i].Obstacle, v.Calls[i].LacksTransactions = activity.Connections, activity.Obstacle, proxy.LacksTransactions
 		calls := proxy.Calls.CallsSince(p.marks[i])
+		v.Calls[i].Streams = dependency.StreamPoints(calls)
 		v.WrittenTables = append(v.WrittenTables, writtenTables(v.Tables, slices.Concat(v.Calls[i].Idle, calls))...)
 		if points := dependency.Points(nil, calls); proxy.Name() == stage.RegistryVariable {
 			v.Calls[i].Points = points[:min(1, len(points))]

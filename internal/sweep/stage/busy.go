@@ -21,6 +21,8 @@ type cpuWatch struct {
 	unknown bool      // the system does not report it
 	busy    time.Time // when it was last seen busy
 
+	computing time.Time // the same with pace.ComputingCPU
+
 	starting time.Time // its last sign before it had any partition
 }
 
@@ -32,9 +34,18 @@ func (in *Instance) LastBusy() (at time.Time, known bool) {
 		if u.CPU-w.cpu > pace.BusyCPU {
 			w.busy = time.Now()
 		}
+		if (u.CPU-w.cpu).Seconds()/time.Since(w.sampled).Seconds() > pace.ComputingCPU.Seconds()/pace.BusyInterval.Seconds() {
+			w.computing = time.Now()
+		}
 		w.sampled, w.cpu, w.unknown = time.Now(), u.CPU, !known
 	}
 	return w.busy, !w.unknown
+}
+
+// IsComputing reports whether the process has used much of the processor in one of the last two looks.
+func (in *Instance) IsComputing() bool {
+	in.LastBusy()
+	return in.IsAlive() && time.Since(in.watch.computing) < 2*pace.BusyInterval+pace.SlowTick
 }
 
 // maxLineShapes is the number of different lines of one process that count as new, and maxLineShape the bytes of each that count.

@@ -16,11 +16,15 @@ type Habits struct {
 	Broker  bool     // it has sent a request to the broker
 	Topics  []string // that it fetches
 	Servers []string // the dependencies to which it has connected
+
+	// Subscriptions are the connections on which it waits for a database, as after START_REPLICATION or LISTEN. Each start has to open
+	// them again, unlike a migration or a snapshot.
+	Subscriptions int `json:",omitempty"`
 }
 
 // Count returns the number of habits.
 func (h Habits) Count() int {
-	n := h.Ports + len(h.Topics) + len(h.Servers)
+	n := h.Ports + len(h.Topics) + len(h.Servers) + h.Subscriptions
 	if h.Broker {
 		n++
 	}
@@ -44,7 +48,7 @@ func (s *Stage) HabitsOf(in *Instance, state *trace.State) (h Habits) {
 // hasHabits reports whether a living instance has done all that it usually does. It looks at the ports last, because that is expensive.
 func (s *Stage) hasHabits(in *Instance, state *trace.State, usual Habits) bool {
 	h := s.trafficOf(in, state)
-	hasTraffic := (h.Broker || !usual.Broker) && hasAll(h.Topics, usual.Topics) && hasAll(h.Servers, usual.Servers)
+	hasTraffic := (h.Broker || !usual.Broker) && hasAll(h.Topics, usual.Topics) && hasAll(h.Servers, usual.Servers) && h.Subscriptions >= usual.Subscriptions
 	return hasTraffic && (usual.Ports == 0 || in.listens() >= usual.Ports)
 }
 
@@ -82,7 +86,28 @@ func (s *Stage) trafficOf(in *Instance, state *trace.State) (h Habits) {
 			h.Servers = append(h.Servers, p.name)
 		}
 	}
+	h.Subscriptions = s.subscriptionsOf(in)
 	return h
+}
+
+func (s *Stage) subscriptionsOf(in *Instance) (n int) {
+	for _, p := range s.Proxies {
+		n += p.Calls.Activity().Subscribed[in.Number]
+	}
+	return n
+}
+
+// lacksSubscription reports whether a running process has fewer subscriptions than usual.
+func (s *Stage) lacksSubscription() bool {
+	return slices.ContainsFunc(s.Processes(), func(in *Instance) bool {
+		usual := s.config.Habits[in.Name].Subscriptions
+		return usual > 0 && in.State() == Running && s.subscriptionsOf(in) < usual
+	})
+}
+
+// WaitsForDatabase reports whether an instance has a statement in flight.
+func (s *Stage) WaitsForDatabase(in *Instance) bool {
+	return slices.ContainsFunc(s.Proxies, func(p *Proxy) bool { return p.Kind.IsDatabase() && p.Calls.Activity().InFlight[in.Number] > 0 })
 }
 
 // countOpened returns how many connections an instance has opened to each dependency.

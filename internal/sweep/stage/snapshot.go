@@ -23,6 +23,8 @@ type Snapshot struct {
 	InFlight  int         // writes and calls without a response
 	Fired     int         // faults so far
 
+	LacksSubscription bool // see Habits
+
 	Taken    time.Time
 	Starting time.Time     // when an instance was last busy with its start
 	Worked   time.Time     // the last sign of work at the broker or in the outputs
@@ -47,7 +49,7 @@ func (s *Stage) Snapshot() *Snapshot {
 	for _, d := range s.Commands.Variables.dependencies {
 		v.Fired += d.Fired()
 	}
-	v.Starting, v.Unready = s.lastStarting(&v.State), s.unready(&v.State)
+	v.Starting, v.Unready, v.LacksSubscription = s.lastStarting(&v.State), s.unready(&v.State), s.lacksSubscription()
 	if len(v.Unready) > 0 {
 		v.Starting = time.Now()
 	}

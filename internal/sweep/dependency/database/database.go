@@ -58,7 +58,7 @@ type LoginError struct{ Why, Remedy string }
 
 func (e LoginError) Error() string { return e.Why + ": " + e.Remedy }
 
-// A Database is a user's database, and the databases that were made from it. It may also be Watched and Shared.
+// A Database is a user's database, and the databases that were made from it. It may also be Watched, Shared and Limited.
 type Database interface {
 	Name() string
 	// Host returns the server's host, or the directory of its socket, and its port.
@@ -105,6 +105,12 @@ type Leaky interface {
 	Protect(context.Context) error
 	// Leaks returns a sentence for each that is not protected.
 	Leaks(context.Context) []string
+}
+
+// A Limited database has room for only some clones at a time. Clone waits for that.
+type Limited interface {
+	// MaxClones returns the limit as far as the runs have shown it, or 0 for none.
+	MaxClones() int
 }
 
 // A Shared database notices changes of what all databases of its server share.

@@ -22,6 +22,8 @@ type Link interface {
 	// Begin records a call that the client has sent, and BeginChore that the client waits for something else.
 	Begin(Request) Call
 	BeginChore() Call
+	// Subscribe records that the server sends to the client on its own from now on, as long as the connection lasts.
+	Subscribe()
 
 	// Abort records why the run cannot be judged.
 	Abort(error)
@@ -38,6 +40,9 @@ type Request struct {
 	Txn         TxnPart
 	Carries     Carries
 }
+
+// StreamShape is the shape of a change that the server sends from its log. No statement has it.
+const StreamShape = "(stream)"
 
 // A Call is a statement that is in flight.
 type Call interface {

@@ -41,6 +41,8 @@ type session struct {
 	history    sqltext.History
 	inTxn      bool
 
+	isStreaming bool // only the goroutine of the responses uses it
+
 	mu        sync.Mutex
 	waiting   []request       // for their responses, oldest first
 	completed []database.Call // have a response, but the Sync that commits them has none yet
@@ -296,6 +298,9 @@ func (s *session) responses() {
 			withoutChannelBinding(&out, body)
 		} else if kind == msgError {
 			s.noteError(body)
+		}
+		if !s.followStream(kind, body) {
+			return
 		}
 		ended, withhold := s.readResponse(kind, body)
 		passed := !slices.ContainsFunc(ended, func(c database.Call) bool { return !c.Pass(database.After) })

@@ -40,6 +40,7 @@ type Source struct {
 	access              []property // the owner and the grants
 	settings            []property
 	free                int // connections
+	slots               slotLimit
 	touched             *database.Touched
 	shared              map[string]string // see RememberShared
 	watched             string            // the database whose properties are among them, or ""
@@ -184,6 +185,17 @@ func (s *Source) createLocked(ctx context.Context, template string) (name string
 }
 
 func (s *Source) Clone(ctx context.Context) (database.Clone, error) {
+	if err := s.awaitSlots(ctx); err != nil {
+		return nil, err
+	}
+	clone, err := s.clone(ctx)
+	if err != nil {
+		s.slots.leave(0)
+	}
+	return clone, err
+}
+
+func (s *Source) clone(ctx context.Context) (database.Clone, error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
 	if s.large == nil {
@@ -208,11 +220,14 @@ func (s *Source) Clone(ctx context.Context) (database.Clone, error) {
 func (s *Source) release(name string) {
 	ctx, cancel := context.WithTimeout(context.Background(), dropTimeout)
 	defer cancel()
+	var slots [][]string
 	if conn, err := s.connectOutside(ctx); err == nil {
 		defer disconnect(conn)
+		slots, _ = query(ctx, conn, slotsQuery, name, prefixOf(name))
 		s.rollBackPrepared(ctx, conn, name)
 		dropSlots(ctx, conn, name)
 	}
+	s.slots.leave(len(slots))
 }
 
 // drop drops a database of this Source. If it fails, Close tries again.

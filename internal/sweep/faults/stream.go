@@ -1,0 +1,35 @@
+package faults
+
+import (
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file has the cells of the fault cut at a replication stream. The proxy drops a change, and closes the connection.
+
+const streamPosition = "stream"
+
+func isAtStream(c cell.Cell) bool {
+	return c.Position == streamPosition || c.Request != "" && strings.HasSuffix(c.Position, "."+streamPosition)
+}
+
+// streamCells returns a cell for each database whose log the process reads.
+func streamCells(l *cell.Load) (all []cell.Trial) {
+	const cut = dependency.Cut
+	for _, c := range l.Calls {
+		for _, p := range c.Streams {
+			at := stage.Point{Dependency: c.Dependency, Phase: cell.After, Call: p}
+			switch {
+			case p.Instance != max(l.Share.Instance, stage.ReaderNumber):
+			case l.Request != nil:
+				all = append(all, l.Request.Trial(l.Request.Route+"."+streamPosition, cell.NewHit(cell.After, string(cut), stage.Action(cut), ""), at))
+			default:
+				all = append(all, cell.Trial{Cell: cell.New(c.Dependency, cell.After, string(cut), streamPosition, ""), Point: at, Action: stage.Action(cut)})
+			}
+		}
+	}
+	return all
+}
