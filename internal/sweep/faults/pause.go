@@ -87,6 +87,7 @@ func pauseForSecond(p *play.Player) {
 		return
 	}
 	if s.Outputs.HasEffects() { // no act shows those writes
+		s.Outputs.Peek()
 		p.Rec.BeforeResume = s.Outputs.Look()
 	}
 	s.Target.Note(trace.Resumed, "", "the program goes on")
