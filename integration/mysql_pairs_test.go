@@ -33,6 +33,7 @@ func TestMySQLPairs(t *testing.T) {
 		{"ApplicationWithKeyInBody", testApplicationWithKeyInBody, !quick},
 		{"ApplicationWithOperations", testApplicationWithOperations, !quick},
 		{"ApplicationWithBackground", testApplicationWithBackground, !quick},
+		{"ApplicationWithLeases", testApplicationWithLeases, !quick},
 		{"RightApplications", testRightApplications, quick},
 		{"RightApplicationsWithTwoRequests", testRightApplicationsWithTwoRequests, !quick},
 		{"RightApplicationWithKeyInBody", testRightApplicationWithKeyInBody, !quick},

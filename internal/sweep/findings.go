@@ -87,12 +87,14 @@ func (f *Finding) hasCauseOf(p *judge.Problem) bool {
 	return f.CauseKey() == p.CauseKey()
 }
 
-// follows reports whether damage without a known cause belongs to another problem: it is in the same run, or does the same harm to the same output.
+// follows reports whether damage without a known cause belongs to another problem: it is in the same run, or the same kind of fault
+// does the same harm to the same output.
 func (s sighting) follows(other sighting) bool {
 	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || harmOf(s.Problem) == "" || harmOf(other.Problem) == "" {
 		return false
 	}
-	return s.cell == other.cell || s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && !s.isApartFrom(other)
+	isAlike := s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && faults.Of(s.cell.Cell).Trouble == faults.Of(other.cell.Cell).Trouble
+	return s.cell == other.cell || isAlike && !s.isApartFrom(other)
 }
 
 // harmOf returns "" for a problem that is no damage in an output.

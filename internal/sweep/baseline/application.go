@@ -123,13 +123,14 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		Early: x.Survey.Early, Steps: x.Requests.Changes(), Other: y.Outputs, Witness: first.Outputs, Last: rules.Last, Ignores: rules.Ignores, Clock: rules.Clock,
 	})
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
-		return nil, applicationDisagreement(d)
+		return nil, withEvidence(applicationDisagreement(d), x, y)
 	}
 	a := &Application{Requests: s.RequestFile.Requests, Lens: lens, Usual: x, Promise: b.promiseOf, others: expectedRuns{runs: map[string]*expectedRun{}}}
 	a.Whole, a.Polled, b.App = a.newExpected(x), PolledTables(first.Survey), a
 	for _, table := range a.Polled {
 		a.Marks = append(a.Marks, state.FindMarks(table, a.Whole.Steps))
 	}
+	b.keepFinished(a.Polled, x.Outputs)
 	a.findEffects()
 	a.learnResponses(x, y, first)
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {
@@ -154,15 +155,16 @@ func checkStatuses(s *spec.Spec, x, y *recording.Recording) error {
 	}
 	for i, a := range x.Requests.Exchanges {
 		if b := y.Requests.Exchanges[i]; a.Status != b.Status {
-			return fmt.Errorf("two runs without faults disagree: %s, and in the other run it %s\n%s", responseText(s.RequestFile.Requests[i], a), b, stage.Indent(
+			err := fmt.Errorf("two runs without faults disagree: %s, and in the other run it %s\n%s", responseText(s.RequestFile.Requests[i], a), b, stage.Indent(
 				strings.Join(help, "\n")))
+			return withEvidence(err, x, y)
 		}
 	}
 	return nil
 }
 
 func applicationDisagreement(d *compare.Disagreement) error {
-	help := []string{sharedState, "if effects come late, use --wait"}
+	help := []string{sharedState, "if effects come late, use --wait", dependsOnBatch}
 	if kind, name := compare.SplitSink(d.Sink); kind == compare.TopicSink || kind == compare.TableSink {
 		help = append(help, "if it depends on time or chance, use "+phrase.IgnoreFlag(name))
 	}

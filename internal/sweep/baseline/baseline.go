@@ -64,6 +64,7 @@ type Baseline struct {
 	kindOf        []int        // see KindOf
 	leftOut       map[int]bool // the Tail of both runs
 	passageTables []string
+	finished      compare.Run                  // see keepFinished
 	groups        map[trace.Partition][]string // that commit, see commonGroups
 }
 
@@ -108,6 +109,7 @@ func (b *Baseline) findWaiting(x, y *recording.Recording) {
 	for i := range min(len(b.Load.Calls), len(y.Survey.Calls)) {
 		b.Load.Calls[i].Idle = slices.Concat(b.Load.Calls[i].Idle, y.Survey.Calls[i].Idle)
 	}
+	b.keepFinished(PolledTables(&recording.Survey{Tables: x.Survey.Tables, Calls: b.Load.Calls}), x.Outputs)
 }
 
 // Compares reports whether the comparison decides about records instead of the verdict.
@@ -154,7 +156,7 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 	rules := b.rules(x)
 	reference, err := compare.NewReference(rules, x.Outputs, y.Outputs)
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
-		return DisagreementError{b.disagreement(d, x, y)}
+		return DisagreementError{withEvidence(b.disagreement(d, x, y), x, y)}
 	}
 	if err := b.checkSinks(reference.Sinks(), x); err != nil {
 		return err
@@ -212,7 +214,7 @@ type DisagreementError struct{ error }
 func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recording) error {
 	if dropped := b.droppedInOneRun(x, y); len(dropped) > 0 {
 		return fmt.Errorf("two runs without faults disagree about %s: %s: committed in both, but with an output in only one. The program either loses records "+
-			"without any fault, or chooses them by time, order or chance; %s", phrase.SinkName(d.Sink), b.inputsText(dropped), phrase.See("two-runs-disagree"))
+			"without any fault, or chooses them by time, by chance, or by their order within a batch; %s", phrase.SinkName(d.Sink), b.inputsText(dropped), phrase.See("two-runs-disagree"))
 	}
 	kind, name := compare.SplitSink(d.Sink)
 	help := []string{"if runs share state, give each its own with {dir}, {port} and --setup, or use --parallel 1"}
@@ -230,6 +232,7 @@ func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recordi
 	if b.Load.Upstream {
 		help = append(help, "in a real cluster, make FENCEPOST_RUN a part of the names of topics and groups")
 	}
+	help = append(help, dependsOnBatch)
 	detail := d.Detail
 	for _, runs := range [][2]*recording.Recording{{x, y}, {y, x}} {
 		if topic, ok := runs[0].Trace.Topics[stage.InRun(name, runs[0].Name)]; ok && kind == compare.TopicSink && len(runs[1].Outputs[d.Sink]) == 0 {

@@ -62,6 +62,36 @@ func (s Standing) IsSkipped(input int) bool {
 	return false
 }
 
+// ignoresCommit reports whether the last process that has read the partition of a record began at or before it, although an earlier process had committed it.
+func (s Standing) ignoresCommit(input int) bool {
+	at := s.Fed[input]
+	for life, l := range slices.Backward(s.Trace.Lives) {
+		if position, ok := l.Positions[at.Partition]; ok && position.First <= at.Offset && life > 0 {
+			commit, isCommitted := s.Trace.CommitPast(at.Partition, at.Offset)
+			return isCommitted && commit.Life < life && s.Trace.Lives[commit.Life].Instance == l.Instance
+		} else if ok {
+			return false
+		}
+	}
+	return false
+}
+
+// stillAhead returns the committed records that a program with a position of its own has yet to pass. An output of a record shows that
+// the program has passed that record, and the earlier ones of its partition.
+func (s Standing) stillAhead(x *compare.Index) map[int]bool {
+	if len(s.Trace.Lives) < 2 || len(s.Trace.Commits) == 0 {
+		return nil
+	}
+	ahead, isPassed, unnamed := make(map[int]bool), make(map[trace.Partition]bool), s.unnamed(x)
+	for input, at := range slices.Backward(s.Fed) {
+		isPassed[at.Partition] = isPassed[at.Partition] || !unnamed[input]
+		if !isPassed[at.Partition] && s.ignoresCommit(input) {
+			ahead[input] = true
+		}
+	}
+	return ahead
+}
+
 // ownTopics returns the topics that the program both writes and reads, and for each whether it has left a record uncommitted there.
 func (s Standing) ownTopics() (isBehind map[string]bool) {
 	isBehind = make(map[string]bool)
@@ -126,6 +156,7 @@ type Shortfall struct {
 
 	BehindIn string       // a topic of Baseline.Passages, or RetryTopic, in which records wait, or ""
 	tail     map[int]bool // see batchTail
+	ahead    map[int]bool // see stillAhead
 }
 
 func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
@@ -143,6 +174,7 @@ func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
 	if len(m.Findings) == 0 {
 		return m
 	}
+	m.ahead = s.stillAhead(b.Spec.Input.Index)
 	isBehind := s.ownTopics()
 	if i := slices.IndexFunc(passages, func(topic string) bool { return isBehind[topic] }); i >= 0 {
 		m.BehindIn = passages[i]
@@ -155,6 +187,9 @@ func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
 	}
 	return m
 }
+
+// IsSettled is that of a Standing, but a commit that the program does not go by settles nothing.
+func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Standing.IsSettled() }
 
 // namedOnly keeps the differences in the outputs of named records.
 func namedOnly(findings []compare.Finding) (named []compare.Finding) {
@@ -211,7 +246,7 @@ func (m *Shortfall) fateOfUnnamed() Fate {
 }
 
 func (m *Shortfall) fateOf(input int, isStored bool) Fate {
-	isCommitted := m.IsCommitted(input)
+	isCommitted := m.IsCommitted(input) && !m.ahead[input]
 	switch {
 	case m.tail[input]:
 		return InBatch

@@ -44,7 +44,7 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 	if e.IsLoss() && e.hasSeveralGroups() {
 		return e.withContext(cmp.Or(e.partialTransaction(), e.afterFailure(), &Cause{Text: e.Missing()}))
 	}
-	c := cmp.Or(e.partialTransaction(), e.neverHandled())
+	c := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled())
 	if c == nil && special != nil && e.Finding.Kind != compare.Moved {
 		c = special(e)
 	}
@@ -105,10 +105,21 @@ func (e *Evidence) Again() string {
 
 // OrAllow returns the end of the advice for a duplicate.
 func (e *Evidence) OrAllow() string {
+	if e.AllowsDuplicates {
+		return ""
+	}
 	if len(e.Base.Reference.Sinks()) > 1 && e.sink != compare.CallsSink {
 		return "; if duplicates are allowed, use --expect at-least-once, or --expect " + stage.ShellWord(phrase.UserName(e.Finding.Sink)+"=at-least-once")
 	}
 	return "; if duplicates are allowed, use --expect at-least-once"
+}
+
+// unlessAllowed returns advice about duplicates, or "" if the user allows them.
+func (e *Evidence) unlessAllowed(advice string) string {
+	if e.AllowsDuplicates {
+		return ""
+	}
+	return advice
 }
 
 func (e *Evidence) causeOfRepeat() *Cause {

@@ -6,6 +6,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -36,6 +38,19 @@ func (e *Evidence) partialTransaction() *Cause {
 		}
 	}
 	return nil
+}
+
+// droppedAtFailure returns the cause if a program without commits has not repeated a failed write of a lost record, or nil. It comes before the
+// causes about positions, because the sweep's own restart then begins after the record, too.
+func (e *Evidence) droppedAtFailure() *Cause {
+	failed := e.Path.Find(func(s *story.Step) bool { return s.ToSink && (s.Error != "" || s.Fault == string(dependency.Cut)) })
+	switch {
+	case !e.IsLoss() || e.Commit != nil || failed == nil || e.Rec.Trace.IsShareConsumer() || e.ofRelay() != nil:
+		return nil
+	case e.sink == compare.TopicSink:
+		return e.wentOn()
+	}
+	return &Cause{Text: e.Missing() + ", and not written again after a call had failed", Mistake: CommitsPastFailure, Advice: "retry the record or exit, and do not store a position past it"}
 }
 
 // neverHandled returns the cause of a lost record that the program has rejected or has never got, or nil.
@@ -233,28 +248,40 @@ func (e *Evidence) commitsAtExit() bool {
 	return failed != nil && !slices.ContainsFunc(e.Rec.Acts, goesOn)
 }
 
-// ofRelay returns the cause if the record is in a table that a relay polls, and its first step that is missing is the relay's send, or nil.
+// ofRelay returns the cause if the record is in a table from which a relay sends it, and its first step that is missing is that send, or nil.
+// A relay polls the table, or sends what another process has stored.
 func (e *Evidence) ofRelay() *Cause {
-	polled := baseline.PolledTables(&e.Base.Survey)
-	isQueued := func(s *story.Step) bool {
-		return s.Took && slices.ContainsFunc(polled, func(table string) bool { return recording.WritesTo(table, "")(s.Act) })
+	polled, sent := baseline.PolledTables(&e.Base.Survey), e.Usual.Find(func(s *story.Step) bool { return s.ToSink })
+	if e.sink != compare.TopicSink || sent == nil {
+		return nil
 	}
-	queued, sent := e.Usual.Find(isQueued), e.Usual.Find(func(s *story.Step) bool { return s.ToSink })
-	if e.sink != compare.TopicSink || queued == nil || sent == nil || sent.Seconds < queued.Settled {
+	isConsumer := slices.ContainsFunc(e.Base.Load.Shares, func(s cell.Share) bool { return s.Instance == sent.Instance && len(s.Inputs) > 0 })
+	isQueued := func(s *story.Step) bool {
+		isOfAnother := s.Kind == trace.Called && s.Process != sent.Process && !isConsumer
+		return s.Took && (isOfAnother || slices.ContainsFunc(polled, func(table string) bool { return recording.WritesTo(table, "")(s.Act) }))
+	}
+	queued := e.Usual.Find(isQueued)
+	if queued == nil || sent.Ended < queued.Settled {
 		return nil
 	}
 	if e.Path.Find(func(s *story.Step) bool { return isQueued(s) && s.Text == queued.Text }) == nil {
 		return nil
 	}
-	c := &Cause{Text: e.Missing() + ", although it was in the relay's table", Mistake: RelayDrops, Process: sent.Process, Advice: RelayAfterAck}
+	c := &Cause{Text: e.Missing() + ", although it was in the relay's table", Mistake: RelayDrops, Process: sent.Process, Advice: RelayAdvice(e.Rec, sent.Instance)}
 	if e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Failed() }) != nil {
 		c.Text = e.Missing() + ", and not written again after its write had failed"
 	}
 	return c
 }
 
-// RelayAfterAck is the advice for a relay that has taken a row, and has not sent it.
-const RelayAfterAck = "let the relay mark or delete a row only after the broker has acknowledged its record, and send the others again, also those that it has claimed or passed"
+// RelayAdvice returns the advice for an instance that has not sent a row as a relay.
+func RelayAdvice(r *recording.Recording, instance int) string {
+	if slices.ContainsFunc(r.Acts, func(a trace.Act) bool { return a.Instance == instance && a.Shape == database.StreamShape }) {
+		return "let the relay confirm a position in the log only after the broker has acknowledged all records before it, and go on from there with the same slot; " +
+			"it must not skip a record that fails, as Kafka Connect does with errors.tolerance=all"
+	}
+	return "let the relay mark or delete a row only after the broker has acknowledged its record, and send the others again, also those that it has claimed or passed"
+}
 
 // relayWentOn reports whether the program has stored something for the record after the write of its output had failed.
 func (e *Evidence) relayWentOn() bool {
@@ -280,18 +307,18 @@ func (e *Evidence) committedEarly() *Cause {
 	c, done := &Cause{Mistake: CommitsEarly, Mark: "too early"}, phrase.SinkName(e.Finding.Sink)+" had the output"
 	switch t := &e.Rec.Trace; {
 	case e.sink != compare.TopicSink:
-		c.Advice = "commit offsets only after the effect is stored. A crash then repeats the record: make the effect idempotent, or use --expect at-least-once"
+		c.Advice = "commit offsets only after the effect is stored" + e.unlessAllowed(". A crash then repeats the record: make the effect idempotent, or use --expect at-least-once")
 		if e.sink == compare.EffectsSink {
 			done = "the effect was stored"
 		}
 	case len(t.Transactions) > 0 && t.Requests[kmsg.TxnOffsetCommit].Arrived == 0:
 		c.Advice = "commit the offsets in the transaction that writes the output"
 	default:
-		c.Advice = "commit offsets only after the output is acknowledged. A crash then repeats the output: write both in a transaction, or use --expect at-least-once"
+		c.Advice = "commit offsets only after the output is acknowledged" + e.unlessAllowed(". A crash then repeats the output: write both in a transaction, or use --expect at-least-once")
 	}
 	c.Text = "committed before " + done
 	if e.Rec.Trace.IsShareConsumer() {
-		c.Text, c.Advice = "acknowledged before "+done, "acknowledge a record only after its work is done, and make that idempotent, or use --expect at-least-once"
+		c.Text, c.Advice = "acknowledged before "+done, "acknowledge a record only after its work is done"+e.unlessAllowed(", and make that idempotent, or use --expect at-least-once")
 	}
 	return c
 }

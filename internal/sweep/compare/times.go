@@ -95,6 +95,26 @@ func (c Clock) withoutTimes(s string) string {
 	})
 }
 
+// dateTime matches a value that is a date with a time. The zone may be missing.
+var dateTime = text.Regexp(`^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:Z|[+-][\d:]+)?$`)
+
+// DayBefore reports whether a value is a time, and returns the same time of the day before in the same format. seconds orders the times of one zone.
+func (c Clock) DayBefore(value string) (seconds float64, before string, isTime bool) {
+	const day = 24 * 3600
+	if parts := dateTime().FindStringSubmatch(value); parts != nil {
+		t, err := time.Parse(time.DateTime, parts[1]+" "+parts[2])
+		return float64(t.UnixMicro()) / 1e6, t.AddDate(0, 0, -1).Format(time.DateOnly) + value[len(time.DateOnly):], err == nil
+	}
+	whole, _, _ := strings.Cut(value, ".")
+	n, err := strconv.ParseInt(whole, 10, 64)
+	for _, unit := range timeUnits {
+		if err == nil && math.Abs(float64(n)/unit-c.Began) <= nearClock {
+			return float64(n) / unit, strconv.FormatInt(n-day*int64(unit), 10) + value[len(whole):], true
+		}
+	}
+	return 0, "", false
+}
+
 // isTimeArray reports whether an array is a time as Jackson writes it: year, month, day and so on.
 func isTimeArray(items []any) bool {
 	if len(items) < 3 || len(items) > 7 {

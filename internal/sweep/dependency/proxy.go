@@ -159,6 +159,18 @@ func (p *Proxy) Tables(ctx context.Context) ([]Table, error) {
 	return tables, nil
 }
 
+// Replace changes values in the run's copy of a database. For other kinds it changes no row.
+func (p *Proxy) Replace(ctx context.Context, r database.Replacement) (rows int, err error) {
+	db, _ := p.run.Stub.(database.Replacer)
+	if clone, ok := p.handler.(database.Replacer); ok {
+		db = clone
+	}
+	if db == nil {
+		return 0, nil
+	}
+	return db.Replace(ctx, r)
+}
+
 // Originals returns some tables of a database as they were when the run began.
 func (p *Proxy) Originals(ctx context.Context, names []string) ([]Table, error) {
 	db, ok := p.server.upstream.(*databaseServer)

@@ -3,10 +3,12 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -109,6 +111,18 @@ func heldIn(h compare.Holder) *excuse {
 		e = &excuse{outcome: cell.Moved, sink: h.Sink, why: "it is in " + place}
 	}
 	return e
+}
+
+// stillLeased returns the excuse for missing work if the sweep could not let a lease run out, or nil.
+func stillLeased(r *recording.Recording) *excuse {
+	i := slices.IndexFunc(r.Expiries, func(e recording.Expiry) bool { return e.Error != "" })
+	if i < 0 {
+		return nil
+	}
+	return &excuse{
+		outcome: cell.Undecided, why: fmt.Sprintf("a dead process may still have a lease in %s, which the sweep could not move into the past (%s)", r.Expiries[i].Column, r.Expiries[i].Error),
+		advice: "shorten the lease to a few seconds for the sweep, or use --wait",
+	}
 }
 
 // mayBeStatus reports whether a wrong value is a short text, and no hash or token.

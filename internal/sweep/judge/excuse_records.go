@@ -30,12 +30,15 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, findin
 		differences = append(differences, findings[i].Differences()...)
 	}
 	differences = append(differences, fields...)
-	statuses := statusesOf(b.Spec, differences)
+	statuses, own := statusesOf(b.Spec, differences), ownTables(r, run, b, findings)
 	for n, d := range differences {
 		x := exhibit{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
 		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d), heldIn(d.Holder))
 		x.couldRepeat = x.mayRepeat && d.Kind == compare.WrongValue && (n >= cause.MaxSuspects || couldRepeat(r, run, b, d))
 		e := x.excuse()
+		if e == nil && d.Kind != compare.WrongValue {
+			e = own[d.Sink]
+		}
 		if e.needsNote(d) {
 			notes = lists.AppendNew(notes, e.note(d))
 		}

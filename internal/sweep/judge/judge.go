@@ -122,7 +122,9 @@ func rule(m *baseline.Shortfall, r *recording.Recording, fault *Rules) (v sortin
 
 // doubtAbout returns why a run cannot tell whether a record is lost, or nil.
 func doubtAbout(m *baseline.Shortfall, fate baseline.Fate, f compare.Finding, r *recording.Recording, g pace.Goal) *doubt {
-	switch {
+	switch leased := stillLeased(r); {
+	case fate >= baseline.Stored && leased != nil:
+		return &doubt{"but " + leased.why, leased.advice}
 	case fate == baseline.InPassage && f.Kind == compare.Waiting:
 		return waitsIn(f.Holder.Sink)
 	case fate == baseline.InPassage:
@@ -306,6 +308,9 @@ func evidenceOfLoss(r *recording.Recording) string {
 func errorOrWait(r *recording.Recording) string {
 	if r.Failing != nil {
 		return r.Failing.String()
+	}
+	if len(r.Expiries) > 0 {
+		return "the sweep had moved " + r.Expiries[0].Column + " back by a day, so no lease holds it; if a slow timer frees the row, use --wait"
 	}
 	return "if the program writes it later than that, use --wait"
 }

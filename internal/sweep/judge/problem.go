@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 )
 
@@ -63,6 +64,21 @@ func (p *Problem) Lines(report string) string {
 		lines = append(lines, "  to do: "+p.Advice)
 	}
 	return strings.Join(lines, "\n")
+}
+
+// fitFlags keeps a problem from telling the user to use a flag that the command already has.
+func (p *Problem) fitFlags(s *spec.Spec) {
+	var pairs []string
+	if s.Wait > 0 {
+		pairs = append(pairs, "use --wait", "wait longer than "+s.Wait.String())
+	}
+	if s.AbortTransactions {
+		pairs = append(pairs, "use --abort-transactions, or ", "")
+	}
+	if pairs != nil {
+		fit := strings.NewReplacer(pairs...).Replace
+		p.Advice, p.Evidence = fit(p.Advice), fit(p.Evidence)
+	}
 }
 
 // CauseKey is equal for problems that have one cause.

@@ -37,7 +37,7 @@ func (h *hearing) cureForMissing(request int, sink string, w writer, has []strin
 	case w.isConsumer:
 		return h.cureForConsumer(request, w)
 	case phrase.IsTopic(sink) && w.isRelay:
-		return w.cure(cause.RelayDrops, cause.RelayAfterAck)
+		return w.cure(cause.RelayDrops, cause.RelayAdvice(h.rec, w.instance))
 	case hasKey && x.Sends > 1 && hasTable && phrase.IsTable(sink):
 		return w.cure(cause.WeakKey, keyWithTheWork)
 	case phrase.IsTopic(sink) && hasTable, phrase.IsTable(sink) && slices.ContainsFunc(has, phrase.IsTopic):
@@ -72,6 +72,9 @@ func (h *hearing) cureForConsumer(request int, w writer) cause.Cause {
 func (h *hearing) cureForRepeat(request int, d state.Difference) cause.Cause {
 	w, x, name := h.writerOf(request, d.Sink), h.rec.Requests.Exchanges[request], phrase.UserName(d.Sink)
 	allow := "; if duplicates are allowed, use --expect " + stage.ShellWord(name+"=at-least-once")
+	if h.base.AllowsDuplicates(d.Sink) {
+		allow = ""
+	}
 	switch {
 	case d.Kind == state.Repeated:
 		return w.cure(cause.Resends, "a record can only be written exactly once by an idempotent producer in a process that lives on; otherwise let its readers drop repeats")

@@ -79,7 +79,7 @@ func (q *inquiry) complete(x *exhibit, d state.Difference) (request int) {
 		x.undone = fate
 		return request
 	}
-	x.undone = cmp.Or(q.asHealed(d), fate, q.asUntried(), q.asOtherOrder(d), q.asOvertaken(d))
+	x.undone = cmp.Or(q.asHealed(d), fate, stillLeased(q.rec), q.asDeleted(d), q.asUntried(), q.asOtherOrder(d), q.asOvertaken(d))
 	if x.undone != fate {
 		request = q.hit
 	}

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -22,7 +23,7 @@ type writer struct {
 	instance   int
 	isKnown    bool
 	isConsumer bool // it has fetched a record before
-	isRelay    bool // a table that is polled was written before
+	isRelay    bool // it sends what was stored before, see isRelayAt
 }
 
 func (h *hearing) writerOf(request int, sink string) writer {
@@ -80,8 +81,32 @@ func (h *hearing) writerAt(acts []trace.Act, i int) writer {
 	}
 	w := writer{process: acts[i].Process, instance: acts[i].Instance, isKnown: true}
 	w.isConsumer = baseline.IsByConsumer(acts, i)
-	w.isRelay = slices.ContainsFunc(h.Polled, func(table string) bool { return baseline.IndexOfWrite(acts[:i], table, h.Usual.Name) >= 0 })
+	w.isRelay = h.isRelayAt(acts, i, w.isConsumer)
 	return w
+}
+
+// isRelayAt reports whether an act sends what was stored before: in a table that is polled, by another process, or in a table beside the
+// request's own rows, which the same process changes again after the send.
+func (h *hearing) isRelayAt(acts []trace.Act, i int, isConsumer bool) bool {
+	var stored []string
+	for _, table := range slices.Sorted(maps.Keys(h.base.Survey.Tables)) {
+		at := baseline.IndexOfWrite(acts[:i], table, h.Usual.Name)
+		switch {
+		case at < 0:
+		case slices.Contains(h.Polled, table), acts[at].Instance != acts[i].Instance && !isConsumer:
+			return true
+		default:
+			stored = append(stored, table)
+		}
+	}
+	own := slices.DeleteFunc(slices.Clone(acts[i+1:]), func(a trace.Act) bool { return a.Instance != acts[i].Instance })
+	var marked []string
+	for _, table := range stored {
+		if at := baseline.IndexOfWrite(own, table, h.Usual.Name); at >= 0 && !baseline.IsByConsumer(own, at) {
+			marked = append(marked, table)
+		}
+	}
+	return 0 < len(marked) && len(marked) < len(stored)
 }
 
 // sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.

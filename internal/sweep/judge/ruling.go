@@ -56,5 +56,8 @@ func Rule(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Ruling {
 	if rules.IsGentle {
 		rules.soften(c.Problems)
 	}
+	for i := range c.Problems {
+		c.Problems[i].fitFlags(b.Spec)
+	}
 	return c
 }

@@ -77,6 +77,7 @@ type Situation struct {
 	MayRetry                           bool  // so recently that the sweep waits for its retry
 	FirstPass                          bool  // no record was delivered twice, and the last commit is so recent that the program may still work on its batch
 	HasOrphans                         bool  // a dead process has left a transaction open
+	HasLeases                          bool  // the same with rows that it has leased
 	HasSecond                          bool  // a second instance lives
 	Reached                            bool  // the fault has happened
 	Recovers                           bool  // a process computes, or has still to open a stream again
@@ -107,6 +108,7 @@ const (
 	Look         // at the outputs, and ask again
 	Kill         // the program has confirmed a record or a request whose write has failed, so only its memory may have it
 	Abort        // the transactions of dead processes
+	Expire       // their leases
 	Done         // nothing is missing
 	Flush        // the program may hold the rest back, and starts again if it does not write it
 	Restart      // it does not get on, and gets one restart
@@ -214,6 +216,8 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 		return Flush
 	case atEnd && s.Outputs == Gone && s.HadFailure && s.MayKill:
 		return Kill
+	case s.HasLeases && s.Quiet >= p.Patience(t.Lost):
+		return Expire
 	case s.Recovers:
 	case atEnd && isCommitted && s.Quiet < p.Patience(t.Lost):
 	case atEnd && isCommitted && s.Outputs == Stored && s.Stalled == 0:

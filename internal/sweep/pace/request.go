@@ -46,6 +46,8 @@ func nextRequest(s Situation, p Pace, t Timers) Step {
 		return Abort
 	case f.OnlyInMemory && s.HadFailure && s.MayKill && f.Silence >= t.Quiet:
 		return Kill
+	case s.HasLeases && lacksWork(s) && f.Silence >= max(t.Lost, 2*p.flowPause(t)):
+		return Expire
 	case s.Recovers && lacksWork(s):
 	case isOver && (s.Outputs != Unreadable || f.Silence >= t.Lost):
 		return Done

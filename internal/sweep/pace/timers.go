@@ -44,7 +44,7 @@ const (
 // The limits of what counts as work.
 const (
 	BusyCPU       = 30 * time.Millisecond // in one BusyInterval, above which a process is busy
-	ComputingCPU  = 80 * time.Millisecond // the same for more than a process needs to wait for work
+	ComputingCPU  = 80 * time.Millisecond // the same for more than a process needs to wait for work, on a machine with room
 	MaxBusyStart  = 90 * time.Second      // of a start, because a program may spin or log for ever
 	MaxCallsAlone = 10 * time.Second      // of calls to a dependency without any other sign of work, because it may poll for ever
 	MaxWaitAlone  = 90 * time.Second      // the same for a server that is slow to respond, because a call may wait for a lock for ever

@@ -65,6 +65,7 @@ type Player struct {
 	meter meter
 
 	recovery recovery
+	leases   []recording.Lease // of dead processes
 
 	marks []int // of the proxies, when the input began
 	Rec   recording.Recording
@@ -159,6 +160,9 @@ func (p *Player) record() error {
 	r.Output, r.Writes = s.Commands.Output(), p.WritesSince(nil)
 	for _, in := range s.Instances {
 		r.Lives = append(r.Lives, in.Lives()...)
+	}
+	for _, in := range s.Processes() {
+		r.Printed = append(r.Printed, recording.Printed{Process: in.Name, Output: in.Output()})
 	}
 	for _, proxy := range s.Proxies {
 		r.FailedCalls = append(r.FailedCalls, proxy.Failed()...)

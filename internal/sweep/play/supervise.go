@@ -165,6 +165,7 @@ func (p *Player) bury(in *stage.Instance, pause time.Duration) {
 	}
 	s.Sleep(pause) // meanwhile the broker reads what the program sent last
 	p.awaitDisconnect(in)
+	p.findLeases(in)
 	members := in.Bury().Members
 	if isAlone := in != s.Twin && len(s.Processes()) == 1 && !p.at.Single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
 		s.Kafka.EmptyGroups()

@@ -41,6 +41,8 @@ type Recording struct {
 	KilledAfter time.Duration `json:",omitempty"` // the SIGTERM that is the fault of the cell, because the process had not ended
 	Failing     *trace.Streak `json:",omitempty"` // the error that the program kept getting when the sweep ended it
 
+	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
+
 	Aimed       int  `json:",omitempty"` // 1 + the input record that the fault was aimed at; 0 for none
 	MissedInput bool `json:",omitempty"` // the fault has hit only records that the program writes without input
 
@@ -58,9 +60,10 @@ type Recording struct {
 	BeforeResume compare.Run `json:",omitempty"` // the outputs in the cell pause, if there are effects
 	Retry        Retry       `json:",omitzero"`  // in the cell retry-topic
 
-	Output      string // the end of what the program printed
-	FirstOutput string `json:",omitempty"` // the same of its first process
-	Teardown    string `json:",omitempty"` // its error
+	Output      string    // the end of what the program printed
+	FirstOutput string    `json:",omitempty"` // the same of its first process
+	Printed     []Printed `json:"-"`          // by each process
+	Teardown    string    `json:",omitempty"` // its error
 
 	Expired  []string `json:",omitempty"` // the topics that have got records older than their retention.ms
 	Bypasses []string `json:",omitempty"` // what has reached the user's databases so far, see checkDatabases
@@ -71,6 +74,21 @@ type Recording struct {
 
 	Writes []stage.Point `json:"-"` // each kind of call that has written
 }
+
+// A Lease is a time that a dead process has written to rows which wait for a relay.
+type Lease struct {
+	Sink, Column string
+	Time, Past   string // the value, and the one with which the lease has run out
+}
+
+// An Expiry says that the sweep has moved the times of a column into the past, or why it could not.
+type Expiry struct {
+	Column string // see compare.FieldName
+	Error  string `json:",omitempty"`
+}
+
+// Printed is the end of the output of one process.
+type Printed struct{ Process, Output string }
 
 // A DeadLetter is a bad record whose write is made to fail.
 type DeadLetter struct {

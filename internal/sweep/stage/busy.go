@@ -34,12 +34,19 @@ func (in *Instance) LastBusy() (at time.Time, known bool) {
 		if u.CPU-w.cpu > pace.BusyCPU {
 			w.busy = time.Now()
 		}
-		if (u.CPU-w.cpu).Seconds()/time.Since(w.sampled).Seconds() > pace.ComputingCPU.Seconds()/pace.BusyInterval.Seconds() {
+		used := time.Duration(float64(u.CPU-w.cpu) * pace.BusyInterval.Seconds() / time.Since(w.sampled).Seconds())
+		if used > pace.ComputingCPU || used > pace.BusyCPU && in.isCrowded() {
 			w.computing = time.Now()
 		}
 		w.sampled, w.cpu, w.unknown = time.Now(), u.CPU, !known
 	}
 	return w.busy, !w.unknown
+}
+
+// isCrowded reports whether the machine gives a process only a part of the processor time that it wants.
+func (in *Instance) isCrowded() bool {
+	machine, ok := in.commands.machine.(interface{ IsCrowded() bool })
+	return ok && machine.IsCrowded()
 }
 
 // IsComputing reports whether the process has used much of the processor in one of the last two looks.

@@ -69,6 +69,14 @@ func (r *Reader) Tables() map[string][]compare.Column {
 	return all
 }
 
+// Rows returns those of a table at the last poll.
+func (r *Reader) Rows(sink string) (rows []compare.Record) {
+	for _, s := range r.sources {
+		rows = append(rows, s.last.Outputs[sink]...)
+	}
+	return rows
+}
+
 // Poll reads the effects that may have changed.
 func (r *Reader) Poll() { r.poll(commandTimeout, false) }
 

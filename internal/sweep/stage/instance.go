@@ -70,10 +70,15 @@ func (in *Instance) connect(s *Stage) {
 
 // Errorf returns an error that ends with the output of the instance. Other processes may have printed much more since.
 func (in *Instance) Errorf(format string, args ...any) error {
+	return WithOutput(fmt.Sprintf(format, args...), in.Output())
+}
+
+// Output returns the end of what the process has printed.
+func (in *Instance) Output() string {
 	if in.Name == "" {
-		return in.commands.Errorf(format, args...)
+		return in.commands.Output()
 	}
-	return WithOutput(fmt.Sprintf(format, args...), in.output.String())
+	return in.output.String()
 }
 
 // Note adds an event of the instance to the timeline. fault is "" unless the event is the fault of a cell.

@@ -37,10 +37,10 @@ func machineOf(b Broker) Machine {
 	if m, ok := b.(Machine); ok {
 		return m
 	}
-	return computer{}
+	return computer{new(process.Load)}
 }
 
-type computer struct{}
+type computer struct{ *process.Load }
 
 func (computer) Start(c process.Command) (Process, error) {
 	g, err := c.Start()

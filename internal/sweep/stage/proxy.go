@@ -5,12 +5,14 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -207,6 +209,20 @@ func (p *Proxy) sinkOf(t dependency.Table) (sink string, columns []compare.Colum
 	t.Name = p.prefix + t.Name
 	columns, rows = rowsOf(t, p.ignores)
 	return compare.TableSink.Named(t.Name), columns, rows
+}
+
+// Replace sets a column of a table to another value where it has an old one, and returns the number of those rows. That counts as a sign of work.
+func (s *Stage) Replace(sink, column, old, value string) (rows int, err error) {
+	_, name := compare.SplitSink(sink)
+	for _, p := range s.Proxies {
+		if table, isOwn := strings.CutPrefix(name, p.prefix); isOwn && rows == 0 && err == nil {
+			rows, err = p.Calls.Replace(s.Context(), database.Replacement{Table: table, Column: column, Old: old, New: value})
+		}
+	}
+	if rows > 0 {
+		s.Outputs.changed = time.Now()
+	}
+	return rows, err
 }
 
 // CompleteEarly adds to the outputs from before the input the large tables that were untouched then, and are read by now.

@@ -15,9 +15,11 @@ type appDesign struct {
 	Split     bool          // the API, the relay and the worker are processes of their own
 	Start     time.Duration // of the API; the others take StartRest
 	StartRest time.Duration
-	IdleStart bool // a process that starts does not use the processor
-	NeedsAPI  bool // the other processes exit while the API is down
-	Graceful  bool // a process finishes its work at SIGTERM
+	Restart   time.Duration // for which a relay computes after it has connected again
+	Spins     bool          // each process computes all the time; no seed has it
+	IdleStart bool          // a process that starts does not use the processor
+	NeedsAPI  bool          // the other processes exit while the API is down
+	Graceful  bool          // a process finishes its work at SIGTERM
 
 	Flow          appFlow
 	RespondsEarly bool          // before the broker has acknowledged the event
@@ -34,6 +36,8 @@ type appDesign struct {
 	Marks       bool          // the relay marks a row, and does not delete it
 	MarksEarly  bool          // before the acknowledgement
 	Lease       time.Duration // for which a poll locks its rows
+	KeepsClaims bool          // no poll takes a row whose lease has run out; no seed has it
+	FixedTimes  bool          // the database does not let the sweep change a lease; no seed has it
 	Stamps      bool          // each send has a new time
 	AboveLastID bool          // the relay reads only the rows behind the last that it has marked; no seed has it
 	ColdSend    time.Duration // of the relay's first send, in the runs without faults beside the cells; no seed has it
@@ -149,6 +153,7 @@ func (d *appDesign) flaws() (all []flaw) {
 		{"checks for a repeat, then books", d.ChecksFirst},
 		{"skips the record after a bad one", d.AtBadRecord == skipsNextToo},
 		{"reads above its last id", d.AboveLastID},
+		{"keeps its claims", d.KeepsClaims},
 		{"overwrites the stock", d.ReadsStock == overwritesStock},
 		{"skips a failed write", d.OnFailure == skipsFailure},
 	} {
@@ -165,6 +170,10 @@ func appDesignOf(seed uint64) *appDesign {
 	for {
 		if d := anyAppDesign(r, styleOf(seed)); len(d.flaws()) == int(seed%2) {
 			d.AtBadRecord = simtest.OneOf(r, "", "", exitsOnBad, insistsOnBad)
+			d.Lease *= simtest.OneOf[time.Duration](r, 1, 100)
+			if d.hasRelay() {
+				d.Restart = simtest.OneOf(r, 0, 0, 0, 12*time.Second, 40*time.Second)
+			}
 			return d
 		}
 	}

@@ -34,6 +34,30 @@ func TestApplicationRules(t *testing.T) {
 			appDesign{Flow: viaOutbox, PollEvery: 4 * s, Lease: 10 * s}, cell.ExactlyOnce, "",
 		},
 		{
+			"a lease lasts longer than a run", "relay:produce/before/kill",
+			appDesign{Split: true, Flow: viaOutbox, Marks: true, PollEvery: s, Lease: time.Hour}, cell.ExactlyOnce, "",
+		},
+		{
+			"a row waits after its lease", "produce/before/kill",
+			appDesign{Flow: viaOutbox, PollEvery: s, Lease: time.Hour, KeepsClaims: true}, cell.Lost, "the sweep had moved outbox.locked_until back",
+		},
+		{
+			"a lease cannot be moved", "produce/before/kill",
+			appDesign{Flow: viaOutbox, PollEvery: s, Lease: time.Hour, FixedTimes: true}, cell.Undecided, "a lease in outbox.locked_until",
+		},
+		{
+			"a relay computes for long after its restart", "relay:produce/before/kill",
+			appDesign{Split: true, Flow: viaOutbox, PollEvery: s, Restart: 50 * s, Books: booksRows}, cell.ExactlyOnce, "",
+		},
+		{
+			"a relay spins, and loses a row", "relay:produce/before/kill",
+			appDesign{Split: true, Flow: viaOutbox, PollEvery: s, Spins: true, MarksEarly: true}, cell.Lost, "let the relay mark",
+		},
+		{
+			"a relay computes for ever after its restart, and has lost a row", "relay:produce/before/kill",
+			appDesign{Split: true, Flow: viaOutbox, PollEvery: s, Restart: time.Hour, MarksEarly: true}, cell.Lost, "let the relay mark",
+		},
+		{
 			"the run that leaves a request out is slower than those before", "STORE/before/kill/POST-orders.1",
 			appDesign{Flow: viaOutbox, PollEvery: s / 10, ColdSend: 15 * s, Books: booksRows}, cell.ExactlyOnce, "",
 		},

@@ -46,10 +46,10 @@ func (s *shop) storeWithStock(db *appDatabase, e event, units string, store func
 	return nil
 }
 
-// isPassed reports whether a relay that reads above its last id will never see a row of the outbox.
+// isPassed reports whether a relay will never take a row of the outbox, because it reads above its last id or keeps its claims.
 func (d *appDesign) isPassed(db *appDatabase, r row) bool {
 	id, _ := strconv.Atoi(r["id"])
-	return d.AboveLastID && slices.ContainsFunc(db.tables["outbox"], func(other row) bool {
+	return d.KeepsClaims && r["locked_until"] != "" || d.AboveLastID && slices.ContainsFunc(db.tables["outbox"], func(other row) bool {
 		sent, _ := strconv.Atoi(other["id"])
 		return other["sent_at"] != "" && sent > id
 	})

@@ -16,6 +16,7 @@ type shop struct {
 	home    *appWorld
 	role    string // "" for all
 	started time.Time
+	restart time.Duration // see appDesign.Restart
 
 	producer *producer
 	meter    meter
@@ -33,6 +34,10 @@ type shop struct {
 
 func newShop(w *appWorld, p *proc) *shop {
 	s := &shop{appDesign: w.app, client: &client{proc: p}, home: w, role: p.env["FENCEPOST_PROCESS"], started: time.Now(), sessions: map[string]bool{}, done: offsets{}}
+	isRestart := s.is("relay") && w.hasRelayed.Swap(true)
+	if isRestart {
+		s.restart = s.Restart
+	}
 	p.onTerm = func() {
 		if s.stopping = true; !s.Graceful {
 			p.exit(terminated)
@@ -58,10 +63,14 @@ func (s *shop) startTime() time.Duration {
 
 // Usage reports a process as busy while it starts.
 func (s *shop) Usage() (process.Usage, bool) {
-	if s.IdleStart {
-		return process.Usage{}, true
+	age := time.Since(s.started)
+	switch {
+	case s.Spins:
+		return process.Usage{CPU: age}, true
+	case s.IdleStart:
+		return process.Usage{CPU: min(max(0, age-s.startTime()), s.restart) / 10}, true
 	}
-	return process.Usage{CPU: min(time.Since(s.started), s.startTime()) / 10}, true
+	return process.Usage{CPU: min(age, s.startTime()+s.restart) / 10}, true
 }
 
 func (s *shop) Listens() int {
@@ -85,7 +94,10 @@ func (s *shop) main() {
 		s.producer.id, s.producer.epoch = -1, -1
 	}
 	if s.is("relay") && s.hasRelay() {
-		s.every(s.PollEvery, func() { s.task(s.relay) })
+		s.spawn(func() {
+			s.sleep(s.restart)
+			s.every(s.PollEvery, func() { s.task(s.relay) })
+		})
 	}
 	if s.is("api") && s.OwnOrders > 0 {
 		s.every(s.OwnOrders, func() { s.task(func() { s.order(event{Ref: rand.Text(), Customer: "nobody", Cents: 1}, "") }) })
@@ -173,7 +185,7 @@ func (s *shop) relay() {
 func (s *shop) takeDue() ([]event, error) {
 	statement := "GET /select/outbox"
 	if s.Lease > 0 {
-		statement = "POST /lock/outbox"
+		statement = "POST /update/outbox/set/locked_until"
 	}
 	var due []event
 	err := s.transact(statement, func(db *appDatabase) {

@@ -13,9 +13,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	databases "github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -26,6 +28,8 @@ type appWorld struct {
 	*world
 	app *appDesign
 	db  *appDatabase
+
+	hasRelayed atomic.Bool // a relay has started
 
 	state        sync.Mutex
 	api          *shop           // the last that has opened its port
@@ -38,7 +42,7 @@ func newAppWorld(d *appDesign, l stage.Launch) (*appWorld, error) {
 	if err != nil {
 		return nil, err
 	}
-	db := &appDatabase{style: d.style, tables: map[string][]row{}, booked: map[string]int{}, gaveUp: map[string]bool{}, serial: int(crc32.ChecksumIEEE([]byte(l.Run)) % 1e6)}
+	db := &appDatabase{style: d.style, isFixed: d.FixedTimes, tables: map[string][]row{}, booked: map[string]int{}, gaveUp: map[string]bool{}, serial: int(crc32.ChecksumIEEE([]byte(l.Run)) % 1e6)}
 	if d.Stock {
 		db.insert("stock", row{"sku": "tea", "units": "100"})
 	}
@@ -111,6 +115,7 @@ var appColumns = map[string][]string{
 // An appDatabase runs a transaction for each HTTP request. The path names its tables, and the body has the number of its function.
 type appDatabase struct {
 	style
+	isFixed bool // see appDesign.FixedTimes
 
 	mu           sync.Mutex
 	tables       map[string][]row
@@ -161,6 +166,24 @@ func (db *appDatabase) Tables(context.Context, func(string) bool) (all []depende
 		all = append(all, db.table(name, columns, db.tables[name]))
 	}
 	return all, nil
+}
+
+func (db *appDatabase) Replace(_ context.Context, c databases.Replacement) (rows int, _ error) {
+	db.mu.Lock()
+	defer db.mu.Unlock()
+	if db.isFixed {
+		return 0, errors.New("permission denied")
+	}
+	for table, columns := range appColumns {
+		for _, column := range columns {
+			for _, r := range db.where(table, column, c.Old) {
+				if db.word(table) == c.Table && db.word(column) == c.Column {
+					r[column], rows = c.New, rows+1
+				}
+			}
+		}
+	}
+	return rows, nil
 }
 
 func (s *shop) newID() string {

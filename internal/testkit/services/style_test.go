@@ -145,7 +145,9 @@ func (s style) choose(key, own string) string {
 func (s style) statement(own string) string {
 	parts := strings.Split(own, "/")
 	for i := 2; i < len(parts); i++ {
-		parts[i] = s.word(parts[i])
+		if parts[i] != "set" {
+			parts[i] = s.word(parts[i])
+		}
 	}
 	return strings.Join(parts, "/")
 }

@@ -80,6 +80,7 @@ type Database interface {
 // A Clone is the database of one run. It may also be Leaky.
 type Clone interface {
 	Reader
+	Replacer
 	Name() string
 	// Uncopied returns a phrase for the parts of the user's database that the clone lacks, and why, or "".
 	Uncopied() string

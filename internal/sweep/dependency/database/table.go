@@ -22,6 +22,18 @@ type Reader interface {
 	Tables(ctx context.Context, skip func(table string) bool) ([]Table, error)
 }
 
+// A Replacer can change the values in its tables.
+type Replacer interface {
+	// Replace returns the number of rows that it has changed. It does not wait for a lock.
+	Replace(context.Context, Replacement) (rows int, err error)
+}
+
+// A Replacement gives a column a new value in the rows that have an old one. The names and values are as in a Table.
+type Replacement struct{ Table, Column, Old, New string }
+
+// ErrOverwritten is the error of Replace if the rows do not get the new value.
+var ErrOverwritten = errors.New("a trigger overwrites it")
+
 // A Column is a column of a Table.
 type Column struct {
 	Name             string

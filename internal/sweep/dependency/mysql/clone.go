@@ -99,6 +99,34 @@ func (c *Clone) raise(ctx context.Context, conn conn, r relation) error {
 	return conn.execute(ctx, fmt.Sprintf(statement, name, cmp.Or(next[0], strconv.Itoa(1+database.SequenceGap))))
 }
 
+func (c *Clone) Replace(ctx context.Context, r database.Replacement) (rows int, err error) {
+	err = c.with(ctx, func(conn conn) error {
+		table, column := quote(c.name, r.Table), quote(r.Column)
+		count := func(value string) (int, error) {
+			row, err := conn.row(ctx, fmt.Sprintf("SELECT count(*) FROM %s WHERE %s = ?", table, column), value)
+			if err != nil {
+				return 0, err
+			}
+			return strconv.Atoi(row[0])
+		}
+		rows, err = count(r.Old)
+		if err != nil || rows == 0 {
+			return err
+		}
+		if err := conn.execute(ctx, "START TRANSACTION"); err != nil {
+			return err
+		}
+		if _, err := conn.ExecContext(ctx, fmt.Sprintf("UPDATE %s SET %s = ? WHERE %[2]s = ?", table, column), r.New, r.Old); err != nil {
+			return err
+		}
+		if changed, err := count(r.New); err != nil || changed == 0 {
+			return cmp.Or(err, database.ErrOverwritten)
+		}
+		return conn.execute(ctx, "COMMIT")
+	})
+	return rows, err
+}
+
 // isBusy reports whether an error goes away when the program has ended a transaction or a migration.
 func isBusy(err error) bool {
 	return slices.Contains([]uint16{

@@ -87,6 +87,29 @@ func (c *Clone) RaiseSequences(ctx context.Context) error {
 	})
 }
 
+func (c *Clone) Replace(ctx context.Context, r database.Replacement) (rows int, err error) {
+	err = c.with(ctx, func(conn *pgconn.PgConn) error {
+		relations, err := listRelations(ctx, conn)
+		i := slices.IndexFunc(relations, func(t relation) bool { return t.Name == r.Table })
+		if err != nil || i < 0 {
+			return err
+		}
+		if err := execute(ctx, conn, "BEGIN; SET LOCAL lock_timeout = '1s'"); err != nil {
+			return err
+		}
+		changed, err := query(ctx, conn, fmt.Sprintf("UPDATE %s SET %s = $2 WHERE %[2]s = $1 RETURNING %[2]s = $2", relations[i].from, quote(r.Column)), r.Old, r.New)
+		if err != nil {
+			return errors.New(reason(err))
+		}
+		if slices.ContainsFunc(changed, func(row []string) bool { return row[0] != "t" }) {
+			return database.ErrOverwritten
+		}
+		rows = len(changed)
+		return execute(ctx, conn, "COMMIT")
+	})
+	return rows, err
+}
+
 // Without row_security a policy is an error, and does not hide rows.
 const beginSnapshot = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL lock_timeout = '200ms'; SET LOCAL row_security = off`
 

@@ -1,0 +1,49 @@
+package baseline
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file adds what two runs without faults have shown to the error that they disagree.
+
+const dependsOnBatch = "if the result depends on which records share a batch, or on their order within it, that is a bug of the program"
+
+// maxErrors is the number of different errors that are shown for one run.
+const maxErrors = 5
+
+// withEvidence adds the errors of each run's calls, and the end of the output of each of its processes.
+func withEvidence(err error, runs ...*recording.Recording) error {
+	var lines []string
+	for i, r := range runs {
+		run := []string{"the first run", "the second run"}[i]
+		if failed := failedCallsOf(r); failed != nil {
+			lines = append(lines, "errors in "+run+":\n"+stage.Indent(strings.Join(failed, "\n")))
+		}
+		for _, p := range r.Printed {
+			if strings.TrimSpace(p.Output) != "" {
+				lines = append(lines, stage.WithOutput("the output of "+phrase.NameOf(p.Process)+" in "+run, p.Output).Error())
+			}
+		}
+	}
+	if lines == nil {
+		return err
+	}
+	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
+}
+
+func failedCallsOf(r *recording.Recording) (lines []string) {
+	for _, a := range r.Acts {
+		if a.Kind == trace.Called && a.Error != "" && len(lines) < maxErrors {
+			lines = lists.AppendNew(lines, text.Printable(fmt.Sprintf("%s got %s from %s for %s", phrase.NameOf(a.Process), a.Error, a.Dependency, phrase.Quote(a.Text))))
+		}
+	}
+	return lines
+}

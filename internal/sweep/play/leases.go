@@ -1,0 +1,60 @@
+package play
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file lets the leases of a dead process run out, because a relay may lease a row for longer than a run lasts.
+
+// maxLeases is the number of different times that one dead process can leave.
+const maxLeases = 1000
+
+// findLeases keeps the leases that a process has left. It runs before the next process starts, which may lease rows of its own.
+func (p *Player) findLeases(in *stage.Instance) {
+	s := p.Stage
+	if p.script.Goal == pace.AnyOutputs || !p.Base.HasPolledTables() || p.Failed() {
+		return
+	}
+	number := in.Number
+	if in == s.Twin { // the runs without faults know only the polls of the first instance
+		number = s.Target.Number
+	}
+	updated := p.Base.UpdatedBy(number, s.Kafka.Trace.Acts())
+	if len(updated) == 0 {
+		return
+	}
+	s.Outputs.Peek()
+	for _, sink := range slices.Sorted(maps.Keys(updated)) {
+		found := p.Base.LeasesIn(sink, s.Outputs.Rows(sink), updated[sink], compare.Clock{Began: float64(p.Rec.Began)})
+		for _, l := range found[:min(len(found), maxLeases)] {
+			p.leases = lists.AppendNew(p.leases, l)
+		}
+	}
+}
+
+// expireLeases moves the times of the leases into the past, where the rows still have them.
+func (p *Player) expireLeases() {
+	for _, l := range p.leases {
+		rows, err := p.Stage.Replace(l.Sink, l.Column, l.Time, l.Past)
+		if err == nil && rows == 0 {
+			continue
+		}
+		e := recording.Expiry{Column: compare.FieldName(l.Sink, l.Column)}
+		if err != nil {
+			e.Error = err.Error()
+		} else if !slices.Contains(p.Rec.Expiries, e) {
+			p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: fmt.Sprintf("the sweep moves %s back by a day, so that the lease of a dead process runs out", e.Column)})
+		}
+		p.Rec.Expiries = lists.AppendNew(p.Rec.Expiries, e)
+	}
+	p.leases = nil
+}
