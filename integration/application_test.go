@@ -65,6 +65,7 @@ func testApplicationBugs(t *testing.T, server sqlServer) {
 		{withOutbox, "commits-first", "produce/before/kill", cell.HalfDone, []string{`got no response. It is in table "orders", and not in topic "orders"`, "outbox"}, quick},
 		{withOutbox, "sends-first", "DATABASE_URL/before/cut", cell.HalfDone, []string{`got 503. It is in topic "orders", and not in table "orders"`, "outbox"}, !quick},
 		{withOutbox, "deletes-at-shutdown", "sigterm", cell.Lost, []string{"got 201", "only after the broker has acknowledged its record"}, !quick},
+		{application{"api-publications", "orders.http"}, "forgets-at-start", "produce/before/kill", cell.HalfDone, []string{"let the relay mark or delete a row"}, !quick},
 		{withKeys, "key-after", "DATABASE_URL/after/kill/POST-orders.1", cell.Duplicated, []string{`got 201 after a retry, and it is more than once in table "orders"`, "in the same transaction"}, !quick},
 		{withKeys, "key-before", "DATABASE_URL/after/kill/POST-orders.1", cell.Lost, []string{"got 201 after a retry", "in the same transaction"}, !quick},
 		{withKeys, "checks-first", "twice", cell.Duplicated, []string{"twice at once", "unique constraint"}, !quick},

@@ -113,6 +113,7 @@ func TestServiceBugs(t *testing.T) {
 		{"ledger", "not-idempotent", "offset_commit/before/kill/first", nil, cell.Duplicated, "o-01", "make the effect idempotent"},
 		{"ledger", "pool", "fetch/after/kill/first", nil, cell.Lost, "o-04", "only after the effect is stored"},
 		{"position", "stores-first", "fetch/after/kill/first", nil, cell.Lost, "o-04", "before the work is done"},
+		{"position", "ignores-errors", "produce/before/fatal/first", []string{"--wait", "1s"}, cell.Lost, "o-01", "wait for the result of each send"},
 		{"relay", "does-not-wait", "produce/before/kill/first", nil, cell.Lost, "o-01", "only after the output is acknowledged"},
 		{"relay", "", "produce/after/kill/first", nil, cell.Duplicated, "o-01", "--expect at-least-once"},
 		{"outbox", "marks-first", "produce/before/kill/first", nil, cell.Lost, "o-01", "mark work as done only after"},

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log"
+	"net/http"
 	"os"
 	"regexp"
 	"time"
@@ -13,12 +14,30 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// These relays send the outbox of api-alone. Each is right without a bug.
+// These designs send an outbox. Each is right without a bug.
 //
 //	api-leases  leases each row for ten minutes, with the columns of api_leases.sql
+//	api-publications  is the API itself, and sends the outbox after each commit and at its start
 //	api-log     reads PostgreSQL's log, with the publication events
 func init() {
 	designs["api-leases"], designs["api-log"] = withDatabase(func() { poll(sendLeased) }), relayLog
+	designs["api-publications"] = withDatabase(apiPublications)
+}
+
+// apiPublications does not poll, as Spring Modulith does not. With the bug forgets-at-start, a row waits for ever after a kill.
+func apiPublications() {
+	if bug != "forgets-at-start" {
+		check(sendOutbox(ctx))
+	}
+	routeOrders(http.StatusCreated, func(_ *http.Request, o newOrder) (any, error) {
+		err := save(insertOrder(o, new(int64)))
+		if err == nil {
+			check(send(eventFor("orders", o)))
+			check(statement{"DELETE FROM outbox WHERE key = $1", o.Ref}.run())
+		}
+		return "created", err
+	})
+	serve()
 }
 
 // sendLeased drops the rows that are older than an hour, so a sweep must not move that time. With the bugs keeps-claims and

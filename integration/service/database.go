@@ -77,7 +77,11 @@ func position() {
 				pool <- r
 				continue
 			}
-			time.Sleep(slowWork)
+			if bug == "ignores-errors" {
+				log.Print(client.ProduceSync(ctx, invoice(orderOf(r).ID)).FirstErr())
+			} else {
+				time.Sleep(slowWork)
+			}
 			check(bill(r))
 		}
 		appendLines("position", strconv.FormatInt(records[len(records)-1].Offset+1, 10))

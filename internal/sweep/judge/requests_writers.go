@@ -2,7 +2,6 @@ package judge
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -85,28 +84,31 @@ func (h *hearing) writerAt(acts []trace.Act, i int) writer {
 	return w
 }
 
-// isRelayAt reports whether an act sends what was stored before: in a table that is polled, by another process, or in a table beside the
-// request's own rows, which the same process changes again after the send.
+// isRelayAt reports whether an act sends what was stored before. Then a table is polled, or another process has written it. Or the request
+// has written several tables, and the sender's next write marks the event as sent in one of them.
 func (h *hearing) isRelayAt(acts []trace.Act, i int, isConsumer bool) bool {
-	var stored []string
-	for _, table := range slices.Sorted(maps.Keys(h.base.Survey.Tables)) {
+	later := acts[i+1:]
+	next := slices.IndexFunc(later, func(a trace.Act) bool { return a.Instance == acts[i].Instance && a.Kind == trace.Called && a.Writes })
+	stored, marked := 0, 0
+	for table := range h.base.Survey.Tables {
 		at := baseline.IndexOfWrite(acts[:i], table, h.Usual.Name)
-		switch {
-		case at < 0:
-		case slices.Contains(h.Polled, table), acts[at].Instance != acts[i].Instance && !isConsumer:
+		if at < 0 {
+			continue
+		}
+		if slices.Contains(h.Polled, table) || acts[at].Instance != acts[i].Instance && !isConsumer {
 			return true
-		default:
-			stored = append(stored, table)
+		}
+		stored++
+		if next >= 0 && recording.WritesTo(table, h.Usual.Name)(&later[next]) && !mayBeConsumer(acts, i+1+next) {
+			marked++
 		}
 	}
-	own := slices.DeleteFunc(slices.Clone(acts[i+1:]), func(a trace.Act) bool { return a.Instance != acts[i].Instance })
-	var marked []string
-	for _, table := range stored {
-		if at := baseline.IndexOfWrite(own, table, h.Usual.Name); at >= 0 && !baseline.IsByConsumer(own, at) {
-			marked = append(marked, table)
-		}
-	}
-	return 0 < len(marked) && len(marked) < len(stored)
+	return 0 < marked && marked < stored
+}
+
+// mayBeConsumer reports whether the process of an act has fetched a record for the request, before or after the act.
+func mayBeConsumer(acts []trace.Act, i int) bool {
+	return slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == acts[i].Instance })
 }
 
 // sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.

@@ -46,6 +46,7 @@ func (l *Link) Carries([][]byte) database.Carries    { return database.Carries{}
 func (l *Link) Begin(database.Request) database.Call { return l.BeginChore() }
 func (l *Link) Abort(err error)                      { l.Aborted = err }
 func (l *Link) Note(string)                          {}
+func (l *Link) Subscribe()                           {}
 func (l *Link) Miss(why string)                      { l.Missed = why }
 
 func (l *Link) BeginChore() database.Call {

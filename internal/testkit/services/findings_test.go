@@ -50,6 +50,17 @@ func TestOneFindingForEachMistake(t *testing.T) {
 	}
 }
 
+func TestAdviceNamesNoGivenFlag(t *testing.T) {
+	skipIfShort(t)
+	r := sweepDesign(t, plain(design{Sink: toTable, Key: true, Commits: beforeWork}), func(o *sweep.Options) {
+		o.Only, o.Wait, o.Promises = []string{"offset_commit/after/kill"}, 2*time.Second, []string{"ledger=at-least-once"}
+	})
+	wantMistakes(t, r, cause.CommitsEarly)
+	if f := r.Findings[0]; strings.Contains(f.Advice+f.Evidence, "use --") {
+		t.Errorf("the advice is %q, and the evidence %q", f.Advice, f.Evidence)
+	}
+}
+
 func TestDeadLetterWithoutGroup(t *testing.T) {
 	skipIfShort(t)
 	r := sweepDesign(t, plain(design{Key: true, Assigns: true, Commits: never, OnBad: movesBad, SkipsDeadLetter: true}), only("dead-letter"))

@@ -1,0 +1,64 @@
+package baseline
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+)
+
+func TestAssignedIn(t *testing.T) {
+	for statement, want := range map[string]string{
+		`UPDATE "app"."outbox" o SET "Locked_At" = $1 WHERE created < $2`:                                                 "locked_at 1",
+		"WITH c AS (SELECT id FROM outbox ORDER BY created FOR UPDATE) UPDATE outbox SET until = ? FROM c RETURNING sent": "until",
+		"UPDATE `outbox` SET owner = ?, until = ? ORDER BY created LIMIT ?":                                               "owner until",
+		"UPDATE orders SET seen = now() WHERE id IN (SELECT id FROM outbox)":                                              "",
+		"SET LOCAL lock_timeout = ?; SELECT locked FROM outbox FOR UPDATE":                                                "",
+	} {
+		if got := strings.Join(assignedIn(statement, "outbox"), " "); got != want {
+			t.Errorf("%s: got %q, want %q", statement, got, want)
+		}
+	}
+}
+
+// rowOf returns a row from cells such as status=SENT. A cell without a value is NULL.
+func rowOf(cells string) (r compare.Record) {
+	for cell := range strings.FieldsSeq(cells) {
+		h := readback.Header{Key: cell}
+		if name, value, isSet := strings.Cut(cell, "="); isSet {
+			h = readback.Header{Key: name, Value: []byte(value)}
+		}
+		r.Headers = append(r.Headers, h)
+	}
+	return r
+}
+
+func TestLeasesIn(t *testing.T) {
+	const early, late = "2026-03-01T10:00:00.25+01", "2026-03-01T10:00:01+01"
+	clock := compare.Clock{Began: float64(time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC).Unix())}
+	sent := rowOf("status=SENT created=" + early + " locked=" + late)
+	for _, c := range []struct {
+		name, row, updated string
+		finished           []compare.Record
+		want               []string
+	}{
+		{"a waiting row", "status=SENDING created=" + early + " locked=" + late, "status locked", []compare.Record{sent, sent}, []string{"locked=2026-02-28T10:00:01+01"}},
+		{"a finished row", "status=SENT created=" + early + " locked=" + late, "status locked", []compare.Record{sent, sent}, nil},
+		{"an update of all columns", "created=" + early + " locked=" + late, "created locked", nil, []string{"locked=2026-02-28T10:00:01+01"}},
+		{"a claim without a time", "status=SENDING created=" + early + " locked", "status locked", nil, nil},
+		{"milliseconds", "id=7 until=1772323200123", "id until", nil, []string{"until=1772236800123"}},
+		{"a row that lacks a mark", "sent until=1772323200.5", "sent until", []compare.Record{rowOf("sent=" + late + " until=1772323100.5")}, []string{"until=1772236800.5"}},
+	} {
+		b := &Baseline{finished: compare.Run{"outbox": c.finished}}
+		var got []string
+		for _, l := range b.LeasesIn("outbox", []compare.Record{rowOf(c.row)}, strings.Fields(c.updated), clock) {
+			got = append(got, l.Column+"="+l.Past)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
