@@ -1,10 +1,10 @@
 # shellcheck shell=bash disable=SC2034
-# Sourced by the scripts of this directory, which are in it by then.
+# Sourced by the scripts of this directory and of ../released, which are in their directory by then.
 source ../../examples/billing/sweeps.sh
 
 here=$PWD
 cache=$(cd ../../.cache && pwd)
-built=$cache/frameworks
+built=$cache/${here##*/}
 orders=(--input "orders=$here/../../examples/billing/orders.jsonl")
 lines=(--input "lines=$here/streams/lines.txt" --last counts)
 lost=$(names_order lost) twice=$(names_order duplicated)
@@ -16,15 +16,20 @@ listener=("${java[@]}" -cp "$built/spring/jars/*:$built/spring/classes" billing.
 
 build_streams() { javac -cp "$cache/clients/java/jars/*" -d "$built/streams" "$here"/streams/*.java; }
 
+# install_jars DIR installs the libraries of the Maven project in DIR.
+install_jars() {
+  local project=$here/$1 dir=$built/$1
+  ! cmp -s "$project/pom.xml" "$dir/stamp" || return 0
+  rm -rf "$dir"
+  mvn -q -B -Dmaven.repo.local="$cache/examples/m2" -f "$project" dependency:copy-dependencies -DoutputDirectory="$dir/jars"
+  cp "$project/pom.xml" "$dir/stamp"
+}
+
 # build_spring [DIR] installs the libraries of the Maven project in DIR, spring by default, and compiles it.
 # shellcheck disable=SC2120
 build_spring() {
   local project=$here/${1:-spring} dir=$built/${1:-spring}
-  if ! cmp -s "$project/pom.xml" "$dir/stamp"; then
-    rm -rf "$dir"
-    mvn -q -B -Dmaven.repo.local="$cache/examples/m2" -f "$project" dependency:copy-dependencies -DoutputDirectory="$dir/jars"
-    cp "$project/pom.xml" "$dir/stamp"
-  fi
+  install_jars "${1:-spring}"
   javac -proc:none -cp "$dir/jars/*" -d "$dir/classes" "$project"/src/main/java/*/*.java
 }
 
@@ -58,7 +63,7 @@ run_parts() {
   # shellcheck disable=SC2086 # one word for each part
   [ $# -gt 0 ] || set -- $all
   for name in "$@"; do
-    [[ " $all " = *" $name "* ]] || { echo "usage: integration/frameworks/${0##*/} [${all// /|} ...]" >&2 && exit 2; }
+    [[ " $all " = *" $name "* ]] || { echo "usage: integration/${here##*/}/${0##*/} [${all// /|} ...]" >&2 && exit 2; }
   done
   go build -o "$built/bin/fencepost" ../../cmd/fencepost
   PATH=$built/bin:$PATH
