@@ -47,10 +47,11 @@ func loader() {
 
 // expiringInbox deletes its old marks at each start. The ledger has a check of its own.
 func expiringInbox() {
-	check(statement{"DELETE FROM inbox WHERE seen < $1", time.Now().UTC()}.run())
+	expire := statement{"DELETE FROM inbox WHERE seen < $1", time.Now().UTC()}
 	if bug == "deletes-the-ledger" {
-		check(statement{"DELETE FROM ledger"}.run())
+		expire = statement{"DELETE FROM ledger"}
 	}
+	check(expire.run())
 	handleOrders(func(_ *kgo.Client, o order) error {
 		return unless("ledger", o, func() error { return once(o, addRow(o)) })
 	})

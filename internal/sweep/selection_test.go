@@ -17,6 +17,7 @@ func TestPatternsOfApplications(t *testing.T) {
 		"kill": true, "DB/after/kill": true, "DB/*/*/*": true, "worker": true, "worker:kill": true, "*:DB": true, cell.Name(): true,
 		"POST-orders": true, "POST-*": true, "DB/after/kill/POST-orders": true,
 		"api": false, "api:kill": false, "worker:cut": false, "POST-orders.1": false, "POST-payments": false, "twice": false, "lose": false, "crash": false, "pause": false, "garbage": false, "worker:fetch/after/kill/first": false, "produce/after/kill/POST-orders": false,
+		"worker:DB/after/cut/POST-orders.stream": false,
 	} {
 		if err := CheckPattern(p, pattern); err != nil || cell.Matches(pattern) != want {
 			t.Errorf("%s: matches is not %t, or %v", pattern, want, err)
@@ -26,5 +27,12 @@ func TestPatternsOfApplications(t *testing.T) {
 		if CheckPattern(p, pattern) == nil {
 			t.Errorf("%s is accepted", pattern)
 		}
+	}
+}
+
+func TestPatternOfStream(t *testing.T) {
+	p := &spec.Program{Processes: []string{"billing=./billing", "relay=./relay"}, Dependencies: []string{"DB=postgres://localhost/shop"}}
+	if err := CheckPattern(p, "relay:DB/after/cut/stream"); err != nil {
+		t.Error(err)
 	}
 }

@@ -23,17 +23,21 @@ func (a *Application) notesOf(s *spec.Spec) []Note {
 	for i := range a.Requests {
 		acts = append(acts, recording.ActsOf(a.Usual, i)...)
 	}
-	return slices.Concat(idleNotes(s, acts), unwrittenNotes(s, a.Usual), failingNotes(acts))
+	return slices.Concat(idleNotes(s, acts, a.Usual.Survey.HasTopics), unwrittenNotes(s, a.Usual), failingNotes(acts))
 }
 
 // idleNotes names the processes that do nothing for any request. It skips a process without a connection to the broker, such as a gateway.
-func idleNotes(s *spec.Spec, acts []trace.Act) (notes []Note) {
+func idleNotes(s *spec.Spec, acts []trace.Act, hasTopics bool) (notes []Note) {
+	advice := "if it starts before its topic exists, create that with --topic"
+	if hasTopics {
+		advice = "is its topic among those that you create, and is it ready when it has connected?"
+	}
 	for i, name := range s.InstanceNames() {
 		isOwn := func(a trace.Act) bool {
 			return a.Instance == stage.NumberOf(i) && a.Request != "" && a.Kind != trace.Joined
 		}
 		if s.ProcessCount() > 1 && s.Habits[name].Broker && !slices.ContainsFunc(acts, isOwn) {
-			notes = append(notes, Note{Name: noteIdle, Text: name + " does nothing for any request, so it gets no fault: if it starts before its topic exists, create that with --topic"})
+			notes = append(notes, Note{Name: noteIdle, Text: name + " does nothing for any request, so it gets no fault: " + advice})
 		}
 	}
 	return notes

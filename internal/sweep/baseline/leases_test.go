@@ -10,15 +10,17 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 )
 
-func TestAssignedIn(t *testing.T) {
+func TestClausesOf(t *testing.T) {
 	for statement, want := range map[string]string{
 		`UPDATE "app"."outbox" o SET "Locked_At" = $1 WHERE created < $2`:                                                 "locked_at 1",
 		"WITH c AS (SELECT id FROM outbox ORDER BY created FOR UPDATE) UPDATE outbox SET until = ? FROM c RETURNING sent": "until",
 		"UPDATE `outbox` SET owner = ?, until = ? ORDER BY created LIMIT ?":                                               "owner until",
+		"INSERT INTO outbox VALUES (?) ON CONFLICT (id) DO UPDATE SET until = ? WHERE id = ?":                             "until",
 		"UPDATE orders SET seen = now() WHERE id IN (SELECT id FROM outbox)":                                              "",
 		"SET LOCAL lock_timeout = ?; SELECT locked FROM outbox FOR UPDATE":                                                "",
 	} {
-		if got := strings.Join(assignedIn(statement, "outbox"), " "); got != want {
+		assigned, _ := clausesOf(statement, "outbox")
+		if got := strings.Join(assigned, " "); got != want {
 			t.Errorf("%s: got %q, want %q", statement, got, want)
 		}
 	}
@@ -38,23 +40,26 @@ func rowOf(cells string) (r compare.Record) {
 
 func TestLeasesIn(t *testing.T) {
 	const early, late = "2026-03-01T10:00:00.25+01", "2026-03-01T10:00:01+01"
-	clock := compare.Clock{Began: float64(time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC).Unix())}
+	now := float64(time.Date(2026, 3, 1, 9, 0, 2, 0, time.UTC).Unix())
 	sent := rowOf("status=SENT created=" + early + " locked=" + late)
 	for _, c := range []struct {
-		name, row, updated string
-		finished           []compare.Record
-		want               []string
+		name, row, update string
+		finished          []compare.Record
+		want              []string
 	}{
-		{"a waiting row", "status=SENDING created=" + early + " locked=" + late, "status locked", []compare.Record{sent, sent}, []string{"locked=2026-02-28T10:00:01+01"}},
-		{"a finished row", "status=SENT created=" + early + " locked=" + late, "status locked", []compare.Record{sent, sent}, nil},
-		{"an update of all columns", "created=" + early + " locked=" + late, "created locked", nil, []string{"locked=2026-02-28T10:00:01+01"}},
-		{"a claim without a time", "status=SENDING created=" + early + " locked", "status locked", nil, nil},
-		{"milliseconds", "id=7 until=1772323200123", "id until", nil, []string{"until=1772236800123"}},
-		{"a row that lacks a mark", "sent until=1772323200.5", "sent until", []compare.Record{rowOf("sent=" + late + " until=1772323100.5")}, []string{"until=1772236800.5"}},
+		{"a waiting row", "status=SENDING created=" + early + " locked=" + late, "SET status = ?, locked = ?", []compare.Record{sent, sent}, []string{"locked=2026-02-28T10:00:01+01"}},
+		{"a finished row", "status=SENT created=" + early + " locked=" + late, "SET status = ?, locked = ? WHERE locked < ?", []compare.Record{sent, sent}, nil},
+		{"a lock in a row that looks finished", "status=SENT locked=2026-03-01T10:05:00+01", "SET locked = ? WHERE locked < ?", []compare.Record{sent, sent}, []string{"locked=2026-02-28T10:05:00+01"}},
+		{"a time that the database sets", "created=" + early + " changed=" + late, "SET status = ? WHERE created < ? AND changed < ?", nil, []string{"changed=2026-02-28T10:00:01+01"}},
+		{"an update of all columns", "created=" + early + " locked=" + late, "SET created = ?, locked = ?", nil, []string{"locked=2026-02-28T10:00:01+01"}},
+		{"a claim without a time", "status=SENDING created=" + early + " locked", "SET status = ? WHERE created < ?", nil, nil},
+		{"milliseconds", "id=7 until=1772323200123", "SET id = ?, until = ?", nil, []string{"until=1772236800123"}},
+		{"a row that lacks a mark", "sent until=1772323200.5", "SET sent = ?, until = ?", []compare.Record{rowOf("sent=" + late + " until=1772323100.5")}, []string{"until=1772236800.5"}},
 	} {
 		b := &Baseline{finished: compare.Run{"outbox": c.finished}}
+		statements := []string{"UPDATE outbox " + c.update}
 		var got []string
-		for _, l := range b.LeasesIn("outbox", []compare.Record{rowOf(c.row)}, strings.Fields(c.updated), clock) {
+		for _, l := range b.LeasesIn("outbox", []compare.Record{rowOf(c.row)}, updateOf("outbox", statements, statements), now) {
 			got = append(got, l.Column+"="+l.Past)
 		}
 		if !slices.Equal(got, c.want) {

@@ -280,7 +280,7 @@ func RelayAdvice(r *recording.Recording, instance int) string {
 		return "let the relay confirm a position in the log only after the broker has acknowledged all records before it, and go on from there with the same slot; " +
 			"it must not skip a record that fails, as Kafka Connect does with errors.tolerance=all"
 	}
-	return "let the relay mark or delete a row only after the broker has acknowledged its record, and send the others again, also those that it has claimed or passed"
+	return "let the relay mark or delete a row only after the broker has acknowledged its record, and send the others again, also those that it has claimed or passed, and also after a restart"
 }
 
 // relayWentOn reports whether the program has stored something for the record after the write of its output had failed.

@@ -96,14 +96,17 @@ func (c Clock) withoutTimes(s string) string {
 }
 
 // dateTime matches a value that is a date with a time. The zone may be missing.
-var dateTime = text.Regexp(`^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:Z|[+-][\d:]+)?$`)
+var dateTime = text.Regexp(`^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:Z|([+-]\d\d):?(\d\d)?)?$`)
 
-// DayBefore reports whether a value is a time, and returns the same time of the day before in the same format. seconds orders the times of one zone.
+// DayBefore reports whether a value is a time, and returns the same time of the day before in the same format. A time without a zone counts as UTC.
 func (c Clock) DayBefore(value string) (seconds float64, before string, isTime bool) {
 	const day = 24 * 3600
 	if parts := dateTime().FindStringSubmatch(value); parts != nil {
 		t, err := time.Parse(time.DateTime, parts[1]+" "+parts[2])
-		return float64(t.UnixMicro()) / 1e6, t.AddDate(0, 0, -1).Format(time.DateOnly) + value[len(time.DateOnly):], err == nil
+		hours, _ := strconv.Atoi(parts[3])
+		minutes, _ := strconv.Atoi(parts[4])
+		zone := float64(hours*3600) + math.Copysign(float64(minutes*60), float64(hours))
+		return float64(t.UnixMicro())/1e6 - zone, t.AddDate(0, 0, -1).Format(time.DateOnly) + value[len(time.DateOnly):], err == nil
 	}
 	whole, _, _ := strings.Cut(value, ".")
 	n, err := strconv.ParseInt(whole, 10, 64)

@@ -12,6 +12,9 @@ import (
 
 const streamPosition = "stream"
 
+// anyStream is for a program that does everything.
+var anyStream = []dependency.Point{{Instance: stage.ReaderNumber}}
+
 func isAtStream(c cell.Cell) bool {
 	return c.Position == streamPosition || c.Request != "" && strings.HasSuffix(c.Position, "."+streamPosition)
 }

@@ -60,7 +60,7 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 		Inputs: []string{"*"}, Group: cell.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2, Responses: dependencies,
 	}
 	for _, name := range dependencies {
-		l.Calls = append(l.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints)})
+		l.Calls = append(l.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})
 	}
 	shared, withoutInput := l, l
 	shared.Acknowledges, withoutInput.Records = 3, 0
@@ -86,7 +86,7 @@ func PossibleRequestTrials(dependencies []string) []cell.Trial {
 	reader := cell.Share{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: cell.DynamicGroup, FirstWork: r.First, IsNew: true}
 	r.Shares, r.Openers = append(r.Shares, reader), map[int]*cell.RequestLoad{1: &r}
 	for _, name := range dependencies {
-		r.Calls = append(r.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}})
+		r.Calls = append(r.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}, Streams: anyStream})
 	}
 	all, _ := Plan(&cell.Load{Workload: cell.Workload{Produces: 1, Brokers: 2}, Requests: []cell.RequestLoad{r}, Responses: dependencies})
 	return all

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -31,13 +32,14 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, findin
 	}
 	differences = append(differences, fields...)
 	statuses, own := statusesOf(b.Spec, differences), ownTables(r, run, b, findings)
+	maps.DeleteFunc(statuses, func(_ int, s status) bool { return s.outcome == cell.Undecided && b.IsPolled(s.sink) }) // such a row only waits for its relay
 	for n, d := range differences {
 		x := exhibit{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
 		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d), heldIn(d.Holder))
 		x.couldRepeat = x.mayRepeat && d.Kind == compare.WrongValue && (n >= cause.MaxSuspects || couldRepeat(r, run, b, d))
 		e := x.excuse()
 		if e == nil && d.Kind != compare.WrongValue {
-			e = own[d.Sink]
+			e = cmp.Or(own[d.Sink], asRetried(r, b, d, findings))
 		}
 		if e.needsNote(d) {
 			notes = lists.AppendNew(notes, e.note(d))
@@ -56,6 +58,15 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, findin
 		}
 	}
 	return all, notes
+}
+
+// asRetried explains a record that has passed through a topic of the program only after an error, as through a retry topic. No output may be missing.
+func asRetried(r *recording.Recording, b *baseline.Baseline, d compare.Difference, findings []compare.Finding) *excuse {
+	isPassage := d.Kind == compare.Unexpected && baseline.IsNamed(d.Subject) && slices.Contains(b.Passages, d.Sink)
+	if !isPassage || !r.GotError() || compare.Has(findings, compare.Lost) {
+		return nil
+	}
+	return &excuse{why: "the program reads that topic itself, as a retry topic, and no output is missing"}
 }
 
 func isSameExcuse(a, b *excuse) bool { return a == b || a != nil && b != nil && *a == *b }

@@ -40,7 +40,7 @@ func ownTables(r *recording.Recording, run *story.Run, b *baseline.Baseline, fin
 			return nil
 		case isOnlyCounted(b, f.Sink):
 			all[f.Sink] = asOwnTable(f.Sink, namesNoRecord)
-		case f.Kind == compare.Lost && deletesFrom(r, b, f.Sink) && wasStored(r, run, b, f):
+		case f.Kind == compare.Lost && deletesFrom(r, b, f.Sink) && hasOnlyMarks(b.Reference.Sinks(), f.Sink) && wasStored(r, run, b, f):
 			all[f.Sink] = asOwnTable(f.Sink, deletesRows)
 		default:
 			return nil
@@ -64,6 +64,13 @@ func isOnlyCounted(b *baseline.Baseline, sink string) bool {
 	return slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.Method == compare.ByCount })
 }
 
+// hasOnlyMarks reports whether another output has more compared values than a table. Otherwise the table may be the result, and the other the marks.
+func hasOnlyMarks(all []compare.Sink, table string) bool {
+	values := func(s compare.Sink) int { return len(s.Values) + len(s.Fields) }
+	own := slices.IndexFunc(all, func(s compare.Sink) bool { return s.Name == table })
+	return own >= 0 && slices.ContainsFunc(all, func(s compare.Sink) bool { return values(s) > values(all[own]) })
+}
+
 // wasStored reports whether each missing row of a finding was committed.
 func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f compare.Finding) bool {
 	all := f.Differences()
@@ -77,13 +84,15 @@ func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f c
 
 var deletes = text.Regexp(`(?i)\bdelete\s+from\s+(\S+)`)
 
-// deletesFrom reports whether a run has deleted rows of a table, or a poll may have.
+// deletesFrom reports whether a run has deleted rows of a table without naming a record, or a poll may have.
 func deletesFrom(r *recording.Recording, b *baseline.Baseline, sink string) bool {
 	isDelete := func(statement string) bool {
 		m := deletes().FindStringSubmatch(statement)
 		return m != nil && recording.NamesTable(m[1], phrase.UserName(sink))
 	}
-	hasDeleted := func(a trace.Act) bool { return a.Applied && (a.Rows == nil || *a.Rows > 0) && isDelete(a.WholeText()) }
+	hasDeleted := func(a trace.Act) bool {
+		return a.Applied && (a.Rows == nil || *a.Rows > 0) && len(a.Inputs) == 0 && isDelete(a.WholeText())
+	}
 	polls := func(c cell.Calls) bool {
 		return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return isDelete(poll.WholeText()) })
 	}
@@ -97,7 +106,10 @@ func (q *inquiry) asDeleted(d state.Difference) *excuse {
 	}
 	owners := q.ownersOf(d)
 	hasOtherOutput := !slices.ContainsFunc(owners, func(request int) bool { return len(q.Effects[request]) < 2 })
-	if d.Kind != compare.Lost || !phrase.IsTable(d.Sink) || !hasOtherOutput || slices.ContainsFunc(q.Differences, isOther) || !deletesFrom(q.rec, q.base, d.Sink) {
+	if d.Kind != compare.Lost || !phrase.IsTable(d.Sink) || !hasOtherOutput || slices.ContainsFunc(q.Differences, isOther) {
+		return nil
+	}
+	if !deletesFrom(q.rec, q.base, d.Sink) || !hasOnlyMarks(q.Lens.Sinks(), d.Sink) {
 		return nil
 	}
 	if w := q.writesOf(owners, d.Sink); !w.areKnown || w.fewer {

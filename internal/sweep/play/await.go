@@ -54,7 +54,7 @@ func (p *Player) pause(v *stage.Snapshot) {
 	_, _, paused := p.Stage.Target.Times()
 	switch running := time.Since(c.began); {
 	case c.began.IsZero():
-	case time.Since(c.restarted) > c.limit+paused:
+	case time.Since(c.restarted) > c.limit+paused+p.recovery.total:
 		p.timeOut(v)
 	case c.waiting != nil && running > max(pace.LongWait, 2*c.told, 2*p.Base.Length):
 		c.told = running

@@ -12,12 +12,13 @@ import (
 
 // A recovery follows the silence in which a program computes, or opens a stream again.
 type recovery struct {
-	isGoingOn bool
-	spent     time.Duration // in the whole run
-	looked    time.Time
+	isGoingOn    bool
+	looked, seen time.Time     // seen is its last sign in a long silence
+	restarts     int           // of the run, when spent was 0
+	spent, total time.Duration // since the last restart, and in the whole run, whose time limit does not count it
 }
 
-// busyLimit returns how long the processor alone keeps a run waiting, because a program may spin. It leaves most of the run's time.
+// busyLimit returns how long the processor alone keeps a run waiting after each start, because a program may spin.
 func (p *Player) busyLimit() time.Duration { return min(pace.MaxBusyStart, p.clock.limit/3) }
 
 // isComputing reports whether any process uses much of the processor.
@@ -31,10 +32,17 @@ func (p *Player) isComputing() (isComputing bool) {
 func (p *Player) followRecovery(v *stage.Snapshot) {
 	r, t := &p.recovery, p.Spec.Timers
 	if r.isGoingOn && v.Idle >= t.Quiet {
-		r.spent += time.Since(r.looked)
+		r.spent, r.total = r.spent+time.Since(r.looked), r.total+time.Since(r.looked)
+	}
+	if r.restarts != p.Rec.Restarts {
+		r.restarts, r.spent = p.Rec.Restarts, 0
 	}
 	hasSign := p.isComputing() && !p.Base.Pace.Spins || v.LacksSubscription && v.Idle < t.Silent
-	r.isGoingOn, r.looked = hasSign && r.spent < p.busyLimit(), time.Now()
+	if hasSign && v.Idle >= t.Flush {
+		r.seen = time.Now()
+	}
+	mayPoll := time.Since(r.seen) < p.Base.Pace.Patience(t.Flush) // for the first time since it has recovered
+	r.isGoingOn, r.looked = (hasSign || mayPoll) && r.spent < p.busyLimit() && r.total < p.clock.limit, time.Now()
 }
 
 // isAtWork reports whether a process shows that its start is over: it fetches a topic that is none of a framework, or it polls.

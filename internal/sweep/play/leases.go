@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
@@ -28,13 +29,13 @@ func (p *Player) findLeases(in *stage.Instance) {
 	if in == s.Twin { // the runs without faults know only the polls of the first instance
 		number = s.Target.Number
 	}
-	updated := p.Base.UpdatedBy(number, s.Kafka.Trace.Acts())
+	updated := p.Base.UpdatesBy(number, s.Kafka.Trace.Acts())
 	if len(updated) == 0 {
 		return
 	}
 	s.Outputs.Peek()
 	for _, sink := range slices.Sorted(maps.Keys(updated)) {
-		found := p.Base.LeasesIn(sink, s.Outputs.Rows(sink), updated[sink], compare.Clock{Began: float64(p.Rec.Began)})
+		found := p.Base.LeasesIn(sink, s.Outputs.Rows(sink), updated[sink], float64(time.Now().Unix()+1))
 		for _, l := range found[:min(len(found), maxLeases)] {
 			p.leases = lists.AppendNew(p.leases, l)
 		}

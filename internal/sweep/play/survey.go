@@ -246,7 +246,7 @@ func (p *Player) surveyTopics() {
 	s, v := p.Stage, p.Rec.Survey
 	state := s.Kafka.Trace.State()
 	v.Written, v.Skipped = p.writtenTopics(&state)
-	v.Unknown = p.unknownTopics(&state)
+	v.Unknown, v.HasTopics = p.unknownTopics(&state), len(s.Kafka.Declared) > 0
 	for _, name := range s.Kafka.Declared {
 		if state.Topics[name].Starts == nil && s.Outputs.IsOutput(name) && !compare.IsDeadLetterName(name) {
 			v.Empty = lists.AppendNew(v.Empty, s.Outputs.PlainName(name))

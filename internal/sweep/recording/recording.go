@@ -138,6 +138,7 @@ type Survey struct {
 	Written       []string                    // the topics of Outputs, sorted
 	Skipped       []string                    `json:",omitempty"` // other topics that the program writes
 
+	HasTopics bool     `json:",omitempty"` // the user has declared some
 	Unserved  []string `json:",omitempty"`
 	Unknown   []string `json:",omitempty"` // topics that it has asked for, and that do not exist
 	Empty     []string `json:",omitempty"` // declared topics without input or output
