@@ -66,30 +66,12 @@ func (s Standing) IsSkipped(input int) bool {
 func (s Standing) ignoresCommit(input int) bool {
 	at := s.Fed[input]
 	for life, l := range slices.Backward(s.Trace.Lives) {
-		if position, ok := l.Positions[at.Partition]; ok && position.First <= at.Offset && life > 0 {
+		if position, ok := l.Positions[at.Partition]; ok {
 			commit, isCommitted := s.Trace.CommitPast(at.Partition, at.Offset)
-			return isCommitted && commit.Life < life && s.Trace.Lives[commit.Life].Instance == l.Instance
-		} else if ok {
-			return false
+			return position.First <= at.Offset && isCommitted && commit.Life < life && s.Trace.Lives[commit.Life].Instance == l.Instance
 		}
 	}
 	return false
-}
-
-// stillAhead returns the committed records that a program with a position of its own has yet to pass. An output of a record shows that
-// the program has passed that record, and the earlier ones of its partition.
-func (s Standing) stillAhead(x *compare.Index) map[int]bool {
-	if len(s.Trace.Lives) < 2 || len(s.Trace.Commits) == 0 {
-		return nil
-	}
-	ahead, isPassed, unnamed := make(map[int]bool), make(map[trace.Partition]bool), s.unnamed(x)
-	for input, at := range slices.Backward(s.Fed) {
-		isPassed[at.Partition] = isPassed[at.Partition] || !unnamed[input]
-		if !isPassed[at.Partition] && s.ignoresCommit(input) {
-			ahead[input] = true
-		}
-	}
-	return ahead
 }
 
 // ownTopics returns the topics that the program both writes and reads, and for each whether it has left a record uncommitted there.
@@ -174,7 +156,7 @@ func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
 	if len(m.Findings) == 0 {
 		return m
 	}
-	m.ahead = s.stillAhead(b.Spec.Input.Index)
+	m.ahead = m.stillAhead()
 	isBehind := s.ownTopics()
 	if i := slices.IndexFunc(passages, func(topic string) bool { return isBehind[topic] }); i >= 0 {
 		m.BehindIn = passages[i]
@@ -186,6 +168,28 @@ func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
 		m.Findings = namedOnly(m.Findings)
 	}
 	return m
+}
+
+// stillAhead returns the missing records that a program with a position of its own has committed, and has yet to pass. A record with all
+// its outputs shows that the program has passed the earlier records of its partition.
+func (m *Shortfall) stillAhead() map[int]bool {
+	isMissing := make(map[int]bool)
+	for _, f := range m.Findings {
+		for _, s := range f.Subjects {
+			isMissing[s.Input] = isMissing[s.Input] || f.Kind == compare.Lost && IsNamed(s)
+		}
+	}
+	ahead, isPassed := make(map[int]bool), make(map[trace.Partition]bool)
+	for input, at := range slices.Backward(m.Fed) {
+		_, hasOutputs := slices.BinarySearch(m.Base.Effective, input)
+		switch {
+		case !isMissing[input]:
+			isPassed[at.Partition] = isPassed[at.Partition] || hasOutputs
+		case !isPassed[at.Partition] && m.ignoresCommit(input):
+			ahead[input] = true
+		}
+	}
+	return ahead
 }
 
 // IsSettled is that of a Standing, but a commit that the program does not go by settles nothing.
