@@ -7,7 +7,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -276,7 +275,7 @@ func (e *Evidence) ofRelay() *Cause {
 
 // RelayAdvice returns the advice for an instance that has not sent a row as a relay.
 func RelayAdvice(r *recording.Recording, instance int) string {
-	if slices.ContainsFunc(r.Acts, func(a trace.Act) bool { return a.Instance == instance && a.Shape == database.StreamShape }) {
+	if slices.ContainsFunc(r.Acts, func(a trace.Act) bool { return a.Instance == instance && a.Shape == dependency.StreamShape }) {
 		return "let the relay confirm a position in the log only after the broker has acknowledged all records before it, and go on from there with the same slot; " +
 			"it must not skip a record that fails, as Kafka Connect does with errors.tolerance=all"
 	}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -72,7 +71,7 @@ func PointsOf(instance int, idle, busy []Call) []Point {
 func StreamPoints(calls []Call) (points []Point) {
 	for _, c := range calls {
 		p := Point{Shape: c.Shape, Nth: 1, Text: c.Text, Instance: c.Instance}
-		if c.Shape == database.StreamShape && !slices.Contains(points, p) {
+		if c.Shape == StreamShape && !slices.Contains(points, p) {
 			points = append(points, p)
 		}
 	}

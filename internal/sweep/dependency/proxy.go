@@ -39,9 +39,13 @@ type Run struct {
 
 // The tables of a database.
 type (
-	Table  = database.Table
-	Column = database.Column
+	Table       = database.Table
+	Column      = database.Column
+	Replacement = database.Replacement
 )
+
+// StreamShape is the shape of a change that a database sends from its log.
+const StreamShape = database.StreamShape
 
 // ErrLocked is the error of Tables for a table that a transaction has locked.
 var ErrLocked = database.ErrLocked
@@ -160,7 +164,7 @@ func (p *Proxy) Tables(ctx context.Context) ([]Table, error) {
 }
 
 // Replace changes values in the run's copy of a database. For other kinds it changes no row.
-func (p *Proxy) Replace(ctx context.Context, r database.Replacement) (rows int, err error) {
+func (p *Proxy) Replace(ctx context.Context, r Replacement) (rows int, err error) {
 	db, _ := p.run.Stub.(database.Replacer)
 	if clone, ok := p.handler.(database.Replacer); ok {
 		db = clone

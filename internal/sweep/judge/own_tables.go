@@ -7,7 +7,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -93,10 +92,14 @@ func deletesFrom(r *recording.Recording, b *baseline.Baseline, sink string) bool
 	hasDeleted := func(a trace.Act) bool {
 		return a.Applied && (a.Rows == nil || *a.Rows > 0) && len(a.Inputs) == 0 && isDelete(a.WholeText())
 	}
-	polls := func(c cell.Calls) bool {
-		return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return isDelete(poll.WholeText()) })
+	for _, c := range b.Load.Calls {
+		for _, poll := range c.Idle {
+			if isDelete(poll.WholeText()) {
+				return true
+			}
+		}
 	}
-	return slices.ContainsFunc(r.Acts, hasDeleted) || slices.ContainsFunc(b.Load.Calls, polls)
+	return slices.ContainsFunc(r.Acts, hasDeleted)
 }
 
 // asDeleted explains a missing row of an application that was stored, if its request is whole in all other outputs.

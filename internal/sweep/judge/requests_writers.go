@@ -99,16 +99,13 @@ func (h *hearing) isRelayAt(acts []trace.Act, i int, isConsumer bool) bool {
 			return true
 		}
 		stored++
-		if next >= 0 && recording.WritesTo(table, h.Usual.Name)(&later[next]) && !mayBeConsumer(acts, i+1+next) {
+		if next >= 0 && recording.WritesTo(table, h.Usual.Name)(&later[next]) {
 			marked++
 		}
 	}
-	return 0 < marked && marked < stored
-}
-
-// mayBeConsumer reports whether the process of an act has fetched a record for the request, before or after the act.
-func mayBeConsumer(acts []trace.Act, i int) bool {
-	return slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == acts[i].Instance })
+	// If the sender also fetches, its next write may be that of a consumer.
+	fetches := slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == acts[i].Instance })
+	return 0 < marked && marked < stored && !fetches
 }
 
 // sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.

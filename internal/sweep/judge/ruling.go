@@ -56,7 +56,7 @@ func Rule(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Ruling {
 	if rules.IsGentle {
 		rules.soften(c.Problems)
 	}
-	for i := 0; i < len(c.Problems) && r.Error == ""; i++ {
+	for i := range c.Problems {
 		c.Problems[i].fitFlags(b.Spec)
 	}
 	return c

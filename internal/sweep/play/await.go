@@ -96,10 +96,10 @@ func (p *Player) AwaitFor(limit time.Duration, done func(*stage.Snapshot) bool) 
 // AwaitCommit waits for a commit past a record, and reports whether one has come in time.
 func (p *Player) AwaitCommit(at stage.Location, limit time.Duration) bool {
 	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
-	left := pace.NewCountdown(limit)
+	left := newCountdown(limit)
 	v := p.Await(func(v *stage.Snapshot) bool {
-		left.Tick()
-		return isPassed(v) || left.IsOver()
+		left.tick()
+		return isPassed(v) || left.isOver()
 	})
 	return isPassed(v) && !p.Failed()
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -216,7 +215,7 @@ func (s *Stage) Replace(sink, column, old, value string) (rows int, err error) {
 	_, name := compare.SplitSink(sink)
 	for _, p := range s.Proxies {
 		if table, isOwn := strings.CutPrefix(name, p.prefix); isOwn && rows == 0 && err == nil {
-			rows, err = p.Calls.Replace(s.Context(), database.Replacement{Table: table, Column: column, Old: old, New: value})
+			rows, err = p.Calls.Replace(s.Context(), dependency.Replacement{Table: table, Column: column, Old: old, New: value})
 		}
 	}
 	if rows > 0 {

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	databases "github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -168,7 +167,7 @@ func (db *appDatabase) Tables(context.Context, func(string) bool) (all []depende
 	return all, nil
 }
 
-func (db *appDatabase) Replace(_ context.Context, c databases.Replacement) (rows int, _ error) {
+func (db *appDatabase) Replace(_ context.Context, c dependency.Replacement) (rows int, _ error) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
 	if db.isFixed {

@@ -1,22 +1,24 @@
-package pace
+package play
 
 import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 )
 
 func TestCountdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := NewCountdown(time.Second)
+		c := newCountdown(time.Second)
 		<-time.After(time.Minute) // the machine stalls
-		c.Tick()
+		c.tick()
 		woken := time.Now()
-		for !c.IsOver() {
-			<-time.After(Tick)
-			c.Tick()
+		for !c.isOver() {
+			<-time.After(pace.Tick)
+			c.tick()
 		}
-		if got, want := time.Since(woken), time.Second-2*SlowTick+Tick; got != want {
+		if got, want := time.Since(woken), time.Second-2*pace.SlowTick+pace.Tick; got != want {
 			t.Errorf("%s were left after the stall, want %s", got, want)
 		}
 	})
