@@ -190,6 +190,16 @@ func (h *hearing) wasRepeated(request int, sink string) bool {
 	return h.writesOf([]int{request}, sink).more
 }
 
+// wasRepeatedLater is wasRepeated for a retry that has come during a later request.
+func (h *hearing) wasRepeatedLater(request int, sink string) bool {
+	var later []int
+	for i := request; i < len(h.Requests); i++ {
+		later = append(later, i)
+	}
+	w := h.writesOf(later, sink)
+	return w.more && !w.fewer
+}
+
 // differenceText says how the state differs for a request.
 func (h *hearing) differenceText(request int, all []state.Difference) string {
 	var parts []string
@@ -217,7 +227,7 @@ func (h *hearing) wrongValue(all []state.Difference) Problem {
 	missing, w := h.firstMissing(request)
 	var c cause.Cause
 	switch {
-	case h.wasRepeated(request, d.Sink):
+	case h.wasRepeated(request, d.Sink), h.wasRepeatedLater(request, d.Sink):
 		c = h.cureForRepeat(request, d)
 	case missing != "":
 		c = h.cureForMissing(request, d.Sink, w, slices.DeleteFunc(slices.Clone(h.Effects[request]), func(sink string) bool { return slices.Contains(sinksOf(all), sink) }))
