@@ -32,7 +32,9 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, findin
 	}
 	differences = append(differences, fields...)
 	statuses, own := statusesOf(b.Spec, differences), ownTables(r, run, b, findings)
-	maps.DeleteFunc(statuses, func(_ int, s status) bool { return s.outcome == cell.Undecided && b.IsPolled(s.sink) }) // such a row only waits for its relay
+	if compare.Has(findings, compare.Lost) { // a row that waits for its relay is not given up
+		maps.DeleteFunc(statuses, func(_ int, s status) bool { return s.outcome == cell.Undecided && b.IsPolled(s.sink) })
+	}
 	for n, d := range differences {
 		x := exhibit{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
 		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d), heldIn(d.Holder))
