@@ -109,7 +109,7 @@ func TestDependencyOwnState(t *testing.T) {
 			quick             bool
 		}{
 			{"loader", "", "tombstone", cell.Blocked, nil, quick},
-			{"loader", "skips-after-restart", "tombstone", cell.Lost, nil, !quick},
+			{"loader", "skips-after-restart", "tombstone", cell.Lost, []string{`"o-01"`}, !quick},
 			{"loader", "lists-its-loads", "fetch/after/sigterm", cell.Undecided, []string{"its rows name no input record", "--ignore loads"}, !quick},
 			{"sql-expiry", "", "offset_commit/after/kill", cell.Undecided, []string{"deletes from that table", "--ignore inbox"}, !quick},
 			{"sql-expiry", "deletes-the-ledger", "offset_commit/after/kill", cell.Lost, nil, !quick},

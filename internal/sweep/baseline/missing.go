@@ -170,23 +170,31 @@ func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
 	return m
 }
 
-// stillAhead returns the missing records that a program with a position of its own has committed, and has yet to pass. A record with all
-// its outputs shows that the program has passed the earlier records of its partition.
+// stillAhead returns the missing records that a program with a position of its own has committed, and has yet to pass. Any output of a record
+// shows that the program has passed it, and the earlier records of its partition.
 func (m *Shortfall) stillAhead() map[int]bool {
-	isMissing := make(map[int]bool)
+	missingIn, ahead := make(map[int][]string), make(map[int]bool)
 	for _, f := range m.Findings {
 		for _, s := range f.Subjects {
-			isMissing[s.Input] = isMissing[s.Input] || f.Kind == compare.Lost && IsNamed(s)
+			if f.Kind == compare.Lost && IsNamed(s) {
+				missingIn[s.Input] = append(missingIn[s.Input], f.Sink)
+			}
 		}
 	}
-	ahead, isPassed := make(map[int]bool), make(map[trace.Partition]bool)
-	for input, at := range slices.Backward(m.Fed) {
-		_, hasOutputs := slices.BinarySearch(m.Base.Effective, input)
-		switch {
-		case !isMissing[input]:
-			isPassed[at.Partition] = isPassed[at.Partition] || hasOutputs
-		case !isPassed[at.Partition] && m.ignoresCommit(input):
+	for input := range missingIn {
+		if m.ignoresCommit(input) {
 			ahead[input] = true
+		}
+	}
+	if len(ahead) == 0 {
+		return nil
+	}
+	usual, isPassed := m.Base.sinksByRecord(), make(map[trace.Partition]bool)
+	for input, at := range slices.Backward(m.Fed) {
+		hasOutput := slices.ContainsFunc(usual[input], func(sink string) bool { return !slices.Contains(missingIn[input], sink) })
+		isPassed[at.Partition] = isPassed[at.Partition] || hasOutput
+		if isPassed[at.Partition] {
+			delete(ahead, input)
 		}
 	}
 	return ahead
