@@ -93,8 +93,16 @@ func (s sighting) follows(other sighting) bool {
 	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || harmOf(s.Problem) == "" || harmOf(other.Problem) == "" {
 		return false
 	}
-	isAlike := s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && faults.Of(s.cell.Cell).Trouble == faults.Of(other.cell.Cell).Trouble
+	isAlike := s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && s.kindOfFault() == other.kindOfFault()
 	return s.cell == other.cell || isAlike && !s.isApartFrom(other)
+}
+
+// kindOfFault takes a pause for a stop, because in both another process goes on from the commits of the first.
+func (s sighting) kindOfFault() cell.Trouble {
+	if t := faults.Of(s.cell.Cell).Trouble; t != cell.TroublePause {
+		return t
+	}
+	return cell.TroubleStop
 }
 
 // harmOf returns "" for a problem that is no damage in an output.

@@ -39,12 +39,12 @@ func (e *Evidence) partialTransaction() *Cause {
 	return nil
 }
 
-// droppedAtFailure returns the cause if a program without commits has not repeated a failed write of a lost record, or nil. It comes before the
+// droppedAtFailure returns the cause if a program without a group has not repeated a failed write of a lost record, or nil. It comes before the
 // causes about positions, because the sweep's own restart then begins after the record, too.
 func (e *Evidence) droppedAtFailure() *Cause {
 	failed := e.Path.Find(func(s *story.Step) bool { return s.ToSink && (s.Error != "" || s.Fault == string(dependency.Cut)) })
 	switch {
-	case !e.IsLoss() || e.Commit != nil || failed == nil || e.Rec.Trace.IsShareConsumer() || e.ofRelay() != nil:
+	case !e.IsLoss() || e.Commit != nil || failed == nil || len(e.Rec.Trace.Groups) > 0 || e.Rec.Trace.IsShareConsumer() || e.ofRelay() != nil:
 		return nil
 	case e.sink == compare.TopicSink:
 		return e.wentOn()
