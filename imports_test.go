@@ -43,6 +43,7 @@ var allowedImports = map[string][]string{
 	forAll: nil,
 
 	"internal/manual": nil,
+	"internal/ports":  nil,
 
 	"internal/wire": {"internal/recordbatch", "internal/wire/sasl"},
 
@@ -82,7 +83,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/compare": {"internal/readback"},
 	"internal/sweep/state":   {"internal/sweep/compare", "internal/readback"},
 	"internal/sweep/story":   {"internal/sweep/trace"},
-	"internal/sweep/stage":   {"internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep/stage":   {"internal/ports", "internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/lists":     nil,
@@ -111,7 +112,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/dependency/sqltext":  inSweep("dependency/database"),
 	"internal/sweep/dependency/postgres": inSweep("dependency/address dependency/database dependency/sqltext"),
 	"internal/testkit/databasetest":      inSweep("dependency/database"),
-	"internal/testkit/servertest":        nil,
+	"internal/testkit/servertest":        {"internal/ports"},
 
 	// It reads a .http file and sends its requests.
 	"internal/sweep/httpfile": nil,

@@ -4,7 +4,6 @@ package integration
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -249,14 +248,7 @@ func testApplicationThatIsBroken(t *testing.T, server sqlServer) {
 	}
 }
 
-func freeAddress(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
+func freeAddress(t *testing.T) string { return "127.0.0.1:" + servertest.FreePort(t) }
 
 func requestsTo(t *testing.T, address, body string) string {
 	return writeFile(t, "orders.http", fmt.Sprintf("POST http://%s/orders\nAuthorization: Bearer s3cret-t0ken\n\n%s\n", address, body))
@@ -266,7 +258,7 @@ const oneOrder = `{"ref": "o-01", "cents": 1}`
 
 // TestApplicationAtFixedAddress has a port in its URLs, and the broker's address in its settings.
 func TestApplicationAtFixedAddress(t *testing.T) {
-	needsAllPairs(t) // another test may take a port while it is free
+	needsAllPairs(t)
 	pg, address := servertest.StartPostgres(t), freeAddress(t)
 	args := threeProcesses.args(t, pg, "books-again")
 	args[1], args[3] = requestsTo(t, address, oneOrder), "PORT="+address[strings.LastIndex(address, ":")+1:]

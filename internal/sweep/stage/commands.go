@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ports"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -178,7 +179,7 @@ func (c *Commands) close() {
 		c.machine.EndTagged(ctx, runTag(c.config.Name))
 	}
 	for _, port := range c.Variables.ports {
-		ports.release(port)
+		ports.Release(port)
 	}
 	removeDir(c.Variables.dir)
 }

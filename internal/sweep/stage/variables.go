@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/ports"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -97,7 +98,7 @@ func (v *Variables) port(name string, instance int) int {
 	if _, ok := v.ports[name]; !ok && len(v.ports) == maxPorts {
 		v.status.Fail(fmt.Errorf("more than %d named ports", maxPorts))
 	} else if !ok {
-		port, err := ports.take()
+		port, err := ports.Take()
 		v.status.Fail(err)
 		v.ports[name] = port
 	}

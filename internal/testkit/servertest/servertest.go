@@ -24,6 +24,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/ports"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
@@ -66,11 +67,11 @@ func must[T any](value T, err error) func(testing.TB) T {
 	}
 }
 
-// FreePort returns a port of loopback on which nothing listens.
+// FreePort returns a port of loopback that stays free for the test.
 func FreePort(t testing.TB) string {
-	l := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-	defer l.Close()
-	return strconv.Itoa(l.Addr().(*net.TCPAddr).Port)
+	port := must(ports.Take())(t)
+	t.Cleanup(func() { ports.Release(port) })
+	return strconv.Itoa(port)
 }
 
 // serve starts a server, and returns when ready succeeds.
@@ -141,7 +142,7 @@ func StartPostgres(t testing.TB) *Postgres {
 	if out, err := command(initdb, "-U", Admin, "--pwfile=password", "-A", "scram-sha-256", "-E", "UTF8", "--no-locale", "--no-sync").CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
-	p.Port = FreePort(t) // only now, because another socket could take it during initdb
+	p.Port = FreePort(t)
 	cmd := command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300", "--max_prepared_transactions=10", "--wal_level=logical",
 		"--ssl=on", "--ssl_cert_file=../server.crt", "--ssl_key_file=../server.key")
 	serve(t, cmd, syscall.SIGQUIT, func() error {

@@ -1,4 +1,5 @@
-package stage
+// Package ports reserves ports of loopback for servers that start later.
+package ports
 
 import (
 	"cmp"
@@ -12,7 +13,7 @@ import (
 	"syscall"
 )
 
-// A portPool has the values of {port} that are in use.
+// A portPool has the ports that are in use.
 type portPool struct {
 	mu    sync.Mutex
 	locks map[int]io.Closer // by port
@@ -21,8 +22,13 @@ type portPool struct {
 
 var ports = portPool{locks: make(map[int]io.Closer), next: os.Getpid() * 64}
 
-// The values of {port} are below the ports that systems choose for connections. Otherwise another run could get the port
-// while the program is down.
+// Take returns a free port, which no other process that uses this package gets until Release.
+func Take() (int, error) { return ports.take() }
+
+// Release gives back a port of Take.
+func Release(port int) { ports.release(port) }
+
+// The ports are below those that systems choose for connections. Otherwise another socket could get the port while its server is down.
 const (
 	firstPort = 15000
 	portCount = 15000
