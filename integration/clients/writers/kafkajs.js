@@ -9,7 +9,8 @@ async function main([orders, , ...pairs]) {
     return [name, JSON.parse(value)];
   }));
   const brokers = process.env.KAFKA_BOOTSTRAP_SERVERS.split(',');
-  const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING, ...settings }).producer(settings);
+  // kafkajs crashes if its first ApiVersions takes longer than connectionTimeout, which is 1 s by default.
+  const producer = new Kafka({ brokers, logLevel: logLevel.NOTHING, connectionTimeout: 30000, ...settings }).producer(settings);
   await producer.connect();
   for (let n = 0; n < orders; n++) {
     await producer.send({ topic: 'orders', messages: [{ key: `o-${n}`, value: `order ${n}` }] }).then(
