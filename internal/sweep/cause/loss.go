@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -163,6 +164,20 @@ func (e *Evidence) endedAfterCommit() bool {
 	}
 	end := e.Rec.Life(e.Commit.Life).End
 	return end == stage.Killed || end == stage.Exited || end == stage.Stopped && e.Rec.Cell.Fault != cell.Pause
+}
+
+// ofAllGroups returns the cause of a loss if all groups have committed the record, and so also the one that does its work, or nil.
+func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
+	offsets := slices.Collect(maps.Values(e.Rec.Trace.Inputs[e.Input.Partition].Groups))
+	switch {
+	case e.Commit == nil || slices.Min(offsets) <= e.Input.Offset || !slices.Contains(e.GotBy, e.Commit.Life):
+		return nil
+	case e.endedAfterCommit() && e.Rec.Life(e.Commit.Life).End != stage.Stopped:
+		return e.committedEarly()
+	case special != nil:
+		return special(e)
+	}
+	return nil
 }
 
 // passedInRetryTopic returns the cause if a lost record was in a retry topic when the program was killed at a commit there, or nil.
