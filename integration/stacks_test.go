@@ -78,6 +78,10 @@ func testApplicationWithLeases(t *testing.T, server sqlServer) {
 		return sweepRelay(t, url, "api-leases", bug, "--only", "relay:produce/before/kill")
 	}
 	t.Run("right", func(t *testing.T) { wantCells(t, sweep(t, "", ""), 1, cell.ExactlyOnce) })
+	t.Run("gives up an old row", func(t *testing.T) {
+		needsAllPairs(t)
+		wantCells(t, sweep(t, "gives-up-late", ""), 1, cell.ExactlyOnce)
+	})
 	t.Run("keeps its claims", func(t *testing.T) {
 		needsAllPairs(t)
 		wantCells(t, sweep(t, "keeps-claims", ""), 1, cell.Lost, "the sweep had moved outbox.locked back")

@@ -41,11 +41,14 @@ func apiPublications() {
 }
 
 // sendLeased drops the rows that are older than an hour, so a sweep must not move that time. With the bugs keeps-claims and
-// claims-without-time, it never takes a claimed row again.
+// claims-without-time, it never takes a claimed row again. gives-up-late is no bug: the lease is short, and an old one ends the row.
 func sendLeased() error {
 	now := time.Now().UTC()
 	due := statement{"SELECT id, topic, key, value FROM outbox WHERE (locked IS NULL OR locked < $1) AND created > $2 ORDER BY id", now.Add(-10 * time.Minute), now.Add(-time.Hour)}
-	if bug != "" {
+	switch bug {
+	case "gives-up-late":
+		due = statement{"SELECT id, topic, key, value FROM outbox WHERE locked IS NULL OR locked BETWEEN $1 AND $2 ORDER BY id", now.Add(-time.Hour), now.Add(-12 * time.Second)}
+	case "keeps-claims", "claims-without-time":
 		due = statement{"SELECT id, topic, key, value FROM outbox WHERE NOT claimed ORDER BY id"}
 	}
 	events, err := collect(due, (*event).columns)

@@ -215,9 +215,25 @@ func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial)
 		r, rec, err = s.playOnce(ctx, b, t)
 		r.Seconds += seconds
 	}
+	if err == nil && len(rec.Expiries) > 0 && r.Breaks {
+		r, rec, err = s.tryWithLeases(ctx, b, t, r, rec)
+	}
 	if err == nil {
 		r, err = s.spoilTraces(ctx, b, t, r, rec)
 	}
+	return r, rec, err
+}
+
+// tryWithLeases plays a broken cell once more without moving any time, and takes that run if it does not break. The time may have been
+// that of an order which a job then cancels as too old.
+func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t cell.Trial, r CellResult, rec *recording.Recording) (CellResult, *recording.Recording, error) {
+	t.KeepLeases = true
+	other, otherRec, err := s.playOnce(ctx, b, t)
+	seconds := r.Seconds + other.Seconds
+	if !other.Breaks && other.Outcome != cell.NotReached {
+		r, rec = other, otherRec
+	}
+	r.Seconds = seconds
 	return r, rec, err
 }
 

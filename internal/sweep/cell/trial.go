@@ -31,6 +31,7 @@ type Trial struct {
 
 	OtherIDs    bool // see stage.Config
 	MayKill     bool // see Situation
+	KeepLeases  bool // the sweep does not let the leases of a dead process run out
 	KeepOrphans bool // the sweep does not abort the transactions of a dead process on its own
 }
 

@@ -22,7 +22,7 @@ const maxLeases = 1000
 // findLeases keeps the leases that a process has left. It runs before the next process starts, which may lease rows of its own.
 func (p *Player) findLeases(in *stage.Instance) {
 	s := p.Stage
-	if p.script.Goal == pace.AnyOutputs || !p.Base.HasPolledTables() || p.Failed() {
+	if p.script.Goal == pace.AnyOutputs || p.Trial.KeepLeases || !p.Base.HasPolledTables() || p.Failed() {
 		return
 	}
 	number := in.Number
