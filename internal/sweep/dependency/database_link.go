@@ -30,7 +30,8 @@ func (d databaseLink) Note(sentence string)             { d.link.noteOutside(sen
 func (d databaseLink) Miss(why string)                  { d.link.setObstacle(why) }
 
 func (d databaseLink) Subscribe() {
-	if !d.link.isSubscribed.Swap(true) {
+	wasSubscribed := d.link.isSubscribed.Swap(true)
+	if !wasSubscribed {
 		d.link.countSubscriptions(d.link.instance, 1)
 	}
 }

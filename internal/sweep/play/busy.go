@@ -8,7 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// This file tells a program that is silent because it recovers from one that has nothing left to do.
+// A silent program may be recovering, or may have nothing left to do. This file tells which.
 
 // A recovery follows the silence in which a program computes, or opens a stream again.
 type recovery struct {
@@ -45,7 +45,7 @@ func (p *Player) followRecovery(v *stage.Snapshot) {
 	r.isGoingOn, r.looked = (hasSign || mayPoll) && r.spent < p.busyLimit() && r.total < p.clock.limit, time.Now()
 }
 
-// isAtWork reports whether a process shows that its start is over: it fetches a topic that is none of a framework, or it polls.
+// isAtWork reports whether a process has finished its start: it fetches an input or an output, or it polls a dependency.
 func (p *Player) isAtWork(in *stage.Instance, h stage.Habits) bool {
 	s := p.Stage
 	isOwn := func(topic string) bool {

@@ -299,7 +299,8 @@ func (s *session) responses() {
 		} else if kind == msgError {
 			s.noteError(body)
 		}
-		if !s.followStream(kind, body) {
+		goesOn := s.followStream(kind, body)
+		if !goesOn {
 			return
 		}
 		ended, withhold := s.readResponse(kind, body)

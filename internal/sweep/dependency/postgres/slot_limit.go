@@ -59,7 +59,8 @@ func (s *Source) awaitSlots(ctx context.Context) error {
 		s.creating.Lock()
 		s.countSlotsLocked(ctx)
 		s.creating.Unlock()
-		if s.slots.enter() {
+		hasEntered := s.slots.enter()
+		if hasEntered {
 			return nil
 		}
 		select {
@@ -81,7 +82,7 @@ func (l *slotLimit) enter() bool {
 	return true
 }
 
-// leave ends a clone that has had some slots.
+// leave counts one clone less. slots is how many it has used.
 func (l *slotLimit) leave(slots int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
