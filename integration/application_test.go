@@ -77,6 +77,9 @@ func testApplicationBugs(t *testing.T, server sqlServer) {
 		{threeProcesses, "checks-then-books", "worker:pause", cell.Duplicated, []string{`more than once in table "ledger": worker was paused`, "a unique key"}, quick},
 		{threeProcesses, "retries-from-memory", "worker:DATABASE_URL/before/cut", cell.Lost, []string{`not in table "inbox" or table "ledger"`, "only its memory could have the request"}, !quick},
 		{threeProcesses, "latest", "worker:fetch/after/kill/first", cell.Lost, []string{"POST /orders (line 3) got 201", "auto.offset.reset=earliest"}, !quick},
+		{threeProcesses, "latest", "worker:backlog", cell.Lost, []string{"POST /orders (line 3) got 201", "auto.offset.reset=earliest"}, !quick},
+		{threeProcesses, "drops-batch", "worker:garbage", cell.Lost, []string{"worker got a record that cannot be read", "each record on its own"}, !quick},
+		{threeProcesses, "gives-up", "worker:outage", cell.Lost, []string{"an outage began for worker", "with a backoff"}, !quick},
 		{threeProcesses, "no-group", "worker:DATABASE_URL/before/kill", cell.Lost, []string{"give the consumer a group"}, !quick},
 	} {
 		t.Run(c.application.String()+"/"+c.bug, func(t *testing.T) {

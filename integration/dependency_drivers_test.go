@@ -22,11 +22,16 @@ import (
 func TestDrivers(t *testing.T) {
 	needsAllPairs(t)
 	psycopg := pythonDriver(t, "on_psycopg.py", "INSERT INTO inbox: SQLSTATE 23505", "BEGIN", "INSERT", "UPDATE", "COMMIT")
-	testDrivers(t, servertest.StartPostgres(t), map[string]driver{
+	spring, pg := springDriver(t, "postgresql", "BEGIN", "select", "select", "insert", "update", "COMMIT"), servertest.StartPostgres(t)
+	t.Run("wrong/spring's default error handler", func(t *testing.T) {
+		r := spring.with("--patient=false").sweep(t, spring.dependency(newBilling(t, pg)), "--only", "SPRING_DATASOURCE_URL/before/outage")
+		wantFinding(t, r, cell.Lost, "o-02", "DefaultErrorHandler has a BackOff")
+	})
+	testDrivers(t, pg, map[string]driver{
 		"psycopg":          psycopg,
 		"psycopg-pipeline": psycopg.with("--pipeline"),
 		"node-postgres":    nodeDriver(t, "node-postgres.js", "INSERT INTO inbox (0 rows)", "BEGIN", "INSERT", "UPDATE", "COMMIT"),
-		"spring":           springDriver(t, "postgresql", "BEGIN", "select", "select", "insert", "update", "COMMIT"),
+		"spring":           spring,
 	})
 }
 

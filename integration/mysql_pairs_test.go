@@ -20,6 +20,7 @@ func TestMySQLPairs(t *testing.T) {
 	}{
 		{"DependencyPairs", testDependencyPairs, quick},
 		{"DependencyHandlers", testDependencyHandlers, !quick},
+		{"DependencyOutage", testDependencyOutage, !quick},
 		{"DependencyBaseline", testDependencyBaseline, !quick},
 		{"DependencyRetryTopic", testDependencyRetryTopic, !quick},
 		{"DependencyDropsTable", testDependencyDropsTable, !quick},

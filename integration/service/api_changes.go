@@ -128,8 +128,10 @@ func apiWorker() {
 	}
 	client := newClient(options)
 	for {
+		isDropped := false
 		for r := range client.PollFetches(ctx).RecordsAll() {
-			if json.Valid(r.Value) || bug == "stops-at-bad-event" {
+			isDropped = isDropped || bug == "drops-batch" && !json.Valid(r.Value)
+			if json.Valid(r.Value) && !isDropped || bug == "stops-at-bad-event" {
 				check(book(orderOf(r)))
 			}
 			if bug != "no-group" {
@@ -142,6 +144,8 @@ func apiWorker() {
 // book writes a row of the ledger, once for each order unless it has a bug.
 func book(o order) error {
 	switch bug {
+	case "gives-up":
+		return bookPatiently(o)
 	case "books-again":
 		return addRow(o).run()
 	case "checks-then-books":

@@ -93,8 +93,23 @@ func txn() {
 			check(producer.ProduceSync(ctx, invoice(orderOf(r).ID)).FirstErr())
 		}
 		_, err := session.End(ctx, kgo.TryCommit)
+		if err != nil && bug == "repeats-transaction" {
+			session.Close()
+			session = newSession()
+			producer, err = session.Client(), repeatTransaction(session, records)
+		}
 		check(err)
 	}
+}
+
+// repeatTransaction takes a commit that has failed for one that has not worked.
+func repeatTransaction(session *kgo.GroupTransactSession, records []*kgo.Record) error {
+	check(session.Begin())
+	for _, r := range records {
+		check(session.ProduceSync(ctx, invoice(orderOf(r).ID)).FirstErr())
+	}
+	_, err := session.End(ctx, kgo.TryCommit)
+	return err
 }
 
 // txnByHand commits its offsets after each transaction instead of in it. After an error it aborts and goes on.

@@ -18,7 +18,7 @@ import (
 
 // kindOf returns the entry of a cell in the list of what was tried. {} stands for a number of requests, and # for one of calls.
 func kindOf(c cell.Cell, call string) string {
-	if call != "" {
+	if call != "" && c.Fault != cell.Outage {
 		return "# to " + c.API
 	}
 	_, kind := faults.TextsOf(c)
@@ -73,7 +73,7 @@ func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untri
 			left = lists.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Load):
 			left = lists.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
-		case f.IsGentle(t.Cell) && b.Load.Upstream:
+		case b.Service && f.IsGentle(t.Cell) && b.Load.Upstream:
 			left = lists.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
 		default:
 			deselected++
@@ -110,7 +110,7 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 			left = append(left, cell.Untried{What: "the requests to " + d.Name + " as effects", Flag: "--calls"})
 		}
 	}
-	if b.Load.Brokers <= 1 && b.Load.Produces+b.Load.Commits > 0 && !b.Load.Upstream {
+	if !b.Service && b.Load.Brokers <= 1 && b.Load.Produces+b.Load.Commits > 0 && !b.Load.Upstream {
 		left = append(left, cell.Untried{What: faults.FailedBrokers, Flag: "--brokers 3"})
 	}
 	hasOrder := b.Reference != nil && slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })

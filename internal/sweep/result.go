@@ -96,7 +96,7 @@ func (r *Result) list(b *baseline.Baseline, trials []cell.Trial) {
 
 // conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
 func (r *Result) conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
-	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left))
+	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, b.LongDowntime()))
 	if r.replayed {
 		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
 	}
@@ -105,18 +105,38 @@ func (r *Result) conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 		all = append(all, baseline.Note{Name: baseline.NoteBypass, Text: note})
 	}
 	all = append(all, b.Notes...)
+	var strict []CellResult
+	var allowed []baseline.Note // whatever the user forbids
 	for _, c := range r.Cells {
-		all = append(slices.Clip(all), c.notes...)
-		if c.Outcome == cell.Undecided {
-			r.Undecided++
+		if faults.Of(c.Cell).MayGiveUp {
+			allowed = append(allowed, c.notes...)
+		} else {
+			strict, all = append(strict, c), append(all, c.notes...)
 		}
 	}
-	if r.Undecided > 0 && slices.Contains(forbidden, baseline.NoteUndecided) {
-		all = append(all, baseline.Note{Name: baseline.NoteUndecided, Text: text.Plural(r.Undecided, "cell is undecided", "cells are undecided")})
+	r.Undecided = countUndecided(r.Cells)
+	if n := countUndecided(strict); n > 0 && slices.Contains(forbidden, baseline.NoteUndecided) {
+		all = append(all, baseline.Note{Name: baseline.NoteUndecided, Text: text.Plural(n, "cell is undecided", "cells are undecided")})
 	}
 	if slices.Contains(forbidden, baseline.NoteMoved) {
-		all = slices.Concat(all, movedNotes(r.Cells))
+		all = append(all, movedNotes(strict)...)
 	}
+	r.addNotes(all, forbidden)
+	r.addNotes(allowed, nil)
+	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
+}
+
+func countUndecided(cells []CellResult) (n int) {
+	for _, c := range cells {
+		if c.Outcome == cell.Undecided {
+			n++
+		}
+	}
+	return n
+}
+
+// addNotes adds the notes that the result does not have yet.
+func (r *Result) addNotes(all []baseline.Note, forbidden []string) {
 	for _, n := range all {
 		isKnown := func(other baseline.Note) bool {
 			return other.Name == n.Name && (other.Text == n.Text || n.Name == baseline.NoteTeardown)
@@ -125,7 +145,6 @@ func (r *Result) conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 			r.Notes = append(r.Notes, n)
 		}
 	}
-	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
 }
 
 // Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.

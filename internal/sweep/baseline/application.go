@@ -131,6 +131,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		a.Marks = append(a.Marks, state.FindMarks(table, a.Whole.Steps))
 	}
 	b.keepFinished(a.Polled, x.Outputs)
+	b.findExpiring(x)
 	a.findEffects()
 	a.learnResponses(x, y, first)
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {

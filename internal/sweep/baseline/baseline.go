@@ -47,6 +47,7 @@ type Baseline struct {
 
 	App *Application // in place of those, with --requests
 
+	Expiring       []string     // the tables from which the program deletes rows by their age
 	Passages       []string     // the topics through which records only pass
 	Tail           map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
 	HasSilentGroup bool         // a group reads the input and commits nothing, while another commits
@@ -91,6 +92,7 @@ func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline
 	}
 	if service {
 		base.findWaiting(a, b)
+		base.findExpiring(a)
 		base.Notes = append(base.Notes, base.describeBackground(a)...)
 		base.HasStrangeOutputs = hasStrangeOutputs(s, a) || hasStrangeOutputs(s, b)
 	}

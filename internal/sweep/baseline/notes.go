@@ -39,6 +39,7 @@ const (
 	noteFailingCall  = "failing-call"
 	NoteMoved        = string(cell.Moved)
 	NoteDoubled      = "doubled"
+	NoteSigterm      = "sigterm"
 	noteRegistry     = "registry"
 	NoteUndecided    = string(cell.Undecided) // only if it is forbidden
 
@@ -56,7 +57,7 @@ func (n Note) IsBypass() bool { return n.Name == NoteBypass }
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, NoteBlocked, NoteStale, NoteTeardown, NoteBypass, NoteTwice, noteNewTopic, NoteUndecided,
 	NoteRepeated, NoteGivenUp, NoteStillFailing, noteIdle, noteFailingCall, NoteMoved, NoteDoubled, noteRegistry, NoteOutside,
-	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy, noteNoRecord,
+	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy, noteNoRecord, NoteSigterm,
 }
 
 // notesOf returns what the user should know about two runs without faults.

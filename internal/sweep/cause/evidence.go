@@ -203,6 +203,9 @@ func suggests(f *compare.Finding, kind compare.Kind) bool {
 	return slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return s.Means == kind && !s.IsOwn })
 }
 
+// IsInTopic reports whether the finding is about a topic.
+func (e *Evidence) IsInTopic() bool { return e.sink == compare.TopicSink }
+
 func (e *Evidence) IsLoss() bool { return e.means(compare.Lost) }
 
 func (e *Evidence) IsRepeat() bool { return e.means(compare.Duplicated) && !e.IsLoss() }

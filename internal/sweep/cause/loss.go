@@ -195,6 +195,24 @@ func (e *Evidence) passedInRetryTopic() *Cause {
 	}
 }
 
+// minAttempts is the number of failed calls that shows a program's own retries.
+const minAttempts = 2
+
+// GivesUp returns the cause of a loss in an outage, without its text. It is nil if the program has not tried again.
+func GivesUp(r *recording.Recording) *Cause {
+	if r.Cell.Fault != cell.Outage || len(r.FailedCalls) < minAttempts {
+		return nil
+	}
+	return &Cause{
+		Mistake: CommitsPastFailure, Reach: AtThisFault, Mark: "after the last attempt",
+		Advice: "an outage outlasts a few attempts: retry with a backoff and without a limit, or exit or write a dead letter after the last one. " +
+			"Spring Kafka skips a record after ten attempts, unless its DefaultErrorHandler has a BackOff without a limit or a DeadLetterPublishingRecoverer",
+	}
+}
+
+// DropsBatchAdvice is for a consumer that loses good records together with a bad one.
+const DropsBatchAdvice = "handle the error of each record on its own: skip the bad one or send it to a dead letter topic, and go on with the rest of the batch"
+
 const RetryOrExit = "retry the record or exit, and do not commit past it"
 
 // causeOfLoss gives advice only for a mistake that the steps of the record show.

@@ -81,6 +81,16 @@ func (l *Load) Parts() (all []*Load) {
 	return all
 }
 
+// AtEachRequest returns the load of the same process at each request that gets faults.
+func (l *Load) AtEachRequest() []*Load {
+	return slices.DeleteFunc(l.Parts(), func(part *Load) bool { return part.Share.Instance != l.Share.Instance })
+}
+
+// Reads reports whether the process of a load consumes records.
+func (l *Load) Reads() bool {
+	return len(l.Share.Inputs) > 0 || l.Request == nil && l.Records > 0 && l.Has(NeedsInput)
+}
+
 // Calls are the calls of a program to one dependency.
 type Calls struct {
 	Dependency  string
@@ -111,7 +121,7 @@ func (l *Load) Has(n Need) bool {
 	case n == NeedsWrite:
 		return true
 	case n == NeedsKey:
-		return r != nil && r.HasKey && r.First != nil && r.firstWriter().Instance == l.Share.Instance
+		return r != nil && r.HasKey && r.First != nil && r.FirstWriter().Instance == l.Share.Instance
 	case r != nil:
 		return len(l.Share.Inputs) > 0
 	}

@@ -88,8 +88,8 @@ func (l *Load) at(r *RequestLoad, s Share) *Load {
 	return part
 }
 
-// firstWriter returns the process that makes the first write.
-func (r *RequestLoad) firstWriter() Share {
+// FirstWriter returns the process that makes the first write.
+func (r *RequestLoad) FirstWriter() Share {
 	makes := func(s Share) bool {
 		return s.Instance == r.First.Call.Instance || slices.ContainsFunc(s.Outputs, func(topic string) bool { return ProducesTo(topic) == r.First.Requests })
 	}

@@ -23,7 +23,7 @@ type Trial struct {
 
 	RequestIndex int      // the index of the request that the fault is at
 	IsAfterFetch bool     // the call is that of a consumer
-	Topics       []string // that get a bad record
+	Topics       []string // that get a bad record, or in which a record waits
 	LeftOut      []int    // the requests that a run without faults does not send
 	Pair         Pair
 

@@ -1,6 +1,7 @@
 package dependency
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 
@@ -25,14 +26,24 @@ const (
 	Respond     Action = "response" // the same with Options.Response
 )
 
-// A Trap is a fault that waits for its call. It springs once.
+// Failure returns how the calls to a kind of dependency fail. After a cut, an HTTP client may repeat the call itself.
+func (k Kind) Failure() Action {
+	if k == HTTP {
+		return Unavailable
+	}
+	return Cut
+}
+
+// A Trap is a fault that waits for its call. It springs once, unless it lasts.
 type Trap struct {
 	log    *callLog
 	point  Point
 	phase  Phase
 	action Action
-	seen   int   // calls of its shape; the lock of the log guards it
-	call   *call // that it sprang on; the same
+	lasts  bool
+	hits   int   // calls that it has sprung on; the lock of the log guards it
+	seen   int   // calls of its shape; the same
+	call   *call // that it first sprang on; the same
 	conn   int   // 1 + the connection whose commit it waits for; the same
 
 	sprung, decided chan struct{}
@@ -42,7 +53,16 @@ type Trap struct {
 
 // Arm sets a trap for the Nth call of a point's shape from now on.
 func (l *callLog) Arm(point Point, phase Phase, action Action) *Trap {
-	t := &Trap{log: l, point: point, phase: phase, action: action, sprung: make(chan struct{}), decided: make(chan struct{})}
+	return l.add(&Trap{point: point, phase: phase, action: action})
+}
+
+// ArmLasting is Arm for that call and for each later one of its shape, until Release.
+func (l *callLog) ArmLasting(point Point, phase Phase, action Action) *Trap {
+	return l.add(&Trap{point: point, phase: phase, action: action, lasts: true})
+}
+
+func (l *callLog) add(t *Trap) *Trap {
+	t.log, t.sprung, t.decided = l, make(chan struct{}), make(chan struct{})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.traps = append(l.traps, t)
@@ -59,7 +79,7 @@ func (l *callLog) matchLocked(c *Call) (match *Trap) {
 		if match == nil && t.seen >= t.point.Nth {
 			match = t
 		}
-		return match == t
+		return match == t && !t.lasts
 	})
 	return match
 }
@@ -86,6 +106,13 @@ func (t *Trap) Call() Call {
 		return Call{}
 	}
 	return t.call.Call
+}
+
+// Hits returns the number of calls on which the trap has sprung.
+func (t *Trap) Hits() int {
+	t.log.mu.Lock()
+	defer t.log.mu.Unlock()
+	return t.hits
 }
 
 // Release lets a held call or response go on. A trap that has not sprung is disarmed.
@@ -124,7 +151,7 @@ func (c *call) pass(phase Phase, gone <-chan struct{}) bool {
 	t := c.trap
 	t.log.mu.Lock()
 	first := t.call == nil
-	t.call, c.Fault = c, t.action
+	t.call, t.hits, c.Fault = cmp.Or(t.call, c), t.hits+1, t.action
 	t.log.mu.Unlock()
 	if first {
 		close(t.sprung)

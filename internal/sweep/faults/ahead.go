@@ -17,6 +17,7 @@ const faultAhead = "ahead"
 // a loss is real.
 var aheadFault = &Fault{
 	Name: faultAhead, Trouble: cell.TroubleStop, Moment: "killed at a commit that was ahead of the outputs", Tried: commitsAhead, Script: playAhead, Gentle: always, Breaks: losses,
+	Applies: readsInBatches,
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		if why := whyNotAhead(l); why != nil {
 			return nil, why
@@ -26,6 +27,9 @@ var aheadFault = &Fault{
 }
 
 const commitsAhead = "a kill at a commit that is ahead of the outputs"
+
+// readsInBatches is false in an application. There each record comes alone, and the kill after its commit finds the same.
+func readsInBatches(l *cell.Load) bool { return l.Reads() && l.Request == nil }
 
 // whyNotAhead returns why no cell looks for commits that are ahead of the outputs, or nil.
 func whyNotAhead(l *cell.Load) []cell.Untried {

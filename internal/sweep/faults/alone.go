@@ -12,7 +12,7 @@ const faultAlone = "alone"
 // because the buffer is then empty at every commit.
 var aloneFault = &Fault{
 	Name: faultAlone, Trouble: cell.TroubleStop, Moment: "killed at the commit of a record that came alone", Tried: commitsAhead,
-	Slow: true, Gentle: always, Breaks: losses,
+	Slow: true, Gentle: always, Breaks: losses, Applies: readsInBatches,
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		if why := whyNotAhead(l); why != nil {
 			return nil, why

@@ -14,6 +14,8 @@ var backlogFault = &Fault{
 	Name: FaultBacklog, Trouble: cell.TroubleStop, Moment: "input was waiting before the first start", Tried: "a backlog",
 	// Where a share group begins is a config of the user's cluster, which the service cannot set.
 	OnRequest: (*cell.Load).IsShareConsumer,
+	Gentle:    func(c cell.Cell) bool { return c.Request != "" }, Breaks: damage,
+	AtRequest: &AtRequest{Moment: "a record was waiting for " + cell.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.Requester).KeepDown},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		if l.Records == 0 {
 			return nil, cell.NotTried("a backlog", cell.NoInput, "")

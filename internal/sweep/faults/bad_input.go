@@ -51,8 +51,7 @@ func badInputFault(name string, value []byte) *Fault {
 				return nil
 			}
 			return &cause.Cause{
-				Text: e.Missing() + ", and committed together with a bad record", Mistake: cause.DropsBatch,
-				Advice: "handle the error of each record on its own: skip the bad one or send it to a dead letter topic, and go on with the rest of the batch",
+				Text: e.Missing() + ", and committed together with a bad record", Mistake: cause.DropsBatch, Advice: cause.DropsBatchAdvice,
 			}
 		},
 	}

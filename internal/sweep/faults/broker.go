@@ -15,7 +15,7 @@ import (
 const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
-	Name: cell.Fatal, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a fatal error {}", Tried: failedWrites, Script: playRule,
+	Name: cell.Fatal, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playRule,
 	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce), cell.FirstAttempt))},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		action := stage.Action(cell.FatalError.Produce)
@@ -24,7 +24,7 @@ var fatalFault = &Fault{
 }
 
 var disconnectFault = &Fault{
-	Name: cell.Disconnect, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a disconnect {}", Tried: failedWrites, Script: playRule,
+	Name: cell.Disconnect, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a disconnect {}", Tried: failedWrites, Applies: produces, Script: playRule,
 	AtRequest: &AtRequest{Moment: cell.TheProcess + " lost the response to a Produce", Cells: cell.AtProduce(cell.NewHit(cell.After, cell.Disconnect, "disconnect", cell.FirstAttempt))},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		at := func(t cell.Target, phase string) []cell.Trial {
@@ -36,28 +36,34 @@ var disconnectFault = &Fault{
 
 var outageFault = &Fault{
 	Name: cell.Outage, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
+	Applies:   produces,
 	AtRequest: &AtRequest{Moment: cell.TheProcess + " found no leader for 3 s", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Outage, cell.OutageAction, cell.OutageLength))},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		return l.Trials(cell.NewTarget("produce", cell.TopicCondition(l.Outputs)+cell.OutageLength, min(1, l.Produces)), cell.Before, cell.Outage, cell.OutageAction), nil
 	},
 }
 
-const FailedBrokers = "brokers that crash"
+const (
+	FailedBrokers = "brokers that crash"
+	lostBatch     = "a batch that is lost with its leader"
+	movedLeaders  = "leaders that move"
+)
 
 var loseFault = &Fault{
 	Name: cell.Lose, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a leader crashed before its followers had a batch", Tried: FailedBrokers, Script: playRule,
+	Applies: produces,
 	AtRequest: &AtRequest{
 		Moment: "a leader crashed before its followers had a batch of " + cell.TheProcess,
 		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 			if !cell.CanLose(l.Workload) {
-				return nil, nil
+				return nil, whyOneBroker(l, lostBatch, true)
 			}
 			return l.HitProduces(cell.NewHit(cell.After, cell.Lose, cell.LoseAction, cell.FirstAttempt)), nil
 		},
 	},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		if !cell.CanLose(l.Workload) {
-			return nil, nil
+			return nil, whyOneBroker(l, lostBatch, true)
 		}
 		return l.Trials(cell.NewTarget("produce", l.ProduceTarget().Conditions, 1), cell.After, cell.Lose, cell.LoseAction), nil
 	},
@@ -70,22 +76,28 @@ var loseFault = &Fault{
 }
 
 var crashFault = &Fault{
-	Name: cell.Crash, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a broker crashed {}", Tried: FailedBrokers, Script: playRule,
+	Name: cell.Crash, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a broker crashed {}", Tried: FailedBrokers, Applies: writesToBroker, Script: playRule,
 	AtRequest: &AtRequest{
 		Moment: "a broker crashed {} of " + cell.TheProcess,
 		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 			if l.Brokers <= 1 {
-				return nil, nil
+				return nil, whyOneBroker(l, FailedBrokers, false)
 			}
 			return l.HitProduces(cell.NewHit(cell.After, cell.Crash, cell.CrashAction, cell.FirstAttempt)), nil
 		},
 	},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) { return atCluster(l, cell.Crash), nil },
+	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+		return atCluster(l, cell.Crash), whyOneBroker(l, FailedBrokers, false)
+	},
 }
 
 var moveFault = &Fault{
-	Name: cell.Move, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a leader or coordinator moved {}", Tried: "leaders that move", Script: playRule,
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) { return atCluster(l, cell.Move), nil },
+	Name: cell.Move, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a leader or coordinator moved {}", Tried: movedLeaders, Script: playRule,
+	// With one broker, the entry of crash names the flag.
+	Applies: func(l *cell.Load) bool { return l.Brokers > 1 && writesToBroker(l) },
+	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+		return atCluster(l, cell.Move), whyOneBroker(l, movedLeaders, true)
+	},
 }
 
 // atCluster returns the cells of a fault that needs several brokers.

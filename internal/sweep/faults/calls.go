@@ -15,7 +15,7 @@ import (
 
 var cutFault = &Fault{
 	Name: string(dependency.Cut), Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "the connection was cut {}", Script: playCall,
-	Gentle: isAtStream, Breaks: damage,
+	Gentle: isAtStream, Breaks: damage, Untried: "calls that fail", Applies: writesToDependency,
 	AtRequest: &AtRequest{
 		Moment: "the connection of " + cell.TheProcess + " was cut {}",
 		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
@@ -41,6 +41,7 @@ var cutFault = &Fault{
 
 var unavailableFault = &Fault{
 	Name: string(dependency.Unavailable), Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "status 503 {}", Script: playCall,
+	Applies: never, // it has a cell wherever an HTTP call is cut
 	AtRequest: &AtRequest{
 		Moment: cell.TheProcess + " got status 503 {}",
 		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {

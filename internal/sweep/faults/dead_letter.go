@@ -25,8 +25,8 @@ var deadLetterFault = &Fault{
 	Gentle: always, Script: playDeadLetter, Judge: judgeDeadLetter, Follows: hasNewDeadLetters,
 	Aim: baseline.Aim{Goal: pace.PastBadRecord, Compare: func(*baseline.Baseline, compare.Run) []compare.Finding { return nil }},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if bad, _ := garbageFault.Cells(l); bad == nil {
-			return nil, nil
+		if bad, why := garbageFault.Cells(l); bad == nil {
+			return nil, why
 		}
 		return cell.Scripted("input", cell.Before, cell.DeadLetter), nil
 	},

@@ -15,7 +15,8 @@ const faultDisturb = "disturb"
 // a token may be in a cache.
 var disturbFault = &Fault{
 	Name: faultDisturb, Trouble: cell.TroubleFailure, Moment: "--disturb broke a dependency", Tried: "--disturb", Script: playDisturb,
-	Gentle: func(c cell.Cell) bool { return c.API == "start" }, Breaks: damage,
+	Applies: func(l *cell.Load) bool { return l.Disturbs && l.Request != nil && l.Reads() },
+	Gentle:  func(c cell.Cell) bool { return c.API == "start" }, Breaks: damage,
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		switch {
 		case !l.Disturbs:

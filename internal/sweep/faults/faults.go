@@ -21,6 +21,8 @@ var table = []*Fault{
 	fatalFault,
 	disconnectFault,
 	outageFault,
+	endTxnErrorFault,
+	endTxnDisconnectFault,
 	loseFault,
 	crashFault,
 	moveFault,
@@ -42,6 +44,7 @@ var table = []*Fault{
 	cutFault,
 	unavailableFault,
 	responseFault,
+	callOutageFault,
 	retryTopicFault,
 	twiceFault,
 	slowCommitFault,
@@ -55,8 +58,16 @@ type Fault struct {
 	Moment string // what happens, in words; {} stands for the request or the call, such as: after a Produce
 	Tried  string // for the list of what was tried; faults with the same text share an entry, and {} stands for their number of requests
 
+	// Untried is the same for the list of what was not tried, if it differs.
+	Untried string
+	// Owns reports whether a cell with the name is one of this fault, if another fault has that name, too.
+	Owns func(cell.Cell) bool
+
 	Trouble cell.Trouble // see Bug
 
+	// Applies reports whether a process does what the fault is about. If it is nil, each consumer does. Such a process gets a cell, or else
+	// the report lists the fault as not tried.
+	Applies func(*cell.Load) bool
 	// Needs is what a process must have to get any cell.
 	Needs cell.Need
 	// AtRequest is how the fault meets an application. It is nil if the fault needs the offsets of an input.
@@ -77,6 +88,8 @@ type Fault struct {
 	Gentle func(cell.Cell) bool
 	// Breaks has the outcomes that break a gentle cell. If it is nil, all may.
 	Breaks []cell.Outcome
+	// MayGiveUp says that the fault outlasts the retries of a correct program. So --forbid does not count what its cells show.
+	MayGiveUp bool
 	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
 	OnRequest func(*cell.Load) bool
 	// Follows reports whether the run of another cell calls for the cells of this fault. Only then do they run, after all others, unless a
@@ -119,12 +132,17 @@ var endedFaults = []*Fault{
 
 // Of returns the fault of a cell. An earlier report may have one that is not known, which counts as a failure.
 func Of(c cell.Cell) *Fault {
+	var general *Fault
 	for _, f := range slices.Concat(table, endedFaults) {
-		if f.Name == c.Fault {
+		switch {
+		case f.Name != c.Fault:
+		case f.Owns == nil:
+			general = f
+		case f.Owns(c):
 			return f
 		}
 	}
-	return &Fault{Name: c.Fault, Trouble: cell.TroubleFailure}
+	return cmp.Or(general, &Fault{Name: c.Fault, Trouble: cell.TroubleFailure})
 }
 
 // ScriptOf returns how a cell is played.

@@ -16,7 +16,8 @@ const faultHandover = "handover"
 // gives a partition up.
 var handoverFault = &Fault{
 	Name: faultHandover, Trouble: cell.TroubleStop, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
-	Cells: handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
+	Applies: func(l *cell.Load) bool { return l.Reads() && l.Instances != 1 },
+	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
 }
 
 // EnoughRecords is the size of an input that fills the small buffers of a client library.

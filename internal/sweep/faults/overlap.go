@@ -38,5 +38,9 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 		}
 		return all, nil
 	}
-	return &Fault{Name: name, Trouble: cell.TroubleOverlap, Needs: cell.NeedsWrite, Tried: tried, Moment: moment, Gentle: always, Breaks: damage, AtRequest: &AtRequest{Cells: cells}}
+	return &Fault{
+		Name: name, Trouble: cell.TroubleOverlap, Needs: cell.NeedsWrite, Tried: tried, Moment: moment, Gentle: always, Breaks: damage,
+		Applies:   never, // cells says why an application has none
+		AtRequest: &AtRequest{Cells: cells},
+	}
 }

@@ -18,6 +18,8 @@ const overtakenWrite = "a slow write that a commit overtakes"
 var overtakenFault = &Fault{
 	Name: faultOvertaken, Trouble: cell.TroubleStop, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: overtakenWrite,
 	Cells: overtakenCells, Script: playOvertaken, Slow: true, Gentle: always, Breaks: losses,
+	// In an application, the kill before a consumer's call waits for such a commit.
+	Applies: func(l *cell.Load) bool { return l.Reads() && (l.Request == nil || produces(l) && l.Commits > 0) },
 }
 
 // losses are the outcomes in which work is missing.

@@ -14,7 +14,7 @@ import (
 // replayFault delivers all input again, after a kill and a reset of the group. No real fault does that, so its run is no cell and accuses
 // nobody. It shows at which records a kill before the commit is worth a cell.
 var replayFault = &Fault{
-	Name: cell.Replay, Trouble: cell.TroubleStop, Tried: "a second delivery of every record", Script: play.Replay, Gentle: always,
+	Name: cell.Replay, Trouble: cell.TroubleStop, Tried: "a second delivery of every record", Script: play.Replay, Gentle: always, Applies: never,
 	Judge: func(*recording.Recording, *baseline.Baseline) []judge.Problem { return nil },
 }
 

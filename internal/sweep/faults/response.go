@@ -18,11 +18,12 @@ const faultResponse = string(dependency.Respond)
 // responseFault gives a call the user's response in place of the server's. The response is about one record, so the call must not have others.
 var responseFault = &Fault{
 	Name: faultResponse, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "the response of --response came {}", Script: playResponse,
+	Applies: never, // only the user knows whether a server has such errors
 	AtRequest: &AtRequest{Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		return l.HitCalls(getsResponse(l), cell.NewHit(cell.Before, faultResponse, stage.Action(dependency.Respond), "")), nil
+		return l.HitCalls(getsResponse(l), cell.NewHit(cell.Before, faultResponse, stage.Action(dependency.Respond), "")), whyNoResponse(l)
 	}},
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		return l.AtCalls(cell.Before, faultResponse, stage.Action(dependency.Respond), getsResponse(l)), nil
+		return l.AtCalls(cell.Before, faultResponse, stage.Action(dependency.Respond), getsResponse(l)), whyNoResponse(l)
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() || e.WasSkippedLater() {
@@ -35,17 +36,28 @@ var responseFault = &Fault{
 	},
 }
 
-// getsResponse chooses the calls that --calls names, or else those that write, or else all.
+// whyNoResponse names the flag if the process calls an API, and the user has given no response at all.
+func whyNoResponse(l *cell.Load) []cell.Untried {
+	if len(l.Responses) > 0 || l.AtCalls(cell.After, "", "", cell.IsHTTP) == nil {
+		return nil
+	}
+	return cell.NotTried("an error inside status 200", "", "--response")
+}
+
 func getsResponse(l *cell.Load) func(*cell.Calls, dependency.Point) bool {
-	isEffect := func(p dependency.Point) bool {
+	return func(c *cell.Calls, at dependency.Point) bool {
+		return slices.Contains(l.Responses, c.Dependency) && isEffect(l)(c, at)
+	}
+}
+
+// isEffect chooses the calls that --calls names, or else those that write, or else all.
+func isEffect(l *cell.Load) func(*cell.Calls, dependency.Point) bool {
+	isNamed := func(p dependency.Point) bool {
 		return slices.ContainsFunc(l.CallPatterns, func(pattern string) bool { return recording.MatchesCall(pattern, p.Text) })
 	}
 	return func(c *cell.Calls, at dependency.Point) bool {
-		switch {
-		case !slices.Contains(l.Responses, c.Dependency):
-			return false
-		case slices.ContainsFunc(c.Points, isEffect):
-			return isEffect(at)
+		if slices.ContainsFunc(c.Points, isNamed) {
+			return isNamed(at)
 		}
 		return at.Writes || !cell.HasWrite(c.Points)
 	}

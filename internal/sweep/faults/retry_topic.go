@@ -22,23 +22,16 @@ const faultRetryTopic = "retry-topic"
 // in that topic passes the record meanwhile, the program is killed, and the call is dropped.
 var retryTopicFault = &Fault{
 	Name: faultRetryTopic, Trouble: cell.TroubleStop, Needs: cell.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry",
-	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Gentle: always, Breaks: losses,
+	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(l *cell.Load) bool { return l.Reads() && writesToDependency(l) },
+	Gentle: always, Breaks: losses,
 	// A retry topic changes the order of the work, and with it fields such as a running total. With Compare, those are not judged.
 	Aim: baseline.Aim{Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding { return b.Reference.Compare(outputs) }},
-}
-
-// failureOf returns how the calls to a dependency fail. After a cut, an HTTP client may repeat the call itself.
-func failureOf(c *cell.Calls) dependency.Action {
-	if c.Kind == dependency.HTTP {
-		return dependency.Unavailable
-	}
-	return dependency.Cut
 }
 
 func retryTopicCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 	for _, failure := range []dependency.Action{dependency.Cut, dependency.Unavailable} {
 		all = append(all, l.AtCalls(cell.Before, faultRetryTopic, stage.Action(failure), func(c *cell.Calls, _ dependency.Point) bool {
-			return failureOf(c) == failure && c.Dependency != stage.RegistryVariable // a client asks the registry only once
+			return c.Kind.Failure() == failure && c.Dependency != stage.RegistryVariable // a client asks the registry only once
 		})...)
 	}
 	return all, nil
@@ -46,7 +39,7 @@ func retryTopicCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 
 // showsRetryTopic reports whether the failure with which a cell of this fault begins has sent a record to a retry topic.
 func showsRetryTopic(r *recording.Recording, b *baseline.Baseline) bool {
-	hasFailed := func(c cell.Calls) bool { return c.Dependency == r.Cell.API && string(failureOf(&c)) == r.Cell.Fault }
+	hasFailed := func(c cell.Calls) bool { return c.Dependency == r.Cell.API && string(c.Kind.Failure()) == r.Cell.Fault }
 	return r.Cell.Phase == cell.Before && slices.ContainsFunc(b.Load.Calls, hasFailed) && len(retryWrites(r.Acts, &r.Trace, r.Name, b)) > 0
 }
 

@@ -22,9 +22,10 @@ const (
 var sideBySideFault = &Fault{
 	Name: faultSideBySide, Trouble: cell.TroubleTwo, Moment: "two instances ran side by side", Tried: sideBySide,
 	Script: playSideBySide, Cause: causeOfTwoInstances, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
+	Applies: func(l *cell.Load) bool { return l.Reads() && l.Instances != 1 },
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		switch {
-		case l.Instances == 0 && l.Records == 0:
+		case l.Instances == 0:
 			return nil, cell.NotTried(sideBySide, "", "--instances 2")
 		case l.Instances != 2:
 			return nil, nil

@@ -3,6 +3,7 @@ package faults
 import (
 	"cmp"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -15,6 +16,7 @@ const faultSigterm = "sigterm"
 // sigtermFault stops the program just after it has fetched records, as a deployment does.
 var sigtermFault = &Fault{
 	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM", Trouble: cell.TroubleStop, Needs: cell.NeedsWrite,
+	Applies: func(l *cell.Load) bool { return l.Reads() || produces(l) },
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		switch {
 		case !l.Has(cell.NeedsInput):
@@ -42,9 +44,13 @@ var sigtermFault = &Fault{
 		if !e.IsRepeat() || !e.Reread || e.Rec.Trace.IsShareConsumer() {
 			return nil
 		}
-		return cmp.Or(e.OneShort(), &cause.Cause{
+		c := cmp.Or(e.OneShort(), &cause.Cause{
 			Text: e.Again() + ", because the input was read again after a shutdown", Mistake: cause.RepeatsWork, Reach: cause.AtThisFault,
 			Advice: "on SIGTERM, finish the work and commit it before the exit" + e.OrAllow(),
 		})
+		if e.AllowsDuplicates && e.Rec.KilledAfter == 0 {
+			c.Note = &baseline.Note{Name: baseline.NoteSigterm, Text: "the program repeats work after SIGTERM, and so at each deployment: it has not committed what was done"}
+		}
+		return c
 	},
 }

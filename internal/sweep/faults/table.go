@@ -13,9 +13,13 @@ import (
 
 // Plan returns all trials of a service or an application, also those that run only on request, and what does not apply to it.
 func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
+	isAnswered := map[offer]bool{}
 	for _, part := range l.Parts() {
 		for _, f := range table {
 			trials, untried := f.cells(part)
+			if len(trials)+len(untried) > 0 {
+				isAnswered[offer{f, part.Share.Process}] = true
+			}
 			for _, t := range trials {
 				t.Process = part.Share.Process
 				if part.Request == nil && t.Point.Dependency != "" && !isAtStream(t.Cell) {
@@ -24,9 +28,6 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 				if part.Request == nil || thinOperation(part, &t) {
 					all = append(all, t)
 				}
-			}
-			if part.Request == nil && !part.Has(cell.NeedsInput) { // the process that reads the input has said the same
-				continue
 			}
 			for _, u := range untried {
 				left = lists.AppendNew(left, u)
@@ -39,7 +40,7 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 			all = append(all, t)
 		}
 	}
-	return all, slices.Concat(left, l.OperationsLeftOut(), leftForAll(l))
+	return all, slices.Concat(left, l.OperationsLeftOut(), leftForAll(l), omitted(l, isAnswered))
 }
 
 // leftForAll returns what no process has the needs for.
@@ -48,7 +49,9 @@ func leftForAll(l *cell.Load) (left []cell.Untried) {
 		return append(whyNotTwice(l), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults"})
 	}
 	for _, s := range l.Shares[min(1, len(l.Shares)):] {
-		left = append(left, cell.Untried{What: "a second instance of " + s.Process, Why: "it does not read the input"})
+		if len(s.Inputs) == 0 { // omitted has those of a consumer
+			left = append(left, cell.Untried{What: "a second instance of " + s.Process, Why: "it does not read the input"})
+		}
 	}
 	return left
 }
@@ -101,7 +104,7 @@ func MatchesKill(l *cell.Load, c cell.Cell, pattern string) bool {
 	}
 	all, _ := Plan(l)
 	return slices.ContainsFunc(all, func(t cell.Trial) bool {
-		isBeside := t.Process == c.Process && (t.Route() == c.Route() || isBeforeFirstCommit(c))
+		isBeside := t.Process == c.Process && (t.Route() == c.Route() || isBeforeFirstCommit(c) || c.Fault == FaultBacklog)
 		return t.Fault == cell.Kill && !isBeforeFirstCommit(t.Cell) && isBeside && t.Matches(pattern)
 	})
 }

@@ -19,6 +19,7 @@ const (
 // twiceFault sends a request again while its first write is held. The second may wait for a lock that the first has.
 var twiceFault = &Fault{
 	Name: cell.Twice, Trouble: cell.TroubleTwice, Needs: cell.NeedsKey, Tried: twiceAtOnce, Moment: "the request came twice at once, while " + cell.TheProcess + " was about to write",
+	Applies: never, // see whyNotTwice
 	AtRequest: &AtRequest{
 		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 			r := l.Request

@@ -55,7 +55,14 @@ func (h *hearing) cureForMissing(request int, sink string, w writer, has []strin
 func (h *hearing) cureForConsumer(request int, w writer) cause.Cause {
 	hasExited := slices.ContainsFunc(h.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Exited && a.Instance == w.instance })
 	goesOn := h.rules.Trouble == cell.TroubleFailure && h.rec.Cell.Process == w.process && !hasExited
+	givesUp := cause.GivesUp(h.rec)
 	switch hasGroup := len(h.base.First.Trace.Groups)+len(h.base.First.Trace.Commits) > 0; {
+	case givesUp != nil && goesOn:
+		c := w.cure(cause.CommitsEarly, givesUp.Advice)
+		c.Reach = givesUp.Reach
+		return c
+	case h.rules.Trouble == cell.TroubleInput && h.rec.Cell.Process == w.process && !hasExited:
+		return w.cure(cause.DropsBatch, cause.DropsBatchAdvice)
 	case !hasGroup && goesOn:
 		return w.cure(cause.CommitsPastFailure, "do not skip a record whose work has failed: retry it before the next one")
 	case !hasGroup:

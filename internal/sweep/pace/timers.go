@@ -9,7 +9,7 @@ type Timers struct {
 	Quiet   time.Duration // the result is whole
 	Flush   time.Duration // it may hold outputs back until it is stopped, or wait for the transaction of a dead process
 	Lost    time.Duration // something is missing, and is committed
-	Stalled time.Duration // it does not get on
+	Stalled time.Duration // it does not get on; also the longest outage of a dependency
 	Silent  time.Duration // something is missing, and is not committed; also the longest wait for a retry
 	Late    time.Duration // after its last input, whatever the result
 
@@ -67,6 +67,8 @@ const (
 	MaxDisconnect = 10 * time.Second
 	// MaxReconnect is how long a service that lives on takes to connect again, after a fault rule has closed its connection.
 	MaxReconnect = 2 * time.Second
+	// MaxAttempts ends the outage of a dependency early, because a program that retries without a pause would use up the machine's ports.
+	MaxAttempts = 500
 	// FaultWait is about how long a program waits because of a fault: for a timeout, a retry or a restart.
 	FaultWait = 3 * time.Second
 )

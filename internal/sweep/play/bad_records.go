@@ -14,8 +14,37 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// InjectBad writes a bad record to each partition from which the process gets the request's records, and ends the cell unless it gets past them.
+// InjectBad gives a consumer two bad records. The first comes alone, and ends the Fetch that is waiting. The next Fetch is held until the
+// request has written its record behind the second, so that both come in one batch.
 func (q *Requester) InjectBad(value []byte) {
+	s, t := q.Stage, q.Spec.Timers
+	hold := s.Arm(stage.Point{Phase: cell.Before, Requests: "fetch" + cell.TopicCondition(q.Trial.Topics) + " times=all"}, stage.Hold)
+	q.injectEverywhere(value)
+	if q.injected == nil {
+		q.Abandon("the process reads no topic that is compared")
+	}
+	q.Reach()
+	if q.Failed() {
+		return
+	}
+	restarts := q.Rec.Restarts
+	v := q.AwaitFor(t.Quiet, func(v *stage.Snapshot) bool {
+		return q.isPastInjected(v) && hold.Fired() > 0 || q.Rec.Restarts > restarts
+	})
+	if q.Rec.Restarts > restarts || hold.Fired() == 0 {
+		hold.Release()
+		q.awaitUp() // a process that exits there takes no request
+		return
+	}
+	q.injectEverywhere(value)
+	q.afterSend = func() {
+		q.awaitRecord(v)
+		hold.Release()
+	}
+}
+
+// injectEverywhere writes a bad record to each partition from which the process gets the request's records.
+func (q *Requester) injectEverywhere(value []byte) {
 	s := q.Stage
 	for at := range s.Snapshot().Current(s.Target.Number).Positions {
 		topic := s.Outputs.PlainName(at.Topic)
@@ -29,12 +58,6 @@ func (q *Requester) InjectBad(value []byte) {
 		}
 		q.injected = append(q.injected, s.Input.Inject(at, lookalike(usual[0], usual, value, isTaken), q.Trial.Fault, cell.BadRecords[q.Trial.Fault]))
 	}
-	if q.injected == nil {
-		q.Abandon("the process reads no topic that is compared")
-	}
-	q.Reach()
-	q.AwaitFor(q.Spec.Timers.Quiet, q.isPastInjected) // a process that exits there takes no request
-	q.awaitUp()
 }
 
 // isBefore reports whether a group that commits without faults has not committed past a record.
@@ -70,7 +93,12 @@ func (q *Requester) awaitUnblocked() {
 	isThrough := func(v *stage.Snapshot) bool {
 		return q.isPastInjected(v) || !waits(v) && v.Idle >= usual.Patience(t.Quiet)
 	}
-	if v := q.AwaitFor(max(usual.StallTime(t, true), usual.CommitPause(t))+usual.Startup, isThrough); waits(v) {
+	limit := max(usual.StallTime(t, true), usual.CommitPause(t)) + usual.Startup
+	v := q.AwaitFor(limit, isThrough)
+	if waits(v) && !q.isBefore(v, q.injected[0]) { // it is past the first, and may need as long for the second
+		v = q.AwaitFor(limit, isThrough)
+	}
+	if waits(v) {
 		q.end(recording.Stuck, "the program does not get on")
 	}
 }

@@ -26,6 +26,7 @@ type Requester struct {
 	sending  sync.WaitGroup
 
 	onTrap    func(*Requester)   // is called once, when the application has come to the trap; may be nil
+	afterSend func()             // is called once, when the next request is in flight; may be nil
 	current   *errand            // the request at work
 	twin      *send              // the same request once more, or nil
 	early     recording.Exchange // of the second request of a pair
@@ -134,6 +135,7 @@ func (q *Requester) exchange(i int, settle func()) {
 	default:
 		q.deliver(q.prepare(i, &x))
 	}
+	q.runAfterSend() // if the request lacks a value
 	q.run.Exchanges, q.matched = append(q.run.Exchanges, x), nil
 	settle()
 	if q.deny(i) {
@@ -198,6 +200,7 @@ func (q *Requester) deliver(e *errand) {
 		if e.begun == nil {
 			e.begun = q.send(e)
 		}
+		q.runAfterSend()
 		response := q.awaitResponse(e.begun)
 		e.begun = nil
 		if twin := q.twin; twin != nil {

@@ -46,6 +46,9 @@ const (
 	Withhold Action = "hold, disconnect" // the call waits for Trap.Drop; the broker drops it after Trap.Release, too
 )
 
+// Outage is an action of a proxy: the call fails, and so does each later one of its shape until Trap.Release.
+const Outage Action = "outage"
+
 // A Trap waits for the program at a point.
 type Trap interface {
 	// Sprung is closed when the program has come to the point.

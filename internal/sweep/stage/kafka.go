@@ -169,6 +169,14 @@ func (k *Kafka) EmptyGroups() {
 	}
 }
 
+// DeleteGroup deletes a group with its offsets, unless it has members.
+func (k *Kafka) DeleteGroup(group string) {
+	k.status.Fail(k.WithClient(k.status.Context(), func(ctx context.Context, client *kgo.Client) error {
+		_, err := kadm.NewClient(client).DeleteGroups(ctx, group)
+		return err
+	}))
+}
+
 // Rewind sets each group that has committed some records back to the first of them. The groups must have no members.
 func (k *Kafka) Rewind(records []Location) {
 	state, byGroup := k.Trace.State(), map[string]kadm.Offsets{}

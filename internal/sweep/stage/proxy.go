@@ -139,10 +139,14 @@ func (p *Proxy) isOwn(address netip.AddrPort) bool {
 
 // Arm implements Dependency.
 func (p *Proxy) Arm(at Point, a Action) (Trap, error) {
-	if a == Withhold {
-		a = Hold
+	arm, action := p.Calls.Arm, dependency.Action(a)
+	switch a {
+	case Withhold:
+		action = dependency.Hold
+	case Outage:
+		arm, action = p.Calls.ArmLasting, p.Kind.Failure()
 	}
-	t := callTrap{p.Calls.Arm(at.Call, dependency.Phase(at.Phase), dependency.Action(a))}
+	t := callTrap{arm(at.Call, dependency.Phase(at.Phase), action)}
 	p.traps = append(p.traps, t)
 	return t, nil
 }
@@ -163,6 +167,8 @@ type CallTrap interface {
 	Trap
 	// Call returns the call on which the trap has sprung.
 	Call() dependency.Call
+	// Hits returns the number of calls that it has hit.
+	Hits() int
 }
 
 type callTrap struct{ *dependency.Trap }

@@ -15,6 +15,7 @@ var advice = []struct {
 	{"commit offsets only after the", commitsTooEarly},
 	{"set auto.offset.reset=earliest", func(d *design) bool { return d.Latest }},
 	{"retry the record or exit, and do not commit past it", commitsPastFailure},
+	{"an outage outlasts a few attempts", commitsPastFailure},
 	{"wait for the result of each send and do not commit past a failure", commitsPastFailure},
 	{"check the result of each send before the commit", goesOnAfterFailure},
 	{"mark work as done only after the output is acknowledged", func(d *design) bool { return d.hasOutbox() && goesOnAfterFailure(d) }},
@@ -131,7 +132,7 @@ func TestAdvice(t *testing.T) {
 		{"a join that has lost its table", "offset_commit/after/kill", design{Joins: true, ForgetsTable: true, Key: true}, `has not read "customers" from its start`, "committed before"},
 		{"a relay that goes on", "fatal", design{Sink: toMarkedOutbox, RelayEvery: fetchWait, Commits: timerDone, CommitEvery: 10 * fetchWait, OnFailure: skipsFailure, Key: true}, "lost", "for done"},
 		{"a second instance that begins at the end", "txn_offset_commit/before/pause", design{Latest: true, Commits: inTransaction, Sink: toTopic}, "auto.offset.reset=earliest", "committed before"},
-		{"a second group that commits first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "lost", "to do:"},
+		{"a second group that commits first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "each record on its own", "committed before"},
 		{"whose fetches look like those of the first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "joins group", "fetched again"},
 		{"one output may repeat", "backlog", design{Sink: toOutbox, RelayEvery: fetchWait, Key: true}, "at least once in invoices and otherwise exactly once", "promise, exactly once"},
 	} {

@@ -36,6 +36,7 @@ var appAdvice = []struct {
 }{
 	{"write the event to an outbox table", func(d *appDesign) bool { return !d.hasRelay() && !d.hasWorkerFlaw() && !d.hasKeyFlaw() }},
 	{"commit the offset only after the work is stored", func(d *appDesign) bool { return d.hasWorkerFlaw() && d.Idempotent }},
+	{"an outage outlasts a few attempts", func(d *appDesign) bool { return d.hasWorkerFlaw() && d.Idempotent }},
 	{"let the relay mark or delete a row only after", func(d *appDesign) bool { return d.hasRelay() && (d.MarksEarly || d.IgnoresError) }},
 	{"store the idempotency key in the same transaction", func(d *appDesign) bool { return d.Idempotency == keyBefore || d.Idempotency == keyAfter }},
 	{"give the idempotency key a unique constraint", (*appDesign).hasKeyFlaw},

@@ -3,6 +3,7 @@ package services
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,7 @@ type design struct {
 	Key         bool          // the sink drops a repeated write
 	OnFailure   onFailure
 	RetryAfter  time.Duration
+	Retries     int // at once, before it does what OnFailure says
 	OnBad       onBad
 	Counts      bool // a second group only counts the records
 	Latest      bool // a group without a commit begins at the end
@@ -172,6 +174,10 @@ func designOf(seed uint64) *design {
 	r, more := rand.New(rand.NewPCG(seed, 0)), rand.New(rand.NewPCG(seed, 1))
 	for {
 		if d := anyDesign(r).refine(more, styleOf(seed)); len(d.flaws()) == int(seed%2) {
+			callsFail := d.Sink != toTopic && d.Sink != toFile && d.Commits != never && !d.StaysBroken
+			if callsFail && slices.Contains([]onFailure{skipsFailure, movesFailure, exitsAtFailure}, d.OnFailure) {
+				d.Retries = simtest.OneOf(more, 0, 0, 2, 9)
+			}
 			return d
 		}
 	}

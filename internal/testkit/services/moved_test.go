@@ -3,6 +3,7 @@ package services
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -58,5 +59,15 @@ func TestForbidMovedInApplication(t *testing.T) {
 				t.Errorf("want %s, and passes=%v:\n%s", c.want, c.passes, r)
 			}
 		})
+	}
+}
+
+func TestSigtermNote(t *testing.T) {
+	for _, graceful := range []bool{false, true} {
+		d := design{Sink: toTopic, Commits: timerDone, CommitEvery: 5 * time.Second, AtLeastOnce: true, Graceful: graceful}
+		r := sweepDesign(t, plain(d), only("sigterm"))
+		if hasNote := strings.Contains(r.String(), "(--forbid sigterm)"); hasNote == graceful || !r.Passed() {
+			t.Errorf("it finishes its work at SIGTERM: %t\n%s", graceful, r)
+		}
 	}
 }

@@ -44,6 +44,10 @@ func TestRules(t *testing.T) {
 		{"only the second group commits", "garbage", design{Counts: true, Commits: never, Latest: true, OnBad: stopsAtBad, Key: true}, cell.Undecided, false, "never commits"},
 
 		{"a retry after 12 s", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 12 * s, Key: true}, cell.ExactlyOnce, false, ""},
+		{"ten attempts heal a cut", "STORE/before/cut/1", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.ExactlyOnce, false, ""},
+		{"but no outage", "STORE/before/outage", design{OnFailure: skipsFailure, Retries: 9, Key: true}, cell.Lost, true, "after several attempts had failed"},
+		{"a backoff outlasts it", "STORE/before/outage", design{OnFailure: retriesLater, RetryAfter: 3 * s, Key: true}, cell.ExactlyOnce, false, ""},
+		{"a dead letter after the last attempt", "STORE/before/outage", design{Sink: toTable, OnFailure: movesFailure, Retries: 2, Key: true}, cell.Moved, false, ""},
 		{"a retry after a minute", "STORE/before/cut/1", design{OnFailure: retriesLater, RetryAfter: 60 * s, Key: true}, cell.Stalled, false, "if it retries later"},
 		{"a retry after 3 s charges twice", "STORE/after/cut/1", design{Works: inPool, OnFailure: retriesLater, RetryAfter: 3 * s}, cell.Duplicated, true, "after a call had failed"},
 		{"so does a restart", "STORE/after/cut/1", design{Works: inPool, OnFailure: staysStuck}, cell.Duplicated, true, "read again"},

@@ -103,7 +103,7 @@ func retryDesignOf(seed uint64) *design {
 	r := rand.New(rand.NewPCG(seed, 3))
 	for {
 		d := designOf(2 * r.Uint64N(1<<32))
-		d.style, d.OnFailure, d.StaysBroken = styleOf(seed), retriesByTopic, false
+		d.style, d.OnFailure, d.StaysBroken, d.Retries = styleOf(seed), retriesByTopic, false, 0
 		d.Audit, d.Attempts = d.Audit && d.Sink != toAPI, d.Attempts && d.Sink != toAPI
 		d.RetryAfter = simtest.OneOf(r, 0, 0, time.Second, 4*time.Second, 15*time.Second)
 		d.Retrier = simtest.OneOf(r, oneByOne, upToFirstOpen)

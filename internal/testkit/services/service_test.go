@@ -352,6 +352,9 @@ func (s *service) attempt(d *design, o order, write func() error) {
 	if !s.isBroken {
 		err = write()
 	}
+	for n := 0; n < s.Retries && err != nil; n++ {
+		err = write()
+	}
 	if err == nil {
 		return
 	}

@@ -8,8 +8,12 @@ import jakarta.persistence.Table;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaListener;
+import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.backoff.FixedBackOff;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Raises a customer's balance for each order, with JPA and HikariCP. With --wrong=true it commits the row of the inbox first. */
@@ -63,6 +67,13 @@ public class Accounts {
   private boolean raise(Order order) {
     entities.find(Account.class, order.customer(), LockModeType.PESSIMISTIC_WRITE).balance += order.cents();
     return true;
+  }
+
+  /** The default handler skips a record after ten attempts without a pause. --patient=false keeps it. */
+  @Bean
+  @ConditionalOnProperty(name = "patient", matchIfMissing = true)
+  static DefaultErrorHandler retryForEver() {
+    return new DefaultErrorHandler(new FixedBackOff(500, FixedBackOff.UNLIMITED_ATTEMPTS));
   }
 
   public static void main(String[] args) {

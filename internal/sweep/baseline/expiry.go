@@ -1,0 +1,70 @@
+package baseline
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file finds the tables from which a program deletes rows by their age, as an inbox does. A record that comes again after a long
+// downtime finds its mark gone, and every restart of a sweep comes at once.
+
+var (
+	deleteWhere = text.Regexp("(?is)\\bdelete\\s+(?:\\w+\\s+)?from\\s+(\\S+).*?\\bwhere\\b(.*)")
+	inequality  = text.Regexp("(\\w+)[\"`]?\\s*(?:<=|>=|<[^>]|>)")
+)
+
+// findExpiring sets Expiring from a run without faults.
+func (b *Baseline) findExpiring(r *recording.Recording) {
+	var statements []string
+	for _, w := range r.Writes {
+		statements = append(statements, w.Call.WholeText())
+	}
+	for _, c := range b.Load.Calls {
+		for _, poll := range c.Idle {
+			statements = append(statements, poll.WholeText())
+		}
+	}
+	for _, sink := range slices.Sorted(maps.Keys(r.Survey.Tables)) {
+		deletes := func(statement string) bool { return deletesByAge(statement, sink, r) }
+		if len(r.Outputs[sink]) > 0 && slices.ContainsFunc(statements, deletes) {
+			b.Expiring = append(b.Expiring, sink)
+		}
+	}
+}
+
+// deletesByAge reports whether a statement deletes the rows of a table that lie below or above a time.
+func deletesByAge(statement, sink string, r *recording.Recording) bool {
+	m := deleteWhere().FindStringSubmatch(statement)
+	if m == nil || !recording.NamesTable(m[1], phrase.UserName(sink)) {
+		return false
+	}
+	return slices.ContainsFunc(inequality().FindAllStringSubmatch(m[2], -1), func(test []string) bool {
+		return mayBeTime(r.Outputs[sink][0], test[1], compare.Clock{Began: float64(r.Began)})
+	})
+}
+
+// mayBeTime also holds for a column that the row lacks, because a time that the database generates is not read.
+func mayBeTime(row compare.Record, column string, clock compare.Clock) bool {
+	for _, c := range row.Headers {
+		if strings.EqualFold(c.Key, column) && c.Value != nil {
+			_, _, isTime := clock.DayBefore(string(c.Value))
+			return isTime
+		}
+	}
+	return true
+}
+
+// LongDowntime names the downtime that no cell has, if rows expire.
+func (b *Baseline) LongDowntime() []cell.Untried {
+	if b.Expiring == nil {
+		return nil
+	}
+	return cell.NotTried("a downtime that is longer than rows stay in "+phrase.PlaceList(b.Expiring), "the program deletes them by their age, and each restart comes at once", "")
+}

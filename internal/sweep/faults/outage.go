@@ -1,0 +1,83 @@
+package faults
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// callOutageFault lets one write to a dependency fail at every attempt. All other calls work, so the program can log in and store a dead letter.
+// Refusing connections would show less, because a pool then waits.
+var callOutageFault = &Fault{
+	Name: cell.Outage, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "an outage began {}", Tried: "an outage of a dependency",
+	Owns: func(c cell.Cell) bool { return c.API != "produce" }, Applies: writesToDependency,
+	Cells: outageCells, Script: playOutage, Slow: true, Gentle: always, Breaks: damage, MayGiveUp: true,
+	AtRequest: &AtRequest{Moment: "an outage began for " + cell.TheProcess + " {}", Cells: outagesAtRequest, AtTrap: (*play.Requester).AwaitOutage},
+	Cause: func(e *cause.Evidence) *cause.Cause {
+		if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() || e.WasSkippedLater() || e.Rec.Life(e.Commit.Life).End == stage.Exited {
+			return nil
+		}
+		c := cause.GivesUp(e.Rec)
+		if c != nil {
+			c.Text = e.Missing() + ", and committed after several attempts had failed"
+		}
+		return c
+	},
+}
+
+func writesToDependency(l *cell.Load) bool { return l.AtCalls(cell.After, "", "", isWrite) != nil }
+
+func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
+
+// outageCells returns a cell for each dependency, at the first write of the first kind of record that has one.
+func outageCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
+	all = l.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(l))
+	all = slices.DeleteFunc(all, func(t cell.Trial) bool { return !t.Point.Call.Writes || t.API == stage.RegistryVariable })
+	for n := range l.Kinds {
+		for _, s := range ownSteps(l, n) {
+			if s.Topic == "" && s.Writes && !s.HasCells && s.Dependency != stage.RegistryVariable {
+				all = append(all, l.AtStep(&l.Kinds[n], s, cell.Before, cell.Outage, stage.Outage))
+			}
+		}
+	}
+	return firstOfEachDependency(all), nil
+}
+
+func firstOfEachDependency(all []cell.Trial) (first []cell.Trial) {
+	for _, t := range all {
+		if !slices.ContainsFunc(first, func(other cell.Trial) bool { return other.API == t.API }) {
+			first = append(first, t)
+		}
+	}
+	return first
+}
+
+// outagesAtRequest returns those of a process's cells that are at the load's request. The write of a consumer comes before that of a
+// handler, which can pass a failure on to its caller.
+func outagesAtRequest(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	var ofConsumer, others []cell.Trial
+	for _, part := range l.AtEachRequest() {
+		for _, t := range part.HitCalls(isEffect(part), cell.NewHit(cell.Before, cell.Outage, stage.Outage, "")) {
+			if t.IsAfterFetch {
+				ofConsumer = append(ofConsumer, t)
+			} else {
+				others = append(others, t)
+			}
+		}
+	}
+	all := firstOfEachDependency(append(ofConsumer, others...))
+	return slices.DeleteFunc(all, func(t cell.Trial) bool { return t.RequestIndex != l.Request.Index }), nil
+}
+
+func playOutage(p *play.Player) {
+	p.Begin()
+	p.Spring()
+	p.AwaitOutage()
+	p.AwaitGoal(pace.NextWave)
+	p.Finish()
+}

@@ -1,0 +1,61 @@
+package faults
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+)
+
+// shop has an API, and a worker that reads its topic and writes to a database.
+func shop() *cell.Load {
+	api := cell.Share{Process: "api", Instance: 1, Outputs: []string{"orders"}, Produces: 1}
+	worker := cell.Share{Process: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: cell.DynamicGroup, IsNew: true}
+	write := dependency.Point{Text: "INSERT INTO ledger", Writes: true, Instance: 3}
+	r := cell.RequestLoad{Label: "POST /", Route: "POST", Shares: []cell.Share{api, worker}, Calls: []cell.Calls{{Dependency: "DB", Points: []dependency.Point{write}}}}
+	second := r
+	second.Index, second.Route, second.Consuming = 1, "PUT", []string{write.Text}
+	r.Openers = map[int]*cell.RequestLoad{3: &r}
+	return &cell.Load{Requests: []cell.RequestLoad{r, second}}
+}
+
+func reasonFor(left []cell.Untried, what string) string {
+	if i := slices.IndexFunc(left, func(u cell.Untried) bool { return u.What == what }); i >= 0 {
+		return left[i].Why + left[i].Flag
+	}
+	return ""
+}
+
+func TestNewFaultIsNotForgotten(t *testing.T) {
+	old := table
+	defer func() { table = old }()
+	table = append(slices.Clip(table), &Fault{Name: "flood", Tried: "a flood"})
+	_, left := Plan(shop())
+	if why := reasonFor(left, "a flood"); !strings.HasPrefix(why, "worker gets such faults only if it reads the input") {
+		t.Errorf("in an application, the reason is %q", why)
+	}
+	_, left = Plan(&cell.Load{Records: 3, Inputs: []string{"orders"}})
+	if why := reasonFor(left, "a flood"); why != "the sweep has no such cell for the program" {
+		t.Errorf("in a service, the reason is %q", why)
+	}
+}
+
+func TestUntriedOfWorker(t *testing.T) {
+	trials, left := Plan(shop())
+	for _, what := range []string{gapsFault.Tried, deadLetterFault.Tried, handoverFault.Tried, FailedBrokers} {
+		if reasonFor(left, what) == "" {
+			t.Errorf("%q is not among %v", what, left)
+		}
+	}
+	var got []string
+	for _, trial := range trials {
+		if trial.Fault == FaultBacklog || trial.API == "DB" && trial.Fault == cell.Outage {
+			got = append(got, trial.Name())
+		}
+	}
+	if want := []string{"worker:start/before/backlog/first", "worker:DB/before/outage/PUT.1"}; !slices.Equal(got, want) {
+		t.Errorf("got the cells %q, want %q", got, want)
+	}
+}

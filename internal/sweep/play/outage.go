@@ -1,0 +1,56 @@
+package play
+
+import (
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file decides when the outage of a dependency is over.
+
+// AwaitOutage lets the outage last until the program has committed the record whose write fails.
+func (p *Player) AwaitOutage() {
+	if p.Failed() {
+		return
+	}
+	inputs := p.Trap.(stage.CallTrap).Call().Inputs
+	if len(inputs) == 0 && p.Rec.Aimed > 0 {
+		inputs = []int{p.Rec.Aimed - 1}
+	}
+	isOpen := func(v *stage.Snapshot) bool {
+		return len(inputs) == 0 || slices.ContainsFunc(inputs, func(input int) bool {
+			at := p.Stage.Input.Locations()[input]
+			return v.Inputs[at.Partition].Committed <= at.Offset
+		})
+	}
+	wasOpen := isOpen(p.Stage.Snapshot()) || p.Stage.Target == p.Stage.Reader && !p.Base.HasPolledTables() // a relay writes after the commit
+	p.outlast(func(v *stage.Snapshot) bool { return wasOpen && !isOpen(v) })
+}
+
+// AwaitOutage lets the outage last until a consumer has committed all records, or until a handler has responded and stays quiet.
+func (q *Requester) AwaitOutage() {
+	q.outlast(func(v *stage.Snapshot) bool {
+		if q.Trial.IsAfterFetch {
+			return q.Base.Pace.Commits && !isBehind(&v.State)
+		}
+		inFlight := q.current.begun
+		return (inFlight == nil || inFlight.isDone()) && v.Idle >= q.Spec.Timers.Flush
+	})
+}
+
+// outlast ends the outage when the program has passed the work or has exited, or when its time or its attempts are used up.
+func (p *Player) outlast(hasPassed func(*stage.Snapshot) bool) {
+	trap, began := p.Trap.(stage.CallTrap), time.Now()
+	lives := len(p.Stage.Target.Lives())
+	p.AwaitFor(p.Spec.Timers.Stalled, func(v *stage.Snapshot) bool {
+		return hasPassed(v) || len(p.Stage.Target.Lives()) > lives || trap.Hits() >= pace.MaxAttempts
+	})
+	trap.Release()
+	if !p.Failed() {
+		p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: "the outage is over after " + time.Since(began).Round(100*time.Millisecond).String()})
+	}
+	p.clock.restart()
+}
