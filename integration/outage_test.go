@@ -19,10 +19,10 @@ func TestDependencyOutage(t *testing.T) {
 func testDependencyOutage(t *testing.T, server sqlServer) {
 	t.Run("it gives up", func(t *testing.T) {
 		t.Parallel()
-		r := sweepCommand(t, nil, append(dependencyFlags(t, server, "sql-retries"), "--only", "outage"), service(t, "sql-retries", "gives-up"))
+		r := sweepCommand(t, nil, append(dependencyFlags(t, server, "sql-patient"), "--only", "outage"), service(t, "sql-patient", "gives-up"))
 		wantCells(t, r, 1, cell.Lost, `"o-02"`, "after several attempts had failed", "with a backoff")
 	})
-	for _, design := range []string{"sql-retries", "sql-inbox"} { // one waits, and the other exits
+	for _, design := range []string{"sql-patient", "sql-inbox"} { // one waits, and the other exits
 		t.Run(design, func(t *testing.T) {
 			needsAllPairs(t)
 			t.Parallel()

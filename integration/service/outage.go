@@ -7,9 +7,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The design sql-retries writes a row of the ledger for each order, and waits for a database that fails.
+// The design sql-patient writes a row of the ledger for each order, and waits for a database that fails.
 func init() {
-	designs["sql-retries"] = withDatabase(func() { handleOrders(func(_ *kgo.Client, o order) error { return bookPatiently(o) }) })
+	designs["sql-patient"] = withDatabase(func() { handleOrders(func(_ *kgo.Client, o order) error { return bookPatiently(o) }) })
 }
 
 // bookPatiently retries without a limit. With the bug gives-up, it skips the order after three attempts.
