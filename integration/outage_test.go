@@ -29,6 +29,12 @@ func testDependencyOutage(t *testing.T, server sqlServer) {
 			wantCells(t, sweepCommand(t, nil, append(dependencyFlags(t, server, design), "--only", "outage"), service(t, design, "")), 1, cell.ExactlyOnce)
 		})
 	}
+	t.Run("a status needs no flag", func(t *testing.T) {
+		needsAllPairs(t)
+		t.Parallel()
+		flags := append(dependencyFlags(t, nil, "payments"), "--dependency", "DATABASE_URL="+newDatabase(t, server, "api.sql"), "--only", "PAYMENTS_URL/before/outage")
+		wantCells(t, sweepCommand(t, nil, flags, service(t, "charges-or-fails", "")), 1, cell.GivenUp, "FAILED")
+	})
 	t.Run("a dead letter is not forbidden", func(t *testing.T) {
 		skipOnMySQL(t, server)
 		needsAllPairs(t)

@@ -33,6 +33,7 @@ type CellResult struct {
 	Output      string          `json:"output"`                 // the end of what the program printed
 	FirstOutput string          `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
+	outlasted bool                 // see Recording.OutlastedOutage
 	compared  bool                 // the outcome is that of the comparison
 	sequel    string               // see Recording.Sequel
 	sightings []Bug                // the bugs of each run
@@ -56,7 +57,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	c := CellResult{
 		Cell: r.Cell, Call: faults.CallOf(&b.Load, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
 		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, strays: v.Strays, compared: v.Compared,
-		followUps: faults.FollowUpsOf(r, b), sequel: r.Sequel(),
+		followUps: faults.FollowUpsOf(r, b), sequel: r.Sequel(), outlasted: r.OutlastedOutage,
 	}
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)

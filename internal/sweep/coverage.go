@@ -61,6 +61,14 @@ func notReached(cells []CellResult) (left []cell.Untried) {
 	return left
 }
 
+// longerOutage says so if the program has retried to the end of an outage, because it may give up later.
+func longerOutage(cells []CellResult) []cell.Untried {
+	if !slices.ContainsFunc(cells, func(c CellResult) bool { return c.outlasted }) {
+		return nil
+	}
+	return cell.NotTried("a longer outage", "the program was still retrying when the outage ended", "--disturb")
+}
+
 // leftOut returns the trials of a plan that do not run, apart from those at later requests.
 func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untried) {
 	deselected := 0

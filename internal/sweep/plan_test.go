@@ -63,7 +63,7 @@ func TestCheckPattern(t *testing.T) {
 
 func TestCellsOnRequest(t *testing.T) {
 	for only, want := range map[string][]string{
-		"end_txn/after/*/*": {"end_txn/after/kill/first"}, "end_txn/after/*/last": {"end_txn/after/kill/last"},
+		"offset_commit/after/k*/*": {"offset_commit/after/kill/first"}, "end_txn/after/*/last": {"end_txn/after/kill/last", "end_txn/after/error/last", "end_txn/after/disconnect/last"},
 		"input/*/disturb": {"input/before/disturb/first"}, "aborted": {"input/before/aborted/first"},
 	} {
 		s := Selection{Only: []string{only}}

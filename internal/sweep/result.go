@@ -96,7 +96,7 @@ func (r *Result) list(b *baseline.Baseline, trials []cell.Trial) {
 
 // conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
 func (r *Result) conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
-	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, b.LongDowntime()))
+	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, longerOutage(r.Cells), b.LongDowntime()))
 	if r.replayed {
 		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
 	}

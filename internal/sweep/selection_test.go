@@ -23,7 +23,7 @@ func TestPatternsOfApplications(t *testing.T) {
 			t.Errorf("%s: matches is not %t, or %v", pattern, want, err)
 		}
 	}
-	for _, pattern := range []string{"relay", "relay:kill", "api:kil", "backlog", "produce/after/kill/first", "OTHER/after/kill/POST-orders.1"} {
+	for _, pattern := range []string{"relay", "relay:kill", "api:kil", "gaps", "produce/after/kill/first", "OTHER/after/kill/POST-orders.1"} {
 		if CheckPattern(p, pattern) == nil {
 			t.Errorf("%s is accepted", pattern)
 		}

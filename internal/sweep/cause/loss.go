@@ -195,19 +195,24 @@ func (e *Evidence) passedInRetryTopic() *Cause {
 	}
 }
 
-// minAttempts is the number of failed calls that shows a program's own retries.
-const minAttempts = 2
+const (
+	minAttempts    = 2  // failed calls that show a program's own retries
+	springAttempts = 10 // of Spring Kafka's default error handler, for each record
+)
 
 // GivesUp returns the cause of a loss in an outage, without its text. It is nil if the program has not tried again.
 func GivesUp(r *recording.Recording) *Cause {
 	if r.Cell.Fault != cell.Outage || len(r.FailedCalls) < minAttempts {
 		return nil
 	}
-	return &Cause{
+	c := &Cause{
 		Mistake: CommitsPastFailure, Reach: AtThisFault, Mark: "after the last attempt",
-		Advice: "an outage outlasts a few attempts: retry with a backoff and without a limit, or exit or write a dead letter after the last one. " +
-			"Spring Kafka skips a record after ten attempts, unless its DefaultErrorHandler has a BackOff without a limit or a DeadLetterPublishingRecoverer",
+		Advice: "an outage outlasts a few attempts: retry with a backoff and without a limit, or exit or write a dead letter after the last one",
 	}
+	if len(r.FailedCalls)%springAttempts == 0 {
+		c.Advice += ". Spring Kafka skips a record after ten attempts, unless its DefaultErrorHandler has a BackOff without a limit or a DeadLetterPublishingRecoverer"
+	}
+	return c
 }
 
 // DropsBatchAdvice is for a consumer that loses good records together with a bad one.

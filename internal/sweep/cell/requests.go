@@ -156,6 +156,9 @@ func AtProduce(h Hit) func(*Load) ([]Trial, []Untried) {
 
 // HitWork returns a cell that holds the first write of a consumer.
 func (l *Load) HitWork(what, fault string) ([]Trial, []Untried) {
+	if l.Share.FirstWork == nil && l.AtCalls(After, "", "", func(_ *Calls, p dependency.Point) bool { return p.Writes }) != nil {
+		return nil, NotTried(what+l.OfProcess(), "it writes before the response, so its consumer cannot be told from its handler", "")
+	}
 	if l.Share.FirstWork == nil {
 		return nil, NotTried(what+l.OfProcess(), "the sweep sees none of its writes", "--dependency")
 	}

@@ -18,7 +18,7 @@ func backlogAtRequest(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 	writesInput := slices.ContainsFunc(own.Outputs, func(topic string) bool { return slices.Contains(own.Inputs, topic) })
 	switch what := "a backlog" + l.OfProcess(); {
 	case len(r.Shares) < 2 || l.FixedAddress || writesInput || r.First != nil && r.FirstWriter().Instance == own.Instance:
-		return nil, cell.NotTried(what, "its records are not written while it is down", "")
+		return nil, cell.NotTried(what, "the same process writes those records, or takes the request", "")
 	case l.Commits+l.TxnCommits == 0:
 		return nil, cell.NotTried(what, whyNoCommit(l), "")
 	}

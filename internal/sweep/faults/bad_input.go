@@ -26,7 +26,7 @@ func badInputFault(name string, value []byte) *Fault {
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Trouble: cell.TroubleInput,
 		Aim: baseline.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Gentle: always, Breaks: losses,
-		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what, Cells: badRecordCells(name), Before: func(q *play.Requester) { q.InjectBad(value) }},
+		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.Requester) { q.InjectBad(value) }},
 		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 			switch {
 			case l.Records == 0:

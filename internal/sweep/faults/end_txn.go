@@ -10,7 +10,7 @@ import (
 
 var (
 	// Kafka reports any exception of the append to its transaction log with this code, and does not take the append back.
-	endTxnErrorFault      = unknownCommitFault("error", "error UNKNOWN_SERVER_ERROR", "an error came although an EndTxn had worked")
+	endTxnErrorFault      = unknownCommitFault("error", "error UNKNOWN_SERVER_ERROR", "an EndTxn worked, and returned an error")
 	endTxnDisconnectFault = unknownCommitFault(cell.Disconnect, "disconnect", "the response to an EndTxn was lost")
 )
 

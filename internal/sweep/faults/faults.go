@@ -161,7 +161,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 // RulesOf returns how a cell is judged.
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
-	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Load, c)), Trouble: f.Trouble}
+	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Load, c)), Trouble: f.Trouble, MayGiveUp: f.MayGiveUp}
 	if b.Service {
 		rules.Aim, rules.Cause, rules.Judge, rules.IsGentle, rules.Breaks = f.Aim, f.Cause, f.Judge, f.IsGentle(c), f.Breaks
 	}

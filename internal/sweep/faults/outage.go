@@ -2,6 +2,7 @@ package faults
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -34,7 +35,7 @@ func writesToDependency(l *cell.Load) bool { return l.AtCalls(cell.After, "", ""
 
 func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
 
-// outageCells returns a cell for each dependency, at the first write of the first kind of record that has one.
+// outageCells returns a cell for each dependency, at a write of the first kind of record that has one.
 func outageCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 	all = l.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(l))
 	all = slices.DeleteFunc(all, func(t cell.Trial) bool { return !t.Point.Call.Writes || t.API == stage.RegistryVariable })
@@ -45,10 +46,20 @@ func outageCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 			}
 		}
 	}
-	return firstOfEachDependency(all), nil
+	return firstOfEachDependency(l, all), nil
 }
 
-func firstOfEachDependency(all []cell.Trial) (first []cell.Trial) {
+// firstOfEachDependency prefers a write with a word of its record, and then one that is no DELETE. Any other may be housekeeping, whose
+// failure the program ignores. The write of a consumer comes before that of a handler, which can pass a failure on to its caller.
+func firstOfEachDependency(l *cell.Load, all []cell.Trial) (first []cell.Trial) {
+	rank := func(t cell.Trial) int {
+		hasWord := slices.ContainsFunc(l.Kinds, func(k cell.Kind) bool {
+			return slices.ContainsFunc(k.Steps, func(s cell.Step) bool { return s.Of > 0 && s.IsHitBy(t) })
+		})
+		isStored := !strings.HasPrefix(strings.ToLower(t.Point.Call.Text), "delete")
+		return slices.Index([]bool{t.IsAfterFetch && isStored, hasWord, isStored, true}, true)
+	}
+	slices.SortStableFunc(all, func(a, b cell.Trial) int { return rank(a) - rank(b) })
 	for _, t := range all {
 		if !slices.ContainsFunc(first, func(other cell.Trial) bool { return other.API == t.API }) {
 			first = append(first, t)
@@ -57,20 +68,13 @@ func firstOfEachDependency(all []cell.Trial) (first []cell.Trial) {
 	return first
 }
 
-// outagesAtRequest returns those of a process's cells that are at the load's request. The write of a consumer comes before that of a
-// handler, which can pass a failure on to its caller.
+// outagesAtRequest returns those of a process's cells that are at the load's request.
 func outagesAtRequest(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-	var ofConsumer, others []cell.Trial
+	var all []cell.Trial
 	for _, part := range l.AtEachRequest() {
-		for _, t := range part.HitCalls(isEffect(part), cell.NewHit(cell.Before, cell.Outage, stage.Outage, "")) {
-			if t.IsAfterFetch {
-				ofConsumer = append(ofConsumer, t)
-			} else {
-				others = append(others, t)
-			}
-		}
+		all = append(all, part.HitCalls(isEffect(part), cell.NewHit(cell.Before, cell.Outage, stage.Outage, ""))...)
 	}
-	all := firstOfEachDependency(append(ofConsumer, others...))
+	all = firstOfEachDependency(l, all)
 	return slices.DeleteFunc(all, func(t cell.Trial) bool { return t.RequestIndex != l.Request.Index }), nil
 }
 

@@ -21,7 +21,7 @@ const faultRetryTopic = "retry-topic"
 // retryTopicFault fails a call of two records, so that they go to a retry topic, and holds the second call of the earlier one. If a commit
 // in that topic passes the record meanwhile, the program is killed, and the call is dropped.
 var retryTopicFault = &Fault{
-	Name: faultRetryTopic, Trouble: cell.TroubleStop, Needs: cell.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry",
+	Name: faultRetryTopic, Trouble: cell.TroubleStop, Needs: cell.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry", Untried: "a retry topic",
 	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(l *cell.Load) bool { return l.Reads() && writesToDependency(l) },
 	Gentle: always, Breaks: losses,
 	// A retry topic changes the order of the work, and with it fields such as a running total. With Compare, those are not judged.

@@ -19,6 +19,8 @@ var sigtermFault = &Fault{
 	Applies: func(l *cell.Load) bool { return l.Reads() || produces(l) },
 	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
 		switch {
+		case !l.Has(cell.NeedsInput) && !l.Reads() && produces(l):
+			return nil, cell.NotTried("SIGTERM"+l.OfProcess(), noReader, "")
 		case !l.Has(cell.NeedsInput):
 			return nil, nil
 		case l.Records == 0:

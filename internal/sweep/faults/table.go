@@ -43,6 +43,8 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 	return all, slices.Concat(left, l.OperationsLeftOut(), leftForAll(l), omitted(l, isAnswered))
 }
 
+const noReader = "it does not read the input"
+
 // leftForAll returns what no process has the needs for.
 func leftForAll(l *cell.Load) (left []cell.Untried) {
 	if l.Requests != nil {
@@ -50,7 +52,7 @@ func leftForAll(l *cell.Load) (left []cell.Untried) {
 	}
 	for _, s := range l.Shares[min(1, len(l.Shares)):] {
 		if len(s.Inputs) == 0 { // omitted has those of a consumer
-			left = append(left, cell.Untried{What: "a second instance of " + s.Process, Why: "it does not read the input"})
+			left = append(left, cell.Untried{What: "a second instance of " + s.Process, Why: noReader})
 		}
 	}
 	return left

@@ -25,7 +25,7 @@ type ruled struct {
 }
 
 // ruleOn rules on each difference of some findings, and on some wrong fields. run has the acts of the recording, and may be nil.
-func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, findings []compare.Finding, fields []compare.Difference) (all []ruled, notes []baseline.Note) {
+func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []ruled, notes []baseline.Note) {
 	var differences []compare.Difference
 	for i := range findings {
 		differences = append(differences, findings[i].Differences()...)
@@ -37,7 +37,7 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, findin
 	}
 	for n, d := range differences {
 		x := exhibit{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
-		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d), heldIn(d.Holder))
+		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d, fault.MayGiveUp), heldIn(d.Holder))
 		x.couldRepeat = x.mayRepeat && d.Kind == compare.WrongValue && (n >= cause.MaxSuspects || couldRepeat(r, run, b, d))
 		e := x.excuse()
 		if e == nil && d.Kind != compare.WrongValue {
@@ -79,9 +79,10 @@ type status struct {
 	isNamed bool // by the user
 }
 
-// covering returns the excuse for a difference of the record, or nil. Only the user's name for a status excuses more than the fields beside it.
-func (s status) covering(d compare.Difference) *excuse {
-	if s.excuse == nil || d.Means == compare.Duplicated || !s.isNamed && (!d.IsOwn || d.Sink != s.sink) {
+// covering returns the excuse for a difference of the record, or nil. A status excuses more than the fields beside it only
+// if the user has named it, or if the fault may make a correct program give up.
+func (s status) covering(d compare.Difference, mayGiveUp bool) *excuse {
+	if s.excuse == nil || d.Means == compare.Duplicated || !s.isNamed && !mayGiveUp && (!d.IsOwn || d.Sink != s.sink) {
 		return nil
 	}
 	return s.excuse

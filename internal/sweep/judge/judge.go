@@ -223,7 +223,7 @@ func Explain(c *Ruling, r *recording.Recording, b *baseline.Baseline, fault *Rul
 		return nil
 	}
 	run := story.NewRun(r.Acts, &r.Trace)
-	groups, notes := ruleOn(r, run, b, findings, fields)
+	groups, notes := ruleOn(r, run, b, fault, findings, fields)
 	c.Notes, c.Strays = append(c.Notes, notes...), b.Reference.NewSinks(r.Outputs)
 	for _, g := range groups {
 		if g.Kind == compare.Waiting {

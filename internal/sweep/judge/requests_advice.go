@@ -68,7 +68,7 @@ func (h *hearing) cureForConsumer(request int, w writer) cause.Cause {
 	case !hasGroup:
 		return w.cure(cause.BeginsLate, cause.JoinGroup)
 	case h.beganLate(w):
-		return w.cure(cause.BeginsLate, "set auto.offset.reset=earliest: the group had no commit yet, so the next process began after the record")
+		return w.cure(cause.BeginsLate, "set auto.offset.reset=earliest: the group had no commit yet, so the process began after the record")
 	case h.wasFetchedAgain(request, w):
 		return w.cure(cause.MarksBeforeWork, "the record came again and was skipped: store the mark that it is handled in the same transaction as all of its work")
 	}

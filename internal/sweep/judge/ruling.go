@@ -20,8 +20,9 @@ type Rules struct {
 	Cause func(*cause.Evidence) *cause.Cause                       // that is special to the fault; it may be nil, or return nil
 	Judge func(*recording.Recording, *baseline.Baseline) []Problem // in place of the comparison; it may be nil
 
-	IsGentle bool
-	Breaks   []cell.Outcome // a gentle cell; if it is nil, all may
+	MayGiveUp bool // the fault outlasts the retries of a correct program
+	IsGentle  bool
+	Breaks    []cell.Outcome // a gentle cell; if it is nil, all may
 }
 
 // A Ruling is what one run of a cell shows, before any flag or earlier report allows a problem.

@@ -51,7 +51,8 @@ func (p *Player) learnHabits(closed func() string) {
 		}
 		at := p.situation(pace.KnownHabits, v)
 		at.Start.SinceHabit, at.Start.SinceSign, at.Start.IsSilent, at.Start.IsClosed = time.Since(changed), time.Since(active), isSilent, missing != ""
-		return p.next(at) == pace.Done
+		mayBeBusy := time.Since(changed) < t.Stalled
+		return p.next(at) == pace.Done && !(mayBeBusy && slices.ContainsFunc(s.Processes(), (*stage.Instance).HasBecomeBusy))
 	})
 	waited := time.Since(began).Round(time.Second)
 	switch {

@@ -41,14 +41,17 @@ func (q *Requester) AwaitOutage() {
 	})
 }
 
-// outlast ends the outage when the program has passed the work or has exited, or when its time or its attempts are used up.
+// outlast ends the outage when the program has passed the work or has exited, or when its time or its attempts are used up. It also waits
+// for a silence, because a timer may commit the record while the program still tries.
 func (p *Player) outlast(hasPassed func(*stage.Snapshot) bool) {
 	trap, began := p.Trap.(stage.CallTrap), time.Now()
 	lives := len(p.Stage.Target.Lives())
-	p.AwaitFor(p.Spec.Timers.Stalled, func(v *stage.Snapshot) bool {
-		return hasPassed(v) || len(p.Stage.Target.Lives()) > lives || trap.Hits() >= pace.MaxAttempts
-	})
+	isOver := func(v *stage.Snapshot) bool {
+		return hasPassed(v) && v.Idle >= p.Spec.Timers.Quiet || len(p.Stage.Target.Lives()) > lives
+	}
+	v := p.AwaitFor(p.Spec.Timers.Stalled, func(v *stage.Snapshot) bool { return isOver(v) || trap.Hits() >= pace.MaxAttempts })
 	trap.Release()
+	p.Rec.OutlastedOutage = !p.Failed() && !isOver(v) && trap.Hits() > 1
 	if !p.Failed() {
 		p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: "the outage is over after " + time.Since(began).Round(100*time.Millisecond).String()})
 	}

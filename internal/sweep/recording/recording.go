@@ -41,6 +41,8 @@ type Recording struct {
 	KilledAfter time.Duration `json:",omitempty"` // the SIGTERM that is the fault of the cell, because the process had not ended
 	Failing     *trace.Streak `json:",omitempty"` // the error that the program kept getting when the sweep ended it
 
+	OutlastedOutage bool `json:",omitempty"` // the program was still trying when the outage of a dependency ended
+
 	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
 
 	Aimed       int  `json:",omitempty"` // 1 + the input record that the fault was aimed at; 0 for none

@@ -43,6 +43,15 @@ func (in *Instance) LastBusy() (at time.Time, known bool) {
 	return w.busy, !w.unknown
 }
 
+// HasBecomeBusy reports whether the process has used the processor since the last look of LastBusy.
+func (in *Instance) HasBecomeBusy() bool {
+	if !in.IsAlive() {
+		return false
+	}
+	u, _ := in.group.Usage()
+	return u.CPU-in.watch.cpu > pace.BusyCPU
+}
+
 // isCrowded reports whether the machine gives a process only a part of the processor time that it wants.
 func (in *Instance) isCrowded() bool {
 	machine, ok := in.commands.machine.(interface{ IsCrowded() bool })

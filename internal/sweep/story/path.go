@@ -130,7 +130,9 @@ func (p *Path) CommitsEarly() bool {
 	late := p.Find(func(s *Step) bool {
 		return s.ToSink && s.Life == commit.Life && s.Settled > commit.Seconds && s.Settled != commit.Ended
 	})
-	if late == nil || p.Find(func(s *Step) bool { return s.ToSink && s.Took && s.Settled <= commit.Seconds }) != nil {
+	if late == nil || p.Find(func(s *Step) bool {
+		return s.ToSink && s.Took && (s.Settled <= commit.Seconds || s.Settled == commit.Ended)
+	}) != nil {
 		return false
 	}
 	isCall := func(s *Step) bool { return s.Role == Request && s.Kind == trace.Called && s.Writes }
