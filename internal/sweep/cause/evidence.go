@@ -152,6 +152,10 @@ func (e *Evidence) findWriter(run *story.Run) {
 	if len(naming) == 0 || len(naming) == 1 && naming[0] == e.record && !x.Mentions(e.record, row) {
 		naming = append(naming, others...)
 	}
+	if aimed := e.Rec.Aimed - 1; slices.Contains(naming, aimed) && isWrittenAfterFailure(e.follow(run, aimed)) { // a key may have dropped the repeats of others
+		e.record, e.Shown = aimed, compare.WrongValue
+		return
+	}
 	for _, input := range naming {
 		path, usual := e.follow(run, input)
 		hasFailed := path.Find(func(s *story.Step) bool { return s.ToSink && s.Failed() }) != nil

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -47,7 +48,7 @@ func badInputFault(name string, value []byte) *Fault {
 			p.Finish()
 		},
 		Cause: func(e *cause.Evidence) *cause.Cause {
-			if e.Commit == nil || e.CommitsEarly() || e.Rec.Life(e.Commit.Life).End == stage.Exited {
+			if e.Commit == nil || e.CommitsEarly() || slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Life(life).End == stage.Exited }) {
 				return nil
 			}
 			return &cause.Cause{

@@ -24,9 +24,10 @@ var callOutageFault = &Fault{
 			return nil
 		}
 		c := cause.GivesUp(e.Rec)
-		if c != nil {
-			c.Text = e.Missing() + ", and committed after several attempts had failed"
+		if c == nil || e.Commit.Seconds < e.Rec.FailedCalls[0].Seconds {
+			return nil
 		}
+		c.Text = e.Missing() + ", and committed after several attempts had failed"
 		return c
 	},
 }
