@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -23,6 +24,9 @@ func amountsOf(row Fields) map[string]float64 {
 }
 
 func amountIn(value string) (float64, bool) {
+	if n, err := strconv.ParseUint(value, 10, 53); err == nil { // the usual case needs no regular expression
+		return float64(n), true
+	}
 	found := numbers([]byte(value[strings.LastIndexByte(value, '=')+1:]))
 	if len(found) != 1 || math.IsInf(found[0], 0) {
 		return 0, false
@@ -194,19 +198,19 @@ func (s sample) copiesAmount(path string) bool {
 
 // followsInput reports whether each value of a field is a copy from its own input record, or a multiple of one of its numbers.
 func followsInput(path string, samples []sample) bool {
-	var values []string
+	values := make([]string, 0, len(samples))
 	for _, s := range samples {
 		values = append(values, s.values...)
 	}
-	values = slices.Compact(slices.Sorted(slices.Values(values)))
+	slices.Sort(values)
+	values = slices.Compact(values)
 	if len(values) < minFollowing { // the few outputs of a rare handler
 		return len(samples) > 0 && len(samples) < minFollowing && !slices.ContainsFunc(samples, func(s sample) bool { return !s.copiesAmount(path) })
 	} else if arePositions(values) { // only an equal name tells a copy from a sequence number
 		return !slices.ContainsFunc(samples, func(s sample) bool { return len(s.values) > 1 || !s.hasNamesake(path) })
 	}
 	isNoCopy := func(s sample) bool {
-		own := slices.Collect(maps.Values(s.input))
-		return slices.ContainsFunc(s.values, func(value string) bool { return !slices.Contains(own, value) })
+		return slices.ContainsFunc(s.values, func(value string) bool { return mostWith([]Fields{s.input}, value) == 0 })
 	}
 	if !slices.ContainsFunc(samples, isNoCopy) {
 		return true

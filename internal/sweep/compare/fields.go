@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"encoding/hex"
 	"encoding/json"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 )
@@ -84,18 +84,40 @@ func (f fieldReader) addText(path, value string, depth int) {
 
 // addJSON adds an object or an array, and reports whether the text is one.
 func (f fieldReader) addJSON(path, content string, depth int) bool {
-	data := bytes.TrimSpace([]byte(content))
-	if len(data) == 0 || data[0] != '{' && data[0] != '[' || !json.Valid(data) {
+	content = strings.TrimSpace(content)
+	if content == "" || content[0] != '{' && content[0] != '[' {
 		return false
 	}
-	var value any
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.UseNumber()
-	if d.Decode(&value) != nil {
-		return false
+	value, isJSON := decodeJSON(content)
+	if isJSON {
+		f.add(path, value, depth)
 	}
-	f.add(path, value, depth)
-	return true
+	return isJSON
+}
+
+// A jsonDecoder is reused, because a new one allocates more than a small record has.
+type jsonDecoder struct {
+	input   bytes.Buffer
+	decoder *json.Decoder
+}
+
+var jsonDecoders = sync.Pool{New: func() any {
+	d := &jsonDecoder{}
+	d.decoder = json.NewDecoder(&d.input)
+	d.decoder.UseNumber()
+	return d
+}}
+
+func decodeJSON(content string) (value any, isJSON bool) {
+	d := jsonDecoders.Get().(*jsonDecoder)
+	d.input.Reset()
+	d.input.WriteString(content)
+	isJSON = json.Valid(d.input.Bytes())
+	if isJSON && d.decoder.Decode(&value) != nil { // the decoder keeps that error
+		return nil, false
+	}
+	jsonDecoders.Put(d)
+	return value, isJSON
 }
 
 func (f fieldReader) add(path string, value any, depth int) {
@@ -104,7 +126,12 @@ func (f fieldReader) add(path string, value any, depth int) {
 	}
 	switch v := value.(type) {
 	case map[string]any:
-		for _, name := range slices.Sorted(maps.Keys(v)) {
+		names := make([]string, 0, len(v))
+		for name := range v {
+			names = append(names, name)
+		}
+		slices.Sort(names)
+		for _, name := range names {
 			f.add(path+"."+name, v[name], depth+1)
 		}
 	case []any:

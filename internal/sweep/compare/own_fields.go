@@ -107,8 +107,7 @@ func valuesOf(rows []Fields, path string) (values []string) {
 
 // roleOf also reports whether another run without faults agrees on the field.
 func (o *ownFields) roleOf(path string, inputs []Fields, other [][]Fields) (_ Role, agree bool) {
-	var samples []sample
-	var all []string
+	samples, all := make([]sample, 0, len(o.want)), make([]string, 0, len(o.want))
 	for i, rows := range o.want {
 		values := valuesOf(rows, path)
 		if !slices.Equal(values, valuesOf(other[i], path)) {
@@ -120,7 +119,8 @@ func (o *ownFields) roleOf(path string, inputs []Fields, other [][]Fields) (_ Ro
 		}
 	}
 	role := RoleOf(path, all, o.rules.Clock)
-	all = slices.Compact(slices.Sorted(slices.Values(all)))
+	slices.Sort(all)
+	all = slices.Compact(all)
 	switch {
 	case role == Time:
 	case o.words.tier != shared && followsInput(path, samples):

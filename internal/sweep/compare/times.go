@@ -77,6 +77,9 @@ func (c Clock) withoutTimes(s string) string {
 	if len(s) < len("1:00") || !strings.ContainsAny(s, "0123456789") {
 		return s
 	}
+	if !timeText().MatchString(s) && !timeNumber().MatchString(s) && !packedDate().MatchString(s) { // each replacement would copy the text
+		return s
+	}
 	if c.IsInput != nil && len(s) >= len(time.DateOnly) && timeText().FindString(s) == s && c.IsInput(s) {
 		return s
 	}
