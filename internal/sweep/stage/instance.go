@@ -217,7 +217,7 @@ func (in *Instance) Stop(grace time.Duration) (killedAfter time.Duration) {
 	in.Resume()
 	in.Measure()
 	if in.isSaving() {
-		grace = max(grace, maxSaving)
+		grace = max(grace, savingTime(time.Since(in.started)))
 	}
 	ctx, cancel := context.WithTimeout(in.status.Context(), grace)
 	defer cancel()

@@ -27,8 +27,10 @@ const (
 	quietArchive  = "-Xlog:cds=off -Xlog:cds+dynamic=off"
 )
 
-// maxSaving is how long a JVM may take to write its archive.
-const maxSaving = 30 * time.Second
+// savingTime returns how long a JVM may take to write its archive. It grows with the time that the JVM has run, because on a busy machine both are slow.
+func savingTime(life time.Duration) time.Duration {
+	return min(max(30*time.Second, 3*life), 10*time.Minute)
+}
 
 // A Tuning has the settings that the runs of a sweep share. A nil one sets nothing. It is safe for concurrent use.
 type Tuning struct {
@@ -218,7 +220,7 @@ func (in *Instance) isSaving() bool {
 }
 
 func (in *Instance) save() {
-	ctx, cancel := context.WithTimeout(in.status.Context(), maxSaving)
+	ctx, cancel := context.WithTimeout(in.status.Context(), savingTime(time.Since(in.started)))
 	defer cancel()
 	hasEnded := in.group.Terminate(ctx)
 	in.endTuning(!hasEnded, false)
