@@ -22,6 +22,17 @@ func (p *Player) isBusy(in *stage.Instance) bool {
 	return time.Since(busy) < p.Spec.Timers.Polls
 }
 
+// waitsForWork reports whether a process listens or fetches. Its loop then needs some CPU time even without work.
+func waitsForWork(h stage.Habits) bool { return h.Ports > 0 || len(h.Topics) > 0 }
+
+// isStillStarting is isBusy without the CPU time that a process needs to wait for work.
+func (p *Player) isStillStarting(in *stage.Instance, h stage.Habits) bool {
+	if waitsForWork(h) {
+		return time.Since(in.LastComputing()) < p.Spec.Timers.Polls
+	}
+	return p.isBusy(in)
+}
+
 // learnHabits waits until all processes are idle, and records what they have done. closed returns an address at which the application
 // should listen and does not, or "".
 func (p *Player) learnHabits(closed func() string) {
@@ -42,7 +53,7 @@ func (p *Player) learnHabits(closed func() string) {
 			isJoining := len(life.Members) > 0 && life.Assigned == 0
 			isLogging := (h.Count() == 0 || missing != "" || !v.Ready) && time.Since(in.LastLog()) < t.Polls
 			isComputing := !mayDoMore && in.IsComputing() && time.Since(changed) < p.busyLimit() && !p.isAtWork(in, h)
-			if mayDoMore && (p.isBusy(in) || isJoining || s.WaitsForDatabase(in)) || isComputing || isLogging || life.Joining > 0 {
+			if mayDoMore && (p.isStillStarting(in, h) || isJoining || s.WaitsForDatabase(in)) || isComputing || isLogging || life.Joining > 0 {
 				active = time.Now()
 			}
 		}
@@ -51,8 +62,10 @@ func (p *Player) learnHabits(closed func() string) {
 		}
 		at := p.situation(pace.KnownHabits, v)
 		at.Start.SinceHabit, at.Start.SinceSign, at.Start.IsSilent, at.Start.IsClosed = time.Since(changed), time.Since(active), isSilent, missing != ""
-		mayBeBusy := time.Since(changed) < t.Stalled
-		return p.next(at) == pace.Done && !(mayBeBusy && slices.ContainsFunc(s.Processes(), (*stage.Instance).HasBecomeBusy))
+		hasBecomeBusy := func(in *stage.Instance) bool {
+			return time.Since(changed) < t.Stalled && !waitsForWork(survey.Habits[in.Name]) && in.CPUSinceLook() > pace.BusyCPU
+		}
+		return p.next(at) == pace.Done && !slices.ContainsFunc(s.Processes(), hasBecomeBusy)
 	})
 	waited := time.Since(began).Round(time.Second)
 	switch {

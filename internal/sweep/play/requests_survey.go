@@ -196,7 +196,11 @@ func (q *Requester) exchangeAlone(i int, g pace.Goal, assess func(*pace.Situatio
 }
 
 func (q *Requester) concludeAlone() {
-	q.lookLast()
+	if q.Failed() {
+		return
+	}
+	q.Stage.Outputs.PollLast() // lookLast would wait for the connections of processes that still run
+	q.Rec.Outputs = q.Stage.Outputs.Look()
 	if q.Failed() {
 		return
 	}

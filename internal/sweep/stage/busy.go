@@ -43,13 +43,19 @@ func (in *Instance) LastBusy() (at time.Time, known bool) {
 	return w.busy, !w.unknown
 }
 
-// HasBecomeBusy reports whether the process has used the processor since the last look of LastBusy.
-func (in *Instance) HasBecomeBusy() bool {
+// LastComputing is LastBusy for more than a process needs to wait for work.
+func (in *Instance) LastComputing() time.Time {
+	in.LastBusy()
+	return in.watch.computing
+}
+
+// CPUSinceLook returns the CPU time that the process has used since the last look of LastBusy.
+func (in *Instance) CPUSinceLook() time.Duration {
 	if !in.IsAlive() {
-		return false
+		return 0
 	}
 	u, _ := in.group.Usage()
-	return u.CPU-in.watch.cpu > pace.BusyCPU
+	return u.CPU - in.watch.cpu
 }
 
 // isCrowded reports whether the machine gives a process only a part of the processor time that it wants.
@@ -60,8 +66,7 @@ func (in *Instance) isCrowded() bool {
 
 // IsComputing reports whether the process has used much of the processor in one of the last two looks.
 func (in *Instance) IsComputing() bool {
-	in.LastBusy()
-	return in.IsAlive() && time.Since(in.watch.computing) < 2*pace.BusyInterval+pace.SlowTick
+	return time.Since(in.LastComputing()) < 2*pace.BusyInterval+pace.SlowTick && in.IsAlive()
 }
 
 // maxLineShapes is the number of different lines of one process that count as new, and maxLineShape the bytes of each that count.
