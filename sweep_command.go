@@ -65,6 +65,7 @@ type Program struct {
 	Wait     time.Duration // for outputs that come late
 	Forbid   []string      // the notes that fail the test
 	FailFast bool          // end at the first cell that breaks twice
+	Quick    bool          // run only the cells that find most
 
 	Baseline string // the file with the JSON report of an earlier sweep; only new bugs fail the test
 	Report   string // a file that gets the report: JSON for .json, JUnit for .xml, a page for .html, else text
@@ -195,8 +196,10 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,
 		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
+	selection := c.Selection
+	selection.Quick = p.Quick
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{
-		Program: program, Selection: c.Selection, Forbid: p.Forbid, FailFast: p.FailFast,
+		Program: program, Selection: selection, Forbid: p.Forbid, FailFast: p.FailFast,
 		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel,
 		PlainStarts: p.PlainStarts,
 	}}

@@ -93,7 +93,10 @@ func (t *table) addServices() {
 	if *earlier == "" {
 		return
 	}
-	t.against("sweep of the Python service", service)
+	old := t.sweep(*earlier, 0, service)
+	t.add("sweep of the Python service, against the earlier release: s", m.wall, old.wall)
+	t.add("the same: s for each cell", m.wall/float64(len(m.Cells)), old.wall/float64(len(old.Cells)))
+	t.add("the same: CPU s for each cell of the service", m.cpuForEachCell(), old.cpuForEachCell())
 	t.against("its kills, rebalance, SIGTERM and backlog", append(slices.Clone(oneInstance), service...))
 	transactional := []string{"--input", "orders=examples/billing/orders.jsonl", "--", filepath.Join(t.dir, "service"), "txn", "{dir}", "new-transactional-id"}
 	t.against("sweep of a service with a new transactional id at each start", transactional)
@@ -107,7 +110,10 @@ func (t *table) addShop(database *url.URL) {
 	if *earlier == "" {
 		return
 	}
-	t.compare("the Python application, against the earlier release", m, t.sweep(*earlier, 0, right))
+	old := t.sweep(*earlier, 0, right)
+	t.compare("the Python application, against the earlier release", m, old)
+	t.add("the same with `--topic`: s until the first cell", t.sweep(t.binary, 0, append(right, "--topic", "orders", "--only", "api:fatal")).firstCell, old.firstCell)
+	t.compareQuick(t.sweep(t.binary, 0, append(right, "--quick")), old)
 	t.add("its wrong version, until the first bug is printed: s", t.sweep(t.binary, 1, wrong).firstBug, t.sweep(*earlier, 1, wrong).firstBug)
 }
 
@@ -116,7 +122,9 @@ func (t *table) addSpring(database *url.URL) {
 	t.err = cmp.Or(t.err, err)
 	m := t.sweep(t.binary, 0, flags)
 	if *earlier != "" {
-		t.compare("the Spring Boot application, against the earlier release", m, t.sweep(*earlier, 0, flags))
+		old := t.sweep(*earlier, 0, flags)
+		t.compare("the Spring Boot application, against the earlier release", m, old)
+		t.compareQuick(t.sweep(t.binary, 0, append(flags, "--quick")), old)
 	} else {
 		t.compare("the Spring Boot application, against `--plain-starts`", m, t.sweep(t.binary, 0, append(flags, "--plain-starts")))
 	}
@@ -127,6 +135,13 @@ func (t *table) compare(name string, a, b measured) {
 	t.add("the same: cells", float64(len(a.Cells)), float64(len(b.Cells)))
 	t.add("the same: s until the first cell", a.firstCell, b.firstCell)
 	t.add("the same: CPU s for each cell", a.cpuForEachCell(), b.cpuForEachCell())
+}
+
+// compareQuick compares a quick sweep with a whole one.
+func (t *table) compareQuick(quick, whole measured) {
+	t.add("the same with `--quick`: s", quick.wall, whole.wall)
+	t.add("the same with `--quick`: cells", float64(len(quick.Cells)), float64(len(whole.Cells)))
+	t.add("the same with `--quick`: CPU s", quick.cpu, whole.cpu)
 }
 
 // A table collects pairs of measurements.

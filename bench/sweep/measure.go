@@ -47,7 +47,7 @@ func measure(binary string, code int, args []string) (m measured, err error) {
 	for lines := bufio.NewScanner(progress); lines.Scan(); {
 		fmt.Fprintln(&messages, lines.Text())
 		switch {
-		case m.firstCell == 0 && strings.HasSuffix(lines.Text(), " at a time"):
+		case m.firstCell == 0 && strings.HasPrefix(lines.Text(), "running ") && strings.Contains(lines.Text(), " at a time"):
 			m.firstCell = time.Since(began).Seconds()
 		case m.firstBug == 0 && strings.HasPrefix(lines.Text(), "found "):
 			m.firstBug = time.Since(began).Seconds()

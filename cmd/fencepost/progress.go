@@ -40,12 +40,20 @@ func (p *progress) show(step sweep.Progress) {
 	case step.Cell == nil && step.Planned == 0:
 		p.line("running without faults")
 	case step.Cell == nil:
-		p.line(fmt.Sprintf("running %s, %d at a time", text.Plural(step.Planned, "cell"), step.Parallel))
+		p.line(fmt.Sprintf("running %s, %d at a time", text.Plural(step.Planned, "cell"), step.Parallel) + timeLeft(step))
 	case isTerminal(p.w):
-		p.line(fmt.Sprintf("%s, %d broken", report.CellLine(step, hasColor(p.w)), p.broken))
+		p.line(fmt.Sprintf("%s, %d broken", report.CellLine(step, hasColor(p.w)), p.broken) + timeLeft(step))
 	default:
-		p.line(report.CellLine(step, false))
+		p.line(report.CellLine(step, false) + timeLeft(step))
 	}
+}
+
+// timeLeft returns "" near the end, where the slowest cell decides.
+func timeLeft(step sweep.Progress) string {
+	if step.Left < 10*time.Second {
+		return ""
+	}
+	return "; " + text.About(step.Left) + " left"
 }
 
 // line prints a line, on a terminal in place of the last one. It does not wrap there, because only its last part would be replaced.

@@ -60,7 +60,7 @@ var flagUses = map[string]string{
 
 	"forbid=undecided": "++++xx", "baseline": "++++xx", "output=text": "++++++", "report": "++++++",
 
-	"parallel=2": "++++xx", "fail-fast": "++++xx", "wait=10ms": "xw++x+", "timeout=1m": "++++++", "abort-transactions": "ww++++",
+	"parallel=2": "++++xx", "fail-fast": "++++xx", "quick": "++++xx", "wait=10ms": "xw++x+", "timeout=1m": "++++++", "abort-transactions": "ww++++",
 	"plain-starts": "++++xx", "shard=1/1": "++++xx",
 
 	// These configure the broker, which every kind has.

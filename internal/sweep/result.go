@@ -48,6 +48,10 @@ type Result struct {
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of Options.Earlier
 	Listed  []ListedCell `json:"listed,omitzero"`    // with Options.List
 
+	Quick            bool    `json:"quick,omitempty"`
+	LeftOutByQuick   int     `json:"left_out_by_quick,omitempty"` // cells
+	EstimatedSeconds float64 `json:"estimated_seconds,omitempty"` // of the whole sweep, with Options.List
+
 	Undecided   int      `json:"undecided,omitempty"`     // cells
 	CouldNotRun int      `json:"could_not_run,omitempty"` // cells; Broken counts them, too
 	NotRun      []string `json:"not_run,omitempty"`       // the planned cells that have no result

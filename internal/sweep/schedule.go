@@ -110,11 +110,13 @@ func (s *scheduler) addLocked(result **CellResult, r CellResult) bool {
 	return s.failFast && r.isConfirmed()
 }
 
-// startOrder returns the indexes of the trials: first the suspects, then those that wait for a heartbeat or for a leader. To fail fast, those come last.
+// startOrder returns the indexes of the trials: first the suspects, and then the cells that find most. Among equals, those come first that wait
+// for a heartbeat or for a leader. To fail fast, they come last.
 func (s *scheduler) startOrder(trials []cell.Trial) []int {
-	ranks := make([][]int, 3)
+	ranks := make([][]int, 5)
 	for i, t := range trials {
-		rank := slices.Index([]bool{s.at.Baseline.Suspects(t), faults.Of(t.Cell).Slow != s.failFast, true}, true)
+		isEarly := faults.Of(t.Cell).Slow != s.failFast
+		rank := slices.Index([]bool{s.at.Baseline.Suspects(t), t.IsQuick && isEarly, t.IsQuick, isEarly, true}, true)
 		ranks[rank] = append(ranks[rank], i)
 	}
 	return slices.Concat(ranks...)
@@ -277,14 +279,7 @@ const (
 // parallelism returns how many cells run at a time, and the time between two starts. Programs mostly wait, so it is as many as
 // keep the processors busy. The gap spreads their starts, in which they use most of their CPU time. memory is in bytes; 0 for no limit.
 func parallelism(b *baseline.Baseline, processors int, memory int64) (runs int, gap time.Duration) {
-	cpu, size := max(b.Cost.CPU, time.Millisecond), b.Cost.Memory
-	switch {
-	case b.App != nil:
-		cpu += cpu / time.Duration(b.Spec.ProcessCount()) // one of its processes starts twice
-	case b.Service:
-		cpu, size = 2*cpu, 2*size // it starts twice, or has two instances
-	}
-	length := b.Length + pace.FaultWait
+	cpu, size, length := costOfCell(b)
 	runs = max(processors, min(maxParallel, int(length*time.Duration(processors)/cpu)))
 	if b.Cost.Memory == 0 && b.Cost.CPU == 0 || b.Spec.Signal != "" { // the cost is unknown, or is that of another process than the service
 		runs = processors

@@ -18,6 +18,7 @@ import (
 type Selection struct {
 	Only, Skip []string // patterns, see Cell.Matches
 	Shard      Shard
+	Quick      bool // only the cells that find most
 
 	needed []string // the cells that have shown a bug in an earlier report
 }
@@ -25,6 +26,11 @@ type Selection struct {
 // Includes reports whether the patterns choose a cell.
 func (s Selection) Includes(c cell.Cell) bool {
 	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, c.Matches)) && !slices.ContainsFunc(s.Skip, c.Matches)
+}
+
+// hasTimeFor reports whether Quick lets a trial run.
+func (s Selection) hasTimeFor(t cell.Trial) bool {
+	return !s.Quick || t.IsQuick || slices.Contains(s.needed, t.Name())
 }
 
 // requests reports whether a pattern that matches the cell spells out a word.

@@ -60,11 +60,12 @@ type Options struct {
 // Progress is a step of a sweep.
 type Progress struct {
 	Done, Planned int
-	Parallel      int         // before the first cell
-	Cell          *CellResult // that has ended; nil before the first
-	Found         *Finding    // that is confirmed, with its first cell and without its story
-	Note          string      // what the user should know now, if Cell is nil
-	Waiting       string      // what a run that takes long waits for, if Cell is nil
+	Parallel      int           // before the first cell
+	Left          time.Duration // until all cells have ended; an estimate
+	Cell          *CellResult   // that has ended; nil before the first
+	Found         *Finding      // that is confirmed, with its first cell and without its story
+	Note          string        // what the user should know now, if Cell is nil
+	Waiting       string        // what a run that takes long waits for, if Cell is nil
 }
 
 // DefaultDelay is the Options.Delay of the command and of the Go API.
@@ -104,6 +105,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	if err := o.check(); err != nil {
 		return err
 	}
+	began := time.Now()
 	var earlier *Result
 	if o.Earlier != "" {
 		var err error
@@ -137,9 +139,17 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	if err != nil {
 		return err
 	}
+	if o.Quick {
+		trials, left, err = o.keepQuick(trials, left, r)
+		if err != nil {
+			return err
+		}
+	}
 	r.InputHash = s.spec.InputHash()
 	if o.List {
 		r.list(b, trials)
+		_, _, f := s.prepareCells(b, len(trials))
+		r.EstimatedSeconds = (time.Since(began) + f.estimate).Round(time.Second).Seconds()
 	} else {
 		trials, err = s.runCells(ctx, b, trials, earlier, r)
 	}
@@ -162,9 +172,12 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried) {
 	if b.Service {
 		all, left := faults.Plan(&b.Load)
+		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Load.HiddenCalls(), left...)
 	}
-	return cell.EndedTrials(append(cell.StrictCells(b.Load.Workload, o.Delay), cell.LenientCells(b.Load.Workload)...)), nil
+	all := cell.EndedTrials(append(cell.StrictCells(b.Load.Workload, o.Delay), cell.LenientCells(b.Load.Workload)...))
+	faults.MarkQuickEnded(all)
+	return all, nil
 }
 
 func (o *Options) cellNames(b *baseline.Baseline) (names []string) {
@@ -212,27 +225,57 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 		w.Produces, w.Inits, w.Commits, w.TxnEnds, hint)
 }
 
+// keepQuick returns the trials that --quick runs, and adds the others to what is left out.
+func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *Result) ([]cell.Trial, []cell.Untried, error) {
+	quick := slices.DeleteFunc(slices.Clone(trials), func(t cell.Trial) bool { return !o.hasTimeFor(t) })
+	r.Quick, r.LeftOutByQuick = true, len(trials)-len(quick)
+	if len(quick) == 0 && o.Shard.Count == 0 {
+		return nil, nil, errors.New("no cell to run: --quick has none of the cells that --only selects; leave one of the two out")
+	}
+	if r.LeftOutByQuick > 0 {
+		left = append(left, cell.Untried{What: text.Plural(r.LeftOutByQuick, "other cell"), Why: "left out by --quick"})
+	}
+	return quick, left, nil
+}
+
 // expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
 func (o *Options) expectsKills(l *cell.Load, c cell.Cell) bool {
 	covers := func(pattern string) bool { return faults.MatchesKill(l, c, pattern) }
 	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a Allowance) bool { return covers(a.pattern) })
 }
 
-// runCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
-func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *Result, r *Result) ([]cell.Trial, error) {
-	o := &s.options
+// prepareCells returns how many of some cells run at a time, the time between two starts, and how long all take.
+func (s *session) prepareCells(b *baseline.Baseline, cells int) (parallel int, gap time.Duration, f *forecast) {
+	o, runs := &s.options, cells*max(1, s.options.Repeat)
 	memory, _ := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)() // 0 if the system does not report it
-	parallel, gap := parallelism(b, runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
-	if o.Parallel > 0 {
-		o.IsCrowded = nil
-	}
+	parallel, gap = parallelism(b, runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
 	if o.Parallel > 0 || b.Spec.WhySerial() != "" {
 		parallel, gap = cmp.Or(o.Parallel, 1), 0
 	}
 	parallel = s.withinSlots(b, parallel)
+	f = &forecast{began: time.Now(), estimate: estimateCells(b, runs, parallel, runtime.GOMAXPROCS(0))}
+	s.advise(f, f.estimate)
+	return parallel, gap, f
+}
+
+// advise names the flags for a long sweep, if it is one.
+func (s *session) advise(f *forecast, left time.Duration) {
+	advice := f.adviceFor(&s.options, left)
+	if advice != "" {
+		s.notice(advice)
+	}
+}
+
+// runCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
+func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *Result, r *Result) ([]cell.Trial, error) {
+	o := &s.options
+	parallel, gap, forecast := s.prepareCells(b, len(trials))
+	if o.Parallel > 0 {
+		o.IsCrowded = nil
+	}
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.warnOfTooManyRuns(b, r.Parallel)
-	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel})
+	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel, Left: forecast.estimate})
 	done, confirmed := 0, []CellResult{}
 	cells := &scheduler{
 		at: s.setting(b.Spec, b), excused: Excuses{o.Allow, knownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, serially: parallel == 1,
@@ -242,7 +285,9 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 				return
 			}
 			done++
-			s.report(Progress{Done: done, Planned: r.Planned, Cell: c})
+			left := forecast.left(done, r.Planned)
+			s.report(Progress{Done: done, Planned: r.Planned, Cell: c, Left: left})
+			s.advise(forecast, left)
 			confirmed = s.announce(c, confirmed)
 		},
 	}

@@ -3,6 +3,7 @@ package text
 import (
 	"fmt"
 	"strings"
+	"time"
 )
 
 // JoinOr joins words, such as: a, b or c.
@@ -36,4 +37,12 @@ func Plural[N int | int32 | int64 | uint64](n N, one string, many ...string) str
 		return fmt.Sprintf("%d %s", n, many[0])
 	}
 	return fmt.Sprintf("%d %ss", n, one)
+}
+
+// About returns a rough time, such as: about 40 s, or about 6 min.
+func About(d time.Duration) string {
+	if d < 90*time.Second {
+		return fmt.Sprintf("about %.0f s", max(5*time.Second, d.Round(5*time.Second)).Seconds())
+	}
+	return fmt.Sprintf("about %.0f min", d.Minutes())
 }

@@ -99,6 +99,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   forbid?: string | string[]
   /** Whether the sweep ends at the first cell that breaks. */
   failFast?: boolean
+  /** Whether only the cells run that find most. */
+  quick?: boolean
   /** The file with the JSON report of an earlier sweep. Only new bugs fail. */
   baseline?: string
   /** Files that get the report, such as `sweep.json`. */

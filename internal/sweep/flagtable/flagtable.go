@@ -91,6 +91,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "forbid", Group: Reports, Field: &v.Forbid, Usage: "fail if the report has the note `NAME`; repeatable"},
 		{Name: "baseline", Group: Reports, Field: &v.Earlier, Path: whole, Usage: "fail only for bugs that the JSON report `FILE` lacks"},
 
+		{Name: "quick", Group: Speed, Field: &v.Quick, Usage: "run only the cells that find most, for each kind of record"},
 		{Name: "parallel", Group: Speed, Field: &v.Parallel, Max: maxParallel, Usage: "`N` runs at a time (default: by CPU and memory)"},
 		{Name: "fail-fast", Group: Speed, Field: &v.FailFast, Usage: "end at the first cell that breaks twice"},
 		{Name: "wait", Group: Speed, Field: &v.Wait, Single: true, Usage: "wait this long for late outputs"},

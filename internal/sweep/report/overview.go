@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -47,7 +48,7 @@ func outcomeOfSweep(r *sweep.Result) string {
 	case r.Error != "":
 		return "the sweep of " + name + " failed" + progress(r)
 	case r.Listed != nil && forbidden(r) == "":
-		return fmt.Sprintf("%s runs without faults, and has %s; none was run", name, text.Plural(len(r.Listed), "cell"))
+		return fmt.Sprintf("%s runs without faults, and has %s; none was run", name, text.Plural(len(r.Listed), "cell")) + also(estimate(r), quick(r))
 	case broken > 0 && r.Changes != nil:
 		return name + " has " + text.Plural(r.Changes.Count(sweep.New), "new bug") + otherChanges(r) + also(couldNotRun(r), undecided(r))
 	case broken > 0:
@@ -61,9 +62,23 @@ func outcomeOfSweep(r *sweep.Result) string {
 	case len(r.Cells) == 0:
 		return "the sweep of " + name + " has no cell to run"
 	case r.Changes != nil && len(r.Changes.Findings) > r.Changes.Count(sweep.NewAllowed):
-		return name + " has no new bug" + otherChanges(r) + also(undecided(r), untested(r))
+		return name + " has no new bug" + otherChanges(r) + also(undecided(r), quick(r), untested(r))
 	}
-	return outcomeOfPass(r) + also(untested(r))
+	return outcomeOfPass(r) + also(quick(r), untested(r))
+}
+
+func estimate(r *sweep.Result) string {
+	if r.EstimatedSeconds == 0 {
+		return ""
+	}
+	return "a sweep takes " + text.About(time.Duration(r.EstimatedSeconds)*time.Second)
+}
+
+func quick(r *sweep.Result) string {
+	if !r.Quick {
+		return ""
+	}
+	return "--quick has left out " + text.Plural(r.LeftOutByQuick, "cell")
 }
 
 // untested names the parts that a pass says nothing about, or returns "".

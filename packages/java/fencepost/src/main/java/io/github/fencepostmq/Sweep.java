@@ -181,6 +181,11 @@ public final class Sweep {
     return flags("--max-kinds=" + kinds);
   }
 
+  /** Runs only the cells that find most. */
+  public Sweep quick() {
+    return flags("--quick");
+  }
+
   /** Stops after the runs without faults. The report then has the cells. */
   public Sweep list() {
     return flags("--list");
