@@ -50,8 +50,13 @@ func (p *Player) outlast(hasPassed func(*stage.Snapshot) bool) {
 		return hasPassed(v) && v.Idle >= p.Spec.Timers.Quiet || len(p.Stage.Target.Lives()) > lives
 	}
 	v := p.AwaitFor(p.Spec.Timers.Stalled, func(v *stage.Snapshot) bool { return isOver(v) || trap.Hits() >= pace.MaxAttempts })
+	stillTries := !p.Failed() && !isOver(v) && trap.Hits() > 1
+	if stillTries && hasPassed(v) && p.Trial.MayKill { // only its memory may have the record
+		p.take(pace.Kill)
+	} else {
+		p.Rec.OutlastedOutage = stillTries
+	}
 	trap.Release()
-	p.Rec.OutlastedOutage = !p.Failed() && !isOver(v) && trap.Hits() > 1
 	if !p.Failed() {
 		p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: "the outage is over after " + time.Since(began).Round(100*time.Millisecond).String()})
 	}
