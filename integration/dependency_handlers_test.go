@@ -107,6 +107,7 @@ func TestDependencyLateLoader(t *testing.T) {
 
 // TestApplicationWithBranch has a bug that only a value in the body selects.
 func TestApplicationWithBranch(t *testing.T) {
+	needsAllPairs(t)
 	t.Parallel()
 	onPostgres(t, func(t *testing.T, server sqlServer) {
 		var requests strings.Builder

@@ -37,6 +37,7 @@ func wantCells(t *testing.T, r sweeps.Result, n int, outcome cell.Outcome, words
 
 // TestApplicationWithLog has a relay that reads PostgreSQL's log, on a server with one free slot.
 func TestApplicationWithLog(t *testing.T) {
+	needsAllPairs(t)
 	t.Parallel()
 	pg := servertest.StartPostgres(t)
 	t.Cleanup(func() { wantNoCopies(t, pg) })
@@ -54,11 +55,9 @@ func TestApplicationWithLog(t *testing.T) {
 		}
 	})
 	t.Run("skips an error", func(t *testing.T) {
-		needsAllPairs(t)
 		wantFinding(t, sweepRelay(t, url, "api-log", "ignores-error", "--only", "relay:fatal"), cell.Lost, "confirm a position in the log only after")
 	})
 	t.Run("temporary slot", func(t *testing.T) {
-		needsAllPairs(t)
 		wantFinding(t, sweepRelay(t, url, "api-log", "temporary-slot", "--only", "relay:cut"), cell.Lost, "replication stream", "with the same slot")
 	})
 }
@@ -103,25 +102,21 @@ func testApplicationWithLeases(t *testing.T, server sqlServer) {
 
 // TestDependencyOwnState has services that keep a position or a table for themselves.
 func TestDependencyOwnState(t *testing.T) {
+	needsAllPairs(t)
 	t.Parallel()
 	onPostgres(t, func(t *testing.T, server sqlServer) {
-		const quick = true // it also runs without -all-pairs
 		for _, c := range []struct {
 			design, bug, cell string
 			outcome           cell.Outcome
 			words             []string
-			quick             bool
 		}{
-			{"loader", "", "tombstone", cell.Blocked, nil, quick},
-			{"loader", "skips-after-restart", "tombstone", cell.Lost, []string{`"o-01"`}, !quick},
-			{"loader", "lists-its-loads", "fetch/after/sigterm", cell.Undecided, []string{"its rows name no input record", "--ignore loads"}, !quick},
-			{"sql-expiry", "", "offset_commit/after/kill", cell.Undecided, []string{"deletes from that table", "--ignore inbox"}, !quick},
-			{"sql-expiry", "deletes-the-ledger", "offset_commit/after/kill", cell.Lost, nil, !quick},
+			{"loader", "", "tombstone", cell.Blocked, nil},
+			{"loader", "skips-after-restart", "tombstone", cell.Lost, []string{`"o-01"`}},
+			{"loader", "lists-its-loads", "fetch/after/sigterm", cell.Undecided, []string{"its rows name no input record", "--ignore loads"}},
+			{"sql-expiry", "", "offset_commit/after/kill", cell.Undecided, []string{"deletes from that table", "--ignore inbox"}},
+			{"sql-expiry", "deletes-the-ledger", "offset_commit/after/kill", cell.Lost, nil},
 		} {
 			t.Run(c.design+"/"+c.bug+"/"+c.cell, func(t *testing.T) {
-				if !c.quick {
-					needsAllPairs(t)
-				}
 				t.Parallel()
 				flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + newDatabase(t, server, "schema.sql", "loader.sql"), "--only", c.cell}
 				wantCells(t, sweepCommand(t, nil, flags, service(t, c.design, c.bug)), 1, c.outcome, c.words...)

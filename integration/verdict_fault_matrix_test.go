@@ -20,7 +20,7 @@ const matrixOrders = 4
 //
 // Each client, action and phase has six variants. Only the full test runs all; otherwise they take turns.
 func TestVerdictFaultMatrix(t *testing.T) {
-	t.Parallel()
+	// Like TestVerdict, it does not run beside the sweeps of other tests.
 	for i, c := range []struct{ client, settings, idempotence string }{
 		{"kafkajs", `requestTimeout=500 retry={"retries":3,"initialRetryTime":50}`, "idempotent=true"},
 		{"aiokafka", "request_timeout_ms=500 retry_backoff_ms=10", "enable_idempotence=true"},

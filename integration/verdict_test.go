@@ -14,7 +14,7 @@ import (
 
 // TestVerdict runs clients that write a few orders while one fault fires.
 func TestVerdict(t *testing.T) {
-	t.Parallel()
+	// Its clients have timeouts of a second or less, so it does not run beside the sweeps of other tests.
 	const timeout = "3 each requestTimeout=500 "
 	for _, tt := range []struct {
 		name, client, args string
@@ -26,8 +26,8 @@ func TestVerdict(t *testing.T) {
 			"delay 700ms after produce nth=2", "o-0 o-1 o-1 o-2",
 			[]string{`probably_duplicated key "o-1" 0:1 0:2 (delay 700ms after produce nth=2)`}},
 		{"retry before a delayed request", "aiokafka", "3 each request_timeout_ms=1000",
-			"delay 2s before produce nth=2", "o-0 o-1 o-2 o-1",
-			[]string{`probably_duplicated key "o-1" 0:3 0:1 (delay 2s before produce nth=2)`, `reordered key "o-1" 0:3 (delay 2s before produce nth=2)`}},
+			"delay 1m before produce nth=2", "o-0 o-1 o-2 o-1", // the final verdict ends the delay
+			[]string{`probably_duplicated key "o-1" 0:3 0:1 (delay 1m before produce nth=2)`, `reordered key "o-1" 0:3 (delay 1m before produce nth=2)`}},
 		{"five copies on a connection without responses", "kafkajs", `1 each requestTimeout=300 retry={"retries":4}`,
 			"drop after produce", "o-0 o-0 o-0 o-0 o-0",
 			[]string{`probably_duplicated key "o-0" 0:0 0:1 0:2 0:3 0:4 (drop after produce)`}},

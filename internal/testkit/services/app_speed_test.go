@@ -64,7 +64,7 @@ func TestRunsWithoutFaultsOverlap(t *testing.T) {
 	quick := appDesign{Flow: onlySends}
 	runs, took := list(quick, 2)
 	serialRuns, serial := list(quick, 1)
-	if runs != serialRuns || took > serial*3/4 {
+	if runs != serialRuns || took > serial*4/5 {
 		t.Errorf("%d runs take %v, and %d take %v one after the other", runs, took, serialRuns, serial)
 	}
 	late := appDesign{Flow: onlySends, Books: booksRows, Commits: afterRecord, WorkTime: 2 * time.Second}

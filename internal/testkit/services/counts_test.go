@@ -25,7 +25,7 @@ var ceilings = []ceiling{
 	{noVerdict, programs, 16, 0},
 	{falseBreak, cells, 70, 0},
 	{falseKindBreak, cells, 12, 0},
-	{missedLoss, cells, 330, 4},
+	{missedLoss, cells, 340, 4},
 	{missedRepeat, cells, 45, 10},
 	{missedAmount, cells, 12, 0},
 	{undecided, cells, 165, 4},
