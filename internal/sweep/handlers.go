@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -27,6 +28,9 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 		if p.Record > 0 {
 			kind = b.KindOf(p.Record - 1)
 		}
+		if c.Request == "" && (p.Outcome == cell.Lost || p.Outcome == cell.Duplicated) {
+			kind = writerOf(l.Kinds, kind, p.Sink)
+		}
 		isRelays := c.Request == "" && cell.KindIn(c.Position) == "" && harmOf(p) == cell.Duplicated && isRelayed(l, p.Sink)
 		if isRelays { // it does the same for every kind
 			kind = 0
@@ -41,6 +45,20 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 			p.Kind = l.Kinds[kind].Label
 		}
 	}
+}
+
+// writerOf returns the index of the only kind that writes to a sink, or else the given one. A fault also hits the records that come after its own.
+func writerOf(all []cell.Kind, kind int, sink string) int {
+	var writers []int
+	for i, k := range all {
+		if slices.ContainsFunc(k.Sinks, func(own string) bool { return phrase.UserName(own) == sink }) {
+			writers = append(writers, i)
+		}
+	}
+	if len(writers) == 1 {
+		return writers[0]
+	}
+	return kind
 }
 
 func isRelayed(l *cell.Load, topic string) bool {
