@@ -199,19 +199,19 @@ func (d driver) testWrong(t *testing.T, dependency string) {
 func (d driver) testRight(t *testing.T, dependency string) {
 	r := d.sweep(t, dependency)
 	wantPass(t, r, map[cell.Outcome][]string{cell.Blocked: badRecords})
-	if got := verbsOfCells(r, "cut"); !slices.Equal(got, d.calls) {
-		t.Errorf("the connection is cut after %q, want %q", got, d.calls)
+	if got := verbsOfCells(r, cell.Before, "cut"); !slices.Equal(got, d.calls) {
+		t.Errorf("the connection is cut before %q, want %q", got, d.calls)
 	}
-	got := verbsOfCells(r, "kill")
-	if !strings.EqualFold(strings.Join(got, " "), "insert update commit") {
-		t.Errorf("the program is killed after %q, want only its three writes", got)
+	got := verbsOfCells(r, cell.After, "kill")
+	if !strings.EqualFold(strings.Join(got, " "), "update commit") {
+		t.Errorf("the program is killed after %q, want only its last write and the commit", got)
 	}
 }
 
-// verbsOfCells returns the first word of each statement after which a cell has a fault.
-func verbsOfCells(r sweeps.Result, fault string) (verbs []string) {
+// verbsOfCells returns the first word of each statement at which a cell has a fault.
+func verbsOfCells(r sweeps.Result, phase, fault string) (verbs []string) {
 	for _, c := range r.Cells {
-		if c.Call != "" && c.Phase == cell.After && c.Fault == fault {
+		if c.Call != "" && c.Phase == phase && c.Fault == fault {
 			verbs = append(verbs, strings.Fields(c.Call)[0])
 		}
 	}

@@ -42,7 +42,7 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 		return e.withContext(c)
 	}
 	if e.IsLoss() && e.hasSeveralGroups() {
-		return e.withContext(cmp.Or(e.partialTransaction(), e.ofAllGroups(special), e.afterFailure(), &Cause{Text: e.Missing()}))
+		return e.withContext(cmp.Or(e.partialTransaction(), e.afterFailure(), e.ofAllGroups(special), &Cause{Text: e.Missing()}))
 	}
 	c := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled())
 	if c == nil && special != nil && e.Finding.Kind != compare.Moved {

@@ -172,10 +172,6 @@ func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
 	switch {
 	case e.Commit == nil || slices.Min(offsets) <= e.Input.Offset || !slices.Contains(e.GotBy, e.Commit.Life):
 		return nil
-	case e.CommitsEarly():
-		return e.committedEarly()
-	case e.afterFailure() != nil:
-		return nil
 	case e.endedAfterCommit() && e.Rec.Life(e.Commit.Life).End != stage.Stopped:
 		return e.committedEarly()
 	case special != nil:

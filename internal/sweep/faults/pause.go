@@ -106,6 +106,9 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 	switch {
 	case e.IsOverwritten() || e.Reread && isOtherValue:
 		c := &cause.Cause{Text: "another value in " + phrase.SinkName(e.Finding.Sink) + ", after both instances had handled the input", Mistake: cause.Overwrites, Advice: advice}
+		if isAddedAgain(e) {
+			c.Mistake, c.Reach = cause.RepeatsWork, cause.AtThisFault
+		}
 		if e.AllowsDuplicates {
 			c.Note = &baseline.Note{Name: baseline.NoteStale, Text: "an instance that was paused can overwrite a newer value in " + phrase.SinkName(e.Finding.Sink)}
 		}
@@ -118,6 +121,15 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 		return &cause.Cause{Text: phrase.SinkName(e.Finding.Sink) + " was right until the paused instance went on, and overwrote it", Mistake: cause.Overwrites, Advice: advice}
 	}
 	return nil
+}
+
+// isAddedAgain reports whether an amount has grown to one that no input record has. An old write would have left the amount of its record.
+func isAddedAgain(e *cause.Evidence) bool {
+	if e.Finding.Kind != compare.WrongValue {
+		return false
+	}
+	s := e.Finding.Subjects[0]
+	return s.Excess > 0 && !e.Base.Spec.Input.Index.HasWord(s.Got)
 }
 
 // wasWrittenBeforeResume reports whether the second instance has written the record, and the first has written to the same output afterwards.
