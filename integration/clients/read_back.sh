@@ -7,6 +7,7 @@ code=$?
 case $output in *failed*) code=1 ;; esac
 # A delayed request is handled after the client has given up.
 case $FENCEPOST_CELL in */delay/*) sleep "$DELAY_SECONDS" ;; esac
-kcat -b "$KAFKA_BOOTSTRAP_SERVERS" -C -t "$TOPIC" -o beginning -e -q -f '%k\n' \
-  >"$KEYS_DIR/$(echo "$FENCEPOST_CELL" | tr / _)" 2>/dev/null || true
+# By default kcat gives up after 5 s without metadata, which a busy machine can take.
+kcat -b "$KAFKA_BOOTSTRAP_SERVERS" -m 30 -C -t "$TOPIC" -o beginning -e -q -f '%k\n' \
+  >"$KEYS_DIR/$(echo "$FENCEPOST_CELL" | tr / _)" || true
 exit $code
