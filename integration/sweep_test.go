@@ -87,9 +87,9 @@ func matchesLog(c sweepCell, log string) bool {
 	return c.Outcome == log
 }
 
-// TestSweepCommand compares the outcome of each cell with the records in the log.
+// TestSweepCommand compares the outcome of each cell with the records in the log. It does not run beside other tests,
+// because their load can make the client time out and send a record again.
 func TestSweepCommand(t *testing.T) {
-	t.Parallel()
 	for _, c := range []struct {
 		idempotent string
 		broken     bool
