@@ -102,7 +102,7 @@ func txn() {
 	}
 }
 
-// repeatTransaction takes a commit that has failed for one that has not worked.
+// repeatTransaction assumes that a commit with an error has had no effect.
 func repeatTransaction(session *kgo.GroupTransactSession, records []*kgo.Record) error {
 	check(session.Begin())
 	for _, r := range records {

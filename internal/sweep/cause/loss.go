@@ -166,7 +166,7 @@ func (e *Evidence) endedAfterCommit() bool {
 	return end == stage.Killed || end == stage.Exited || end == stage.Stopped && e.Rec.Cell.Fault != cell.Pause
 }
 
-// ofAllGroups returns the cause of a loss if all groups have committed the record, and so also the one that does its work, or nil.
+// ofAllGroups returns the cause of a loss, or nil. It needs every group to have committed the record, because it is unknown which one does the work.
 func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
 	offsets := slices.Collect(maps.Values(e.Rec.Trace.Inputs[e.Input.Partition].Groups))
 	switch {

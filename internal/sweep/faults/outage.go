@@ -50,8 +50,9 @@ func outageCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 	return firstOfEachDependency(l, all), nil
 }
 
-// firstOfEachDependency prefers a write with a word of its record, and then one that is no DELETE. Any other may be housekeeping, whose
-// failure the program ignores. The write of a consumer comes before that of a handler, which can pass a failure on to its caller.
+// firstOfEachDependency chooses one write for each dependency. It prefers one that contains a word of the record, and avoids a DELETE.
+// Other writes may be housekeeping, whose failure the program ignores.
+// The write of a consumer comes before that of a handler, which can pass a failure on to its caller.
 func firstOfEachDependency(l *cell.Load, all []cell.Trial) (first []cell.Trial) {
 	rank := func(t cell.Trial) int {
 		hasWord := slices.ContainsFunc(l.Kinds, func(k cell.Kind) bool {

@@ -123,7 +123,8 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 	return nil
 }
 
-// isAddedAgain reports whether an amount has grown to one that no input record has. An old write would have left the amount of its record.
+// isAddedAgain reports whether an amount was added twice: it has grown, and no input record has the new value.
+// A stale write would have stored the amount of its own record instead.
 func isAddedAgain(e *cause.Evidence) bool {
 	if e.Finding.Kind != compare.WrongValue {
 		return false
