@@ -48,7 +48,7 @@ func nextRequest(s Situation, p Pace, t Timers) Step {
 		return Kill
 	case s.HasLeases && lacksWork(s) && f.Silence >= max(t.Lost, 2*p.flowPause(t)):
 		return Expire
-	case s.Recovers && lacksWork(s):
+	case s.Recovers && (lacksWork(s) || mayLackWork(s, t)):
 	case isOver && (s.Outputs != Unreadable || f.Silence >= t.Lost):
 		return Done
 	}
@@ -58,6 +58,12 @@ func nextRequest(s Situation, p Pace, t Timers) Step {
 // lacksWork reports whether the last look has shown that an output is missing. Without faults, a state may differ on purpose.
 func lacksWork(s Situation) bool {
 	return s.Flow.State == Lacking || s.Flow.State == Waiting || s.Flow.State == Wrong && s.Goal != UsualState
+}
+
+// mayLackWork reports whether a run without faults has been silent for long, and nothing shows yet what the request should have caused.
+// A relay that is still starting would otherwise send the events of all requests during the last one.
+func mayLackWork(s Situation, t Timers) bool {
+	return s.Goal == UsualState && s.Flow.State == Unknown && s.Flow.Silence >= t.Flush
 }
 
 // flowPause returns the silence after which the flow of a request is over: 1.3 times its longest pause.

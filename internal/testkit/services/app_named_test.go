@@ -46,6 +46,11 @@ func TestApplicationRules(t *testing.T) {
 			appDesign{Flow: viaOutbox, PollEvery: s, Lease: time.Hour, FixedTimes: true}, cell.Undecided, "a lease in outbox.locked_until",
 		},
 		{
+			"a relay computes for long before its first poll", "relay:produce/before/kill",
+			appDesign{Split: true, Start: 6200 * time.Millisecond, IdleStart: true, NeedsAPI: true, Flow: viaOutbox, PollEvery: 5 * s, Restart: 12 * s, Books: booksRows},
+			cell.ExactlyOnce, "",
+		},
+		{
 			"a relay computes for long after its restart", "relay:produce/before/kill",
 			appDesign{Split: true, Flow: viaOutbox, PollEvery: s, Restart: 50 * s, Books: booksRows}, cell.ExactlyOnce, "",
 		},
