@@ -61,6 +61,11 @@ var moved = map[string]string{
 	"sweep":                                       "cells#a-program-that-ends",
 	"sweep#the-outcomes":                          "outcomes#outcomes",
 	"recipes#a-faster-jvm":                        "speed#cheaper-starts",
+	"upgrading#an-old-cell-breaks":                "upgrading",
+	"upgrading#processes-and-their-environment":   "upgrading",
+	"upgrading#dependencies":                      "upgrading",
+	"upgrading#input-and-schemas":                 "upgrading",
+	"upgrading#the-verdict":                       "upgrading",
 }
 
 // outside has the pages of earlier releases whose text is no longer in the binary, each with what is printed in its place.
