@@ -86,23 +86,21 @@ var allowedImports = map[string][]string{
 	"internal/sweep/stage":   {"internal/ports", "internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
-	"internal/sweep/lists":     nil,
 	"internal/sweep/phrase":    inSweep("compare stage"),
-	"internal/sweep/spec":      inSweep("compare dependency httpfile lists pace phrase process stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/spec":      inSweep("compare dependency httpfile pace phrase process stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":     inSweep("compare phrase"),
 	"internal/sweep/cell":      inSweep("compare dependency spec stage trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording": inSweep("cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
-	"internal/sweep/baseline":  inSweep("cell compare dependency httpfile kinds lists pace phrase process recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile lists pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
-	"internal/sweep/cause":     inSweep("baseline cell compare dependency lists phrase recording stage story trace"),
-	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile lists pace phrase recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge lists pace phrase play recording stage story trace", "internal/readback"),
-	"internal/sweep":           inSweep("baseline cell compare dependency faults judge lists pace phrase play recording spec stage trace", "internal/verdict"),
-	"internal/sweep/report":    inSweep("baseline cell compare judge lists story trace", "internal/sweep"),
+	"internal/sweep/baseline":  inSweep("cell compare dependency httpfile kinds pace phrase process recording spec stage state story trace", "internal/verdict"),
+	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
+	"internal/sweep/cause":     inSweep("baseline cell compare dependency phrase recording stage story trace"),
+	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile pace phrase recording spec stage state story trace", "internal/verdict"),
+	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge pace phrase play recording stage story trace", "internal/readback"),
+	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play recording spec stage trace", "internal/verdict"),
+	"internal/sweep/report":    inSweep("baseline cell compare judge story trace", "internal/sweep"),
 
 	// What the command, scenario files and the Go API share.
 	"internal/sweep/flagtable": inSweep("baseline spec", "internal/recordfile", "internal/sweep"),
-	"internal/sweep/launch":    inSweep("play stage"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
 	"internal/sweep/dependency":          inSweep("dependency/address dependency/database dependency/mysql dependency/postgres"),

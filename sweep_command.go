@@ -17,7 +17,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
-	"github.com/fencepostmq/fencepost/internal/sweep/launch"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
@@ -238,5 +237,5 @@ func (p *Program) inputs(dir string) (inputs []string, err error) {
 
 // launch starts the broker of one run.
 func (c *sweepConfig) launch(l stage.Launch) (play.Broker, error) {
-	return startRun(l, append([]Option{Seed(launch.DefaultSeed)}, c.options...)...)
+	return startRun(l, append([]Option{Seed(sweep.DefaultSeed)}, c.options...)...)
 }

@@ -3,12 +3,12 @@ package fencepost
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/launch"
+	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-func init() { launch.Register(startRun) }
+func init() { sweep.RegisterBroker(startRun) }
 
 // startRun starts the broker of one run, for SweepCommand and for the command. The options override the defaults of the run.
 // Their fault rules come after that of the cell.

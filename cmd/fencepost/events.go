@@ -74,7 +74,7 @@ func (c *client) printLine(w io.Writer, v fmt.Stringer) error {
 		e.SetEscapeHTML(false)
 		return e.Encode(v)
 	}
-	_, err := fmt.Fprintln(w, shorten(text.Printable(v.String()), columns(w)))
+	_, err := fmt.Fprintln(w, fitWidth(text.Printable(v.String()), columns(w)))
 	return err
 }
 
@@ -91,12 +91,13 @@ func columns(w io.Writer) int {
 	return width
 }
 
-// shorten cuts a line that is longer than width; 0 for no limit.
-func shorten(line string, width int) string {
+// fitWidth cuts a line that is longer than width; 0 for no limit.
+func fitWidth(line string, width int) string {
 	if width == 0 || utf8.RuneCountInString(line) <= width {
 		return line
 	}
-	return string([]rune(line)[:width-1]) + "…"
+	start, _ := text.CutEnd(line, width-1)
+	return start + "…"
 }
 
 // maxEventSize is the longest line that followEvents reads, in bytes.

@@ -13,11 +13,11 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
-	"github.com/fencepostmq/fencepost/internal/sweep/launch"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
 )
 
@@ -74,7 +74,7 @@ Exit codes:
 
 var errMissingProgram = errors.New("missing program after --, as in: fencepost sweep -- ./my-producer")
 
-const defaultSweepSeed = launch.DefaultSeed
+const defaultSweepSeed = sweep.DefaultSeed
 
 func (f *sweepFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
@@ -144,7 +144,7 @@ func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, e
 
 // launch starts the broker of one run. Flags override the defaults.
 func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults ...fencepost.Option) (play.Broker, error) {
-	b, err := launch.Start(l, slices.Concat(defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))...)
+	b, err := sweep.StartBroker(l, slices.Concat(defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))...)
 	if err != nil {
 		return nil, err
 	}
@@ -196,7 +196,7 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	p.clear()
 	for i := range result.Findings {
 		words := f.repeatCommand(cmd.Flags(), args, result, result.Cell(&result.Findings[i]))
-		result.Findings[i].Repeat = report.ShellQuote(result.RedactCommand(words)...)
+		result.Findings[i].Repeat = text.ShellLine(result.RedactCommand(words)...)
 	}
 	return f.conclude(cmd, result, err)
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -180,9 +180,4 @@ func unknownGroup(ctx context.Context, admin *kadm.Client, name string) error {
 	return notFound("there is no group %q, only %s", name, shortList(others))
 }
 
-func shortList(all []string) string {
-	if more := len(all) - maxListed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(all[:maxListed], ", "), more)
-	}
-	return strings.Join(all, ", ")
-}
+func shortList(all []string) string { return text.ListFew(all, maxListed) }

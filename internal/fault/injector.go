@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/cluster"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -270,7 +271,7 @@ func (in *Injector) listLocked() string {
 	case len(list) == 0:
 		return "none is in force"
 	case more > 0:
-		return fmt.Sprintf("in force are %s and %d more", strings.Join(list, ", "), more)
+		return "in force are " + text.ListMore(list, more)
 	}
 	return "in force: " + strings.Join(list, ", ")
 }

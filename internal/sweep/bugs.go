@@ -6,7 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Bug is what stays the same about a problem from one sweep to the next: what went wrong, in which output, after which kind of trouble.
@@ -26,7 +26,7 @@ func bugOf(p judge.Problem, c cell.Cell) Bug {
 func (c *CellResult) bugs() (all []Bug) {
 	for _, p := range c.Problems {
 		if p.IsBug() {
-			all = lists.AppendNew(all, bugOf(p, c.Cell))
+			all = text.AppendNew(all, bugOf(p, c.Cell))
 		}
 	}
 	return all

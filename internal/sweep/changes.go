@@ -7,8 +7,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file compares the bugs of a sweep with those of an earlier report. It has no clock and no I/O.
@@ -66,7 +66,7 @@ func tallyOf(cells []CellResult, matches func(*judge.Problem) bool) tally {
 	for _, c := range cells {
 		for _, p := range c.Problems {
 			if b := bugOf(p, c.Cell); matches(&p) {
-				t.order, t.cells[b] = lists.AppendNew(t.order, b), lists.AppendNew(t.cells[b], c.Name())
+				t.order, t.cells[b] = text.AppendNew(t.order, b), text.AppendNew(t.cells[b], c.Name())
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file sums up the changes of the bugs by finding, so that a baseline counts what the list of bugs counts.
@@ -40,7 +40,7 @@ func pastFindings(earlier *Result) []pastFinding {
 				i = slices.IndexFunc(earlier.Findings, func(f Finding) bool { return f.mayHave(&p, c.Name()) })
 			}
 			f := &all[(i+len(all))%len(all)]
-			f.bugs, f.cells = lists.AppendNew(f.bugs, bugOf(p, c.Cell)), lists.AppendNew(f.cells, c.Name())
+			f.bugs, f.cells = text.AppendNew(f.bugs, bugOf(p, c.Cell)), text.AppendNew(f.cells, c.Name())
 		}
 	}
 	return slices.DeleteFunc(all, func(f pastFinding) bool { return f.bugs == nil })
@@ -131,7 +131,7 @@ func spreadOf(f *Finding, showed []string, earlier *Result) (names []string) {
 		hasShown := func(c CellResult) bool { return c.Fault == s.cell.Fault && slices.Contains(showed, c.Name()) }
 		hasPassed := func(c CellResult) bool { return c.Name() == s.cell.Name() && c.isDecided() && c.bugs() == nil }
 		if s.Known && !slices.ContainsFunc(earlier.Cells, hasShown) && slices.ContainsFunc(earlier.Cells, hasPassed) {
-			names = lists.AppendNew(names, s.cell.Name())
+			names = text.AppendNew(names, s.cell.Name())
 		}
 	}
 	return names
@@ -147,7 +147,7 @@ func (r *Result) notesGone(earlier *Result) (names []string) {
 	}
 	for _, n := range earlier.Notes {
 		if !slices.ContainsFunc(r.Notes, func(now baseline.Note) bool { return now.Name == n.Name }) {
-			names = lists.AppendNew(names, n.Name)
+			names = text.AppendNew(names, n.Name)
 		}
 	}
 	return names

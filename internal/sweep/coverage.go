@@ -10,7 +10,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -31,7 +30,7 @@ func tried(cells []CellResult) (phrases []string) {
 	places := make(map[string][]string)
 	for _, c := range cells {
 		if kind := kindOf(c.Cell, c.Call); c.Outcome != cell.NotReached && c.Outcome != cell.CouldNotRun {
-			kinds, places[kind] = lists.AppendNew(kinds, kind), lists.AppendNew(places[kind], c.Process+":"+c.API+"/"+placeName(c))
+			kinds, places[kind] = text.AppendNew(kinds, kind), text.AppendNew(places[kind], c.Process+":"+c.API+"/"+placeName(c))
 		}
 	}
 	for _, kind := range kinds {
@@ -55,7 +54,7 @@ func notReached(cells []CellResult) (left []cell.Untried) {
 		kind := kindOf(c.Cell, c.Call)
 		if !slices.ContainsFunc(cells, func(o CellResult) bool { return kindOf(o.Cell, o.Call) == kind && o.Outcome != cell.NotReached }) {
 			what := strings.NewReplacer(" at {}", "", "#", "calls").Replace(kind)
-			left = lists.AppendNew(left, cell.Untried{What: what, Why: "not reached"})
+			left = text.AppendNew(left, cell.Untried{What: what, Why: "not reached"})
 		}
 	}
 	return left
@@ -78,11 +77,11 @@ func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untri
 		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Service && !t.IsFirst():
 		case f.Follows != nil, t.IsRedundant: // it may not apply
 		case t.Kind != "" && b.Load.Upstream:
-			left = lists.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
+			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Load):
-			left = lists.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
+			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
 		case b.Service && f.IsGentle(t.Cell) && b.Load.Upstream:
-			left = lists.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
+			left = text.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
 		default:
 			deselected++
 		}

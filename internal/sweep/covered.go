@@ -7,7 +7,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -91,7 +90,7 @@ func (r *Result) cover(b *baseline.Baseline, trials []cell.Trial) {
 		for _, s := range k.Steps {
 			covered.Steps = append(covered.Steps, CoveredStep{s.Text, processOf(b, s), s.Dependency, s.Writes, []CoveredCell{}})
 			if s.Writes && len(k.Sinks) == 0 {
-				covered.Writes = lists.AppendNew(covered.Writes, s.Dependency)
+				covered.Writes = text.AppendNew(covered.Writes, s.Dependency)
 			}
 		}
 		r.Kinds = append(r.Kinds, covered)
@@ -151,7 +150,7 @@ func (r *Result) uncovered(b *baseline.Baseline, trials []cell.Trial) (phrases [
 	}
 	for _, w := range l.Writes {
 		if !isHit[w.Key()] {
-			writes = lists.AppendNew(writes, phrase.Quote(w.Text))
+			writes = text.AppendNew(writes, phrase.Quote(w.Text))
 		}
 	}
 	if labels != nil {

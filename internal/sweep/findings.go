@@ -7,8 +7,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file groups the problems of all cells by what has to change.
@@ -123,12 +123,12 @@ func harmOf(p *judge.Problem) cell.Outcome {
 // add makes a finding new if any of its problems is.
 func (f *Finding) add(s sighting) {
 	f.members = append(f.members, s)
-	f.Cells, f.Moments = lists.AppendNew(f.Cells, s.cell.Name()), lists.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.sequel)
+	f.Cells, f.Moments = text.AppendNew(f.Cells, s.cell.Name()), text.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.sequel)
 	if s.Sink != "" {
-		f.Sinks = lists.AppendNew(f.Sinks, s.Sink)
+		f.Sinks = text.AppendNew(f.Sinks, s.Sink)
 	}
 	if s.handler > 0 && s.Kind != "" && f.Mistake.IsOfHandler() {
-		f.Kinds = lists.AppendNew(f.Kinds, s.Kind)
+		f.Kinds = text.AppendNew(f.Kinds, s.Kind)
 	}
 	f.Breaks = f.Breaks || s.Breaks
 	f.Known = !f.Breaks && (f.Known || s.Known)
@@ -138,7 +138,7 @@ func (f *Finding) add(s sighting) {
 // bugs returns what a baseline has of a finding.
 func (f *Finding) bugs() (all []Bug) {
 	for _, s := range f.members {
-		all = lists.AppendNew(all, bugOf(*s.Problem, s.cell.Cell))
+		all = text.AppendNew(all, bugOf(*s.Problem, s.cell.Cell))
 	}
 	return all
 }

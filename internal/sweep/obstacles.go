@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // obstacles collects the sentences of play.Setting.Obstacle from runs that may be at the same time.
@@ -17,7 +17,7 @@ type obstacles struct {
 func (o *obstacles) add(sentence string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.sentences = lists.AppendNew(o.sentences, sentence)
+	o.sentences = text.AppendNew(o.sentences, sentence)
 }
 
 // explain puts the sentences before an error, whose own hints are only guesses.

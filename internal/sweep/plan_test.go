@@ -11,11 +11,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 func names(cells []cell.Cell) (all []string) {
@@ -145,7 +145,7 @@ func TestGentleCells(t *testing.T) {
 		var gentle []string
 		for _, trial := range trials {
 			if faults.Of(trial.Cell).IsGentle(trial.Cell) && c.selection.includesService(&l, trial) {
-				gentle = lists.AppendNew(gentle, trial.Fault)
+				gentle = text.AppendNew(gentle, trial.Fault)
 			}
 		}
 		if got := strings.Join(gentle, " "); got != c.want {

@@ -8,8 +8,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file chooses the records at whose commit the program is killed, by one run that delivers all input again.
@@ -37,7 +37,7 @@ func (o *Options) namedKills(b *baseline.Baseline) (all []cell.Trial) {
 	var records []int
 	for _, name := range slices.Concat(o.Only, o.needed) {
 		if record, ok := b.RecordNamed(cell.KindIn(name)); ok && record >= b.Spec.Input.Lead && b.Load.Commits > 0 {
-			records = lists.AppendNew(records, record)
+			records = text.AppendNew(records, record)
 		}
 	}
 	for _, record := range records {

@@ -10,7 +10,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -86,7 +85,7 @@ func (s Selection) choose(plan, possible []cell.Trial, includes func(cell.Trial)
 func (s Selection) unmatched(plan []cell.Trial) (all []cell.Untried) {
 	for _, pattern := range s.Only {
 		if !slices.ContainsFunc(plan, func(t cell.Trial) bool { return t.Matches(pattern) }) {
-			all = append(all, cell.Untried{What: "--only " + stage.ShellWord(pattern), Why: "the program has no such cell"})
+			all = append(all, cell.Untried{What: "--only " + text.ShellWord(pattern), Why: "the program has no such cell"})
 		}
 	}
 	return all

@@ -56,6 +56,11 @@ func IsToken(value string) bool {
 	return isMixed && tokenShape().MatchString(value)
 }
 
+var commonValue = Regexp(`(?i)^(?:.{1,3}|true|false|none|null)$`)
+
+// IsTooCommonToHide reports whether the value of a variable or a cookie is a setting such as true, which must not be hidden wherever it appears.
+func IsTooCommonToHide(value string) bool { return commonValue().MatchString(value) }
+
 // minDistinct is the length from which a value is unlikely to mean something else in another place.
 const minDistinct = 6
 

@@ -26,14 +26,11 @@ func offsetsHold(copies []Copy, records, more int, severalPartitions bool) strin
 		}
 		places = append(places, place)
 	}
-	if more > 0 {
-		places = append(places, fmt.Sprintf("%d more", more))
-	}
-	last := len(places) - 1
-	if last == 0 {
+	places = text.AppendMore(places, more)
+	if len(places) == 1 {
 		return choose(records, "offset "+places[0]+" holds", "offsets "+places[0]+" hold")
 	}
-	return fmt.Sprintf("offsets %s and %s hold", strings.Join(places[:last], ", "), places[last])
+	return "offsets " + text.JoinAnd(places) + " hold"
 }
 
 // span is the offsets of records in a row: 41, or 41 to 43.

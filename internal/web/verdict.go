@@ -153,15 +153,9 @@ func unknownTopic(name string, known []string) *Error {
 // shortList lists at most ten names.
 func shortList(names []string) string {
 	const shown = 10
-	list := ""
-	for i, name := range names[:min(shown, len(names))] {
-		if i > 0 {
-			list += ", "
-		}
-		list += fmt.Sprintf("%q", name)
+	var quoted []string
+	for _, name := range names[:min(shown, len(names))] {
+		quoted = append(quoted, strconv.Quote(name))
 	}
-	if more := len(names) - shown; more > 0 {
-		list += fmt.Sprintf(" and %d more", more)
-	}
-	return list
+	return text.ListMore(quoted, len(names)-shown)
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -65,7 +64,7 @@ func addLateTopics(s *spec.Spec, first *recording.Recording) {
 		h := s.Habits[name]
 		for p := range first.Trace.Current(stage.NumberOf(i)).Positions {
 			if topic := stage.PlainName(p.Topic, first.Name); slices.Contains(first.Survey.Written, topic) && !slices.Contains(h.Topics, topic) {
-				s.Topics = lists.AppendNew(s.Topics, topic)
+				s.Topics = text.AppendNew(s.Topics, topic)
 			}
 		}
 	}

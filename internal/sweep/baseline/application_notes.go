@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -70,7 +69,7 @@ func failingNotes(acts []trace.Act) (notes []Note) {
 			return other.Text == a.Text && other.Instance == a.Instance && other.Error == ""
 		}
 		if a.Kind == trace.Called && a.Writes && a.Error != "" && len(notes) < phrase.MaxListed && !slices.ContainsFunc(acts, succeeds) {
-			notes = lists.AppendNew(notes, Note{Name: noteFailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(a.Text), phrase.NameOf(a.Process), a.Error)})
+			notes = text.AppendNew(notes, Note{Name: noteFailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(a.Text), phrase.NameOf(a.Process), a.Error)})
 		}
 	}
 	return notes

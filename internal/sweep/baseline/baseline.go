@@ -12,7 +12,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
@@ -21,6 +20,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -82,7 +82,7 @@ func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline
 		},
 	}
 	for _, address := range b.Survey.Strangers {
-		base.Survey.Strangers = lists.AppendNew(slices.Clip(base.Survey.Strangers), address)
+		base.Survey.Strangers = text.AppendNew(slices.Clip(base.Survey.Strangers), address)
 	}
 	base.Usual, base.UsualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
 	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
@@ -284,7 +284,7 @@ func (b *Baseline) Timeout() time.Duration {
 
 func ShapesOf(calls []dependency.Call) (shapes []string) {
 	for _, c := range calls {
-		shapes = lists.AppendNew(shapes, c.Shape)
+		shapes = text.AppendNew(shapes, c.Shape)
 	}
 	return shapes
 }

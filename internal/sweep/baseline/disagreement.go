@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -42,7 +41,7 @@ func withEvidence(err error, runs ...*recording.Recording) error {
 func failedCallsOf(r *recording.Recording) (lines []string) {
 	for _, a := range r.Acts {
 		if a.Kind == trace.Called && a.Error != "" && len(lines) < maxErrors {
-			lines = lists.AppendNew(lines, text.Printable(fmt.Sprintf("%s got %s from %s for %s", phrase.NameOf(a.Process), a.Error, a.Dependency, phrase.Quote(a.Text))))
+			lines = text.AppendNew(lines, text.Printable(fmt.Sprintf("%s got %s from %s for %s", phrase.NameOf(a.Process), a.Error, a.Dependency, phrase.Quote(a.Text))))
 		}
 	}
 	return lines

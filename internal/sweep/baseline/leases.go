@@ -7,10 +7,10 @@ import (
 	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file finds the leases of a relay: times that keep others from its rows, also after it has died.
@@ -44,15 +44,15 @@ func (b *Baseline) UpdatesBy(instance int, acts []trace.Act) map[string]*Update 
 	var writes, polls []string
 	for _, c := range b.Load.Calls {
 		for _, poll := range c.Idle {
-			polls = lists.AppendNew(polls, poll.WholeText())
+			polls = text.AppendNew(polls, poll.WholeText())
 			if poll.Writes && poll.Instance == instance {
-				writes = lists.AppendNew(writes, poll.WholeText())
+				writes = text.AppendNew(writes, poll.WholeText())
 			}
 		}
 	}
 	for _, a := range acts {
 		if a.Kind == trace.Called && a.Writes && a.Instance == instance {
-			writes = lists.AppendNew(writes, a.WholeText())
+			writes = text.AppendNew(writes, a.WholeText())
 		}
 	}
 	all := map[string]*Update{}
@@ -123,7 +123,7 @@ func (b *Baseline) LeasesIn(sink string, rows []compare.Record, u *Update, now f
 			leases = append(leases, u.claimsAmong(stamps)...)
 		}
 		for _, s := range leases {
-			all = lists.AppendNew(all, s.Lease)
+			all = text.AppendNew(all, s.Lease)
 		}
 	}
 	return all

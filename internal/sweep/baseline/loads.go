@@ -10,7 +10,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -86,7 +85,7 @@ func (a *Application) loadOf(b *Baseline, i int) cell.RequestLoad {
 	acts := recording.ActsOf(a.Usual, i)
 	for n, act := range acts {
 		if act.Kind == trace.Called && IsByConsumer(acts, n) {
-			l.Consuming = lists.AppendNew(l.Consuming, act.Text)
+			l.Consuming = text.AppendNew(l.Consuming, act.Text)
 		}
 	}
 	l.First = l.FirstWrite(acts, a.Usual.Name, func(int) bool { return true })
@@ -121,12 +120,12 @@ func sharesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (all []cel
 
 func addAct(s *cell.Share, a *trace.Act, r *recording.Recording, produces map[string]int) {
 	for p := range a.Ranges {
-		s.Inputs = lists.AppendNew(s.Inputs, stage.PlainName(p.Topic, r.Name))
+		s.Inputs = text.AppendNew(s.Inputs, stage.PlainName(p.Topic, r.Name))
 	}
 	slices.Sort(s.Inputs)
 	if topic := stage.PlainName(a.Topic, r.Name); a.Kind == trace.Written && slices.Contains(r.Survey.Written, topic) {
 		produces[topic]++
-		s.Outputs, s.Produces = lists.AppendNew(s.Outputs, topic), max(s.Produces, produces[topic])
+		s.Outputs, s.Produces = text.AppendNew(s.Outputs, topic), max(s.Produces, produces[topic])
 	}
 	switch api, _, _ := strings.Cut(a.Text, " "); {
 	case a.Kind != trace.Committed:

@@ -9,11 +9,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -63,7 +63,7 @@ var NoteNames = []string{
 // notesOf returns what the user should know about two runs without faults.
 func notesOf(service bool, a, b *recording.Recording) (notes []Note) {
 	add := func(name, format string, args ...any) {
-		notes = lists.AppendNew(notes, Note{Name: name, Text: fmt.Sprintf(format, args...)})
+		notes = text.AppendNew(notes, Note{Name: name, Text: fmt.Sprintf(format, args...)})
 	}
 	for _, sentence := range slices.Concat(a.Survey.Unserved, b.Survey.Unserved) {
 		add(noteUnserved, "%s", sentence)
@@ -149,7 +149,7 @@ func uncommitted(r *recording.Recording) string {
 	for _, name := range slices.Sorted(maps.Keys(ends)) {
 		at := r.Fed[ends[name]]
 		switch committed := r.Trace.Inputs[at.Partition].Committed; {
-		case StandingOf(r).IsCommitted(ends[name]) || len(r.Trace.Groups)+len(r.Trace.Commits) == 0:
+		case StandingOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup():
 		case committed == 0:
 			return stage.PlainName(name, r.Name) + " has no commit"
 		case committed == at.Offset:

@@ -7,9 +7,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file chooses the requests that get faults. It tells the operations at one method and path apart by their writes, and knows no protocol.
@@ -51,7 +51,7 @@ func (a *Application) writesOf(request int, dependencies []cell.Calls, runs []*r
 		for n, d := range dependencies {
 			for _, p := range dependency.Points(d.Idle, r.Requests.Exchanges[request].Calls[n]) {
 				if p.Writes && d.Dependency != stage.RegistryVariable {
-					writes = lists.AppendNew(writes, callTo(d.Dependency, p.Shape))
+					writes = text.AppendNew(writes, callTo(d.Dependency, p.Shape))
 				}
 			}
 		}
@@ -76,7 +76,7 @@ func (a *Application) operations(dependencies []cell.Calls, runs ...*recording.R
 	byRoute := map[string][]int{}
 	for i, r := range a.Requests {
 		if len(a.Effects[i]) > 0 && recording.IsGood(a.Whole.Statuses[i]) {
-			routes, byRoute[r.Route] = lists.AppendNew(routes, r.Route), append(byRoute[r.Route], i)
+			routes, byRoute[r.Route] = text.AppendNew(routes, r.Route), append(byRoute[r.Route], i)
 		}
 	}
 	var first, further []operation

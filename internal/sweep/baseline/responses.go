@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -200,7 +199,7 @@ func (a *Application) DoubtAbout(request int, x recording.Exchange) string {
 func (a *Application) ResponseNotes(exchanges []recording.Exchange) (notes []Note) {
 	for i, x := range exchanges {
 		if x.Denial != "" {
-			notes = lists.AppendNew(notes, Note{Name: noteNoConfirmation, Text: fmt.Sprintf(
+			notes = text.AppendNew(notes, Note{Name: noteNoConfirmation, Text: fmt.Sprintf(
 				"after a fault %s gets %d, but %s. That counts as an error, so the request may have no effect: check that this response does not promise the work",
 				a.Requests[i].Route, x.Status, x.Denial)})
 		}
@@ -228,9 +227,7 @@ func (a *Application) noEffectNotes() (notes []Note) {
 		}
 	}
 	add := func(requests []string, why string) {
-		if more := len(requests) - phrase.MaxListed; more > 0 {
-			requests = append(requests[:phrase.MaxListed], fmt.Sprint(more, " more"))
-		}
+		requests = text.FirstFew(requests, phrase.MaxListed)
 		if len(requests) > 0 {
 			notes = append(notes, Note{Name: noteNoEffect, Text: "no fault is tried at " + text.JoinAnd(requests) + ", because " + why})
 		}

@@ -5,12 +5,12 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file finds the calls and writes of each kind of record.
@@ -277,11 +277,11 @@ func (b *Baseline) completeKind(k *cell.Kind) {
 	k.Sinks = slices.Clone(k.Sinks)
 	for _, s := range k.Steps {
 		if s.Topic != "" {
-			k.Sinks = lists.AppendNew(k.Sinks, s.Topic)
+			k.Sinks = text.AppendNew(k.Sinks, s.Topic)
 		}
 		for _, sink := range b.Survey.WrittenTables {
 			if s.Topic == "" && s.Writes && recording.NamesTable(s.WholeText(), phrase.UserName(sink)) {
-				k.Sinks = lists.AppendNew(k.Sinks, sink)
+				k.Sinks = text.AppendNew(k.Sinks, sink)
 			}
 		}
 	}

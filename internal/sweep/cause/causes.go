@@ -11,9 +11,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Cause is why a finding has come about. Its text names no number of records, because findings are grouped by it.
@@ -109,7 +109,7 @@ func (e *Evidence) OrAllow() string {
 		return ""
 	}
 	if len(e.Base.Reference.Sinks()) > 1 && e.sink != compare.CallsSink {
-		return "; if duplicates are allowed, use --expect at-least-once, or --expect " + stage.ShellWord(phrase.UserName(e.Finding.Sink)+"=at-least-once")
+		return "; if duplicates are allowed, use --expect at-least-once, or --expect " + text.ShellWord(phrase.UserName(e.Finding.Sink)+"=at-least-once")
 	}
 	return "; if duplicates are allowed, use --expect at-least-once"
 }

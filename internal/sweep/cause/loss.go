@@ -91,7 +91,7 @@ func (e *Evidence) Skipped() *Cause {
 	}
 	if e.Rec.Trace.IsShareConsumer() {
 		c.Advice = phrase.ShareEarliest
-	} else if t := &e.Rec.Trace; len(t.Groups)+len(t.Commits)+t.Requests[kmsg.OffsetFetch].Arrived == 0 {
+	} else if t := &e.Rec.Trace; !t.UsesGroup() && t.Requests[kmsg.OffsetFetch].Arrived == 0 {
 		c.Advice = JoinGroup
 	}
 	return c

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -39,7 +38,7 @@ func otherWrongValues(f *compare.Finding) (clauses string) {
 	for _, s := range f.Subjects {
 		rows[s.Name] = true
 		if s.Field != f.Subjects[0].Field && len(fields) < phrase.MaxListed {
-			fields = lists.AppendNew(fields, s.Field)
+			fields = text.AppendNew(fields, s.Field)
 		}
 	}
 	if more := len(rows) - 1; more > 0 {

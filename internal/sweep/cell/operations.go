@@ -40,10 +40,7 @@ func (l *Load) OperationsLeftOut() []Untried {
 	if l.LeftOut == nil {
 		return nil
 	}
-	named := l.LeftOut
-	if more := len(named) - maxNamed; more > 0 {
-		named = append(named[:maxNamed:maxNamed], fmt.Sprint(more, " more"))
-	}
+	named := text.FirstFew(l.LeftOut, maxNamed)
 	why := fmt.Sprintf("only %d operations get faults besides the first of each method and path", l.MaxOperations)
 	return NotTried("faults at "+text.JoinAnd(named), why, fmt.Sprint("--max-kinds ", l.MaxOperations+len(l.LeftOut)))
 }

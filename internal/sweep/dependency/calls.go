@@ -90,7 +90,7 @@ func (l *callLog) begin(sent Call) *call {
 	defer l.mu.Unlock()
 	c := &call{Call: sent}
 	l.markLocked(&c.Call)
-	c.Text, c.Uncut = shorten(sent.Text), uncut(sent.Text)
+	c.Text, c.Uncut = fitLine(sent.Text), uncut(sent.Text)
 	c.Began, c.trap = time.Now(), l.matchLocked(&c.Call)
 	l.timeLocked(&c.Call)
 	l.sendLocked(c)
@@ -148,7 +148,7 @@ func (l *callLog) deliver(c *call) {
 func (l *callLog) fail(c *call, problem string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	c.Error = shorten(problem)
+	c.Error = fitLine(problem)
 }
 
 // end records that a call is over. Only the first end of a call counts.

@@ -48,7 +48,7 @@ func (s *Server) Outside(ctx context.Context) []string {
 	changes, err := o.first.SharedChanges(ctx)
 	s.warnUnlessSeen(err)
 	if len(changes) > 0 {
-		note := "during the sweep, " + database.JoinSome(changes) + ". That stays, because it belongs to your server and to no copy"
+		note := "during the sweep, " + database.ListNames(changes) + ". That stays, because it belongs to your server and to no copy"
 		if slices.ContainsFunc(changes, func(change string) bool { return strings.HasPrefix(change, "role ") }) {
 			note += ". All runs share the roles, so let a migration accept one that exists"
 		}

@@ -78,19 +78,15 @@ func StreamPoints(calls []Call) (points []Point) {
 	return points
 }
 
-// shorten makes a text fit into a line of a report.
-func shorten(s string) string {
-	n := 0
-	for i := range s {
-		if n++; n > maxText {
-			s = strings.TrimRight(s[:i], " ") + " ..."
-			break
-		}
+// fitLine makes a text fit into a line of a report.
+func fitLine(s string) string {
+	if start, isCut := text.CutEnd(s, maxText); isCut {
+		s = strings.TrimRight(start, " ") + " ..."
 	}
 	return text.Printable(s)
 }
 
-// uncut returns a text that shorten cuts, and otherwise "".
+// uncut returns a text that fitLine cuts, and otherwise "".
 func uncut(s string) string {
 	switch {
 	case len(s) > maxUncut:

@@ -100,7 +100,7 @@ func judgeDeadLetter(r *recording.Recording, b *baseline.Baseline) []judge.Probl
 	const subject = "a record that cannot be read: "
 	isCommitted := r.Trace.Inputs[d.Partition].Committed > d.Offset
 	switch {
-	case !isCommitted && r.Ending == recording.Completed && len(r.Trace.Groups)+len(r.Trace.Commits) == 0:
+	case !isCommitted && r.Ending == recording.Completed && !r.Trace.UsesGroup():
 		return []judge.Problem{{
 			Outcome: cell.Undecided, Sink: phrase.UserName(d.Sink), Text: subject + phrase.MissingIn(d.Sink) + " after that write had failed, and no commit shows whether it comes again",
 			Advice: "retry the write of a dead letter, unless each start reads the input from its beginning",

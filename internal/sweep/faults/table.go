@@ -6,9 +6,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Plan returns all trials of a service or an application, also those that run only on request, and what does not apply to it.
@@ -30,7 +30,7 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 				}
 			}
 			for _, u := range untried {
-				left = lists.AppendNew(left, u)
+				left = text.AppendNew(left, u)
 			}
 		}
 	}

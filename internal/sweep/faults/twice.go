@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -47,7 +46,7 @@ func suggestKeys(l *cell.Load) string {
 	var flags []string
 	for _, r := range l.Requests {
 		if r.LikeKey != "" && len(flags) < phrase.MaxListed {
-			flags = lists.AppendNew(flags, "--requests-key "+stage.ShellWord(r.LikeKey))
+			flags = text.AppendNew(flags, "--requests-key "+text.ShellWord(r.LikeKey))
 		}
 	}
 	if flags == nil {

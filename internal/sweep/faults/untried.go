@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file lists each fault of the table that could apply to a process, and that has given it neither a cell nor a reason.
@@ -22,7 +22,7 @@ func omitted(l *cell.Load, isAnswered map[offer]bool) (left []cell.Untried) {
 	for _, part := range l.Parts() {
 		for _, f := range table {
 			if !isAnswered[offer{f, part.Share.Process}] && f.appliesTo(part) {
-				left = lists.AppendNew(left, whyOmitted(f, part))
+				left = text.AppendNew(left, whyOmitted(f, part))
 			}
 		}
 	}

@@ -144,7 +144,7 @@ func (e *environment) add(name string, value any, isPrivate bool) {
 		}
 	default:
 		s := fmt.Sprint(v)
-		e.values[name], e.private[name] = s, isPrivate && !setting().MatchString(s)
+		e.values[name], e.private[name] = s, isPrivate && !text.IsTooCommonToHide(s)
 		if e.private[name] || isSecretName(name) {
 			e.secrets = append(e.secrets, s, escapeUnsafe(s))
 		}

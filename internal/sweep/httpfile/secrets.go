@@ -11,9 +11,6 @@ import (
 // maxSecretsInBody is how many secret fields of one body are collected. A list of thousands would make every report slow.
 const maxSecretsInBody = 1000
 
-// setting matches the value of a cookie that is too common to be hidden everywhere.
-var setting = text.Regexp(`(?i)^(?:.{1,3}|true|false|none|null)$`)
-
 func isSecretName(name string) bool { return text.IsSecretField(name, "") }
 
 // A secretSet has values in the order in which they were added.
@@ -75,7 +72,7 @@ func (s *secretSet) addHeader(name, value string) {
 
 func (s *secretSet) addCookie(pair string) {
 	_, value, _ := strings.Cut(pair, "=")
-	if value = strings.Trim(value, `" `); !setting().MatchString(value) {
+	if value = strings.Trim(value, `" `); !text.IsTooCommonToHide(value) {
 		s.add(value, unescape(value))
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file has the ruling that services and applications share. A unit is a record or a request. An excuse explains one difference by
@@ -98,7 +98,7 @@ func heldIn(h compare.Holder) *excuse {
 	place, name := phrase.PlaceName(h.Sink), phrase.UserName(h.Sink)
 	e := &excuse{
 		outcome: cell.Undecided, sink: h.Sink, isTrace: true,
-		advice: fmt.Sprintf("if the program gives work up in that way, use --given-up %s; if that is only a log, use %s", stage.ShellWord(name), phrase.IgnoreFlag(name)),
+		advice: fmt.Sprintf("if the program gives work up in that way, use --given-up %s; if that is only a log, use %s", text.ShellWord(name), phrase.IgnoreFlag(name)),
 	}
 	switch h.Has {
 	case compare.HasOther:
@@ -134,7 +134,7 @@ func mayBeStatus(s compare.Subject) bool {
 // in the status calls it a failure.
 func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
 	e := &excuse{outcome: cell.GivenUp, sink: sink, why: phrase.PlaceName(sink) + " has the status " + phrase.Quote(s.Got)}
-	status := stage.ShellWord(s.Got)
+	status := text.ShellWord(s.Got)
 	if phrase.IsSecretValue(compare.Subject{Field: s.Field, Got: s.Got}) {
 		e.why, status = phrase.PlaceName(sink)+" has another status", "STATUS"
 	}

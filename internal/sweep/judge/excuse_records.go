@@ -9,10 +9,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file gathers the evidence for the differences of a program whose units are records.
@@ -44,7 +44,7 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault 
 			e = cmp.Or(own[d.Sink], asRetried(r, b, d, findings))
 		}
 		if e.needsNote(d) {
-			notes = lists.AppendNew(notes, e.note(d))
+			notes = text.AppendNew(notes, e.note(d))
 		}
 		if e != nil && e.outcome == "" {
 			continue

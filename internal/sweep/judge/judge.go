@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -233,7 +232,7 @@ func Explain(c *Ruling, r *recording.Recording, b *baseline.Baseline, fault *Rul
 		e := cause.NewEvidence(r, run, b, &g.Finding)
 		why := e.Find(fault.Cause, fault.Moment)
 		if why.Note != nil {
-			c.Notes = lists.AppendNew(c.Notes, *why.Note)
+			c.Notes = text.AppendNew(c.Notes, *why.Note)
 			g.excuse = allowedRepeat
 		}
 		if g.excuse != nil && g.excuse != allowedRepeat && g.Kind != compare.Moved {

@@ -9,11 +9,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file judges the cell of an application. It has no clock and no I/O.
@@ -184,7 +184,7 @@ func (h *hearing) notes() (all []baseline.Note) {
 		all = append(all, g.undoneNotes(h.Requests[g.request].Route, sinksOf(g.differences)...)...)
 		for _, d := range g.differences {
 			if g.needsNote(d.Difference) {
-				all = lists.AppendNew(all, g.note(d.Difference))
+				all = text.AppendNew(all, g.note(d.Difference))
 			}
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file says what has to change in an application, and in which process. The zero Cause is no advice.
@@ -56,7 +56,7 @@ func (h *hearing) cureForConsumer(request int, w writer) cause.Cause {
 	hasExited := slices.ContainsFunc(h.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Exited && a.Instance == w.instance })
 	goesOn := h.rules.Trouble == cell.TroubleFailure && h.rec.Cell.Process == w.process && !hasExited
 	givesUp := cause.GivesUp(h.rec)
-	switch hasGroup := len(h.base.First.Trace.Groups)+len(h.base.First.Trace.Commits) > 0; {
+	switch hasGroup := h.base.First.Trace.UsesGroup(); {
 	case givesUp != nil && goesOn:
 		c := w.cure(cause.CommitsEarly, givesUp.Advice)
 		c.Reach = givesUp.Reach
@@ -78,7 +78,7 @@ func (h *hearing) cureForConsumer(request int, w writer) cause.Cause {
 // cureForRepeat returns what to do about a sink that has the work of a request twice.
 func (h *hearing) cureForRepeat(request int, d state.Difference) cause.Cause {
 	w, x, name := h.writerOf(request, d.Sink), h.rec.Requests.Exchanges[request], phrase.UserName(d.Sink)
-	allow := "; if duplicates are allowed, use --expect " + stage.ShellWord(name+"=at-least-once")
+	allow := "; if duplicates are allowed, use --expect " + text.ShellWord(name+"=at-least-once")
 	if h.base.AllowsDuplicates(d.Sink) {
 		allow = ""
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -60,7 +59,7 @@ func (h *hearing) sorted(request int, all []state.Difference) []state.Difference
 
 func sinksOf(all []state.Difference) (sinks []string) {
 	for _, d := range all {
-		sinks = lists.AppendNew(sinks, d.Sink)
+		sinks = text.AppendNew(sinks, d.Sink)
 	}
 	return sinks
 }
@@ -95,7 +94,7 @@ func (h *hearing) context(request int, d state.Difference) string {
 	}
 	for _, a := range h.rec.Acts {
 		if a.Kind == trace.Exited && a.Seconds >= h.rec.Requests.Exchanges[h.hit].Began {
-			facts = lists.AppendNew(facts, strings.Replace(a.Text, "the program exits", phrase.NameOf(a.Process)+" exited", 1))
+			facts = text.AppendNew(facts, strings.Replace(a.Text, "the program exits", phrase.NameOf(a.Process)+" exited", 1))
 		}
 	}
 	return strings.Join(facts, "; ")

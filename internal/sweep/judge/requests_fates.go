@@ -7,9 +7,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file finds the requests that an application has given up or moved, and the differences that follow from that.
@@ -32,7 +32,7 @@ func (q *inquiry) findFates(all []state.Difference) {
 		status := q.statusIn(d)
 		for _, request := range q.ownersOf(d) {
 			set(request, status)
-			lacking = lists.AppendNew(lacking, request)
+			lacking = text.AppendNew(lacking, request)
 		}
 	}
 	holderOf := q.holders(all)
@@ -81,7 +81,7 @@ func (q *inquiry) strays(all []state.Difference) (sinks []string) {
 	}
 	for _, d := range all {
 		if d.Kind == compare.Unexpected && isNamed(d.Sink) && !slices.Contains(q.Effects[q.hit], d.Sink) {
-			sinks = lists.AppendNew(sinks, d.Sink)
+			sinks = text.AppendNew(sinks, d.Sink)
 		}
 	}
 	return sinks

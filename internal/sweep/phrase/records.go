@@ -2,7 +2,6 @@ package phrase
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -27,11 +26,7 @@ func RecordsText(x *compare.Index, f *compare.Finding) string {
 		}
 		texts, named = append(texts, name), named+n
 	}
-	all := strings.Join(texts, ", ")
-	if more := f.Records - named; more > 0 {
-		all += fmt.Sprintf(" and %d more", more)
-	}
-	return all
+	return text.ListMore(texts, f.Records-named)
 }
 
 // subjectsText names the first subject, or the first n if they are more than two records that follow each other.

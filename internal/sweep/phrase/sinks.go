@@ -1,11 +1,9 @@
 package phrase
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -44,10 +42,7 @@ func PlaceNames(sinks []string) (names []string) {
 	for _, sink := range sinks[:min(len(sinks), MaxListed)] {
 		names = append(names, PlaceName(sink))
 	}
-	if more := len(sinks) - MaxListed; more > 0 {
-		names = append(names, fmt.Sprint(more, " more"))
-	}
-	return names
+	return text.AppendMore(names, len(sinks)-MaxListed)
 }
 
 func TopicList(topics []string) string {
@@ -55,10 +50,7 @@ func TopicList(topics []string) string {
 	for _, topic := range topics[:min(len(topics), MaxListed)] {
 		names = append(names, Quote(topic))
 	}
-	if more := len(topics) - MaxListed; more > 0 {
-		names = append(names, fmt.Sprint(more, " more"))
-	}
-	return "topic " + text.JoinAnd(names)
+	return "topic " + text.JoinAnd(text.AppendMore(names, len(topics)-MaxListed))
 }
 
 // MissingIn says that a sink lacks a record.
@@ -74,7 +66,7 @@ const MaxListed = 5
 
 // IgnoreFlag returns the flag, as a shell needs it, whose pattern matches only one name.
 func IgnoreFlag(name string) string {
-	return "--ignore " + stage.ShellWord(strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name))
+	return "--ignore " + text.ShellWord(strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(name))
 }
 
 var IsTopic, IsTable, IsEffects = isKind(compare.TopicSink), isKind(compare.TableSink), isKind(compare.EffectsSink)

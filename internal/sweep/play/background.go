@@ -11,7 +11,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -72,7 +71,7 @@ func (p *Player) watchPause(own compare.Words) (sinks []string) {
 				own.Add(&change.Added[i])
 			}
 			if len(now[sink]) != len(before[sink]) {
-				sinks = lists.AppendNew(sinks, sink)
+				sinks = text.AppendNew(sinks, sink)
 			}
 		}
 		before = now
@@ -88,7 +87,7 @@ func (p *Player) watchPause(own compare.Words) (sinks []string) {
 			}
 		}
 		for _, table := range writtenTables(s.Outputs.Tables(), changes) {
-			sinks = lists.AppendNew(sinks, table)
+			sinks = text.AppendNew(sinks, table)
 		}
 	}
 	return sinks

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file lets the leases of a dead process run out, because a relay may lease a row for longer than a run lasts.
@@ -37,7 +37,7 @@ func (p *Player) findLeases(in *stage.Instance) {
 	for _, sink := range slices.Sorted(maps.Keys(updated)) {
 		found := p.Base.LeasesIn(sink, s.Outputs.Rows(sink), updated[sink], float64(time.Now().Unix()+1))
 		for _, l := range found[:min(len(found), maxLeases)] {
-			p.leases = lists.AppendNew(p.leases, l)
+			p.leases = text.AppendNew(p.leases, l)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (p *Player) expireLeases() {
 		} else if !slices.Contains(p.Rec.Expiries, e) {
 			p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: fmt.Sprintf("the sweep moves %s back by a day, so that the lease of a dead process runs out", e.Column)})
 		}
-		p.Rec.Expiries = lists.AppendNew(p.Rec.Expiries, e)
+		p.Rec.Expiries = text.AppendNew(p.Rec.Expiries, e)
 	}
 	p.leases = nil
 }

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file says why a program fails without faults.
@@ -62,7 +62,7 @@ func (p *Player) notReady(v *stage.Snapshot, waited time.Duration) error {
 	}
 	for partition := range positions {
 		if !s.Input.IsInput(partition.Topic) {
-			others = lists.AppendNew(others, phrase.Quote(partition.Topic))
+			others = text.AppendNew(others, phrase.Quote(partition.Topic))
 		}
 	}
 	hints := []string{"does it subscribe to the topic of --input?"}

@@ -12,12 +12,12 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -75,7 +75,7 @@ func (m *meter) sample(s *stage.Stage) {
 	m.sampled = time.Now()
 	for _, peer := range s.Strangers() {
 		if len(m.peers) < maxStrangers {
-			m.peers = lists.AppendNew(m.peers, peer)
+			m.peers = text.AppendNew(m.peers, peer)
 		}
 	}
 }
@@ -90,7 +90,7 @@ func (m *meter) watch(s *stage.Stage) {
 // strangers returns the addresses that the program has connected to, and that are none of the run's.
 func (m *meter) strangers() (addresses []string) {
 	for _, peer := range m.peers {
-		addresses = lists.AppendNew(addresses, peer.Name)
+		addresses = text.AppendNew(addresses, peer.Name)
 	}
 	return addresses
 }
@@ -170,7 +170,7 @@ func (p *Player) surveyEnd(v *stage.Snapshot) {
 func (p *Player) surveyReplay() {
 	s := p.Stage
 	state := s.Kafka.Trace.State()
-	if p.Failed() || p.Spec.Input.Len() == 0 || len(state.Groups)+len(state.Commits) > 0 || s.Reader.State() != stage.Stopped {
+	if p.Failed() || p.Spec.Input.Len() == 0 || state.UsesGroup() || s.Reader.State() != stage.Stopped {
 		return
 	}
 	p.Restart(p.Stage.Reader)
@@ -219,7 +219,7 @@ func writtenTables(tables map[string][]compare.Column, calls []dependency.Call) 
 	for statement, writes := range statements {
 		for sink := range tables {
 			if writes && recording.NamesTable(statement, phrase.UserName(sink)) {
-				sinks = lists.AppendNew(sinks, sink)
+				sinks = text.AppendNew(sinks, sink)
 			}
 		}
 	}
@@ -249,7 +249,7 @@ func (p *Player) surveyTopics() {
 	v.Unknown, v.HasTopics = p.unknownTopics(&state), len(s.Kafka.Declared) > 0
 	for _, name := range s.Kafka.Declared {
 		if state.Topics[name].Starts == nil && s.Outputs.IsOutput(name) && !compare.IsDeadLetterName(name) {
-			v.Empty = lists.AppendNew(v.Empty, s.Outputs.PlainName(name))
+			v.Empty = text.AppendNew(v.Empty, s.Outputs.PlainName(name))
 		}
 	}
 	v.Unused = p.unusedTopics(&state)

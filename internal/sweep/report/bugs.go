@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -50,10 +49,10 @@ const maxSinks = 3
 // bugLine says what is wrong, why, and at which moment.
 func bugLine(f *sweep.Finding) string {
 	line := string(f.Outcome)
-	if sinks := slices.Clone(f.Sinks); len(sinks) > maxSinks {
-		line += " in " + text.JoinAnd(append(sinks[:maxSinks-1], fmt.Sprint(len(sinks)-maxSinks+1, " more")))
-	} else if len(sinks) > 0 {
-		line += " in " + text.JoinAnd(sinks)
+	if len(f.Sinks) > maxSinks {
+		line += " in " + text.JoinAnd(text.FirstFew(f.Sinks, maxSinks-1))
+	} else if len(f.Sinks) > 0 {
+		line += " in " + text.JoinAnd(f.Sinks)
 	}
 	if f.Outcome == cell.WrongValue && f.Text != "" { // its amounts say more than its cause
 		first, _, _ := strings.Cut(f.Text, "\n")
@@ -131,7 +130,7 @@ func changeLines(all *sweep.Changes, f sweep.ChangedFinding) (lines []string) {
 		if b.Sink != "" {
 			harm += " in " + b.Sink
 		}
-		harms, troubles, isUntried = lists.AppendNew(harms, harm), lists.AppendNew(troubles, string(b.Trouble)), isUntried && all.Of(b).Untried
+		harms, troubles, isUntried = text.AppendNew(harms, harm), text.AppendNew(troubles, string(b.Trouble)), isUntried && all.Of(b).Untried
 	}
 	line := text.JoinAnd(harms) + ", after " + strings.Join(troubles, ", or ")
 	if f.Status == sweep.Unconfirmed {

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -99,9 +98,7 @@ func skippedFields(r *sweep.Result) (items []string) {
 				}
 			}
 		}
-		if more := len(names) - maxFields; more > 0 {
-			names = append(names[:maxFields], fmt.Sprint(more, " more"))
-		}
+		names = text.FirstFew(names, maxFields)
 		if len(names) == 1 {
 			items = append(items, names[0]+", "+why.one)
 		} else if len(names) > 1 {

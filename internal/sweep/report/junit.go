@@ -9,7 +9,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -122,7 +121,7 @@ func bugNumbers(c *sweep.CellResult) string {
 	var names []string
 	for _, p := range c.Problems {
 		if p.IsBug() && p.Number > 0 {
-			names = lists.AppendNew(names, fmt.Sprint("bug ", p.Number))
+			names = text.AppendNew(names, fmt.Sprint("bug ", p.Number))
 		}
 	}
 	if names == nil {

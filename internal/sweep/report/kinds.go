@@ -7,7 +7,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -92,7 +91,7 @@ func grids(r *sweep.Result) (all []grid) {
 	for _, k := range r.Kinds {
 		for _, s := range k.Steps {
 			for _, c := range s.Cells {
-				faults, isTried[[2]string{s.Dependency, columnOf(c)}] = lists.AppendNew(faults, columnOf(c)), true
+				faults, isTried[[2]string{s.Dependency, columnOf(c)}] = text.AppendNew(faults, columnOf(c)), true
 			}
 		}
 	}

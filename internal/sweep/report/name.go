@@ -24,7 +24,7 @@ var libraryFlags = []string{"-cp", "-classpath", "--class-path", "-p", "--module
 
 // shortName returns a command if it is short. Otherwise it returns the executable and what that runs, such as: java shop.jar.
 func shortName(command []string) string {
-	if whole := text.Printable(ShellQuote(command...)); utf8.RuneCountInString(whole) <= maxName {
+	if whole := text.Printable(text.ShellLine(command...)); utf8.RuneCountInString(whole) <= maxName {
 		return whole
 	}
 	for len(command) > 1 && (baseName(command[0]) == "env" && !strings.HasPrefix(command[1], "-") || strings.Contains(command[0], "=")) {
@@ -61,5 +61,5 @@ func distinctName(r *sweep.Result) string {
 	if len(r.Processes) > 0 || len(r.Command) == 0 {
 		return program(r)
 	}
-	return shorten(text.Printable(ShellQuote(r.Command...)))
+	return shorten(text.Printable(text.ShellLine(r.Command...)))
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -101,7 +100,7 @@ func outcomeOfPass(r *sweep.Result) string {
 			notReached++
 		case c.Outcome == cell.Undecided:
 		default:
-			allowed, outcomes = allowed+1, lists.AppendNew(outcomes, string(c.Outcome))
+			allowed, outcomes = allowed+1, text.AppendNew(outcomes, string(c.Outcome))
 		}
 	}
 	cells, named := text.Plural(len(r.Cells), "cell"), ": "+strings.Join(outcomes, ", ")

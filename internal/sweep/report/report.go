@@ -132,18 +132,3 @@ func cellReport(c sweep.CellResult) string {
 	}
 	return s
 }
-
-// ShellQuote formats the words of a command for a shell.
-func ShellQuote(words ...string) string {
-	var all []string
-	for _, w := range words {
-		if w == "" || strings.ContainsFunc(w, func(r rune) bool { return !strings.ContainsRune(shellSafe, r) }) {
-			w = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
-		}
-		all = append(all, w)
-	}
-	return strings.Join(all, " ")
-}
-
-// shellSafe has the characters that need no quotes.
-const shellSafe = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@%+=:,./_-"

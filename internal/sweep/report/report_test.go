@@ -6,9 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -134,20 +132,6 @@ func TestUsersText(t *testing.T) {
 	}
 	if page := written(t, r, HTML, false); strings.Contains(page, "src=") || strings.Count(page, "href=") != strings.Count(page, `href="#`) {
 		t.Error("the page loads something")
-	}
-}
-
-func TestShellQuote(t *testing.T) {
-	if _, err := exec.LookPath("sh"); err != nil {
-		t.Skip("needs a shell")
-	}
-	words := []string{"sh", "-c", `echo "it's" | cat; $HOME`, "", "a b", "plain-word_1./:@%+=,"}
-	out, err := exec.Command("sh", "-c", `printf '%s\n' `+ShellQuote(words...)).Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := strings.Split(strings.TrimSuffix(string(out), "\n"), "\n"); !slices.Equal(got, words) {
-		t.Errorf("the shell reads %s as %q", ShellQuote(words...), got)
 	}
 }
 

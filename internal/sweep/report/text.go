@@ -313,12 +313,7 @@ func (p palette) course(f *sweep.Finding, c *sweep.CellResult) (lines []string) 
 // maxLine is the length of the longest command, statement or line of output that is shown, in bytes.
 const maxLine = 200
 
-func shorten(line string) string {
-	if len(line) > maxLine {
-		return strings.ToValidUTF8(line[:maxLine/3]+" ... "+line[len(line)-maxLine*2/3:], "") // a log line has its message at the end
-	}
-	return line
-}
+func shorten(line string) string { return text.CutMiddle(line, maxLine) }
 
 // SingleText returns what a single run adds to the report of the verdict.
 func SingleText(r *sweep.SingleResult) string {

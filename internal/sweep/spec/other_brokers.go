@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -63,7 +62,7 @@ func (o *OtherBrokers) add(s stage.Stranger, isCertain bool) {
 	if o.found[s.Name] == nil {
 		o.found[s.Name] = &foundBroker{isCertain: isCertain}
 	}
-	o.found[s.Name].processes = lists.AppendNew(o.found[s.Name].processes, phrase.NameOf(s.Process))
+	o.found[s.Name].processes = text.AppendNew(o.found[s.Name].processes, phrase.NameOf(s.Process))
 }
 
 // Has reports whether a stranger is certainly a broker.

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -66,7 +65,7 @@ func (p *Program) readRequests() (*RequestFile, error) {
 		if r.Address == "" {
 			continue
 		}
-		f.Addresses = lists.AppendNew(f.Addresses, r.Address)
+		f.Addresses = text.AppendNew(f.Addresses, r.Address)
 		port := portPlaceholder().FindString(r.Address)
 		if port == "" {
 			f.fixed = r.Address

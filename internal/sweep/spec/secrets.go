@@ -6,13 +6,10 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 var (
-	// setting matches the value of a variable that is too common to be hidden everywhere.
-	setting = text.Regexp(`(?i)^(?:.{1,3}|true|false|none)$`)
 	// hasPlaceholder matches a value that is another in each run, such as {dir}/tls.key.
 	hasPlaceholder = text.Regexp(`\{[A-Za-z_][\w.:-]*\}`)
 	// nameInURL matches the scheme, the user, the host and the database of a URL.
@@ -34,11 +31,7 @@ var passwordInSQL = text.Regexp(`(?i)\b(?:password|identified\s+by)\s+[\\"]*'[\\
 
 // secretsInSettings returns the values that are secrets by their place in a command or in a variable.
 func (p *Program) secretsInSettings() (secrets []string) {
-	var quoted []string
-	for _, word := range p.Command {
-		quoted = append(quoted, stage.ShellWord(word))
-	}
-	lines := slices.Concat(p.Command, []string{strings.Join(quoted, " "), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
+	lines := slices.Concat(p.Command, []string{text.ShellLine(p.Command...), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
 	for _, entry := range slices.Concat(p.Env, p.Processes) {
 		_, value, _ := strings.Cut(entry, "=")
 		lines = append(lines, value)
@@ -50,7 +43,7 @@ func (p *Program) secretsInSettings() (secrets []string) {
 		}
 	}
 	return slices.DeleteFunc(secrets, func(v string) bool {
-		return noSecret().MatchString(v) || setting().MatchString(v) || hasPlaceholder().MatchString(v)
+		return noSecret().MatchString(v) || text.IsTooCommonToHide(v) || hasPlaceholder().MatchString(v)
 	})
 }
 
@@ -106,7 +99,7 @@ func (p *Program) Redactor(known ...string) *text.Redactor {
 			secrets = append(secrets, value)
 		}
 		isPlainKey := text.MayNameSecret(name) && !text.IsSecretField(name, value) && text.IsOrdinary(value) // as ROUTING_KEY=orders
-		if isPlainKey || setting().MatchString(value) {
+		if isPlainKey || text.IsTooCommonToHide(value) {
 			public = append(public, value)
 		}
 	}

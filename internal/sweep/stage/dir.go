@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // The directory of a run has a file beside it, which the sweep keeps locked. The system releases the lock of a sweep that is
@@ -23,7 +24,7 @@ var (
 // makeDir creates the directory of a run. Its path needs no quotes in a shell line, nor in a URL.
 func makeDir() (string, error) {
 	parent := os.TempDir()
-	if needsQuotes(parent) && process.ErrCannotSupervise == nil {
+	if text.NeedsShellQuotes(parent) && process.ErrCannotSupervise == nil {
 		if dir, err := makeDirIn("/tmp"); err == nil {
 			return dir, nil
 		}

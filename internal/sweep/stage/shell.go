@@ -19,7 +19,6 @@ const (
 var (
 	isShellCall     = text.Regexp(`^(\S*/)?` + shellCall)
 	endsInShellCall = text.Regexp("(^|[\\s/;&|(`])" + shellCall)
-	plainWord       = text.Regexp(`^[A-Za-z0-9@%+=:,./_-]*$`)
 )
 
 // expandCommand replaces the placeholders of a command, and returns the variables that the result needs.
@@ -31,7 +30,7 @@ func expandCommand(args []string, value func(name string) (string, bool)) (expan
 		call := strings.Join(args[:i], " ") + " "
 		isLine := endsInShellCall().MatchString(call)
 		expanded = append(expanded, expand(arg, value, func(before, v string) string {
-			if !isLine || !needsQuotes(v) {
+			if !isLine || !text.NeedsShellQuotes(v) {
 				return v
 			}
 			quote, v := inLine(before, v)
@@ -95,16 +94,6 @@ func openQuote(line string) (quote byte, at int) {
 		return in, open[len(open)-1]
 	}
 	return 0, 0
-}
-
-func needsQuotes(word string) bool { return !plainWord().MatchString(word) }
-
-// ShellWord returns a text as one word of a shell line.
-func ShellWord(text string) string {
-	if needsQuotes(text) {
-		return quoteFor(0, text)
-	}
-	return text
 }
 
 var inDoubleQuotes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "`", "\\`")

@@ -161,7 +161,7 @@ func (t *Tuning) begin(process string, args, env []string) (*tunedStart, []strin
 		delete(t.untried, process)
 		s.hasJava = true
 		options = append(options, quietArchive, "-XX:SharedArchiveFile="+archive)
-	case t.records && !t.claimed[process] && !needsQuotes(t.dir):
+	case t.records && !t.claimed[process] && !text.NeedsShellQuotes(t.dir):
 		t.claimed[process] = true
 		s.archive = filepath.Join(t.dir, fmt.Sprint(len(t.claimed), ".jsa"))
 		s.hasJava = javaCommand().MatchString(strings.Join(args, " "))

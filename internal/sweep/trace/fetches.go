@@ -3,9 +3,9 @@ package trace
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -67,9 +67,4 @@ func (t *Trace) deliveredLocked(x *exchange, tp Partition, r Range) {
 // maxListed is the number of partitions that an event names.
 const maxListed = 3
 
-func list(texts []string) string {
-	if more := len(texts) - maxListed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(texts[:maxListed], ", "), more)
-	}
-	return strings.Join(texts, ", ")
-}
+func list(texts []string) string { return text.ListFew(texts, maxListed) }

@@ -34,6 +34,9 @@ type State struct {
 	Active    time.Time `json:"-"` // when a group or a transaction last changed
 }
 
+// UsesGroup reports whether the program has joined a consumer group, or has committed offsets for one.
+func (s *State) UsesGroup() bool { return len(s.Groups)+len(s.Commits) > 0 }
+
 // A Partition is a partition of a topic. It can be a key in JSON.
 type Partition wire.TopicPartition
 

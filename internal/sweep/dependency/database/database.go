@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -132,16 +131,8 @@ func NewID() string {
 // IDPattern is a regular expression.
 const IDPattern = "fencepost_[0-9a-f]{12}"
 
-// ShellWord returns a text as one word of a shell command.
-func ShellWord(w string) string { return "'" + strings.ReplaceAll(w, "'", `'\''`) + "'" }
-
 // maxNamed is the number of names in a note.
 const maxNamed = 10
 
-// JoinSome joins the first names of a list, and counts the others.
-func JoinSome(names []string) string {
-	if len(names) > maxNamed {
-		names = append(names[:maxNamed:maxNamed], fmt.Sprint(len(names)-maxNamed, " more"))
-	}
-	return text.JoinAnd(names)
-}
+// ListNames joins the first names of a list, and counts the others.
+func ListNames(names []string) string { return text.JoinAnd(text.FirstFew(names, maxNamed)) }

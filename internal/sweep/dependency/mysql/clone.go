@@ -27,7 +27,7 @@ type Clone struct {
 }
 
 func (c *Clone) Name() string     { return c.name }
-func (c *Clone) Uncopied() string { return database.JoinSome(slices.Concat(c.uncopied, c.lost)) }
+func (c *Clone) Uncopied() string { return database.ListNames(slices.Concat(c.uncopied, c.lost)) }
 
 // shortWaits sets the shortest timeouts that the server has.
 const shortWaits = "SET lock_wait_timeout = 1, innodb_lock_wait_timeout = 1"

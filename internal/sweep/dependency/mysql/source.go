@@ -10,12 +10,14 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const (
@@ -50,9 +52,8 @@ type Source struct {
 	lost     []string          // see Clone.lost; of the template
 	large    map[string]string // the fingerprints of the template's large tables; nil before the first clone
 
-	mu      sync.Mutex
-	count   int
-	created []string
+	count  atomic.Int64
+	copies database.Copies
 }
 
 // open connects to the server of a URL, and checks that its database can be copied.
@@ -131,15 +132,15 @@ func (s *Source) Leftovers(ctx context.Context) ([]string, error) {
 }
 
 func (s *Source) DropCommand(names []string) string {
-	where := fmt.Sprintf("--protocol tcp -h %s -P %d", database.ShellWord(s.host), s.port)
+	where := fmt.Sprintf("--protocol tcp -h %s -P %d", text.ShellWord(s.host), s.port)
 	if s.socket != "" {
-		where = "-S " + database.ShellWord(s.socket)
+		where = "-S " + text.ShellWord(s.socket)
 	}
 	var statements []string
 	for _, name := range names {
 		statements = slices.Concat(statements, s.stranded[name], []string{"drop database " + name})
 	}
-	return fmt.Sprintf("mysql %s -u %s -p -e '%s'", where, database.ShellWord(s.user), strings.Join(statements, "; "))
+	return fmt.Sprintf("mysql %s -u %s -p -e '%s'", where, text.ShellWord(s.user), strings.Join(statements, "; "))
 }
 
 func (s *Source) Copy(ctx context.Context) error {
@@ -174,11 +175,8 @@ func (s *Source) prepare(ctx context.Context) (err error) {
 
 // create makes a database from the schema and the rows of the template.
 func (s *Source) create(ctx context.Context) (*Clone, error) {
-	s.mu.Lock()
-	c := &Clone{name: fmt.Sprintf("%s_%d", s.id, s.count), source: s, borders: s.borders}
-	s.count++
-	s.created = append(s.created, c.name)
-	s.mu.Unlock()
+	c := &Clone{name: fmt.Sprintf("%s_%d", s.id, s.count.Add(1)-1), source: s, borders: s.borders}
+	s.copies.Add(c.name)
 	c.borders.clone = c.name
 	if err := c.build(ctx); err != nil {
 		return nil, s.explainCopy(ctx, err)
@@ -218,9 +216,7 @@ func (s *Source) drop(name string) error {
 		return err
 	}
 	s.borders.xids.forget(name)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.created = slices.DeleteFunc(s.created, func(n string) bool { return n == name })
+	s.copies.Remove(name)
 	return nil
 }
 
@@ -235,22 +231,13 @@ func (s *Source) unlock(ctx context.Context, c conn, name string) {
 	}
 }
 
-func (s *Source) remaining() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.created)
-}
-
 func (s *Source) Close() (err error) {
 	defer s.pool.Close()
 	defer s.lock.close()
-	for _, name := range s.remaining() {
+	for _, name := range s.copies.Names() {
 		if err = cmp.Or(s.drop(name), err); database.IsDown(err) {
 			break
 		}
 	}
-	if err != nil {
-		return fmt.Errorf("cannot drop the sweep's databases: %w. To drop them later: %s", err, s.DropCommand(s.remaining()))
-	}
-	return nil
+	return s.copies.DropError(err, s)
 }

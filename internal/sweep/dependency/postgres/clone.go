@@ -39,7 +39,7 @@ func (c *Clone) Uncopied() string {
 	if len(c.uncopied) == 0 {
 		return ""
 	}
-	return database.JoinSome(c.uncopied) + ", which the URL's user cannot copy. A superuser can"
+	return database.ListNames(c.uncopied) + ", which the URL's user cannot copy. A superuser can"
 }
 
 // with calls f with the connection to the clone.

@@ -160,9 +160,8 @@ func exposedText(rows [][]string) string {
 	for _, row := range rows {
 		names = append(names, row[0])
 	}
-	if all, _ := strconv.Atoi(rows[0][1]); all > len(rows) {
-		names = append(names, fmt.Sprint(all-len(rows), " more"))
-	}
+	all, _ := strconv.Atoi(rows[0][1])
+	names = text.AppendMore(names, all-len(rows))
 	return "the sweep cannot stop every write to foreign table " + text.JoinAnd(names) + ", whose rows are on a real server: a view, a trigger or a function may reach them. " +
 		"It goes by the name in a statement, so write the schema before another table with that name. A superuser in the URL avoids both"
 }

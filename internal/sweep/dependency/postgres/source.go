@@ -15,6 +15,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const (
@@ -54,8 +55,7 @@ type Source struct {
 	uncopied []string     // the names of properties
 
 	dropping sync.Mutex // is locked while a database is dropped
-	mu       sync.Mutex // guards created
-	created  []string
+	copies   database.Copies
 }
 
 // open connects to the server of a URL, and checks that its database can be copied.
@@ -133,7 +133,7 @@ func (s *Source) Leftovers(ctx context.Context) (names []string, err error) {
 
 func (s *Source) DropCommand(names []string) string {
 	return fmt.Sprintf("for d in %s; do dropdb --force -h %s -p %d -U %s $d; done",
-		strings.Join(names, " "), database.ShellWord(s.config.Host), s.config.Port, database.ShellWord(s.config.User))
+		strings.Join(names, " "), text.ShellWord(s.config.Host), s.config.Port, text.ShellWord(s.config.User))
 }
 
 func (s *Source) Copy(ctx context.Context) error {
@@ -169,9 +169,7 @@ func (s *Source) createLocked(ctx context.Context, template string) (name string
 	s.count++
 	err = execute(ctx, s.conn, fmt.Sprintf("CREATE DATABASE %s TEMPLATE %s", quote(name), quote(template)))
 	if code(err) != duplicateDatabase && code(err) != objectInUse { // after other errors it may exist
-		s.mu.Lock()
-		s.created = append(s.created, name)
-		s.mu.Unlock()
+		s.copies.Add(name)
 	}
 	switch {
 	case err == nil:
@@ -263,9 +261,7 @@ func (s *Source) drop(name string) error {
 			return err
 		}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.created = slices.DeleteFunc(s.created, func(n string) bool { return n == name })
+	s.copies.Remove(name)
 	return nil
 }
 
@@ -289,17 +285,11 @@ func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, d
 	return nil
 }
 
-func (s *Source) remaining() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return slices.Clone(s.created)
-}
-
 func (s *Source) Close() (err error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
 	defer disconnect(s.conn)
-	for _, name := range slices.Backward(s.remaining()) {
+	for _, name := range slices.Backward(s.copies.Names()) {
 		if name == s.template {
 			disconnect(s.conn)
 		}
@@ -310,8 +300,5 @@ func (s *Source) Close() (err error) {
 			break
 		}
 	}
-	if err != nil {
-		return fmt.Errorf("cannot drop the sweep's databases: %w. To drop them later: %s", err, s.DropCommand(s.remaining()))
-	}
-	return nil
+	return s.copies.DropError(err, s)
 }
