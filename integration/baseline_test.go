@@ -32,7 +32,7 @@ func testDependencyBaseline(t *testing.T, server sqlServer) {
 		r := sweep(t, bugs, "--baseline", saved)
 		var got []string
 		for _, c := range r.Changes.Bugs {
-			got = append(got, string(c.Status)+": "+string(c.Outcome)+" in "+c.Sink+" after "+string(c.Trouble))
+			got = append(got, string(c.Status)+": "+string(c.Outcome)+" in "+c.Sink+" after "+string(c.Class))
 		}
 		if slices.Sort(got); !slices.Equal(got, want) || r.Passed() == strings.HasPrefix(want[0], "new") || r.Changes.InputChanged {
 			t.Errorf("passed is %v, with %q; want %q", r.Passed(), got, want)

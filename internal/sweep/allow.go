@@ -31,10 +31,10 @@ func allows(all []Allowance, c cell.Cell, o cell.Outcome) bool {
 	return slices.ContainsFunc(all, func(a Allowance) bool { return c.Matches(a.pattern) && (a.outcome == "" || a.outcome == o) })
 }
 
-// allowancesFor returns the allowances of a gentle cell. One that matches a kill covers it, too.
-func allowancesFor(l *cell.Load, c cell.Cell, all []Allowance) []Allowance {
+// allowancesFor returns the allowances of a lenient cell. One that matches a kill covers it, too.
+func allowancesFor(profile *cell.Profile, c cell.Cell, all []Allowance) []Allowance {
 	for _, a := range all {
-		if faults.MatchesKill(l, c, a.pattern) {
+		if faults.MatchesKill(profile, c, a.pattern) {
 			all = append(slices.Clip(all), Allowance{"*", a.outcome})
 		}
 	}

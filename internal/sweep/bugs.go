@@ -9,17 +9,17 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// A Bug is what stays the same about a problem from one sweep to the next: what went wrong, in which output, after which kind of trouble.
+// A Bug is what stays the same about a problem from one sweep to the next: what went wrong, in which output, after which class of fault.
 // The cell and the call are no part of it, because they change with the timing.
 type Bug struct {
-	Outcome   cell.Outcome `json:"outcome"`
-	Direction string       `json:"direction,omitempty"` // see Problem
-	Sink      string       `json:"sink,omitempty"`
-	Trouble   cell.Trouble `json:"trouble"`
+	Outcome   cell.Outcome    `json:"outcome"`
+	Direction string          `json:"direction,omitempty"` // see Problem
+	Sink      string          `json:"sink,omitempty"`
+	Class     cell.FaultClass `json:"trouble"`
 }
 
 func bugOf(p judge.Problem, c cell.Cell) Bug {
-	return Bug{p.Outcome, p.Direction, p.Sink, faults.Of(c).Trouble}
+	return Bug{p.Outcome, p.Direction, p.Sink, faults.Of(c).Class}
 }
 
 // bugs returns those of a cell, each once.
@@ -45,7 +45,7 @@ func (c CellResult) join(other CellResult) CellResult {
 	if rank(&other) < rank(&c) {
 		c, other = other, c
 	}
-	c.Seconds, c.notes, c.sightings = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes), slices.Concat(c.sightings, other.sightings)
+	c.Seconds, c.notes, c.bugsOfRuns = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes), slices.Concat(c.bugsOfRuns, other.bugsOfRuns)
 	c.Runs, c.BrokenRuns = c.Runs+other.Runs, c.BrokenRuns+other.BrokenRuns
 	c.followUps = slices.Concat(c.followUps, other.followUps)
 	known := c.bugs()

@@ -28,7 +28,7 @@ type calibrator struct {
 // runWithBackground is run. If the program may write without input, it finds what that is, and begins again.
 func (c calibrator) runWithBackground(ctx context.Context) (*baseline.Baseline, error) {
 	b, err := c.run(ctx)
-	isSuspect := errors.Is(err, play.ErrNeverQuiet) || err == nil && b.HasStrangeOutputs
+	isSuspect := errors.Is(err, play.ErrNeverQuiet) || err == nil && b.HasUnnamedOutputs
 	if !isSuspect || !c.at.Spec.MayHaveBackground() || play.IsBypass(err) {
 		return b, err
 	}
@@ -61,7 +61,7 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	if s.RequestFile != nil {
 		return c.calibrateRequests(ctx)
 	}
-	if s.IsApplication() {
+	if s.LearnsReadiness() {
 		learned, _, err := c.learn(ctx, play.FindHabits)
 		if err != nil {
 			return nil, err
@@ -110,7 +110,7 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Record
 		return base, err
 	}
 	base.FindKinds(a, b)
-	if len(s.DependencySpecs) == 0 && len(base.Load.Kinds) < 2 {
+	if len(s.DependencySpecs) == 0 && len(base.Profile.Kinds) < 2 {
 		base.FindSteps(nil)
 		return base, nil
 	}
@@ -121,7 +121,7 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Record
 	}
 	for i, calls := range r.Survey.Calls {
 		if calls.Dependency != stage.RegistryVariable {
-			base.Load.Calls[i].Points, base.Load.Calls[i].Record = calls.Points, calls.Record
+			base.Profile.Calls[i].Points, base.Profile.Calls[i].Record = calls.Points, calls.Record
 		}
 	}
 	base.FindSteps(r)

@@ -33,14 +33,14 @@ type CellResult struct {
 	Output      string          `json:"output"`                 // the end of what the program printed
 	FirstOutput string          `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
-	outlasted bool                 // see Recording.OutlastedOutage
-	compared  bool                 // the outcome is that of the comparison
-	sequel    string               // see Recording.Sequel
-	sightings []Bug                // the bugs of each run
-	notes     []baseline.Note      // for the result of the sweep
-	followUps []string             // the faults that it calls for, see Fault.Follows
-	doubled   []compare.Difference // by the run that delivers all input again
-	strays    []string             // the sinks outside the usual flow that the run has written to
+	outlasted  bool                 // see Recording.OutlastedOutage
+	compared   bool                 // the outcome is that of the comparison
+	addedFault string               // see Recording.AddedFault
+	bugsOfRuns []Bug                // the bugs of each run
+	notes      []baseline.Note      // for the result of the sweep
+	followUps  []string             // the faults that it calls for, see Fault.Follows
+	doubled    []compare.Difference // by the run that delivers all input again
+	sideSinks  []string             // the sinks outside the usual flow that the run has written to
 }
 
 // Excuses are the reasons why a problem does not break its cell.
@@ -52,22 +52,22 @@ type Excuses struct {
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
 func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellResult {
 	rules := faults.RulesOf(b, r.Cell)
-	rules.Moment += r.Sequel()
-	v := judge.Rule(r, b, rules)
+	rules.Moment += r.AddedFault()
+	v := judge.Decide(r, b, rules)
 	c := CellResult{
-		Cell: r.Cell, Call: faults.CallOf(&b.Load, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
-		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, strays: v.Strays, compared: v.Compared,
-		followUps: faults.FollowUpsOf(r, b), sequel: r.Sequel(), outlasted: r.OutlastedOutage,
+		Cell: r.Cell, Call: faults.CallOf(&b.Profile, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
+		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, sideSinks: v.SideSinks, compared: v.Compared,
+		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage,
 	}
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)
 	}
 	c.findHandlers(r, b)
-	if rules.IsGentle {
-		excused.Allowed = allowancesFor(&b.Load, r.Cell, excused.Allowed)
+	if rules.IsLenient {
+		excused.Allowed = allowancesFor(&b.Profile, r.Cell, excused.Allowed)
 	}
 	c.conclude(excused)
-	c.sightings = c.bugs()
+	c.bugsOfRuns = c.bugs()
 	return c
 }
 

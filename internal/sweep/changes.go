@@ -97,7 +97,7 @@ func cellsWithBugs(earlier *Result) (names []string) {
 func isConfirmed(b Bug, cells []CellResult) bool {
 	runs := 0
 	for _, c := range cells {
-		runs += len(slices.DeleteFunc(slices.Clone(c.sightings), func(other Bug) bool { return other != b }))
+		runs += len(slices.DeleteFunc(slices.Clone(c.bugsOfRuns), func(other Bug) bool { return other != b }))
 	}
 	return runs >= 2
 }
@@ -106,11 +106,11 @@ func isConfirmed(b Bug, cells []CellResult) bool {
 const maxWitnesses = 3
 
 // witnesses returns the indexes of the cells that would show an earlier bug: those that have shown it. If the program no longer has any of
-// them, because its calls have changed, those with the same kind of trouble stand in. It returns none if a cell that has shown it was left out.
+// them, because its calls have changed, those with the same class of fault stand in. It returns none if a cell that has shown it was left out.
 func witnesses(b Bug, showed []string, cells []CellResult, plan []string) (indexes []int) {
 	showed = slices.DeleteFunc(slices.Clone(showed), func(name string) bool { return !slices.Contains(plan, name) })
 	for i, c := range cells {
-		if slices.Contains(showed, c.Name()) || len(showed) == 0 && faults.Of(cell.Cell{Fault: c.Fault}).Trouble == b.Trouble {
+		if slices.Contains(showed, c.Name()) || len(showed) == 0 && faults.Of(cell.Cell{Fault: c.Fault}).Class == b.Class {
 			indexes = append(indexes, i)
 		}
 	}

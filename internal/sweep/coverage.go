@@ -76,11 +76,11 @@ func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untri
 		switch {
 		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Service && !t.IsFirst():
 		case f.Follows != nil, t.IsRedundant: // it may not apply
-		case t.Kind != "" && b.Load.Upstream:
+		case t.Kind != "" && b.Profile.Upstream:
 			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
-		case f.OnRequest != nil && f.OnRequest(&b.Load):
+		case f.OnRequest != nil && f.OnRequest(&b.Profile):
 			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
-		case b.Service && f.IsGentle(t.Cell) && b.Load.Upstream:
+		case b.Service && f.IsLenient(t.Cell) && b.Profile.Upstream:
 			left = text.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
 		default:
 			deselected++
@@ -94,7 +94,7 @@ func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untri
 
 // unseen returns what needs a flag that the user has not given.
 func unseen(b *baseline.Baseline) (left []cell.Untried) {
-	for _, address := range b.Survey.Strangers {
+	for _, address := range b.Survey.OtherServers {
 		if !b.Spec.Brokers.Has(address) {
 			left = append(left, cell.Untried{What: address + ", to which it connects", Flag: "--dependency"})
 		}
@@ -117,13 +117,13 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 			left = append(left, cell.Untried{What: "the requests to " + d.Name + " as effects", Flag: "--calls"})
 		}
 	}
-	if !b.Service && b.Load.Brokers <= 1 && b.Load.Produces+b.Load.Commits > 0 && !b.Load.Upstream {
+	if !b.Service && b.Profile.Brokers <= 1 && b.Profile.Produces+b.Profile.Commits > 0 && !b.Profile.Upstream {
 		left = append(left, cell.Untried{What: faults.FailedBrokers, Flag: "--brokers 3"})
 	}
 	hasOrder := b.Reference != nil && slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })
 	switch {
 	case b.App != nil, !b.Service && b.Compares():
-	case !b.Survey.Ordered && b.Load.Produces > 0:
+	case !b.Survey.Ordered && b.Profile.Produces > 0:
 		left = append(left, cell.Untried{What: "order", Flag: "--ordered"})
 	case b.Survey.Ordered && b.Service && !hasOrder:
 		left = append(left, cell.Untried{What: "order", Why: "no key has several outputs in one order, from input in one partition", Flag: "--input-key"})

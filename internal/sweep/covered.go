@@ -47,30 +47,30 @@ type CoveredCell struct {
 
 // placeOf returns the indexes of a trial's kind and step. The step is -1 if the trial is at none.
 func placeOf(b *baseline.Baseline, t cell.Trial) (kind, step int) {
-	l := &b.Load
+	profile := &b.Profile
 	stepIn := func(k cell.Kind) int {
 		return slices.IndexFunc(k.Steps, func(s cell.Step) bool { return s.IsHitBy(t) && (s.Instance == 0 || processOf(b, s) == t.Process) })
 	}
 	switch {
 	case t.Request != "":
-		kind = slices.IndexFunc(l.Kinds, func(k cell.Kind) bool { return k.Name == t.Route() })
+		kind = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { return k.Name == t.Route() })
 		if kind < 0 {
 			kind = b.KindOf(t.RequestIndex)
 		}
 	case t.Kind == cell.OtherWrites:
-		kind = len(l.Kinds) - 1
+		kind = len(profile.Kinds) - 1
 	case t.Kind != "":
 		kind = b.KindOf(t.Record)
 	case t.Point.Dependency != "" && t.Point.Dependency != stage.RegistryVariable:
-		kind = b.KindOf(l.RecordOf(t.Point.Dependency))
+		kind = b.KindOf(profile.RecordOf(t.Point.Dependency))
 	default:
-		kind = slices.IndexFunc(l.Kinds, func(k cell.Kind) bool { i := stepIn(k); return i >= 0 && k.Steps[i].HasCells })
+		kind = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { i := stepIn(k); return i >= 0 && k.Steps[i].HasCells })
 		if kind < 0 {
-			return max(0, b.KindOf(l.Prelude)), -1
+			return max(0, b.KindOf(profile.Leading)), -1
 		}
 	}
 	kind = max(0, kind)
-	return kind, stepIn(l.Kinds[kind])
+	return kind, stepIn(profile.Kinds[kind])
 }
 
 func processOf(b *baseline.Baseline, s cell.Step) string {
@@ -84,7 +84,7 @@ func processOf(b *baseline.Baseline, s cell.Step) string {
 
 // cover sets Kinds. trials are those that were chosen.
 func (r *Result) cover(b *baseline.Baseline, trials []cell.Trial) {
-	for _, k := range b.Load.Kinds {
+	for _, k := range b.Profile.Kinds {
 		covered := CoveredKind{Label: k.Label, Name: k.Name, Count: k.Count, Line: k.Line, LeftOut: k.IsLeftOut, Writes: []string{}, Steps: []CoveredStep{}}
 		covered.Writes = append(covered.Writes, phrase.PlaceNames(k.Sinks)...)
 		for _, s := range k.Steps {
@@ -122,33 +122,33 @@ func (r *Result) cellNamed(name string) *CellResult {
 // uncovered returns a phrase for the kinds that no cell has hit, and one for such writes. trials has those that have run, and those that
 // only --only or --shard has left out.
 func (r *Result) uncovered(b *baseline.Baseline, trials []cell.Trial) (phrases []string) {
-	l := &b.Load
-	if len(l.Kinds) == 0 {
+	profile := &b.Profile
+	if len(profile.Kinds) == 0 {
 		return nil
 	}
-	hasCell, isHit := make([]bool, len(l.Kinds)), map[string]bool{}
+	hasCell, isHit := make([]bool, len(profile.Kinds)), map[string]bool{}
 	for _, t := range trials {
 		if c := r.cellNamed(t.Name()); c != nil && (c.Outcome == cell.NotReached || c.Outcome == cell.CouldNotRun) {
 			continue
 		}
 		kind, step := placeOf(b, t)
 		hasCell[kind] = true
-		for _, w := range l.Writes {
+		for _, w := range profile.Writes {
 			w.Nth = t.Point.Call.Nth
 			isHit[w.Key()] = isHit[w.Key()] || w.IsHitBy(t) && (w.Instance == 0 || processOf(b, w) == t.Process)
 		}
-		steps := l.Kinds[kind].Steps
+		steps := profile.Kinds[kind].Steps
 		for i := step - 1; i >= 0 && (steps[i].InTxn || steps[i].Dependency != steps[step].Dependency); i-- { // a fault undoes its whole transaction
 			isHit[steps[i].Key()] = isHit[steps[i].Key()] || steps[i].InTxn && steps[i].Dependency == steps[step].Dependency
 		}
 	}
 	var labels, writes []string
-	for n, k := range l.Kinds {
+	for n, k := range profile.Kinds {
 		if !hasCell[n] && k.Name != cell.OtherWrites {
 			labels = append(labels, k.Label)
 		}
 	}
-	for _, w := range l.Writes {
+	for _, w := range profile.Writes {
 		if !isHit[w.Key()] {
 			writes = text.AppendNew(writes, phrase.Quote(w.Text))
 		}
@@ -167,18 +167,18 @@ const maxInFirstLine = 3
 
 // kindsNotTried returns the kinds of records beyond the limit, and the fields whose values get no kinds.
 func kindsNotTried(b *baseline.Baseline) (left []cell.Untried) {
-	l, n := &b.Load, 0
-	for _, k := range l.Kinds {
+	profile, n := &b.Profile, 0
+	for _, k := range profile.Kinds {
 		if k.IsLeftOut {
 			n++
 		}
 	}
 	if n > 0 && b.App == nil {
-		left = cell.NotTried(text.Plural(n, "kind")+" of records", fmt.Sprint("only ", len(l.Kinds)-n, " get cells"), fmt.Sprint("--max-kinds ", len(l.Kinds)))
+		left = cell.NotTried(text.Plural(n, "kind")+" of records", fmt.Sprint("only ", len(profile.Kinds)-n, " get cells"), fmt.Sprint("--max-kinds ", len(profile.Kinds)))
 	}
-	if len(l.Data) > 0 {
-		flag := fmt.Sprint("--max-kinds ", max(cell.MaxOperations, 2*len(l.Kinds)))
-		left = append(left, cell.Untried{What: "faults at each value of " + text.JoinSome(l.Data, maxInFirstLine, "other field"), Why: "it seems to select no handler", Flag: flag})
+	if len(profile.Data) > 0 {
+		flag := fmt.Sprint("--max-kinds ", max(cell.MaxOperations, 2*len(profile.Kinds)))
+		left = append(left, cell.Untried{What: "faults at each value of " + text.JoinSome(profile.Data, maxInFirstLine, "other field"), Why: "it seems to select no handler", Flag: flag})
 	}
 	return left
 }

@@ -17,7 +17,7 @@ func ResultOf(b *baseline.Baseline, recordings []*recording.Recording) *Result {
 	for _, rec := range recordings {
 		r.Cells = append(r.Cells, Judge(rec, b, Excuses{}))
 	}
-	_, left := faults.Plan(&b.Load)
+	_, left := faults.Plan(&b.Profile)
 	r.conclude(b, left, nil)
 	r.summarize()
 	return r

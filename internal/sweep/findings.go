@@ -22,11 +22,11 @@ type Finding struct {
 	Moments []string `json:"moments"`          // what happened in these cells, each once
 	Repeat  string   `json:"repeat,omitempty"` // a command that repeats the first cell; the caller of Run sets it
 
-	members []sighting
+	members []cellProblem
 }
 
-// A sighting is a problem in its cell.
-type sighting struct {
+// A cellProblem is a problem in its cell.
+type cellProblem struct {
 	*judge.Problem
 	cell    *CellResult
 	handler int // the same for problems in one handler; 0 if it may be any
@@ -61,19 +61,19 @@ func findingsOf(cells []CellResult) []Finding {
 }
 
 // sightingsOf returns the problems that are best at explaining their finding first. Among equals, that is the one which can be repeated most reliably.
-func sightingsOf(cells []CellResult) (all []sighting) {
+func sightingsOf(cells []CellResult) (all []cellProblem) {
 	for i := range cells {
 		for j := range cells[i].Problems {
 			if p := &cells[i].Problems[j]; p.Breaks || p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided {
-				all = append(all, sighting{Problem: p, cell: &cells[i]})
+				all = append(all, cellProblem{Problem: p, cell: &cells[i]})
 			}
 		}
 	}
 	setHandlers(all)
-	standing := func(s sighting) int {
+	standing := func(s cellProblem) int {
 		return slices.Index([]bool{s.Mistake != "" && s.Breaks, s.Mistake != "", s.Breaks, true}, true)
 	}
-	slices.SortStableFunc(all, func(a, b sighting) int {
+	slices.SortStableFunc(all, func(a, b cellProblem) int {
 		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), min(1, b.handler)-min(1, a.handler), a.cell.flakiness()-b.cell.flakiness())
 	})
 	return all
@@ -89,7 +89,7 @@ func (f *Finding) hasCauseOf(p *judge.Problem) bool {
 
 // follows reports whether damage without a known cause belongs to another problem: it is in the same run, or the same kind of fault
 // does the same harm to the same output.
-func (s sighting) follows(other sighting) bool {
+func (s cellProblem) follows(other cellProblem) bool {
 	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || harmOf(s.Problem) == "" || harmOf(other.Problem) == "" {
 		return false
 	}
@@ -98,11 +98,11 @@ func (s sighting) follows(other sighting) bool {
 }
 
 // kindOfFault takes a pause for a stop, because in both another process goes on from the commits of the first.
-func (s sighting) kindOfFault() cell.Trouble {
-	if t := faults.Of(s.cell.Cell).Trouble; t != cell.TroublePause {
+func (s cellProblem) kindOfFault() cell.FaultClass {
+	if t := faults.Of(s.cell.Cell).Class; t != cell.ClassPause {
 		return t
 	}
-	return cell.TroubleStop
+	return cell.ClassStop
 }
 
 // harmOf returns "" for a problem that is no damage in an output.
@@ -121,9 +121,9 @@ func harmOf(p *judge.Problem) cell.Outcome {
 }
 
 // add makes a finding new if any of its problems is.
-func (f *Finding) add(s sighting) {
+func (f *Finding) add(s cellProblem) {
 	f.members = append(f.members, s)
-	f.Cells, f.Moments = text.AppendNew(f.Cells, s.cell.Name()), text.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.sequel)
+	f.Cells, f.Moments = text.AppendNew(f.Cells, s.cell.Name()), text.AppendNew(f.Moments, faults.MomentOf(s.cell.Cell, s.cell.Call)+s.cell.addedFault)
 	if s.Sink != "" {
 		f.Sinks = text.AppendNew(f.Sinks, s.Sink)
 	}

@@ -23,7 +23,7 @@ func (o *Options) followUps(b *baseline.Baseline, cells []*CellResult) (due []ce
 			return c != nil && slices.Contains(c.followUps, t.Fault) && (t.Point.Dependency == "" || c.API == t.API && c.Position == t.Position)
 		}
 		hasSibling := slices.ContainsFunc(due, func(d cell.Trial) bool { return d.Fault == t.Fault && d.API == t.API && d.Process == t.Process })
-		if slices.ContainsFunc(cells, callsFor) && !hasSibling && o.postpones(t) && o.selectsService(&b.Load, t) && o.hasTimeFor(t) {
+		if slices.ContainsFunc(cells, callsFor) && !hasSibling && o.postpones(t) && o.selectsService(&b.Profile, t) && o.hasTimeFor(t) {
 			due = append(due, t)
 		}
 	}

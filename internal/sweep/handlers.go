@@ -15,13 +15,13 @@ import (
 
 // findHandlers gives each problem the kind of its record, or else of the record or request that the fault was aimed at.
 func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) {
-	l := &b.Load
-	if len(l.Kinds) == 0 {
+	profile := &b.Profile
+	if len(profile.Kinds) == 0 {
 		return
 	}
 	aimed := b.KindOf(r.Aimed - 1)
 	if c.Request != "" {
-		aimed = slices.IndexFunc(l.Kinds, func(k cell.Kind) bool { return k.Name == c.Route() })
+		aimed = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { return k.Name == c.Route() })
 	}
 	for i := range c.Problems {
 		p, kind, instance := &c.Problems[i], aimed, 0
@@ -29,9 +29,9 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 			kind = b.KindOf(p.Record - 1)
 		}
 		if c.Request == "" && (p.Outcome == cell.Lost || p.Outcome == cell.Duplicated) {
-			kind = writerOf(l.Kinds, kind, p.Sink)
+			kind = writerOf(profile.Kinds, kind, p.Sink)
 		}
-		isRelays := c.Request == "" && cell.KindIn(c.Position) == "" && harmOf(p) == cell.Duplicated && isRelayed(l, p.Sink)
+		isRelays := c.Request == "" && cell.KindIn(c.Position) == "" && harmOf(p) == cell.Duplicated && isRelayed(profile, p.Sink)
 		if isRelays { // it does the same for every kind
 			kind = 0
 		}
@@ -39,10 +39,10 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 			instance = stage.NumberOf(n)
 		}
 		if kind >= 0 {
-			p.Handler = judge.Handler{Kind: kind + 1, Like: l.Like(kind, instance) + 1}
+			p.Handler = judge.Handler{Kind: kind + 1, Like: profile.Like(kind, instance) + 1}
 		}
-		if kind >= 0 && len(l.Kinds) > 1 && !isRelays && (c.Request == "" || l.Kinds[kind].Label != l.Kinds[kind].Source) { // a problem names its route
-			p.Kind = l.Kinds[kind].Label
+		if kind >= 0 && len(profile.Kinds) > 1 && !isRelays && (c.Request == "" || profile.Kinds[kind].Label != profile.Kinds[kind].Source) { // a problem names its route
+			p.Kind = profile.Kinds[kind].Label
 		}
 	}
 }
@@ -61,14 +61,14 @@ func writerOf(all []cell.Kind, kind int, sink string) int {
 	return kind
 }
 
-func isRelayed(l *cell.Load, topic string) bool {
-	return slices.ContainsFunc(l.Kinds, func(k cell.Kind) bool {
+func isRelayed(profile *cell.Profile, topic string) bool {
+	return slices.ContainsFunc(profile.Kinds, func(k cell.Kind) bool {
 		return slices.ContainsFunc(k.Steps, func(s cell.Step) bool { return s.IsRelays && s.Topic == topic })
 	})
 }
 
 // setHandlers takes kinds with the same steps for one handler if the first of them has a bug, too. Otherwise a value selects code of their own.
-func setHandlers(all []sighting) {
+func setHandlers(all []cellProblem) {
 	hasBug := map[int]bool{}
 	for _, s := range all {
 		hasBug[s.Handler.Kind] = hasBug[s.Handler.Kind] || s.IsBug()
@@ -84,11 +84,11 @@ func setHandlers(all []sighting) {
 	}
 }
 
-func (s sighting) isApartFrom(other sighting) bool {
+func (s cellProblem) isApartFrom(other cellProblem) bool {
 	return s.handler != 0 && other.handler != 0 && s.handler != other.handler
 }
 
 // mayBeIn reports whether a problem may be in the handler of a finding.
-func (f *Finding) mayBeIn(s sighting) bool {
-	return !slices.ContainsFunc(f.members, func(m sighting) bool { return m.Mistake == s.Mistake && s.isApartFrom(m) })
+func (f *Finding) mayBeIn(s cellProblem) bool {
+	return !slices.ContainsFunc(f.members, func(m cellProblem) bool { return m.Mistake == s.Mistake && s.isApartFrom(m) })
 }

@@ -43,7 +43,7 @@ func (o *Options) idleInSweep(b *baseline.Baseline) []string {
 		{ends && o.Disturb != "", "--disturb has no effect" + itEnds},
 		{ends && len(o.Responses) > 0, "--response has no effect" + itEnds},
 		{ends && o.MaxKinds > 0, "--max-kinds has no effect" + itEnds},
-		{!ends && o.MaxKinds > 0 && len(b.Load.Kinds) == 0, "--max-kinds has no effect without --input or --requests"},
+		{!ends && o.MaxKinds > 0 && len(b.Profile.Kinds) == 0, "--max-kinds has no effect without --input or --requests"},
 		{ends && o.Wait > 0, "--wait has no effect" + itEnds},
 		{ends && o.AbortTransactions, "--abort-transactions has no effect unless a rule of your scenario kills the program, because it ends by itself"},
 		{!b.Compares() && len(o.GivenUp) > 0, "--given-up has no effect" + onlyVerdict},

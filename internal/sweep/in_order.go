@@ -48,7 +48,7 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 	case isAimed && t.Kind != "":
 		t = t.For(record)
 	case t.Kind == "":
-		trials, _ := faults.Plan(&b.Load)
+		trials, _ := faults.Plan(&b.Profile)
 		i := slices.IndexFunc(trials, func(other cell.Trial) bool { return other.Name() == t.Name() })
 		if i < 0 {
 			return first, nil
@@ -64,16 +64,16 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 // have an output when the files are fed in order. It must also be in the first file, or the process must have lived on after the earlier records.
 func hasHadAllItNeeds(inOrder *baseline.Baseline, record int, rec *recording.Recording) bool {
 	kind, in := inOrder.KindOf(record), inOrder.Spec.Input
-	return kind >= 0 && len(inOrder.Load.Kinds[kind].Sinks) > 0 && (in.Index.Input(record).Topic == in.Topics[0] || rec.Restarts == 0 || rec.Killed && rec.Restarts == 1)
+	return kind >= 0 && len(inOrder.Profile.Kinds[kind].Sinks) > 0 && (in.Index.Input(record).Topic == in.Topics[0] || rec.Restarts == 0 || rec.Killed && rec.Restarts == 1)
 }
 
 // JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
 func JudgeInOrder(first, again CellResult) CellResult {
 	first.Seconds += again.Seconds
-	if len(again.sightings) > 0 {
-		first.BrokeAgain, first.sightings = new(true), append(first.sightings, again.sightings...)
+	if len(again.bugsOfRuns) > 0 {
+		first.BrokeAgain, first.bugsOfRuns = new(true), append(first.bugsOfRuns, again.bugsOfRuns...)
 	}
-	if len(again.sightings) > 0 || again.Outcome == cell.NotReached {
+	if len(again.bugsOfRuns) > 0 || again.Outcome == cell.NotReached {
 		return first
 	}
 	return blameOrder(first, "the cell passes if each input file is whole before the next")
@@ -91,7 +91,7 @@ func blameOrder(c CellResult, why string) CellResult {
 	}
 	c.Report = ""
 	c.conclude(Excuses{})
-	c.sightings = c.bugs()
+	c.bugsOfRuns = c.bugs()
 	return c
 }
 

@@ -67,7 +67,7 @@ func TestCellsOnRequest(t *testing.T) {
 		"input/*/disturb": {"input/before/disturb/first"}, "aborted": {"input/before/aborted/first"},
 	} {
 		s := Selection{Only: []string{only}}
-		includes := func(t cell.Trial) bool { return s.includesService(&cell.Load{}, t) }
+		includes := func(t cell.Trial) bool { return s.includesService(&cell.Profile{}, t) }
 		if got := names(cellsOf(s.choose(faults.PossibleServiceTrials(0, false), faults.PossibleServiceTrials(0, false), includes))); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", only, got, want)
 		}
@@ -109,7 +109,7 @@ func TestParallelism(t *testing.T) {
 		{"an application of two JVMs", baseline.Baseline{Service: true, App: &baseline.Application{}, Cost: process.Usage{CPU: 4 * time.Second}, Length: 9 * time.Second}, 0, 4},
 		{"a program that computes", baseline.Baseline{Cost: process.Usage{CPU: 20 * time.Second}, Length: 10 * time.Second}, 0, 2},
 		{"little memory", baseline.Baseline{Cost: process.Usage{Memory: 900 * mib}}, 1000 * mib, 1},
-		{"a real cluster", baseline.Baseline{Cost: process.Usage{Memory: mib}, Load: cell.Load{Workload: cell.Workload{Upstream: true}}}, 0, maxParallelUpstream},
+		{"a real cluster", baseline.Baseline{Cost: process.Usage{Memory: mib}, Profile: cell.Profile{Workload: cell.Workload{Upstream: true}}}, 0, maxParallelUpstream},
 		{"an unknown cost", baseline.Baseline{}, 0, 2},
 	} {
 		c.b.Spec = &spec.Spec{Members: []stage.Member{{Name: "api"}, {Name: "worker"}}}
@@ -121,37 +121,37 @@ func TestParallelism(t *testing.T) {
 
 // TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
 func TestGentleCells(t *testing.T) {
-	usual := cell.Load{Workload: cell.Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: cell.DynamicGroup, Records: faults.EnoughRecords, Partitions: 2, HasWords: true}
+	usual := cell.Profile{Workload: cell.Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: cell.DynamicGroup, Records: faults.EnoughRecords, Partitions: 2, HasWords: true}
 	const all = "pause handover overtaken ahead alone tombstone garbage gaps"
 	for name, c := range map[string]struct {
-		change    func(*cell.Load)
+		change    func(*cell.Profile)
 		selection Selection
 		want      string
 	}{
-		"a member of a group":       {func(*cell.Load) {}, Selection{}, all},
-		"kills are skipped":         {func(*cell.Load) {}, Selection{Skip: []string{"kill"}}, ""},
-		"a real cluster":            {func(l *cell.Load) { l.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
-		"one instance":              {func(l *cell.Load) { l.Instances = 1 }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
-		"a static member":           {func(l *cell.Load) { l.Group = cell.StaticGroup }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
-		"two static members":        {func(l *cell.Load) { l.Group, l.Instances = cell.StaticGroup, 2 }, Selection{}, strings.Replace(all, "handover", "handover side-by-side", 1)},
-		"no group":                  {func(l *cell.Load) { l.Group, l.Commits = cell.NoGroup, 0 }, Selection{}, "tombstone garbage gaps"},
-		"an aggregate":              {func(l *cell.Load) { l.HasTotals, l.HasWords = true, false }, Selection{}, "pause handover overtaken"},
-		"one partition":             {func(l *cell.Load) { l.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps"},
-		"a member of a share group": {func(l *cell.Load) { l.Commits, l.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps"},
+		"a member of a group":       {func(*cell.Profile) {}, Selection{}, all},
+		"kills are skipped":         {func(*cell.Profile) {}, Selection{Skip: []string{"kill"}}, ""},
+		"a real cluster":            {func(profile *cell.Profile) { profile.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
+		"one instance":              {func(profile *cell.Profile) { profile.Instances = 1 }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
+		"a static member":           {func(profile *cell.Profile) { profile.Group = cell.StaticGroup }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
+		"two static members":        {func(profile *cell.Profile) { profile.Group, profile.Instances = cell.StaticGroup, 2 }, Selection{}, strings.Replace(all, "handover", "handover side-by-side", 1)},
+		"no group":                  {func(profile *cell.Profile) { profile.Group, profile.Commits = cell.NoGroup, 0 }, Selection{}, "tombstone garbage gaps"},
+		"an aggregate":              {func(profile *cell.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "pause handover overtaken"},
+		"one partition":             {func(profile *cell.Profile) { profile.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps"},
+		"a member of a share group": {func(profile *cell.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps"},
 	} {
-		l := usual
-		c.change(&l)
-		trials, left := faults.Plan(&l)
-		var gentle []string
+		profile := usual
+		c.change(&profile)
+		trials, left := faults.Plan(&profile)
+		var lenient []string
 		for _, trial := range trials {
-			if faults.Of(trial.Cell).IsGentle(trial.Cell) && c.selection.includesService(&l, trial) {
-				gentle = text.AppendNew(gentle, trial.Fault)
+			if faults.Of(trial.Cell).IsLenient(trial.Cell) && c.selection.includesService(&profile, trial) {
+				lenient = text.AppendNew(lenient, trial.Fault)
 			}
 		}
-		if got := strings.Join(gentle, " "); got != c.want {
+		if got := strings.Join(lenient, " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-		if isPlanned := c.want == all || l.Instances == 2 || c.selection.Skip != nil || l.Upstream; !isPlanned && left == nil {
+		if isPlanned := c.want == all || profile.Instances == 2 || c.selection.Skip != nil || profile.Upstream; !isPlanned && left == nil {
 			t.Errorf("%s: no reason for what is left out", name)
 		}
 	}
@@ -160,12 +160,12 @@ func TestGentleCells(t *testing.T) {
 func TestHiddenCalls(t *testing.T) {
 	const why = "compression hides the calls: turn it off"
 	want := cell.Untried{What: "faults at DB", Why: why}
-	for name, l := range map[string]cell.Load{
+	for name, profile := range map[string]cell.Profile{
 		"a service":              {Workload: cell.Workload{Commits: 1}, Records: 1, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why}}},
 		"one call that is plain": {Records: 1, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why, Points: []dependency.Point{{Shape: "find"}}}}},
-		"an application":         {Requests: []cell.RequestLoad{{}}, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why}}},
+		"an application":         {Requests: []cell.RequestProfile{{}}, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why}}},
 	} {
-		b := &baseline.Baseline{Spec: &spec.Spec{}, Service: true, Load: l}
+		b := &baseline.Baseline{Spec: &spec.Spec{}, Service: true, Profile: profile}
 		_, left := new(Options).allTrials(b)
 		if got := slices.DeleteFunc(left, func(u cell.Untried) bool { return u.What != want.What }); !slices.Equal(got, []cell.Untried{want}) {
 			t.Errorf("%s: not tried are %v, want %v", name, got, want)
@@ -179,17 +179,17 @@ func TestHiddenCalls(t *testing.T) {
 
 func TestKillCoversItsProcess(t *testing.T) {
 	produce := &stage.Point{Requests: "produce"}
-	route := func(name string) cell.RequestLoad {
-		return cell.RequestLoad{Label: name, Route: name, Shares: []cell.Share{
-			{Process: "api", Instance: 1, Outputs: []string{"orders"}},
-			{Process: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: cell.DynamicGroup, FirstWork: produce},
+	route := func(name string) cell.RequestProfile {
+		return cell.RequestProfile{Label: name, Route: name, Processes: []cell.ProcessProfile{
+			{Name: "api", Instance: 1, Outputs: []string{"orders"}},
+			{Name: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: cell.DynamicGroup, FirstWork: produce},
 		}}
 	}
-	l := &cell.Load{Requests: []cell.RequestLoad{route("POST-orders"), route("POST-refunds")}}
-	all, _ := faults.Plan(l)
+	profile := &cell.Profile{Requests: []cell.RequestProfile{route("POST-orders"), route("POST-refunds")}}
+	all, _ := faults.Plan(profile)
 	pause := all[slices.IndexFunc(all, func(t cell.Trial) bool { return t.Name() == "worker:fetch/after/pause/POST-orders" })]
 	for pattern, want := range map[string]bool{"kill": true, "worker:offset_commit/before/kill": true, "api:kill": false, "POST-refunds": false, "cut": false} {
-		if got := faults.MatchesKill(l, pause.Cell, pattern); got != want {
+		if got := faults.MatchesKill(profile, pause.Cell, pattern); got != want {
 			t.Errorf("%s covers the pause: %v, want %v", pattern, got, want)
 		}
 	}
@@ -199,7 +199,7 @@ func TestFirstWorkAfterHandler(t *testing.T) {
 	insert := trace.Act{Event: trace.Event{Instance: 1, Dependency: "DB", Text: "INSERT INTO audit"}}
 	send := trace.Act{Event: trace.Event{Instance: 1}, Topic: "events"}
 	point := func(nth int) dependency.Point { return dependency.Point{Text: insert.Text, Writes: true, Nth: nth} }
-	r := cell.RequestLoad{Calls: []cell.Calls{{Dependency: "DB", Points: []dependency.Point{point(1), point(2)}}}}
+	r := cell.RequestProfile{Calls: []cell.Calls{{Dependency: "DB", Points: []dependency.Point{point(1), point(2)}}}}
 	acts := []trace.Act{insert, send, insert, send}
 	if got := r.FirstWrite(acts, "run", func(i int) bool { return i >= 2 }); got.Call.Nth != 2 {
 		t.Errorf("the consumer's insert is %+v", got)

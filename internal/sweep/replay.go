@@ -18,7 +18,7 @@ import (
 func (o *Options) replayFor(b *baseline.Baseline, chosen []cell.Trial) []cell.Trial {
 	replay, applies := faults.Replay(b)
 	isKill := func(t cell.Trial) bool { return t.Name() == cell.WithoutKind(killBeforeCommit(b, 0).Name()) }
-	if !applies || !slices.ContainsFunc(chosen, isKill) || !o.Includes(killBeforeCommit(b, b.Load.Kinds[0].Record).Cell) {
+	if !applies || !slices.ContainsFunc(chosen, isKill) || !o.Includes(killBeforeCommit(b, b.Profile.Kinds[0].Record).Cell) {
 		return nil
 	}
 	return []cell.Trial{replay}
@@ -26,8 +26,8 @@ func (o *Options) replayFor(b *baseline.Baseline, chosen []cell.Trial) []cell.Tr
 
 func killBeforeCommit(b *baseline.Baseline, record int) cell.Trial {
 	t := faults.KillAtCommit(cell.Before, b.NameOf(record), record)
-	if len(b.Load.Shares) > 0 {
-		t.Process = b.Load.Shares[0].Process
+	if len(b.Profile.Processes) > 0 {
+		t.Process = b.Profile.Processes[0].Name
 	}
 	return t
 }
@@ -36,7 +36,7 @@ func killBeforeCommit(b *baseline.Baseline, record int) cell.Trial {
 func (o *Options) namedKills(b *baseline.Baseline) (all []cell.Trial) {
 	var records []int
 	for _, name := range slices.Concat(o.Only, o.needed) {
-		if record, ok := b.RecordNamed(cell.KindIn(name)); ok && record >= b.Spec.Input.Lead && b.Load.Commits > 0 {
+		if record, ok := b.RecordNamed(cell.KindIn(name)); ok && record >= b.Spec.Input.Lead && b.Profile.Commits > 0 {
 			records = text.AppendNew(records, record)
 		}
 	}
@@ -63,13 +63,13 @@ func (o *Options) killsAfter(b *baseline.Baseline, replay *CellResult, cells []*
 	}
 	add := func(record int, sink string) {
 		kind, t := b.KindOf(record), killBeforeCommit(b, record)
-		if kind < 0 || record < b.Spec.Input.Lead || known[repeat{kind, sink}] || known[repeat{b.Load.Like(kind, 0), sink}] {
+		if kind < 0 || record < b.Spec.Input.Lead || known[repeat{kind, sink}] || known[repeat{b.Profile.Like(kind, 0), sink}] {
 			return
 		}
 		hasRun := slices.ContainsFunc(cells, func(c *CellResult) bool { return c != nil && c.Name() == t.Name() })
 		hasRun = hasRun || len(b.Probed()) == 1 && record == b.Spec.Input.Lead // as the kill before the first commit
 		if !hasRun && !slices.ContainsFunc(due, func(d cell.Trial) bool { return d.Record == record }) {
-			t.MayKill = o.expectsKills(&b.Load, t.Cell)
+			t.MayKill = o.expectsKills(&b.Profile, t.Cell)
 			due = append(due, t)
 		}
 	}

@@ -74,9 +74,9 @@ type Result struct {
 
 // describe sets what the runs without faults have shown.
 func (r *Result) describe(b *baseline.Baseline) {
-	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Load.Workload, b.Service, b.Length.Seconds()
+	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Service, b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
-	if r.Input, r.InputTopics = b.Load.Records, b.Load.Inputs; b.Reference != nil {
+	if r.Input, r.InputTopics = b.Profile.Records, b.Profile.Inputs; b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.Lead > 0
 	}
 	if b.App != nil {
@@ -93,7 +93,7 @@ func (r *Result) describe(b *baseline.Baseline) {
 func (r *Result) list(b *baseline.Baseline, trials []cell.Trial) {
 	r.Planned, r.Listed = len(trials), []ListedCell{}
 	for _, t := range trials {
-		call := faults.CallOf(&b.Load, t.Cell)
+		call := faults.CallOf(&b.Profile, t.Cell)
 		r.Listed = append(r.Listed, ListedCell{t.Cell, call, faults.MomentOf(t.Cell, call)})
 	}
 }

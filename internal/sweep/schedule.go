@@ -23,11 +23,11 @@ import (
 
 // A scheduler plays the trials of a sweep, several at a time.
 type scheduler struct {
-	at       play.Setting
-	excused  Excuses
-	failFast bool
-	serially bool
-	room     room
+	at        play.Setting
+	excused   Excuses
+	failFast  bool
+	serially  bool
+	admission admission
 	// times is how often each trial is played. If it is 0, one cell of each cause runs a second time.
 	times    int
 	recorded func(*recording.Recording) // may be nil
@@ -61,7 +61,7 @@ func (s *scheduler) run(ctx context.Context, trials []cell.Trial, parallel int, 
 	var wg sync.WaitGroup
 	for n, i := range order {
 		running <- struct{}{}
-		for ctx.Err() == nil && !s.room.isOpen() { // so that the cells begin in their order
+		for ctx.Err() == nil && !s.admission.isOpen() { // so that the cells begin in their order
 			sleep(ctx, pace.SlowTick)
 		}
 		if ctx.Err() != nil {
@@ -175,7 +175,7 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, erro
 	case s.times == 0 && r.needsRepeat() && s.claim(&r):
 		var again CellResult
 		again, err = playAgain()
-		r.BrokeAgain, r.Seconds, r.sightings = new(again.Breaks), r.Seconds+again.Seconds, append(r.sightings, again.sightings...)
+		r.BrokeAgain, r.Seconds, r.bugsOfRuns = new(again.Breaks), r.Seconds+again.Seconds, append(r.bugsOfRuns, again.bugsOfRuns...)
 		if !again.Breaks {
 			s.unclaim(&r)
 		}
@@ -221,7 +221,7 @@ func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial)
 		r, rec, err = s.tryWithLeases(ctx, b, t, r, rec)
 	}
 	if err == nil {
-		r, err = s.spoilTraces(ctx, b, t, r, rec)
+		r, err = s.failFailureRecords(ctx, b, t, r, rec)
 	}
 	return r, rec, err
 }
@@ -265,7 +265,7 @@ func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.T
 
 // play is play.Run, once the machine has room.
 func (s *scheduler) play(ctx context.Context, at play.Setting, script *play.Script, t cell.Trial) (*recording.Recording, error) {
-	at.Started = s.room.enter(ctx)
+	at.Started = s.admission.enter(ctx)
 	defer at.Started()
 	return play.Run(ctx, at, script, t)
 }
@@ -284,7 +284,7 @@ func parallelism(b *baseline.Baseline, processors int, memory int64) (runs int, 
 	if b.Cost.Memory == 0 && b.Cost.CPU == 0 || b.Spec.Signal != "" { // the cost is unknown, or is that of another process than the service
 		runs = processors
 	}
-	if b.Load.Upstream {
+	if b.Profile.Upstream {
 		runs = min(runs, max(processors, maxParallelUpstream))
 	}
 	if memory > 0 && size > 0 {
@@ -299,7 +299,7 @@ func parallelism(b *baseline.Baseline, processors int, memory int64) (runs int, 
 // maxRuns returns how many runs a server has connections for, or 0 for no limit.
 func maxRuns(b *baseline.Baseline, server *dependency.Server) int {
 	connections := 0
-	for _, c := range b.Load.Calls {
+	for _, c := range b.Profile.Calls {
 		if c.Dependency == server.Spec().Name {
 			connections = 2 * c.Connections // of two instances
 		}

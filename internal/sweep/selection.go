@@ -40,17 +40,17 @@ func (s Selection) requests(c cell.Cell, word string) bool {
 }
 
 // includesService reports whether a cell of a service runs, whatever the other cells show.
-func (s Selection) includesService(l *cell.Load, t cell.Trial) bool {
-	return s.selectsService(l, t) && !s.postpones(t)
+func (s Selection) includesService(profile *cell.Profile, t cell.Trial) bool {
+	return s.selectsService(profile, t) && !s.postpones(t)
 }
 
 // selectsService reports whether a cell of a service may run. Later requests than the first have not found more bugs, so their cells run only if
 // a pattern names them.
-func (s Selection) selectsService(l *cell.Load, t cell.Trial) bool {
+func (s Selection) selectsService(profile *cell.Profile, t cell.Trial) bool {
 	f := faults.Of(t.Cell)
-	isGentle := f.IsGentle(t.Cell)
-	isOnRequest := f.OnRequest != nil && f.OnRequest(l) || isGentle && l.Upstream
-	if isGentle && slices.ContainsFunc(s.Skip, func(pattern string) bool { return faults.MatchesKill(l, t.Cell, pattern) }) {
+	isLenient := f.IsLenient(t.Cell)
+	isOnRequest := f.OnRequest != nil && f.OnRequest(profile) || isLenient && profile.Upstream
+	if isLenient && slices.ContainsFunc(s.Skip, func(pattern string) bool { return faults.MatchesKill(profile, t.Cell, pattern) }) {
 		return false
 	}
 	if t.IsRedundant && len(s.Only) == 0 && !slices.Contains(s.needed, t.Name()) {

@@ -92,9 +92,9 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, resul
 		return ctx.Err()
 	}
 	findings := b.Reference.Compare(r.Outputs)
-	result.Problems, result.Compared, result.Whole = judge.Explain(&judge.Ruling{}, r, b, &judge.Rules{}, findings, nil), true, len(findings) == 0
+	result.Problems, result.Compared, result.Whole = judge.Explain(&judge.Decision{}, r, b, &judge.Rules{}, findings, nil), true, len(findings) == 0
 	for i, p := range result.Problems {
-		if p.IsTrace {
+		if p.MayBeOnlyLogged {
 			result.Problems[i].Advice = "a sweep finds out whether that is only a log"
 		}
 	}

@@ -160,7 +160,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	if b.Service {
 		all, _ := o.allTrials(b)
 		empty, spare := topics.untested(b)
-		usual := slices.DeleteFunc(slices.Clone(all), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Load, t) })
+		usual := slices.DeleteFunc(slices.Clone(all), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
 		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all), empty, r.uncovered(b, append(usual, trials...))), append(left, spare...)
 		r.cover(b, trials)
 	}
@@ -171,11 +171,11 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 // allTrials returns all trials that a program has, and what does not apply to it.
 func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried) {
 	if b.Service {
-		all, left := faults.Plan(&b.Load)
+		all, left := faults.Plan(&b.Profile)
 		faults.MarkQuick(all)
-		return append(all, o.namedKills(b)...), append(b.Load.HiddenCalls(), left...)
+		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
-	all := cell.EndedTrials(append(cell.StrictCells(b.Load.Workload, o.Delay), cell.LenientCells(b.Load.Workload)...))
+	all := cell.EndedTrials(append(cell.StrictCells(b.Profile.Workload, o.Delay), cell.LenientCells(b.Profile.Workload)...))
 	faults.MarkQuickEnded(all)
 	return all, nil
 }
@@ -190,20 +190,20 @@ func (o *Options) cellNames(b *baseline.Baseline) (names []string) {
 
 // plan returns the trials to run, and what is left out. Only a shard may have no trial.
 func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.Untried, err error) {
-	l, w := &b.Load, b.Load.Workload
+	profile, w := &b.Profile, b.Profile.Workload
 	all, left := o.allTrials(b)
 	possible := cell.EndedTrials(cell.PossibleCells(w.Brokers, w.Upstream))
-	includes, includesService := func(t cell.Trial) bool { return o.Includes(t.Cell) }, func(t cell.Trial) bool { return o.includesService(l, t) }
+	includes, includesService := func(t cell.Trial) bool { return o.Includes(t.Cell) }, func(t cell.Trial) bool { return o.includesService(profile, t) }
 	if b.Service {
 		possible, includes = faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService
 	}
-	if b.App != nil || len(l.Shares) > 1 { // their cells depend on the program, so a shard goes by their names alone
+	if b.App != nil || len(profile.Processes) > 1 { // their cells depend on the program, so a shard goes by their names alone
 		possible = nil
 	}
 	if slices.ContainsFunc(all, includes) {
 		chosen = o.choose(all, possible, includes)
 		for i := range chosen {
-			chosen[i].MayKill = o.expectsKills(l, chosen[i].Cell)
+			chosen[i].MayKill = o.expectsKills(profile, chosen[i].Cell)
 		}
 		return chosen, slices.Concat(left, o.unmatched(all), leftOut(b, all, chosen)), nil
 	}
@@ -239,8 +239,8 @@ func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *Result)
 }
 
 // expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
-func (o *Options) expectsKills(l *cell.Load, c cell.Cell) bool {
-	covers := func(pattern string) bool { return faults.MatchesKill(l, c, pattern) }
+func (o *Options) expectsKills(profile *cell.Profile, c cell.Cell) bool {
+	covers := func(pattern string) bool { return faults.MatchesKill(profile, c, pattern) }
 	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a Allowance) bool { return covers(a.pattern) })
 }
 
@@ -279,7 +279,7 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 	done, confirmed := 0, []CellResult{}
 	cells := &scheduler{
 		at: s.setting(b.Spec, b), excused: Excuses{o.Allow, knownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, serially: parallel == 1,
-		room: room{isCrowded: o.IsCrowded},
+		admission: admission{isCrowded: o.IsCrowded},
 		done: func(c *CellResult) {
 			if c.Fault == cell.Replay {
 				return

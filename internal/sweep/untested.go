@@ -52,7 +52,7 @@ func (u *topicUse) watch(next func(*recording.Recording)) func(*recording.Record
 // untested returns the topics that are read or declared and got no record, not even in a cell. A topic that gets one only with a fault is for
 // failures, whatever its name. Of the others only a name can tell that, and only if records flow somewhere else.
 func (u *topicUse) untested(b *baseline.Baseline) (phrases []string, left []cell.Untried) {
-	hasFlow := b.Load.Records > 0 || len(b.Survey.Written) > 0
+	hasFlow := b.Profile.Records > 0 || len(b.Survey.Written) > 0
 	var empty, spare []string
 	for _, topic := range b.Survey.Unused {
 		switch _, isWritten := u.written.Load(topic); {

@@ -44,7 +44,7 @@ func LearnedFrom(s *spec.Spec, first *recording.Recording) *Baseline {
 	s = new(*s)
 	s.Habits, s.Topics = first.Survey.Habits, slices.Clone(s.Topics)
 	addLateTopics(s, first)
-	return &Baseline{Spec: s, Service: true, Survey: *first.Survey, Pace: first.Survey.Pace, Load: cell.Load{Calls: first.Survey.Calls}, First: first}
+	return &Baseline{Spec: s, Service: true, Survey: *first.Survey, Pace: first.Survey.Pace, Profile: cell.Profile{Calls: first.Survey.Calls}, First: first}
 }
 
 // Confirms reports whether the end of a first run has shown nothing that changes how later runs wait. guess is what that run had shown before.
@@ -110,9 +110,9 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	s, first := learned.Spec, learned.First
 	b := &Baseline{
 		Spec: s, Service: true, Survey: *x.Survey, Run: x.Name, Length: time.Duration(x.Seconds * float64(time.Second)), Cost: x.Survey.Usage,
-		Load: loadOf(s, true, x), Pace: learned.Pace, Notes: notesOf(true, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
+		Profile: profileOf(s, true, x), Pace: learned.Pace, Notes: notesOf(true, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
 	}
-	b.Load.Calls, b.Survey.Strangers = first.Survey.Calls, slices.DeleteFunc(first.Survey.Strangers, func(a string) bool { return strings.Contains(a, "{port") })
+	b.Profile.Calls, b.Survey.OtherServers = first.Survey.Calls, slices.DeleteFunc(first.Survey.OtherServers, func(a string) bool { return strings.Contains(a, "{port") })
 	if err := errors.Join(CheckResponses(s, x), checkStatuses(s, x, y)); err != nil {
 		return nil, err
 	}
@@ -136,13 +136,13 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {
 		return nil, err
 	}
-	b.Load.MaxOperations, b.Load.Writes = cmp.Or(s.MaxKinds, cell.MaxOperations), b.commonWrites(x, y)
-	b.Load.Requests, b.Load.LeftOut = a.loads(b, b.withBranches(a.operations(b.Load.Calls, x, y)))
-	if b.Load.Requests == nil {
+	b.Profile.MaxOperations, b.Profile.Writes = cmp.Or(s.MaxKinds, cell.MaxOperations), b.commonWrites(x, y)
+	b.Profile.Requests, b.Profile.LeftOut = a.profiles(b, b.withBranches(a.operations(b.Profile.Calls, x, y)))
+	if b.Profile.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
 	b.findOverlaps()
-	b.Outputs, b.Notes = a.describe(b.Load.Requests), slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
+	b.Outputs, b.Notes = a.describe(b.Profile.Requests), slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
 	return b, nil
 }
 
@@ -224,12 +224,12 @@ func IndexOfWrite(acts []trace.Act, sink, run string) int {
 }
 
 // describe says what the requests with faults do without them, and names those that fail.
-func (a *Application) describe(loads []cell.RequestLoad) (phrases []string) {
-	for _, l := range loads {
-		if l.IsBranch {
+func (a *Application) describe(profiles []cell.RequestProfile) (phrases []string) {
+	for _, request := range profiles {
+		if request.IsBranch {
 			continue
 		}
-		phrases = append(phrases, fmt.Sprintf("%s gets %d, and is in %s", l.Label, a.Whole.Statuses[l.Index], phrase.PlaceList(a.Effects[l.Index])))
+		phrases = append(phrases, fmt.Sprintf("%s gets %d, and is in %s", request.Label, a.Whole.Statuses[request.Index], phrase.PlaceList(a.Effects[request.Index])))
 	}
 	failing := 0
 	for i, x := range a.Usual.Requests.Exchanges {

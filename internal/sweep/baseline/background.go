@@ -11,15 +11,15 @@ import (
 
 // This file says what a program writes without input, see compare.Background.
 
-// hasStrangeOutputs reports whether a topic of a service has records that name an input record, and others that do not. A timer may write those.
-func hasStrangeOutputs(s *spec.Spec, r *recording.Recording) bool {
+// hasUnnamedOutputs reports whether a topic of a service has records that name an input record, and others that do not. A timer may write those.
+func hasUnnamedOutputs(s *spec.Spec, r *recording.Recording) bool {
 	isNamed := func(record compare.Record) bool {
 		inputs, _ := s.Input.Index.Carried(&record)
 		return len(inputs) > 0
 	}
-	isStrange := func(record compare.Record) bool { return !isNamed(record) }
+	isUnnamed := func(record compare.Record) bool { return !isNamed(record) }
 	return slices.ContainsFunc(r.Survey.Written, func(topic string) bool {
-		return s.MayHaveBackground() && slices.ContainsFunc(r.Outputs[topic], isStrange) && slices.ContainsFunc(r.Outputs[topic], isNamed)
+		return s.MayHaveBackground() && slices.ContainsFunc(r.Outputs[topic], isUnnamed) && slices.ContainsFunc(r.Outputs[topic], isNamed)
 	})
 }
 

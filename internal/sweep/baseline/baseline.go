@@ -26,7 +26,7 @@ import (
 
 // A Baseline is what a program does without faults. It is not changed once a cell runs.
 type Baseline struct {
-	HasStrangeOutputs bool     // see hasStrangeOutputs
+	HasUnnamedOutputs bool     // see hasUnnamedOutputs
 	Unjudged          []string // the sinks of the background in which nothing has a word of the input
 
 	Spec    *spec.Spec
@@ -34,7 +34,7 @@ type Baseline struct {
 	Survey  recording.Survey
 	Run     string        // the name of the run that Survey is from
 	Length  time.Duration // of that run
-	Load    cell.Load
+	Profile cell.Profile
 	Pace    pace.Pace
 	Cost    process.Usage
 	Notes   []Note
@@ -48,7 +48,7 @@ type Baseline struct {
 	App *Application // in place of those, with --requests
 
 	Expiring       []string     // the tables from which the program deletes rows by their age
-	Passages       []string     // the topics through which records only pass
+	TransitTopics  []string     // the topics through which records only pass
 	Tail           map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
 	HasSilentGroup bool         // a group reads the input and commits nothing, while another commits
 
@@ -64,7 +64,7 @@ type Baseline struct {
 	actsOf        [][]string   // the calls and writes with the words of each record, see phraseOf
 	kindOf        []int        // see KindOf
 	leftOut       map[int]bool // the Tail of both runs
-	passageTables []string
+	transitTables []string
 	finished      compare.Run                  // see keepFinished
 	groups        map[trace.Partition][]string // that commit, see commonGroups
 }
@@ -74,15 +74,15 @@ func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline
 	x, y := a.Survey.Pace, b.Survey.Pace
 	base := &Baseline{
 		Spec: s, Service: service, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
-		Load: loadOf(s, service, a), Notes: append(notesOf(service, a, b), registryNote(s)...),
+		Profile: profileOf(s, service, a), Notes: append(notesOf(service, a, b), registryNote(s)...),
 		Pace: pace.Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
 			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Behind: max(x.Behind, y.Behind),
 			Stubborn: x.Stubborn || y.Stubborn, Spins: x.Spins && y.Spins,
 		},
 	}
-	for _, address := range b.Survey.Strangers {
-		base.Survey.Strangers = text.AppendNew(slices.Clip(base.Survey.Strangers), address)
+	for _, address := range b.Survey.OtherServers {
+		base.Survey.OtherServers = text.AppendNew(slices.Clip(base.Survey.OtherServers), address)
 	}
 	base.Usual, base.UsualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
 	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
@@ -94,7 +94,7 @@ func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline
 		base.findWaiting(a, b)
 		base.findExpiring(a)
 		base.Notes = append(base.Notes, base.describeBackground(a)...)
-		base.HasStrangeOutputs = hasStrangeOutputs(s, a) || hasStrangeOutputs(s, b)
+		base.HasUnnamedOutputs = hasUnnamedOutputs(s, a) || hasUnnamedOutputs(s, b)
 	}
 	if err := base.setReference(a, b); err != nil && base.Compares() { // otherwise the verdict decides alone
 		return nil, err
@@ -104,14 +104,14 @@ func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline
 
 // findWaiting sets where records may wait, and which calls are polls.
 func (b *Baseline) findWaiting(x, y *recording.Recording) {
-	b.Passages, b.passageTables = passageTopics(x, y), passageTables(x, y)
-	b.Tail, b.leftOut = StandingOf(x).batchTail(b.Spec.Input.Index), make(map[int]bool)
+	b.TransitTopics, b.transitTables = transitTopics(x, y), transitTables(x, y)
+	b.Tail, b.leftOut = ProgressOf(x).batchTail(b.Spec.Input.Index), make(map[int]bool)
 	maps.Copy(b.leftOut, b.Tail)
-	maps.Copy(b.leftOut, StandingOf(y).batchTail(b.Spec.Input.Index))
-	for i := range min(len(b.Load.Calls), len(y.Survey.Calls)) {
-		b.Load.Calls[i].Idle = slices.Concat(b.Load.Calls[i].Idle, y.Survey.Calls[i].Idle)
+	maps.Copy(b.leftOut, ProgressOf(y).batchTail(b.Spec.Input.Index))
+	for i := range min(len(b.Profile.Calls), len(y.Survey.Calls)) {
+		b.Profile.Calls[i].Idle = slices.Concat(b.Profile.Calls[i].Idle, y.Survey.Calls[i].Idle)
 	}
-	b.keepFinished(PolledTables(&recording.Survey{Tables: x.Survey.Tables, Calls: b.Load.Calls}), x.Outputs)
+	b.keepFinished(PolledTables(&recording.Survey{Tables: x.Survey.Tables, Calls: b.Profile.Calls}), x.Outputs)
 }
 
 // Compares reports whether the comparison decides about records instead of the verdict.
@@ -128,7 +128,7 @@ func (b *Baseline) AllowsDuplicates(sink string) bool {
 // Polls returns the shapes of the calls that the program makes without input, by dependency.
 func (b *Baseline) Polls() map[string][]string {
 	all := make(map[string][]string)
-	for _, c := range b.Load.Calls {
+	for _, c := range b.Profile.Calls {
 		all[c.Dependency] = ShapesOf(c.Idle)
 	}
 	return all
@@ -136,7 +136,7 @@ func (b *Baseline) Polls() map[string][]string {
 
 func (b *Baseline) rules(a *recording.Recording) compare.Rules {
 	rules := compare.Rules{
-		Input: b.Spec.Input.Index, Early: a.Survey.Early, Tables: a.Survey.Tables, Passages: b.passageTables, LeftOut: b.leftOut,
+		Input: b.Spec.Input.Index, Early: a.Survey.Early, Tables: a.Survey.Tables, TransitTables: b.transitTables, LeftOut: b.leftOut,
 		GivenUp: b.Spec.GivenUp, Clock: compare.Clock{Began: float64(a.Began), IsInput: compare.DatesOf(b.Spec.Input.Index)},
 		Ignores: func(name string) bool { return verdict.Ignores(b.Survey.Criteria.Ignore, name) },
 		Last:    func(sink string) compare.Part { return b.Spec.Aggregates[phrase.UserName(sink)] },
@@ -169,12 +169,12 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 	}
 	b.Outputs, b.Notes = b.describeOutputs(x), append(b.Notes, twiceNotes(reference.Sinks())...)
 	if len(b.Effective) > 0 {
-		b.Load.Prelude = b.Effective[0]
+		b.Profile.Leading = b.Effective[0]
 	}
-	b.Load.HasTotals = hasMethod(reference, compare.ByLast) || hasMethod(reference, compare.ByCount)
+	b.Profile.HasTotals = hasMethod(reference, compare.ByLast) || hasMethod(reference, compare.ByCount)
 	rules.OnlyWords, rules.Partition = true, nil
 	if words, err := compare.NewReference(rules, x.Outputs, y.Outputs); err == nil {
-		b.Words, b.Load.HasWords = words, hasMethod(words, compare.ByWords)
+		b.Words, b.Profile.HasWords = words, hasMethod(words, compare.ByWords)
 	}
 	return nil
 }
@@ -231,7 +231,7 @@ func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recordi
 	if kind == compare.TopicSink || kind == compare.TableSink {
 		help = append(help, "if it is no output, use --ignore "+name)
 	}
-	if b.Load.Upstream {
+	if b.Profile.Upstream {
 		help = append(help, "in a real cluster, make FENCEPOST_RUN a part of the names of topics and groups")
 	}
 	help = append(help, dependsOnBatch)
@@ -254,19 +254,19 @@ func (b *Baseline) noEffect(r *recording.Recording) error {
 	case len(b.Spec.DependencySpecs) > 0:
 		hint = "does it take its server from the variable of --dependency? Only the tables of a copied database and the requests of --calls are read; for others, use --effects"
 	}
-	if len(b.Survey.Strangers) > 0 {
-		hint += "; it connects to " + strings.Join(b.Survey.Strangers, ", ")
+	if len(b.Survey.OtherServers) > 0 {
+		hint += "; it connects to " + strings.Join(b.Survey.OtherServers, ", ")
 	}
 	return stage.WithOutput("without faults the program has no effect that can be compared; "+hint+"; "+phrase.See("no-effect"), r.Output)
 }
 
 // WorkloadIn returns the workload without faults, but with the names that the topics have in a run.
 func (b *Baseline) WorkloadIn(run string) cell.Workload {
-	w := b.Load.Workload
+	w := b.Profile.Workload
 	w.Records, w.Contents = make(map[string]uint64), make(map[string]verdict.Contents)
-	for topic, n := range b.Load.Workload.Records {
+	for topic, n := range b.Profile.Workload.Records {
 		name := strings.ReplaceAll(topic, b.Run, run)
-		w.Records[name], w.Contents[name] = n, b.Load.Contents[topic]
+		w.Records[name], w.Contents[name] = n, b.Profile.Contents[topic]
 	}
 	return w
 }
@@ -299,7 +299,7 @@ func CountOutputs(outputs compare.Run) (n int) {
 // PollsWriteTo reports whether a write to a sink is taken for a poll, as one on a timer may be. The acts of a cell lack those.
 func (b *Baseline) PollsWriteTo(sink string) bool {
 	isSink := recording.WritesTo(sink, b.Run)
-	return slices.ContainsFunc(b.Load.Calls, func(c cell.Calls) bool {
+	return slices.ContainsFunc(b.Profile.Calls, func(c cell.Calls) bool {
 		return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool {
 			return poll.Writes && isSink(&trace.Act{Event: trace.Event{Kind: trace.Called, Text: poll.WholeText()}})
 		})

@@ -26,7 +26,7 @@ func (b *Baseline) findExpiring(r *recording.Recording) {
 	for _, w := range r.Writes {
 		statements = append(statements, w.Call.WholeText())
 	}
-	for _, c := range b.Load.Calls {
+	for _, c := range b.Profile.Calls {
 		for _, poll := range c.Idle {
 			statements = append(statements, poll.WholeText())
 		}

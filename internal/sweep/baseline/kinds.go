@@ -18,7 +18,7 @@ import (
 
 // This file sorts the input records of a service into kinds, by what both runs without faults show.
 
-// FindKinds sets Load.Kinds, but not their steps. The first kind is that of the record whose calls have the cells without a record.
+// FindKinds sets Profile.Kinds, but not their steps. The first kind is that of the record whose calls have the cells without a record.
 func (b *Baseline) FindKinds(x, y *recording.Recording) {
 	index := b.Spec.Input.Index
 	if len(b.Effective) == 0 {
@@ -28,7 +28,7 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 	if len(b.Spec.DependencySpecs) > 0 {
 		first = b.Effective[min(1, len(b.Effective)-1)]
 	}
-	b.usualActs, b.Load.Writes = x.Acts, b.commonWrites(x, y)
+	b.usualActs, b.Profile.Writes = x.Acts, b.commonWrites(x, y)
 	b.actsOf = agreed(b.actsByRecord(x), b.actsByRecord(y))
 	sinks, units := b.sinksByRecord(), make([]kinds.Unit, index.Len())
 	results, otherResults := b.resultsOf(x), b.resultsOf(y)
@@ -45,10 +45,10 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 		units[i].Path = slices.Compact(slices.Sorted(slices.Values(units[i].Path)))
 	}
 	choice := kinds.Choose(units, []int{first}, b.Spec.MaxKinds)
-	b.kindOf, b.Load.Data = choice.Of, choice.Data
+	b.kindOf, b.Profile.Data = choice.Of, choice.Data
 	for n, k := range choice.Kinds {
 		in := index.Input(k.Unit)
-		b.Load.Kinds = append(b.Load.Kinds, cell.Kind{
+		b.Profile.Kinds = append(b.Profile.Kinds, cell.Kind{
 			Name: b.NameOf(k.Unit), Label: strings.TrimSpace(in.Topic + " " + k.Label), Source: in.Topic, Record: k.Unit, Line: in.Line, Count: len(k.Members),
 			Sinks: sinks[k.Unit], IsLeftOut: n >= cmp.Or(b.Spec.MaxKinds, cell.DefaultMaxKinds),
 		})

@@ -42,7 +42,7 @@ type Update struct {
 // UpdatesBy returns the tables that an instance updates, in its polls or in some acts.
 func (b *Baseline) UpdatesBy(instance int, acts []trace.Act) map[string]*Update {
 	var writes, polls []string
-	for _, c := range b.Load.Calls {
+	for _, c := range b.Profile.Calls {
 		for _, poll := range c.Idle {
 			polls = text.AppendNew(polls, poll.WholeText())
 			if poll.Writes && poll.Instance == instance {

@@ -22,13 +22,13 @@ const (
 	skipped               // it is not committed, but the last process began after it
 	Stored                // it is gone or skipped, but a table or the effects have it, from where the program may go on
 	Unproven              // it is committed, but a group that never commits reads it, too
-	InPassage             // it may wait in a table or topic through which records only pass
+	InTransit             // it may wait in a table or topic through which records only pass
 	InBatch               // it is among the last records, and may wait for a full batch
 	open                  // it is not committed, or has no name
 )
 
-// A Standing is how far a program has come in a run.
-type Standing struct {
+// A Progress is how far a program has come in a run.
+type Progress struct {
 	Run     string
 	Fed     []stage.Location
 	Trace   *trace.State
@@ -37,12 +37,12 @@ type Standing struct {
 	RetryTopic string
 }
 
-func (s Standing) IsCommitted(input int) bool {
+func (s Progress) IsCommitted(input int) bool {
 	at := s.Fed[input]
 	return at.Offset >= 0 && s.Trace.Inputs[at.Partition].Committed > at.Offset
 }
 
-func (s Standing) IsSettled() bool {
+func (s Progress) IsSettled() bool {
 	for input := range s.Fed {
 		if !s.IsCommitted(input) && !s.IsSkipped(input) {
 			return false
@@ -52,7 +52,7 @@ func (s Standing) IsSettled() bool {
 }
 
 // IsSkipped reports whether the last process that has read the partition of a record began after that record.
-func (s Standing) IsSkipped(input int) bool {
+func (s Progress) IsSkipped(input int) bool {
 	at := s.Fed[input]
 	for _, l := range slices.Backward(s.Trace.Lives) {
 		if position, ok := l.Positions[at.Partition]; ok {
@@ -63,7 +63,7 @@ func (s Standing) IsSkipped(input int) bool {
 }
 
 // ignoresCommit reports whether the last process that has read the partition of a record began at or before it, although an earlier process had committed it.
-func (s Standing) ignoresCommit(input int) bool {
+func (s Progress) ignoresCommit(input int) bool {
 	at := s.Fed[input]
 	for life, l := range slices.Backward(s.Trace.Lives) {
 		if position, ok := l.Positions[at.Partition]; ok {
@@ -75,7 +75,7 @@ func (s Standing) ignoresCommit(input int) bool {
 }
 
 // ownTopics returns the topics that the program both writes and reads, and for each whether it has left a record uncommitted there.
-func (s Standing) ownTopics() (isBehind map[string]bool) {
+func (s Progress) ownTopics() (isBehind map[string]bool) {
 	isBehind = make(map[string]bool)
 	for p, end := range s.Trace.Written {
 		if name := stage.PlainName(p.Topic, s.Run); s.Trace.Reads(p) {
@@ -86,7 +86,7 @@ func (s Standing) ownTopics() (isBehind map[string]bool) {
 }
 
 // unnamed returns the input records that no output names.
-func (s Standing) unnamed(x *compare.Index) map[int]bool {
+func (s Progress) unnamed(x *compare.Index) map[int]bool {
 	none := make(map[int]bool)
 	for _, subject := range x.Trace(s.Outputs).None {
 		none[subject.Input] = true
@@ -95,7 +95,7 @@ func (s Standing) unnamed(x *compare.Index) map[int]bool {
 }
 
 // withoutOutput is unnamed without the topics of which no record is named, such as the table of a join. It also counts the named records.
-func (s Standing) withoutOutput(x *compare.Index) (inputs []int, named int) {
+func (s Progress) withoutOutput(x *compare.Index) (inputs []int, named int) {
 	none, isTraced := s.unnamed(x), make(map[string]bool)
 	for i := range x.Len() {
 		isTraced[x.Input(i).Topic] = isTraced[x.Input(i).Topic] || !none[i]
@@ -105,7 +105,7 @@ func (s Standing) withoutOutput(x *compare.Index) (inputs []int, named int) {
 
 // batchTail returns the records that may wait for a full batch: the last ones of their partitions, without an output and without a commit.
 // If they are more than those with an output, it returns none, because no batch is larger than all that the program has written.
-func (s Standing) batchTail(x *compare.Index) map[int]bool {
+func (s Progress) batchTail(x *compare.Index) map[int]bool {
 	none, named := s.withoutOutput(x)
 	tail, isPast := make(map[int]bool), make(map[trace.Partition]bool)
 	for input, at := range slices.Backward(s.Fed) {
@@ -132,22 +132,22 @@ type Aim struct {
 
 // A Shortfall is the differences of a run from the runs without faults, with what it takes to tell the fates of missing records.
 type Shortfall struct {
-	Standing
+	Progress
 	Base     *Baseline
 	Findings []compare.Finding
 
-	BehindIn string       // a topic of Baseline.Passages, or RetryTopic, in which records wait, or ""
+	BehindIn string       // a topic of Baseline.TransitTopics, or RetryTopic, in which records wait, or ""
 	tail     map[int]bool // see batchTail
 	ahead    map[int]bool // see stillAhead
 }
 
-func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
-	passages := b.Passages
+func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
+	transitTopics := b.TransitTopics
 	if s.RetryTopic != "" {
-		passages, s.Outputs = append(slices.Clip(passages), s.RetryTopic), maps.Clone(s.Outputs)
+		transitTopics, s.Outputs = append(slices.Clip(transitTopics), s.RetryTopic), maps.Clone(s.Outputs)
 		delete(s.Outputs, s.RetryTopic)
 	}
-	m := &Shortfall{Standing: s, Base: b}
+	m := &Shortfall{Progress: s, Base: b}
 	if aim.Compare != nil {
 		m.Findings = aim.Compare(b, s.Outputs)
 	} else {
@@ -158,8 +158,8 @@ func NewShortfall(s Standing, b *Baseline, aim Aim) *Shortfall {
 	}
 	m.ahead = m.stillAhead()
 	isBehind := s.ownTopics()
-	if i := slices.IndexFunc(passages, func(topic string) bool { return isBehind[topic] }); i >= 0 {
-		m.BehindIn = passages[i]
+	if i := slices.IndexFunc(transitTopics, func(topic string) bool { return isBehind[topic] }); i >= 0 {
+		m.BehindIn = transitTopics[i]
 	}
 	if len(s.Trace.Commits) > 0 || len(b.Tail) > 0 { // otherwise nothing shows that the program waits for more
 		m.tail = s.batchTail(b.Spec.Input.Index)
@@ -200,8 +200,8 @@ func (m *Shortfall) stillAhead() map[int]bool {
 	return ahead
 }
 
-// IsSettled is that of a Standing, but a commit that the program does not go by settles nothing.
-func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Standing.IsSettled() }
+// IsSettled is that of a Progress, but a commit that the program does not go by settles nothing.
+func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Progress.IsSettled() }
 
 // namedOnly keeps the differences in the outputs of named records.
 func namedOnly(findings []compare.Finding) (named []compare.Finding) {
@@ -232,7 +232,7 @@ func (m *Shortfall) FatesOf(f compare.Finding) []Fate {
 	records := max(f.Records, len(f.Subjects))
 	switch {
 	case f.Kind == compare.Waiting || m.BehindIn != "":
-		return slices.Repeat([]Fate{InPassage}, records)
+		return slices.Repeat([]Fate{InTransit}, records)
 	case f.Kind != compare.Lost:
 		return slices.Repeat([]Fate{open}, records)
 	}
@@ -289,7 +289,7 @@ func (m *Shortfall) Outlook() pace.Outputs {
 		return pace.Batched
 	case len(fates) == 0:
 		return pace.Whole
-	case slices.Contains(fates, InPassage) || slices.Contains(fates, Unproven):
+	case slices.Contains(fates, InTransit) || slices.Contains(fates, Unproven):
 		return pace.Underway
 	case slices.Max(fates) > Stored || slices.Contains(fates, skipped):
 		return pace.Some
@@ -299,6 +299,6 @@ func (m *Shortfall) Outlook() pace.Outputs {
 	return pace.Gone
 }
 
-func StandingOf(r *recording.Recording) Standing {
-	return Standing{Run: r.Name, Fed: r.Fed, Trace: &r.Trace, Outputs: r.Outputs, RetryTopic: r.Retry.Topic}
+func ProgressOf(r *recording.Recording) Progress {
+	return Progress{Run: r.Name, Fed: r.Fed, Trace: &r.Trace, Outputs: r.Outputs, RetryTopic: r.Retry.Topic}
 }

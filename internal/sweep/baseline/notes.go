@@ -118,7 +118,7 @@ func NewSinkNotes(sinks []string, findings []compare.Finding) (notes []Note) {
 		case phrase.IsTopic(sink):
 			notes = append(notes, Note{Name: noteNewTopic, Text: "topic " + phrase.Quote(sink) + " gets records only with a fault, so they are not compared"})
 		default:
-			notes = append(notes, StrayNote(sink))
+			notes = append(notes, SideSinkNote(sink))
 		}
 	}
 	return notes
@@ -149,7 +149,7 @@ func uncommitted(r *recording.Recording) string {
 	for _, name := range slices.Sorted(maps.Keys(ends)) {
 		at := r.Fed[ends[name]]
 		switch committed := r.Trace.Inputs[at.Partition].Committed; {
-		case StandingOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup():
+		case ProgressOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup():
 		case committed == 0:
 			return stage.PlainName(name, r.Name) + " has no commit"
 		case committed == at.Offset:
@@ -168,6 +168,6 @@ type Note struct {
 	Forbidden bool   `json:"forbidden,omitempty"`
 }
 
-func StrayNote(sink string) Note {
+func SideSinkNote(sink string) Note {
 	return Note{Name: NoteDiffers, Text: phrase.PlaceName(sink) + " gets more after a fault than without, and is not compared"}
 }

@@ -25,7 +25,7 @@ func (b *Baseline) withBranches(operations []operation) []operation {
 		}
 	}
 	choice := kinds.Choose(units, hits, len(last)+b.Spec.MaxKinds)
-	b.kindOf, b.Load.Data = choice.Of, choice.Data
+	b.kindOf, b.Profile.Data = choice.Of, choice.Data
 	for n, k := range choice.Kinds {
 		if route := units[k.Unit].Source; n == len(operations) {
 			last[route]++
@@ -52,22 +52,22 @@ func (b *Baseline) bodyOf(request int) map[string]string {
 }
 
 // kindOfOperation returns the kind of an operation. l is nil if that gets no faults.
-func (b *Baseline) kindOfOperation(o operation, l *cell.RequestLoad) cell.Kind {
+func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) cell.Kind {
 	r := b.App.Requests[o.hit]
 	k := cell.Kind{
 		Label: strings.TrimSpace(r.Route + " " + o.kind.Label), Source: r.Route, Record: o.hit, Line: r.Line, Count: len(o.kind.Members),
-		Sinks: b.App.Effects[o.hit], IsLeftOut: l == nil, NewValues: o.kind.NewValues,
+		Sinks: b.App.Effects[o.hit], IsLeftOut: request == nil, NewValues: o.kind.NewValues,
 	}
-	if l == nil {
+	if request == nil {
 		return k
 	}
-	k.Name = l.Route
-	for _, c := range l.Calls {
+	k.Name = request.Route
+	for _, c := range request.Calls {
 		for n, p := range c.Points {
 			k.Steps = append(k.Steps, cell.Step{Point: p, Dependency: c.Dependency, Number: n + 1})
 		}
 	}
-	for _, s := range l.Shares {
+	for _, s := range request.Processes {
 		if b.Spec.ProcessCount() == 1 {
 			s.Instance = 0
 		}

@@ -15,7 +15,7 @@ import (
 
 // loadsOf takes each request as its path, its one effect and its calls. The call read writes nothing, poll also comes without requests, and
 // only the first run has timer. It returns the name and the line of each request that gets faults.
-func loadsOf(requests ...string) (got []string, l cell.Load) {
+func loadsOf(requests ...string) (got []string, profile cell.Profile) {
 	x, y := &recording.Recording{Requests: &recording.RequestRun{}}, &recording.Recording{Requests: &recording.RequestRun{}}
 	a := &Application{Usual: x, Whole: &Expected{}}
 	for i, request := range requests {
@@ -32,12 +32,12 @@ func loadsOf(requests ...string) (got []string, l cell.Load) {
 			r.Requests.Exchanges = append(r.Requests.Exchanges, recording.Exchange{Calls: [][]dependency.Call{calls}})
 		}
 	}
-	b := &Baseline{Spec: &spec.Spec{}, First: x, App: a, Load: cell.Load{MaxOperations: cell.MaxOperations, Calls: []cell.Calls{{Dependency: "DB", Idle: []dependency.Call{{Shape: "poll"}}}}}}
-	b.Load.Requests, b.Load.LeftOut = a.loads(b, a.operations(b.Load.Calls, x, y))
-	for _, l := range b.Load.Requests {
+	b := &Baseline{Spec: &spec.Spec{}, First: x, App: a, Profile: cell.Profile{MaxOperations: cell.MaxOperations, Calls: []cell.Calls{{Dependency: "DB", Idle: []dependency.Call{{Shape: "poll"}}}}}}
+	b.Profile.Requests, b.Profile.LeftOut = a.profiles(b, a.operations(b.Profile.Calls, x, y))
+	for _, l := range b.Profile.Requests {
 		got = append(got, fmt.Sprint(l.Route, ":", l.Index+1))
 	}
-	return got, b.Load
+	return got, b.Profile
 }
 
 func TestOperations(t *testing.T) {
@@ -55,8 +55,8 @@ func TestOperations(t *testing.T) {
 		{"no other write", []string{order + " read", order + " timer", order + " insert", order + " poll", order + " timer"}, "POST-rpc:2"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if got, l := loadsOf(c.requests...); strings.Join(got, " ") != c.want || l.LeftOut != nil {
-				t.Errorf("got %q without %q, want %s", got, l.LeftOut, c.want)
+			if got, profile := loadsOf(c.requests...); strings.Join(got, " ") != c.want || profile.LeftOut != nil {
+				t.Errorf("got %q without %q, want %s", got, profile.LeftOut, c.want)
 			}
 		})
 	}
@@ -67,11 +67,11 @@ func TestTooManyOperations(t *testing.T) {
 	for i := range cell.MaxOperations + 3 {
 		requests = append(requests, fmt.Sprint("/rpc table", i))
 	}
-	got, l := loadsOf(append(requests, "/pay ledger")...)
-	if len(got) != 22 || got[1] != "POST-pay:24" || !slices.Equal(l.LeftOut, []string{"POST /rpc (line 22)", "POST /rpc (line 23)"}) {
-		t.Errorf("got %q without %q", got, l.LeftOut)
+	got, profile := loadsOf(append(requests, "/pay ledger")...)
+	if len(got) != 22 || got[1] != "POST-pay:24" || !slices.Equal(profile.LeftOut, []string{"POST /rpc (line 22)", "POST /rpc (line 23)"}) {
+		t.Errorf("got %q without %q", got, profile.LeftOut)
 	}
-	if left := fmt.Sprint(l.OperationsLeftOut()); !strings.Contains(left, "faults at POST /rpc (line 22) and POST /rpc (line 23) only 20 ") {
+	if left := fmt.Sprint(profile.OperationsLeftOut()); !strings.Contains(left, "faults at POST /rpc (line 22) and POST /rpc (line 23) only 20 ") {
 		t.Errorf("not tried are %s", left)
 	}
 }

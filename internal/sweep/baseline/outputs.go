@@ -32,7 +32,7 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 	if phrases == nil {
 		return nil
 	}
-	none, _ := StandingOf(r).withoutOutput(b.Spec.Input.Index)
+	none, _ := ProgressOf(r).withoutOutput(b.Spec.Input.Index)
 	none = slices.DeleteFunc(none, func(input int) bool { return b.leftOut[input] })
 	sharesID := func(input int) bool { return !b.Spec.Input.Index.HasOwnWord(input) }
 	if slices.ContainsFunc(none, sharesID) {
@@ -74,9 +74,9 @@ func (b *Baseline) droppedInOneRun(x, y *recording.Recording) (inputs []int) {
 	}
 	rules := b.rules(x)
 	rules.LeftOut = maps.Collect(maps.All(b.leftOut))
-	noneX, noneY := StandingOf(x).unnamed(b.Spec.Input.Index), StandingOf(y).unnamed(b.Spec.Input.Index)
+	noneX, noneY := ProgressOf(x).unnamed(b.Spec.Input.Index), ProgressOf(y).unnamed(b.Spec.Input.Index)
 	for input := range x.Fed {
-		if noneX[input] != noneY[input] && StandingOf(x).IsCommitted(input) && StandingOf(y).IsCommitted(input) {
+		if noneX[input] != noneY[input] && ProgressOf(x).IsCommitted(input) && ProgressOf(y).IsCommitted(input) {
 			inputs, rules.LeftOut[input] = append(inputs, input), true
 		}
 	}
@@ -86,8 +86,8 @@ func (b *Baseline) droppedInOneRun(x, y *recording.Recording) (inputs []int) {
 	return inputs
 }
 
-// passageTables returns the tables that the program writes to, and that have no more rows in the end than before the input.
-func passageTables(a, b *recording.Recording) (sinks []string) {
+// transitTables returns the tables that the program writes to, and that have no more rows in the end than before the input.
+func transitTables(a, b *recording.Recording) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(a.Survey.Tables)) {
 		name := phrase.UserName(sink)
 		isEmptied := func(r *recording.Recording) bool { return len(r.Outputs[sink]) <= len(r.Survey.Early[sink]) }
@@ -98,9 +98,9 @@ func passageTables(a, b *recording.Recording) (sinks []string) {
 	return sinks
 }
 
-// passageTopics returns the topics that the program writes, and reads and commits to their end.
-func passageTopics(a, b *recording.Recording) (topics []string) {
-	x, y := StandingOf(a).ownTopics(), StandingOf(b).ownTopics()
+// transitTopics returns the topics that the program writes, and reads and commits to their end.
+func transitTopics(a, b *recording.Recording) (topics []string) {
+	x, y := ProgressOf(a).ownTopics(), ProgressOf(b).ownTopics()
 	for _, topic := range slices.Sorted(maps.Keys(x)) {
 		if !x[topic] && !y[topic] {
 			topics = append(topics, topic)

@@ -37,14 +37,14 @@ type overlapSearch struct {
 	handlings map[int]*handling
 }
 
-// findOverlaps sets RequestLoad.Overlaps.
+// findOverlaps sets RequestProfile.Overlaps.
 func (b *Baseline) findOverlaps() {
 	s := overlapSearch{Application: b.App, base: b, tables: slices.Sorted(maps.Keys(b.Survey.Tables)), handlings: map[int]*handling{}}
-	for i := range b.Load.Requests {
-		l := &b.Load.Requests[i]
-		firsts := slices.Clone(l.Peers[:min(len(l.Peers), maxFirsts)])
-		slices.SortStableFunc(firsts, func(x, y int) int { return cmp.Compare(uint(x-l.Index), uint(y-l.Index)) }) // the very first fills pools and caches
-		l.Overlaps = slices.Concat(s.slowCommit(firsts), s.lostUpdates(firsts))
+	for i := range b.Profile.Requests {
+		request := &b.Profile.Requests[i]
+		firsts := slices.Clone(request.Peers[:min(len(request.Peers), maxFirsts)])
+		slices.SortStableFunc(firsts, func(x, y int) int { return cmp.Compare(uint(x-request.Index), uint(y-request.Index)) }) // the very first fills pools and caches
+		request.Overlaps = slices.Concat(s.slowCommit(firsts), s.lostUpdates(firsts))
 	}
 }
 
@@ -95,12 +95,12 @@ func (s *overlapSearch) seconds(first int) (all []int) {
 
 // overlap returns the overlap at one act of the first request, or nil if no other run can find that act.
 func (s *overlapSearch) overlap(fault string, h *handling, at, second int) []cell.Overlap {
-	l := s.loadOf(s.base, h.request)
-	point := l.FirstWrite(h.acts, s.Usual.Name, func(n int) bool { return n == at })
+	request := s.profileOf(s.base, h.request)
+	point := request.FirstWrite(h.acts, s.Usual.Name, func(n int) bool { return n == at })
 	if point == nil {
 		return nil
 	}
-	return []cell.Overlap{{Pair: cell.Pair{First: h.request, Second: second, Order: cell.AtOnce}, Fault: fault, Label: l.Label, Point: *point, Instance: h.acts[at].Instance}}
+	return []cell.Overlap{{Pair: cell.Pair{First: h.request, Second: second, Order: cell.AtOnce}, Fault: fault, Label: request.Label, Point: *point, Instance: h.acts[at].Instance}}
 }
 
 // slowCommit holds the commit of a row that a relay polls for, or else the first. The best second request writes to the same tables, but not

@@ -17,7 +17,7 @@ import (
 
 // Probed returns the records that have to be fed alone, in their order. In an input with a lead, no fault can hit the records of that.
 func (b *Baseline) Probed() (records []int) {
-	for _, k := range b.Load.Kinds {
+	for _, k := range b.Profile.Kinds {
 		if !k.IsLeftOut && k.Record >= b.Spec.Input.Lead {
 			records = append(records, k.Record)
 		}
@@ -28,32 +28,32 @@ func (b *Baseline) Probed() (records []int) {
 
 // FindSteps completes the kinds. probe is the run that has fed their records alone. It may be nil if there is one kind and no dependency.
 func (b *Baseline) FindSteps(probe *recording.Recording) {
-	l := &b.Load
-	if len(l.Kinds) == 0 {
+	profile := &b.Profile
+	if len(profile.Kinds) == 0 {
 		return
 	}
 	if probe == nil {
-		for _, topic := range l.Outputs {
-			l.Kinds[0].Steps = append(l.Kinds[0].Steps, b.producesTo(topic)...)
+		for _, topic := range profile.Outputs {
+			profile.Kinds[0].Steps = append(profile.Kinds[0].Steps, b.producesTo(topic)...)
 		}
 	} else {
 		if !probe.Survey.LacksActs {
 			b.Alone, b.AloneFed, b.AloneRun = story.NewRun(probe.Acts, &probe.Trace), probe.Fed, probe.Name
 		}
-		for n, k := range l.Kinds {
+		for n, k := range profile.Kinds {
 			if acts, ok := probe.Survey.Alone[k.Record]; ok && !b.isOnlyWorkedIn(acts, k) {
-				l.Kinds[n].Steps = b.stepsOfRecord(k.Record, acts, probe)
+				profile.Kinds[n].Steps = b.stepsOfRecord(k.Record, acts, probe)
 			}
 		}
 	}
-	for n := range l.Kinds {
+	for n := range profile.Kinds {
 		b.markSteps(n)
 	}
 	if other := b.otherWrites(); other != nil {
-		l.Kinds = append(l.Kinds, cell.Kind{Name: cell.OtherWrites, Label: "other writes", Record: cell.AnyRecord, Steps: other})
+		profile.Kinds = append(profile.Kinds, cell.Kind{Name: cell.OtherWrites, Label: "other writes", Record: cell.AnyRecord, Steps: other})
 	}
-	for n := range l.Kinds {
-		b.completeKind(&l.Kinds[n])
+	for n := range profile.Kinds {
+		b.completeKind(&profile.Kinds[n])
 	}
 }
 
@@ -69,7 +69,7 @@ func (b *Baseline) producesTo(topic string) (steps []cell.Step) {
 	if b.Spec.ProcessCount() == 1 {
 		return []cell.Step{cell.ProduceStep(topic, 0)}
 	}
-	for _, s := range b.Load.Shares {
+	for _, s := range b.Profile.Processes {
 		if slices.Contains(s.Outputs, topic) {
 			steps = append(steps, cell.ProduceStep(topic, s.Instance))
 		}
@@ -84,7 +84,7 @@ func (b *Baseline) stepOf(a *trace.Act, run string) (s cell.Step, ok bool) {
 		instance = 0
 	}
 	if topic := stage.PlainName(a.Topic, run); a.Kind == trace.Written {
-		return cell.ProduceStep(topic, instance), slices.Contains(b.Load.Outputs, topic)
+		return cell.ProduceStep(topic, instance), slices.Contains(b.Profile.Outputs, topic)
 	}
 	isPoll := func(c cell.Calls) bool {
 		return c.Dependency == a.Dependency && slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return poll.Shape == a.Shape })
@@ -92,7 +92,7 @@ func (b *Baseline) stepOf(a *trace.Act, run string) (s cell.Step, ok bool) {
 	s = cell.Step{Dependency: a.Dependency, Point: dependency.Point{
 		Shape: a.Shape, Nth: 1, Text: a.Text, Uncut: a.Uncut, Writes: a.Writes, Instance: instance, InTxn: a.Txn == trace.Begins || a.Txn == trace.Inside,
 	}}
-	return s, a.Kind == trace.Called && a.Shape != "" && !a.Chatter && a.Dependency != stage.RegistryVariable && !slices.ContainsFunc(b.Load.Calls, isPoll)
+	return s, a.Kind == trace.Called && a.Shape != "" && !a.Chatter && a.Dependency != stage.RegistryVariable && !slices.ContainsFunc(b.Profile.Calls, isPoll)
 }
 
 // stepsOfRecord returns the steps of a record that was fed alone. If other records were in its batch, only the acts with its words count. If it
@@ -177,13 +177,13 @@ func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen fu
 
 // markSteps sets Step.HasCells in a kind.
 func (b *Baseline) markSteps(kind int) {
-	steps := b.Load.Kinds[kind].Steps
+	steps := b.Profile.Kinds[kind].Steps
 	for i, s := range steps {
 		if s.Topic != "" {
 			steps[i].HasCells = b.isFirstIn(s.Topic, kind)
 			continue
 		}
-		c := b.Load.CallsTo(s.Dependency)
+		c := b.Profile.CallsTo(s.Dependency)
 		steps[i].HasCells = b.KindOf(c.Record) == kind && slices.ContainsFunc(c.Points, func(p dependency.Point) bool {
 			return p.Instance == s.Instance && (p.Shape == s.Shape || s.EndOf != "" && p.Writes && !p.InTxn)
 		})
@@ -195,7 +195,7 @@ func (b *Baseline) isFirstIn(topic string, kind int) bool {
 	seen := map[trace.Partition]bool{}
 	for i, at := range b.UsualFed {
 		own := b.KindOf(i)
-		if own < 0 || seen[at.Partition] || !slices.ContainsFunc(b.Load.Kinds[own].Steps, func(s cell.Step) bool { return s.Topic == topic }) {
+		if own < 0 || seen[at.Partition] || !slices.ContainsFunc(b.Profile.Kinds[own].Steps, func(s cell.Step) bool { return s.Topic == topic }) {
 			continue
 		}
 		if own != kind {
@@ -203,7 +203,7 @@ func (b *Baseline) isFirstIn(topic string, kind int) bool {
 		}
 		seen[at.Partition] = true
 	}
-	return slices.Index(b.Load.Outputs, topic) < cell.MaxOwnCells
+	return slices.Index(b.Profile.Outputs, topic) < cell.MaxOwnCells
 }
 
 // commonWrites returns each write that both runs make between their first input and their first stop, apart from commits.
@@ -238,11 +238,11 @@ func atWork(acts []trace.Act) []trace.Act {
 // otherWrites returns the steps of the calls that write without faults, and that no chosen record has made. If some kinds are left out, those may be theirs.
 func (b *Baseline) otherWrites() []cell.Step {
 	open := map[string]bool{}
-	for _, s := range b.Load.Writes {
+	for _, s := range b.Profile.Writes {
 		isPoint := func(p dependency.Point) bool { return p.Shape == s.Shape && p.Instance == s.Instance }
-		open[s.Key()] = s.Topic == "" && !slices.ContainsFunc(b.Load.CallsTo(s.Dependency).Points, isPoint)
+		open[s.Key()] = s.Topic == "" && !slices.ContainsFunc(b.Profile.CallsTo(s.Dependency).Points, isPoint)
 	}
-	for _, k := range b.Load.Kinds {
+	for _, k := range b.Profile.Kinds {
 		if k.IsLeftOut {
 			return nil
 		}
@@ -260,7 +260,7 @@ func (b *Baseline) otherWrites() []cell.Step {
 
 // completeKind marks the steps of a relay, and adds the sinks that the steps name.
 func (b *Baseline) completeKind(k *cell.Kind) {
-	polled := PolledTables(&recording.Survey{Tables: b.Survey.Tables, Calls: b.Load.Calls})
+	polled := PolledTables(&recording.Survey{Tables: b.Survey.Tables, Calls: b.Profile.Calls})
 	marksRow := func(s cell.Step) bool {
 		return s.Writes && slices.ContainsFunc(polled, func(table string) bool { return recording.NamesTable(s.WholeText(), phrase.UserName(table)) })
 	}

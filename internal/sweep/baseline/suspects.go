@@ -20,11 +20,11 @@ func (b *Baseline) Suspects(t cell.Trial) bool {
 		return false
 	case b.App != nil:
 		return b.App.suspects(t, stage.NumberOf(max(0, slices.Index(b.Spec.InstanceNames(), t.Process))))
-	case b.Usual == nil || b.Load.Prelude >= len(b.UsualFed) || !t.IsFirst():
+	case b.Usual == nil || b.Profile.Leading >= len(b.UsualFed) || !t.IsFirst():
 		return false
 	}
-	at := b.UsualFed[b.Load.Prelude]
-	path := b.Usual.Follow(story.Record{Input: b.Load.Prelude, Partition: at.Partition, Offset: at.Offset}, func(*trace.Act) bool { return true })
+	at := b.UsualFed[b.Profile.Leading]
+	path := b.Usual.Follow(story.Record{Input: b.Profile.Leading, Partition: at.Partition, Offset: at.Offset}, func(*trace.Act) bool { return true })
 	writes := len(slices.DeleteFunc(slices.Clone(path.Steps), func(s story.Step) bool { return s.Role != story.Request || !isLasting(*s.Act) }))
 	isBeforeWrite, isAfterCall := t.API == "produce" && t.Phase == cell.Before, t.Point.Dependency != ""
 	return path.CommitsEarly() && (isBeforeWrite || t.IsAtCommit() && t.Phase == cell.After) || writes > 1 && isAfterCall

@@ -204,7 +204,7 @@ func (e *Evidence) CauseOfDifference() *Cause {
 
 // atDependency says what has happened at a dependency, or returns "".
 func (e *Evidence) atDependency() string {
-	points, n := e.Base.Load.PointsOf(e.Rec.Cell)
+	points, n := e.Base.Profile.PointsOf(e.Rec.Cell)
 	if n == 0 {
 		return ""
 	}

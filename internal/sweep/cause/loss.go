@@ -292,7 +292,7 @@ func (e *Evidence) ofRelay() *Cause {
 	if e.sink != compare.TopicSink || sent == nil {
 		return nil
 	}
-	isConsumer := slices.ContainsFunc(e.Base.Load.Shares, func(s cell.Share) bool { return s.Instance == sent.Instance && len(s.Inputs) > 0 })
+	isConsumer := slices.ContainsFunc(e.Base.Profile.Processes, func(s cell.ProcessProfile) bool { return s.Instance == sent.Instance && len(s.Inputs) > 0 })
 	isQueued := func(s *story.Step) bool {
 		isOfAnother := s.Kind == trace.Called && s.Process != sent.Process && !isConsumer
 		return s.Took && (isOfAnother || slices.ContainsFunc(polled, func(table string) bool { return recording.WritesTo(table, "")(s.Act) }))

@@ -50,7 +50,7 @@ func wiperOf(a *trace.Act, sink string) string {
 }
 
 func isRestart(r *recording.Recording, life int) bool {
-	return life > 0 && (r.Trace.Lives[life].Instance == trace.Twin ||
+	return life > 0 && (r.Trace.Lives[life].Instance == trace.SecondInstance ||
 		slices.ContainsFunc(r.Trace.Lives[:life], func(l trace.Life) bool { return l.Instance == r.Trace.Lives[life].Instance }))
 }
 

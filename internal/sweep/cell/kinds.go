@@ -88,9 +88,9 @@ func PointsAt(steps []Step, name string) (points []dependency.Point) {
 }
 
 // Like returns the index of the first kind of the same topic or route for which a process takes the same steps as for the kind with an index.
-func (l *Load) Like(kind, instance int) int {
-	own := &l.Kinds[kind]
-	return slices.IndexFunc(l.Kinds, func(k Kind) bool { return k.Source == own.Source && k.HasStepsOf(own, instance) })
+func (pr *Profile) Like(kind, instance int) int {
+	own := &pr.Kinds[kind]
+	return slices.IndexFunc(pr.Kinds, func(k Kind) bool { return k.Source == own.Source && k.HasStepsOf(own, instance) })
 }
 
 // HasStepsOf reports whether a process takes the same steps for two kinds. A loop counts once.
@@ -119,13 +119,13 @@ func (t Trial) For(record int) Trial {
 }
 
 // AtStep returns the cell in which an action hits a step of a kind.
-func (l *Load) AtStep(k *Kind, s Step, phase, fault string, action stage.Action) Trial {
+func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action stage.Action) Trial {
 	if s.Topic == "" {
 		point := stage.Point{Dependency: s.Dependency, Phase: phase, Call: s.Point}
 		return Trial{Cell: New(s.Dependency, phase, fault, strconv.Itoa(s.Number), ""), Point: point, Action: action}.At(k.Name, k.Record)
 	}
 	at := FirstRequest
-	if len(l.Outputs) > 1 {
+	if len(pr.Outputs) > 1 {
 		at.name = FirstIn + s.Topic
 	}
 	t := Target{"produce", TopicCondition([]string{s.Topic}) + FirstAttempt, 1}.Trial(phase, fault, action, at)

@@ -36,11 +36,11 @@ func (c Cell) positionFor(pattern string) string {
 }
 
 // OperationsLeftOut names the operations beyond that limit.
-func (l *Load) OperationsLeftOut() []Untried {
-	if l.LeftOut == nil {
+func (pr *Profile) OperationsLeftOut() []Untried {
+	if pr.LeftOut == nil {
 		return nil
 	}
-	named := text.FirstFew(l.LeftOut, maxNamed)
-	why := fmt.Sprintf("only %d operations get faults besides the first of each method and path", l.MaxOperations)
-	return NotTried("faults at "+text.JoinAnd(named), why, fmt.Sprint("--max-kinds ", l.MaxOperations+len(l.LeftOut)))
+	named := text.FirstFew(pr.LeftOut, maxNamed)
+	why := fmt.Sprintf("only %d operations get faults besides the first of each method and path", pr.MaxOperations)
+	return NotTried("faults at "+text.JoinAnd(named), why, fmt.Sprint("--max-kinds ", pr.MaxOperations+len(pr.LeftOut)))
 }

@@ -8,35 +8,35 @@ import (
 
 // This file gives each process of a service the cells of its own requests and calls.
 
-// A Share is what one process sends to the broker.
-type Share struct {
-	Process  string
+// A ProcessProfile is what one process sends to the broker.
+type ProcessProfile struct {
+	Name     string
 	Instance int
 
 	Inputs, Outputs                        []string // topics
 	Produces, Commits, TxnCommits, TxnEnds int
 	Acknowledges                           int
 
-	// Only the share in a request has these.
+	// These are set only for one request.
 	Group     Membership
 	FirstWork *stage.Point // its first write after it has got a record, or nil
 	IsNew     bool         // no earlier route gives it records of the same topics
 }
 
-// of returns the load of one process.
-func (l Load) of(s Share) *Load {
-	l.Outputs, l.Produces = s.Outputs, s.Produces
-	l.Commits, l.TxnCommits, l.TxnEnds, l.Acknowledges = s.Commits, s.TxnCommits, s.TxnEnds, s.Acknowledges
+// of returns the profile of one process.
+func (pr Profile) of(s ProcessProfile) *Profile {
+	pr.Outputs, pr.Produces = s.Outputs, s.Produces
+	pr.Commits, pr.TxnCommits, pr.TxnEnds, pr.Acknowledges = s.Commits, s.TxnCommits, s.TxnEnds, s.Acknowledges
 	if s.Instance != stage.ReaderNumber {
-		l.Inputs = s.Inputs
+		pr.Inputs = s.Inputs
 	}
-	l.Shares, l.Share = nil, s
-	return &l
+	pr.Processes, pr.Process = nil, s
+	return &pr
 }
 
-// makes reports whether the process of a load makes a call.
-func (l *Load) makes(at dependency.Point) bool {
-	return at.Instance == 0 || at.Instance == l.Share.Instance
+// makes reports whether the process of a profile makes a call.
+func (pr *Profile) makes(at dependency.Point) bool {
+	return at.Instance == 0 || at.Instance == pr.Process.Instance
 }
 
 // PointsIn returns the points among the calls for one record or request. With several processes, each point belongs to one.

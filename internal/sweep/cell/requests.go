@@ -12,33 +12,33 @@ import (
 
 // This file finds the places at which a fault can meet a request.
 
-// A RequestLoad is what the processes do for one request without faults.
-type RequestLoad struct {
+// A RequestProfile is what the processes do for one request without faults.
+type RequestProfile struct {
 	Index  int
 	Label  string // such as POST /orders (line 12)
 	Route  string // as a part of the name of a cell, such as POST-orders
 	HasKey bool
 	Peers  []int // all requests of the route that have an effect
 
-	Kind     int  // its index in Load.Kinds
+	Kind     int  // its index in Profile.Kinds
 	IsBranch bool // only its body sets it apart from an earlier operation
 
 	LikeKey string // see httpfile.Request
 
-	Shares []Share
-	Calls  []Calls
-	First  *stage.Point // its first write, if it makes one before it responds
+	Processes []ProcessProfile
+	Calls     []Calls
+	First     *stage.Point // its first write, if it makes one before it responds
 
 	Overlaps  []Overlap // of any request of the route
 	Consuming []string  // the texts of the calls that a consumer makes for it
 
 	// Openers has the first request that gives each consumer a record, for those that first get one of this route.
-	Openers map[int]*RequestLoad // by instance
+	Openers map[int]*RequestProfile // by instance
 }
 
 // FirstWrite returns the point of the first write among the chosen acts of the request, or nil. The same process may have made that
 // write before, as a handler and then as a consumer.
-func (r *RequestLoad) FirstWrite(acts []trace.Act, run string, chosen func(i int) bool) *stage.Point {
+func (r *RequestProfile) FirstWrite(acts []trace.Act, run string, chosen func(i int) bool) *stage.Point {
 	for i, act := range acts {
 		if !chosen(i) {
 			continue
@@ -81,23 +81,23 @@ func NewHit(phase, fault string, action stage.Action, conditions string) Hit {
 // FirstAttempt is the condition for a Produce that is no retry.
 const FirstAttempt = " attempt=1"
 
-// at returns the load of one process at a request.
-func (l *Load) at(r *RequestLoad, s Share) *Load {
-	part := l.of(s)
+// at returns the profile of one process at a request.
+func (pr *Profile) at(r *RequestProfile, s ProcessProfile) *Profile {
+	part := pr.of(s)
 	part.Request, part.Calls, part.Inputs, part.Group, part.Records = r, r.Calls, s.Inputs, s.Group, 1
 	return part
 }
 
 // FirstWriter returns the process that makes the first write.
-func (r *RequestLoad) FirstWriter() Share {
-	makes := func(s Share) bool {
+func (r *RequestProfile) FirstWriter() ProcessProfile {
+	makes := func(s ProcessProfile) bool {
 		return s.Instance == r.First.Call.Instance || slices.ContainsFunc(s.Outputs, func(topic string) bool { return ProducesTo(topic) == r.First.Requests })
 	}
-	return r.Shares[max(0, slices.IndexFunc(r.Shares, makes))]
+	return r.Processes[max(0, slices.IndexFunc(r.Processes, makes))]
 }
 
 // Trial returns a cell that is named after its point.
-func (r *RequestLoad) Trial(position string, h Hit, at stage.Point) Trial {
+func (r *RequestProfile) Trial(position string, h Hit, at stage.Point) Trial {
 	at.Phase = h.phase
 	api, _, _ := strings.Cut(at.Dependency+at.Requests, " ")
 	if at.Requests != "" {
@@ -117,11 +117,11 @@ func (t Trial) Named(api, phase string) Trial {
 }
 
 // HitCalls returns the cells at the chosen commits, and writes outside a transaction, of a process at a request.
-func (l *Load) HitCalls(chosen func(*Calls, dependency.Point) bool, hits ...Hit) (all []Trial) {
-	r := l.Request
-	for i := range l.Calls {
-		c := &l.Calls[i]
-		isOther := func(p dependency.Point) bool { return !p.Writes || p.InTxn || !l.makes(p) }
+func (pr *Profile) HitCalls(chosen func(*Calls, dependency.Point) bool, hits ...Hit) (all []Trial) {
+	r := pr.Request
+	for i := range pr.Calls {
+		c := &pr.Calls[i]
+		isOther := func(p dependency.Point) bool { return !p.Writes || p.InTxn || !pr.makes(p) }
 		for n, p := range slices.DeleteFunc(slices.Clone(c.Points), isOther) {
 			for _, h := range hits {
 				t := r.Trial(fmt.Sprint(r.Route, ".", n+1), h, stage.Point{Dependency: c.Dependency, Call: p})
@@ -136,41 +136,41 @@ func (l *Load) HitCalls(chosen func(*Calls, dependency.Point) bool, hits ...Hit)
 }
 
 // HitProduces returns the cells at the first Produce to each topic.
-func (l *Load) HitProduces(hits ...Hit) (all []Trial) {
-	for _, topic := range l.Outputs[:min(len(l.Outputs), MaxOwnCells)] {
-		position := l.Request.Route
-		if len(l.Outputs) > 1 {
+func (pr *Profile) HitProduces(hits ...Hit) (all []Trial) {
+	for _, topic := range pr.Outputs[:min(len(pr.Outputs), MaxOwnCells)] {
+		position := pr.Request.Route
+		if len(pr.Outputs) > 1 {
 			position += "." + topic
 		}
 		for _, h := range hits {
-			all = append(all, l.Request.Trial(position, h, stage.Point{Requests: ProducesTo(topic)}))
+			all = append(all, pr.Request.Trial(position, h, stage.Point{Requests: ProducesTo(topic)}))
 		}
 	}
 	return all
 }
 
 // AtProduce returns AtRequest.Cells for a fault that only hits a Produce.
-func AtProduce(h Hit) func(*Load) ([]Trial, []Untried) {
-	return func(l *Load) ([]Trial, []Untried) { return l.HitProduces(h), nil }
+func AtProduce(h Hit) func(*Profile) ([]Trial, []Untried) {
+	return func(profile *Profile) ([]Trial, []Untried) { return profile.HitProduces(h), nil }
 }
 
 // HitWork returns a cell that holds the first write of a consumer.
-func (l *Load) HitWork(what, fault string) ([]Trial, []Untried) {
-	if l.Share.FirstWork == nil && l.AtCalls(After, "", "", func(_ *Calls, p dependency.Point) bool { return p.Writes }) != nil {
-		return nil, NotTried(what+l.OfProcess(), "it writes before the response, so its consumer cannot be told from its handler", "")
+func (pr *Profile) HitWork(what, fault string) ([]Trial, []Untried) {
+	if pr.Process.FirstWork == nil && pr.AtCalls(After, "", "", func(_ *Calls, p dependency.Point) bool { return p.Writes }) != nil {
+		return nil, NotTried(what+pr.OfProcess(), "it writes before the response, so its consumer cannot be told from its handler", "")
 	}
-	if l.Share.FirstWork == nil {
-		return nil, NotTried(what+l.OfProcess(), "the sweep sees none of its writes", "--dependency")
+	if pr.Process.FirstWork == nil {
+		return nil, NotTried(what+pr.OfProcess(), "the sweep sees none of its writes", "--dependency")
 	}
-	return []Trial{l.Request.Trial(l.Request.Route, Hit{Before, fault, stage.Hold, ""}, *l.Share.FirstWork).Named("fetch", After)}, nil
+	return []Trial{pr.Request.Trial(pr.Request.Route, Hit{Before, fault, stage.Hold, ""}, *pr.Process.FirstWork).Named("fetch", After)}, nil
 }
 
-// OfProcess returns words that name the process of a load, or "".
-func (l *Load) OfProcess() string {
-	if l.Share.Process == "" {
+// OfProcess returns words that name the process of a profile, or "".
+func (pr *Profile) OfProcess() string {
+	if pr.Process.Name == "" {
 		return ""
 	}
-	return " of " + l.Share.Process
+	return " of " + pr.Process.Name
 }
 
 // CallText returns the statement or request that the name of a trial has, or "".

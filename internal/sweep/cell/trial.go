@@ -28,7 +28,7 @@ type Trial struct {
 	LeftOut      []int    // the requests that a run without faults does not send
 	Pair         Pair
 
-	Spoiled []stage.Point // the writes that fail, too; see spoilTraces
+	FailedWrites []stage.Point // the writes that fail, too; see failFailureRecords
 
 	OtherIDs    bool // see stage.Config
 	MayKill     bool // see Situation
@@ -66,24 +66,26 @@ func (t Target) Trial(phase, fault string, action stage.Action, at position) Tri
 }
 
 // Trials returns the cells for the first, the middle and the last request. The broker starts with their rules, unless the script has to feed
-// a prelude first.
-func (l *Load) Trials(t Target, phase, fault string, action stage.Action) (all []Trial) {
+// the leading records first.
+func (pr *Profile) Trials(t Target, phase, fault string, action stage.Action) (all []Trial) {
 	for _, at := range positions(t.Requests) {
 		trial := t.Trial(phase, fault, action, at)
-		trial.AtLaunch = l.Prelude == 0 || at.nth > 1 || t.Api == "produce" || t.Api == "fetch"
+		trial.AtLaunch = pr.Leading == 0 || at.nth > 1 || t.Api == "produce" || t.Api == "fetch"
 		all = append(all, trial)
 	}
 	return all
 }
 
-func (l *Load) ProduceTarget() Target {
-	return Target{"produce", TopicCondition(l.Outputs) + " attempt=1", l.Produces}
+func (pr *Profile) ProduceTarget() Target {
+	return Target{"produce", TopicCondition(pr.Outputs) + " attempt=1", pr.Produces}
 }
 
-func (l *Load) AcknowledgeTarget() Target { return Target{"share_acknowledge", "", l.Acknowledges} }
+func (pr *Profile) AcknowledgeTarget() Target {
+	return Target{"share_acknowledge", "", pr.Acknowledges}
+}
 
-func (l *Load) CommitTargets() []Target {
-	return []Target{{"offset_commit", "", l.Commits}, {"txn_offset_commit", "", l.TxnCommits}, {"end_txn", "", l.TxnEnds}, l.AcknowledgeTarget()}
+func (pr *Profile) CommitTargets() []Target {
+	return []Target{{"offset_commit", "", pr.Commits}, {"txn_offset_commit", "", pr.TxnCommits}, {"end_txn", "", pr.TxnEnds}, pr.AcknowledgeTarget()}
 }
 
 // MaxOwnCells is the number of output topics that get cells of their own.
@@ -91,9 +93,9 @@ const MaxOwnCells = 10
 
 // InEachTopic returns a cell for the first Produce of each output topic, if there are several. A program may wait for the result in
 // one topic, and not in another.
-func (l *Load) InEachTopic(fault string, action stage.Action) (all []Trial) {
-	for _, topic := range l.Outputs[:min(len(l.Outputs), MaxOwnCells)] {
-		if len(l.Outputs) > 1 {
+func (pr *Profile) InEachTopic(fault string, action stage.Action) (all []Trial) {
+	for _, topic := range pr.Outputs[:min(len(pr.Outputs), MaxOwnCells)] {
+		if len(pr.Outputs) > 1 {
 			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, position{FirstIn + topic, 1})
 			t.AtLaunch = true
 			all = append(all, t)
@@ -112,14 +114,14 @@ func TopicCondition(topics []string) string {
 }
 
 // AtCalls returns a cell for the chosen points of all dependencies. The first call to the registry meets only the faults of this file.
-func (l *Load) AtCalls(phase, fault string, action stage.Action, chosen func(*Calls, dependency.Point) bool) (all []Trial) {
-	for i := range l.Calls {
-		c := &l.Calls[i]
+func (pr *Profile) AtCalls(phase, fault string, action stage.Action, chosen func(*Calls, dependency.Point) bool) (all []Trial) {
+	for i := range pr.Calls {
+		c := &pr.Calls[i]
 		if c.Dependency == stage.RegistryVariable && (action == stage.Hold || action == stage.Withhold || phase == After) {
 			continue
 		}
 		for n, at := range c.Points {
-			if l.makes(at) && chosen(c, at) {
+			if pr.makes(at) && chosen(c, at) {
 				point := stage.Point{Dependency: c.Dependency, Phase: phase, Call: at}
 				all = append(all, Trial{Cell: New(c.Dependency, phase, fault, strconv.Itoa(n+1), ""), Point: point, Action: action})
 			}

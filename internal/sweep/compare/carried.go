@@ -7,7 +7,7 @@ import "slices"
 func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 	s := scanner{index: x}
 	var named []int // by a number
-	for _, seen := range s.sightings(r) {
+	for _, seen := range s.matches(r) {
 		switch w := &x.words[seen.word]; {
 		case w.tier == distinct:
 			inputs = append(inputs, int(w.input))
@@ -27,7 +27,7 @@ func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 // Shared returns the first input record for each word of a record that several input records have in place of a word of their own.
 func (x *Index) Shared(r *Record) (firsts []int) {
 	s := scanner{index: x}
-	for _, seen := range s.sightings(r) {
+	for _, seen := range s.matches(r) {
 		if w := &x.words[seen.word]; w.tier == shared {
 			firsts = append(firsts, int(w.input))
 		}

@@ -43,8 +43,8 @@ type Rules struct {
 	Partition func(input int) int32
 	// OnlyWords is for runs whose input has other offsets: an identity or a column may be an offset. Sinks without words are not compared.
 	OnlyWords bool
-	// Passages are the tables through which records only pass, such as an outbox.
-	Passages []string
+	// TransitTables are the tables through which records only pass, such as an outbox.
+	TransitTables []string
 	// LeftOut has the input records that may have an output or none. Only words can leave them out.
 	LeftOut map[int]bool
 	// GivenUp has the user's names of the statuses and sinks that record a failure.
@@ -69,7 +69,7 @@ const (
 	WrongValue Kind = "wrong value"  // a field has another value
 	Reordered  Kind = "reordered"    // the outputs of a key come in another order
 	Moved      Kind = "moved"        // lost in one sink, and found in a dead letter topic
-	Waiting    Kind = "waiting"      // lost in one sink, and found in one of Rules.Passages
+	Waiting    Kind = "waiting"      // lost in one sink, and found in one of Rules.TransitTables
 )
 
 // Kinds lists the kinds of findings, the worst first.
@@ -296,8 +296,8 @@ func (r *Reference) Sinks() []Sink { return r.sinks }
 
 // Compare returns the differences of a run, the worst kind first.
 func (r *Reference) Compare(run Run) (all []Finding) {
-	waiting, moreWaiting := r.straysIn(run, r.isPassage)
-	dead, moreDead := r.straysIn(run, r.MayTakeDeadLetters)
+	waiting, moreWaiting := r.sideOutputsIn(run, r.isTransit)
+	dead, moreDead := r.sideOutputsIn(run, r.MayTakeDeadLetters)
 	for _, sink := range r.sinks {
 		d := differences{}
 		e := r.expectations[sink.Name]

@@ -16,17 +16,17 @@ func (r *Reference) Usual(sink string) int {
 	return 0
 }
 
-func (r *Reference) isPassage(sink string) bool { return slices.Contains(r.rules.Passages, sink) }
+func (r *Reference) isTransit(sink string) bool { return slices.Contains(r.rules.TransitTables, sink) }
 
 // MayTakeDeadLetters reports whether a sink is a topic or a table that is unused without faults, or is named like dead letters or by the user.
 func (r *Reference) MayTakeDeadLetters(sink string) bool {
 	kind, name := SplitSink(sink)
 	isNamed := IsDeadLetterName(name) || slices.Contains(r.rules.GivenUp, name)
-	return (kind == TopicSink || kind == TableSink) && !r.isPassage(sink) && (r.Usual(sink) == 0 || isNamed)
+	return (kind == TopicSink || kind == TableSink) && !r.isTransit(sink) && (r.Usual(sink) == 0 || isNamed)
 }
 
-// straysIn returns the chosen sinks that have more records than without faults, and how many more they have.
-func (r *Reference) straysIn(run Run, isChosen func(sink string) bool) (_ *Strays, more int) {
+// sideOutputsIn returns the chosen sinks that have more records than without faults, and how many more they have.
+func (r *Reference) sideOutputsIn(run Run, isChosen func(sink string) bool) (_ *SideOutputs, more int) {
 	sinks := Run{}
 	for sink, records := range run {
 		if len(records) > r.Usual(sink) && isChosen(sink) {
@@ -34,7 +34,7 @@ func (r *Reference) straysIn(run Run, isChosen func(sink string) bool) (_ *Stray
 			more += len(records) - r.Usual(sink)
 		}
 	}
-	return NewStrays(r.rules.Input, sinks, r.rules.GivenUp), more
+	return NewSideOutputs(r.rules.Input, sinks, r.rules.GivenUp), more
 }
 
 // readable returns the outputs of a sink as records in which words can be found.
@@ -49,7 +49,7 @@ func (r *Rules) readable(sink string, outputs []Record) []Record {
 func (x *Index) inputsIn(outputs []Record, weakest tier) map[int]bool {
 	inputs, s := make(map[int]bool), scanner{index: x}
 	for i := range outputs {
-		for _, seen := range s.sightings(&outputs[i]) {
+		for _, seen := range s.matches(&outputs[i]) {
 			if w := &x.words[seen.word]; w.tier <= weakest {
 				inputs[int(w.input)] = true
 			}
@@ -58,9 +58,9 @@ func (x *Index) inputsIn(outputs []Record, weakest tier) map[int]bool {
 	return inputs
 }
 
-// relocate gives each missing record of a sink its holder among some strays, of which there are so many more than without faults. A record
+// relocate gives each missing record of a sink its holder among some side outputs, of which there are so many more than without faults. A record
 // that its holder has at least so much of gets another kind. So does an amount that lacks only such records.
-func (r *Reference) relocate(d differences, strays *Strays, more int, enough Hold, kind Kind) {
+func (r *Reference) relocate(d differences, sideOutputs *SideOutputs, more int, enough Hold, kind Kind) {
 	if more == 0 {
 		return
 	}
@@ -71,7 +71,7 @@ func (r *Reference) relocate(d differences, strays *Strays, more int, enough Hol
 			delete(d, from)
 		}
 	}
-	anyInput := sync.OnceValue(strays.anyInput)
+	anyInput := sync.OnceValue(sideOutputs.anyInput)
 	for _, one := range all {
 		var h Holder
 		switch {
@@ -79,7 +79,7 @@ func (r *Reference) relocate(d differences, strays *Strays, more int, enough Hol
 			h = one.Holder
 		case one.Kind == WrongValue:
 		case one.Name != "":
-			h = strays.holderOf(one.Subject, r.rules.Identity)
+			h = sideOutputs.holderOf(one.Subject, r.rules.Identity)
 		case more > 0:
 			h = anyInput()
 		}

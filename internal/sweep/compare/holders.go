@@ -49,39 +49,39 @@ func stronger(a, b Holder) Holder {
 	return a
 }
 
-// Strays are the records of some sinks outside the usual flow.
-type Strays struct {
+// SideOutputs are the records of side sinks: those outside the usual flow, such as a topic of dead letters or an error log.
+type SideOutputs struct {
 	// SharesIDs says that several input records may have one id, as the requests about one order do.
 	SharesIDs bool
 
 	index   *Index
 	givenUp []string
-	records []stray
+	records []sideOutput
 	byWord  map[int32][]int // indexes of records
 }
 
-type stray struct {
+type sideOutput struct {
 	sink    string
 	record  Record
 	texts   [][]byte // its fields, and what is encoded in them
 	isNamed bool     // it has a word that only one input record has
 }
 
-// maxSuspected is the number of strays with one word among which a record is looked for.
+// maxSuspected is the number of side outputs with one word among which a record is looked for.
 const maxSuspected = 100
 
-// NewStrays indexes the records of some sinks. givenUp has the user's names of statuses and sinks.
-func NewStrays(x *Index, sinks Run, givenUp []string) *Strays {
-	all, scan := &Strays{index: x, givenUp: givenUp, byWord: map[int32][]int{}}, scanner{index: x}
+// NewSideOutputs indexes the records of some sinks. givenUp has the user's names of statuses and sinks.
+func NewSideOutputs(x *Index, sinks Run, givenUp []string) *SideOutputs {
+	all, scan := &SideOutputs{index: x, givenUp: givenUp, byWord: map[int32][]int{}}, scanner{index: x}
 	hasBinary := len(sinks) > 0 && slices.ContainsFunc(x.input, func(in Input) bool { return isBinary(in.Value) })
 	for _, sink := range slices.Sorted(maps.Keys(sinks)) {
 		for _, r := range sinks[sink] {
-			s := stray{sink: sink, record: r}
+			s := sideOutput{sink: sink, record: r}
 			eachField(&r, func(_ int, field []byte) {
 				s.texts = slices.Concat(s.texts, [][]byte{field}, decoded(field, hasBinary))
 			})
 			for _, t := range s.texts {
-				for _, seen := range scan.sightings(&Record{Value: t}) {
+				for _, seen := range scan.matches(&Record{Value: t}) {
 					s.isNamed = s.isNamed || x.words[seen.word].tier == distinct
 					if with := all.byWord[seen.word]; len(with) < maxSuspected && !slices.Contains(with, len(all.records)) {
 						all.byWord[seen.word] = append(with, len(all.records))
@@ -116,7 +116,7 @@ func decoded(field []byte, mayBeBinary bool) (all [][]byte) {
 }
 
 // Holder returns the sink that has most of an input record.
-func (all *Strays) Holder(input int) (best Holder) {
+func (all *SideOutputs) Holder(input int) (best Holder) {
 	if len(all.records) == 0 {
 		return best
 	}
@@ -127,7 +127,7 @@ func (all *Strays) Holder(input int) (best Holder) {
 			if !ok || best.Has == HasValue {
 				return
 			}
-			// Only its best word names a record. A stray may have another one, such as its customer, because of another record.
+			// Only its best word names a record. A side output may have another one, such as its customer, because of another record.
 			names := x.words[id].tier == distinct || id == x.names[input]
 			mayName := all.SharesIDs && x.words[id].tier == shared
 			for _, i := range all.byWord[id] {
@@ -142,8 +142,8 @@ func (all *Strays) Holder(input int) (best Holder) {
 	return best
 }
 
-// byID returns the holder for a stray that names a record.
-func (all *Strays) byID(s *stray) Holder {
+// byID returns the holder for a side output that names a record.
+func (all *SideOutputs) byID(s *sideOutput) Holder {
 	_, name := SplitSink(s.sink)
 	isMarked := func(mark string) bool {
 		return mark == name || slices.ContainsFunc(s.texts, func(t []byte) bool { return hasStatus(t, mark) })
@@ -163,7 +163,7 @@ func hasStatus(field []byte, status string) bool {
 }
 
 // Any returns the best holder for a record that no word names.
-func (all *Strays) Any() (best Holder) {
+func (all *SideOutputs) Any() (best Holder) {
 	for i := range all.records {
 		h := all.byID(&all.records[i])
 		if h.Has == HasID {
@@ -177,8 +177,8 @@ func (all *Strays) Any() (best Holder) {
 // valueShare is the share of a record's own words that a copy of it has. A table of dead letters may leave a field out.
 const valueShare = 0.75
 
-// hasValue reports whether a stray has the value of a record, or most of the words in which that differs from others.
-func (s *stray) hasValue(r *Record, x *Index) bool {
+// hasValue reports whether a side output has the value of a record, or most of the words in which that differs from others.
+func (s *sideOutput) hasValue(r *Record, x *Index) bool {
 	has := func(found func([]byte) bool) bool { return slices.ContainsFunc(s.texts, found) }
 	if isBinary(r.Value) {
 		return has(func(t []byte) bool { return bytes.Contains(t, r.Value) })
@@ -199,7 +199,7 @@ func (s *stray) hasValue(r *Record, x *Index) bool {
 }
 
 // holderOf returns the holder of a missing subject. identity may be nil.
-func (all *Strays) holderOf(s Subject, identity func(sink string) Part) (h Holder) {
+func (all *SideOutputs) holderOf(s Subject, identity func(sink string) Part) (h Holder) {
 	if s.Input != NoInput {
 		h = all.Holder(s.Input)
 	}
@@ -219,7 +219,7 @@ func (all *Strays) holderOf(s Subject, identity func(sink string) Part) (h Holde
 }
 
 // anyInput returns the best holder for a missing output that only a count shows.
-func (all *Strays) anyInput() Holder {
+func (all *SideOutputs) anyInput() Holder {
 	var best Holder
 	for input := 0; input < min(all.index.Len(), maxSearched) && best.Has < HasValue; input++ {
 		best = stronger(best, all.Holder(input))

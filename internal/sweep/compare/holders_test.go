@@ -11,8 +11,8 @@ func TestHolders(t *testing.T) {
 	x := sixOrders()
 	value := x.Input(1).Value
 	for _, c := range []struct {
-		name, sink, stray string
-		want              Hold
+		name, sink, output string
+		want               Hold
 	}{
 		{"a copy", "zz", string(value), HasValue},
 		{"a copy in a string", "zz", `{"why": "timeout", "record": ` + strconv.Quote(string(value)) + `}`, HasValue},
@@ -28,15 +28,15 @@ func TestHolders(t *testing.T) {
 		{"the user's status for another record", "zz", "o-3 VOID", HasNothing},
 		{"a count", "zz", `{"errors": 1}`, HasNothing},
 	} {
-		if got := NewStrays(x, Run{c.sink: records(c.stray)}, []string{"VOID", "results"}).Holder(1); got.Has != c.want {
+		if got := NewSideOutputs(x, Run{c.sink: records(c.output)}, []string{"VOID", "results"}).Holder(1); got.Has != c.want {
 			t.Errorf("%s: got %+v, want %d", c.name, got, c.want)
 		}
 	}
 	t.Run("a binary value", func(t *testing.T) {
 		x := index(avro("order-1", 25), avro("order-2", 26))
-		for stray, want := range map[string]Hold{base64.StdEncoding.EncodeToString(x.Input(1).Value): HasValue, "order-2": HasID} {
-			if got := NewStrays(x, Run{"zz": records(stray)}, nil).Holder(1); got.Has != want {
-				t.Errorf("%q: got %+v, want %d", stray, got, want)
+		for output, want := range map[string]Hold{base64.StdEncoding.EncodeToString(x.Input(1).Value): HasValue, "order-2": HasID} {
+			if got := NewSideOutputs(x, Run{"zz": records(output)}, nil).Holder(1); got.Has != want {
+				t.Errorf("%q: got %+v, want %d", output, got, want)
 			}
 		}
 	})

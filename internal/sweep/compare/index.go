@@ -136,7 +136,7 @@ func (x *Index) HasOwnWord(i int) bool { return x.names[i] >= 0 && x.words[x.nam
 // Find returns the input record that an identity belongs to, or NoInput.
 func (x *Index) Find(id string) int {
 	s := scanner{index: x}
-	if seen := s.sightings(&Record{Value: []byte(id)}); len(seen) > 0 {
+	if seen := s.matches(&Record{Value: []byte(id)}); len(seen) > 0 {
 		return int(x.words[seen[0].word].input)
 	}
 	return NoInput

@@ -27,7 +27,7 @@ func (x *Index) findNumberedIDs() {
 		x.words[id].tier = numeric // so that the scanner finds them
 	}
 	idFields, isID := x.idFields(named), make(map[int32]bool)
-	x.eachNumber(func(input int, seen sighting) {
+	x.eachNumber(func(input int, seen wordMatch) {
 		if field, ok := idFields[x.input[input].Topic]; !ok || field != seen.field {
 			return
 		}
@@ -51,7 +51,7 @@ func (x *Index) isWeakName(id int32) bool { return id < 0 || x.words[id].tier !=
 func (x *Index) idFields(least map[string]int) map[string]uint32 {
 	var columns []column // in the order of the input
 	numbers := make(map[column]map[int32]bool)
-	x.eachNumber(func(input int, seen sighting) {
+	x.eachNumber(func(input int, seen wordMatch) {
 		c := column{x.input[input].Topic, seen.field}
 		if numbers[c] == nil {
 			columns, numbers[c] = append(columns, c), make(map[int32]bool)
@@ -68,10 +68,10 @@ func (x *Index) idFields(least map[string]int) map[string]uint32 {
 }
 
 // eachNumber calls f for the numeric words of each input record.
-func (x *Index) eachNumber(f func(input int, seen sighting)) {
+func (x *Index) eachNumber(f func(input int, seen wordMatch)) {
 	s := scanner{index: x}
 	for i := range x.input {
-		for _, seen := range s.sightings(&x.input[i].Record) {
+		for _, seen := range s.matches(&x.input[i].Record) {
 			if x.words[seen.word].tier == numeric {
 				f(i, seen)
 			}

@@ -12,9 +12,9 @@ type order struct {
 // sequences returns the order of the outputs of a topic. It leaves out the keys whose outputs are in several partitions. An output without a
 // key has that of its input record.
 func (w *words) sequences(outputs []Record) *order {
-	evidence := make(map[sighting]int, len(w.records))
+	evidence := make(map[wordMatch]int, len(w.records))
 	for _, e := range w.records {
-		evidence[e.sightings[0]] = w.subjectOf(e.sightings[0]).Input
+		evidence[e.matches[0]] = w.subjectOf(e.matches[0]).Input
 	}
 	o, s := &order{words: w, inputs: make(map[string][]int)}, scanner{index: w.index}
 	type copyOf struct {
@@ -23,8 +23,8 @@ func (w *words) sequences(outputs []Record) *order {
 	}
 	seen, partitions, spread := make(map[copyOf]bool), make(map[string]int32), make(map[string]bool)
 	for i := range outputs {
-		for _, sighting := range s.sightings(&outputs[i]) {
-			input, ok := evidence[sighting]
+		for _, match := range s.matches(&outputs[i]) {
+			input, ok := evidence[match]
 			if !ok {
 				continue
 			}

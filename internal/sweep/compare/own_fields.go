@@ -16,7 +16,7 @@ type ownFields struct {
 	rules   *Rules
 	words   *words
 	labels  []Column           // of a table, in which the words are
-	owners  map[sighting]int   // an index of words.records
+	owners  map[wordMatch]int  // an index of words.records
 	want    [][]Fields         // by the same index
 	roles   map[string]Role    // of the compared fields
 	counted map[[2]string]bool // each path and value of the fields that follow the input
@@ -25,10 +25,10 @@ type ownFields struct {
 
 // expectOwnFields sets which fields of a sink are compared. It returns nil if an output belongs to several records, as a batch does.
 func (r *Rules) expectOwnFields(s *Sink, w *words, labels []Column, a, b []Record) *ownFields {
-	o := &ownFields{sink: s.Name, rules: r, words: w, labels: labels, owners: map[sighting]int{}, roles: map[string]Role{}, skipped: map[string]bool{}}
+	o := &ownFields{sink: s.Name, rules: r, words: w, labels: labels, owners: map[wordMatch]int{}, roles: map[string]Role{}, skipped: map[string]bool{}}
 	o.counted = map[[2]string]bool{}
 	for i, e := range w.records[:min(len(w.records), maxOwners)] {
-		for _, seen := range e.sightings {
+		for _, seen := range e.matches {
 			o.owners[seen] = i
 		}
 	}
@@ -40,7 +40,7 @@ func (r *Rules) expectOwnFields(s *Sink, w *words, labels []Column, a, b []Recor
 	other, _ := o.byOwner(b)
 	inputs := make([]Fields, len(o.want))
 	for i := range inputs {
-		inputs[i] = FieldsOf(TopicSink, &r.Input.input[w.subjectOf(w.records[i].sightings[0]).Input].Record, r.Clock)
+		inputs[i] = FieldsOf(TopicSink, &r.Input.input[w.subjectOf(w.records[i].matches[0]).Input].Record, r.Clock)
 	}
 	for _, path := range pathsOf(slices.Concat(slices.Concat(o.want...), slices.Concat(other...))) {
 		o.skipped[path] = true
@@ -83,7 +83,7 @@ func (o *ownFields) byOwner(outputs []Record) (rows [][]Fields, isBatched bool) 
 	}
 	for i := range outputs {
 		var owners []int
-		for _, seen := range s.sightings(&readable[i]) {
+		for _, seen := range s.matches(&readable[i]) {
 			if owner, ok := o.owners[seen]; ok && !slices.Contains(owners, owner) {
 				owners = append(owners, owner)
 			}
@@ -176,7 +176,7 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 		}
 		missing = len(want) - 1
 	}
-	s, record := WrongField(path, role, got[wrong], want[missing]), o.words.subjectOf(o.words.records[owner].sightings[0])
+	s, record := WrongField(path, role, got[wrong], want[missing]), o.words.subjectOf(o.words.records[owner].matches[0])
 	s.Name, s.Input, s.Shared, s.IsOwn = record.Name, record.Input, record.Shared, true
 	isAnothers := o.counted[[2]string{path, s.Got}] // a maximum is a copy, too, while the amounts grow
 	if isAnothers || role == Tally && !s.HasGrown() {

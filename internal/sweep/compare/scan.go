@@ -105,9 +105,9 @@ func eachWord(field []byte, f func(text []byte)) {
 	}
 }
 
-// A sighting is a word of the input in an output. For a numeric word the field matters, too, because a counter in another
+// A wordMatch is a word of the input in an output. For a numeric word the field matters, too, because a counter in another
 // field has the same numbers.
-type sighting struct {
+type wordMatch struct {
 	word  int32
 	field uint32
 }
@@ -116,17 +116,17 @@ type sighting struct {
 type scanner struct {
 	index  *Index
 	folded []byte
-	seen   []sighting
+	seen   []wordMatch
 }
 
-// sightings returns the sightings in one output, each once, in the order of the input. They are valid until the next call.
-func (s *scanner) sightings(r *Record) []sighting {
+// matches returns the matches in one output, each once, in the order of the input. They are valid until the next call.
+func (s *scanner) matches(r *Record) []wordMatch {
 	s.seen = s.seen[:0]
 	if len(s.index.ids) == 0 {
 		return nil
 	}
 	eachField(r, s.scan)
-	slices.SortFunc(s.seen, func(a, b sighting) int {
+	slices.SortFunc(s.seen, func(a, b wordMatch) int {
 		if a.word != b.word {
 			return int(a.word - b.word)
 		}
@@ -155,7 +155,7 @@ func (s *scanner) scan(n int, field []byte) {
 		if length == 0 {
 			continue
 		}
-		seen := sighting{word: id}
+		seen := wordMatch{word: id}
 		if s.index.words[id].tier == numeric {
 			if seen.field = column; !binary {
 				seen.field = fieldOf(s.folded[:i], column)

@@ -262,7 +262,7 @@ func (v *values) wrongAmount(id string, c Column, want, got *big.Rat) Subject {
 const maxExplained = 100
 
 // explain sets what the wrong values of a finding mean. dead has the records that the run has outside the usual flow.
-func (v *values) explain(f *Finding, dead *Strays) {
+func (v *values) explain(f *Finding, dead *SideOutputs) {
 	holders := map[int]Holder{}
 	holderOf := func(input int) Holder {
 		if _, ok := holders[input]; !ok {

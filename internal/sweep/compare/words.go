@@ -9,17 +9,17 @@ import (
 
 // A tally counts the words of the input in the outputs of a sink.
 type tally struct {
-	counts  map[sighting]int32 // outputs
+	counts  map[wordMatch]int32 // outputs
 	outputs int
 	traced  [tiers]int // outputs with a word of this tier
 }
 
 func (x *Index) tally(outputs []Record) tally {
-	t := tally{counts: make(map[sighting]int32, len(outputs)), outputs: len(outputs)}
+	t := tally{counts: make(map[wordMatch]int32, len(outputs)), outputs: len(outputs)}
 	s := scanner{index: x}
 	for i := range outputs {
 		var has [tiers]bool
-		for _, seen := range s.sightings(&outputs[i]) {
+		for _, seen := range s.matches(&outputs[i]) {
 			t.counts[seen]++
 			has[x.words[seen.word].tier] = true
 		}
@@ -78,13 +78,13 @@ func (x *Index) keepBestFields(t *tally) {
 			most = max(most, numbers[s.field])
 		}
 	}
-	maps.DeleteFunc(t.counts, func(s sighting, _ int32) bool { return x.words[s.word].tier == numeric && numbers[s.field] < most })
+	maps.DeleteFunc(t.counts, func(s wordMatch, _ int32) bool { return x.words[s.word].tier == numeric && numbers[s.field] < most })
 }
 
 // evidence is how one input record shows in a sink without faults.
 type evidence struct {
-	sightings []sighting
-	outputs   int32 // that have each of the sightings
+	matches []wordMatch
+	outputs int32 // that have each of the matches
 }
 
 // words expects the words of each input record in as many outputs as without faults.
@@ -110,7 +110,7 @@ func (x *Index) subject(id int32) int32 {
 // nothing here only because it starts.
 func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem string) {
 	x := r.Input
-	isLeftOut := func(s sighting) bool { return x.words[s.word].tier != shared && r.LeftOut[int(x.words[s.word].input)] }
+	isLeftOut := func(s wordMatch) bool { return x.words[s.word].tier != shared && r.LeftOut[int(x.words[s.word].input)] }
 	ta, tb := x.tally(a), x.tally(b)
 	tier := x.bestTier(&ta)
 	if tier == unused {
@@ -130,11 +130,11 @@ func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem strin
 		switch i, ok := position[subject]; {
 		case !ok:
 			position[subject] = len(w.records)
-			w.records = append(w.records, evidence{[]sighting{seen}, n})
+			w.records = append(w.records, evidence{[]wordMatch{seen}, n})
 		case n < w.records[i].outputs:
-			w.records[i] = evidence{[]sighting{seen}, n}
+			w.records[i] = evidence{[]wordMatch{seen}, n}
 		case n == w.records[i].outputs:
-			w.records[i].sightings = append(w.records[i].sightings, seen)
+			w.records[i].matches = append(w.records[i].matches, seen)
 		}
 	}
 	if tier == distinct {
@@ -164,24 +164,24 @@ func (w *words) perRecord() []int {
 	return []int{int(slices.MinFunc(w.records, byOutputs).outputs), int(slices.MaxFunc(w.records, byOutputs).outputs)}
 }
 
-// sorted returns the sightings of the tier in the order of the input.
-func (w *words) sorted(t tally) []sighting {
-	all := slices.DeleteFunc(slices.Collect(maps.Keys(t.counts)), func(s sighting) bool { return w.index.words[s.word].tier != w.tier })
-	slices.SortFunc(all, func(a, b sighting) int { return cmp.Or(cmp.Compare(a.word, b.word), cmp.Compare(a.field, b.field)) })
+// sorted returns the matches of the tier in the order of the input.
+func (w *words) sorted(t tally) []wordMatch {
+	all := slices.DeleteFunc(slices.Collect(maps.Keys(t.counts)), func(s wordMatch) bool { return w.index.words[s.word].tier != w.tier })
+	slices.SortFunc(all, func(a, b wordMatch) int { return cmp.Or(cmp.Compare(a.word, b.word), cmp.Compare(a.field, b.field)) })
 	return all
 }
 
 func (w *words) compare(outputs []Record, d differences) {
 	t := w.index.tally(outputs)
 	for _, e := range w.records {
-		least, most := t.counts[e.sightings[0]], int32(0)
-		for _, seen := range e.sightings {
+		least, most := t.counts[e.matches[0]], int32(0)
+		for _, seen := range e.matches {
 			least, most = min(least, t.counts[seen]), max(most, t.counts[seen])
 		}
 		if most < e.outputs {
-			d.name(Lost, w.subjectOf(e.sightings[0]))
+			d.name(Lost, w.subjectOf(e.matches[0]))
 		} else if least > e.outputs {
-			d.name(Duplicated, w.subjectOf(e.sightings[0]))
+			d.name(Duplicated, w.subjectOf(e.matches[0]))
 		}
 	}
 	if w.tier == distinct {
@@ -198,7 +198,7 @@ func (w *words) compare(outputs []Record, d differences) {
 
 // addUnexpected adds the input records that have no output without faults, and have one in the tally.
 func (w *words) addUnexpected(t tally, d differences) {
-	maps.DeleteFunc(t.counts, func(s sighting, _ int32) bool { return w.known[w.index.subject(s.word)] })
+	maps.DeleteFunc(t.counts, func(s wordMatch, _ int32) bool { return w.known[w.index.subject(s.word)] })
 	last := int32(-1)
 	for _, seen := range w.sorted(t) {
 		if subject := w.index.subject(seen.word); subject != last {
@@ -208,7 +208,7 @@ func (w *words) addUnexpected(t tally, d differences) {
 	}
 }
 
-func (w *words) subjectOf(s sighting) Subject {
+func (w *words) subjectOf(s wordMatch) Subject {
 	word := &w.index.words[s.word]
 	return Subject{Name: word.text, Input: int(word.input), Shared: word.tier == shared}
 }

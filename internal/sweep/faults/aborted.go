@@ -13,10 +13,10 @@ const faultAborted = "aborted"
 
 // abortedFault writes one input record only in an aborted transaction.
 var abortedFault = &Fault{
-	Name: faultAborted, Trouble: cell.TroubleInput, Moment: "an input record was in an aborted transaction", Tried: "an input record in an aborted transaction",
-	OnRequest: func(*cell.Load) bool { return true }, // Java's consumer reads aborted records by default
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if l.Records == 0 {
+	Name: faultAborted, Class: cell.ClassBadInput, Moment: "an input record was in an aborted transaction", Tried: "an input record in an aborted transaction",
+	OnRequest: func(*cell.Profile) bool { return true }, // Java's consumer reads aborted records by default
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if profile.Records == 0 {
 			return nil, nil
 		}
 		return cell.Scripted("input", cell.Before, faultAborted), nil

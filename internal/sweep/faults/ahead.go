@@ -16,10 +16,10 @@ const faultAhead = "ahead"
 // aheadFault pauses the program at its commits, and kills it at the first one that is ahead of its outputs. It only chooses the moment, so
 // a loss is real.
 var aheadFault = &Fault{
-	Name: faultAhead, Trouble: cell.TroubleStop, Moment: "killed at a commit that was ahead of the outputs", Tried: commitsAhead, Script: playAhead, Gentle: always, Breaks: losses,
+	Name: faultAhead, Class: cell.ClassStop, Moment: "killed at a commit that was ahead of the outputs", Tried: commitsAhead, Script: playAhead, Lenient: always, Breaks: losses,
 	Applies: readsInBatches,
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if why := whyNotAhead(l); why != nil {
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if why := whyNotAhead(profile); why != nil {
 			return nil, why
 		}
 		return []cell.Trial{cell.NewTarget("offset_commit", "", 1).Trial(cell.After, faultAhead, stage.Hold, cell.FirstRequest)}, nil
@@ -29,14 +29,14 @@ var aheadFault = &Fault{
 const commitsAhead = "a kill at a commit that is ahead of the outputs"
 
 // readsInBatches is false in an application. There each record comes alone, and the kill after its commit finds the same.
-func readsInBatches(l *cell.Load) bool { return l.Reads() && l.Request == nil }
+func readsInBatches(profile *cell.Profile) bool { return profile.Reads() && profile.Request == nil }
 
 // whyNotAhead returns why no cell looks for commits that are ahead of the outputs, or nil.
-func whyNotAhead(l *cell.Load) []cell.Untried {
+func whyNotAhead(profile *cell.Profile) []cell.Untried {
 	switch {
-	case l.Records == 0 || l.Commits == 0:
-		return cell.NotTried(commitsAhead, whyNoCommit(l), "")
-	case !l.HasWords:
+	case profile.Records == 0 || profile.Commits == 0:
+		return cell.NotTried(commitsAhead, whyNoCommit(profile), "")
+	case !profile.HasWords:
 		return cell.NotTried(commitsAhead, cell.NoWords, "")
 	}
 	return nil
@@ -48,9 +48,9 @@ const maxLooks = 20
 func playAhead(p *play.Player) {
 	s := p.Stage
 	p.Begin()
-	p.FeedPrelude()
+	p.FeedLeading()
 	p.Arm()
-	s.Input.Feed(max(p.Base.Load.Prelude+1, p.Spec.Input.Thirds(2)))
+	s.Input.Feed(max(p.Base.Profile.Leading+1, p.Spec.Input.Thirds(2)))
 	for looks := 1; ; looks++ {
 		p.AwaitTrap(pace.PastTrap)
 		if !p.Sprung() || p.Failed() {
@@ -82,7 +82,7 @@ func isAhead(p *play.Player) bool {
 	if !s.Outputs.Peek() {
 		return false
 	}
-	at := baseline.Standing{Fed: s.Input.Locations(), Trace: &v.State}
+	at := baseline.Progress{Fed: s.Input.Locations(), Trace: &v.State}
 	return slices.ContainsFunc(p.Base.Words.Compare(s.Outputs.Look()), func(f compare.Finding) bool {
 		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return baseline.IsNamed(s) && at.IsCommitted(s.Input) })
 	})

@@ -11,18 +11,18 @@ const faultAlone = "alone"
 // aloneFault feeds one record alone, and kills the program at a commit past it. Input that fills each batch hides a commit on a timer,
 // because the buffer is then empty at every commit.
 var aloneFault = &Fault{
-	Name: faultAlone, Trouble: cell.TroubleStop, Moment: "killed at the commit of a record that came alone", Tried: commitsAhead,
-	Slow: true, Gentle: always, Breaks: losses, Applies: readsInBatches,
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if why := whyNotAhead(l); why != nil {
+	Name: faultAlone, Class: cell.ClassStop, Moment: "killed at the commit of a record that came alone", Tried: commitsAhead,
+	Slow: true, Lenient: always, Breaks: losses, Applies: readsInBatches,
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if why := whyNotAhead(profile); why != nil {
 			return nil, why
 		}
 		return cell.Scripted("offset_commit", cell.After, faultAlone), nil
 	},
 	Script: func(p *play.Player) {
-		s, input := p.Stage, p.Base.Load.Prelude
+		s, input := p.Stage, p.Base.Profile.Leading
 		p.Begin()
-		p.FeedPrelude()
+		p.FeedLeading()
 		s.Input.Feed(input + 1)
 		p.AwaitGoal(pace.GotInput)
 		isPassed := p.AwaitCommit(s.Input.Locations()[input], max(p.Base.Pace.CommitTime(), p.Spec.Timers.Quiet))

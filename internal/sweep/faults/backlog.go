@@ -11,13 +11,13 @@ const FaultBacklog = "backlog"
 
 // backlogFault lets input wait before the first start.
 var backlogFault = &Fault{
-	Name: FaultBacklog, Trouble: cell.TroubleStop, Moment: "input was waiting before the first start", Tried: "a backlog",
+	Name: FaultBacklog, Class: cell.ClassStop, Moment: "input was waiting before the first start", Tried: "a backlog",
 	// Where a share group begins is a config of the user's cluster, which the service cannot set.
-	OnRequest: (*cell.Load).IsShareConsumer,
-	Gentle:    func(c cell.Cell) bool { return c.Request != "" }, Breaks: damage,
+	OnRequest: (*cell.Profile).IsShareConsumer,
+	Lenient:   func(c cell.Cell) bool { return c.Request != "" }, Breaks: damage,
 	AtRequest: &AtRequest{Moment: "a record was waiting for " + cell.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.Requester).KeepDown},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if l.Records == 0 {
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if profile.Records == 0 {
 			return nil, cell.NotTried("a backlog", cell.NoInput, "")
 		}
 		return cell.Scripted("start", cell.Before, FaultBacklog), nil

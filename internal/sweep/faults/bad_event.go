@@ -7,16 +7,16 @@ import (
 
 // This file gives the consumers of an application the records of bad_input.go.
 
-func badRecordCells(name string) func(*cell.Load) ([]cell.Trial, []cell.Untried) {
-	return func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+func badRecordCells(name string) func(*cell.Profile) ([]cell.Trial, []cell.Untried) {
+	return func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
-		case !l.Share.IsNew:
+		case !profile.Process.IsNew:
 			return nil, nil
-		case l.Commits+l.TxnCommits == 0:
-			return nil, cell.NotTried("bad input"+l.OfProcess(), "it commits no offsets, so nothing shows whether it gets past a record", "")
+		case profile.Commits+profile.TxnCommits == 0:
+			return nil, cell.NotTried("bad input"+profile.OfProcess(), "it commits no offsets, so nothing shows whether it gets past a record", "")
 		}
-		t := l.Request.Trial(l.Request.Route, cell.NewHit(cell.Before, name, "", ""), stage.Point{}).Named("input", cell.Before)
-		t.Topics = l.Inputs
+		t := profile.Request.Trial(profile.Request.Route, cell.NewHit(cell.Before, name, "", ""), stage.Point{}).Named("input", cell.Before)
+		t.Topics = profile.Inputs
 		return []cell.Trial{t}, nil
 	}
 }

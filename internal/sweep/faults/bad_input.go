@@ -25,16 +25,16 @@ var garbage = append(bytes.Repeat([]byte{0xff}, 11), 0, 0xc1)
 func badInputFault(name string, value []byte) *Fault {
 	what := cell.BadRecords[name]
 	return &Fault{
-		Name: name, Moment: "the input had " + what, Tried: "bad input", Trouble: cell.TroubleInput,
-		Aim: baseline.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Gentle: always, Breaks: losses,
+		Name: name, Moment: "the input had " + what, Tried: "bad input", Class: cell.ClassBadInput,
+		Aim: baseline.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses,
 		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.Requester) { q.InjectBad(value) }},
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			switch {
-			case l.Records == 0:
+			case profile.Records == 0:
 				return nil, cell.NotTried("bad input", cell.NoInput, "")
-			case l.HasTotals:
+			case profile.HasTotals:
 				return nil, cell.NotTried("bad input", "an aggregate or a count may change with one more record", "")
-			case !l.HasWords:
+			case !profile.HasWords:
 				return nil, cell.NotTried("bad input", cell.NoWords, "")
 			}
 			return cell.Scripted("input", cell.Before, name), nil

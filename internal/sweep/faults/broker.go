@@ -15,31 +15,31 @@ import (
 const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
-	Name: cell.Fatal, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playRule,
+	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playRule,
 	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce), cell.FirstAttempt))},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		action := stage.Action(cell.FatalError.Produce)
-		return append(l.Trials(l.ProduceTarget(), cell.Before, cell.Fatal, action), l.InEachTopic(cell.Fatal, action)...), nil
+		return append(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Fatal, action), profile.InEachTopic(cell.Fatal, action)...), nil
 	},
 }
 
 var disconnectFault = &Fault{
-	Name: cell.Disconnect, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a disconnect {}", Tried: failedWrites, Applies: produces, Script: playRule,
+	Name: cell.Disconnect, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a disconnect {}", Tried: failedWrites, Applies: produces, Script: playRule,
 	AtRequest: &AtRequest{Moment: cell.TheProcess + " lost the response to a Produce", Cells: cell.AtProduce(cell.NewHit(cell.After, cell.Disconnect, "disconnect", cell.FirstAttempt))},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		at := func(t cell.Target, phase string) []cell.Trial {
-			return l.Trials(t, phase, cell.Disconnect, "disconnect")
+			return profile.Trials(t, phase, cell.Disconnect, "disconnect")
 		}
-		return slices.Concat(at(l.AcknowledgeTarget(), cell.Before), at(l.AcknowledgeTarget(), cell.After), at(l.ProduceTarget(), cell.After)), nil
+		return slices.Concat(at(profile.AcknowledgeTarget(), cell.Before), at(profile.AcknowledgeTarget(), cell.After), at(profile.ProduceTarget(), cell.After)), nil
 	},
 }
 
 var outageFault = &Fault{
-	Name: cell.Outage, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
+	Name: cell.Outage, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the partitions had no leader for 3 s", Tried: failedWrites, Script: playRule, Slow: true,
 	Applies:   produces,
 	AtRequest: &AtRequest{Moment: cell.TheProcess + " found no leader for 3 s", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Outage, cell.OutageAction, cell.OutageLength))},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		return l.Trials(cell.NewTarget("produce", cell.TopicCondition(l.Outputs)+cell.OutageLength, min(1, l.Produces)), cell.Before, cell.Outage, cell.OutageAction), nil
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		return profile.Trials(cell.NewTarget("produce", cell.TopicCondition(profile.Outputs)+cell.OutageLength, min(1, profile.Produces)), cell.Before, cell.Outage, cell.OutageAction), nil
 	},
 }
 
@@ -50,22 +50,22 @@ const (
 )
 
 var loseFault = &Fault{
-	Name: cell.Lose, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a leader crashed before its followers had a batch", Tried: FailedBrokers, Script: playRule,
+	Name: cell.Lose, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a leader crashed before its followers had a batch", Tried: FailedBrokers, Script: playRule,
 	Applies: produces,
 	AtRequest: &AtRequest{
 		Moment: "a leader crashed before its followers had a batch of " + cell.TheProcess,
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-			if !cell.CanLose(l.Workload) {
-				return nil, whyOneBroker(l, lostBatch, true)
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+			if !cell.CanLose(profile.Workload) {
+				return nil, whyOneBroker(profile, lostBatch, true)
 			}
-			return l.HitProduces(cell.NewHit(cell.After, cell.Lose, cell.LoseAction, cell.FirstAttempt)), nil
+			return profile.HitProduces(cell.NewHit(cell.After, cell.Lose, cell.LoseAction, cell.FirstAttempt)), nil
 		},
 	},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if !cell.CanLose(l.Workload) {
-			return nil, whyOneBroker(l, lostBatch, true)
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if !cell.CanLose(profile.Workload) {
+			return nil, whyOneBroker(profile, lostBatch, true)
 		}
-		return l.Trials(cell.NewTarget("produce", l.ProduceTarget().Conditions, 1), cell.After, cell.Lose, cell.LoseAction), nil
+		return profile.Trials(cell.NewTarget("produce", profile.ProduceTarget().Conditions, 1), cell.After, cell.Lose, cell.LoseAction), nil
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.FailedBefore() {
@@ -76,37 +76,37 @@ var loseFault = &Fault{
 }
 
 var crashFault = &Fault{
-	Name: cell.Crash, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a broker crashed {}", Tried: FailedBrokers, Applies: writesToBroker, Script: playRule,
+	Name: cell.Crash, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a broker crashed {}", Tried: FailedBrokers, Applies: writesToBroker, Script: playRule,
 	AtRequest: &AtRequest{
 		Moment: "a broker crashed {} of " + cell.TheProcess,
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-			if l.Brokers <= 1 {
-				return nil, whyOneBroker(l, FailedBrokers, false)
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+			if profile.Brokers <= 1 {
+				return nil, whyOneBroker(profile, FailedBrokers, false)
 			}
-			return l.HitProduces(cell.NewHit(cell.After, cell.Crash, cell.CrashAction, cell.FirstAttempt)), nil
+			return profile.HitProduces(cell.NewHit(cell.After, cell.Crash, cell.CrashAction, cell.FirstAttempt)), nil
 		},
 	},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		return atCluster(l, cell.Crash), whyOneBroker(l, FailedBrokers, false)
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		return atCluster(profile, cell.Crash), whyOneBroker(profile, FailedBrokers, false)
 	},
 }
 
 var moveFault = &Fault{
-	Name: cell.Move, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "a leader or coordinator moved {}", Tried: movedLeaders, Script: playRule,
+	Name: cell.Move, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a leader or coordinator moved {}", Tried: movedLeaders, Script: playRule,
 	// With one broker, the entry of crash names the flag.
-	Applies: func(l *cell.Load) bool { return l.Brokers > 1 && writesToBroker(l) },
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		return atCluster(l, cell.Move), whyOneBroker(l, movedLeaders, true)
+	Applies: func(profile *cell.Profile) bool { return profile.Brokers > 1 && writesToBroker(profile) },
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		return atCluster(profile, cell.Move), whyOneBroker(profile, movedLeaders, true)
 	},
 }
 
 // atCluster returns the cells of a fault that needs several brokers.
-func atCluster(l *cell.Load, name string) (all []cell.Trial) {
-	for _, f := range cell.ClusterFaults(l.Workload) {
-		for _, t := range append([]cell.Target{l.ProduceTarget()}, l.CommitTargets()...) {
+func atCluster(profile *cell.Profile, name string) (all []cell.Trial) {
+	for _, f := range cell.ClusterFaults(profile.Workload) {
+		for _, t := range append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
 			// A share group has no coordinator for its acknowledgements, and their rules name no partitions.
 			if f.Name == name && (t.Api != "share_acknowledge" || name != cell.Move) {
-				all = append(all, l.Trials(t, cell.After, name, stage.Action(f.Produce))...)
+				all = append(all, profile.Trials(t, cell.After, name, stage.Action(f.Produce))...)
 			}
 		}
 	}
@@ -132,9 +132,9 @@ func awaitRule(p *play.Player, enough func(*stage.Snapshot) bool) *stage.Snapsho
 		return &stage.Snapshot{}
 	}
 	if !p.Trial.AtLaunch {
-		p.FeedPrelude()
+		p.FeedLeading()
 		p.Arm()
-		p.Stage.Input.Feed(p.Base.Load.Prelude + 1)
+		p.Stage.Input.Feed(p.Base.Profile.Leading + 1)
 	}
 	p.FeedWaves(2)
 	return p.Await(func(v *stage.Snapshot) bool {

@@ -14,43 +14,43 @@ import (
 // The faults of this file hit a call to a dependency. So do kill, pause and overtaken.
 
 var cutFault = &Fault{
-	Name: string(dependency.Cut), Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "the connection was cut {}", Script: playCall,
-	Gentle: isAtStream, Breaks: damage, Untried: "calls that fail", Applies: writesToDependency,
+	Name: string(dependency.Cut), Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the connection was cut {}", Script: playCall,
+	Lenient: isAtStream, Breaks: damage, Untried: "calls that fail", Applies: writesToDependency,
 	AtRequest: &AtRequest{
 		Moment: "the connection of " + cell.TheProcess + " was cut {}",
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			const cut = dependency.Cut
-			all := l.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, string(cut), stage.Action(cut), ""), cell.NewHit(cell.After, string(cut), stage.Action(cut), ""))
-			return append(all, streamCells(l)...), nil
+			all := profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, string(cut), stage.Action(cut), ""), cell.NewHit(cell.After, string(cut), stage.Action(cut), ""))
+			return append(all, streamCells(profile)...), nil
 		},
 	},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		const cut = dependency.Cut
 		var none []cell.Untried
-		for _, c := range l.Calls {
-			isCalled := slices.ContainsFunc(l.Kinds, func(k cell.Kind) bool { return cell.PointsAt(k.Steps, c.Dependency) != nil })
+		for _, c := range profile.Calls {
+			isCalled := slices.ContainsFunc(profile.Kinds, func(k cell.Kind) bool { return cell.PointsAt(k.Steps, c.Dependency) != nil })
 			if len(c.Points) == 0 && !isCalled && !dependency.HidesCalls(c.Obstacle) {
 				why := cmp.Or(c.Obstacle, "the records that were fed alone have caused no call to it")
 				none = append(none, cell.Untried{What: "faults at " + c.Dependency, Why: why})
 			}
 		}
-		before, after := l.AtCalls(cell.Before, string(cut), stage.Action(cut), cell.AnyCall), l.AtCalls(cell.After, string(cut), stage.Action(cut), cell.AnyCall)
-		return slices.Concat(before, after, streamCells(l)), none
+		before, after := profile.AtCalls(cell.Before, string(cut), stage.Action(cut), cell.AnyCall), profile.AtCalls(cell.After, string(cut), stage.Action(cut), cell.AnyCall)
+		return slices.Concat(before, after, streamCells(profile)), none
 	},
 }
 
 var unavailableFault = &Fault{
-	Name: string(dependency.Unavailable), Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "status 503 {}", Script: playCall,
+	Name: string(dependency.Unavailable), Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "status 503 {}", Script: playCall,
 	Applies: never, // it has a cell wherever an HTTP call is cut
 	AtRequest: &AtRequest{
 		Moment: cell.TheProcess + " got status 503 {}",
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-			return l.HitCalls(cell.IsHTTP, cell.NewHit(cell.Before, string(dependency.Unavailable), stage.Action(dependency.Unavailable), "")), nil
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+			return profile.HitCalls(cell.IsHTTP, cell.NewHit(cell.Before, string(dependency.Unavailable), stage.Action(dependency.Unavailable), "")), nil
 		},
 	},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		const status = dependency.Unavailable
-		return l.AtCalls(cell.Before, string(status), stage.Action(status), cell.IsHTTP), nil
+		return profile.AtCalls(cell.Before, string(status), stage.Action(status), cell.IsHTTP), nil
 	},
 }
 

@@ -21,11 +21,11 @@ import (
 
 // deadLetterFault feeds two bad records. The first shows where dead letters go, and the write of the second fails.
 var deadLetterFault = &Fault{
-	Name: cell.DeadLetter, Trouble: cell.TroubleFailure, Moment: "the write of a dead letter failed", Tried: "a dead letter that fails",
-	Gentle: always, Script: playDeadLetter, Judge: judgeDeadLetter, Follows: hasNewDeadLetters,
+	Name: cell.DeadLetter, Class: cell.ClassFailure, Moment: "the write of a dead letter failed", Tried: "a dead letter that fails",
+	Lenient: always, Script: playDeadLetter, Judge: judgeDeadLetter, Follows: hasNewDeadLetters,
 	Aim: baseline.Aim{Goal: pace.PastBadRecord, Compare: func(*baseline.Baseline, compare.Run) []compare.Finding { return nil }},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if bad, why := garbageFault.Cells(l); bad == nil {
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if bad, why := garbageFault.Cells(profile); bad == nil {
 			return nil, why
 		}
 		return cell.Scripted("input", cell.Before, cell.DeadLetter), nil
@@ -63,7 +63,7 @@ func hasNewDeadLetters(r *recording.Recording, b *baseline.Baseline) bool {
 }
 
 func playDeadLetter(p *play.Player) {
-	s, like := p.Stage, p.Base.Load.Prelude
+	s, like := p.Stage, p.Base.Profile.Leading
 	p.Begin()
 	marks := s.Marks()
 	probe := s.Input.FeedExtra(play.BadRecord(p.Spec, like, firstMarker.value()), like, "", cell.BadRecords[cell.Garbage])

@@ -14,14 +14,14 @@ const faultDisturb = "disturb"
 // disturbFault feeds input while the user's command breaks a dependency: after the first third, and before the first record. Later, a schema or
 // a token may be in a cache.
 var disturbFault = &Fault{
-	Name: faultDisturb, Trouble: cell.TroubleFailure, Moment: "--disturb broke a dependency", Tried: "--disturb", Script: playDisturb,
-	Applies: func(l *cell.Load) bool { return l.Disturbs && l.Request != nil && l.Reads() },
-	Gentle:  func(c cell.Cell) bool { return c.API == "start" }, Breaks: damage,
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Name: faultDisturb, Class: cell.ClassFailure, Moment: "--disturb broke a dependency", Tried: "--disturb", Script: playDisturb,
+	Applies: func(profile *cell.Profile) bool { return profile.Disturbs && profile.Request != nil && profile.Reads() },
+	Lenient: func(c cell.Cell) bool { return c.API == "start" }, Breaks: damage,
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
-		case !l.Disturbs:
+		case !profile.Disturbs:
 			return nil, nil
-		case l.Records == 0:
+		case profile.Records == 0:
 			return cell.Scripted("input", cell.Before, faultDisturb), nil
 		}
 		return append(cell.Scripted("input", cell.Before, faultDisturb), cell.Scripted("start", cell.Before, faultDisturb)...), nil

@@ -16,23 +16,23 @@ var (
 
 func unknownCommitFault(name string, action stage.Action, moment string) *Fault {
 	return &Fault{
-		Name: name, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: moment, Tried: "a commit that works and seems to fail",
-		Owns: func(c cell.Cell) bool { return c.API == "end_txn" }, Applies: func(l *cell.Load) bool { return l.TxnEnds > 0 },
-		Script: playRule, Cause: causeOfUnknownCommit, Gentle: always, Breaks: damage,
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-			return l.Trials(cell.NewTarget("end_txn", "", l.TxnEnds), cell.After, name, action), nil
+		Name: name, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: moment, Tried: "a commit that works and seems to fail",
+		Owns: func(c cell.Cell) bool { return c.API == "end_txn" }, Applies: func(profile *cell.Profile) bool { return profile.TxnEnds > 0 },
+		Script: playRule, Cause: causeOfUnknownCommit, Lenient: always, Breaks: damage,
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+			return profile.Trials(cell.NewTarget("end_txn", "", profile.TxnEnds), cell.After, name, action), nil
 		},
-		AtRequest: &AtRequest{Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-			if l.TxnEnds == 0 {
+		AtRequest: &AtRequest{Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+			if profile.TxnEnds == 0 {
 				return nil, nil
 			}
-			return []cell.Trial{l.Request.Trial(l.Request.Route, cell.NewHit(cell.After, name, action, ""), stage.Point{Requests: "end_txn"})}, nil
+			return []cell.Trial{profile.Request.Trial(profile.Request.Route, cell.NewHit(cell.After, name, action, ""), stage.Point{Requests: "end_txn"})}, nil
 		}},
 	}
 }
 
 func causeOfUnknownCommit(e *cause.Evidence) *cause.Cause {
-	if !e.IsRepeat() || e.Base.Load.TxnCommits == 0 || !e.IsInTopic() {
+	if !e.IsRepeat() || e.Base.Profile.TxnCommits == 0 || !e.IsInTopic() {
 		return nil
 	}
 	return &cause.Cause{

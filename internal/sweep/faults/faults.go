@@ -63,18 +63,18 @@ type Fault struct {
 	// Owns reports whether a cell with the name is one of this fault, if another fault has that name, too.
 	Owns func(cell.Cell) bool
 
-	Trouble cell.Trouble // see Bug
+	Class cell.FaultClass // see Bug
 
 	// Applies reports whether a process does what the fault is about. If it is nil, each consumer does. Such a process gets a cell, or else
 	// the report lists the fault as not tried.
-	Applies func(*cell.Load) bool
+	Applies func(*cell.Profile) bool
 	// Needs is what a process must have to get any cell.
 	Needs cell.Need
 	// AtRequest is how the fault meets an application. It is nil if the fault needs the offsets of an input.
 	AtRequest *AtRequest
 
 	// Cells returns the cells of a process in a service, and what does not apply to it. It is nil if the fault needs a request.
-	Cells  func(*cell.Load) ([]cell.Trial, []cell.Untried)
+	Cells  func(*cell.Profile) ([]cell.Trial, []cell.Untried)
 	Script func(*play.Player)
 	// Cause returns the cause of a finding, if the recording shows one that is special to this fault. It may be nil.
 	Cause func(*cause.Evidence) *cause.Cause
@@ -83,15 +83,15 @@ type Fault struct {
 	TwoInstances bool
 	Slow         bool // its cells start first
 
-	// Gentle reports whether a cell must not surprise a user whose sweep passes without it: what allows or skips a kill covers it, in front of
+	// Lenient reports whether a cell must not surprise a user whose sweep passes without it: what allows or skips a kill covers it, in front of
 	// a real cluster it runs only on request, and it is not reached if it cannot be set up. It may be nil.
-	Gentle func(cell.Cell) bool
-	// Breaks has the outcomes that break a gentle cell. If it is nil, all may.
+	Lenient func(cell.Cell) bool
+	// Breaks has the outcomes that break a lenient cell. If it is nil, all may.
 	Breaks []cell.Outcome
 	// MayGiveUp says that the fault outlasts the retries of a correct program. So --forbid does not count what its cells show.
 	MayGiveUp bool
 	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
-	OnRequest func(*cell.Load) bool
+	OnRequest func(*cell.Profile) bool
 	// Follows reports whether the run of another cell calls for the cells of this fault. Only then do they run, after all others, unless a
 	// pattern names the fault. Of its cells at a dependency, the first runs whose call that run has hit. It may be nil.
 	Follows func(*recording.Recording, *baseline.Baseline) bool
@@ -102,18 +102,18 @@ type Fault struct {
 // An AtRequest is the part of a Fault that differs if requests are the input.
 type AtRequest struct {
 	Moment, Tried  string // if they are "", those of the fault
-	Cells          func(*cell.Load) ([]cell.Trial, []cell.Untried)
+	Cells          func(*cell.Profile) ([]cell.Trial, []cell.Untried)
 	Before, AtTrap func(*play.Requester) // see play.Requests
 }
 
 // cells returns the cells of one process.
-func (f *Fault) cells(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+func (f *Fault) cells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	switch {
-	case !l.Has(f.Needs):
-	case l.Request == nil && f.Cells != nil:
-		return f.Cells(l)
-	case l.Request != nil && f.AtRequest != nil:
-		return f.AtRequest.Cells(l)
+	case !profile.Has(f.Needs):
+	case profile.Request == nil && f.Cells != nil:
+		return f.Cells(profile)
+	case profile.Request != nil && f.AtRequest != nil:
+		return f.AtRequest.Cells(profile)
 	}
 	return nil, nil
 }
@@ -125,9 +125,9 @@ var damage = []cell.Outcome{cell.Lost, cell.HalfDone, cell.Unexpected, cell.Dupl
 
 // endedFaults are those that only programs which end meet.
 var endedFaults = []*Fault{
-	{Name: cell.Drop, Trouble: cell.TroubleFailure, Moment: "a drop {}", Tried: failedWrites},
-	{Name: cell.Retriable, Trouble: cell.TroubleFailure, Moment: "a retriable error {}", Tried: failedWrites},
-	{Name: cell.Delay, Trouble: cell.TroubleFailure, Moment: "a delay {}", Tried: "slow responses"},
+	{Name: cell.Drop, Class: cell.ClassFailure, Moment: "a drop {}", Tried: failedWrites},
+	{Name: cell.Retriable, Class: cell.ClassFailure, Moment: "a retriable error {}", Tried: failedWrites},
+	{Name: cell.Delay, Class: cell.ClassFailure, Moment: "a delay {}", Tried: "slow responses"},
 }
 
 // Of returns the fault of a cell. An earlier report may have one that is not known, which counts as a failure.
@@ -142,7 +142,7 @@ func Of(c cell.Cell) *Fault {
 			return f
 		}
 	}
-	return cmp.Or(general, &Fault{Name: c.Fault, Trouble: cell.TroubleFailure})
+	return cmp.Or(general, &Fault{Name: c.Fault, Class: cell.ClassFailure})
 }
 
 // ScriptOf returns how a cell is played.
@@ -161,9 +161,9 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 // RulesOf returns how a cell is judged.
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
-	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Load, c)), Trouble: f.Trouble, MayGiveUp: f.MayGiveUp}
+	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
 	if b.Service {
-		rules.Aim, rules.Cause, rules.Judge, rules.IsGentle, rules.Breaks = f.Aim, f.Cause, f.Judge, f.IsGentle(c), f.Breaks
+		rules.Aim, rules.Cause, rules.Judge, rules.IsLenient, rules.Breaks = f.Aim, f.Cause, f.Judge, f.IsLenient(c), f.Breaks
 	}
 	if c.Kind != "" {
 		rules.Breaks = damage
@@ -180,8 +180,8 @@ func TextsOf(c cell.Cell) (moment, tried string) {
 	return f.Moment, f.Tried
 }
 
-// IsGentle also holds for each cell of a further kind.
-func (f *Fault) IsGentle(c cell.Cell) bool { return c.Kind != "" || f.Gentle != nil && f.Gentle(c) }
+// IsLenient also holds for each cell of a further kind.
+func (f *Fault) IsLenient(c cell.Cell) bool { return c.Kind != "" || f.Lenient != nil && f.Lenient(c) }
 
 // requestNames are the APIs of cells in words.
 var requestNames = map[string]string{

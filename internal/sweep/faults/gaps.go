@@ -14,12 +14,12 @@ const faultGaps = "gaps"
 
 // gapsFault writes the input in committed transactions, whose markers take offsets. Nothing fails, so a stall breaks its cell.
 var gapsFault = &Fault{
-	Name: faultGaps, Trouble: cell.TroubleInput, Moment: "the offsets of the input had gaps", Tried: "gaps in the offsets", Gentle: always,
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Name: faultGaps, Class: cell.ClassBadInput, Moment: "the offsets of the input had gaps", Tried: "gaps in the offsets", Lenient: always,
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
-		case l.Records == 0:
+		case profile.Records == 0:
 			return nil, cell.NotTried("gaps in the offsets", cell.NoInput, "")
-		case !l.HasWords:
+		case !profile.HasWords:
 			return nil, cell.NotTried("gaps in the offsets", cell.NoWords, "")
 		}
 		return cell.Scripted("input", cell.Before, faultGaps), nil

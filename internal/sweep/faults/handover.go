@@ -15,27 +15,27 @@ const faultHandover = "handover"
 // handoverFault moves partitions to a second instance and back, and then lets the group rebalance. A cooperative member that is alone never
 // gives a partition up.
 var handoverFault = &Fault{
-	Name: faultHandover, Trouble: cell.TroubleStop, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
-	Applies: func(l *cell.Load) bool { return l.Reads() && l.Instances != 1 },
-	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
+	Name: faultHandover, Class: cell.ClassStop, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
+	Applies: func(profile *cell.Profile) bool { return profile.Reads() && profile.Instances != 1 },
+	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
 }
 
 // EnoughRecords is the size of an input that fills the small buffers of a client library.
 const EnoughRecords = 50
 
-func handoverCells(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+func handoverCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	const what = "partitions that leave and come back"
 	switch {
-	case whyOneInstance(l) != nil:
-		return nil, whyOneInstance(l)
-	case whyNoRebalance(l) != "":
-		return nil, cell.NotTried(what, whyNoRebalance(l), "")
-	case l.Partitions < 2:
-		return nil, cell.NotTried(what, "the input has one partition", "--topic "+l.Inputs[0]+":2")
+	case whyOneInstance(profile) != nil:
+		return nil, whyOneInstance(profile)
+	case whyNoRebalance(profile) != "":
+		return nil, cell.NotTried(what, whyNoRebalance(profile), "")
+	case profile.Partitions < 2:
+		return nil, cell.NotTried(what, "the input has one partition", "--topic "+profile.Inputs[0]+":2")
 	}
 	var few []cell.Untried
-	if l.Records < EnoughRecords {
-		few = cell.NotTried("a full buffer", "an input of "+text.Plural(l.Records, "record")+" may hide a bug in a buffer", fmt.Sprint("--input with ", EnoughRecords))
+	if profile.Records < EnoughRecords {
+		few = cell.NotTried("a full buffer", "an input of "+text.Plural(profile.Records, "record")+" may hide a bug in a buffer", fmt.Sprint("--input with ", EnoughRecords))
 	}
 	return cell.Scripted("fetch", cell.After, faultHandover), few
 }
@@ -45,13 +45,13 @@ func playHandover(p *play.Player) {
 	limit := p.Base.Pace.MoveTime(p.Spec.Timers)
 	p.Begin()
 	p.StartSecond()
-	reads := func(v *stage.Snapshot) bool { return len(v.Current(stage.TwinNumber).Positions) > 0 }
-	if v := p.AwaitFor(limit, func(v *stage.Snapshot) bool { return reads(v) || !s.Twin.IsAlive() }); !reads(v) {
+	reads := func(v *stage.Snapshot) bool { return len(v.Current(stage.SecondNumber).Positions) > 0 }
+	if v := p.AwaitFor(limit, func(v *stage.Snapshot) bool { return reads(v) || !s.Second.IsAlive() }); !reads(v) {
 		p.Abandon(play.NoPartition)
 	}
 	s.Input.Feed(records / 4)
 	v := p.Await(func(v *stage.Snapshot) bool {
-		return p.Has(pace.Handled, v) || !s.Twin.IsAlive() || !s.Target.IsAlive()
+		return p.Has(pace.Handled, v) || !s.Second.IsAlive() || !s.Target.IsAlive()
 	})
 	p.EndSecond()
 	p.AwaitFor(limit, func(now *stage.Snapshot) bool {

@@ -15,27 +15,27 @@ const killsTried = "kills of the program at {}"
 
 // killFault sends SIGKILL before and after each kind of write.
 var killFault = &Fault{
-	Name: cell.Kill, Trouble: cell.TroubleStop, Needs: cell.NeedsWrite, Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
+	Name: cell.Kill, Class: cell.ClassStop, Needs: cell.NeedsWrite, Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
 	Untried: "kills", Applies: writesToBroker,
 	AtRequest: &AtRequest{Moment: cell.TheProcess + " was killed {}", Tried: killsTried, Cells: killsAtRequest, AtTrap: killHeld},
-	Gentle:    isBeforeFirstCommit, Breaks: damage,
+	Lenient:   isBeforeFirstCommit, Breaks: damage,
 }
 
 // killInFlight keeps a Produce request in flight before the kill, so that a program that does not wait for the
 // acknowledgement has the time to commit.
 const killInFlight = "delay 500ms, kill"
 
-func killCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
-	all = slices.Concat(l.Trials(l.ProduceTarget(), cell.Before, cell.Kill, killInFlight), l.Trials(l.ProduceTarget(), cell.After, cell.Kill, "kill"))
-	for _, t := range l.CommitTargets() {
-		all = slices.Concat(all, l.Trials(t, cell.Before, cell.Kill, "kill"), l.Trials(t, cell.After, cell.Kill, "kill"))
+func killCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+	all = slices.Concat(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Kill, killInFlight), profile.Trials(profile.ProduceTarget(), cell.After, cell.Kill, "kill"))
+	for _, t := range profile.CommitTargets() {
+		all = slices.Concat(all, profile.Trials(t, cell.Before, cell.Kill, "kill"), profile.Trials(t, cell.After, cell.Kill, "kill"))
 	}
-	if l.Records > 0 && len(l.Inputs) > 0 && !l.IsShareConsumer() { // not the first fetches, which are empty: the program has got records when it reads from a later offset
-		fetches := cell.NewTarget("fetch", fmt.Sprintf("%s offset=1..%d", cell.TopicCondition(l.Inputs), l.Records), 1)
-		all = append(all, l.Trials(fetches, cell.After, cell.Kill, "kill")...)
+	if profile.Records > 0 && len(profile.Inputs) > 0 && !profile.IsShareConsumer() { // not the first fetches, which are empty: the program has got records when it reads from a later offset
+		fetches := cell.NewTarget("fetch", fmt.Sprintf("%s offset=1..%d", cell.TopicCondition(profile.Inputs), profile.Records), 1)
+		all = append(all, profile.Trials(fetches, cell.After, cell.Kill, "kill")...)
 	}
-	atWrites := l.AtCalls(cell.After, cell.Kill, stage.Hold, func(_ *cell.Calls, at dependency.Point) bool { return at.Writes })
-	return slices.Concat(all, l.InEachTopic(cell.Kill, killInFlight), atWrites), nil
+	atWrites := profile.AtCalls(cell.After, cell.Kill, stage.Hold, func(_ *cell.Calls, at dependency.Point) bool { return at.Writes })
+	return slices.Concat(all, profile.InEachTopic(cell.Kill, killInFlight), atWrites), nil
 }
 
 func playKill(p *play.Player) {
@@ -56,32 +56,32 @@ func playKill(p *play.Player) {
 	p.Finish()
 }
 
-func killsAtRequest(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	all := slices.Concat(
-		l.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, cell.Kill, stage.Hold, ""), cell.NewHit(cell.After, cell.Kill, stage.Hold, "")),
-		l.HitProduces(cell.NewHit(cell.Before, cell.Kill, killInFlight, cell.FirstAttempt), cell.NewHit(cell.After, cell.Kill, "kill", cell.FirstAttempt)),
+		profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, cell.Kill, stage.Hold, ""), cell.NewHit(cell.After, cell.Kill, stage.Hold, "")),
+		profile.HitProduces(cell.NewHit(cell.Before, cell.Kill, killInFlight, cell.FirstAttempt), cell.NewHit(cell.After, cell.Kill, "kill", cell.FirstAttempt)),
 	)
-	for _, t := range l.CommitTargets() {
+	for _, t := range profile.CommitTargets() {
 		for _, phase := range cell.Phases {
 			if t.Requests > 0 && t.Api != "txn_offset_commit" {
-				all = append(all, l.Request.Trial(l.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), stage.Point{Requests: t.Api}))
+				all = append(all, profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), stage.Point{Requests: t.Api}))
 			}
 		}
 	}
-	return append(all, killBeforeFirstCommit(l)...), nil
+	return append(all, killBeforeFirstCommit(profile)...), nil
 }
 
 // killBeforeFirstCommit returns the cell at the first record of a group. Without a commit, the next process begins where auto.offset.reset says.
-func killBeforeFirstCommit(l *cell.Load) []cell.Trial {
-	r := l.Request.Openers[l.Share.Instance]
-	if r == nil || l.Commits+l.TxnCommits == 0 {
+func killBeforeFirstCommit(profile *cell.Profile) []cell.Trial {
+	r := profile.Request.Openers[profile.Process.Instance]
+	if r == nil || profile.Commits+profile.TxnCommits == 0 {
 		return nil
 	}
-	i := slices.IndexFunc(r.Shares, func(s cell.Share) bool { return s.Instance == l.Share.Instance && s.FirstWork != nil })
+	i := slices.IndexFunc(r.Processes, func(s cell.ProcessProfile) bool { return s.Instance == profile.Process.Instance && s.FirstWork != nil })
 	if i < 0 {
 		return nil
 	}
-	return []cell.Trial{r.Trial(cell.First, cell.NewHit(cell.Before, cell.Kill, stage.Withhold, ""), *r.Shares[i].FirstWork).Named("fetch", cell.After)}
+	return []cell.Trial{r.Trial(cell.First, cell.NewHit(cell.Before, cell.Kill, stage.Withhold, ""), *r.Processes[i].FirstWork).Named("fetch", cell.After)}
 }
 
 func isBeforeFirstCommit(c cell.Cell) bool {

@@ -13,19 +13,19 @@ import (
 // the steps of an earlier kind gets only the errors, because those are what two handlers with the same calls may treat differently.
 
 // kindCells returns the cells of one process of a service, at the steps that the cells without a record do not hit.
-func kindCells(l *cell.Load) (all []cell.Trial) {
-	for n := 0; n < len(l.Kinds) && l.Request == nil; n++ {
-		k := &l.Kinds[n]
-		steps, isNew := ownSteps(l, n), !slices.ContainsFunc(l.Kinds[:n], func(earlier cell.Kind) bool { return k.HasStepsOf(&earlier, l.Share.Instance) })
+func kindCells(profile *cell.Profile) (all []cell.Trial) {
+	for n := 0; n < len(profile.Kinds) && profile.Request == nil; n++ {
+		k := &profile.Kinds[n]
+		steps, isNew := ownSteps(profile, n), !slices.ContainsFunc(profile.Kinds[:n], func(earlier cell.Kind) bool { return k.HasStepsOf(&earlier, profile.Process.Instance) })
 		for i, s := range steps {
-			for _, t := range cellsAtStep(l, k, s) {
-				if !s.HasCells && !isRedundant(l, cell.PointsAt(steps, s.Dependency), t) && (isNew || isForAlike(steps, i, t)) {
+			for _, t := range cellsAtStep(profile, k, s) {
+				if !s.HasCells && !isRedundant(profile, cell.PointsAt(steps, s.Dependency), t) && (isNew || isForAlike(steps, i, t)) {
 					all = append(all, t)
 				}
 			}
 		}
-		isUnseen := len(k.Steps) == 0 && len(k.Sinks) > 0 && !k.IsLeftOut && k.Record > l.Prelude // only --effects shows its work
-		if isUnseen && len(l.Kinds) > 1 && l.Has(cell.NeedsInput) && l.Commits > 0 {
+		isUnseen := len(k.Steps) == 0 && len(k.Sinks) > 0 && !k.IsLeftOut && k.Record > profile.Leading // only --effects shows its work
+		if isUnseen && len(profile.Kinds) > 1 && profile.Has(cell.NeedsInput) && profile.Commits > 0 {
 			all = append(all, KillAtCommit(cell.After, k.Name, k.Record))
 		}
 	}
@@ -39,20 +39,20 @@ func KillAtCommit(phase, name string, record int) cell.Trial {
 	return t.At(name, record)
 }
 
-// ownSteps returns the steps of the load's process for a kind. A relay does the same for every kind, so only its first one has its steps.
-func ownSteps(l *cell.Load, kind int) []cell.Step {
-	return slices.DeleteFunc(l.Kinds[kind].StepsOf(l.Share.Instance), func(s cell.Step) bool {
-		isRelays := s.IsRelays || len(l.Share.Inputs) == 0 && l.Request == nil && !l.Has(cell.NeedsInput)
-		return isRelays && slices.ContainsFunc(l.Kinds[:kind], func(earlier cell.Kind) bool {
+// ownSteps returns the steps of the profile's process for a kind. A relay does the same for every kind, so only its first one has its steps.
+func ownSteps(profile *cell.Profile, kind int) []cell.Step {
+	return slices.DeleteFunc(profile.Kinds[kind].StepsOf(profile.Process.Instance), func(s cell.Step) bool {
+		isRelays := s.IsRelays || len(profile.Process.Inputs) == 0 && profile.Request == nil && !profile.Has(cell.NeedsInput)
+		return isRelays && slices.ContainsFunc(profile.Kinds[:kind], func(earlier cell.Kind) bool {
 			return slices.ContainsFunc(earlier.Steps, func(other cell.Step) bool { return other.Key() == s.Key() })
 		})
 	})
 }
 
 // cellsAtStep returns all cells that a step may get.
-func cellsAtStep(l *cell.Load, k *cell.Kind, s cell.Step) (all []cell.Trial) {
+func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.Trial) {
 	add := func(phase, fault string, action stage.Action) {
-		all = append(all, l.AtStep(k, s, phase, fault, action))
+		all = append(all, profile.AtStep(k, s, phase, fault, action))
 	}
 	if s.Topic != "" {
 		add(cell.Before, cell.Kill, killInFlight)
@@ -65,12 +65,12 @@ func cellsAtStep(l *cell.Load, k *cell.Kind, s cell.Step) (all []cell.Trial) {
 	for _, phase := range cell.Phases {
 		add(phase, string(dependency.Cut), stage.Action(dependency.Cut))
 	}
-	calls := l.CallsTo(s.Dependency)
+	calls := profile.CallsTo(s.Dependency)
 	calls.Points = cell.PointsAt(k.Steps, s.Dependency)
 	if calls.Kind == dependency.HTTP {
 		add(cell.Before, string(dependency.Unavailable), stage.Action(dependency.Unavailable))
 	}
-	if getsResponse(l)(&calls, s.Point) {
+	if getsResponse(profile)(&calls, s.Point) {
 		add(cell.Before, faultResponse, stage.Action(dependency.Respond))
 	}
 	return all
@@ -101,9 +101,9 @@ func isForAlike(steps []cell.Step, i int, t cell.Trial) bool {
 }
 
 // isRedundant reports whether another cell in the same transaction finds what a cell at a call would. points are the calls to its dependency.
-func isRedundant(l *cell.Load, points []dependency.Point, t cell.Trial) bool {
+func isRedundant(profile *cell.Profile, points []dependency.Point, t cell.Trial) bool {
 	at := t.Point.Call
-	if !at.InTxn || l.CallsTo(t.Point.Dependency).LacksTransactions {
+	if !at.InTxn || profile.CallsTo(t.Point.Dependency).LacksTransactions {
 		return false
 	}
 	i := slices.Index(points, at)
@@ -130,18 +130,18 @@ func onlyBegins(p dependency.Point) bool {
 
 // thinOperation decides about a cell at a further operation of a route, and reports whether it exists. A process that takes the steps of an
 // earlier operation gets the errors if a body may select a branch there: one new value may only be what selects the other process's steps.
-func thinOperation(l *cell.Load, t *cell.Trial) (exists bool) {
-	r := l.Request
-	if len(l.Kinds) == 0 || !r.IsBranch && (l.Like(r.Kind, l.Share.Instance) == r.Kind || t.Pair != cell.Pair{} || isBeforeFirstCommit(t.Cell)) {
+func thinOperation(profile *cell.Profile, t *cell.Trial) (exists bool) {
+	r := profile.Request
+	if len(profile.Kinds) == 0 || !r.IsBranch && (profile.Like(r.Kind, profile.Process.Instance) == r.Kind || t.Pair != cell.Pair{} || isBeforeFirstCommit(t.Cell)) {
 		return true
 	}
-	steps := slices.DeleteFunc(ownSteps(l, r.Kind), func(s cell.Step) bool { return s.InTxn })
+	steps := slices.DeleteFunc(ownSteps(profile, r.Kind), func(s cell.Step) bool { return s.InTxn })
 	i := slices.IndexFunc(steps, func(s cell.Step) bool { return s.IsHitBy(*t) })
 	isNeeded := i >= 0 && isForAlike(steps, i, *t)
 	if r.IsBranch {
 		t.Kind = r.Route
 		return isNeeded
 	}
-	t.IsRedundant = !isNeeded || l.Kinds[r.Kind].NewValues < 2
+	t.IsRedundant = !isNeeded || profile.Kinds[r.Kind].NewValues < 2
 	return true
 }

@@ -15,9 +15,9 @@ import (
 // callOutageFault lets one write to a dependency fail at every attempt. All other calls work, so the program can log in and store a dead letter.
 // Refusing connections would show less, because a pool then waits.
 var callOutageFault = &Fault{
-	Name: cell.Outage, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "an outage began {}", Tried: "an outage of a dependency",
+	Name: cell.Outage, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "an outage began {}", Tried: "an outage of a dependency",
 	Owns: func(c cell.Cell) bool { return c.API != "produce" }, Applies: writesToDependency,
-	Cells: outageCells, Script: playOutage, Slow: true, Gentle: always, Breaks: damage, MayGiveUp: true,
+	Cells: outageCells, Script: playOutage, Slow: true, Lenient: always, Breaks: damage, MayGiveUp: true,
 	AtRequest: &AtRequest{Moment: "an outage began for " + cell.TheProcess + " {}", Cells: outagesAtRequest, AtTrap: (*play.Requester).AwaitOutage},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() || e.WasSkippedLater() || e.Rec.Life(e.Commit.Life).End == stage.Exited {
@@ -32,30 +32,32 @@ var callOutageFault = &Fault{
 	},
 }
 
-func writesToDependency(l *cell.Load) bool { return l.AtCalls(cell.After, "", "", isWrite) != nil }
+func writesToDependency(profile *cell.Profile) bool {
+	return profile.AtCalls(cell.After, "", "", isWrite) != nil
+}
 
 func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
 
 // outageCells returns a cell for each dependency, at a write of the first kind of record that has one.
-func outageCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
-	all = l.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(l))
+func outageCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+	all = profile.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(profile))
 	all = slices.DeleteFunc(all, func(t cell.Trial) bool { return !t.Point.Call.Writes || t.API == stage.RegistryVariable })
-	for n := range l.Kinds {
-		for _, s := range ownSteps(l, n) {
+	for n := range profile.Kinds {
+		for _, s := range ownSteps(profile, n) {
 			if s.Topic == "" && s.Writes && !s.HasCells && s.Dependency != stage.RegistryVariable {
-				all = append(all, l.AtStep(&l.Kinds[n], s, cell.Before, cell.Outage, stage.Outage))
+				all = append(all, profile.AtStep(&profile.Kinds[n], s, cell.Before, cell.Outage, stage.Outage))
 			}
 		}
 	}
-	return firstOfEachDependency(l, all), nil
+	return firstOfEachDependency(profile, all), nil
 }
 
 // firstOfEachDependency chooses one write for each dependency. It prefers one that contains a word of the record, and avoids a DELETE.
 // Other writes may be housekeeping, whose failure the program ignores.
 // The write of a consumer comes before that of a handler, which can pass a failure on to its caller.
-func firstOfEachDependency(l *cell.Load, all []cell.Trial) (first []cell.Trial) {
+func firstOfEachDependency(profile *cell.Profile, all []cell.Trial) (first []cell.Trial) {
 	rank := func(t cell.Trial) int {
-		hasWord := slices.ContainsFunc(l.Kinds, func(k cell.Kind) bool {
+		hasWord := slices.ContainsFunc(profile.Kinds, func(k cell.Kind) bool {
 			return slices.ContainsFunc(k.Steps, func(s cell.Step) bool { return s.Of > 0 && s.IsHitBy(t) })
 		})
 		isStored := !strings.HasPrefix(strings.ToLower(t.Point.Call.Text), "delete")
@@ -70,14 +72,14 @@ func firstOfEachDependency(l *cell.Load, all []cell.Trial) (first []cell.Trial) 
 	return first
 }
 
-// outagesAtRequest returns those of a process's cells that are at the load's request.
-func outagesAtRequest(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+// outagesAtRequest returns those of a process's cells that are at the profile's request.
+func outagesAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	var all []cell.Trial
-	for _, part := range l.AtEachRequest() {
+	for _, part := range profile.AtEachRequest() {
 		all = append(all, part.HitCalls(isEffect(part), cell.NewHit(cell.Before, cell.Outage, stage.Outage, ""))...)
 	}
-	all = firstOfEachDependency(l, all)
-	return slices.DeleteFunc(all, func(t cell.Trial) bool { return t.RequestIndex != l.Request.Index }), nil
+	all = firstOfEachDependency(profile, all)
+	return slices.DeleteFunc(all, func(t cell.Trial) bool { return t.RequestIndex != profile.Request.Index }), nil
 }
 
 func playOutage(p *play.Player) {

@@ -19,27 +19,27 @@ var lostUpdateFault = overlapFault(cell.LostUpdate, "two requests for one row", 
 // overlapFault returns a fault whose cells are the overlaps with its name. whyNot is for an application that has a database, and none of them.
 func overlapFault(name, tried, moment, whyNot string) *Fault {
 	isOwn := func(o cell.Overlap) bool { return o.Fault == name }
-	cells := func(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
-		hasAny := slices.ContainsFunc(l.Requests, func(r cell.RequestLoad) bool { return slices.ContainsFunc(r.Overlaps, isOwn) })
-		if !hasAny && slices.ContainsFunc(l.Calls, func(c cell.Calls) bool { return c.Kind.IsDatabase() }) {
+	cells := func(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+		hasAny := slices.ContainsFunc(profile.Requests, func(r cell.RequestProfile) bool { return slices.ContainsFunc(r.Overlaps, isOwn) })
+		if !hasAny && slices.ContainsFunc(profile.Calls, func(c cell.Calls) bool { return c.Kind.IsDatabase() }) {
 			return nil, cell.NotTried(tried, whyNot, "")
 		}
-		own := slices.DeleteFunc(slices.Clone(l.Request.Overlaps), func(o cell.Overlap) bool { return !isOwn(o) })
+		own := slices.DeleteFunc(slices.Clone(profile.Request.Overlaps), func(o cell.Overlap) bool { return !isOwn(o) })
 		for n, o := range own {
-			position := l.Request.Route
+			position := profile.Request.Route
 			if name == cell.LostUpdate {
 				position += fmt.Sprint(".", n+1)
 			}
-			t := l.Request.Trial(position, cell.NewHit(cell.Before, name, stage.Hold, ""), o.Point).Named("request", cell.Before)
+			t := profile.Request.Trial(position, cell.NewHit(cell.Before, name, stage.Hold, ""), o.Point).Named("request", cell.Before)
 			t.Request, t.RequestIndex, t.Pair = o.Label, o.First, o.Pair
-			if o.Instance == l.Share.Instance {
+			if o.Instance == profile.Process.Instance {
 				all = append(all, t)
 			}
 		}
 		return all, nil
 	}
 	return &Fault{
-		Name: name, Trouble: cell.TroubleOverlap, Needs: cell.NeedsWrite, Tried: tried, Moment: moment, Gentle: always, Breaks: damage,
+		Name: name, Class: cell.ClassTwoRequests, Needs: cell.NeedsWrite, Tried: tried, Moment: moment, Lenient: always, Breaks: damage,
 		Applies:   never, // cells says why an application has none
 		AtRequest: &AtRequest{Cells: cells},
 	}

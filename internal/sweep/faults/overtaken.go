@@ -16,26 +16,28 @@ const overtakenWrite = "a slow write that a commit overtakes"
 // overtakenFault holds the first write for longer than a commit takes. If a commit passes its record meanwhile, the program is killed, and
 // the write is dropped.
 var overtakenFault = &Fault{
-	Name: faultOvertaken, Trouble: cell.TroubleStop, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: overtakenWrite,
-	Cells: overtakenCells, Script: playOvertaken, Slow: true, Gentle: always, Breaks: losses,
+	Name: faultOvertaken, Class: cell.ClassStop, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: overtakenWrite,
+	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Breaks: losses,
 	// In an application, the kill before a consumer's call waits for such a commit.
-	Applies: func(l *cell.Load) bool { return l.Reads() && (l.Request == nil || produces(l) && l.Commits > 0) },
+	Applies: func(profile *cell.Profile) bool {
+		return profile.Reads() && (profile.Request == nil || produces(profile) && profile.Commits > 0)
+	},
 }
 
 // losses are the outcomes in which work is missing.
 var losses = []cell.Outcome{cell.Lost, cell.WrongValue}
 
-func overtakenCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
-	if l.Records == 0 || l.Commits+l.Acknowledges == 0 {
-		return nil, cell.NotTried(overtakenWrite, whyNoCommit(l), "")
+func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
+	if profile.Records == 0 || profile.Commits+profile.Acknowledges == 0 {
+		return nil, cell.NotTried(overtakenWrite, whyNoCommit(profile), "")
 	}
-	if l.Produces > 0 {
-		all = append(all, l.ProduceTarget().Trial(cell.Before, faultOvertaken, stage.Withhold, cell.FirstRequest))
+	if profile.Produces > 0 {
+		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, stage.Withhold, cell.FirstRequest))
 	}
-	all = append(all, l.AtCalls(cell.Before, faultOvertaken, stage.Withhold, func(c *cell.Calls, at dependency.Point) bool {
+	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, stage.Withhold, func(c *cell.Calls, at dependency.Point) bool {
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
 	})...)
-	if hidden := l.HiddenCalls(); all == nil && hidden != nil {
+	if hidden := profile.HiddenCalls(); all == nil && hidden != nil {
 		return nil, cell.NotTried(overtakenWrite, hidden[0].Why, "")
 	}
 	if all == nil {
@@ -44,13 +46,13 @@ func overtakenCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 	return all, nil
 }
 
-func whyNoCommit(l *cell.Load) string {
+func whyNoCommit(profile *cell.Profile) string {
 	switch {
-	case l.Records == 0:
+	case profile.Records == 0:
 		return cell.NoInput
-	case l.TxnCommits > 0:
+	case profile.TxnCommits > 0:
 		return "it commits only in transactions"
-	case l.IsShareConsumer():
+	case profile.IsShareConsumer():
 		return "a share group commits no offsets"
 	}
 	return "it commits no offsets"

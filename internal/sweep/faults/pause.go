@@ -19,32 +19,32 @@ import (
 
 // pauseFault makes a zombie: an instance is paused, another takes over its partitions, and the first goes on where it was.
 var pauseFault = &Fault{
-	Name: cell.Pause, Trouble: cell.TroublePause, Moment: "paused {} while a second instance took over", Tried: play.SecondInstance, Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
-	TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
+	Name: cell.Pause, Class: cell.ClassPause, Moment: "paused {} while a second instance took over", Tried: play.SecondInstance, Cells: pauseCells, Script: playPause, Cause: causeOfZombie,
+	TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
 	AtRequest: &AtRequest{
 		Moment: cell.TheProcess + " was paused before its first write while a second instance took over",
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-			if why := whyOneInstance(l); why != nil {
-				why[0].What += l.OfProcess()
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+			if why := whyOneInstance(profile); why != nil {
+				why[0].What += profile.OfProcess()
 				return nil, why
 			}
-			return l.HitWork(play.SecondInstance, cell.Pause)
+			return profile.HitWork(play.SecondInstance, cell.Pause)
 		},
 		AtTrap: func(q *play.Requester) { pauseForSecond(q.Player) },
 	},
 }
 
-func pauseCells(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-	if why := whyOneInstance(l); why != nil {
+func pauseCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	if why := whyOneInstance(profile); why != nil {
 		return nil, why
 	}
 	all := cell.Scripted("fetch", cell.After, cell.Pause)
-	for _, t := range append([]cell.Target{l.ProduceTarget()}, l.CommitTargets()...) {
+	for _, t := range append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
 		if t.Requests > 0 {
 			all = append(all, t.Trial(cell.Before, cell.Pause, stage.Hold, cell.FirstRequest))
 		}
 	}
-	return append(all, l.AtCalls(cell.Before, cell.Pause, stage.Hold, cell.AnyCall)...), nil
+	return append(all, profile.AtCalls(cell.Before, cell.Pause, stage.Hold, cell.AnyCall)...), nil
 }
 
 func playPause(p *play.Player) {
@@ -53,9 +53,9 @@ func playPause(p *play.Player) {
 	if p.Trial.Action != "" {
 		p.Spring()
 	} else {
-		p.FeedPrelude()
+		p.FeedLeading()
 		fed := time.Now()
-		s.Input.Feed(max(p.Base.Load.Prelude+1, p.Spec.Input.Thirds(1)))
+		s.Input.Feed(max(p.Base.Profile.Leading+1, p.Spec.Input.Thirds(1)))
 		v := p.Await(func(v *stage.Snapshot) bool {
 			return v.Current(s.Target.Number).Delivered.After(fed) || p.Has(pace.Idle, v)
 		})
@@ -149,19 +149,19 @@ func wasThereBeforeResume(e *cause.Evidence) bool {
 }
 
 // whyOneInstance returns why no second instance runs, or nil.
-func whyOneInstance(l *cell.Load) []cell.Untried {
+func whyOneInstance(profile *cell.Profile) []cell.Untried {
 	switch {
-	case l.Instances == 1:
+	case profile.Instances == 1:
 		return cell.NotTried(play.SecondInstance, "--instances 1 says that it never runs twice", "")
-	case l.Records == 0:
+	case profile.Records == 0:
 		return cell.NotTried(play.SecondInstance, cell.NoInput, "")
-	case l.Group == cell.NoGroup:
+	case profile.Group == cell.NoGroup:
 		return cell.NotTried(play.SecondInstance, cell.NoMember, "")
-	case l.Group == cell.StaticGroup && l.Request != nil:
+	case profile.Group == cell.StaticGroup && profile.Request != nil:
 		return cell.NotTried(play.SecondInstance, "it is a static member", "")
-	case l.Group == cell.StaticGroup && l.Instances == 0:
+	case profile.Group == cell.StaticGroup && profile.Instances == 0:
 		return cell.NotTried(play.SecondInstance, "it is a static member, so each instance needs its own group.instance.id, with {instance}", "--instances 2")
-	case l.FixedAddress:
+	case profile.FixedAddress:
 		return cell.NotTried(play.SecondInstance, play.OneAddress, "")
 	}
 	return nil

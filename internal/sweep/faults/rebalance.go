@@ -16,9 +16,9 @@ const faultRebalance = "rebalance"
 
 // rebalanceFault lets the group rebalance while records are in memory.
 var rebalanceFault = &Fault{
-	Name: faultRebalance, Trouble: cell.TroubleStop, Moment: "the group rebalanced while records were in memory", Tried: "a rebalance", Slow: true, Cause: causeOfRebalance,
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		if why := whyNoRebalance(l); why != "" {
+	Name: faultRebalance, Class: cell.ClassStop, Moment: "the group rebalanced while records were in memory", Tried: "a rebalance", Slow: true, Cause: causeOfRebalance,
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if why := whyNoRebalance(profile); why != "" {
 			return nil, cell.NotTried("a rebalance", why, "")
 		}
 		return cell.Scripted("fetch", cell.After, faultRebalance), nil
@@ -29,14 +29,14 @@ var rebalanceFault = &Fault{
 		rebalance(p, p.Spec.Input.Thirds(2))
 		p.Finish()
 	},
-	Gentle: func(c cell.Cell) bool { return c.Request != "" }, Breaks: damage,
+	Lenient: func(c cell.Cell) bool { return c.Request != "" }, Breaks: damage,
 	AtRequest: &AtRequest{
 		Moment: "the group of " + cell.TheProcess + " rebalanced while it worked on the record",
-		Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-			if why := whyNoRebalance(l); why != "" {
-				return nil, cell.NotTried("a rebalance"+l.OfProcess(), why, "")
+		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+			if why := whyNoRebalance(profile); why != "" {
+				return nil, cell.NotTried("a rebalance"+profile.OfProcess(), why, "")
 			}
-			return l.HitWork("a rebalance", faultRebalance)
+			return profile.HitWork("a rebalance", faultRebalance)
 		},
 		AtTrap: rebalanceAtWork,
 	},
@@ -58,15 +58,15 @@ func rebalanceAtWork(q *play.Requester) {
 	q.Trap.Release()
 }
 
-func whyNoRebalance(l *cell.Load) string {
+func whyNoRebalance(profile *cell.Profile) string {
 	switch {
-	case l.Records == 0:
+	case profile.Records == 0:
 		return cell.NoInput
-	case l.Group == cell.NoGroup:
+	case profile.Group == cell.NoGroup:
 		return cell.NoMember
-	case l.IsShareConsumer():
+	case profile.IsShareConsumer():
 		return "a share group has none"
-	case l.Upstream:
+	case profile.Upstream:
 		return "a real cluster cannot be told to"
 	}
 	return ""

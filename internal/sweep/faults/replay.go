@@ -14,19 +14,19 @@ import (
 // replayFault delivers all input again, after a kill and a reset of the group. No real fault does that, so its run is no cell and accuses
 // nobody. It shows at which records a kill before the commit is worth a cell.
 var replayFault = &Fault{
-	Name: cell.Replay, Trouble: cell.TroubleStop, Tried: "a second delivery of every record", Script: play.Replay, Gentle: always, Applies: never,
+	Name: cell.Replay, Class: cell.ClassStop, Tried: "a second delivery of every record", Script: play.Replay, Lenient: always, Applies: never,
 	Judge: func(*recording.Recording, *baseline.Baseline) []judge.Problem { return nil },
 }
 
 // Replay returns the trial of that run, and reports whether it can show anything.
 func Replay(b *baseline.Baseline) (t cell.Trial, applies bool) {
-	l := &b.Load
-	if b.App != nil || len(l.Kinds) == 0 || l.Commits == 0 || l.TxnCommits > 0 || l.Upstream {
+	profile := &b.Profile
+	if b.App != nil || len(profile.Kinds) == 0 || profile.Commits == 0 || profile.TxnCommits > 0 || profile.Upstream {
 		return t, false
 	}
 	t = cell.Scripted("input", cell.After, cell.Replay)[0]
-	if len(l.Shares) > 0 {
-		t.Process = l.Shares[0].Process
+	if len(profile.Processes) > 0 {
+		t.Process = profile.Processes[0].Name
 	}
 	return t, slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Method != compare.NotAtAll && !b.AllowsDuplicates(s.Name) })
 }

@@ -17,13 +17,13 @@ const faultResponse = string(dependency.Respond)
 
 // responseFault gives a call the user's response in place of the server's. The response is about one record, so the call must not have others.
 var responseFault = &Fault{
-	Name: faultResponse, Trouble: cell.TroubleFailure, Needs: cell.NeedsWrite, Moment: "the response of --response came {}", Script: playResponse,
+	Name: faultResponse, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the response of --response came {}", Script: playResponse,
 	Applies: never, // only the user knows whether a server has such errors
-	AtRequest: &AtRequest{Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		return l.HitCalls(getsResponse(l), cell.NewHit(cell.Before, faultResponse, stage.Action(dependency.Respond), "")), whyNoResponse(l)
+	AtRequest: &AtRequest{Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		return profile.HitCalls(getsResponse(profile), cell.NewHit(cell.Before, faultResponse, stage.Action(dependency.Respond), "")), whyNoResponse(profile)
 	}},
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
-		return l.AtCalls(cell.Before, faultResponse, stage.Action(dependency.Respond), getsResponse(l)), whyNoResponse(l)
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		return profile.AtCalls(cell.Before, faultResponse, stage.Action(dependency.Respond), getsResponse(profile)), whyNoResponse(profile)
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() || e.WasSkippedLater() {
@@ -37,23 +37,23 @@ var responseFault = &Fault{
 }
 
 // whyNoResponse names the flag if the process calls an API, and the user has given no response at all.
-func whyNoResponse(l *cell.Load) []cell.Untried {
-	if len(l.Responses) > 0 || l.AtCalls(cell.After, "", "", cell.IsHTTP) == nil {
+func whyNoResponse(profile *cell.Profile) []cell.Untried {
+	if len(profile.Responses) > 0 || profile.AtCalls(cell.After, "", "", cell.IsHTTP) == nil {
 		return nil
 	}
 	return cell.NotTried("an error inside status 200", "", "--response")
 }
 
-func getsResponse(l *cell.Load) func(*cell.Calls, dependency.Point) bool {
+func getsResponse(profile *cell.Profile) func(*cell.Calls, dependency.Point) bool {
 	return func(c *cell.Calls, at dependency.Point) bool {
-		return slices.Contains(l.Responses, c.Dependency) && isEffect(l)(c, at)
+		return slices.Contains(profile.Responses, c.Dependency) && isEffect(profile)(c, at)
 	}
 }
 
 // isEffect chooses the calls that --calls names, or else those that write, or else all.
-func isEffect(l *cell.Load) func(*cell.Calls, dependency.Point) bool {
+func isEffect(profile *cell.Profile) func(*cell.Calls, dependency.Point) bool {
 	isNamed := func(p dependency.Point) bool {
-		return slices.ContainsFunc(l.CallPatterns, func(pattern string) bool { return recording.MatchesCall(pattern, p.Text) })
+		return slices.ContainsFunc(profile.CallPatterns, func(pattern string) bool { return recording.MatchesCall(pattern, p.Text) })
 	}
 	return func(c *cell.Calls, at dependency.Point) bool {
 		if slices.ContainsFunc(c.Points, isNamed) {
@@ -65,7 +65,7 @@ func isEffect(l *cell.Load) func(*cell.Calls, dependency.Point) bool {
 
 func playResponse(p *play.Player) {
 	p.Begin()
-	if input := p.Base.Load.RecordOf(p.Trial.Point.Dependency); p.Trial.Kind == "" {
+	if input := p.Base.Profile.RecordOf(p.Trial.Point.Dependency); p.Trial.Kind == "" {
 		p.WarmUp(input)
 		p.Arm()
 		p.Stage.Input.Feed(input + 1)

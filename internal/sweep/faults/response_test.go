@@ -19,7 +19,7 @@ func TestResponseCells(t *testing.T) {
 		"none writes":       {[]dependency.Point{get}, nil, []string{"API/before/response/1"}},
 	} {
 		calls := []cell.Calls{{Dependency: "OTHER", Points: c.points}, {Dependency: "API", Points: c.points}}
-		trials, _ := responseFault.Cells(&cell.Load{Calls: calls, Responses: []string{"API"}, CallPatterns: c.patterns})
+		trials, _ := responseFault.Cells(&cell.Profile{Calls: calls, Responses: []string{"API"}, CallPatterns: c.patterns})
 		var got []string
 		for _, trial := range trials {
 			got = append(got, trial.Name())

@@ -21,16 +21,16 @@ const faultRetryTopic = "retry-topic"
 // retryTopicFault fails a call of two records, so that they go to a retry topic, and holds the second call of the earlier one. If a commit
 // in that topic passes the record meanwhile, the program is killed, and the call is dropped.
 var retryTopicFault = &Fault{
-	Name: faultRetryTopic, Trouble: cell.TroubleStop, Needs: cell.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry", Untried: "a retry topic",
-	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(l *cell.Load) bool { return l.Reads() && writesToDependency(l) },
-	Gentle: always, Breaks: losses,
+	Name: faultRetryTopic, Class: cell.ClassStop, Needs: cell.NeedsWrite, Moment: "a failure {} sent a record to a retry topic, and its next call was held", Tried: "a slow retry", Untried: "a retry topic",
+	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(profile *cell.Profile) bool { return profile.Reads() && writesToDependency(profile) },
+	Lenient: always, Breaks: losses,
 	// A retry topic changes the order of the work, and with it fields such as a running total. With Compare, those are not judged.
 	Aim: baseline.Aim{Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding { return b.Reference.Compare(outputs) }},
 }
 
-func retryTopicCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
+func retryTopicCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	for _, failure := range []dependency.Action{dependency.Cut, dependency.Unavailable} {
-		all = append(all, l.AtCalls(cell.Before, faultRetryTopic, stage.Action(failure), func(c *cell.Calls, _ dependency.Point) bool {
+		all = append(all, profile.AtCalls(cell.Before, faultRetryTopic, stage.Action(failure), func(c *cell.Calls, _ dependency.Point) bool {
 			return c.Kind.Failure() == failure && c.Dependency != stage.RegistryVariable // a client asks the registry only once
 		})...)
 	}
@@ -40,7 +40,7 @@ func retryTopicCells(l *cell.Load) (all []cell.Trial, _ []cell.Untried) {
 // showsRetryTopic reports whether the failure with which a cell of this fault begins has sent a record to a retry topic.
 func showsRetryTopic(r *recording.Recording, b *baseline.Baseline) bool {
 	hasFailed := func(c cell.Calls) bool { return c.Dependency == r.Cell.API && string(c.Kind.Failure()) == r.Cell.Fault }
-	return r.Cell.Phase == cell.Before && slices.ContainsFunc(b.Load.Calls, hasFailed) && len(retryWrites(r.Acts, &r.Trace, r.Name, b)) > 0
+	return r.Cell.Phase == cell.Before && slices.ContainsFunc(b.Profile.Calls, hasFailed) && len(retryWrites(r.Acts, &r.Trace, r.Name, b)) > 0
 }
 
 // retryWrites returns the writes of input records after a failed call, to topics that the program reads and does not write without faults.
@@ -81,7 +81,7 @@ type heldRetry struct {
 func playRetryTopic(p *play.Player) {
 	s := p.Stage
 	p.Begin()
-	p.WarmUp(p.Base.Load.RecordOf(p.Trial.Point.Dependency))
+	p.WarmUp(p.Base.Profile.RecordOf(p.Trial.Point.Dependency))
 	r := &heldRetry{Player: p}
 	for range maxCallsAtOnce {
 		r.arm(p.Trial.Point.Call.Nth + 1)

@@ -20,16 +20,16 @@ const (
 
 // sideBySideFault lets two instances run, and nothing fails. They start together, so that their timers are due together.
 var sideBySideFault = &Fault{
-	Name: faultSideBySide, Trouble: cell.TroubleTwo, Moment: "two instances ran side by side", Tried: sideBySide,
-	Script: playSideBySide, Cause: causeOfTwoInstances, TwoInstances: true, Slow: true, Gentle: always, Breaks: damage,
-	Applies: func(l *cell.Load) bool { return l.Reads() && l.Instances != 1 },
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Name: faultSideBySide, Class: cell.ClassTwoInstances, Moment: "two instances ran side by side", Tried: sideBySide,
+	Script: playSideBySide, Cause: causeOfTwoInstances, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
+	Applies: func(profile *cell.Profile) bool { return profile.Reads() && profile.Instances != 1 },
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
-		case l.Instances == 0:
+		case profile.Instances == 0:
 			return nil, cell.NotTried(sideBySide, "", "--instances 2")
-		case l.Instances != 2:
+		case profile.Instances != 2:
 			return nil, nil
-		case l.FixedAddress:
+		case profile.FixedAddress:
 			return nil, cell.NotTried(sideBySide, play.OneAddress, "")
 		}
 		return cell.Scripted("start", cell.After, faultSideBySide), nil
@@ -41,7 +41,7 @@ const slowProduce = "delay 1s"
 
 func playSideBySide(p *play.Player) {
 	s := p.Stage
-	s.Arm(stage.Point{Phase: cell.Before, Requests: "produce" + p.Base.Load.ProduceTarget().Conditions}, slowProduce)
+	s.Arm(stage.Point{Phase: cell.Before, Requests: "produce" + p.Base.Profile.ProduceTarget().Conditions}, slowProduce)
 	p.StartBoth()
 	if p.Spec.Input.Len() > 0 {
 		awaitBoth(p)
@@ -51,7 +51,7 @@ func playSideBySide(p *play.Player) {
 	p.Note(trace.Disturbed, "both instances run")
 	s.Input.FeedRest()
 	step, v := p.AwaitFinish()
-	if !s.Twin.IsAlive() && !v.Current(stage.TwinNumber).Connected {
+	if !s.Second.IsAlive() && !v.Current(stage.SecondNumber).Connected {
 		p.AbandonSecond(v)
 	}
 	if step != pace.Done { // otherwise neither is stopped, because the other one might repeat its uncommitted work
@@ -63,22 +63,22 @@ func playSideBySide(p *play.Player) {
 
 // awaitBoth waits until both instances have their assignment. Otherwise it abandons the cell.
 func awaitBoth(p *play.Player) {
-	s, l := p.Stage, &p.Base.Load
+	s, profile := p.Stage, &p.Base.Profile
 	isIn := func(life *trace.Life) bool {
-		isAssigned, mayIdle := life.Assigned > 0 || l.Group == cell.NoGroup, l.Group != cell.NoGroup && l.Partitions < 2
+		isAssigned, mayIdle := life.Assigned > 0 || profile.Group == cell.NoGroup, profile.Group != cell.NoGroup && profile.Partitions < 2
 		return isAssigned && (len(life.Positions) > 0 || mayIdle)
 	}
 	areIn := func(v *stage.Snapshot) bool {
-		return isIn(v.Current(s.Target.Number)) && isIn(v.Current(stage.TwinNumber)) && v.Ready && !p.IsStarting
+		return isIn(v.Current(s.Target.Number)) && isIn(v.Current(stage.SecondNumber)) && v.Ready && !p.IsStarting
 	}
 	limit := p.Base.Pace.MoveTime(p.Spec.Timers)
 	v := p.AwaitFor(limit, func(v *stage.Snapshot) bool {
-		return areIn(v) && v.Idle >= p.Spec.Timers.Wave || !s.Target.IsAlive() || !s.Twin.IsAlive()
+		return areIn(v) && v.Idle >= p.Spec.Timers.Wave || !s.Target.IsAlive() || !s.Second.IsAlive()
 	})
 	switch {
 	case !s.Target.IsAlive():
 		p.Abandon("the first instance exits next to a second one" + p.HelpWithSecond())
-	case !areIn(v) || !s.Twin.IsAlive():
+	case !areIn(v) || !s.Second.IsAlive():
 		p.AbandonSecond(v)
 	}
 }

@@ -15,15 +15,15 @@ const faultSigterm = "sigterm"
 
 // sigtermFault stops the program just after it has fetched records, as a deployment does.
 var sigtermFault = &Fault{
-	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM", Trouble: cell.TroubleStop, Needs: cell.NeedsWrite,
-	Applies: func(l *cell.Load) bool { return l.Reads() || produces(l) },
-	Cells: func(l *cell.Load) ([]cell.Trial, []cell.Untried) {
+	Name: faultSigterm, Moment: "the program got SIGTERM while it worked", Tried: "SIGTERM", Class: cell.ClassStop, Needs: cell.NeedsWrite,
+	Applies: func(profile *cell.Profile) bool { return profile.Reads() || produces(profile) },
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
-		case !l.Has(cell.NeedsInput) && !l.Reads() && produces(l):
-			return nil, cell.NotTried("SIGTERM"+l.OfProcess(), noReader, "")
-		case !l.Has(cell.NeedsInput):
+		case !profile.Has(cell.NeedsInput) && !profile.Reads() && produces(profile):
+			return nil, cell.NotTried("SIGTERM"+profile.OfProcess(), noReader, "")
+		case !profile.Has(cell.NeedsInput):
 			return nil, nil
-		case l.Records == 0:
+		case profile.Records == 0:
 			return cell.Scripted("start", cell.After, faultSigterm), nil
 		}
 		return cell.Scripted("fetch", cell.After, faultSigterm), nil

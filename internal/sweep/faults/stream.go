@@ -20,15 +20,15 @@ func isAtStream(c cell.Cell) bool {
 }
 
 // streamCells returns a cell for each database whose log the process reads.
-func streamCells(l *cell.Load) (all []cell.Trial) {
+func streamCells(profile *cell.Profile) (all []cell.Trial) {
 	const cut = dependency.Cut
-	for _, c := range l.Calls {
+	for _, c := range profile.Calls {
 		for _, p := range c.Streams {
 			at := stage.Point{Dependency: c.Dependency, Phase: cell.After, Call: p}
 			switch {
-			case p.Instance != max(l.Share.Instance, stage.ReaderNumber):
-			case l.Request != nil:
-				all = append(all, l.Request.Trial(l.Request.Route+"."+streamPosition, cell.NewHit(cell.After, string(cut), stage.Action(cut), ""), at))
+			case p.Instance != max(profile.Process.Instance, stage.ReaderNumber):
+			case profile.Request != nil:
+				all = append(all, profile.Request.Trial(profile.Request.Route+"."+streamPosition, cell.NewHit(cell.After, string(cut), stage.Action(cut), ""), at))
 			default:
 				all = append(all, cell.Trial{Cell: cell.New(c.Dependency, cell.After, string(cut), streamPosition, ""), Point: at, Action: stage.Action(cut)})
 			}

@@ -12,18 +12,18 @@ import (
 )
 
 // Plan returns all trials of a service or an application, also those that run only on request, and what does not apply to it.
-func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
-	isAnswered := map[offer]bool{}
-	for _, part := range l.Parts() {
+func Plan(profile *cell.Profile) (all []cell.Trial, left []cell.Untried) {
+	isAnswered := map[processFault]bool{}
+	for _, part := range profile.Parts() {
 		for _, f := range table {
 			trials, untried := f.cells(part)
 			if len(trials)+len(untried) > 0 {
-				isAnswered[offer{f, part.Share.Process}] = true
+				isAnswered[processFault{f, part.Process.Name}] = true
 			}
 			for _, t := range trials {
-				t.Process = part.Share.Process
+				t.Process = part.Process.Name
 				if part.Request == nil && t.Point.Dependency != "" && !isAtStream(t.Cell) {
-					t.IsRedundant = isRedundant(l, l.CallsTo(t.Point.Dependency).Points, t)
+					t.IsRedundant = isRedundant(profile, profile.CallsTo(t.Point.Dependency).Points, t)
 				}
 				if part.Request == nil || thinOperation(part, &t) {
 					all = append(all, t)
@@ -34,25 +34,25 @@ func Plan(l *cell.Load) (all []cell.Trial, left []cell.Untried) {
 			}
 		}
 	}
-	for _, part := range l.Parts() {
+	for _, part := range profile.Parts() {
 		for _, t := range kindCells(part) {
-			t.Process = part.Share.Process
+			t.Process = part.Process.Name
 			all = append(all, t)
 		}
 	}
-	return all, slices.Concat(left, l.OperationsLeftOut(), leftForAll(l), omitted(l, isAnswered))
+	return all, slices.Concat(left, profile.OperationsLeftOut(), leftForAll(profile), omitted(profile, isAnswered))
 }
 
 const noReader = "it does not read the input"
 
 // leftForAll returns what no process has the needs for.
-func leftForAll(l *cell.Load) (left []cell.Untried) {
-	if l.Requests != nil {
-		return append(whyNotTwice(l), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults"})
+func leftForAll(profile *cell.Profile) (left []cell.Untried) {
+	if profile.Requests != nil {
+		return append(whyNotTwice(profile), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults"})
 	}
-	for _, s := range l.Shares[min(1, len(l.Shares)):] {
+	for _, s := range profile.Processes[min(1, len(profile.Processes)):] {
 		if len(s.Inputs) == 0 { // omitted has those of a consumer
-			left = append(left, cell.Untried{What: "a second instance of " + s.Process, Why: noReader})
+			left = append(left, cell.Untried{What: "a second instance of " + s.Name, Why: noReader})
 		}
 	}
 	return left
@@ -60,18 +60,18 @@ func leftForAll(l *cell.Load) (left []cell.Untried) {
 
 // PossibleServiceTrials returns the trials of all services that send everything several times.
 func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []cell.Trial) {
-	l := cell.Load{
+	profile := cell.Profile{
 		Workload: cell.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
 		Inputs: []string{"*"}, Group: cell.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2, Responses: dependencies,
 	}
 	for _, name := range dependencies {
-		l.Calls = append(l.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})
+		profile.Calls = append(profile.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})
 	}
-	shared, withoutInput := l, l
+	shared, withoutInput := profile, profile
 	shared.Acknowledges, withoutInput.Records = 3, 0
 	names := make(map[string]bool)
-	for _, l := range []*cell.Load{&l, &shared, &withoutInput} {
-		trials, _ := Plan(l)
+	for _, profile := range []*cell.Profile{&profile, &shared, &withoutInput} {
+		trials, _ := Plan(profile)
 		for _, t := range trials {
 			if !names[t.Name()] {
 				names[t.Name()], all = true, append(all, t)
@@ -83,28 +83,28 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 
 // PossibleRequestTrials returns the trials of a request that does everything.
 func PossibleRequestTrials(dependencies []string) []cell.Trial {
-	r := cell.RequestLoad{
+	r := cell.RequestProfile{
 		Label: "POST /", Route: "POST", HasKey: true, First: &stage.Point{Requests: "produce"},
-		Shares: []cell.Share{{Outputs: []string{"*"}, Produces: 1, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
+		Processes: []cell.ProcessProfile{{Outputs: []string{"*"}, Produces: 1, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
 	}
 	r.Overlaps = []cell.Overlap{{Fault: cell.SlowCommit, Label: r.Label}, {Fault: cell.LostUpdate, Label: r.Label}}
-	reader := cell.Share{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: cell.DynamicGroup, FirstWork: r.First, IsNew: true}
-	r.Shares, r.Openers = append(r.Shares, reader), map[int]*cell.RequestLoad{1: &r}
+	reader := cell.ProcessProfile{Instance: 1, Inputs: []string{"*"}, Commits: 1, Group: cell.DynamicGroup, FirstWork: r.First, IsNew: true}
+	r.Processes, r.Openers = append(r.Processes, reader), map[int]*cell.RequestProfile{1: &r}
 	for _, name := range dependencies {
 		r.Calls = append(r.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}, Streams: anyStream})
 	}
-	all, _ := Plan(&cell.Load{Workload: cell.Workload{Produces: 1, Brokers: 2}, Requests: []cell.RequestLoad{r}, Responses: dependencies})
+	all, _ := Plan(&cell.Profile{Workload: cell.Workload{Produces: 1, Brokers: 2}, Requests: []cell.RequestProfile{r}, Responses: dependencies})
 	return all
 }
 
 // MatchesKill reports whether a pattern matches a kill that covers a cell. In a service that is any kill at a request to the broker. In an
 // application it is one of the same process, at the same route.
-func MatchesKill(l *cell.Load, c cell.Cell, pattern string) bool {
-	if l.Requests == nil {
-		kills, _ := killCells(l)
+func MatchesKill(profile *cell.Profile, c cell.Cell, pattern string) bool {
+	if profile.Requests == nil {
+		kills, _ := killCells(profile)
 		return slices.ContainsFunc(kills, func(t cell.Trial) bool { return t.Rule != "" && t.Matches(pattern) })
 	}
-	all, _ := Plan(l)
+	all, _ := Plan(profile)
 	return slices.ContainsFunc(all, func(t cell.Trial) bool {
 		isBeside := t.Process == c.Process && (t.Route() == c.Route() || isBeforeFirstCommit(c) || c.Fault == FaultBacklog)
 		return t.Fault == cell.Kill && !isBeforeFirstCommit(t.Cell) && isBeside && t.Matches(pattern)
@@ -112,15 +112,15 @@ func MatchesKill(l *cell.Load, c cell.Cell, pattern string) bool {
 }
 
 // CallOf returns the statement or request at which a cell is, or "".
-func CallOf(l *cell.Load, c cell.Cell) string {
+func CallOf(profile *cell.Profile, c cell.Cell) string {
 	if c.Request != "" {
-		trials, _ := Plan(l)
+		trials, _ := Plan(profile)
 		return trials[slices.IndexFunc(trials, func(t cell.Trial) bool { return t.Name() == c.Name() })].CallText()
 	}
 	if isAtStream(c) {
-		return l.CallsTo(c.API).Streams[0].Text
+		return profile.CallsTo(c.API).Streams[0].Text
 	}
-	points, n := l.PointsOf(c)
+	points, n := profile.PointsOf(c)
 	if n == 0 {
 		return ""
 	}

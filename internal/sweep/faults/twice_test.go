@@ -8,13 +8,13 @@ import (
 )
 
 func TestWhyNotTwice(t *testing.T) {
-	l := &cell.Load{Requests: []cell.RequestLoad{{HasKey: true}, {}, {LikeKey: "order[nonce]"}, {LikeKey: "order[nonce]"}}}
+	profile := &cell.Profile{Requests: []cell.RequestProfile{{HasKey: true}, {}, {LikeKey: "order[nonce]"}, {LikeKey: "order[nonce]"}}}
 	const flag = "--requests-key 'order[nonce]', if that is its key"
-	if got := whyNotTwice(l); !slices.Equal(got, cell.NotTried(twiceAtOnce+", and a retry", noKey, flag+"; --retry tries a retry")) {
+	if got := whyNotTwice(profile); !slices.Equal(got, cell.NotTried(twiceAtOnce+", and a retry", noKey, flag+"; --retry tries a retry")) {
 		t.Errorf("got %q", got)
 	}
-	l.Retries = true
-	if got := whyNotTwice(l); !slices.Equal(got, cell.NotTried(twiceAtOnce, noKey, flag)) {
+	profile.Retries = true
+	if got := whyNotTwice(profile); !slices.Equal(got, cell.NotTried(twiceAtOnce, noKey, flag)) {
 		t.Errorf("with --retry: %q", got)
 	}
 }

@@ -10,15 +10,15 @@ import (
 )
 
 // shop has an API, and a worker that reads its topic and writes to a database.
-func shop() *cell.Load {
-	api := cell.Share{Process: "api", Instance: 1, Outputs: []string{"orders"}, Produces: 1}
-	worker := cell.Share{Process: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: cell.DynamicGroup, IsNew: true}
+func shop() *cell.Profile {
+	api := cell.ProcessProfile{Name: "api", Instance: 1, Outputs: []string{"orders"}, Produces: 1}
+	worker := cell.ProcessProfile{Name: "worker", Instance: 3, Inputs: []string{"orders"}, Commits: 1, Group: cell.DynamicGroup, IsNew: true}
 	write := dependency.Point{Text: "INSERT INTO ledger", Writes: true, Instance: 3}
-	r := cell.RequestLoad{Label: "POST /", Route: "POST", Shares: []cell.Share{api, worker}, Calls: []cell.Calls{{Dependency: "DB", Points: []dependency.Point{write}}}}
+	r := cell.RequestProfile{Label: "POST /", Route: "POST", Processes: []cell.ProcessProfile{api, worker}, Calls: []cell.Calls{{Dependency: "DB", Points: []dependency.Point{write}}}}
 	second := r
 	second.Index, second.Route, second.Consuming = 1, "PUT", []string{write.Text}
-	r.Openers = map[int]*cell.RequestLoad{3: &r}
-	return &cell.Load{Requests: []cell.RequestLoad{r, second}}
+	r.Openers = map[int]*cell.RequestProfile{3: &r}
+	return &cell.Profile{Requests: []cell.RequestProfile{r, second}}
 }
 
 func reasonFor(left []cell.Untried, what string) string {
@@ -36,7 +36,7 @@ func TestNewFaultIsNotForgotten(t *testing.T) {
 	if why := reasonFor(left, "a flood"); !strings.HasPrefix(why, "worker gets such faults only if it reads the input") {
 		t.Errorf("in an application, the reason is %q", why)
 	}
-	_, left = Plan(&cell.Load{Records: 3, Inputs: []string{"orders"}})
+	_, left = Plan(&cell.Profile{Records: 3, Inputs: []string{"orders"}})
 	if why := reasonFor(left, "a flood"); why != "the sweep has no such cell for the program" {
 		t.Errorf("in a service, the reason is %q", why)
 	}

@@ -65,43 +65,43 @@ func worstOf(kinds []verdict.Kind, v *verdict.Report) cell.Outcome {
 }
 
 // judgeEnded sets the outcome of a cell of a program that ends.
-func judgeEnded(c *Ruling, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
+func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
 	end, v := End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached}, r.Verdict
 	var problems []Problem
 	if b.Reference != nil {
-		problems = Explain(c, r, b, rules, b.Reference.Compare(r.Outputs), nil)
+		problems = Explain(decision, r, b, rules, b.Reference.Compare(r.Outputs), nil)
 	}
 	if end.failed() { // the user knows that records may be missing
 		problems = slices.DeleteFunc(problems, func(p Problem) bool { return p.Outcome != cell.Duplicated })
 	}
-	if c.Report = strings.TrimSuffix(v.String(), "\n"); b.Compares() {
+	if decision.Report = strings.TrimSuffix(v.String(), "\n"); b.Compares() {
 		v = &verdict.Report{State: verdict.ExactlyOnce}
 	}
-	p := Problem{Verdict: c.Report}
+	p := Problem{Verdict: decision.Report}
 	p.Outcome, p.Breaks = JudgeVerdict(r.Cell, end, v, b.Survey.Criteria.Expect)
 	p.Advice = adviceFor(p.Outcome, v, b)
 	switch isClean := p.Outcome == cell.ExactlyOnce || p.Outcome == cell.NotReached; {
 	case p.Outcome == cell.Hung: // the verdict would call the records missing that were in flight when the sweep ended the program
-		c.Report, p.Verdict, p.Text = "", "", "the sweep ended the program, so the records that it had not written yet are not judged"
+		decision.Report, p.Verdict, p.Text = "", "", "the sweep ended the program, so the records that it had not written yet are not judged"
 		if r.Failing != nil {
 			atError := hungAtError(r)
 			p.Text, p.Cause, p.Key, p.Advice = atError.Text+"; "+p.Text, atError.Cause, atError.Key, ""
 		}
-		c.Problems = append(problems, p)
+		decision.Problems = append(problems, p)
 	case !isClean && b.Compares():
 		p.Verdict, p.Text = "", fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
-		c.Problems = append(problems, p)
+		decision.Problems = append(problems, p)
 	case !isClean:
-		c.Problems = []Problem{p}
+		decision.Problems = []Problem{p}
 		for _, named := range problems {
-			c.Problems[0].Verdict += fmt.Sprintf("\n%s  %s", named.Outcome, named.Text)
+			decision.Problems[0].Verdict += fmt.Sprintf("\n%s  %s", named.Outcome, named.Text)
 		}
 	default:
-		c.Problems = problems
+		decision.Problems = problems
 	}
-	c.Outcome, c.Compared = p.Outcome, len(problems) > 0 && (b.Compares() || p.Outcome == cell.ExactlyOnce)
+	decision.Outcome, decision.Compared = p.Outcome, len(problems) > 0 && (b.Compares() || p.Outcome == cell.ExactlyOnce)
 	if p.Outcome == cell.NotReached {
-		c.Report = strings.Join(append([]string{c.Report}, r.Unfired...), "\n")
+		decision.Report = strings.Join(append([]string{decision.Report}, r.Unfired...), "\n")
 	}
 }
 

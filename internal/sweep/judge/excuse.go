@@ -12,11 +12,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file has the ruling that services and applications share. A unit is a record or a request. An excuse explains one difference by
+// This file has the rules that services and applications share. A unit is a record or a request. An excuse explains one difference by
 // evidence about its unit, and each excuse is printed.
 
-// An exhibit is a difference with what the run shows about its unit.
-type exhibit struct {
+// An evidence is a difference with what the run shows about its unit.
+type evidence struct {
 	compare.Difference
 	mayRepeat   bool    // the user allows duplicates in the sink
 	couldRepeat bool    // the run may have written the unit to the sink again
@@ -26,18 +26,18 @@ type exhibit struct {
 
 // An excuse is why a difference does not break its cell.
 type excuse struct {
-	outcome cell.Outcome // "" if the difference is only a note
-	sink    string       // that has the evidence, or ""
-	why     string       // a clause
-	advice  string
-	flag    string // that names a status
-	isTrace bool   // the evidence is a write that may be only a log, see spoilTraces
+	outcome         cell.Outcome // "" if the difference is only a note
+	sink            string       // that has the evidence, or ""
+	why             string       // a clause
+	advice          string
+	flag            string // that names a status
+	mayBeOnlyLogged bool   // the evidence is a write that may be only a log, see failFailureRecords
 }
 
 var allowedRepeat = &excuse{outcome: cell.Duplicated, why: "duplicates are allowed, and repeated work explains it"}
 
 // excuse returns nil if the difference breaks a promise. Only the user's flag excuses a duplicate.
-func (x *exhibit) excuse() *excuse {
+func (x *evidence) excuse() *excuse {
 	switch {
 	case x.Kind == compare.Duplicated && x.mayRepeat:
 		return allowedRepeat
@@ -49,7 +49,7 @@ func (x *exhibit) excuse() *excuse {
 	return cmp.Or(x.asBookkeeping(), x.undone, x.asRepeat(), x.asChance())
 }
 
-func (x *exhibit) asBookkeeping() *excuse {
+func (x *evidence) asBookkeeping() *excuse {
 	switch {
 	case x.Role == compare.Bookkeeping:
 		return &excuse{why: "it may be a counter, an offset, a duration or an error"}
@@ -62,7 +62,7 @@ func (x *exhibit) asBookkeeping() *excuse {
 }
 
 // asRepeat explains a wrong value by a duplicate that the user allows.
-func (x *exhibit) asRepeat() *excuse {
+func (x *evidence) asRepeat() *excuse {
 	switch {
 	case !x.mayRepeat || !x.couldRepeat || x.Means == compare.Lost:
 		return nil
@@ -77,7 +77,7 @@ func (x *exhibit) asRepeat() *excuse {
 	}
 }
 
-func (x *exhibit) asChance() *excuse {
+func (x *evidence) asChance() *excuse {
 	why, ok := map[compare.Role]string{
 		compare.Loose: "nothing shows that the input alone decides that field",
 		compare.Echo:  "that is a new field with a value that the row has already, as if an entry were added twice",
@@ -88,7 +88,7 @@ func (x *exhibit) asChance() *excuse {
 	return &excuse{outcome: cell.Undecided, why: why, advice: "check that value; if it may differ after a fault, use " + x.ignoreFlag()}
 }
 
-func (x *exhibit) ignoreFlag() string { return phrase.IgnoreFlag(compare.FieldName(x.Sink, x.Field)) }
+func (x *evidence) ignoreFlag() string { return phrase.IgnoreFlag(compare.FieldName(x.Sink, x.Field)) }
 
 // heldIn returns the excuse for a unit that a sink outside the usual flow has, or nil.
 func heldIn(h compare.Holder) *excuse {
@@ -97,7 +97,7 @@ func heldIn(h compare.Holder) *excuse {
 	}
 	place, name := phrase.PlaceName(h.Sink), phrase.UserName(h.Sink)
 	e := &excuse{
-		outcome: cell.Undecided, sink: h.Sink, isTrace: true,
+		outcome: cell.Undecided, sink: h.Sink, mayBeOnlyLogged: true,
 		advice: fmt.Sprintf("if the program gives work up in that way, use --given-up %s; if that is only a log, use %s", text.ShellWord(name), phrase.IgnoreFlag(name)),
 	}
 	switch h.Has {

@@ -17,15 +17,15 @@ import (
 
 // This file gathers the evidence for the differences of a program whose units are records.
 
-// A ruled is the differences of one kind in one sink that have the same excuse.
-type ruled struct {
+// A differenceGroup has the differences of one kind in one sink that have the same excuse.
+type differenceGroup struct {
 	compare.Finding
 	excuse *excuse // nil if they break a promise
 	flag   string  // that would excuse one of them, or ""
 }
 
-// ruleOn rules on each difference of some findings, and on some wrong fields. run has the acts of the recording, and may be nil.
-func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []ruled, notes []baseline.Note) {
+// groupByExcuse looks for an excuse for each difference of some findings, and for some wrong fields. run has the acts of the recording, and may be nil.
+func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []differenceGroup, notes []baseline.Note) {
 	var differences []compare.Difference
 	for i := range findings {
 		differences = append(differences, findings[i].Differences()...)
@@ -36,7 +36,7 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault 
 		maps.DeleteFunc(statuses, func(_ int, s status) bool { return s.outcome == cell.Undecided && b.IsPolled(s.sink) })
 	}
 	for n, d := range differences {
-		x := exhibit{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
+		x := evidence{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
 		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d, fault.MayGiveUp), heldIn(d.Holder))
 		x.couldRepeat = x.mayRepeat && d.Kind == compare.WrongValue && (n >= cause.MaxSuspects || couldRepeat(r, run, b, d))
 		e := x.excuse()
@@ -49,9 +49,9 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault 
 		if e != nil && e.outcome == "" {
 			continue
 		}
-		i := slices.IndexFunc(all, func(g ruled) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
+		i := slices.IndexFunc(all, func(g differenceGroup) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
 		if i < 0 {
-			i, all = len(all), append(all, ruled{excuse: e})
+			i, all = len(all), append(all, differenceGroup{excuse: e})
 			notes = append(notes, e.undoneNotes("a record", d.Sink)...)
 		}
 		all[i].Add(d)
@@ -64,8 +64,8 @@ func ruleOn(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault 
 
 // asRetried explains a record that has passed through a topic of the program only after an error, as through a retry topic. No output may be missing.
 func asRetried(r *recording.Recording, b *baseline.Baseline, d compare.Difference, findings []compare.Finding) *excuse {
-	isPassage := d.Kind == compare.Unexpected && baseline.IsNamed(d.Subject) && slices.Contains(b.Passages, d.Sink)
-	if !isPassage || !r.GotError() || compare.Has(findings, compare.Lost) {
+	isTransit := d.Kind == compare.Unexpected && baseline.IsNamed(d.Subject) && slices.Contains(b.TransitTopics, d.Sink)
+	if !isTransit || !r.GotError() || compare.Has(findings, compare.Lost) {
 		return nil
 	}
 	return &excuse{why: "the program reads that topic itself, as a retry topic, and no output is missing"}

@@ -17,7 +17,7 @@ import (
 func TestNoFateExcusesADuplicate(t *testing.T) {
 	givenUp := &excuse{outcome: cell.GivenUp}
 	for kind, want := range map[compare.Kind]*excuse{compare.Lost: givenUp, compare.WrongValue: givenUp, compare.Duplicated: nil, compare.Reordered: nil} {
-		x := exhibit{Difference: compare.Difference{Kind: kind}, undone: givenUp}
+		x := evidence{Difference: compare.Difference{Kind: kind}, undone: givenUp}
 		if got := x.excuse(); got != want {
 			t.Errorf("%s: got %+v, want %+v", kind, got, want)
 		}

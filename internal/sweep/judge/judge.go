@@ -17,59 +17,59 @@ import (
 )
 
 // judgeError judges a run in which the sweep itself has failed.
-func judgeError(c *Ruling, r *recording.Recording, isGentle bool) {
+func judgeError(decision *Decision, r *recording.Recording, isLenient bool) {
 	switch {
-	case !isGentle:
-		c.Problems = []Problem{{Outcome: cell.CouldNotRun, Breaks: true, Text: r.Error}}
+	case !isLenient:
+		decision.Problems = []Problem{{Outcome: cell.CouldNotRun, Breaks: true, Text: r.Error}}
 	case r.Reached:
-		c.Problems = []Problem{{
+		decision.Problems = []Problem{{
 			Outcome: cell.Undecided, Text: "the fault has happened, but the run could not be finished: " + r.Error,
 			Advice: "let the commands of the sweep work after this fault, too: --effects may have to wait for a lock",
 		}}
 	default:
-		c.Outcome, c.Note = cell.NotReached, "could not be set up: "+r.Error
+		decision.Outcome, decision.Note = cell.NotReached, "could not be set up: "+r.Error
 	}
 }
 
-func judgeService(c *Ruling, r *recording.Recording, b *baseline.Baseline, f *Rules) {
-	if c.Compared = true; !r.Reached || r.Ending == recording.Abandoned {
-		c.Outcome = cell.NotReached
+func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseline, f *Rules) {
+	if decision.Compared = true; !r.Reached || r.Ending == recording.Abandoned {
+		decision.Outcome = cell.NotReached
 	}
 	if r.Ending == recording.Abandoned {
-		c.Note = r.Detail
+		decision.Note = r.Detail
 		return
 	}
 	if f.Judge != nil {
-		c.Problems = f.Judge(r, b)
+		decision.Problems = f.Judge(r, b)
 		return
 	}
-	var v sorting
+	var v classified
 	if r.Outputs != nil {
-		m := baseline.NewShortfall(baseline.StandingOf(r), b, f.Aim)
-		v = rule(m, r, f)
+		m := baseline.NewShortfall(baseline.ProgressOf(r), b, f.Aim)
+		v = classify(m, r, f)
 		if r.Ending == recording.Completed && !v.isBehind && !f.EndsAtCommit && (f.Compare != nil || len(b.Tail) > 0) {
-			c.Notes = append(c.Notes, unjudgedNotes(r, b, m.Findings)...)
+			decision.Notes = append(decision.Notes, unjudgedNotes(r, b, m.Findings)...)
 		}
-		c.Notes = slices.Concat(c.Notes, baseline.NewSinkNotes(b.Reference.NewSinks(r.Outputs), v.findings), lateMoveNotes(r, v.findings))
+		decision.Notes = slices.Concat(decision.Notes, baseline.NewSinkNotes(b.Reference.NewSinks(r.Outputs), v.findings), lateMoveNotes(r, v.findings))
 	}
 	var fields []compare.Difference
 	if r.Outputs != nil && r.Ending == recording.Completed && f.Compare == nil {
 		fields = b.Reference.CompareFields(r.Outputs)
 	}
-	c.Problems = slices.Concat(Explain(c, r, b, f, v.findings, fields), v.doubts, problemsOfEnding(c, r, b, f, &v))
+	decision.Problems = slices.Concat(Explain(decision, r, b, f, v.findings, fields), v.doubts, problemsOfEnding(decision, r, b, f, &v))
 	if r.Waited > b.Spec.Timers.Lost {
-		c.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
+		decision.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
 			"--abort-transactions ends it at once", r.Waited.Round(time.Second))
 	}
 }
 
-// A sorting is the differences of a run, by whether they hold.
-type sorting struct {
+// A classified has the differences of a run, sorted by whether they count.
+type classified struct {
 	findings []compare.Finding // that hold
 	doubts   []Problem         // that are undecided
 	lacks    bool              // some record is missing
 	isBehind bool              // some record is missing that the program has still to handle
-	waitsIn  string            // a passage that has records of a program that is blocked, or ""
+	waitsIn  string            // a transit sink that has records of a program that is blocked, or ""
 }
 
 // A doubt is why a missing record is not called lost, and what would decide it.
@@ -77,8 +77,8 @@ type doubt struct{ Why, Advice string }
 
 var SilentGroup = doubt{"but a group that reads it never commits, so it may still be waiting", "let each group commit its offsets"}
 
-// rule decides which differences hold. A duplicate and a proven loss do, however the run has ended.
-func rule(m *baseline.Shortfall, r *recording.Recording, fault *Rules) (v sorting) {
+// classify decides which differences hold. A duplicate and a proven loss do, however the run has ended.
+func classify(m *baseline.Shortfall, r *recording.Recording, fault *Rules) (v classified) {
 	for _, f := range m.Findings {
 		if !m.MayHeal(f) {
 			if r.Ending == recording.Completed || f.Kind == compare.Duplicated {
@@ -124,9 +124,9 @@ func doubtAbout(m *baseline.Shortfall, fate baseline.Fate, f compare.Finding, r 
 	switch leased := stillLeased(r); {
 	case fate >= baseline.Stored && leased != nil:
 		return &doubt{"but " + leased.why, leased.advice}
-	case fate == baseline.InPassage && f.Kind == compare.Waiting:
+	case fate == baseline.InTransit && f.Kind == compare.Waiting:
 		return waitsIn(f.Holder.Sink)
-	case fate == baseline.InPassage:
+	case fate == baseline.InTransit:
 		return waitsIn(m.BehindIn)
 	case fate == baseline.InBatch && r.Ending == recording.Completed:
 		return &doubt{"and not committed, also after a restart", "if the program writes only full batches, let it write the rest after some time"}
@@ -158,7 +158,7 @@ func undecided(b *baseline.Baseline, f *compare.Finding, d doubt) Problem {
 }
 
 // problemsOfEnding returns what is wrong with how a run has ended.
-func problemsOfEnding(c *Ruling, r *recording.Recording, b *baseline.Baseline, f *Rules, v *sorting) []Problem {
+func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Baseline, f *Rules, v *classified) []Problem {
 	switch {
 	case f.Goal == pace.PastBadRecord && (r.Ending == recording.Stuck || v.isBehind):
 		text := cell.BadRecords[r.Cell.Fault] + " blocks its partition"
@@ -168,7 +168,7 @@ func problemsOfEnding(c *Ruling, r *recording.Recording, b *baseline.Baseline, f
 		if v.waitsIn != "" {
 			text += "; meanwhile records wait in " + phrase.SinkName(v.waitsIn)
 		}
-		c.Notes = append(c.Notes, baseline.Note{Name: baseline.NoteBlocked, Text: text})
+		decision.Notes = append(decision.Notes, baseline.Note{Name: baseline.NoteBlocked, Text: text})
 		return []Problem{{Outcome: cell.Blocked, Text: text}}
 	case r.Ending == recording.Crashing:
 		return []Problem{{
@@ -216,14 +216,14 @@ func namesOf(f *compare.Finding) (names []string) {
 	return names
 }
 
-// Explain rules on the findings of the comparison and on some wrong fields. It returns their problems, and marks their causes in the timeline.
-func Explain(c *Ruling, r *recording.Recording, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []Problem) {
+// Explain judges the findings of the comparison and some wrong fields. It returns their problems, and marks their causes in the timeline.
+func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []Problem) {
 	if len(findings)+len(fields) == 0 {
 		return nil
 	}
 	run := story.NewRun(r.Acts, &r.Trace)
-	groups, notes := ruleOn(r, run, b, fault, findings, fields)
-	c.Notes, c.Strays = append(c.Notes, notes...), b.Reference.NewSinks(r.Outputs)
+	groups, notes := groupByExcuse(r, run, b, fault, findings, fields)
+	decision.Notes, decision.SideSinks = append(decision.Notes, notes...), b.Reference.NewSinks(r.Outputs)
 	for _, g := range groups {
 		if g.Kind == compare.Waiting {
 			all = append(all, undecided(b, &g.Finding, *waitsIn(g.Holder.Sink)))
@@ -232,7 +232,7 @@ func Explain(c *Ruling, r *recording.Recording, b *baseline.Baseline, fault *Rul
 		e := cause.NewEvidence(r, run, b, &g.Finding)
 		why := e.Find(fault.Cause, fault.Moment)
 		if why.Note != nil {
-			c.Notes = text.AppendNew(c.Notes, *why.Note)
+			decision.Notes = text.AppendNew(decision.Notes, *why.Note)
 			g.excuse = allowedRepeat
 		}
 		if g.excuse != nil && g.excuse != allowedRepeat && g.Kind != compare.Moved {
@@ -245,7 +245,7 @@ func Explain(c *Ruling, r *recording.Recording, b *baseline.Baseline, fault *Rul
 			p.Because = phrase.JoinClauses(p.Because, "if the status in its other output gives the record up, use "+g.flag)
 		}
 		if why.Mark != "" {
-			cause.MarkCommit(c.Events, e.Commit, why.Mark)
+			cause.MarkCommit(decision.Events, e.Commit, why.Mark)
 		}
 		all = append(all, p)
 	}
@@ -278,7 +278,7 @@ func excusedProblem(e *cause.Evidence, why *excuse) Problem {
 		what = e.CauseOfDifference().Text
 	}
 	return Problem{
-		Outcome: why.outcome, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, IsTrace: why.isTrace,
+		Outcome: why.outcome, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, MayBeOnlyLogged: why.mayBeOnlyLogged,
 		Text: cause.ProblemText(e, what) + ", but " + why.why,
 	}
 }
@@ -326,8 +326,8 @@ func stuckAtGap(r *recording.Recording) Problem {
 	return p
 }
 
-// soften keeps the problems of a gentle cell from breaking it, unless they are among Breaks. A bad record may add to a count.
-func (f *Rules) soften(problems []Problem) {
+// applyLeniency keeps the problems of a lenient cell from breaking it, unless they are among Breaks. A bad record may add to a count.
+func (f *Rules) applyLeniency(problems []Problem) {
 	for i, p := range problems {
 		if f.Breaks != nil && !slices.Contains(f.Breaks, p.Outcome) || f.Goal == pace.PastBadRecord && p.Direction == phrase.Direction(true) {
 			problems[i].Breaks = false

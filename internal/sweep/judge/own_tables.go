@@ -92,7 +92,7 @@ func deletesFrom(r *recording.Recording, b *baseline.Baseline, sink string) bool
 	hasDeleted := func(a trace.Act) bool {
 		return a.Applied && (a.Rows == nil || *a.Rows > 0) && len(a.Inputs) == 0 && isDelete(a.WholeText())
 	}
-	for _, c := range b.Load.Calls {
+	for _, c := range b.Profile.Calls {
 		for _, poll := range c.Idle {
 			if isDelete(poll.WholeText()) {
 				return true
@@ -103,19 +103,19 @@ func deletesFrom(r *recording.Recording, b *baseline.Baseline, sink string) bool
 }
 
 // asDeleted explains a missing row of an application that was stored, if its request is whole in all other outputs.
-func (q *inquiry) asDeleted(d state.Difference) *excuse {
+func (diff *stateDiff) asDeleted(d state.Difference) *excuse {
 	isOther := func(other state.Difference) bool {
-		return (other.Sink != d.Sink || other.Kind != compare.Lost) && !q.Tolerates(other)
+		return (other.Sink != d.Sink || other.Kind != compare.Lost) && !diff.Tolerates(other)
 	}
-	owners := q.ownersOf(d)
-	hasOtherOutput := !slices.ContainsFunc(owners, func(request int) bool { return len(q.Effects[request]) < 2 })
-	if d.Kind != compare.Lost || !phrase.IsTable(d.Sink) || !hasOtherOutput || slices.ContainsFunc(q.Differences, isOther) {
+	owners := diff.ownersOf(d)
+	hasOtherOutput := !slices.ContainsFunc(owners, func(request int) bool { return len(diff.Effects[request]) < 2 })
+	if d.Kind != compare.Lost || !phrase.IsTable(d.Sink) || !hasOtherOutput || slices.ContainsFunc(diff.Differences, isOther) {
 		return nil
 	}
-	if !deletesFrom(q.rec, q.base, d.Sink) || !hasOnlyMarks(q.Lens.Sinks(), d.Sink) {
+	if !deletesFrom(diff.rec, diff.base, d.Sink) || !hasOnlyMarks(diff.Lens.Sinks(), d.Sink) {
 		return nil
 	}
-	if w := q.writesOf(owners, d.Sink); !w.areKnown || w.fewer {
+	if w := diff.writesOf(owners, d.Sink); !w.areKnown || w.fewer {
 		return nil
 	}
 	return asOwnTable(d.Sink, deletesRows)

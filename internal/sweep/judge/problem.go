@@ -38,11 +38,11 @@ type Problem struct {
 	Known       bool `json:"known,omitempty"`
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 
-	Key     string      `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
-	Reach   cause.Reach `json:"-"`
-	IsTrace bool        `json:"-"` // see spoilTraces
-	Record  int         `json:"-"` // 1 + the input record that it is about; 0 if none is known
-	Handler Handler     `json:"-"`
+	Key             string      `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
+	Reach           cause.Reach `json:"-"`
+	MayBeOnlyLogged bool        `json:"-"` // see failFailureRecords
+	Record          int         `json:"-"` // 1 + the input record that it is about; 0 if none is known
+	Handler         Handler     `json:"-"`
 }
 
 // A Handler says in which part of the program a problem is. Each field is 1 + the index of a kind, or 0 if that is not known.

@@ -18,8 +18,8 @@ import (
 
 // This file judges the cell of an application. It has no clock and no I/O.
 
-// A hearing has what is known about the state in which a cell has ended.
-type hearing struct {
+// An endState has what is known about the state in which a cell has ended.
+type endState struct {
 	*baseline.Application
 	rec       *recording.Recording
 	base      *baseline.Baseline
@@ -29,182 +29,184 @@ type hearing struct {
 	hit       int                  // the request that the fault is at
 	got       state.View
 	restarted state.View // see RequestRun.Restarted; may be nil
-	best      plea
+	best      assessment
 }
 
-func judgeRequests(c *Ruling, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
-	c.Compared = true
+func judgeRequests(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
+	decision.Compared = true
 	if r.Ending == recording.Abandoned {
-		c.Outcome, c.Note = cell.NotReached, r.Detail
+		decision.Outcome, decision.Note = cell.NotReached, r.Detail
 		return
 	}
 	if r.Ending != recording.Completed {
-		c.Problems = problemsOfEnding(c, r, b, rules, &sorting{})
+		decision.Problems = problemsOfEnding(decision, r, b, rules, &classified{})
 		return
 	}
 	a := b.App
-	h := &hearing{Application: a, rec: r, base: b, rules: rules, faulty: story.NewRun(r.Acts, &r.Trace), got: a.Lens.View(r.Outputs)}
-	h.allowed = a.Known(r.Requests.Exchanges)
-	h.hit = slices.IndexFunc(a.Requests, func(request httpfile.Request) bool { return request.String() == r.Cell.Request })
+	end := &endState{Application: a, rec: r, base: b, rules: rules, faulty: story.NewRun(r.Acts, &r.Trace), got: a.Lens.View(r.Outputs)}
+	end.allowed = a.Known(r.Requests.Exchanges)
+	end.hit = slices.IndexFunc(a.Requests, func(request httpfile.Request) bool { return request.String() == r.Cell.Request })
 	if r.Requests.Restarted != nil {
-		h.restarted = a.Lens.View(r.Requests.Restarted)
+		end.restarted = a.Lens.View(r.Requests.Restarted)
 	}
-	if len(h.allowed) == 0 {
-		c.Problems = []Problem{h.excusedProblem(excused{excuse: untriedStates, request: h.hit})}
+	if len(end.allowed) == 0 {
+		decision.Problems = []Problem{end.excusedProblem(excused{excuse: untriedStates, request: end.hit})}
 		return
 	}
-	h.best = h.bestPlea(h.allowed)
-	c.Problems, c.Strays = h.problems(), (&inquiry{hearing: h, Match: h.best.Match}).strays(nil)
-	c.Notes = slices.Concat(c.Notes, h.notes(), a.ResponseNotes(r.Requests.Exchanges))
+	end.best = end.bestAssessment(end.allowed)
+	decision.Problems, decision.SideSinks = end.problems(), (&stateDiff{endState: end, Match: end.best.Match}).sideSinks(nil)
+	decision.Notes = slices.Concat(decision.Notes, end.notes(), a.ResponseNotes(r.Requests.Exchanges))
 }
 
-// bestPlea returns the ruling for the state that leaves least unexplained.
-func (h *hearing) bestPlea(all []*baseline.Expected) plea {
-	if m := h.closestOf(all, h.got); m.IsRight() {
-		return h.plead(m.Expected)
+// bestAssessment returns the assessment against the expected state that leaves least unexplained.
+func (end *endState) bestAssessment(all []*baseline.Expected) assessment {
+	if m := end.closestOf(all, end.got); m.IsRight() {
+		return end.assess(m.Expected)
 	}
-	var pleas []plea
+	var assessments []assessment
 	for _, e := range all {
-		pleas = append(pleas, h.plead(e))
+		assessments = append(assessments, end.assess(e))
 	}
-	if pleas == nil {
-		return plea{}
+	if assessments == nil {
+		return assessment{}
 	}
-	held := func(p plea) (rows int) {
-		for _, d := range state.Merge(p.held) {
+	breakingRows := func(p assessment) (rows int) {
+		for _, d := range state.Merge(p.breaking) {
 			rows += d.Rows
 		}
 		return rows
 	}
-	undecided := func(p plea) int {
+	undecided := func(p assessment) int {
 		return len(slices.DeleteFunc(slices.Clone(p.excused), func(g excused) bool { return g.outcome != cell.Undecided }))
 	}
-	return slices.MinFunc(pleas, func(a, b plea) int { return cmp.Or(held(a)-held(b), undecided(a)-undecided(b), a.Wrong-b.Wrong) })
+	return slices.MinFunc(assessments, func(a, b assessment) int {
+		return cmp.Or(breakingRows(a)-breakingRows(b), undecided(a)-undecided(b), a.Wrong-b.Wrong)
+	})
 }
 
-func (h *hearing) closestOf(all []*baseline.Expected, got state.View) baseline.Match {
-	return h.Closest(all, len(h.Requests)-1, got)
+func (end *endState) closestOf(all []*baseline.Expected, got state.View) baseline.Match {
+	return end.Closest(all, len(end.Requests)-1, got)
 }
 
 // wrong returns the differences of some kinds that break a promise, one for each kind and sink.
-func (h *hearing) wrong(p plea, kinds ...compare.Kind) []state.Difference {
-	return state.Merge(slices.DeleteFunc(slices.Clone(p.held), func(d state.Difference) bool { return !slices.Contains(kinds, d.Kind) }))
+func (end *endState) wrong(a assessment, kinds ...compare.Kind) []state.Difference {
+	return state.Merge(slices.DeleteFunc(slices.Clone(a.breaking), func(d state.Difference) bool { return !slices.Contains(kinds, d.Kind) }))
 }
 
-func (h *hearing) problems() []Problem {
-	all := h.broken()
-	for _, g := range h.best.excused {
+func (end *endState) problems() []Problem {
+	all := end.broken()
+	for _, g := range end.best.excused {
 		switch merged := state.Merge(g.differences); {
-		case g.outcome == "", g.outcome == cell.Undecided && h.second() > 0 && len(h.best.held) > 0: // the finding explains it
+		case g.outcome == "", g.outcome == cell.Undecided && end.second() > 0 && len(end.best.breaking) > 0: // the finding explains it
 		case g.excuse == allowedRepeat:
-			p := h.duplicated(merged)
+			p := end.duplicated(merged)
 			if merged[0].Kind == compare.WrongValue {
-				p = h.wrongValue(merged)
+				p = end.wrongValue(merged)
 			}
 			p.Breaks = false
 			all = append(all, p)
 		default:
-			all = append(all, h.excusedProblem(g))
+			all = append(all, end.excusedProblem(g))
 		}
 	}
 	return all
 }
 
 // broken returns the problems that break the cell.
-func (h *hearing) broken() (all []Problem) {
-	if len(h.best.held) == 0 {
+func (end *endState) broken() (all []Problem) {
+	if len(end.best.breaking) == 0 {
 		return nil
 	}
-	if p := h.halfDone(); p != nil {
+	if p := end.halfDone(); p != nil {
 		return []Problem{*p}
 	}
-	if h.second() > 0 {
-		return []Problem{h.overlapProblem()}
+	if end.second() > 0 {
+		return []Problem{end.overlapProblem()}
 	}
-	if lost := h.wrong(h.best, compare.Lost); len(lost) > 0 {
-		all = append(all, h.lost(lost))
+	if lost := end.wrong(end.best, compare.Lost); len(lost) > 0 {
+		all = append(all, end.lost(lost))
 	}
-	if again := h.wrong(h.best, compare.Duplicated, state.Repeated); len(again) > 0 {
-		all = append(all, h.duplicated(again))
+	if again := end.wrong(end.best, compare.Duplicated, state.Repeated); len(again) > 0 {
+		all = append(all, end.duplicated(again))
 	}
-	if strange := h.wrong(h.best, compare.Unexpected); len(strange) > 0 && all == nil {
-		all = append(all, h.unexpected(strange))
+	if unexpected := end.wrong(end.best, compare.Unexpected); len(unexpected) > 0 && all == nil {
+		all = append(all, end.unexpected(unexpected))
 	}
 	if all == nil { // otherwise a wrong value follows from those
-		all = append(all, h.wrongValue(h.wrong(h.best, compare.WrongValue)))
+		all = append(all, end.wrongValue(end.wrong(end.best, compare.WrongValue)))
 	}
 	return all
 }
 
 // excusedProblem says what differs for a request, and why that breaks nothing.
-func (h *hearing) excusedProblem(g excused) Problem {
+func (end *endState) excusedProblem(g excused) Problem {
 	p := Problem{
-		Outcome: g.outcome, Breaks: g.outcome == cell.Stalled && h.base.Survey.Criteria.Strict, Sink: phrase.UserName(g.sink), Advice: g.advice, IsTrace: g.isTrace,
-		Text: h.subject(g.request) + ", and " + g.why, Key: string(g.outcome) + g.advice,
+		Outcome: g.outcome, Breaks: g.outcome == cell.Stalled && end.base.Survey.Criteria.Strict, Sink: phrase.UserName(g.sink), Advice: g.advice, MayBeOnlyLogged: g.mayBeOnlyLogged,
+		Text: end.subject(g.request) + ", and " + g.why, Key: string(g.outcome) + g.advice,
 	}
 	if len(g.differences) > 0 {
-		p.Text += ": " + h.differenceText(g.request, state.Merge(g.differences))
+		p.Text += ": " + end.differenceText(g.request, state.Merge(g.differences))
 	}
-	if h.second() == 0 {
+	if end.second() == 0 {
 		return p
 	}
 	if g.outcome == cell.Stalled { // no error has come
-		p.Advice = h.cureForOverlap(h.sorted(g.request, state.Merge(g.differences))[0]).Advice
+		p.Advice = end.cureForOverlap(end.sorted(g.request, state.Merge(g.differences))[0]).Advice
 	}
-	return h.withSecond(p)
+	return end.withSecond(p)
 }
 
 // halfDone returns the problem of a request without a good response that has some of its effects and lacks others, or nil.
-func (h *hearing) halfDone() *Problem {
-	all := h.allowed
-	_, failed := h.Choices(h.rec.Requests.Exchanges)
+func (end *endState) halfDone() *Problem {
+	all := end.allowed
+	_, failed := end.Choices(end.rec.Requests.Exchanges)
 	for _, i := range failed {
-		with := h.bestPlea(slices.DeleteFunc(slices.Clone(all), func(e *baseline.Expected) bool { return e.Statuses[i] == 0 }))
-		without := h.bestPlea(slices.DeleteFunc(slices.Clone(all), func(e *baseline.Expected) bool { return e.Statuses[i] != 0 }))
-		lacks := slices.DeleteFunc(h.wrong(with, compare.Lost, compare.WrongValue), func(d state.Difference) bool { return !slices.Contains(h.Effects[i], d.Sink) })
-		has := h.wrong(without, compare.Unexpected, compare.Duplicated, compare.WrongValue)
+		with := end.bestAssessment(slices.DeleteFunc(slices.Clone(all), func(e *baseline.Expected) bool { return e.Statuses[i] == 0 }))
+		without := end.bestAssessment(slices.DeleteFunc(slices.Clone(all), func(e *baseline.Expected) bool { return e.Statuses[i] != 0 }))
+		lacks := slices.DeleteFunc(end.wrong(with, compare.Lost, compare.WrongValue), func(d state.Difference) bool { return !slices.Contains(end.Effects[i], d.Sink) })
+		has := end.wrong(without, compare.Unexpected, compare.Duplicated, compare.WrongValue)
 		has = slices.DeleteFunc(has, func(d state.Difference) bool { return d.Kind == compare.WrongValue && !d.IsRightIn(with.Want) }) // another request may cause it
 		if len(lacks) > 0 && len(has) > 0 {
-			return new(h.describeHalf(i, has, lacks))
+			return new(end.describeHalf(i, has, lacks))
 		}
 	}
 	return nil
 }
 
 // notes returns what the user should know about a cell, although it may be on purpose.
-func (h *hearing) notes() (all []baseline.Note) {
-	for _, d := range state.Merge(h.best.Differences) {
-		if d.Kind == state.Repeated && h.Tolerates(d) {
-			all = append(all, baseline.Note{Name: baseline.NoteRepeated, Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), h.whyRepeated())})
+func (end *endState) notes() (all []baseline.Note) {
+	for _, d := range state.Merge(end.best.Differences) {
+		if d.Kind == state.Repeated && end.Tolerates(d) {
+			all = append(all, baseline.Note{Name: baseline.NoteRepeated, Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), end.whyRepeated())})
 		}
 	}
-	strays := h.Lens.Strays(h.best.Want, h.got)
-	for _, g := range h.best.excused {
-		strays = slices.DeleteFunc(strays, func(sink string) bool { return sink == g.sink })
-		all = append(all, g.undoneNotes(h.Requests[g.request].Route, sinksOf(g.differences)...)...)
+	sideSinks := end.Lens.SideSinks(end.best.Want, end.got)
+	for _, g := range end.best.excused {
+		sideSinks = slices.DeleteFunc(sideSinks, func(sink string) bool { return sink == g.sink })
+		all = append(all, g.undoneNotes(end.Requests[g.request].Route, sinksOf(g.differences)...)...)
 		for _, d := range g.differences {
 			if g.needsNote(d.Difference) {
 				all = text.AppendNew(all, g.note(d.Difference))
 			}
 		}
 	}
-	for _, sink := range strays {
-		if !slices.Contains(h.base.Survey.WrittenTables, sink) {
-			all = append(all, baseline.StrayNote(sink))
+	for _, sink := range sideSinks {
+		if !slices.Contains(end.base.Survey.WrittenTables, sink) {
+			all = append(all, baseline.SideSinkNote(sink))
 		}
 	}
-	exchanges := h.rec.Requests.Exchanges
+	exchanges := end.rec.Requests.Exchanges
 	hasFailed := func(i int) bool {
-		return exchanges[i].Sends > 0 && (exchanges[i].Status == 0 || exchanges[i].Status >= 500 || exchanges[i].Denial != "") && recording.IsGood(h.Whole.Statuses[i])
+		return exchanges[i].Sends > 0 && (exchanges[i].Status == 0 || exchanges[i].Status >= 500 || exchanges[i].Denial != "") && recording.IsGood(end.Whole.Statuses[i])
 	}
-	if last := len(exchanges) - 1; last > h.hit && last != h.second() && hasFailed(last) {
-		all = append(all, baseline.Note{Name: baseline.NoteStillFailing, Text: fmt.Sprintf("%s still fails some time after %s", h.Requests[last], h.rules.Trouble)})
+	if last := len(exchanges) - 1; last > end.hit && last != end.second() && hasFailed(last) {
+		all = append(all, baseline.Note{Name: baseline.NoteStillFailing, Text: fmt.Sprintf("%s still fails some time after %s", end.Requests[last], end.rules.Class)})
 	}
 	return all
 }
 
-func (h *hearing) whyRepeated() string {
-	if h.rec.Cell.Fault == cell.Disconnect {
+func (end *endState) whyRepeated() string {
+	if end.rec.Cell.Fault == cell.Disconnect {
 		return "a producer without idempotence resends it if the response is lost"
 	}
 	return "the program had sent it, but had not yet marked it as sent"

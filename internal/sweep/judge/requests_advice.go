@@ -25,19 +25,19 @@ func (w writer) cure(m cause.Mistake, advice string) cause.Cause {
 }
 
 // cureForMissing returns what to do about a sink that lacks a write of a request. has are the sinks that have the request.
-func (h *hearing) cureForMissing(request int, sink string, w writer, has []string) cause.Cause {
-	x, hasKey := h.rec.Requests.Exchanges[request], h.Requests[request].HasKey
-	isHandlersTable := func(other string) bool { return phrase.IsTable(other) && !h.writerOf(request, other).isConsumer }
-	switch seen, hasTable := cause.Seen(h.rec, sink, !h.writesOf([]int{request}, sink).fewer), slices.ContainsFunc(has, isHandlersTable); {
+func (end *endState) cureForMissing(request int, sink string, w writer, has []string) cause.Cause {
+	x, hasKey := end.rec.Requests.Exchanges[request], end.Requests[request].HasKey
+	isHandlersTable := func(other string) bool { return phrase.IsTable(other) && !end.writerOf(request, other).isConsumer }
+	switch seen, hasTable := cause.Seen(end.rec, sink, !end.writesOf([]int{request}, sink).fewer), slices.ContainsFunc(has, isHandlersTable); {
 	case seen != nil:
 		return *seen
 	case !w.isKnown:
-	case h.rec.Cell.Fault == cell.Lose && phrase.IsTopic(sink):
+	case end.rec.Cell.Fault == cell.Lose && phrase.IsTopic(sink):
 		return w.cure(cause.WeakAcks, "use acks=all: the leader had acknowledged the record before a follower had it")
 	case w.isConsumer:
-		return h.cureForConsumer(request, w)
+		return end.cureForConsumer(request, w)
 	case phrase.IsTopic(sink) && w.isRelay:
-		return w.cure(cause.RelayDrops, cause.RelayAdvice(h.rec, w.instance))
+		return w.cure(cause.RelayDrops, cause.RelayAdvice(end.rec, w.instance))
 	case hasKey && x.Sends > 1 && hasTable && phrase.IsTable(sink):
 		return w.cure(cause.WeakKey, keyWithTheWork)
 	case phrase.IsTopic(sink) && hasTable, phrase.IsTable(sink) && slices.ContainsFunc(has, phrase.IsTopic):
@@ -52,54 +52,54 @@ func (h *hearing) cureForMissing(request int, sink string, w writer, has []strin
 	return cause.Cause{}
 }
 
-func (h *hearing) cureForConsumer(request int, w writer) cause.Cause {
-	hasExited := slices.ContainsFunc(h.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Exited && a.Instance == w.instance })
-	goesOn := h.rules.Trouble == cell.TroubleFailure && h.rec.Cell.Process == w.process && !hasExited
-	givesUp := cause.GivesUp(h.rec)
-	switch hasGroup := h.base.First.Trace.UsesGroup(); {
+func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
+	hasExited := slices.ContainsFunc(end.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Exited && a.Instance == w.instance })
+	goesOn := end.rules.Class == cell.ClassFailure && end.rec.Cell.Process == w.process && !hasExited
+	givesUp := cause.GivesUp(end.rec)
+	switch hasGroup := end.base.First.Trace.UsesGroup(); {
 	case givesUp != nil && goesOn:
 		c := w.cure(cause.CommitsEarly, givesUp.Advice)
 		c.Reach = givesUp.Reach
 		return c
-	case h.rules.Trouble == cell.TroubleInput && h.rec.Cell.Process == w.process && !hasExited:
+	case end.rules.Class == cell.ClassBadInput && end.rec.Cell.Process == w.process && !hasExited:
 		return w.cure(cause.DropsBatch, cause.DropsBatchAdvice)
 	case !hasGroup && goesOn:
 		return w.cure(cause.CommitsPastFailure, "do not skip a record whose work has failed: retry it before the next one")
 	case !hasGroup:
 		return w.cure(cause.BeginsLate, cause.JoinGroup)
-	case h.beganLate(w):
+	case end.beganLate(w):
 		return w.cure(cause.BeginsLate, "set auto.offset.reset=earliest: the group had no commit yet, so the process began after the record")
-	case h.wasFetchedAgain(request, w):
+	case end.wasFetchedAgain(request, w):
 		return w.cure(cause.MarksBeforeWork, "the record came again and was skipped: store the mark that it is handled in the same transaction as all of its work")
 	}
 	return w.cure(cause.CommitsEarly, commitAfter)
 }
 
 // cureForRepeat returns what to do about a sink that has the work of a request twice.
-func (h *hearing) cureForRepeat(request int, d state.Difference) cause.Cause {
-	w, x, name := h.writerOf(request, d.Sink), h.rec.Requests.Exchanges[request], phrase.UserName(d.Sink)
+func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause {
+	w, x, name := end.writerOf(request, d.Sink), end.rec.Requests.Exchanges[request], phrase.UserName(d.Sink)
 	allow := "; if duplicates are allowed, use --expect " + text.ShellWord(name+"=at-least-once")
-	if h.base.AllowsDuplicates(d.Sink) {
+	if end.base.AllowsDuplicates(d.Sink) {
 		allow = ""
 	}
 	switch {
 	case d.Kind == state.Repeated:
 		return w.cure(cause.Resends, "a record can only be written exactly once by an idempotent producer in a process that lives on; otherwise let its readers drop repeats")
-	case h.sendsFirst(request, d.Sink):
+	case end.sendsFirst(request, d.Sink):
 		return w.cure(cause.WritesApart, useOutbox)
-	case h.rec.Cell.Fault == cell.Twice && !w.isConsumer:
-		c := h.writerOf(request, h.Effects[request][0]).cure(cause.WeakKey, "give the idempotency key a unique constraint, and insert it before the work: two requests can both pass a check")
+	case end.rec.Cell.Fault == cell.Twice && !w.isConsumer:
+		c := end.writerOf(request, end.Effects[request][0]).cure(cause.WeakKey, "give the idempotency key a unique constraint, and insert it before the work: two requests can both pass a check")
 		c.Reach = cause.AtThisFault
 		return c
-	case x.Sends > 1 && !w.isConsumer && h.Requests[request].HasKey:
-		return h.writerOf(request, h.Effects[request][0]).cure(cause.WeakKey, keyWithTheWork)
+	case x.Sends > 1 && !w.isConsumer && end.Requests[request].HasKey:
+		return end.writerOf(request, end.Effects[request][0]).cure(cause.WeakKey, keyWithTheWork)
 	case x.Sends > 1 && !w.isConsumer:
-		return h.writerOf(request, h.Effects[request][0]).cure(cause.WeakKey, "let callers send an Idempotency-Key, and store it in the same transaction as the work")
+		return end.writerOf(request, end.Effects[request][0]).cure(cause.WeakKey, "let callers send an Idempotency-Key, and store it in the same transaction as the work")
 	case phrase.IsTopic(d.Sink):
 		return w.cure(cause.Resends, "send the same key and value in each attempt, with an id that is stored before the first, so that readers can drop a repeat"+allow)
 	case w.isConsumer:
 		return w.cure(cause.RepeatsWork, "a record may come again: make the effect idempotent, for example with a unique key on the id of the event"+allow)
-	case len(h.rec.FailedCalls) > 0:
+	case len(end.rec.FailedCalls) > 0:
 		return w.cure(cause.RepeatsWork, "a call that fails may have had its effect: make it idempotent before you repeat it"+allow)
 	}
 	return cause.Cause{}

@@ -15,13 +15,13 @@ import (
 // This file finds the requests that an application has given up or moved, and the differences that follow from that.
 
 // findFates finds the requests whose work the application has left undone on purpose, or may have.
-func (q *inquiry) findFates(all []state.Difference) {
+func (diff *stateDiff) findFates(all []state.Difference) {
 	set := func(request int, e *excuse) {
-		if e == nil || q.Expected.Statuses[request] == 0 { // a request that is left out lacks nothing
+		if e == nil || diff.Expected.Statuses[request] == 0 { // a request that is left out lacks nothing
 			return
 		}
-		if old := q.fates[request]; old == nil || old.outcome == cell.Undecided && e.outcome != cell.Undecided {
-			q.fates[request] = e
+		if old := diff.fates[request]; old == nil || old.outcome == cell.Undecided && e.outcome != cell.Undecided {
+			diff.fates[request] = e
 		}
 	}
 	var lacking []int
@@ -29,17 +29,17 @@ func (q *inquiry) findFates(all []state.Difference) {
 		if d.Kind == compare.Duplicated || d.Kind == state.Repeated {
 			continue
 		}
-		status := q.statusIn(d)
-		for _, request := range q.ownersOf(d) {
+		status := diff.statusIn(d)
+		for _, request := range diff.ownersOf(d) {
 			set(request, status)
 			lacking = text.AppendNew(lacking, request)
 		}
 	}
-	holderOf := q.holders(all)
+	holderOf := diff.holders(all)
 	for _, request := range lacking {
 		set(request, heldIn(holderOf(request)))
-		hasNothing := !slices.ContainsFunc(q.Effects[request], func(sink string) bool { return !slices.Contains(sinksOf(all), sink) })
-		if doubt := q.DoubtAbout(request, q.rec.Requests.Exchanges[request]); doubt != "" && hasNothing { // a part of the work is wrong either way
+		hasNothing := !slices.ContainsFunc(diff.Effects[request], func(sink string) bool { return !slices.Contains(sinksOf(all), sink) })
+		if doubt := diff.DoubtAbout(request, diff.rec.Requests.Exchanges[request]); doubt != "" && hasNothing { // a part of the work is wrong either way
 			set(request, &excuse{outcome: cell.Undecided, why: doubt, advice: "if that response reports a failure, let it have an error status; if not, the work is lost"})
 		}
 	}
@@ -47,40 +47,42 @@ func (q *inquiry) findFates(all []state.Difference) {
 
 // statusIn returns the excuse for a row that has got a status which it never has without faults, or nil. A status without a known word needs the
 // write that has set it, because a row may also have stayed as it was.
-func (q *inquiry) statusIn(d state.Difference) (found *excuse) {
-	owners := q.ownersOf(d)
-	wasThere := slices.ContainsFunc(owners, func(request int) bool { return d.Role != compare.Unset && d.IsRightIn(q.Before(q.Expected, request)) })
-	if wasThere || q.isOfLeftOut(d) || d.Role == compare.Bookkeeping || d.Role == compare.Echo {
+func (diff *stateDiff) statusIn(d state.Difference) (found *excuse) {
+	owners := diff.ownersOf(d)
+	wasThere := slices.ContainsFunc(owners, func(request int) bool {
+		return d.Role != compare.Unset && d.IsRightIn(diff.Before(diff.Expected, request))
+	})
+	if wasThere || diff.isOfLeftOut(d) || d.Role == compare.Bookkeeping || d.Role == compare.Echo {
 		return nil
 	}
-	for _, s := range q.StatusesIn(d, q.Want) {
-		request := owners[max(0, slices.Index(owners, q.hit))]
-		isData := s.Role == compare.Unset || q.base.Spec.RequestFile.Mentions(cmp.Or(s.Want, s.Got))
+	for _, s := range diff.StatusesIn(d, diff.Want) {
+		request := owners[max(0, slices.Index(owners, diff.hit))]
+		isData := s.Role == compare.Unset || diff.base.Spec.RequestFile.Mentions(cmp.Or(s.Want, s.Got))
 		switch {
-		case q.base.IsFailure(request, s):
+		case diff.base.IsFailure(request, s):
 			return withStatus(d.Sink, s, true)
 		case !mayBeStatus(s) || s.Got == state.IsSet || isData || found != nil:
-		case q.second() > 0 && !q.writesOf(owners, d.Sink).unusual && q.sendsBeforeCommit(): // the usual write may have come before the row
-		case phrase.IsTopic(d.Sink) || q.writesOf(owners, d.Sink).areComplete():
+		case diff.second() > 0 && !diff.writesOf(owners, d.Sink).unusual && diff.sendsBeforeCommit(): // the usual write may have come before the row
+		case phrase.IsTopic(d.Sink) || diff.writesOf(owners, d.Sink).areComplete():
 			found = withStatus(d.Sink, s, false)
 		}
 	}
 	return found
 }
 
-// strays returns the sinks outside the usual flow that have more than they should. A sink with a name for failures may be in use without faults.
-func (q *inquiry) strays(all []state.Difference) (sinks []string) {
+// sideSinks returns the sinks outside the usual flow that have more than they should. A sink with a name for failures may be in use without faults.
+func (diff *stateDiff) sideSinks(all []state.Difference) (sinks []string) {
 	isNamed := func(sink string) bool {
-		return state.IsForFailures(sink) || slices.Contains(q.base.Spec.GivenUp, phrase.UserName(sink))
+		return state.IsForFailures(sink) || slices.Contains(diff.base.Spec.GivenUp, phrase.UserName(sink))
 	}
-	for _, sink := range q.Lens.Strays(q.Want, q.got) {
-		isUsed := slices.Contains(q.base.Survey.WrittenTables, sink) || slices.Contains(q.base.First.Survey.WrittenTables, sink) || phrase.IsTopic(sink) && q.Want.Count(sink) > 0
+	for _, sink := range diff.Lens.SideSinks(diff.Want, diff.got) {
+		isUsed := slices.Contains(diff.base.Survey.WrittenTables, sink) || slices.Contains(diff.base.First.Survey.WrittenTables, sink) || phrase.IsTopic(sink) && diff.Want.Count(sink) > 0
 		if !phrase.IsEffects(sink) && (isNamed(sink) || !isUsed) {
 			sinks = append(sinks, sink)
 		}
 	}
 	for _, d := range all {
-		if d.Kind == compare.Unexpected && isNamed(d.Sink) && !slices.Contains(q.Effects[q.hit], d.Sink) {
+		if d.Kind == compare.Unexpected && isNamed(d.Sink) && !slices.Contains(diff.Effects[diff.hit], d.Sink) {
 			sinks = text.AppendNew(sinks, d.Sink)
 		}
 	}
@@ -88,10 +90,10 @@ func (q *inquiry) strays(all []state.Difference) (sinks []string) {
 }
 
 // holders returns a function that says which sink outside the usual flow has a request.
-func (q *inquiry) holders(all []state.Difference) func(request int) compare.Holder {
+func (diff *stateDiff) holders(all []state.Difference) func(request int) compare.Holder {
 	sinks, mayBeAny := compare.Run{}, compare.Run{}
-	for _, sink := range q.strays(all) {
-		sinks[sink] = q.rec.Outputs[sink]
+	for _, sink := range diff.sideSinks(all) {
+		sinks[sink] = diff.rec.Outputs[sink]
 		if phrase.IsTopic(sink) || state.IsForFailures(sink) {
 			mayBeAny[sink] = sinks[sink]
 		}
@@ -99,44 +101,44 @@ func (q *inquiry) holders(all []state.Difference) func(request int) compare.Hold
 	if len(sinks) == 0 {
 		return func(int) compare.Holder { return compare.Holder{} }
 	}
-	messages, givenUp := compare.NewIndex(q.Lens.Messages(q.Expected.Steps, q.rec.Outputs)), q.base.Spec.GivenUp
-	strays := compare.NewStrays(messages, sinks, givenUp)
-	strays.SharesIDs = true
+	messages, givenUp := compare.NewIndex(diff.Lens.Messages(diff.Expected.Steps, diff.rec.Outputs)), diff.base.Spec.GivenUp
+	sideOutputs := compare.NewSideOutputs(messages, sinks, givenUp)
+	sideOutputs.SharesIDs = true
 	return func(request int) compare.Holder {
-		if h := strays.Holder(request); h.Has > compare.HasNothing || request != q.hit {
+		if h := sideOutputs.Holder(request); h.Has > compare.HasNothing || request != diff.hit {
 			return h
 		}
-		if h := strays.Any(); h.Has >= compare.HasMark { // the id of the request may be in no output
+		if h := sideOutputs.Any(); h.Has >= compare.HasMark { // the id of the request may be in no output
 			return h
 		}
-		return compare.NewStrays(messages, mayBeAny, givenUp).Any()
+		return compare.NewSideOutputs(messages, mayBeAny, givenUp).Any()
 	}
 }
 
 // fated returns the requests with a fate, beginning with that of the fault, because several may have equal rows.
-func (q *inquiry) fated() []int {
-	return slices.SortedFunc(maps.Keys(q.fates), func(a, b int) int { return cmp.Compare(uint(a-q.hit), uint(b-q.hit)) })
+func (diff *stateDiff) fated() []int {
+	return slices.SortedFunc(maps.Keys(diff.fates), func(a, b int) int { return cmp.Compare(uint(a-diff.hit), uint(b-diff.hit)) })
 }
 
 // fateBehind returns the request whose fate explains a difference, and that fate. It is nil if there is none.
-func (q *inquiry) fateBehind(d state.Difference) (request int, _ *excuse) {
+func (diff *stateDiff) fateBehind(d state.Difference) (request int, _ *excuse) {
 	var doubtful *excuse
-	for _, i := range q.fated() {
-		fate, owners := q.fates[i], q.ownersOf(d)
+	for _, i := range diff.fated() {
+		fate, owners := diff.fates[i], diff.ownersOf(d)
 		isOwner := slices.Contains(owners, i)
 		switch {
-		case d.Kind == compare.Lost && q.covered[d.Row()] < q.rowsNeeding(i, d):
-			q.covered[d.Row()]++
+		case d.Kind == compare.Lost && diff.covered[d.Row()] < diff.rowsNeeding(i, d):
+			diff.covered[d.Row()]++
 			return i, fate
 		case d.Kind == compare.Lost, d.Kind == compare.Duplicated:
-		case slices.ContainsFunc(q.StatesWithout(i), d.IsRightIn), d.Sink == fate.sink && d.Kind == compare.Unexpected && fate.outcome == cell.Moved:
+		case slices.ContainsFunc(diff.StatesWithout(i), d.IsRightIn), d.Sink == fate.sink && d.Kind == compare.Unexpected && fate.outcome == cell.Moved:
 			return i, fate
-		case !isOwner || q.meaningOf(d) == compare.Duplicated || fate.outcome != cell.GivenUp && q.isWrittenAgain(d):
+		case !isOwner || diff.meaningOf(d) == compare.Duplicated || fate.outcome != cell.GivenUp && diff.isWrittenAgain(d):
 		case d.Excess == 0 || len(owners) == 1:
 			return i, fate
 		default:
 			request, doubtful = i, &excuse{
-				outcome: cell.Undecided, sink: fate.sink, why: fate.why + ", while other requests add to the same amount", isTrace: fate.isTrace,
+				outcome: cell.Undecided, sink: fate.sink, why: fate.why + ", while other requests add to the same amount", mayBeOnlyLogged: fate.mayBeOnlyLogged,
 				advice: cmp.Or(fate.advice, "check that the amount lacks only what was given up or moved"),
 			}
 		}
@@ -145,17 +147,17 @@ func (q *inquiry) fateBehind(d state.Difference) (request int, _ *excuse) {
 }
 
 // isWrittenAgain reports whether a row that is not expected may be a duplicate with another number: its statement has run again, and it has no status.
-func (q *inquiry) isWrittenAgain(d state.Difference) bool {
-	return d.Kind == compare.Unexpected && q.writesOf(q.ownersOf(d), d.Sink).more && !slices.ContainsFunc(q.StatusesIn(d, q.Want), mayBeStatus)
+func (diff *stateDiff) isWrittenAgain(d state.Difference) bool {
+	return d.Kind == compare.Unexpected && diff.writesOf(diff.ownersOf(d), d.Sink).more && !slices.ContainsFunc(diff.StatusesIn(d, diff.Want), mayBeStatus)
 }
 
 // rowsNeeding returns how many rows like a missing one there would not be without the requests with a fate, up to one of them.
-func (q *inquiry) rowsNeeding(upTo int, d state.Difference) (n int) {
-	all := q.fated()
+func (diff *stateDiff) rowsNeeding(upTo int, d state.Difference) (n int) {
+	all := diff.fated()
 	for _, request := range all[:slices.Index(all, upTo)+1] {
-		own := d.Growth(q.Before(q.Expected, request), q.Expected.Steps[request])
-		for _, without := range q.StatesWithout(request) {
-			own = max(own, min(1, d.Growth(without, q.Want)))
+		own := d.Growth(diff.Before(diff.Expected, request), diff.Expected.Steps[request])
+		for _, without := range diff.StatesWithout(request) {
+			own = max(own, min(1, d.Growth(without, diff.Want)))
 		}
 		n += own
 	}

@@ -18,15 +18,15 @@ import (
 // This file has what is special to a cell in which two requests overlap. Either order of the two is right.
 
 // second returns the request that has overlapped with the one of the fault, or 0.
-func (h *hearing) second() int { return h.rec.Requests.Exchanges[h.hit].Second }
+func (end *endState) second() int { return end.rec.Requests.Exchanges[end.hit].Second }
 
 // withPartner adds the other request of the pair to one of them, because their writes are mixed.
-func (h *hearing) withPartner(requests []int) []int {
-	isOfPair := func(i int) bool { return i == h.hit || i == h.second() }
-	if h.second() == 0 || !slices.ContainsFunc(requests, isOfPair) {
+func (end *endState) withPartner(requests []int) []int {
+	isOfPair := func(i int) bool { return i == end.hit || i == end.second() }
+	if end.second() == 0 || !slices.ContainsFunc(requests, isOfPair) {
 		return requests
 	}
-	return append(slices.DeleteFunc(slices.Clone(requests), isOfPair), h.hit, h.second())
+	return append(slices.DeleteFunc(slices.Clone(requests), isOfPair), end.hit, end.second())
 }
 
 var mixedOrders = &excuse{
@@ -36,22 +36,22 @@ var mixedOrders = &excuse{
 
 // asOtherOrder explains a wrong value that is right if the two requests come in another order. It does not if each order refuses one of
 // those that the cell has confirmed.
-func (q *inquiry) asOtherOrder(d state.Difference) *excuse {
+func (diff *stateDiff) asOtherOrder(d state.Difference) *excuse {
 	confirmsAsMuch := func(e *baseline.Expected) bool {
 		isRefused := func(i int) bool {
-			return recording.IsGood(q.rec.Requests.Exchanges[i].Status) && !recording.IsGood(e.Statuses[i])
+			return recording.IsGood(diff.rec.Requests.Exchanges[i].Status) && !recording.IsGood(e.Statuses[i])
 		}
-		return !isRefused(q.hit) && !isRefused(q.second())
+		return !isRefused(diff.hit) && !isRefused(diff.second())
 	}
-	if q.second() == 0 || d.Kind != compare.WrongValue || !slices.ContainsFunc(q.allowed, confirmsAsMuch) {
+	if diff.second() == 0 || d.Kind != compare.WrongValue || !slices.ContainsFunc(diff.allowed, confirmsAsMuch) {
 		return nil
 	}
 	isWrongToo := func(other state.Difference) bool {
 		return other.Row() == d.Row() && (other.Kind != compare.WrongValue || other.Field == d.Field)
 	}
-	for _, e := range q.allowed {
-		sendsSame := slices.EqualFunc(e.Statuses, q.Expected.Statuses, func(a, b int) bool { return (a == 0) == (b == 0) })
-		if e != q.Expected && sendsSame && !slices.ContainsFunc(q.closestOf([]*baseline.Expected{e}, q.got).Differences, isWrongToo) {
+	for _, e := range diff.allowed {
+		sendsSame := slices.EqualFunc(e.Statuses, diff.Expected.Statuses, func(a, b int) bool { return (a == 0) == (b == 0) })
+		if e != diff.Expected && sendsSame && !slices.ContainsFunc(diff.closestOf([]*baseline.Expected{e}, diff.got).Differences, isWrongToo) {
 			return mixedOrders
 		}
 	}
@@ -59,27 +59,27 @@ func (q *inquiry) asOtherOrder(d state.Difference) *excuse {
 }
 
 // overlapProblem describes a loss, or else the first write that is wrong. The other differences follow from that.
-func (h *hearing) overlapProblem() Problem {
-	lost := h.wrong(h.best, compare.Lost)
+func (end *endState) overlapProblem() Problem {
+	lost := end.wrong(end.best, compare.Lost)
 	if len(lost) > 0 {
-		request, own := h.inFlowOrder(lost)
-		return h.withSecond(h.problem(cell.Lost, request, own[0], ", but it "+h.lackText(request, own), h.cureForOverlap(own[0])))
+		request, own := end.inFlowOrder(lost)
+		return end.withSecond(end.problem(cell.Lost, request, own[0], ", but it "+end.lackText(request, own), end.cureForOverlap(own[0])))
 	}
-	d := h.sorted(h.hit, state.Merge(h.best.held))[0]
+	d := end.sorted(end.hit, state.Merge(end.best.breaking))[0]
 	if d.Kind == compare.WrongValue {
-		return h.withSecond(h.problem(cell.WrongValue, h.hit, d, ", but "+h.valueText(d), h.cureForOverlap(d)))
+		return end.withSecond(end.problem(cell.WrongValue, end.hit, d, ", but "+end.valueText(d), end.cureForOverlap(d)))
 	}
 	what := fmt.Sprintf(", but %s has %s more than if two requests come one after the other", phrase.PlaceName(d.Sink), text.Plural(d.Rows, "row"))
 	outcome := cell.Duplicated
 	if d.Kind == compare.Unexpected {
 		outcome = cell.Unexpected
 	}
-	return h.withSecond(h.problem(outcome, h.hit, d, what, h.cureForOverlap(d)))
+	return end.withSecond(end.problem(outcome, end.hit, d, what, end.cureForOverlap(d)))
 }
 
-func (h *hearing) withSecond(p Problem) Problem {
-	x, usual := h.rec.Requests.Exchanges[h.second()], h.Whole.Statuses[h.second()]
-	other := fmt.Sprintf("the other request, %s, %s", h.Requests[h.second()], x)
+func (end *endState) withSecond(p Problem) Problem {
+	x, usual := end.rec.Requests.Exchanges[end.second()], end.Whole.Statuses[end.second()]
+	other := fmt.Sprintf("the other request, %s, %s", end.Requests[end.second()], x)
 	if x.Status != usual {
 		other += fmt.Sprintf(", and %d without faults", usual)
 	}
@@ -88,23 +88,23 @@ func (h *hearing) withSecond(p Problem) Problem {
 }
 
 // sendsBeforeCommit reports whether the process of the held write has sent a record for the request before.
-func (h *hearing) sendsBeforeCommit() bool {
-	acts := recording.ActsOf(h.rec, h.hit)
+func (end *endState) sendsBeforeCommit() bool {
+	acts := recording.ActsOf(end.rec, end.hit)
 	held := slices.IndexFunc(acts, func(a trace.Act) bool { return a.Fault != "" })
 	return held >= 0 && slices.ContainsFunc(acts, func(a trace.Act) bool {
 		return a.Kind == trace.Written && a.Instance == acts[held].Instance && a.Seconds < acts[held].Seconds
 	})
 }
 
-func (h *hearing) cureForOverlap(d state.Difference) cause.Cause {
-	acts, isSink, hasConsumer := recording.ActsOf(h.Usual, h.hit), recording.WritesTo(d.Sink, h.Usual.Name), false
+func (end *endState) cureForOverlap(d state.Difference) cause.Cause {
+	acts, isSink, hasConsumer := recording.ActsOf(end.Usual, end.hit), recording.WritesTo(d.Sink, end.Usual.Name), false
 	for i := range acts {
 		hasConsumer = hasConsumer || acts[i].Writes && isSink(&acts[i]) && baseline.IsByConsumer(acts, i)
 	}
-	switch w := h.writerOfRows(h.hit, d); {
-	case hasConsumer && h.sendsBeforeCommit():
-		return cause.Cause{Mistake: cause.WritesApart, Process: h.rec.Cell.Process, Advice: useOutbox + ". Now a consumer can get the event before its row is committed"}
-	case !w.isKnown || w.isConsumer || hasConsumer && h.rec.Cell.Fault != cell.LostUpdate:
+	switch w := end.writerOfRows(end.hit, d); {
+	case hasConsumer && end.sendsBeforeCommit():
+		return cause.Cause{Mistake: cause.WritesApart, Process: end.rec.Cell.Process, Advice: useOutbox + ". Now a consumer can get the event before its row is committed"}
+	case !w.isKnown || w.isConsumer || hasConsumer && end.rec.Cell.Fault != cell.LostUpdate:
 	case w.isRelay && d.Kind == compare.Lost && phrase.IsTopic(d.Sink):
 		return w.cure(cause.RelayPasses, "let the relay mark or delete each row that it has sent, and not read from its last id or time on: a row with a lower id or an earlier time can be committed later")
 	case phrase.IsTable(d.Sink):

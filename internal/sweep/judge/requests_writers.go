@@ -25,27 +25,27 @@ type writer struct {
 	isRelay    bool // it sends what was stored before, see isRelayAt
 }
 
-func (h *hearing) writerOf(request int, sink string) writer {
-	acts := recording.ActsOf(h.Usual, request)
-	return h.writerAt(acts, baseline.IndexOfWrite(acts, sink, h.Usual.Name))
+func (end *endState) writerOf(request int, sink string) writer {
+	acts := recording.ActsOf(end.Usual, request)
+	return end.writerAt(acts, baseline.IndexOfWrite(acts, sink, end.Usual.Name))
 }
 
 // writerOfRows returns the writer of the rows that differ. If a sink has some rows of the request, those of its last insert are missing.
-func (h *hearing) writerOfRows(request int, d state.Difference) writer {
-	acts, isSink := recording.ActsOf(h.Usual, request), recording.WritesTo(d.Sink, h.Usual.Name)
+func (end *endState) writerOfRows(request int, d state.Difference) writer {
+	acts, isSink := recording.ActsOf(end.Usual, request), recording.WritesTo(d.Sink, end.Usual.Name)
 	for i, a := range slices.Backward(acts) {
 		adds := a.Kind == trace.Written || strings.Contains(strings.ToLower(a.WholeText()), "insert")
-		if h.isPartial(request, d) && adds && isSink(&a) {
-			return h.writerAt(acts, i)
+		if end.isPartial(request, d) && adds && isSink(&a) {
+			return end.writerAt(acts, i)
 		}
 	}
-	return h.writerOf(request, d.Sink)
+	return end.writerOf(request, d.Sink)
 }
 
 // wasFetchedAgain reports whether a writer got a record a second time while the application was at work on a request.
-func (h *hearing) wasFetchedAgain(request int, w writer) bool {
+func (end *endState) wasFetchedAgain(request int, w writer) bool {
 	seen := map[string]bool{}
-	for _, a := range recording.ActsOf(h.rec, request) {
+	for _, a := range recording.ActsOf(end.rec, request) {
 		if a.Instance != w.instance {
 			continue
 		}
@@ -61,8 +61,8 @@ func (h *hearing) wasFetchedAgain(request int, w writer) bool {
 }
 
 // beganLate reports whether a process of a writer began to read after records, although no earlier one had committed there.
-func (h *hearing) beganLate(w writer) bool {
-	t := &h.rec.Trace
+func (end *endState) beganLate(w writer) bool {
+	t := &end.rec.Trace
 	for i, life := range t.Lives {
 		for p, at := range life.Positions {
 			isEarlier := func(c trace.Commit) bool { return c.Partition == p && c.Life < i }
@@ -74,32 +74,32 @@ func (h *hearing) beganLate(w writer) bool {
 	return false
 }
 
-func (h *hearing) writerAt(acts []trace.Act, i int) writer {
+func (end *endState) writerAt(acts []trace.Act, i int) writer {
 	if i < 0 {
 		return writer{}
 	}
 	w := writer{process: acts[i].Process, instance: acts[i].Instance, isKnown: true}
 	w.isConsumer = baseline.IsByConsumer(acts, i)
-	w.isRelay = h.isRelayAt(acts, i, w.isConsumer)
+	w.isRelay = end.isRelayAt(acts, i, w.isConsumer)
 	return w
 }
 
 // isRelayAt reports whether an act sends what was stored before. Then a table is polled, or another process has written it. Or the request
 // has written several tables, and the sender's next write marks the event as sent in one of them.
-func (h *hearing) isRelayAt(acts []trace.Act, i int, isConsumer bool) bool {
+func (end *endState) isRelayAt(acts []trace.Act, i int, isConsumer bool) bool {
 	later := acts[i+1:]
 	next := slices.IndexFunc(later, func(a trace.Act) bool { return a.Instance == acts[i].Instance && a.Kind == trace.Called && a.Writes })
 	stored, marked := 0, 0
-	for table := range h.base.Survey.Tables {
-		at := baseline.IndexOfWrite(acts[:i], table, h.Usual.Name)
+	for table := range end.base.Survey.Tables {
+		at := baseline.IndexOfWrite(acts[:i], table, end.Usual.Name)
 		if at < 0 {
 			continue
 		}
-		if slices.Contains(h.Polled, table) || acts[at].Instance != acts[i].Instance && !isConsumer {
+		if slices.Contains(end.Polled, table) || acts[at].Instance != acts[i].Instance && !isConsumer {
 			return true
 		}
 		stored++
-		if next >= 0 && recording.WritesTo(table, h.Usual.Name)(&later[next]) {
+		if next >= 0 && recording.WritesTo(table, end.Usual.Name)(&later[next]) {
 			marked++
 		}
 	}
@@ -109,10 +109,10 @@ func (h *hearing) isRelayAt(acts []trace.Act, i int, isConsumer bool) bool {
 }
 
 // sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.
-func (h *hearing) sendsFirst(request int, topic string) bool {
-	sinks, w := h.Effects[request], h.writerOf(request, topic)
+func (end *endState) sendsFirst(request int, topic string) bool {
+	sinks, w := end.Effects[request], end.writerOf(request, topic)
 	isOwnTable := func(sink string) bool {
-		other := h.writerOf(request, sink)
+		other := end.writerOf(request, sink)
 		return phrase.IsTable(sink) && other.isKnown && !other.isConsumer
 	}
 	return phrase.IsTopic(topic) && !w.isConsumer && !w.isRelay && slices.ContainsFunc(sinks[slices.Index(sinks, topic)+1:], isOwnTable)
@@ -128,10 +128,10 @@ type writes struct {
 // areComplete reports whether the application has made all its usual writes, or another one.
 func (w writes) areComplete() bool { return w.areKnown && (!w.fewer || w.unusual) }
 
-func (h *hearing) writesOf(requests []int, sink string) (w writes) {
+func (end *endState) writesOf(requests []int, sink string) (w writes) {
 	count := func(r *recording.Recording, run *story.Run) map[string]int {
 		n := map[string]int{}
-		for _, i := range h.withPartner(requests) {
+		for _, i := range end.withPartner(requests) {
 			x := r.Requests.Exchanges[i]
 			for _, s := range run.Between(x.Began, x.Ended, recording.WritesTo(sink, r.Name), nil).Steps {
 				if s.ToSink && s.Took {
@@ -141,10 +141,10 @@ func (h *hearing) writesOf(requests []int, sink string) (w writes) {
 		}
 		return n
 	}
-	if h.faulty == nil || h.base.Usual == nil {
+	if end.faulty == nil || end.base.Usual == nil {
 		return w
 	}
-	usual, got := count(h.Usual, h.base.Usual), count(h.rec, h.faulty)
+	usual, got := count(end.Usual, end.base.Usual), count(end.rec, end.faulty)
 	for statement, n := range usual {
 		w.areKnown, w.more, w.fewer = true, w.more || got[statement] > n, w.fewer || got[statement] < n
 		delete(got, statement)
@@ -155,8 +155,8 @@ func (h *hearing) writesOf(requests []int, sink string) (w writes) {
 
 // firstMissing returns the first write at which a request leaves its run without faults, because that write has not had its effect, and its writer.
 // The text is "" if there is none.
-func (h *hearing) firstMissing(request int) (string, writer) {
-	if h.faulty == nil {
+func (end *endState) firstMissing(request int) (string, writer) {
+	if end.faulty == nil {
 		return "", writer{}
 	}
 	nameOf := func(a *trace.Act, run string) string {
@@ -165,21 +165,21 @@ func (h *hearing) firstMissing(request int) (string, writer) {
 		}
 		return a.Text
 	}
-	x, took := h.rec.Requests.Exchanges[request], map[string]int{}
-	for _, s := range h.faulty.Between(x.Began, x.Ended, func(*trace.Act) bool { return false }, nil).Steps {
+	x, took := end.rec.Requests.Exchanges[request], map[string]int{}
+	for _, s := range end.faulty.Between(x.Began, x.Ended, func(*trace.Act) bool { return false }, nil).Steps {
 		if s.Took {
-			took[nameOf(s.Act, h.rec.Name)]++
+			took[nameOf(s.Act, end.rec.Name)]++
 		}
 	}
-	acts := recording.ActsOf(h.Usual, request)
+	acts := recording.ActsOf(end.Usual, request)
 	for i := range acts {
 		a := &acts[i]
 		if !a.Writes || !a.Applied || a.Txn == trace.Commits || a.Rows != nil && *a.Rows == 0 {
 			continue
 		}
-		name := nameOf(a, h.Usual.Name)
+		name := nameOf(a, end.Usual.Name)
 		if took[name] == 0 {
-			return name, h.writerAt(acts, i)
+			return name, end.writerAt(acts, i)
 		}
 		took[name]--
 	}

@@ -16,7 +16,7 @@ func TestSecretInEffects(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &hearing{base: &baseline.Baseline{Spec: &spec.Spec{Program: spec.Program{Effects: "echo total"}, RequestFile: &spec.RequestFile{File: file}}}}
+	end := &endState{base: &baseline.Baseline{Spec: &spec.Spec{Program: spec.Program{Effects: "echo total"}, RequestFile: &spec.RequestFile{File: file}}}}
 	const key = "sk_live_0123456789"
 	for want, c := range map[string]struct {
 		Got, Want string
@@ -30,7 +30,7 @@ func TestSecretInEffects(t *testing.T) {
 	} {
 		d := state.Difference{Beside: c.Beside}
 		d.Sink, d.Field, d.Got, d.Want, d.Excess = compare.Effects, "word 2", c.Got, c.Want, c.Excess
-		if got := h.valueText(d); got != want {
+		if got := end.valueText(d); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -54,8 +54,8 @@ type chooser struct {
 }
 
 // Choose returns the kinds of the given units, and then as few as cover each path, shape and value once. New paths come first.
-// While they are fewer than room, the values of the fields that seem to be data get kinds, too.
-func Choose(units []Unit, given []int, room int) Choice {
+// While they are fewer than wanted, the values of the fields that seem to be data get kinds, too.
+func Choose(units []Unit, given []int, wanted int) Choice {
 	c := &chooser{units: units, features: make([][]*feature, len(units)), names: make([][]*feature, len(units)), covered: map[*feature]bool{}}
 	data := c.findFeatures()
 	var chosen []pick
@@ -68,14 +68,14 @@ func Choose(units []Unit, given []int, room int) Choice {
 		}
 	}
 	takeUpTo(len(given) + Max)
-	if len(chosen) < room {
+	if len(chosen) < wanted {
 		for _, f := range data {
 			c.add(f.features)
 		}
 		for _, p := range chosen {
 			c.take(p.unit)
 		}
-		takeUpTo(room)
+		takeUpTo(wanted)
 	}
 	choice := Choice{Kinds: c.describe(chosen)}
 	choice.Of = c.assign(choice.Kinds)

@@ -25,9 +25,9 @@ type State uint8
 const (
 	Unknown State = iota // there is nothing to compare with
 	Wrong
-	Lacking // a run without faults has fewer records than the first
-	Waiting // a record is not committed, or a row waits in a table that is polled
-	Strays  // it is right, but a sink outside the usual flow has more than it should
+	Lacking        // a run without faults has fewer records than the first
+	Waiting        // a record is not committed, or a row waits in a table that is polled
+	HasSideOutputs // it is right, but a sink outside the usual flow has more than it should
 	Right
 )
 
@@ -102,7 +102,7 @@ func silenceFor(s Situation, p Pace, t Timers) time.Duration {
 		return flow
 	}
 	switch {
-	case f.State >= Strays:
+	case f.State >= HasSideOutputs:
 		return flow
 	case f.State == Waiting:
 		return max(t.Stalled, 2*flow, p.CommitPause(t))
@@ -121,7 +121,7 @@ func silenceInCell(s Situation, p Pace, t Timers) time.Duration {
 		return max(t.Lost, flow)
 	case f.State == Right && !f.IsHit:
 		return t.Handler
-	case f.State >= Strays, f.WasWrong:
+	case f.State >= HasSideOutputs, f.WasWrong:
 		return flow
 	case f.State == Waiting:
 		return max(t.Silent, 2*flow)

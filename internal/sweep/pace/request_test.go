@@ -29,7 +29,7 @@ func TestNextRequest(t *testing.T) {
 	}{
 		"right":                        {Situation{Goal: SameState, Flow: Flow{State: Right}}, slow, "done at 50ms"},
 		"right after the fault":        {Situation{Goal: SameState, Reached: true, Flow: Flow{State: Right, IsHit: true}}, slow, "done at 13s"},
-		"right, with a dead letter":    {Situation{Goal: SameState, Flow: Flow{State: Strays}}, Pace{}, "done at 500ms"},
+		"right, with a dead letter":    {Situation{Goal: SameState, Flow: Flow{State: HasSideOutputs}}, Pace{}, "done at 500ms"},
 		"the fault has not come":       {Situation{Goal: SameState, Flow: Flow{State: Right, IsHit: true}}, Pace{}, "done at 5s"},
 		"nor has the commit":           {Situation{Goal: SameState, Flow: Flow{State: Right, IsHit: true, AtCommit: true}}, timer, "done at 45s"},
 		"wrong":                        {Situation{Goal: SameState, Flow: Flow{State: Wrong}}, Pace{}, "done at 2s"},

@@ -39,7 +39,7 @@ var Idle = surveying(func(p *Player) {
 	p.Rec.Survey = survey
 	p.clock.start()
 	p.startProcesses()
-	if p.Spec.IsApplication() {
+	if p.Spec.LearnsReadiness() {
 		p.learnHabits(func() string { return "" })
 	} else {
 		p.awaitReady()

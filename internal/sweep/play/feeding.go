@@ -31,9 +31,9 @@ func (p *Player) FeedLead() {
 	}
 }
 
-// FeedPrelude feeds the records that the program filters out before its first record with an effect. A fault at their commit would show nothing.
-func (p *Player) FeedPrelude() {
-	if n := p.Base.Load.Prelude; n > 0 {
+// FeedLeading feeds the records that the program filters out before its first record with an effect. A fault at their commit would show nothing.
+func (p *Player) FeedLeading() {
+	if n := p.Base.Profile.Leading; n > 0 {
 		p.Stage.Input.Feed(n)
 		p.AwaitGoal(pace.NextWave)
 	}
@@ -46,12 +46,12 @@ func (p *Player) Spring() (input int) {
 		return p.springAtKind()
 	}
 	in := p.Spec.Input
-	input = p.Base.Load.Prelude
+	input = p.Base.Profile.Leading
 	steps := []int{max(input+1, in.Thirds(1)), in.Thirds(2)}
 	if at := p.Trial.Point.Dependency; at == "" {
-		p.FeedPrelude()
+		p.FeedLeading()
 	} else if at != stage.RegistryVariable { // a client asks the registry only once
-		input = p.Base.Load.RecordOf(at)
+		input = p.Base.Profile.RecordOf(at)
 		p.WarmUp(input)
 		p.Rec.Aimed = input + 1
 		steps = append([]int{input + 1}, steps...)

@@ -183,7 +183,7 @@ func (p *Player) LookAtRemains() {
 	if !slices.ContainsFunc([]recording.Ending{recording.Stuck, recording.Crashing, recording.TimedOut}, p.hasEnded) {
 		return
 	}
-	for _, in := range slices.Insert(s.Processes(), 0, s.Twin) {
+	for _, in := range slices.Insert(s.Processes(), 0, s.Second) {
 		if in.IsAlive() {
 			p.Rec.Silence, p.Rec.Terminated = 0, true
 			p.Terminate(in, "", stopDone)
@@ -210,7 +210,7 @@ func (p *Player) assess(state *trace.State) pace.Outputs {
 	case aim.Goal == pace.AnyOutputs, aim.EndsAtCommit:
 		return pace.Some
 	}
-	at := baseline.Standing{Run: p.Rec.Name, Fed: p.Stage.Input.Locations(), Trace: state, Outputs: outputs, RetryTopic: p.Rec.Retry.Topic}
+	at := baseline.Progress{Run: p.Rec.Name, Fed: p.Stage.Input.Locations(), Trace: state, Outputs: outputs, RetryTopic: p.Rec.Retry.Topic}
 	outlook := baseline.NewShortfall(at, p.Base, p.script.Aim).Outlook()
 	isRejected := slices.ContainsFunc(state.Failures, func(f trace.Failure) bool { return f.Rejected })
 	if outlook == pace.Whole && isRejected && len(p.Spec.Aggregates) > 0 {

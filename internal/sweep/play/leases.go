@@ -26,7 +26,7 @@ func (p *Player) findLeases(in *stage.Instance) {
 		return
 	}
 	number := in.Number
-	if in == s.Twin { // the runs without faults know only the polls of the first instance
+	if in == s.Second { // the runs without faults know only the polls of the first instance
 		number = s.Target.Number
 	}
 	updated := p.Base.UpdatesBy(number, s.Kafka.Trace.Acts())

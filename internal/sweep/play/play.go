@@ -104,7 +104,7 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 	if t.AtLaunch {
 		p.Arm()
 	}
-	for _, at := range t.Spoiled {
+	for _, at := range t.FailedWrites {
 		p.FailAt(at)
 	}
 	if !p.Failed() {

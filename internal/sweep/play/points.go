@@ -49,7 +49,7 @@ var FindPoints = surveying(func(p *Player) {
 func (p *Player) takePoints(input int, marks []int) bool {
 	all := p.Rec.Survey.Calls
 	for i, proxy := range p.Stage.Proxies {
-		points := cell.PointsIn(p.Spec, slices.Concat(all[i].Idle, p.Base.Load.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
+		points := cell.PointsIn(p.Spec, slices.Concat(all[i].Idle, p.Base.Profile.Calls[i].Idle), proxy.Calls.CallsSince(marks[i]))
 		if len(all[i].Points) == 0 || !cell.HasWrite(all[i].Points) && cell.HasWrite(points) {
 			all[i].Points, all[i].Record = points, input
 		}

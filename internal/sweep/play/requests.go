@@ -27,8 +27,8 @@ type Requester struct {
 
 	onTrap    func(*Requester)   // is called once, when the application has come to the trap; may be nil
 	afterSend func()             // is called once, when the next request is in flight; may be nil
-	current   *errand            // the request at work
-	twin      *send              // the same request once more, or nil
+	current   *preparedRequest   // the request at work
+	duplicate *send              // the same request once more, or nil
 	early     recording.Exchange // of the second request of a pair
 	responded time.Time
 	injected  []stage.Location // bad records, which are no outputs
@@ -168,8 +168,8 @@ func (q *Requester) denialOf(i int, x recording.Exchange) string {
 // maxSends is how often a request is sent that gets no response, or a 5xx.
 const maxSends = 4
 
-// An errand is a request with its values.
-type errand struct {
+// A preparedRequest is a request of the file with its variables filled in.
+type preparedRequest struct {
 	index    int
 	call     *httpfile.Call
 	exchange *recording.Exchange // gets what becomes of it
@@ -177,7 +177,7 @@ type errand struct {
 }
 
 // prepare returns nil if a request is left out, or lacks a value.
-func (q *Requester) prepare(i int, x *recording.Exchange) *errand {
+func (q *Requester) prepare(i int, x *recording.Exchange) *preparedRequest {
 	call, err := q.caller.Prepare(i)
 	if err != nil {
 		x.Detail = err.Error()
@@ -185,11 +185,11 @@ func (q *Requester) prepare(i int, x *recording.Exchange) *errand {
 	if err != nil || slices.Contains(q.Trial.LeftOut, i) {
 		return nil
 	}
-	return &errand{index: i, call: call, exchange: x}
+	return &preparedRequest{index: i, call: call, exchange: x}
 }
 
 // deliver sends a request, and again as a caller may. A refused connection has delivered nothing, so it is always tried again.
-func (q *Requester) deliver(e *errand) {
+func (q *Requester) deliver(e *preparedRequest) {
 	if e == nil {
 		return
 	}
@@ -203,9 +203,9 @@ func (q *Requester) deliver(e *errand) {
 		q.runAfterSend()
 		response := q.awaitResponse(e.begun)
 		e.begun = nil
-		if twin := q.twin; twin != nil {
-			q.twin = nil
-			if other := q.awaitResponse(twin); q.promisesMore(i, other, response) {
+		if duplicate := q.duplicate; duplicate != nil {
+			q.duplicate = nil
+			if other := q.awaitResponse(duplicate); q.promisesMore(i, other, response) {
 				response = other
 			}
 		}
@@ -251,7 +251,7 @@ func (s *send) isDone() bool {
 	}
 }
 
-func (q *Requester) send(request *errand) *send {
+func (q *Requester) send(request *preparedRequest) *send {
 	s, timeline := &send{done: make(chan struct{})}, q.Stage.Kafka.Trace
 	ctx, cancel := context.WithTimeout(q.Stage.Context(), q.Spec.Timers.Silent+q.Spec.Wait)
 	label := ""
@@ -282,8 +282,8 @@ func (q *Requester) awaitResponse(s *send) httpfile.Response {
 	return s.response
 }
 
-// SendTwin sends the request at work once more, and gives the response some time to come.
-func (q *Requester) SendTwin() {
-	q.twin = q.send(q.current)
-	q.Stage.SleepUntil(q.Spec.Timers.Quiet, q.twin.done, nil)
+// SendDuplicate sends the request at work once more, and gives the response some time to come.
+func (q *Requester) SendDuplicate() {
+	q.duplicate = q.send(q.current)
+	q.Stage.SleepUntil(q.Spec.Timers.Quiet, q.duplicate.done, nil)
 }

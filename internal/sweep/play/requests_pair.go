@@ -28,7 +28,7 @@ func (q *Requester) deliverPair(x *recording.Exchange) {
 }
 
 // overlap begins one request, and another when the first has come to the trap. It lets the first go on when the second is done, or waits for it.
-func (q *Requester) overlap(first, second *errand) {
+func (q *Requester) overlap(first, second *preparedRequest) {
 	if first == nil || second == nil {
 		q.Abandon("one of the two requests lacks a value of an earlier response")
 		return

@@ -135,7 +135,7 @@ func (q *Requester) longestFirstSend() (longest time.Duration) {
 
 // PlainRequests sends the requests of an application whose pace is known.
 var PlainRequests = surveying(withRequests(func(q *Requester) {
-	q.Rec.Survey = &recording.Survey{Calls: slices.Clone(q.Base.Load.Calls)}
+	q.Rec.Survey = &recording.Survey{Calls: slices.Clone(q.Base.Profile.Calls)}
 	q.awaitUp()
 	q.Stage.RaiseSequences()
 	q.marks = q.Stage.Marks()

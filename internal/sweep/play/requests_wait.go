@@ -103,7 +103,7 @@ func (q *Requester) isUnderway(v *stage.Snapshot, m baseline.Match) bool {
 		isDifferent := func(d state.Difference) bool {
 			return d.Sink == sink && d.Kind != compare.Lost && d.Kind != compare.Duplicated
 		}
-		return slices.ContainsFunc(m.Differences, isDifferent) || slices.Contains(q.Base.App.Lens.Strays(m.Want, q.view), sink)
+		return slices.ContainsFunc(m.Differences, isDifferent) || slices.Contains(q.Base.App.Lens.SideSinks(m.Want, q.view), sink)
 	}
 	if m.IsGivenUp {
 		return false
@@ -114,10 +114,10 @@ func (q *Requester) isUnderway(v *stage.Snapshot, m baseline.Match) bool {
 // assessCell adds to a situation how the state of a cell compares with those without faults.
 func (q *Requester) assessCell(s *pace.Situation, v *stage.Snapshot) {
 	switch m := q.match(); {
-	case m.IsRight() && len(q.Base.App.Lens.Strays(m.Want, q.view)) == 0:
+	case m.IsRight() && len(q.Base.App.Lens.SideSinks(m.Want, q.view)) == 0:
 		s.Flow.State = pace.Right
 	case m.IsRight():
-		s.Flow.State = pace.Strays
+		s.Flow.State = pace.HasSideOutputs
 	case q.isUnderway(v, m):
 		s.Flow.State = pace.Waiting
 	default:

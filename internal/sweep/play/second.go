@@ -33,12 +33,12 @@ const neverTwice = "if it never runs twice, use --instances 1"
 // StartSecond starts the second instance, and waits until its group has given it an assignment. Otherwise it abandons the cell.
 func (p *Player) StartSecond() {
 	s := p.Stage
-	s.Twin.Start()
-	isIn := func(v *stage.Snapshot) bool { return v.Current(stage.TwinNumber).Assigned > 0 }
+	s.Second.Start()
+	isIn := func(v *stage.Snapshot) bool { return v.Current(stage.SecondNumber).Assigned > 0 }
 	began := time.Now()
 	v := p.Await(func(v *stage.Snapshot) bool {
 		at := p.situation(pace.SecondIn, v)
-		at.Start.SecondJoined, at.Start.SecondAssigned = len(v.Current(stage.TwinNumber).Members) > 0, isIn(v)
+		at.Start.SecondJoined, at.Start.SecondAssigned = len(v.Current(stage.SecondNumber).Members) > 0, isIn(v)
 		at.Start.SinceSign = min(time.Since(began), time.Since(v.Starting))
 		return p.next(at) == pace.Done
 	})
@@ -58,10 +58,10 @@ func (p *Player) AwaitTakeover() {
 	connects := hasCalled(s.Target)
 	p.Await(func(v *stage.Snapshot) bool {
 		at := p.situation(pace.TakenOver, v)
-		connects = connects && !hasCalled(s.Twin)
+		connects = connects && !hasCalled(s.Second)
 		at.Start.SecondConnects = connects
 		if p.Spec.RequestFile != nil {
-			at.Settled, at.Ready, at.Flow.IsHit = !isBehind(&v.State), len(v.Current(stage.TwinNumber).Positions) > 0, true
+			at.Settled, at.Ready, at.Flow.IsHit = !isBehind(&v.State), len(v.Current(stage.SecondNumber).Positions) > 0, true
 		}
 		return p.next(at) == pace.Done
 	})
@@ -69,17 +69,17 @@ func (p *Player) AwaitTakeover() {
 
 // AbandonSecond abandons the cell, and says how far the second instance has come.
 func (p *Player) AbandonSecond(v *stage.Snapshot) {
-	switch s, waiting := p.Stage, p.waitsIn(p.Stage.Twin); {
-	case !s.Twin.IsAlive():
-		s.Twin.Reap()
+	switch s, waiting := p.Stage, p.waitsIn(p.Stage.Second); {
+	case !s.Second.IsAlive():
+		s.Second.Reap()
 		lines := strings.Split(strings.TrimSpace(s.Commands.Output()), "\n")
-		p.Abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Twin.ExitCode(), phrase.Quote(lines[len(lines)-1])) +
+		p.Abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Second.ExitCode(), phrase.Quote(lines[len(lines)-1])) +
 			"; the first may hold a lock" + p.HelpWithSecond())
-	case waiting != "" && len(v.Current(stage.TwinNumber).Members) == 0:
+	case waiting != "" && len(v.Current(stage.SecondNumber).Members) == 0:
 		p.Abandon("a second instance waits " + waiting + " before it joins the group; the first may hold a lock; " + neverTwice)
-	case !v.Current(stage.TwinNumber).Connected:
+	case !v.Current(stage.SecondNumber).Connected:
 		p.Abandon("a second instance does not connect to the brokers that it is given" + p.HelpWithSecond())
-	case len(v.Current(stage.TwinNumber).Members) > 0:
+	case len(v.Current(stage.SecondNumber).Members) > 0:
 		p.Abandon(NoPartition)
 	default:
 		p.Abandon("a second instance does not join the group" + p.HelpWithSecond())
@@ -102,11 +102,11 @@ func (p *Player) waitsIn(in *stage.Instance) string {
 
 // EndSecond stops the second instance, if it still runs. From then on the first one starts again after an exit.
 func (p *Player) EndSecond() {
-	if s := p.Stage; s.Twin.IsAlive() {
-		p.Terminate(s.Twin, "", "to the second instance")
+	if s := p.Stage; s.Second.IsAlive() {
+		p.Terminate(s.Second, "", "to the second instance")
 	}
 	if !p.Failed() {
-		p.bury(p.Stage.Twin, pace.Tick)
+		p.bury(p.Stage.Second, pace.Tick)
 		p.dueAssignments = assignments(p.Stage.Snapshot()) + 1
 	}
 }
@@ -123,5 +123,5 @@ func assignments(v *stage.Snapshot) (n int) {
 func (p *Player) StartBoth() {
 	p.clock.start()
 	p.startProcesses()
-	p.Stage.Twin.Start()
+	p.Stage.Second.Start()
 }

@@ -51,8 +51,8 @@ func (p *Player) notReady(v *stage.Snapshot, waited time.Duration) error {
 	}
 	if !v.Connected {
 		p.meter.sample(s)
-		s.CheckBypass(p.meter.strangers())
-		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.strangers(), s.Commands.Output(), "if it only needs longer, set --timeout")
+		s.CheckBypass(p.meter.otherServers())
+		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.otherServers(), s.Commands.Output(), "if it only needs longer, set --timeout")
 	}
 	var others []string
 	positions := v.Current(1).Positions
@@ -87,9 +87,9 @@ func firstUnread(input map[trace.Partition]int64, positions map[trace.Partition]
 }
 
 // notConnected returns the error for a program that has not found the broker, with the remedies.
-func notConnected(what string, strangers []string, output string, more ...string) error {
-	if len(strangers) > 0 {
-		what += ", and tries " + strings.Join(strangers, ", ") + " instead"
+func notConnected(what string, otherServers []string, output string, more ...string) error {
+	if len(otherServers) > 0 {
+		what += ", and tries " + strings.Join(otherServers, ", ") + " instead"
 	} else if address := spec.UsualAddress().FindString(output); address != "" {
 		what += ", and its output names " + address
 	}

@@ -17,7 +17,7 @@ import (
 
 // startProcesses starts all processes. Until they are ready, each may exit because it needs another.
 func (p *Player) startProcesses() {
-	p.IsStarting = p.Spec.IsApplication()
+	p.IsStarting = p.Spec.LearnsReadiness()
 	for _, in := range p.Stage.Processes() {
 		in.Start()
 	}
@@ -167,10 +167,10 @@ func (p *Player) bury(in *stage.Instance, pause time.Duration) {
 	p.awaitDisconnect(in)
 	p.findLeases(in)
 	members := in.Bury().Members
-	if isAlone := in != s.Twin && len(s.Processes()) == 1 && !p.at.Single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
+	if isAlone := in != s.Second && len(s.Processes()) == 1 && !p.at.Single && !s.Kafka.Upstream; isAlone { // then members that have not finished joining go, too
 		s.Kafka.EmptyGroups()
 	} else {
-		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in != s.Twin }))
+		s.Kafka.RemoveMembers(slices.DeleteFunc(slices.Clone(members), func(m trace.Member) bool { return m.Static && in != s.Second }))
 	}
 	if p.Spec.AbortTransactions {
 		s.Kafka.AbortAbandoned()

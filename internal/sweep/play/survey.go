@@ -47,17 +47,17 @@ type meter struct {
 	pace       pace.Pace
 	lastActive time.Time
 	sampled    time.Time
-	peers      []stage.Stranger
+	peers      []stage.OtherServer
 	written    int // the most records that it had written to a topic at an exit
 }
 
-// maxStrangers is the number of addresses that a meter keeps.
-const maxStrangers = 20
+// maxOtherServers is the number of addresses that a meter keeps.
+const maxOtherServers = 20
 
 func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
 	if time.Since(m.sampled) >= pace.SampleInterval {
 		m.sample(s)
-		s.CheckBypass(m.strangers())
+		s.CheckBypass(m.otherServers())
 	}
 	if !v.Active.After(m.lastActive) {
 		return
@@ -73,8 +73,8 @@ func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
 
 func (m *meter) sample(s *stage.Stage) {
 	m.sampled = time.Now()
-	for _, peer := range s.Strangers() {
-		if len(m.peers) < maxStrangers {
+	for _, peer := range s.OtherServers() {
+		if len(m.peers) < maxOtherServers {
 			m.peers = text.AppendNew(m.peers, peer)
 		}
 	}
@@ -87,8 +87,8 @@ func (m *meter) watch(s *stage.Stage) {
 	}
 }
 
-// strangers returns the addresses that the program has connected to, and that are none of the run's.
-func (m *meter) strangers() (addresses []string) {
+// otherServers returns the addresses that the program has connected to, and that are none of the run's.
+func (m *meter) otherServers() (addresses []string) {
 	for _, peer := range m.peers {
 		addresses = text.AppendNew(addresses, peer.Name)
 	}
@@ -175,7 +175,7 @@ func (p *Player) surveyReplay() {
 	}
 	p.Restart(p.Stage.Reader)
 	v := p.AwaitFor(p.meter.pace.StallTime(p.Spec.Timers, false), func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
-	at := baseline.Standing{Fed: s.Input.Locations(), Trace: &v.State}
+	at := baseline.Progress{Fed: s.Input.Locations(), Trace: &v.State}
 	p.Rec.Survey.Replays = v.Ready && v.Connected
 	for input := range at.Fed {
 		p.Rec.Survey.Replays = p.Rec.Survey.Replays && !at.IsSkipped(input)
@@ -192,7 +192,7 @@ func (p *Player) survey() {
 	}
 	s, v := p.Stage, p.Rec.Survey
 	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Criteria(), s.Kafka.Ordered, s.Kafka.Attached()
-	v.Pace, v.Strangers, v.Unserved, v.Tables = p.meter.pace, p.meter.strangers(), s.Kafka.Unserved(), s.Outputs.Tables()
+	v.Pace, v.OtherServers, v.Unserved, v.Tables = p.meter.pace, p.meter.otherServers(), s.Kafka.Unserved(), s.Outputs.Tables()
 	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l stage.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)

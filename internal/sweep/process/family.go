@@ -31,7 +31,7 @@ type family struct {
 	selects func(member) bool
 
 	mu        sync.Mutex
-	strangers map[processID]bool // are not read again, because a process cannot join later
+	unrelated map[processID]bool // are not read again, because a process cannot join later
 	kept      map[int]string     // when each began; these stay members after the exit of their parent
 	peak      Usage
 }
@@ -41,7 +41,7 @@ func (f *family) members() (all []member) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var read []member
-	read, f.strangers = readProcesses(f.strangers)
+	read, f.unrelated = readProcesses(f.unrelated)
 	children := make(map[int][]member)
 	for _, m := range read {
 		if started, kept := f.kept[m.pid]; kept && started == m.started || f.selects(m) {
@@ -59,7 +59,7 @@ func (f *family) members() (all []member) {
 	f.peak = f.peak.max(now)
 	for _, others := range children {
 		for _, m := range others {
-			f.strangers[m.processID] = true
+			f.unrelated[m.processID] = true
 		}
 	}
 	return all

@@ -31,7 +31,7 @@ const markerName = "FENCEPOST_PROCESS_TREE"
 func (t *tree) start(cmd *exec.Cmd) error {
 	marker := markerName + "=" + rand.Text()
 	cmd.Env, cmd.SysProcAttr = append(cmd.Env, marker), isolated()
-	t.watcher, t.family.strangers = watch(marker), existing()
+	t.watcher, t.family.unrelated = watch(marker), existing()
 	if err := cmd.Start(); err != nil {
 		t.watcher.release()
 		return err

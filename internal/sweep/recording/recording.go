@@ -140,12 +140,12 @@ type Survey struct {
 	Written       []string                    // the topics of Outputs, sorted
 	Skipped       []string                    `json:",omitempty"` // other topics that the program writes
 
-	HasTopics bool     `json:",omitempty"` // the user has declared some
-	Unserved  []string `json:",omitempty"`
-	Unknown   []string `json:",omitempty"` // topics that it has asked for, and that do not exist
-	Empty     []string `json:",omitempty"` // declared topics without input or output
-	Unused    []string `json:",omitempty"` // topics without a record that are read, declared or asked for, whatever their names
-	Strangers []string `json:",omitempty"` // other addresses that it connects to
+	HasTopics    bool     `json:",omitempty"` // the user has declared some
+	Unserved     []string `json:",omitempty"`
+	Unknown      []string `json:",omitempty"` // topics that it has asked for, and that do not exist
+	Empty        []string `json:",omitempty"` // declared topics without input or output
+	Unused       []string `json:",omitempty"` // topics without a record that are read, declared or asked for, whatever their names
+	OtherServers []string `json:",omitempty"` // other addresses that it connects to
 
 	Calls []cell.Calls `json:",omitempty"`
 
@@ -168,8 +168,8 @@ func (r *Recording) GotError() bool {
 	return len(r.FailedCalls)+len(r.Trace.Failures) > 0 || slices.ContainsFunc(r.Events, func(e trace.Event) bool { return e.Error != "" })
 }
 
-// Sequel returns what the sweep has added to the fault of a cell, as the end of the sentence about its moment, or "".
-func (r *Recording) Sequel() string {
+// AddedFault returns what the sweep has added to the fault of a cell, as the end of the sentence about its moment, or "".
+func (r *Recording) AddedFault() string {
 	if r.KilledAfter == 0 {
 		return ""
 	}

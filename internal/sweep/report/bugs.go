@@ -120,7 +120,7 @@ func changes(r *sweep.Result) (rows []row) {
 
 // changeLines says what is wrong in a finding, and in which cells that has changed.
 func changeLines(all *sweep.Changes, f sweep.ChangedFinding) (lines []string) {
-	var harms, troubles []string
+	var harms, classes []string
 	isUntried := true
 	for _, b := range f.Bugs {
 		harm := string(b.Outcome)
@@ -130,9 +130,9 @@ func changeLines(all *sweep.Changes, f sweep.ChangedFinding) (lines []string) {
 		if b.Sink != "" {
 			harm += " in " + b.Sink
 		}
-		harms, troubles, isUntried = text.AppendNew(harms, harm), text.AppendNew(troubles, string(b.Trouble)), isUntried && all.Of(b).Untried
+		harms, classes, isUntried = text.AppendNew(harms, harm), text.AppendNew(classes, string(b.Class)), isUntried && all.Of(b).Untried
 	}
-	line := text.JoinAnd(harms) + ", after " + strings.Join(troubles, ", or ")
+	line := text.JoinAnd(harms) + ", after " + strings.Join(classes, ", or ")
 	if f.Status == sweep.Unconfirmed {
 		line += "; only one run has shown it, so try --repeat 10 --only " + all.Of(f.Bugs[0]).Cells[0]
 	} else if isUntried {

@@ -66,11 +66,11 @@ func draw(events []trace.Event, w window) drawing {
 
 // laneName returns the title of an instance's lane. names has the process of each instance.
 func laneName(names map[int]string, instance int) string {
-	switch twin, hasSecond := names[trace.Twin]; {
-	case instance == trace.Twin:
-		return cmp.Or(twin, "Instance") + " 2"
-	case hasSecond && names[instance] == twin:
-		return cmp.Or(twin, "Instance") + " 1"
+	switch second, hasSecond := names[trace.SecondInstance]; {
+	case instance == trace.SecondInstance:
+		return cmp.Or(second, "Instance") + " 2"
+	case hasSecond && names[instance] == second:
+		return cmp.Or(second, "Instance") + " 1"
 	}
 	return cmp.Or(names[instance], "Program")
 }

@@ -96,11 +96,11 @@ const maxLane = 48
 // timeline returns the lines for the events in a window. Two instances have a lane each.
 func (p palette) timeline(events []trace.Event, w window) (lines []string) {
 	const noTime = "          "
-	steps, lane, twinned := w.steps(events), 0, trace.Twinned(events)
-	if twinned > 0 {
+	steps, lane, withSecond := w.steps(events), 0, trace.InstanceWithSecond(events)
+	if withSecond > 0 {
 		lane = len("instance 1")
 		for _, s := range steps {
-			if s.Instance == twinned {
+			if s.Instance == withSecond {
 				lane = max(lane, min(maxLane, utf8.RuneCountInString(eventText(s.Event))))
 			}
 		}
@@ -116,19 +116,19 @@ func (p palette) timeline(events []trace.Event, w window) (lines []string) {
 		} else if s.Fault != "" {
 			code = bold
 		}
-		lines = append(lines, p.paint(code, fmt.Sprintf("%6.2f s  %s", s.Seconds, inLane(s.Event, twinned, lane))))
+		lines = append(lines, p.paint(code, fmt.Sprintf("%6.2f s  %s", s.Seconds, inLane(s.Event, withSecond, lane))))
 	}
 	return lines
 }
 
 // inLane returns the text of an event in the lane of its instance. The width is 0 if there are no lanes.
-func inLane(e trace.Event, twinned, width int) string {
+func inLane(e trace.Event, withSecond, width int) string {
 	switch s := eventText(e); {
 	case width == 0:
 		return s
-	case e.Instance != twinned && e.Instance != trace.Twin:
+	case e.Instance != withSecond && e.Instance != trace.SecondInstance:
 		return "(" + s + ")"
-	case e.Instance == trace.Twin:
+	case e.Instance == trace.SecondInstance:
 		return strings.Repeat(" ", width) + " | " + s
 	case utf8.RuneCountInString(s) > width:
 		return s

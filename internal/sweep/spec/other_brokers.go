@@ -19,7 +19,7 @@ type OtherBrokers struct {
 	dial stage.Dial
 
 	mu    sync.Mutex
-	asked map[string]func() bool  // by Stranger.Name
+	asked map[string]func() bool  // by OtherServer.Name
 	found map[string]*foundBroker // the same
 }
 
@@ -32,10 +32,10 @@ func newOtherBrokers(dial stage.Dial) *OtherBrokers {
 	return &OtherBrokers{dial: dial, asked: map[string]func() bool{}, found: map[string]*foundBroker{}}
 }
 
-// Identify finds the brokers among the strangers of a run.
-func (o *OtherBrokers) Identify(ctx context.Context, strangers []stage.Stranger) {
+// Identify finds the brokers among the other servers of a run.
+func (o *OtherBrokers) Identify(ctx context.Context, otherServers []stage.OtherServer) {
 	var wg sync.WaitGroup
-	for _, s := range strangers {
+	for _, s := range otherServers {
 		wg.Go(func() {
 			isKafka := o.question(ctx, s)()
 			mayBeKafka := !s.Address.Addr().IsLoopback() && !s.IsKnown && UsualAddress().MatchString(fmt.Sprint("host:", s.Address.Port()))
@@ -47,7 +47,7 @@ func (o *OtherBrokers) Identify(ctx context.Context, strangers []stage.Stranger)
 	wg.Wait()
 }
 
-func (o *OtherBrokers) question(ctx context.Context, s stage.Stranger) func() bool {
+func (o *OtherBrokers) question(ctx context.Context, s stage.OtherServer) func() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.asked[s.Name] == nil {
@@ -56,7 +56,7 @@ func (o *OtherBrokers) question(ctx context.Context, s stage.Stranger) func() bo
 	return o.asked[s.Name]
 }
 
-func (o *OtherBrokers) add(s stage.Stranger, isCertain bool) {
+func (o *OtherBrokers) add(s stage.OtherServer, isCertain bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.found[s.Name] == nil {
@@ -65,7 +65,7 @@ func (o *OtherBrokers) add(s stage.Stranger, isCertain bool) {
 	o.found[s.Name].processes = text.AppendNew(o.found[s.Name].processes, phrase.NameOf(s.Process))
 }
 
-// Has reports whether a stranger is certainly a broker.
+// Has reports whether a server is certainly a broker.
 func (o *OtherBrokers) Has(name string) bool {
 	if o == nil {
 		return false

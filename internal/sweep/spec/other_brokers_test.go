@@ -34,7 +34,7 @@ func TestOtherBrokersAsked(t *testing.T) {
 				return nil, errors.New("refused")
 			})
 			for _, process := range []string{"worker", "api", "api"} {
-				o.Identify(t.Context(), []stage.Stranger{{Address: netip.MustParseAddrPort(c.address), Name: c.address, Process: process, IsKnown: c.isKnown}})
+				o.Identify(t.Context(), []stage.OtherServer{{Address: netip.MustParseAddrPort(c.address), Name: c.address, Process: process, IsKnown: c.isKnown}})
 			}
 			if c.isAsked {
 				want = []string{c.address}

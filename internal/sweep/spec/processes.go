@@ -60,8 +60,8 @@ func (p *Program) readMembers() (all []stage.Member) {
 	return all
 }
 
-// IsApplication reports whether the sweep learns when the program is ready, because the input does not show that.
-func (s *Spec) IsApplication() bool { return len(s.Members) > 1 || s.RequestFile != nil }
+// LearnsReadiness reports whether the sweep learns when the program is ready, because the input does not show that.
+func (s *Spec) LearnsReadiness() bool { return len(s.Members) > 1 || s.RequestFile != nil }
 
 // InstanceNames returns the names of the processes that a fault can hit alone. With --listen the broker cannot tell them apart, so they are one.
 func (s *Spec) InstanceNames() (names []string) {

@@ -9,8 +9,8 @@ import (
 
 // This file tells the work for the input from what a program writes on its own, see compare.Background.
 
-// A sieve sees the values of all batches and calls. It is safe for concurrent use.
-type sieve struct {
+// An inputFilter sees the values of all batches and calls. It is safe for concurrent use.
+type inputFilter struct {
 	background *compare.Background
 
 	mu      sync.Mutex
@@ -18,7 +18,7 @@ type sieve struct {
 	heard   compare.Words // nil unless Overhear was called
 }
 
-func (s *sieve) isOfInput(r *compare.Record) bool {
+func (s *inputFilter) isOfInput(r *compare.Record) bool {
 	s.mu.Lock()
 	if s.heard != nil {
 		s.heard.Add(r)
@@ -27,13 +27,13 @@ func (s *sieve) isOfInput(r *compare.Record) bool {
 	return s.background.IsOfInput(r)
 }
 
-func (s *sieve) noteBatch() {
+func (s *inputFilter) noteBatch() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.written = time.Now()
 }
 
-func (s *sieve) lastBatch() time.Time {
+func (s *inputFilter) lastBatch() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.written
@@ -42,9 +42,9 @@ func (s *sieve) lastBatch() time.Time {
 // Overhear collects the words in the batches and calls of the program, until the function that it returns is called.
 func (s *Stage) Overhear() (stop func() compare.Words) {
 	swap := func(words compare.Words) compare.Words {
-		s.sieve.mu.Lock()
-		defer s.sieve.mu.Unlock()
-		words, s.sieve.heard = s.sieve.heard, words
+		s.filter.mu.Lock()
+		defer s.filter.mu.Unlock()
+		words, s.filter.heard = s.filter.heard, words
 		return words
 	}
 	swap(compare.Words{})

@@ -123,7 +123,7 @@ func (in *Instance) LastSign() (at time.Time, known bool) {
 
 // lastStarting returns when an instance that is going to read has last given a sign before it had any partition.
 func (s *Stage) lastStarting(state *trace.State) (last time.Time) {
-	readers := []*Instance{s.Twin}
+	readers := []*Instance{s.Second}
 	if len(s.Input.Ends()) > 0 {
 		readers = append(readers, s.Reader)
 	}

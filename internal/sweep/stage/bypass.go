@@ -66,10 +66,10 @@ func (c *Config) bypassError() error {
 const bypassGrace = time.Second
 
 // CheckBypass ends the run if the program connects to a database server only past its proxy, and its writes there would not be noticed.
-func (s *Stage) CheckBypass(strangers []string) {
+func (s *Stage) CheckBypass(otherServers []string) {
 	for _, p := range s.Proxies {
 		_, server := p.Calls.Addresses()
-		i := slices.IndexFunc(server, func(a netip.AddrPort) bool { return slices.Contains(strangers, a.String()) })
+		i := slices.IndexFunc(server, func(a netip.AddrPort) bool { return slices.Contains(otherServers, a.String()) })
 		isWatched, _ := p.Calls.Server().Bypass()
 		switch {
 		case i < 0 || !p.Kind.IsDatabase() || p.Calls.Activity().Connections > 0 || isWatched:

@@ -34,14 +34,14 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 		inputs, numbers := s.config.Input.Index.Carried(&record)
 		c.Shared = append(c.Shared, s.config.Input.Index.Shared(&record)...)
 		c.Inputs, c.Numbers = append(c.Inputs, inputs...), append(c.Numbers, numbers...)
-		c.OfInput = s.sieve.isOfInput(&record) || c.OfInput
+		c.OfInput = s.filter.isOfInput(&record) || c.OfInput
 		if seen++; seen == maxCarriers {
 			return errEnough
 		}
 		return nil
 	})
 	if c.OfInput {
-		s.sieve.noteBatch()
+		s.filter.noteBatch()
 	}
 	return c
 }

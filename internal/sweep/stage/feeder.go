@@ -141,29 +141,29 @@ func (f *Feeder) countPartitions(topic string) error {
 	})
 }
 
-// A parcel is a record on its way to a partition.
-type parcel struct {
+// An outgoing is a record on its way to a partition.
+type outgoing struct {
 	compare.Record
 	topic string
 	input int // its index, or compare.NoInput
 }
 
-// take returns the parcels of the next records until there are n, and notes them in the timeline.
-func (f *Feeder) take(n int, fault, remark string) (all []parcel) {
+// take returns the next records until there are n, and notes them in the timeline.
+func (f *Feeder) take(n int, fault, remark string) (all []outgoing) {
 	if n = min(n, f.config.Input.Len()); f.fed >= n || f.status.Err() != nil {
 		return nil
 	}
 	f.times = append(f.times, slices.Repeat([]float64{f.kafka.Trace.Seconds(time.Now())}, n-f.fed)...)
 	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: "input: " + f.config.Input.Describe(f.fed, n) + remark})
 	for ; f.fed < n; f.fed++ {
-		p, at := parcel{Record: f.config.Input.Records[f.fed], input: f.fed}, f.locations[f.fed].Partition
+		p, at := outgoing{Record: f.config.Input.Records[f.fed], input: f.fed}, f.locations[f.fed].Partition
 		p.topic, p.Partition, p.Headers = at.Topic, at.Partition, slices.Clone(p.Headers)
 		all = append(all, p)
 	}
 	return all
 }
 
-func (f *Feeder) stored(p parcel, offset int64) {
+func (f *Feeder) stored(p outgoing, offset int64) {
 	if p.input != compare.NoInput {
 		f.locations[p.input].Offset = offset
 	}
@@ -171,7 +171,7 @@ func (f *Feeder) stored(p parcel, offset int64) {
 }
 
 // committed is stored for a record that consumers get.
-func (f *Feeder) committed(p parcel, offset int64) {
+func (f *Feeder) committed(p outgoing, offset int64) {
 	at := trace.Partition{Topic: p.topic, Partition: p.Partition}
 	f.ends[at] = max(f.ends[at], offset+1)
 	f.stored(p, offset)
@@ -187,7 +187,7 @@ func (f *Feeder) FeedRest() { f.Feed(f.config.Input.Len()) }
 // It calls between after each.
 func (f *Feeder) FeedBackwards(between func()) {
 	var order []trace.Partition
-	byPartition := make(map[trace.Partition][]parcel)
+	byPartition := make(map[trace.Partition][]outgoing)
 	for _, p := range f.take(f.config.Input.Len(), "", "") {
 		at := f.locations[p.input].Partition
 		if byPartition[at] == nil {
@@ -208,9 +208,9 @@ func (f *Feeder) FeedBackwards(between func()) {
 // FeedAround writes the rest of the input, with one more record before the one with an index, in the partition of that.
 func (f *Feeder) FeedAround(extra compare.Record, before int, fault, what string) {
 	all := f.take(f.config.Input.Len(), fault, ", and among them "+what)
-	if i := slices.IndexFunc(all, func(p parcel) bool { return p.input == before }); i >= 0 {
+	if i := slices.IndexFunc(all, func(p outgoing) bool { return p.input == before }); i >= 0 {
 		extra.Partition, extra.Timestamp = all[i].Partition, all[i].Timestamp
-		all = slices.Insert(all, i, parcel{extra, all[i].topic, compare.NoInput})
+		all = slices.Insert(all, i, outgoing{extra, all[i].topic, compare.NoInput})
 	}
 	f.write(all)
 }
@@ -220,7 +220,7 @@ func (f *Feeder) FeedExtra(extra compare.Record, like int, fault, what string) L
 	at := f.locations[like].Partition
 	extra.Partition, extra.Timestamp = at.Partition, f.config.Input.Records[like].Timestamp
 	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: "input: " + what})
-	f.write([]parcel{{extra, at.Topic, compare.NoInput}})
+	f.write([]outgoing{{extra, at.Topic, compare.NoInput}})
 	return Location{at, f.ends[at] - 1}
 }
 
@@ -240,16 +240,16 @@ func (f *Feeder) Inject(at trace.Partition, r compare.Record, fault, what string
 // writeSize is how many records are written with one call, which has a short timeout.
 const writeSize = 10_000
 
-func (f *Feeder) write(all []parcel) {
+func (f *Feeder) write(all []outgoing) {
 	for chunk := range slices.Chunk(all, writeSize) {
 		for _, name := range f.config.Input.Topics {
 			topic := InRun(name, f.config.Name)
-			f.writeTopic(topic, slices.DeleteFunc(slices.Clone(chunk), func(p parcel) bool { return p.topic != topic }))
+			f.writeTopic(topic, slices.DeleteFunc(slices.Clone(chunk), func(p outgoing) bool { return p.topic != topic }))
 		}
 	}
 }
 
-func (f *Feeder) writeTopic(topic string, all []parcel) {
+func (f *Feeder) writeTopic(topic string, all []outgoing) {
 	if len(all) == 0 || f.status.Err() != nil {
 		return
 	}
@@ -280,7 +280,7 @@ func (f *Feeder) FeedAborted(fault string) {
 	f.transact(f.take(f.fed+1, fault, " in a transaction that is aborted"), 1, kgo.TryAbort, f.stored)
 }
 
-func (f *Feeder) transact(all []parcel, size int, end kgo.TransactionEndTry, done func(parcel, int64)) {
+func (f *Feeder) transact(all []outgoing, size int, end kgo.TransactionEndTry, done func(outgoing, int64)) {
 	for perClient := range slices.Chunk(all, writeSize) {
 		err := f.kafka.WithClient(f.status.Context(), func(ctx context.Context, client *kgo.Client) (err error) {
 			for chunk := range slices.Chunk(perClient, size) {
@@ -297,7 +297,7 @@ func (f *Feeder) transact(all []parcel, size int, end kgo.TransactionEndTry, don
 	}
 }
 
-func transact(ctx context.Context, client *kgo.Client, all []parcel, end kgo.TransactionEndTry, done func(parcel, int64)) error {
+func transact(ctx context.Context, client *kgo.Client, all []outgoing, end kgo.TransactionEndTry, done func(outgoing, int64)) error {
 	records := make([]*kgo.Record, len(all))
 	for i, p := range all {
 		records[i] = &kgo.Record{Topic: p.topic, Partition: p.Partition, Key: p.Key, Value: p.Value, Timestamp: p.Timestamp}

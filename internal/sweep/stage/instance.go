@@ -147,7 +147,7 @@ func (in *Instance) Start() {
 	switch in.lives = append(in.lives, Life{Index: index}); {
 	case len(in.lives) > 1:
 		in.Note(trace.Started, "", "the program starts again")
-	case in.Number != TwinNumber:
+	case in.Number != SecondNumber:
 		in.Note(trace.Started, "", "the program starts")
 	default:
 		in.Note(trace.Started, "", "a second instance starts")

@@ -37,12 +37,12 @@ func machineOf(b Broker) Machine {
 	if m, ok := b.(Machine); ok {
 		return m
 	}
-	return computer{new(process.Load)}
+	return localMachine{new(process.Load)}
 }
 
-type computer struct{ *process.Load }
+type localMachine struct{ *process.Load }
 
-func (computer) Start(c process.Command) (Process, error) {
+func (localMachine) Start(c process.Command) (Process, error) {
 	g, err := c.Start()
 	if err != nil {
 		return nil, err
@@ -50,10 +50,10 @@ func (computer) Start(c process.Command) (Process, error) {
 	return g, nil
 }
 
-func (computer) Run(ctx context.Context, c process.Command) (int, error) { return c.Run(ctx) }
+func (localMachine) Run(ctx context.Context, c process.Command) (int, error) { return c.Run(ctx) }
 
-func (computer) EndTagged(ctx context.Context, tag string) { process.EndTagged(ctx, tag) }
+func (localMachine) EndTagged(ctx context.Context, tag string) { process.EndTagged(ctx, tag) }
 
-func (computer) Listen() (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
+func (localMachine) Listen() (net.Listener, error) { return net.Listen("tcp", "127.0.0.1:0") }
 
-func (computer) Stub(string) http.Handler { return nil }
+func (localMachine) Stub(string) http.Handler { return nil }

@@ -20,8 +20,8 @@ type Member struct {
 
 // Each instance has a number, and its own ports at the broker and at the proxies.
 const (
-	ReaderNumber = 1          // the first process, which reads the input
-	TwinNumber   = trace.Twin // the second instance of the process that faults hit
+	ReaderNumber = 1                    // the first process, which reads the input
+	SecondNumber = trace.SecondInstance // the second instance of the process that faults hit
 )
 
 // NumberOf returns the number of the first instance of the process with an index.
@@ -29,12 +29,12 @@ func NumberOf(index int) int {
 	if index == 0 {
 		return ReaderNumber
 	}
-	return TwinNumber + index
+	return SecondNumber + index
 }
 
 // copyOf returns which copy of its process an instance is: 1 or 2.
 func copyOf(number int) int {
-	if number == TwinNumber {
+	if number == SecondNumber {
 		return 2
 	}
 	return 1
@@ -50,8 +50,8 @@ func (s *Stage) addInstances() {
 		s.copies = append(s.copies, []*Instance{newInstance(NumberOf(i), members)})
 	}
 	target := max(0, slices.IndexFunc(s.Processes(), func(in *Instance) bool { return in.Name == s.config.Target }))
-	s.Reader, s.Target, s.Twin = s.copies[0][0], s.copies[target][0], newInstance(TwinNumber, parts[target])
-	s.copies[target] = append(s.copies[target], s.Twin)
+	s.Reader, s.Target, s.Second = s.copies[0][0], s.copies[target][0], newInstance(SecondNumber, parts[target])
+	s.copies[target] = append(s.copies[target], s.Second)
 	s.Instances = slices.SortedFunc(slices.Values(slices.Concat(s.copies...)), func(a, b *Instance) int { return a.Number - b.Number })
 }
 
@@ -72,7 +72,7 @@ func (s *Stage) Processes() (all []*Instance) {
 }
 
 // IsReplaced reports whether the second instance of a process has been started, and works in place of the first if that is down.
-func (s *Stage) IsReplaced(in *Instance) bool { return in == s.Target && s.Twin.State() != Down }
+func (s *Stage) IsReplaced(in *Instance) bool { return in == s.Target && s.Second.State() != Down }
 
 // A labelWriter begins each line with the name of a process.
 type labelWriter struct {
@@ -97,8 +97,8 @@ func (w *labelWriter) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// A joint is several processes that start and end as one. It has exited once any of them has.
-type joint struct {
+// A processSet is several processes that start and end as one. It has exited once any of them has.
+type processSet struct {
 	all    []Process
 	exited chan struct{}
 	first  Process // to exit; it is set before exited is closed
@@ -109,7 +109,7 @@ func startAll(m Machine, commands []process.Command) (Process, error) {
 	if len(commands) == 1 {
 		return m.Start(commands[0])
 	}
-	j := &joint{exited: make(chan struct{})}
+	j := &processSet{exited: make(chan struct{})}
 	var once sync.Once
 	for _, c := range commands {
 		p, err := m.Start(c)
@@ -129,9 +129,9 @@ func startAll(m Machine, commands []process.Command) (Process, error) {
 	return j, nil
 }
 
-func (j *joint) Exited() <-chan struct{} { return j.exited }
+func (j *processSet) Exited() <-chan struct{} { return j.exited }
 
-func (j *joint) ExitCode() (int, bool) {
+func (j *processSet) ExitCode() (int, bool) {
 	select {
 	case <-j.exited:
 		return j.first.ExitCode()
@@ -141,7 +141,7 @@ func (j *joint) ExitCode() (int, bool) {
 }
 
 // each acts on all processes at the same time, so that none reacts to the end of another.
-func (j *joint) each(act func(Process)) {
+func (j *processSet) each(act func(Process)) {
 	var wg sync.WaitGroup
 	for _, p := range j.all {
 		wg.Go(func() { act(p) })
@@ -149,16 +149,16 @@ func (j *joint) each(act func(Process)) {
 	wg.Wait()
 }
 
-func (j *joint) Kill()   { j.each(Process.Kill) }
-func (j *joint) Pause()  { j.each(Process.Pause) }
-func (j *joint) Resume() { j.each(Process.Resume) }
+func (j *processSet) Kill()   { j.each(Process.Kill) }
+func (j *processSet) Pause()  { j.each(Process.Pause) }
+func (j *processSet) Resume() { j.each(Process.Resume) }
 
-func (j *joint) Terminate(ctx context.Context) bool {
+func (j *processSet) Terminate(ctx context.Context) bool {
 	j.each(func(p Process) { p.Terminate(ctx) })
 	return ctx.Err() == nil
 }
 
-func (j *joint) Usage() (sum process.Usage, known bool) {
+func (j *processSet) Usage() (sum process.Usage, known bool) {
 	for _, p := range j.all {
 		u, ok := p.Usage()
 		sum, known = sum.Plus(u), known || ok
@@ -166,16 +166,16 @@ func (j *joint) Usage() (sum process.Usage, known bool) {
 	return sum, known
 }
 
-func (j *joint) Peers() (all []netip.AddrPort) {
+func (j *processSet) Peers() (all []netip.AddrPort) {
 	for _, p := range j.all {
 		all = append(all, p.Peers()...)
 	}
 	return all
 }
 
-// partsOf returns the processes of a joint, or else the process itself.
+// partsOf returns the processes of a processSet, or else the process itself.
 func partsOf(p Process) []Process {
-	if j, ok := p.(*joint); ok {
+	if j, ok := p.(*processSet); ok {
 		return j.all
 	}
 	return []Process{p}

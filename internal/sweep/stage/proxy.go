@@ -57,7 +57,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
 		IsInputWord: c.Input.Index.HasWord,
 		Carries:     c.Input.valuesCarry,
-		IsOfInput:   func(values [][]byte) bool { return s.sieve.isOfInput(recordOf(values)) },
+		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
 		Connections: s.connections,
 		Listen:      s.Commands.machine.Listen,

@@ -36,9 +36,9 @@ type Snapshot struct {
 // Snapshot returns the state of the run.
 func (s *Stage) Snapshot() *Snapshot {
 	v := &Snapshot{State: s.Kafka.Trace.State(), Taken: time.Now()}
-	working, aside := s.working(&v.State)
+	working, replaced := s.working(&v.State)
 	for _, l := range v.Lives {
-		if l.Instance != aside {
+		if l.Instance != replaced {
 			v.InFlight += l.InFlight
 		}
 	}
@@ -55,8 +55,8 @@ func (s *Stage) Snapshot() *Snapshot {
 	}
 	v.Worked = slices.MaxFunc([]time.Time{v.Starting, s.lastWork(&v.State)}, time.Time.Compare)
 	v.Active = v.Worked
-	v.followCalls(s.Proxies, aside)
-	if isPaused := aside == 0 && s.Target.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
+	v.followCalls(s.Proxies, replaced)
+	if isPaused := replaced == 0 && s.Target.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
 		v.Idle = time.Since(v.Active)
 	}
 	if v.Quiet = v.Idle; s.Outputs.HasEffects() {
@@ -65,17 +65,17 @@ func (s *Stage) Snapshot() *Snapshot {
 	return v
 }
 
-// working returns the lives that count, and the instance that does not because its twin works in its place, or 0.
-func (s *Stage) working(state *trace.State) (lives []*trace.Life, aside int) {
-	if !state.Current(TwinNumber).Ended && (state.Current(s.Target.Number).Ended || s.Target.State() == Paused) {
-		aside = s.Target.Number
+// working returns the lives that count, and the instance that does not because its second instance works in its place, or 0.
+func (s *Stage) working(state *trace.State) (lives []*trace.Life, replaced int) {
+	if !state.Current(SecondNumber).Ended && (state.Current(s.Target.Number).Ended || s.Target.State() == Paused) {
+		replaced = s.Target.Number
 	}
 	for _, in := range s.Instances {
-		if l := state.Current(in.Number); !l.Ended && in.Number != aside {
+		if l := state.Current(in.Number); !l.Ended && in.Number != replaced {
 			lives = append(lives, l)
 		}
 	}
-	return lives, aside
+	return lives, replaced
 }
 
 func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int64) {
@@ -98,13 +98,13 @@ func (v *Snapshot) followInput(lives []*trace.Life, ends map[trace.Partition]int
 }
 
 // followCalls counts calls as work, for a limited time after the last other sign of it.
-func (v *Snapshot) followCalls(proxies []*Proxy, aside int) {
+func (v *Snapshot) followCalls(proxies []*Proxy, replaced int) {
 	callsEnd, waitsEnd := v.Active.Add(pace.MaxCallsAlone), v.Active.Add(pace.MaxWaitAlone)
 	earlier := func(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
 	for _, p := range proxies {
 		a := p.Calls.Activity()
 		for instance, n := range a.InFlight {
-			if instance != aside && time.Now().Before(waitsEnd) {
+			if instance != replaced && time.Now().Before(waitsEnd) {
 				v.InFlight += n
 			}
 		}
@@ -114,7 +114,7 @@ func (v *Snapshot) followCalls(proxies []*Proxy, aside int) {
 
 // lastWork returns the last sign of work at the broker and in the outputs.
 func (s *Stage) lastWork(state *trace.State) time.Time {
-	times := []time.Time{s.Input.FedAt(), s.Outputs.changed, state.Active, s.sieve.lastBatch()}
+	times := []time.Time{s.Input.FedAt(), s.Outputs.changed, state.Active, s.filter.lastBatch()}
 	for _, in := range s.Instances {
 		_, changed, _ := in.Times()
 		times = append(times, changed, in.ready)

@@ -57,14 +57,14 @@ type Stage struct {
 	Instances []*Instance // in the order of their numbers
 	Reader    *Instance   // of the first process, which reads the input
 	Target    *Instance   // that faults hit
-	Twin      *Instance   // the second instance of that process
+	Second    *Instance   // the second instance of that process
 	Kafka     *Kafka
 	Proxies   []*Proxy
 	Commands  *Commands
 	Input     *Feeder
 	Outputs   *Reader
 
-	sieve  sieve
+	filter inputFilter
 	config *Config
 	copies [][]*Instance // of each process
 }
@@ -88,7 +88,7 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	}
 	s.Kafka = newKafka(s.Status, broker, c.Name)
 	s.Kafka.tellApart(s.Instances)
-	s.sieve.background = c.Background
+	s.filter.background = c.Background
 	if c.KeepsActs {
 		s.Kafka.Trace.KeepActs(s.batchCarries)
 	}

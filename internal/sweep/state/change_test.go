@@ -43,7 +43,7 @@ func TestChanges(t *testing.T) {
 	contents := func(v View) map[string]any {
 		all := map[string]any{}
 		for sink, b := range v {
-			all[sink] = []any{b.total, maps.Collect(b.rows.all()), maps.Collect(b.asides.all())}
+			all[sink] = []any{b.total, maps.Collect(b.rows.all()), maps.Collect(b.extraFields.all())}
 		}
 		return all
 	}

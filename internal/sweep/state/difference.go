@@ -34,11 +34,11 @@ func (l *Lens) Compare(want, got View) (all []Difference) {
 }
 
 func (l *Lens) compareSink(sink string, want, got bag) (all []Difference) {
-	var missing, again, strange, repeated []string
+	var missing, again, unexpected, repeated []string
 	for _, key := range differingKeys(want.rows, got.rows) {
 		w, g := want.rows.of(key), got.rows.of(key)
 		if w.total == 0 {
-			strange = append(strange, slices.Repeat([]string{key}, g.distinct)...)
+			unexpected = append(unexpected, slices.Repeat([]string{key}, g.distinct)...)
 			continue
 		}
 		more := max(0, g.distinct-w.total)
@@ -53,42 +53,42 @@ func (l *Lens) compareSink(sink string, want, got bag) (all []Difference) {
 			all = append(all, d)
 		}
 	}
-	wrong, missing, strange := l.pair(sink, missing, strange)
+	wrong, missing, unexpected := l.pair(sink, missing, unexpected)
 	add(compare.Lost, missing)
 	add(compare.Duplicated, again)
-	add(compare.Unexpected, strange)
+	add(compare.Unexpected, unexpected)
 	all = append(all, wrong...)
 	add(Repeated, repeated)
 	return all
 }
 
-// maxPaired is the number of missing rows among which the one is looked for that a strange row is most like.
+// maxPaired is the number of missing rows among which the one is looked for that an unexpected row is most like.
 const maxPaired = 200
 
-// pair takes each strange row for a missing one with wrong values, and returns the rows that are left.
-func (l *Lens) pair(sink string, missing, strange []string) (wrong []Difference, restMissing, restStrange []string) {
-	for number := 0; len(missing) > 0 && len(strange) > 0; number++ {
-		s, m := mostAlike(strange, missing[:min(len(missing), maxPaired)])
-		got, want := cellsOf(strange[s]), cellsOf(missing[m])
+// pair takes each unexpected row for a missing one with wrong values, and returns the rows that are left.
+func (l *Lens) pair(sink string, missing, unexpected []string) (wrong []Difference, restMissing, restUnexpected []string) {
+	for number := 0; len(missing) > 0 && len(unexpected) > 0; number++ {
+		s, m := mostAlike(unexpected, missing[:min(len(missing), maxPaired)])
+		got, want := cellsOf(unexpected[s]), cellsOf(missing[m])
 		for _, i := range differing(missing[m], got) {
 			f, d := l.fields[sink][i], newDifference(compare.WrongValue, sink, missing[m])
 			d.Subject = compare.WrongField(f.path, f.role, shown(got[i]), shown(want[i]))
-			d.number, d.found, d.Beside = number, []string{strange[s]}, equalValues(want, got)
+			d.number, d.found, d.Beside = number, []string{unexpected[s]}, equalValues(want, got)
 			wrong = append(wrong, d)
 		}
-		missing[m], strange[s] = missing[0], strange[0]
-		missing, strange = missing[1:], strange[1:]
+		missing[m], unexpected[s] = missing[0], unexpected[0]
+		missing, unexpected = missing[1:], unexpected[1:]
 	}
-	return wrong, missing, strange
+	return wrong, missing, unexpected
 }
 
-// maxRivals is the number of strange rows that compete for a missing one.
+// maxRivals is the number of unexpected rows that compete for a missing one.
 const maxRivals = 8
 
-// mostAlike returns the indexes of the strange row and the missing row that differ in the fewest cells.
-func mostAlike(strange, missing []string) (s, m int) {
+// mostAlike returns the indexes of the unexpected row and the missing row that differ in the fewest cells.
+func mostAlike(unexpected, missing []string) (s, m int) {
 	least := -1
-	for i, key := range strange[:min(len(strange), maxRivals)] {
+	for i, key := range unexpected[:min(len(unexpected), maxRivals)] {
 		row := cellsOf(key)
 		for j := range missing {
 			if n := len(differing(missing[j], row)); least < 0 || n < least {
@@ -130,24 +130,26 @@ func shown(cell string) string {
 	return strings.TrimPrefix(cell, hasValue)
 }
 
-// An aside is a field of a row that is no part of its key.
-type aside struct{ key, path, value string }
+// An extraField is a field of a row that is no part of its key.
+type extraField struct{ key, path, value string }
 
-const asideBreak = "\xfe\xff\xfe"
+const extraFieldBreak = "\xfe\xff\xfe"
 
-func (a aside) String() string { return a.key + asideBreak + a.path + asideBreak + a.value }
-
-func parseAside(s string) aside {
-	parts := strings.SplitN(s, asideBreak, 3)
-	return aside{parts[0], parts[1], parts[2]}
+func (a extraField) String() string {
+	return a.key + extraFieldBreak + a.path + extraFieldBreak + a.value
 }
 
-// Asides returns the wrong values that Compare leaves out: those of bookkeeping, and of fields that no row has without faults.
-func (l *Lens) Asides(want, got View) (all []Difference) {
+func parseExtraField(s string) extraField {
+	parts := strings.SplitN(s, extraFieldBreak, 3)
+	return extraField{parts[0], parts[1], parts[2]}
+}
+
+// CompareExtraFields returns the wrong values that Compare leaves out: those of bookkeeping, and of fields that no row has without faults.
+func (l *Lens) CompareExtraFields(want, got View) (all []Difference) {
 	for _, sink := range sortedKeys(l.used) {
-		w, g := want[sink].asides, got[sink].asides
+		w, g := want[sink].extraFields, got[sink].extraFields
 		for n, key := range differingKeys(w, g) {
-			a := parseAside(key)
+			a := parseExtraField(key)
 			if g.of(key).total <= w.of(key).total || w.of(key).total > 0 {
 				continue
 			}
@@ -211,7 +213,7 @@ func (d *Difference) IsRightIn(other View) bool {
 	return slices.ContainsFunc(rows, func(key string) bool { return other[d.Sink].rows.of(key).total > 0 })
 }
 
-// Strays returns the sinks that are not compared, and have more rows than they should.
-func (l *Lens) Strays(want, got View) []string {
+// SideSinks returns the sinks that are not compared, and have more rows than they should.
+func (l *Lens) SideSinks(want, got View) []string {
 	return slices.DeleteFunc(sortedKeys(got), func(sink string) bool { return got.Count(sink) <= want.Count(sink) || l.compares(sink) })
 }

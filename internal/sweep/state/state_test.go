@@ -156,8 +156,8 @@ func TestLens(t *testing.T) {
 		starts := rows("event=started")
 		l, _ := NewLens(Runs{Early: starts, Steps: stepsOf(starts), Other: starts})
 		want, got := l.View(starts), l.View(rows("event=started", "event=started"))
-		if l.Sinks() != nil || l.Compare(want, got) != nil || !slices.Equal(l.Strays(want, got), []string{table}) {
-			t.Errorf("it compares %v, and the strays are %q", l.Sinks(), l.Strays(want, got))
+		if l.Sinks() != nil || l.Compare(want, got) != nil || !slices.Equal(l.SideSinks(want, got), []string{table}) {
+			t.Errorf("it compares %v, and the strays are %q", l.Sinks(), l.SideSinks(want, got))
 		}
 	})
 	t.Run("a large table that a run has not read", func(t *testing.T) {
@@ -193,15 +193,15 @@ func TestAsides(t *testing.T) {
 	l := lensOf(t, usual, usual)
 	want, got := l.View(usual), l.View(rows("ref=a tries=1 why=timeout", "ref=b tries=2"))
 	var all []string
-	for _, d := range l.Asides(want, got) {
+	for _, d := range l.CompareExtraFields(want, got) {
 		all = append(all, fmt.Sprint(d.Field, "=", d.Got, " ", d.Role == compare.Unset))
 	}
-	if l.Compare(want, got) != nil || l.Asides(want, want) != nil || !slices.Equal(all, []string{"why=timeout true", "tries=2 false"}) {
+	if l.Compare(want, got) != nil || l.CompareExtraFields(want, want) != nil || !slices.Equal(all, []string{"why=timeout true", "tries=2 false"}) {
 		t.Errorf("got %q", all)
 	}
 	charges := rows(`p={"c":[730]}`)
 	l = lensOf(t, charges, charges)
-	if d := l.Asides(l.View(charges), l.View(rows(`p={"c":[730,730]}`))); len(d) != 1 || d[0].Role != compare.Echo {
+	if d := l.CompareExtraFields(l.View(charges), l.View(rows(`p={"c":[730,730]}`))); len(d) != 1 || d[0].Role != compare.Echo {
 		t.Errorf("an entry twice: got %+v", d)
 	}
 }

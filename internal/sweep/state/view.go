@@ -19,10 +19,10 @@ func (v View) Count(sink string) int { return v[sink].total }
 
 // A bag has the rows of one sink.
 type bag struct {
-	rows   tally // by the key of their compared fields
-	total  int
-	asides tally    // by the key of a row, a path and a value; see Lens.Asides
-	added  []string // the keys of the rows that have come with this version
+	rows        tally // by the key of their compared fields
+	total       int
+	extraFields tally    // by the key of a row, a path and a value; see Lens.CompareExtraFields
+	added       []string // the keys of the rows that have come with this version
 }
 
 // A count is how many rows have one key. In a topic, records with the same key and value are one of distinct.
@@ -133,13 +133,13 @@ func (s *Series) update(sink string, records []compare.Record) bag {
 	l := s.sinks[sink]
 	if l == nil {
 		l = &latest{copies: map[content]int{}}
-		l.rows.history, l.asides.history = map[string][]entry{}, map[string][]entry{}
+		l.rows.history, l.extraFields.history = map[string][]entry{}, map[string][]entry{}
 		s.sinks[sink] = l
 	}
 	e, removed := diff(l.records, records)
 	l.records = records
 	l.rows.version++
-	l.asides.version++
+	l.extraFields.version++
 	l.added = nil
 	for i := range removed {
 		l.add(s.lens, sink, &removed[i], -1)
@@ -164,7 +164,7 @@ func (l *latest) add(lens *Lens, sink string, r *compare.Record, n int) string {
 	l.rows.add(key, n, distinct)
 	for path, value := range row {
 		if isBookkeeping, isKnown := lens.paths[sink][path]; isBookkeeping || !isKnown && lens.paths[sink] != nil {
-			l.asides.add(aside{key, path, value}.String(), n, n)
+			l.extraFields.add(extraField{key, path, value}.String(), n, n)
 		}
 	}
 	return key

@@ -141,7 +141,7 @@ func align(left, right []Line) (rows []Row) {
 
 // lines returns the steps in words. It joins an end with the start that follows, and counts what repeats.
 func (p *Path) lines() (lines []Line) {
-	twin := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Instance == trace.Twin })
+	second := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Instance == trace.SecondInstance })
 	steps := p.Steps
 	for len(steps) > 0 && steps[len(steps)-1].Kind == trace.Stopped && steps[len(steps)-1].Fault == "" { // the run is over
 		steps = steps[:len(steps)-1]
@@ -165,9 +165,9 @@ func (p *Path) lines() (lines []Line) {
 			l.Text, n = l.Text+", and "+p.line(&steps[i+1], 0).Text, 2
 		}
 		who := s.Process
-		if s.Instance == trace.Twin {
+		if s.Instance == trace.SecondInstance {
 			who = strings.TrimSpace(who + " 2")
-		} else if twin >= 0 && s.Instance > 0 && s.Process == p.Steps[twin].Process {
+		} else if second >= 0 && s.Instance > 0 && s.Process == p.Steps[second].Process {
 			who = strings.TrimSpace(who + " 1")
 		}
 		if who != "" {

@@ -118,17 +118,17 @@ func (t *Trace) Events() []Event {
 	return all
 }
 
-// Twin is the number of the second instance of a process.
-const Twin = 2
+// SecondInstance is the number of the second instance of a process.
+const SecondInstance = 2
 
-// Twinned returns the number of the instance that has a second one in some events, or 0.
-func Twinned(events []Event) int {
-	twin := slices.IndexFunc(events, func(e Event) bool { return e.Instance == Twin })
-	if twin < 0 {
+// InstanceWithSecond returns the number of the instance that has a second one in some events, or 0.
+func InstanceWithSecond(events []Event) int {
+	second := slices.IndexFunc(events, func(e Event) bool { return e.Instance == SecondInstance })
+	if second < 0 {
 		return 0
 	}
 	for _, e := range events {
-		if e.Instance != 0 && e.Instance != Twin && e.Process == events[twin].Process {
+		if e.Instance != 0 && e.Instance != SecondInstance && e.Process == events[second].Process {
 			return e.Instance
 		}
 	}

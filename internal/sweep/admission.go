@@ -8,9 +8,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 )
 
-// A room admits runs to the machine. While that is crowded, a sweep has only one run that is still starting. So it never comes to a halt, and
+// An admission admits runs to the machine. While that is crowded, a sweep has only one run that is still starting. So it never comes to a halt, and
 // several sweeps share the processors. It is safe for concurrent use.
-type room struct {
+type admission struct {
 	isCrowded func() bool // may be nil
 
 	mu                sync.Mutex
@@ -25,7 +25,7 @@ const (
 )
 
 // enter waits for room. The caller has to call started, at the latest when its run ends. Only the first call counts.
-func (r *room) enter(ctx context.Context) (started func()) {
+func (r *admission) enter(ctx context.Context) (started func()) {
 	for !r.admits(ctx) {
 		sleep(ctx, pace.SlowTick)
 	}
@@ -36,7 +36,7 @@ func (r *room) enter(ctx context.Context) (started func()) {
 	})
 }
 
-func (r *room) admits(ctx context.Context) bool {
+func (r *admission) admits(ctx context.Context) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if ctx.Err() == nil && !r.isOpenLocked() {
@@ -47,13 +47,13 @@ func (r *room) admits(ctx context.Context) bool {
 }
 
 // isOpen reports whether a run would be admitted now.
-func (r *room) isOpen() bool {
+func (r *admission) isOpen() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.isOpenLocked()
 }
 
-func (r *room) isOpenLocked() bool {
+func (r *admission) isOpenLocked() bool {
 	if r.isCrowded != nil && r.isCrowded() {
 		r.crowded = time.Now()
 	}

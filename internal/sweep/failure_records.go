@@ -12,22 +12,22 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 )
 
-// A trace is a row or a record that a failure leaves outside the usual flow, and that lacks the value of the unit. It may be how the program
+// A failure record is a row or a record that a failure leaves outside the usual flow, and that lacks the value of the unit. It may be how the program
 // gives the unit up, or only a log. This file tells them apart: a program that relies on a write does not go on if the write fails.
 
-// maxSpoiled is the number of sinks whose first write fails.
-const maxSpoiled = 10
+// maxFailedSinks is the number of sinks whose first write fails.
+const maxFailedSinks = 10
 
-// spoilTraces plays a cell again in which a trace has left a loss undecided. This time the first write to each new sink fails, too.
+// failFailureRecords plays a cell again in which a failure record has left a loss undecided. This time the first write to each new sink fails, too.
 // It returns the new result if the unit is then lost.
-func (s *scheduler) spoilTraces(ctx context.Context, b *baseline.Baseline, t cell.Trial, first CellResult, rec *recording.Recording) (CellResult, error) {
-	if first.Breaks || !slices.ContainsFunc(first.Problems, func(p judge.Problem) bool { return p.IsTrace }) || ctx.Err() != nil {
+func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t cell.Trial, first CellResult, rec *recording.Recording) (CellResult, error) {
+	if first.Breaks || !slices.ContainsFunc(first.Problems, func(p judge.Problem) bool { return p.MayBeOnlyLogged }) || ctx.Err() != nil {
 		return first, nil
 	}
 	var sinks []string
-	for _, sink := range first.strays {
-		if at, ok := play.FirstWriteTo(sink, rec.Writes); ok && len(sinks) < maxSpoiled {
-			sinks, t.Spoiled = append(sinks, sink), append(t.Spoiled, at)
+	for _, sink := range first.sideSinks {
+		if at, ok := play.FirstWriteTo(sink, rec.Writes); ok && len(sinks) < maxFailedSinks {
+			sinks, t.FailedWrites = append(sinks, sink), append(t.FailedWrites, at)
 		}
 	}
 	if sinks == nil {

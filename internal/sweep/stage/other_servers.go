@@ -13,16 +13,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// A Stranger is a server that a process connects to, and that is neither the broker nor a proxy of the run.
-type Stranger struct {
+// An OtherServer is a server that a process connects to, and that is neither the broker nor a proxy of the run.
+type OtherServer struct {
 	Address netip.AddrPort
 	Name    string // the address, in a form that is the same in every run
 	Process string // "" for a program that the user has given as one command
 	IsKnown bool   // it is the server of a dependency whose protocol is known
 }
 
-// Strangers returns those of all processes. Only Linux knows them.
-func (s *Stage) Strangers() (all []Stranger) {
+// OtherServers returns those of all processes. Only Linux knows them.
+func (s *Stage) OtherServers() (all []OtherServer) {
 	own := []string{s.Kafka.Broker.HTTPAddr()}
 	for _, listener := range s.Kafka.Listeners() {
 		own = append(own, listener...)
@@ -35,7 +35,7 @@ func (s *Stage) Strangers() (all []Stranger) {
 		for _, peer := range in.peers() {
 			peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port())
 			if !isOwn(peer) {
-				all = append(all, Stranger{Address: peer, Name: s.Commands.Variables.nameOf(peer), Process: in.Name, IsKnown: s.isKnown(peer)})
+				all = append(all, OtherServer{Address: peer, Name: s.Commands.Variables.nameOf(peer), Process: in.Name, IsKnown: s.isKnown(peer)})
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func (s *Stage) isKnown(address netip.AddrPort) bool {
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 const (
-	// askTimeout is how long a stranger has to respond to ApiVersions.
+	// askTimeout is how long a server has to respond to ApiVersions.
 	askTimeout = 3 * time.Second
 	// maxVersionsSize is the limit of that response. Apache Kafka's has less than 1 KiB.
 	maxVersionsSize = 64 << 10
@@ -66,8 +66,8 @@ const (
 	correlationID = "fenc"
 )
 
-// IsKafka reports whether a stranger responds to ApiVersions. It asks only on loopback, because another machine may be anybody's.
-func (s Stranger) IsKafka(ctx context.Context, dial Dial) bool {
+// IsKafka reports whether a server responds to ApiVersions. It asks only on loopback, because another machine may be anybody's.
+func (s OtherServer) IsKafka(ctx context.Context, dial Dial) bool {
 	if !s.Address.Addr().IsLoopback() || s.IsKnown {
 		return false
 	}

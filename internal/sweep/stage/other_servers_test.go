@@ -39,7 +39,7 @@ func TestIsKafka(t *testing.T) {
 					}
 				}()
 				dial := func(context.Context, string, string) (net.Conn, error) { return client, nil }
-				if got := (Stranger{Address: netip.MustParseAddrPort("127.0.0.1:9092")}).IsKafka(t.Context(), dial); got != c.want {
+				if got := (OtherServer{Address: netip.MustParseAddrPort("127.0.0.1:9092")}).IsKafka(t.Context(), dial); got != c.want {
 					t.Errorf("got %v", got)
 				}
 			})

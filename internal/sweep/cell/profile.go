@@ -8,8 +8,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// A Load is what a service does without faults, as far as that decides which cells it has.
-type Load struct {
+// A Profile is what a service or an application does without faults, as far as that decides which cells it has.
+type Profile struct {
 	Workload
 	TxnCommits      int      // TxnOffsetCommit requests
 	Acknowledges    int      // requests of a share consumer with acknowledgements
@@ -22,17 +22,17 @@ type Load struct {
 	Writes []Step   // each that both runs without faults make
 
 	Records    int // of the input
-	Prelude    int // how many of them precede the first record with all effects
+	Leading    int // how many of them precede the first record with all effects
 	Partitions int // of the input topic with the most
 
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
 
-	Shares   []Share       // of each process, if they have names
-	Requests []RequestLoad // that get faults; nil without --requests
-	LeftOut  []string      // the labels of the operations that get none
-	Share    Share         // of the one process that a load is about, see Load.of
-	Request  *RequestLoad  // that it is about, or nil
+	Processes []ProcessProfile // of each process, if they have names
+	Requests  []RequestProfile // that get faults; nil without --requests
+	LeftOut   []string         // the labels of the operations that get none
+	Process   ProcessProfile   // of the one process that a profile is about, see Profile.of
+	Request   *RequestProfile  // that it is about, or nil
 
 	MaxOperations int // see the constant
 
@@ -61,34 +61,34 @@ const (
 	NoWords  = "no output has a word of the input"
 )
 
-func (l *Load) IsShareConsumer() bool { return l.Acknowledges > 0 }
+func (pr *Profile) IsShareConsumer() bool { return pr.Acknowledges > 0 }
 
-// Parts returns the load of each process, and with requests that of each process at each of them.
-func (l *Load) Parts() (all []*Load) {
-	if l.Requests == nil && l.Shares == nil {
-		return []*Load{l}
+// Parts returns the profile of each process, and with requests that of each process at each of them.
+func (pr *Profile) Parts() (all []*Profile) {
+	if pr.Requests == nil && pr.Processes == nil {
+		return []*Profile{pr}
 	}
-	if l.Requests == nil {
-		for _, s := range l.Shares {
-			all = append(all, l.of(s))
+	if pr.Requests == nil {
+		for _, s := range pr.Processes {
+			all = append(all, pr.of(s))
 		}
 	}
-	for i := range l.Requests {
-		for _, s := range l.Requests[i].Shares {
-			all = append(all, l.at(&l.Requests[i], s))
+	for i := range pr.Requests {
+		for _, s := range pr.Requests[i].Processes {
+			all = append(all, pr.at(&pr.Requests[i], s))
 		}
 	}
 	return all
 }
 
-// AtEachRequest returns the load of the same process at each request that gets faults.
-func (l *Load) AtEachRequest() []*Load {
-	return slices.DeleteFunc(l.Parts(), func(part *Load) bool { return part.Share.Instance != l.Share.Instance })
+// AtEachRequest returns the profile of the same process at each request that gets faults.
+func (pr *Profile) AtEachRequest() []*Profile {
+	return slices.DeleteFunc(pr.Parts(), func(part *Profile) bool { return part.Process.Instance != pr.Process.Instance })
 }
 
-// Reads reports whether the process of a load consumes records.
-func (l *Load) Reads() bool {
-	return len(l.Share.Inputs) > 0 || l.Request == nil && l.Records > 0 && l.Has(NeedsInput)
+// Reads reports whether the process of a profile consumes records.
+func (pr *Profile) Reads() bool {
+	return len(pr.Process.Inputs) > 0 || pr.Request == nil && pr.Records > 0 && pr.Has(NeedsInput)
 }
 
 // Calls are the calls of a program to one dependency.
@@ -115,33 +115,33 @@ const (
 	NeedsKey               // it makes the first write of a request with an idempotency key
 )
 
-// Has reports whether the process of a load meets a need.
-func (l *Load) Has(n Need) bool {
-	switch r := l.Request; {
+// Has reports whether the process of a profile meets a need.
+func (pr *Profile) Has(n Need) bool {
+	switch r := pr.Request; {
 	case n == NeedsWrite:
 		return true
 	case n == NeedsKey:
-		return r != nil && r.HasKey && r.First != nil && r.FirstWriter().Instance == l.Share.Instance
+		return r != nil && r.HasKey && r.First != nil && r.FirstWriter().Instance == pr.Process.Instance
 	case r != nil:
-		return len(l.Share.Inputs) > 0
+		return len(pr.Process.Inputs) > 0
 	}
-	return l.Share.Instance <= stage.ReaderNumber
+	return pr.Process.Instance <= stage.ReaderNumber
 }
 
 // CallsTo returns the calls to a dependency.
-func (l *Load) CallsTo(name string) Calls {
-	return l.Calls[slices.IndexFunc(l.Calls, func(c Calls) bool { return c.Dependency == name })]
+func (pr *Profile) CallsTo(name string) Calls {
+	return pr.Calls[slices.IndexFunc(pr.Calls, func(c Calls) bool { return c.Dependency == name })]
 }
 
 // RecordOf returns the input record whose calls are the points of a dependency.
-func (l *Load) RecordOf(name string) int { return l.CallsTo(name).Record }
+func (pr *Profile) RecordOf(name string) int { return pr.CallsTo(name).Record }
 
 // PointsOf returns the points of a cell's dependency, and the cell's number among them, or 0.
-func (l *Load) PointsOf(c Cell) ([]dependency.Point, int) {
+func (pr *Profile) PointsOf(c Cell) ([]dependency.Point, int) {
 	n, _ := strconv.Atoi(WithoutKind(c.Position))
-	for _, calls := range l.Calls {
-		if i := slices.IndexFunc(l.Kinds, func(k Kind) bool { return k.Name == c.Kind }); i >= 0 && c.Kind != "" {
-			calls.Points = PointsAt(l.Kinds[i].Steps, calls.Dependency)
+	for _, calls := range pr.Calls {
+		if i := slices.IndexFunc(pr.Kinds, func(k Kind) bool { return k.Name == c.Kind }); i >= 0 && c.Kind != "" {
+			calls.Points = PointsAt(pr.Kinds[i].Steps, calls.Dependency)
 		}
 		if calls.Dependency == c.API && 1 <= n && n <= len(calls.Points) {
 			return calls.Points, n
@@ -151,8 +151,8 @@ func (l *Load) PointsOf(c Cell) ([]dependency.Point, int) {
 }
 
 // HiddenCalls names the dependencies with calls that the proxy cannot read, also if other calls have cells.
-func (l *Load) HiddenCalls() (left []Untried) {
-	for _, c := range l.Calls {
+func (pr *Profile) HiddenCalls() (left []Untried) {
+	for _, c := range pr.Calls {
 		if dependency.HidesCalls(c.Obstacle) {
 			left = append(left, Untried{What: "faults at " + c.Dependency, Why: c.Obstacle})
 		}

@@ -19,41 +19,41 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// loads returns the requests that get faults, one for each operation, and the labels of those beyond the limit. It sets Load.Kinds.
-func (a *Application) loads(b *Baseline, operations []operation) (all []cell.RequestLoad, leftOut []string) {
+// profiles returns the requests that get faults, one for each operation, and the labels of those beyond the limit. It sets Profile.Kinds.
+func (a *Application) profiles(b *Baseline, operations []operation) (all []cell.RequestProfile, leftOut []string) {
 	names := map[string]string{} // by route
 	for _, o := range operations {
 		r := a.Requests[o.hit]
-		if o.number > 1 && len(all) == len(names)+b.Load.MaxOperations {
-			leftOut, b.Load.Kinds = append(leftOut, r.String()), append(b.Load.Kinds, b.kindOfOperation(o, nil))
+		if o.number > 1 && len(all) == len(names)+b.Profile.MaxOperations {
+			leftOut, b.Profile.Kinds = append(leftOut, r.String()), append(b.Profile.Kinds, b.kindOfOperation(o, nil))
 			continue
 		}
-		l := a.loadOf(b, o.hit)
+		request := a.profileOf(b, o.hit)
 		if o.number > 1 {
-			l.Route = cell.OperationName(names[r.Route], o.number)
-		} else if slices.ContainsFunc(all, func(other cell.RequestLoad) bool { return other.Route == l.Route }) {
-			l.Route += "-" + strconv.Itoa(r.Line)
+			request.Route = cell.OperationName(names[r.Route], o.number)
+		} else if slices.ContainsFunc(all, func(other cell.RequestProfile) bool { return other.Route == request.Route }) {
+			request.Route += "-" + strconv.Itoa(r.Line)
 		}
-		names[r.Route] = cmp.Or(names[r.Route], l.Route)
-		l.Peers, l.Kind, l.IsBranch = o.requests, len(b.Load.Kinds), o.isBranch
-		all, b.Load.Kinds = append(all, l), append(b.Load.Kinds, b.kindOfOperation(o, &l))
+		names[r.Route] = cmp.Or(names[r.Route], request.Route)
+		request.Peers, request.Kind, request.IsBranch = o.requests, len(b.Profile.Kinds), o.isBranch
+		all, b.Profile.Kinds = append(all, request), append(b.Profile.Kinds, b.kindOfOperation(o, &request))
 	}
 	a.findNewReaders(b, all, operations)
 	return all, leftOut
 }
 
-// findNewReaders sets Share.IsNew and RequestLoad.Openers.
-func (a *Application) findNewReaders(b *Baseline, all []cell.RequestLoad, operations []operation) {
+// findNewReaders sets ProcessProfile.IsNew and RequestProfile.Openers.
+func (a *Application) findNewReaders(b *Baseline, all []cell.RequestProfile, operations []operation) {
 	read, isOpened := map[string]bool{}, map[int]bool{}
 	for i := range all {
-		l := &all[i]
-		opener := a.loadOf(b, operations[i].opener)
-		l.Openers = map[int]*cell.RequestLoad{}
-		for n, s := range l.Shares {
+		request := &all[i]
+		opener := a.profileOf(b, operations[i].opener)
+		request.Openers = map[int]*cell.RequestProfile{}
+		for n, s := range request.Processes {
 			topics := fmt.Sprint(s.Instance, s.Inputs)
-			l.Shares[n].IsNew, read[topics] = !read[topics], true
+			request.Processes[n].IsNew, read[topics] = !read[topics], true
 			if len(s.Inputs) > 0 && !isOpened[s.Instance] {
-				isOpened[s.Instance], l.Openers[s.Instance] = true, &opener
+				isOpened[s.Instance], request.Openers[s.Instance] = true, &opener
 			}
 		}
 	}
@@ -64,39 +64,39 @@ var notInName = text.Regexp(`[^A-Za-z0-9_]+`)
 // maxRouteName is the length of a route in the name of a cell.
 const maxRouteName = 60
 
-func (a *Application) loadOf(b *Baseline, i int) cell.RequestLoad {
+func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
 	r := a.Requests[i]
 	route := strings.Trim(notInName().ReplaceAllString(r.Route, "-"), "-")
-	l := cell.RequestLoad{Index: i, Label: r.String(), Route: route[:min(len(route), maxRouteName)], HasKey: r.HasKey, Shares: sharesOf(b.Spec, a.Usual, recording.ActsOf(a.Usual, i))}
-	l.LikeKey = r.LikeKey
-	for n, overall := range sharesOf(b.Spec, b.First, b.First.Acts) { // a commit on a timer comes after the request is done
-		if share := &l.Shares[n]; len(share.Inputs) > 0 {
-			share.Commits, share.Acknowledges = overall.Commits, overall.Acknowledges
-			share.Group = membershipOf(b.First.Trace.Current(share.Instance))
+	request := cell.RequestProfile{Index: i, Label: r.String(), Route: route[:min(len(route), maxRouteName)], HasKey: r.HasKey, Processes: processProfilesOf(b.Spec, a.Usual, recording.ActsOf(a.Usual, i))}
+	request.LikeKey = r.LikeKey
+	for n, overall := range processProfilesOf(b.Spec, b.First, b.First.Acts) { // a commit on a timer comes after the request is done
+		if process := &request.Processes[n]; len(process.Inputs) > 0 {
+			process.Commits, process.Acknowledges = overall.Commits, overall.Acknowledges
+			process.Group = membershipOf(b.First.Trace.Current(process.Instance))
 		}
 	}
-	for n, c := range b.Load.Calls {
+	for n, c := range b.Profile.Calls {
 		if c.Dependency != stage.RegistryVariable {
 			c.Points = cell.PointsIn(b.Spec, c.Idle, a.Usual.Requests.Exchanges[i].Calls[n])
 			c.Streams = dependency.StreamPoints(a.Usual.Requests.Exchanges[i].Calls[n])
-			l.Calls = append(l.Calls, c)
+			request.Calls = append(request.Calls, c)
 		}
 	}
 	acts := recording.ActsOf(a.Usual, i)
 	for n, act := range acts {
 		if act.Kind == trace.Called && IsByConsumer(acts, n) {
-			l.Consuming = text.AppendNew(l.Consuming, act.Text)
+			request.Consuming = text.AppendNew(request.Consuming, act.Text)
 		}
 	}
-	l.First = l.FirstWrite(acts, a.Usual.Name, func(int) bool { return true })
-	for n, s := range l.Shares {
+	request.First = request.FirstWrite(acts, a.Usual.Name, func(int) bool { return true })
+	for n, s := range request.Processes {
 		isWork := func(i int) bool { return acts[i].Instance == s.Instance && IsByConsumer(acts, i) }
-		l.Shares[n].FirstWork = cmp.Or(
-			l.FirstWrite(acts, a.Usual.Name, func(i int) bool { return isWork(i) && !a.mayBeRelays(acts[i]) }),
-			l.FirstWrite(acts, a.Usual.Name, isWork),
+		request.Processes[n].FirstWork = cmp.Or(
+			request.FirstWrite(acts, a.Usual.Name, func(i int) bool { return isWork(i) && !a.mayBeRelays(acts[i]) }),
+			request.FirstWrite(acts, a.Usual.Name, isWork),
 		)
 	}
-	return l
+	return request
 }
 
 // mayBeRelays reports whether an act names a table that is polled. A relay may share its process with a consumer.
@@ -104,21 +104,21 @@ func (a *Application) mayBeRelays(act trace.Act) bool {
 	return slices.ContainsFunc(a.Polled, func(table string) bool { return recording.NamesTable(act.WholeText(), phrase.UserName(table)) })
 }
 
-// sharesOf returns the share of each process in some acts of a run.
-func sharesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (all []cell.Share) {
+// processProfilesOf returns the profile of each process in some acts of a run.
+func processProfilesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (all []cell.ProcessProfile) {
 	for i, name := range s.InstanceNames() {
-		share, produces := cell.Share{Process: name, Instance: stage.NumberOf(i)}, map[string]int{}
+		process, produces := cell.ProcessProfile{Name: name, Instance: stage.NumberOf(i)}, map[string]int{}
 		for _, a := range acts {
-			if a.Instance == share.Instance {
-				addAct(&share, &a, r, produces)
+			if a.Instance == process.Instance {
+				addAct(&process, &a, r, produces)
 			}
 		}
-		all = append(all, share)
+		all = append(all, process)
 	}
 	return all
 }
 
-func addAct(s *cell.Share, a *trace.Act, r *recording.Recording, produces map[string]int) {
+func addAct(s *cell.ProcessProfile, a *trace.Act, r *recording.Recording, produces map[string]int) {
 	for p := range a.Ranges {
 		s.Inputs = text.AppendNew(s.Inputs, stage.PlainName(p.Topic, r.Name))
 	}
@@ -149,40 +149,40 @@ func IsByConsumer(acts []trace.Act, i int) bool {
 	return hasFetched && (hasResponded || first < 0 || acts[first].Instance != own)
 }
 
-func loadOf(s *spec.Spec, service bool, r *recording.Recording) cell.Load {
-	l := cell.Load{
+func profileOf(s *spec.Spec, service bool, r *recording.Recording) cell.Profile {
+	profile := cell.Profile{
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.Input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.Input.Len(),
 		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry,
 		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls,
 	}
 	for _, life := range r.Trace.Lives {
-		if life.Instance > stage.TwinNumber {
+		if life.Instance > stage.SecondNumber {
 			continue
 		}
-		l.Group = max(l.Group, membershipOf(&life))
+		profile.Group = max(profile.Group, membershipOf(&life))
 		for p := range life.Positions {
-			if slices.Contains(l.Inputs, stage.PlainName(p.Topic, r.Name)) {
-				l.Partitions = max(l.Partitions, int(p.Partition)+1)
+			if slices.Contains(profile.Inputs, stage.PlainName(p.Topic, r.Name)) {
+				profile.Partitions = max(profile.Partitions, int(p.Partition)+1)
 			}
 		}
 	}
 	if service {
-		l.Produces = 0
-		for _, topic := range l.Outputs {
-			l.Produces = max(l.Produces, r.Trace.Topics[stage.InRun(topic, r.Name)].Produces)
+		profile.Produces = 0
+		for _, topic := range profile.Outputs {
+			profile.Produces = max(profile.Produces, r.Trace.Topics[stage.InRun(topic, r.Name)].Produces)
 		}
 	}
 	switch names := s.InstanceNames(); {
 	case len(names) > 1:
-		l.Shares = sharesOf(s, r, r.Acts)
+		profile.Processes = processProfilesOf(s, r, r.Acts)
 	case names[0] != "":
-		l.Shares = []cell.Share{{
-			Process: names[0], Instance: stage.ReaderNumber, Inputs: l.Inputs, Outputs: l.Outputs,
-			Produces: l.Produces, Commits: l.Commits, TxnCommits: l.TxnCommits, TxnEnds: l.TxnEnds, Acknowledges: l.Acknowledges,
+		profile.Processes = []cell.ProcessProfile{{
+			Name: names[0], Instance: stage.ReaderNumber, Inputs: profile.Inputs, Outputs: profile.Outputs,
+			Produces: profile.Produces, Commits: profile.Commits, TxnCommits: profile.TxnCommits, TxnEnds: profile.TxnEnds, Acknowledges: profile.Acknowledges,
 		}}
 	}
-	return l
+	return profile
 }
 
 func membershipOf(life *trace.Life) cell.Membership {

@@ -1,0 +1,64 @@
+// Package judge decides whether the recording of a cell keeps the program's promise, and why not. It has no clock and no I/O.
+package judge
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// Rules are what the fault of a cell changes about its judging.
+type Rules struct {
+	baseline.Aim
+	Moment string // what happens in the cell, in words
+	Class  cell.FaultClass
+
+	Cause func(*cause.Evidence) *cause.Cause                       // that is special to the fault; it may be nil, or return nil
+	Judge func(*recording.Recording, *baseline.Baseline) []Problem // in place of the comparison; it may be nil
+
+	MayGiveUp bool // the fault outlasts the retries of a correct program
+	IsLenient bool
+	Breaks    []cell.Outcome // a lenient cell; if it is nil, all may
+}
+
+// A Decision is what one run of a cell shows, before any flag or earlier report allows a problem.
+type Decision struct {
+	Outcome  cell.Outcome // if there are no problems
+	Report   string
+	Note     string // about this cell
+	Problems []Problem
+	Events   []trace.Event // of the recording, with marks at the causes
+
+	Notes     []baseline.Note // for the result of the sweep
+	SideSinks []string        // the sinks outside the usual flow that the run has written to
+	Compared  bool            // the outcome is that of the comparison
+}
+
+// Decide judges a run.
+func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decision {
+	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: append(baseline.ExpiredNotes(r), baseline.TeardownNote(r)...)}
+	switch {
+	case r.Error != "":
+		judgeError(decision, r, rules.IsLenient)
+	case b.App != nil:
+		judgeRequests(decision, r, b, rules)
+	case b.Service:
+		judgeService(decision, r, b, rules)
+	default:
+		judgeEnded(decision, r, b, rules)
+	}
+	if r.MissedInput && len(decision.Problems) == 0 {
+		decision.Outcome, decision.Note = cell.NotReached, "the fault has hit only records that the program writes without input; turn its timer off"
+	}
+	if rules.IsLenient {
+		rules.applyLeniency(decision.Problems)
+	}
+	for i := range decision.Problems {
+		decision.Problems[i].fitFlags(b.Spec)
+	}
+	return decision
+}
