@@ -95,7 +95,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/cause":     inSweep("baseline cell compare dependency phrase recording stage story trace"),
 	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile pace phrase recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge pace phrase play recording stage story trace", "internal/readback"),
+	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
 	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play recording spec stage trace", "internal/verdict"),
 	"internal/sweep/report":    inSweep("baseline cell compare judge story trace", "internal/sweep"),
 

@@ -72,7 +72,7 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 		c.at.Spec = s
 	}
 	if s.MayServe() {
-		c.at.Baseline = &baseline.Baseline{Spec: s, Service: true}
+		c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Service}
 		a, b, err := c.playTwo(ctx, play.InWaves, play.AtOnce)
 		ends := func(r *recording.Recording) bool { return r.Ending == recording.Exited && play.FailureOf(s, r) == nil }
 		switch {
@@ -83,13 +83,13 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 			return c.calibrateService(ctx, a, b)
 		}
 	}
-	c.at.Baseline = &baseline.Baseline{Spec: s}
+	c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Ends}
 	if s.Managed() {
 		a, b, err := c.playTwo(ctx, play.EndsWithoutFaults, play.EndsWithoutFaults)
 		if err != nil {
 			return nil, err
 		}
-		return baseline.Calibrate(s, false, a, b)
+		return baseline.Calibrate(s, spec.Ends, a, b)
 	}
 	a, err := c.play(ctx, play.EndsWithoutFaults, cell.Trial{})
 	b := a
@@ -99,13 +99,13 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	if err != nil {
 		return nil, err
 	}
-	return baseline.Calibrate(s, false, a, b)
+	return baseline.Calibrate(s, spec.Ends, a, b)
 }
 
 // calibrateService runs a service a third time if it has dependencies or several kinds of records, to find the calls and writes of each.
 func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Recording) (*baseline.Baseline, error) {
 	s := c.at.Spec
-	base, err := baseline.Calibrate(s, true, a, b)
+	base, err := baseline.Calibrate(s, spec.Service, a, b)
 	if err != nil || s.Input.Len() == 0 {
 		return base, err
 	}
@@ -137,7 +137,7 @@ func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial)
 		return r, err
 	}
 	c.record(r)
-	if !c.at.Baseline.Service {
+	if c.at.Baseline.Program == spec.Ends {
 		return r, nil
 	}
 	return r, play.FailureOf(c.at.Spec, r)
@@ -190,7 +190,7 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 func (c calibrator) learn(ctx context.Context, script *play.Script) (*spec.Spec, *recording.Recording, error) {
 	s := *c.at.Spec
 	for {
-		c.at.Spec, c.at.Baseline = &s, &baseline.Baseline{Spec: &s, Service: true}
+		c.at.Spec, c.at.Baseline = &s, &baseline.Baseline{Spec: &s, Program: s.PresumedKind()}
 		r, err := c.play(ctx, script, cell.Trial{})
 		if err != nil {
 			return nil, nil, err

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -74,13 +75,13 @@ func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untri
 	for _, t := range plan {
 		f := faults.Of(t.Cell)
 		switch {
-		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Service && !t.IsFirst():
+		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Program.KeepsRunning() && !t.IsFirst():
 		case f.Follows != nil, t.IsRedundant: // it may not apply
 		case t.Kind != "" && b.Profile.Upstream:
 			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Profile):
 			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
-		case b.Service && f.IsLenient(t.Cell) && b.Profile.Upstream:
+		case b.Program.KeepsRunning() && f.IsLenient(t.Cell) && b.Profile.Upstream:
 			left = text.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
 		default:
 			deselected++
@@ -103,29 +104,29 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 		left = append(left, cell.Untried{What: "calls that the program also makes without input", Why: "only those with a word of the input get faults"})
 	}
 	seesRows := b.Spec.Effects != "" || len(b.Survey.Tables) > 0
-	if b.Service && !seesRows && len(b.Spec.Calls) == 0 {
+	if b.Program.KeepsRunning() && !seesRows && len(b.Spec.Calls) == 0 {
 		left = append(left, cell.Untried{What: "effects outside Kafka", Flag: "--dependency or --effects"})
 	}
-	if b.App != nil && !seesRows {
+	if b.Program == spec.Application && !seesRows {
 		left = append(left, cell.Untried{What: "a database in memory, such as H2", Why: "each kill empties it; see fencepost docs databases#h2"})
 	}
 	for _, d := range b.Spec.DependencySpecs {
 		switch {
-		case !b.Service:
+		case b.Program == spec.Ends:
 			left = append(left, cell.Untried{What: "faults at " + d.Name, Flag: "--service"})
 		case d.Kind() == dependency.HTTP && len(b.Spec.Calls) == 0:
 			left = append(left, cell.Untried{What: "the requests to " + d.Name + " as effects", Flag: "--calls"})
 		}
 	}
-	if !b.Service && b.Profile.Brokers <= 1 && b.Profile.Produces+b.Profile.Commits > 0 && !b.Profile.Upstream {
+	if b.Program == spec.Ends && b.Profile.Brokers <= 1 && b.Profile.Produces+b.Profile.Commits > 0 && !b.Profile.Upstream {
 		left = append(left, cell.Untried{What: faults.FailedBrokers, Flag: "--brokers 3"})
 	}
 	hasOrder := b.Reference != nil && slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })
 	switch {
-	case b.App != nil, !b.Service && b.Compares():
+	case b.Program == spec.Application, b.Program == spec.Ends && b.Compares():
 	case !b.Survey.Ordered && b.Profile.Produces > 0:
 		left = append(left, cell.Untried{What: "order", Flag: "--ordered"})
-	case b.Survey.Ordered && b.Service && !hasOrder:
+	case b.Survey.Ordered && b.Program.KeepsRunning() && !hasOrder:
 		left = append(left, cell.Untried{What: "order", Why: "no key has several outputs in one order, from input in one partition", Flag: "--input-key"})
 	}
 	return left

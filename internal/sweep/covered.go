@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -173,7 +174,7 @@ func kindsNotTried(b *baseline.Baseline) (left []cell.Untried) {
 			n++
 		}
 	}
-	if n > 0 && b.App == nil {
+	if n > 0 && b.Program != spec.Application {
 		left = cell.NotTried(text.Plural(n, "kind")+" of records", fmt.Sprint("only ", len(profile.Kinds)-n, " get cells"), fmt.Sprint("--max-kinds ", len(profile.Kinds)))
 	}
 	if len(profile.Data) > 0 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -18,9 +19,9 @@ const longSweep = 5 * time.Minute
 func costOfCell(b *baseline.Baseline) (cpu time.Duration, memory int64, length time.Duration) {
 	cpu, memory = max(b.Cost.CPU, time.Millisecond), b.Cost.Memory
 	switch {
-	case b.App != nil:
+	case b.Program == spec.Application:
 		cpu += cpu / time.Duration(b.Spec.ProcessCount()) // one of its processes starts twice
-	case b.Service:
+	case b.Program == spec.Service:
 		cpu, memory = 2*cpu, 2*memory // it starts twice, or has two instances
 	}
 	return cpu, memory, b.Length + pace.FaultWait

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
 // This file warns of flags that a kind of program cannot use. They are no errors, because released commands have them.
@@ -35,7 +36,7 @@ func (o *Options) idleInSweep(b *baseline.Baseline) []string {
 		onlyVerdict = ", because the verdict judges this program; with --input, --effects, --last or --dependency, its outputs are compared"
 		noVerdict   = " on the cells, because the outputs of this program are compared, and its verdict counts only without faults"
 	)
-	ends, isApplication, criteria := !b.Service, b.App != nil, b.Survey.Criteria
+	ends, isApplication, criteria := b.Program == spec.Ends, b.Program == spec.Application, b.Survey.Criteria
 	allowsDuplicates := slices.Contains(slices.Collect(maps.Values(b.Spec.Duplicates)), true)
 	return warningsOf([]idleFlag{
 		o.idleForeignWrites(),

@@ -29,11 +29,11 @@ func TestNoteOnAnotherRegistry(t *testing.T) {
 	} {
 		p := recorded.program()
 		p.Schemas.Values, p.Dependencies = []string{c.schema}, []string{c.dependency + "=http://127.0.0.1:8081"}
-		spec, err := spec.New(p, pace.Timers{}, 0, func(string) {})
+		program, err := spec.New(p, pace.Timers{}, 0, func(string) {})
 		if err != nil {
 			t.Fatal(err)
 		}
-		b, err := baseline.Calibrate(spec, true, runs[0], runs[1])
+		b, err := baseline.Calibrate(program, spec.Service, runs[0], runs[1])
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -105,8 +105,8 @@ func TestParallelism(t *testing.T) {
 		want   int
 	}{
 		{"a script that waits", baseline.Baseline{Cost: process.Usage{CPU: 100 * time.Millisecond}}, 0, maxParallel},
-		{"a JVM", baseline.Baseline{Service: true, Cost: process.Usage{CPU: 3 * time.Second}, Length: 9 * time.Second}, 0, 4},
-		{"an application of two JVMs", baseline.Baseline{Service: true, App: &baseline.Application{}, Cost: process.Usage{CPU: 4 * time.Second}, Length: 9 * time.Second}, 0, 4},
+		{"a JVM", baseline.Baseline{Program: spec.Service, Cost: process.Usage{CPU: 3 * time.Second}, Length: 9 * time.Second}, 0, 4},
+		{"an application of two JVMs", baseline.Baseline{Program: spec.Application, App: &baseline.Application{}, Cost: process.Usage{CPU: 4 * time.Second}, Length: 9 * time.Second}, 0, 4},
 		{"a program that computes", baseline.Baseline{Cost: process.Usage{CPU: 20 * time.Second}, Length: 10 * time.Second}, 0, 2},
 		{"little memory", baseline.Baseline{Cost: process.Usage{Memory: 900 * mib}}, 1000 * mib, 1},
 		{"a real cluster", baseline.Baseline{Cost: process.Usage{Memory: mib}, Profile: cell.Profile{Workload: cell.Workload{Upstream: true}}}, 0, maxParallelUpstream},
@@ -165,7 +165,7 @@ func TestHiddenCalls(t *testing.T) {
 		"one call that is plain": {Records: 1, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why, Points: []dependency.Point{{Shape: "find"}}}}},
 		"an application":         {Requests: []cell.RequestProfile{{}}, Calls: []cell.Calls{{Dependency: "DB", Obstacle: why}}},
 	} {
-		b := &baseline.Baseline{Spec: &spec.Spec{}, Service: true, Profile: profile}
+		b := &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Service, Profile: profile}
 		_, left := new(Options).allTrials(b)
 		if got := slices.DeleteFunc(left, func(u cell.Untried) bool { return u.What != want.What }); !slices.Equal(got, []cell.Untried{want}) {
 			t.Errorf("%s: not tried are %v, want %v", name, got, want)

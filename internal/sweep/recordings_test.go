@@ -179,15 +179,15 @@ func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording
 	return program, all
 }
 
-func judge(t *testing.T, spec *spec.Spec, all []*recording.Recording) *sweep.Result {
+func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *sweep.Result {
 	t.Helper()
 	n := slices.IndexFunc(all, func(r *recording.Recording) bool { return r.Survey == nil })
 	var b *baseline.Baseline
 	var err error
-	if spec.Requests != "" {
-		b, err = sweep.CalibrateRequests(spec, all[:n])
+	if program.Requests != "" {
+		b, err = sweep.CalibrateRequests(program, all[:n])
 	} else {
-		b, err = baseline.Calibrate(spec, true, all[0], all[1])
+		b, err = baseline.Calibrate(program, spec.Service, all[0], all[1])
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -220,8 +220,8 @@ func TestRecordings(t *testing.T) {
 					t.Errorf("the sweep itself has %q, want %q", got, s.want)
 				}
 			}
-			spec, all := s.load(t)
-			r := judge(t, spec, all)
+			program, all := s.load(t)
+			r := judge(t, program, all)
 			if diff := cmp.Diff(s.want, summaryOf(r)); diff != "" {
 				t.Errorf("findings and notes (-want +got):\n%s", diff)
 			}
@@ -256,11 +256,11 @@ func TestCauseNeedsEvidence(t *testing.T) {
 		{recordedSweep{design: "relay", bug: "no-idempotence"}, func(r *recording.Recording) { r.Trace.Failures, r.Events = nil, nil }},
 		{recordedSweep{design: "ledger", bug: "commits-first", effects: true}, func(r *recording.Recording) { r.Lives, r.Restarts = nil, 0 }},
 	} {
-		spec, all := c.sweep.load(t)
+		program, all := c.sweep.load(t)
 		for _, r := range all[2:] {
 			c.remove(r)
 		}
-		r := judge(t, spec, all)
+		r := judge(t, program, all)
 		var text strings.Builder
 		if err := report.Write(&text, r, report.Text, false); err != nil {
 			t.Fatal(err)
@@ -272,11 +272,11 @@ func TestCauseNeedsEvidence(t *testing.T) {
 }
 
 func TestTopicOfOneRun(t *testing.T) {
-	spec, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
+	program, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
 	topic := all[1].Trace.Topics["invoices"]
 	topic.Client = "left-over"
 	all[1].Trace.Topics["audit"], all[1].Outputs["audit"] = topic, all[1].Outputs["invoices"]
-	_, err := baseline.Calibrate(spec, true, all[0], all[1])
+	_, err := baseline.Calibrate(program, spec.Service, all[0], all[1])
 	if want := `disagree about "audit": only one run has it, from the client "left-over"`; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
@@ -285,22 +285,22 @@ func TestTopicOfOneRun(t *testing.T) {
 // TestPartialTransaction lets a recorded program commit a transaction after its write was rejected, and abort one.
 func TestPartialTransaction(t *testing.T) {
 	for end, want := range map[trace.TxnPart]string{trace.Commits: "check the result of each send before the commit", trace.Aborts: "seek back"} {
-		spec, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
+		program, all := (&recordedSweep{design: "relay", bug: "logs-errors"}).load(t)
 		kill := slices.IndexFunc(all[2].Acts, func(a trace.Act) bool { return a.Kind == trace.Killed })
 		ends := func(part trace.TxnPart) trace.Act {
 			return trace.Act{Event: trace.Event{Kind: trace.Committed}, Txn: part, Applied: true}
 		}
 		all[2].Acts = slices.Insert(all[2].Acts, kill, ends(end), ends(trace.Commits))
-		if advice := judge(t, spec, all).Findings[0].Advice; !strings.Contains(advice, want) {
+		if advice := judge(t, program, all).Findings[0].Advice; !strings.Contains(advice, want) {
 			t.Errorf("after %s: %q, want %q", end, advice, want)
 		}
 	}
 }
 
 func TestStallWithoutError(t *testing.T) {
-	spec, all := (&recordedSweep{design: "txn"}).load(t)
+	program, all := (&recordedSweep{design: "txn"}).load(t)
 	all[2].Stalled = 10 * time.Second
-	if f := judge(t, spec, all[:3]).Findings[0]; f.Outcome != cell.Stalled || strings.Contains(f.Advice, "fatal error") {
+	if f := judge(t, program, all[:3]).Findings[0]; f.Outcome != cell.Stalled || strings.Contains(f.Advice, "fatal error") {
 		t.Errorf("%s: %s", f.Outcome, f.Advice)
 	}
 }
@@ -308,11 +308,11 @@ func TestStallWithoutError(t *testing.T) {
 // TestRequestWithoutEffects has a request that fails and leaves nothing behind. Only the run that leaves it out shows that this is right.
 func TestRequestWithoutEffects(t *testing.T) {
 	for hasRun, want := range map[bool]cell.Outcome{true: cell.ExactlyOnce, false: cell.Lost} {
-		spec, all := (&recordedSweep{design: "api", requests: "orders.http"}).load(t)
+		program, all := (&recordedSweep{design: "api", requests: "orders.http"}).load(t)
 		if !hasRun {
 			all = slices.Delete(all, 3, 4)
 		}
-		if c := judge(t, spec, all).Cells[0]; c.Fault != "cut" || c.Outcome != want {
+		if c := judge(t, program, all).Cells[0]; c.Fault != "cut" || c.Outcome != want {
 			t.Errorf("%s is %s, want %s", c.Name(), c.Outcome, want)
 		}
 	}

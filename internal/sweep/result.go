@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -74,12 +75,12 @@ type Result struct {
 
 // describe sets what the runs without faults have shown.
 func (r *Result) describe(b *baseline.Baseline) {
-	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Service, b.Length.Seconds()
+	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Program.KeepsRunning(), b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
 	if r.Input, r.InputTopics = b.Profile.Records, b.Profile.Inputs; b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.Lead > 0
 	}
-	if b.App != nil {
+	if b.Program == spec.Application {
 		r.Requests, r.Compared, r.NotCompared, r.WithoutFaults = len(b.App.Requests), b.App.Lens.Sinks(), b.Survey.Skipped, b.Outputs
 	}
 	for _, s := range r.Compared {

@@ -18,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -156,7 +157,7 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, erro
 	playAgain, stop := s.secondRun(ctx, t)
 	defer stop()
 	r, rec, err := s.try(ctx, s.at.Baseline, t)
-	for try := 1; try < maxTries && r.Outcome == cell.NotReached && (!s.at.Baseline.Service || rec.MissedInput) && ctx.Err() == nil; try++ {
+	for try := 1; try < maxTries && r.Outcome == cell.NotReached && (s.at.Baseline.Program == spec.Ends || rec.MissedInput) && ctx.Err() == nil; try++ {
 		r, rec, err = s.try(ctx, s.at.Baseline, t)
 	}
 	isWrong := slices.ContainsFunc(r.Problems, func(p judge.Problem) bool {
@@ -211,7 +212,7 @@ func (s *scheduler) unclaim(c *CellResult) {
 
 func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
 	r, rec, err := s.playOnce(ctx, b, t)
-	if err == nil && b.App != nil && rec.Killed && len(r.Problems) == 0 { // only a run without the kill shows whether the work needs a restart
+	if err == nil && b.Program == spec.Application && rec.Killed && len(r.Problems) == 0 { // only a run without the kill shows whether the work needs a restart
 		t.MayKill = false
 		seconds := r.Seconds
 		r, rec, err = s.playOnce(ctx, b, t)
@@ -244,7 +245,7 @@ func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.T
 	at.Spec, at.Baseline = b.Spec, b
 	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }
 	run, script := s.play, faults.ScriptOf(b, t.Cell)
-	if b.App != nil {
+	if b.Program == spec.Application {
 		run = s.playRequests
 	}
 	rec, err := run(ctx, at, script, t)

@@ -41,7 +41,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 		return nil, err
 	}
 	defer s.outside(ctx) // gives its notes as notices
-	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Service: o.MayServe()}, Start: start, Single: true, Stdout: stdout, Stderr: stderr}
+	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: o.PresumedKind()}, Start: start, Single: true, Stdout: stdout, Stderr: stderr}
 	var seen obstacles
 	at.Obstacle = seen.add
 	r, err := play.Run(ctx, at, play.Once, cell.Trial{})

@@ -157,7 +157,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 		r.Changes = r.changesSince(earlier, o.Earlier, o.cellNames(b), err == nil && ctx.Err() == nil && len(r.NotRun) == 0)
 		JudgeUnconfirmed(r.Cells, r.Changes)
 	}
-	if b.Service {
+	if b.Program.KeepsRunning() {
 		all, _ := o.allTrials(b)
 		empty, spare := topics.untested(b)
 		usual := slices.DeleteFunc(slices.Clone(all), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
@@ -170,7 +170,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 
 // allTrials returns all trials that a program has, and what does not apply to it.
 func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried) {
-	if b.Service {
+	if b.Program.KeepsRunning() {
 		all, left := faults.Plan(&b.Profile)
 		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
@@ -194,10 +194,10 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 	all, left := o.allTrials(b)
 	possible := cell.EndedTrials(cell.PossibleCells(w.Brokers, w.Upstream))
 	includes, includesService := func(t cell.Trial) bool { return o.Includes(t.Cell) }, func(t cell.Trial) bool { return o.includesService(profile, t) }
-	if b.Service {
+	if b.Program.KeepsRunning() {
 		possible, includes = faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService
 	}
-	if b.App != nil || len(profile.Processes) > 1 { // their cells depend on the program, so a shard goes by their names alone
+	if b.Program == spec.Application || len(profile.Processes) > 1 { // their cells depend on the program, so a shard goes by their names alone
 		possible = nil
 	}
 	if slices.ContainsFunc(all, includes) {
@@ -208,17 +208,17 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 		return chosen, slices.Concat(left, o.unmatched(all), leftOut(b, all, chosen)), nil
 	}
 	hint := ""
-	if !b.Service && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
+	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
 		hint = "; the cells of a service need --service"
 	}
 	for _, u := range mergeReasons(left) {
 		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))
 	}
 	switch {
-	case b.App != nil && len(all) == 0:
+	case b.Program == spec.Application && len(all) == 0:
 		return nil, nil, fmt.Errorf("no cell to run, because the sweep sees no write to the broker or to a dependency: name the database or the API with --dependency; "+
 			"no fault hits what only --effects shows%s", hint)
-	case b.App != nil:
+	case b.Program == spec.Application:
 		return nil, nil, fmt.Errorf("no cell to run; --list without --only prints the cells%s", hint)
 	}
 	return nil, nil, fmt.Errorf("no cell to run: the program sends %d Produce, %d InitProducerId, %d OffsetCommit and %d EndTxn requests%s",
@@ -291,7 +291,7 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 			confirmed = s.announce(c, confirmed)
 		},
 	}
-	if b.Service && b.Spec.Input.InOrder != nil {
+	if b.Program.KeepsRunning() && b.Spec.Input.InOrder != nil {
 		cells.inOrder = s.inOrderOnce(ctx)
 	}
 	results, err := cells.run(ctx, slices.Concat(trials, o.replayFor(b, trials)), parallel, gap)

@@ -44,7 +44,7 @@ func LearnedFrom(s *spec.Spec, first *recording.Recording) *Baseline {
 	s = new(*s)
 	s.Habits, s.Topics = first.Survey.Habits, slices.Clone(s.Topics)
 	addLateTopics(s, first)
-	return &Baseline{Spec: s, Service: true, Survey: *first.Survey, Pace: first.Survey.Pace, Profile: cell.Profile{Calls: first.Survey.Calls}, First: first}
+	return &Baseline{Spec: s, Program: spec.Application, Survey: *first.Survey, Pace: first.Survey.Pace, Profile: cell.Profile{Calls: first.Survey.Calls}, First: first}
 }
 
 // Confirms reports whether the end of a first run has shown nothing that changes how later runs wait. guess is what that run had shown before.
@@ -109,8 +109,8 @@ func responseText(r httpfile.Request, x recording.Exchange) string {
 func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseline, error) {
 	s, first := learned.Spec, learned.First
 	b := &Baseline{
-		Spec: s, Service: true, Survey: *x.Survey, Run: x.Name, Length: time.Duration(x.Seconds * float64(time.Second)), Cost: x.Survey.Usage,
-		Profile: profileOf(s, true, x), Pace: learned.Pace, Notes: notesOf(true, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
+		Spec: s, Program: spec.Application, Survey: *x.Survey, Run: x.Name, Length: time.Duration(x.Seconds * float64(time.Second)), Cost: x.Survey.Usage,
+		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: notesOf(spec.Application, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
 	}
 	b.Profile.Calls, b.Survey.OtherServers = first.Survey.Calls, slices.DeleteFunc(first.Survey.OtherServers, func(a string) bool { return strings.Contains(a, "{port") })
 	if err := errors.Join(CheckResponses(s, x), checkStatuses(s, x, y)); err != nil {

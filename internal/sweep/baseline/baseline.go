@@ -30,7 +30,7 @@ type Baseline struct {
 	Unjudged          []string // the sinks of the background in which nothing has a word of the input
 
 	Spec    *spec.Spec
-	Service bool // the program does not end by itself
+	Program spec.ProgramKind
 	Survey  recording.Survey
 	Run     string        // the name of the run that Survey is from
 	Length  time.Duration // of that run
@@ -70,11 +70,11 @@ type Baseline struct {
 }
 
 // Calibrate compares two runs without faults. They may be the same for a program that ends and whose outputs are not compared.
-func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline, error) {
+func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording) (*Baseline, error) {
 	x, y := a.Survey.Pace, b.Survey.Pace
 	base := &Baseline{
-		Spec: s, Service: service, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
-		Profile: profileOf(s, service, a), Notes: append(notesOf(service, a, b), registryNote(s)...),
+		Spec: s, Program: program, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
+		Profile: profileOf(s, program, a), Notes: append(notesOf(program, a, b), registryNote(s)...),
 		Pace: pace.Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
 			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Behind: max(x.Behind, y.Behind),
@@ -90,7 +90,7 @@ func Calibrate(s *spec.Spec, service bool, a, b *recording.Recording) (*Baseline
 	if a == b {
 		return base, nil
 	}
-	if service {
+	if program.KeepsRunning() {
 		base.findWaiting(a, b)
 		base.findExpiring(a)
 		base.Notes = append(base.Notes, base.describeBackground(a)...)
@@ -115,7 +115,7 @@ func (b *Baseline) findWaiting(x, y *recording.Recording) {
 }
 
 // Compares reports whether the comparison decides about records instead of the verdict.
-func (b *Baseline) Compares() bool { return b.Service || b.Spec.Compares() }
+func (b *Baseline) Compares() bool { return b.Program.KeepsRunning() || b.Spec.Compares() }
 
 // AllowsDuplicates reports whether the promise of a sink is at least once.
 func (b *Baseline) AllowsDuplicates(sink string) bool {
@@ -147,7 +147,7 @@ func (b *Baseline) rules(a *recording.Recording) compare.Rules {
 			return nil
 		},
 	}
-	if b.Survey.Ordered && b.Service {
+	if b.Survey.Ordered && b.Program.KeepsRunning() {
 		rules.Partition = func(input int) int32 { return a.Fed[input].Partition.Partition }
 	}
 	return rules
@@ -276,7 +276,7 @@ func (b *Baseline) Timeout() time.Duration {
 	switch s := b.Spec; {
 	case s.Timeout > 0:
 		return s.Timeout + 2*s.Wait
-	case b.Service:
+	case b.Program.KeepsRunning():
 		return pace.DefaultServiceTimeout + 4*(b.Pace.Silence+b.Pace.Startup+s.Wait)
 	}
 	return pace.DefaultTimeout

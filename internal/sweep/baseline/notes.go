@@ -61,7 +61,7 @@ var NoteNames = []string{
 }
 
 // notesOf returns what the user should know about two runs without faults.
-func notesOf(service bool, a, b *recording.Recording) (notes []Note) {
+func notesOf(program spec.ProgramKind, a, b *recording.Recording) (notes []Note) {
 	add := func(name, format string, args ...any) {
 		notes = text.AppendNew(notes, Note{Name: name, Text: fmt.Sprintf(format, args...)})
 	}
@@ -74,7 +74,7 @@ func notesOf(service bool, a, b *recording.Recording) (notes []Note) {
 	if topics := a.Survey.Empty; len(topics) > 0 {
 		add(noteEmptyTopic, "%s stays empty: does the input reach all of the program, or do outputs come late (--wait)?", phrase.TopicList(topics))
 	}
-	if behind := uncommitted(a); service && behind != "" && uncommitted(b) != "" {
+	if behind := uncommitted(a); program.KeepsRunning() && behind != "" && uncommitted(b) != "" {
 		add(noteUncommitted, "even without faults the group has not committed the end of its input: %s; unless the program stores its position itself or waits for a full batch, each restart repeats work", behind)
 	}
 	if a.Survey.Replays || b.Survey.Replays {
@@ -88,7 +88,7 @@ func notesOf(service bool, a, b *recording.Recording) (notes []Note) {
 
 // WritesNoRecord reports whether Kafka gets nothing from an application.
 func (b *Baseline) WritesNoRecord() bool {
-	return b.App != nil && len(b.Survey.Written)+len(b.Survey.Skipped) == 0
+	return b.Program == spec.Application && len(b.Survey.Written)+len(b.Survey.Skipped) == 0
 }
 
 func (b *Baseline) noRecordNotes() []Note {

@@ -149,7 +149,7 @@ func IsByConsumer(acts []trace.Act, i int) bool {
 	return hasFetched && (hasResponded || first < 0 || acts[first].Instance != own)
 }
 
-func profileOf(s *spec.Spec, service bool, r *recording.Recording) cell.Profile {
+func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) cell.Profile {
 	profile := cell.Profile{
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.Input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.Input.Len(),
@@ -167,7 +167,7 @@ func profileOf(s *spec.Spec, service bool, r *recording.Recording) cell.Profile 
 			}
 		}
 	}
-	if service {
+	if program.KeepsRunning() {
 		profile.Produces = 0
 		for _, topic := range profile.Outputs {
 			profile.Produces = max(profile.Produces, r.Trace.Topics[stage.InRun(topic, r.Name)].Produces)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -16,9 +17,9 @@ import (
 // response, or an earlier write outside a transaction.
 func (b *Baseline) Suspects(t cell.Trial) bool {
 	switch {
-	case t.Fault != cell.Kill || !b.Service:
+	case t.Fault != cell.Kill || b.Program == spec.Ends:
 		return false
-	case b.App != nil:
+	case b.Program == spec.Application:
 		return b.App.suspects(t, stage.NumberOf(max(0, slices.Index(b.Spec.InstanceNames(), t.Process))))
 	case b.Usual == nil || b.Profile.Leading >= len(b.UsualFed) || !t.IsFirst():
 		return false

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
 // table is the table of all faults, in the order of a report.
@@ -147,7 +148,7 @@ func Of(c cell.Cell) *Fault {
 
 // ScriptOf returns how a cell is played.
 func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
-	if !b.Service {
+	if b.Program == spec.Ends {
 		return play.EndsWithFault
 	}
 	f := Of(c)
@@ -162,7 +163,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
 	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
-	if b.Service {
+	if b.Program.KeepsRunning() {
 		rules.Aim, rules.Cause, rules.Judge, rules.IsLenient, rules.Breaks = f.Aim, f.Cause, f.Judge, f.IsLenient(c), f.Breaks
 	}
 	if c.Kind != "" {

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
 // replayFault delivers all input again, after a kill and a reset of the group. No real fault does that, so its run is no cell and accuses
@@ -21,7 +22,7 @@ var replayFault = &Fault{
 // Replay returns the trial of that run, and reports whether it can show anything.
 func Replay(b *baseline.Baseline) (t cell.Trial, applies bool) {
 	profile := &b.Profile
-	if b.App != nil || len(profile.Kinds) == 0 || profile.Commits == 0 || profile.TxnCommits > 0 || profile.Upstream {
+	if b.Program == spec.Application || len(profile.Kinds) == 0 || profile.Commits == 0 || profile.TxnCommits > 0 || profile.Upstream {
 		return t, false
 	}
 	t = cell.Scripted("input", cell.After, cell.Replay)[0]

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -44,9 +45,9 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	switch {
 	case r.Error != "":
 		judgeError(decision, r, rules.IsLenient)
-	case b.App != nil:
+	case b.Program == spec.Application:
 		judgeRequests(decision, r, b, rules)
-	case b.Service:
+	case b.Program == spec.Service:
 		judgeService(decision, r, b, rules)
 	default:
 		judgeEnded(decision, r, b, rules)

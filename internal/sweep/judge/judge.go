@@ -265,7 +265,7 @@ func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 	if f.Kind == compare.WrongValue && f.Subjects[0].Excess != 0 {
 		p.Direction = phrase.Direction(f.Subjects[0].Excess > 0)
 	}
-	if f.Kind == compare.Lost && e.Base.Service {
+	if f.Kind == compare.Lost && e.Base.Program.KeepsRunning() {
 		p.Evidence = evidenceOfLoss(e.Rec)
 	}
 	return p

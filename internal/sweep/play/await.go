@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -194,7 +195,7 @@ func (p *Player) busyWith(v *stage.Snapshot) string {
 		return streak.String()
 	}
 	for _, name := range slices.Sorted(maps.Keys(v.Topics)) {
-		if topic := v.Topics[name]; topic.Starts != nil && v.Fetched && p.Base.Service && s.Outputs.IsOutput(name) && !s.Outputs.HasBackground(name) && time.Since(topic.Active) < t.Quiet {
+		if topic := v.Topics[name]; topic.Starts != nil && v.Fetched && p.Base.Program.KeepsRunning() && s.Outputs.IsOutput(name) && !s.Outputs.HasBackground(name) && time.Since(topic.Active) < t.Quiet {
 			return stillWrites + phrase.Quote(name)
 		}
 	}
@@ -206,7 +207,7 @@ func (p *Player) busyWith(v *stage.Snapshot) string {
 	case p.Spec.RequestFile != nil:
 	case !v.Connected:
 		return "it has not connected to the broker"
-	case !p.Base.Service:
+	case p.Base.Program == spec.Ends:
 		return "it has not ended"
 	case v.Joining > 0:
 		return "it waits to join its group"

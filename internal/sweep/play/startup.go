@@ -119,7 +119,7 @@ func FailureOf(s *spec.Spec, r *recording.Recording) error {
 	case r.Ending == recording.Crashing:
 		return fail("even without faults the program exits again and again, last with exit code %d; %s", r.ExitCode, phrase.See("it-exits"))
 	case r.Ending == recording.TimedOut:
-		return neverDone{fail("even without faults the program was not done within --timeout %s; %s; %s", (&baseline.Baseline{Spec: s, Service: true}).Timeout(), r.Detail, phrase.See("it-is-never-done"))}
+		return neverDone{fail("even without faults the program was not done within --timeout %s; %s; %s", (&baseline.Baseline{Spec: s, Program: spec.Service}).Timeout(), r.Detail, phrase.See("it-is-never-done"))}
 	}
 	return nil
 }
