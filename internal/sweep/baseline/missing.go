@@ -27,6 +27,12 @@ const (
 	open                  // it is not committed, or has no name
 )
 
+// IsGone reports whether the program has passed a record, and nothing holds the record any more.
+func (f Fate) IsGone() bool { return f == gone || f == skipped }
+
+// IsUncommitted reports whether the program has not passed a record, so that a restart would read it again.
+func (f Fate) IsUncommitted() bool { return f == InBatch || f == open }
+
 // A Progress is how far a program has come in a run.
 type Progress struct {
 	Run     string

@@ -82,10 +82,14 @@ type status struct {
 // covering returns the excuse for a difference of the record, or nil. A status excuses more than the fields beside it only
 // if the user has named it, or if the fault may make a correct program give up.
 func (s status) covering(d compare.Difference, mayGiveUp bool) *excuse {
-	if s.excuse == nil || d.Means == compare.Duplicated || !s.isNamed && !mayGiveUp && (!d.IsOwn || d.Sink != s.sink) {
+	if s.excuse == nil || d.Means == compare.Duplicated {
 		return nil
 	}
-	return s.excuse
+	isBesideStatus := d.IsOwn && d.Sink == s.sink
+	if s.isNamed || mayGiveUp || isBesideStatus {
+		return s.excuse
+	}
+	return nil
 }
 
 // statusesOf returns the records whose outputs report something else than without faults, as an event about a failure does.
@@ -101,7 +105,7 @@ func statusesOf(spec *spec.Spec, differences []compare.Difference) map[int]statu
 		case d.Kind != compare.WrongValue || unit == compare.NoInput || all[unit].isNamed:
 		case spec.NamesStatus(d.Got):
 			all[unit] = status{withStatus(d.Sink, d.Subject, true), true}
-		case !d.IsOwn || d.Role == compare.Counted || d.Role == compare.Bookkeeping || d.Role == compare.Echo || d.Got == "" || d.Excess != 0:
+		case !mayReportFailure(d):
 		case isFailure:
 			all[unit] = status{excuse: withStatus(d.Sink, d.Subject, true)}
 		case all[unit].excuse != nil:
@@ -117,6 +121,12 @@ func statusesOf(spec *spec.Spec, differences []compare.Difference) map[int]statu
 	return all
 }
 
+// mayReportFailure reports whether a wrong value may say that its record has failed. A missing value and a wrong amount do not.
+func mayReportFailure(d compare.Difference) bool {
+	hasOtherMeaning := d.Role == compare.Counted || d.Role == compare.Bookkeeping || d.Role == compare.Echo
+	return d.IsOwn && !hasOtherMeaning && d.Got != "" && d.Excess == 0
+}
+
 // couldRepeat reports whether a repeat may explain a wrong value. After an error, a program may repeat all writes of its handler.
 func couldRepeat(r *recording.Recording, run *story.Run, b *baseline.Baseline, d compare.Difference) bool {
 	var f compare.Finding
@@ -130,7 +140,9 @@ func couldRepeat(r *recording.Recording, run *story.Run, b *baseline.Baseline, d
 	if isAsUsual && e.Path != nil && e.Usual.Written() > 0 {
 		return e.Path.Written() > e.Usual.Written()
 	}
-	return e.Reread || r.Restarts > 0 || len(r.Trace.Lives) > 1 || r.GotError() && !isAsUsual
+	mayHaveReadAgain := e.Reread || r.Restarts > 0 || len(r.Trace.Lives) > 1
+	mayHaveRetried := r.GotError() && !isAsUsual
+	return mayHaveReadAgain || mayHaveRetried
 }
 
 // isWrittenAsUsual reports whether the acts show that a sink has got no more writes than without faults.

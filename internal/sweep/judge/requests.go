@@ -197,7 +197,9 @@ func (end *endState) notes() (all []baseline.Note) {
 	}
 	exchanges := end.rec.Requests.Exchanges
 	hasFailed := func(i int) bool {
-		return exchanges[i].Sends > 0 && (exchanges[i].Status == 0 || exchanges[i].Status >= 500 || exchanges[i].Denial != "") && recording.IsGood(end.Whole.Statuses[i])
+		x := exchanges[i]
+		isFailure := x.Status == 0 || x.Status >= 500 || x.Denial != ""
+		return x.Sends > 0 && isFailure && recording.IsGood(end.Whole.Statuses[i])
 	}
 	if last := len(exchanges) - 1; last > end.hit && last != end.second() && hasFailed(last) {
 		all = append(all, baseline.Note{Name: baseline.NoteStillFailing, Text: fmt.Sprintf("%s still fails some time after %s", end.Requests[last], end.rules.Class)})

@@ -72,7 +72,8 @@ func (diff *stateDiff) complete(x *evidence, d state.Difference) (request int) {
 	if d.Kind == compare.WrongValue {
 		w := diff.writesOf(diff.ownersOf(d), d.Sink)
 		x.couldRepeat, x.Means = w.more || !w.areKnown, diff.meaningOf(d)
-		x.isRecounted = d.HasGrown() && (phrase.IsTopic(d.Sink) || slices.Contains(diff.Polled, d.Sink) || w.areComplete() && !w.more)
+		hasUsualWrites := w.areComplete() && !w.more
+		x.isRecounted = d.HasGrown() && (phrase.IsTopic(d.Sink) || slices.Contains(diff.Polled, d.Sink) || hasUsualWrites)
 	}
 	request, fate := diff.fateBehind(d)
 	if fate != nil && fate.outcome != cell.Undecided {
@@ -131,8 +132,9 @@ func (diff *stateDiff) asHealed(d state.Difference) *excuse {
 	isLost := func(d state.Difference) bool { return d.Kind == compare.Lost }
 	after := diff.closestOf([]*baseline.Expected{diff.Expected}, diff.restarted)
 	remains := func(other state.Difference) bool { return other.Kind == d.Kind && other.Row() == d.Row() }
-	isDone := after.IsRight() || slices.ContainsFunc(diff.Differences, isLost) && !slices.ContainsFunc(after.Differences, isLost)
-	if !diff.closestOf(diff.allowed, diff.restarted).IsRight() && (!isDone || slices.ContainsFunc(after.Differences, remains)) {
+	hasCaughtUp := after.IsRight() || slices.ContainsFunc(diff.Differences, isLost) && !slices.ContainsFunc(after.Differences, isLost)
+	isCorrected := hasCaughtUp && !slices.ContainsFunc(after.Differences, remains)
+	if !isCorrected && !diff.closestOf(diff.allowed, diff.restarted).IsRight() {
 		return nil
 	}
 	return &excuse{
@@ -161,7 +163,11 @@ func (diff *stateDiff) isOfLeftOut(d state.Difference) bool {
 // asOvertaken explains a wrong value by the order of the work, if only values differ.
 func (diff *stateDiff) asOvertaken(d state.Difference) *excuse {
 	isRow := func(other state.Difference) bool { return other.Kind != compare.WrongValue && !diff.Tolerates(other) }
-	if !diff.rec.Requests.Overtaken || diff.isOfLeftOut(d) || d.Role == compare.Unset || diff.meaningOf(d) == compare.Duplicated || slices.ContainsFunc(diff.Differences, isRow) {
+	if !diff.rec.Requests.Overtaken || slices.ContainsFunc(diff.Differences, isRow) {
+		return nil
+	}
+	hasOtherCause := diff.isOfLeftOut(d) || d.Role == compare.Unset || diff.meaningOf(d) == compare.Duplicated
+	if hasOtherCause {
 		return nil
 	}
 	return &excuse{outcome: cell.Undecided, why: "its effects came after those of later requests", advice: "if the application only takes longer to recover, use --wait"}

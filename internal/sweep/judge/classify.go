@@ -1,0 +1,125 @@
+package judge
+
+import (
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+)
+
+// This file decides which differences in the outputs of a service are proven. A missing record is not, as long as it may still come.
+
+// A classified has the differences of a run, sorted by whether they are proven.
+type classified struct {
+	findings []compare.Finding // that are proven
+	doubts   []Problem         // that are undecided
+	isBehind bool              // some record is missing that the program has still to handle
+	waitsIn  string            // the transit sink in which records of a blocked program wait, or ""
+}
+
+// lacksRecord reports whether some record is lost, or may be.
+func (c *classified) lacksRecord() bool {
+	return len(c.doubts) > 0 || compare.Has(c.findings, compare.Lost)
+}
+
+// classify sorts the differences of a run. A duplicate and a proven loss count however the run has ended.
+func classify(shortfall *baseline.Shortfall, r *recording.Recording, goal pace.Goal) (c classified) {
+	for _, f := range shortfall.Findings {
+		switch {
+		case shortfall.MayHeal(f):
+			c.addByFate(shortfall, f, r, goal)
+		case r.Ending == recording.Completed || f.Kind == compare.Duplicated:
+			c.findings = append(c.findings, f)
+		}
+	}
+	return c
+}
+
+// addByFate splits a finding that more work of the program could make go away. The fate of each record decides whether its difference
+// is proven, is undecided, or is work that the program has not come to.
+func (c *classified) addByFate(shortfall *baseline.Shortfall, f compare.Finding, r *recording.Recording, goal pace.Goal) {
+	hasBadRecord := goal == pace.PastBadRecord
+	isBlocked := hasBadRecord && r.Ending == recording.Stuck
+	hasStoppedEarly := r.Ending != recording.Completed || hasBadRecord && !shortfall.IsSettled()
+	usuallyLeavesBatch := len(shortfall.Base.Tail) > 0
+
+	proven := compare.Finding{Kind: f.Kind, Sink: f.Sink}
+	var doubts []doubt // in the order in which they come up
+	inDoubt := make(map[doubt]*compare.Finding)
+	differences := f.Differences()
+	for i, fate := range shortfall.FatesOf(f) {
+		d := doubtAbout(shortfall, fate, f, r, goal)
+		switch {
+		case fate == baseline.InBatch && usuallyLeavesBatch: // the last records wait for a full batch without faults, too
+		case f.Kind == compare.Waiting && isBlocked: // the blocked process may also be the relay that would send the record
+			c.waitsIn = f.Holder.Sink
+		case d != nil:
+			if inDoubt[*d] == nil {
+				doubts, inDoubt[*d] = append(doubts, *d), &compare.Finding{Sink: f.Sink}
+			}
+			inDoubt[*d].Add(differences[i])
+		case fate.IsUncommitted() && hasStoppedEarly:
+			c.isBehind = true
+		default:
+			proven.Add(differences[i])
+		}
+	}
+	if proven.Records > 0 {
+		c.findings = append(c.findings, proven)
+	}
+	for _, d := range doubts {
+		c.doubts = append(c.doubts, undecided(shortfall.Base, inDoubt[d], d))
+	}
+}
+
+// A doubt is why a missing record is not called lost, and what would decide it.
+type doubt struct{ Why, Advice string }
+
+// The doubts that are the same in every run.
+var (
+	SilentGroup     = doubt{"but a group that reads it never commits, so it may still be waiting", "let each group commit its offsets"}
+	unfilledBatch   = doubt{"and not committed, also after a restart", "if the program writes only full batches, let it write the rest after some time"}
+	openTransaction = doubt{"but an open transaction hides a part of the outputs", "use --abort-transactions, or raise --timeout above the transaction's timeout"}
+	storedElsewhere = doubt{"but stored elsewhere, and the program did not run to its end", "let the program get past what has stopped it, so that it can finish its work"}
+)
+
+// doubtAbout returns why a run cannot tell whether a record is lost, or nil.
+func doubtAbout(shortfall *baseline.Shortfall, fate baseline.Fate, f compare.Finding, r *recording.Recording, goal pace.Goal) *doubt {
+	isCompleted, lease := r.Ending == recording.Completed, stillLeased(r)
+	switch {
+	case lease != nil && !fate.IsGone():
+		return &doubt{"but " + lease.why, lease.advice}
+	case fate == baseline.InTransit && f.Kind == compare.Waiting:
+		return waitsIn(f.Holder.Sink)
+	case fate == baseline.InTransit:
+		return waitsIn(shortfall.BehindIn)
+	case fate == baseline.InBatch && isCompleted:
+		return &unfilledBatch
+	case fate == baseline.Unproven && (!isCompleted || goal == pace.PastBadRecord):
+		return &SilentGroup
+	case isCompleted || fate.IsUncommitted():
+		return nil
+	case r.Hidden:
+		return &openTransaction
+	case fate == baseline.Stored:
+		return &storedElsewhere
+	}
+	return nil
+}
+
+func waitsIn(sink string) *doubt {
+	return &doubt{
+		"but records still wait in " + phrase.SinkName(sink) + ", through which they only pass without faults",
+		"find out why nothing takes them from " + phrase.SinkName(sink) + "; if that only takes longer, use --wait",
+	}
+}
+
+func undecided(b *baseline.Baseline, f *compare.Finding, d doubt) Problem {
+	cause := phrase.MissingIn(f.Sink) + ", " + d.Why
+	return Problem{
+		Outcome: cell.Undecided, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: cause, Advice: d.Advice,
+		Text: phrase.RecordsText(b.Spec.Input.Index, f) + ": " + cause,
+	}
+}

@@ -1,0 +1,88 @@
+package judge
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+)
+
+// This file judges how a run has ended: whether the program was blocked, kept exiting, hung or stalled.
+
+// problemsOfEnding returns what is wrong with how a run has ended.
+func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules, differences *classified) []Problem {
+	stopsAtBadRecord := rules.Goal == pace.PastBadRecord && (r.Ending == recording.Stuck || differences.isBehind)
+	neededRestart := r.Stalled > 0 && !differences.lacksRecord() // after a loss, it was silent because it had nothing left to do
+	switch {
+	case stopsAtBadRecord:
+		p := blocked(r, differences.waitsIn)
+		decision.Notes = append(decision.Notes, baseline.Note{Name: baseline.NoteBlocked, Text: p.Text})
+		return []Problem{p}
+	case r.Ending == recording.Crashing:
+		return []Problem{{
+			Outcome: cell.ProgramFailed, Breaks: true, Advice: "read its output: the fault is over, so the program should recover",
+			Text: fmt.Sprintf("%s exited %d times in a row without any work, last with exit code %d", phrase.NameOf(r.Crashing), r.Failures+1, r.ExitCode),
+		}}
+	case r.Ending == recording.TimedOut && r.Failing != nil:
+		return []Problem{hungAtError(r)}
+	case r.Ending == recording.TimedOut:
+		return []Problem{{Outcome: cell.Hung, Breaks: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}
+	case r.Ending == recording.Stuck:
+		return []Problem{stuckAtGap(r)}
+	case neededRestart:
+		return []Problem{stalled(r, b.Survey.Criteria.Strict)}
+	}
+	return nil
+}
+
+// blocked is the problem of a program that does not get past a bad record. waitsIn is the sink in which other records wait meanwhile, or "".
+func blocked(r *recording.Recording, waitsIn string) Problem {
+	p := Problem{Outcome: cell.Blocked, Text: cell.BadRecords[r.Cell.Fault] + " blocks its partition"}
+	if r.Restarts > 0 && r.ExitCode != 0 {
+		p.Text += fmt.Sprintf(": the program exits with code %d again and again", r.ExitCode)
+	}
+	if waitsIn != "" {
+		p.Text += "; meanwhile records wait in " + phrase.SinkName(waitsIn)
+	}
+	return p
+}
+
+// stalled is the problem of a program that has finished its work only after an extra restart.
+func stalled(r *recording.Recording, isStrict bool) Problem {
+	p := Problem{
+		Outcome: cell.Stalled, Breaks: isStrict,
+		Text: fmt.Sprintf("the program ran on and did nothing for %s, until it was started again", r.Stalled.Round(time.Second)),
+	}
+	if r.Failing != nil {
+		p.Text = "the program did not get on until it was started again: " + r.Failing.String()
+	} else if r.GotError() {
+		p.Advice = "it got an error before: let the program exit after a fatal one, or fail its health check; if it retries later, use --wait"
+	}
+	return p
+}
+
+// hungAtError is the problem of a program that keeps getting one error. It has no advice, because more time does not help, and only the
+// program's author knows what does.
+func hungAtError(r *recording.Recording) Problem {
+	cause := r.Failing.String()
+	return Problem{
+		Outcome: cell.Hung, Breaks: true, Text: "the program did not finish: " + cause, Cause: cause,
+		Key: fmt.Sprint(r.Failing.Process, "\n", r.Failing.Dependency, "\n", r.Failing.Error),
+	}
+}
+
+// stuckAtGap is the problem of a program that does not get past a gap.
+func stuckAtGap(r *recording.Recording) Problem {
+	p := Problem{Outcome: cell.Stalled, Breaks: true, Text: "the program stopped before the end of its input: cause unknown"}
+	for _, at := range r.Fed {
+		if committed := r.Trace.Inputs[at.Partition].Committed; committed > 0 && committed == at.Offset-1 {
+			p.Text = "the program commits " + at.Partition.String() + " no further than to an offset that a transaction marker has"
+			p.Advice = "do not wait for the next offset: markers and compaction leave gaps. Keep the offsets that were delivered, and commit up to the first that is not done"
+		}
+	}
+	return p
+}

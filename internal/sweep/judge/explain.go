@@ -1,0 +1,125 @@
+package judge
+
+import (
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file turns the proven differences of a service into problems, each with its cause or its excuse.
+
+// maxNames is the number of records that a Problem lists.
+const maxNames = 100
+
+func namesOf(f *compare.Finding) (names []string) {
+	for _, s := range f.Subjects[:min(maxNames, len(f.Subjects))] {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+// Explain judges the findings of the comparison and some wrong fields. It returns their problems, and marks their causes in the timeline.
+func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []Problem) {
+	if len(findings)+len(fields) == 0 {
+		return nil
+	}
+	run := story.NewRun(r.Acts, &r.Trace)
+	groups, notes := groupByExcuse(r, run, b, fault, findings, fields)
+	decision.Notes, decision.SideSinks = append(decision.Notes, notes...), b.Reference.NewSinks(r.Outputs)
+	for _, g := range groups {
+		if g.Kind == compare.Waiting {
+			all = append(all, undecided(b, &g.Finding, *waitsIn(g.Holder.Sink)))
+			continue
+		}
+		e := cause.NewEvidence(r, run, b, &g.Finding)
+		why := e.Find(fault.Cause, fault.Moment)
+		if why.Note != nil {
+			decision.Notes = text.AppendNew(decision.Notes, *why.Note)
+			g.excuse = allowedRepeat
+		}
+		needsCause := g.excuse == nil || g.excuse == allowedRepeat || g.Kind == compare.Moved
+		if !needsCause {
+			all = append(all, excusedProblem(e, g.excuse))
+			continue
+		}
+		p := problemOf(e, why)
+		p.Breaks = g.excuse == nil
+		if g.flag != "" {
+			p.Because = phrase.JoinClauses(p.Because, "if the status in its other output gives the record up, use "+g.flag)
+		}
+		if why.Mark != "" {
+			cause.MarkCommit(decision.Events, e.Commit, why.Mark)
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
+	f := e.Finding
+	p := Problem{
+		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.Text, Because: why.Because, Advice: why.Advice,
+		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Record: e.Record() + 1,
+		Text: cause.ProblemText(e, why.Text),
+	}
+	if f.Kind != compare.Moved {
+		p.Story = e.Story()
+	}
+	if f.Kind == compare.WrongValue && f.Subjects[0].Excess != 0 {
+		p.Direction = phrase.Direction(f.Subjects[0].Excess > 0)
+	}
+	if f.Kind == compare.Lost && e.Base.Program.KeepsRunning() {
+		p.Evidence = evidenceOfLoss(e.Rec)
+	}
+	return p
+}
+
+// excusedProblem says what differs, and why that breaks nothing.
+func excusedProblem(e *cause.Evidence, why *excuse) Problem {
+	f, what := e.Finding, e.Missing()
+	if f.Kind != compare.Lost {
+		what = e.CauseOfDifference().Text
+	}
+	return Problem{
+		Outcome: why.outcome, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, MayBeOnlyLogged: why.mayBeOnlyLogged,
+		Text: cause.ProblemText(e, what) + ", but " + why.why,
+	}
+}
+
+// evidenceOfLoss says how long the sweep has waited for a record, and how the program was stopped.
+func evidenceOfLoss(r *recording.Recording) string {
+	var steps []string
+	if r.Killed {
+		steps = append(steps, "a kill", "a restart")
+	}
+	if r.Stalled > 0 && r.Ending == recording.Completed {
+		steps = append(steps, "a silence of "+r.Stalled.Round(time.Second).String(), "a restart")
+	}
+	if silence := r.Silence.Round(time.Second); silence > 0 {
+		steps = append(steps, "a silence of "+silence.String())
+	}
+	if r.Terminated {
+		steps = append(steps, "SIGTERM")
+	} else {
+		steps = append(steps, "the program's exit")
+	}
+	return "still missing after " + text.JoinAnd(steps) + "; " + errorOrWait(r)
+}
+
+// errorOrWait names the error that a program kept getting. Only without one may a longer wait bring a missing record.
+func errorOrWait(r *recording.Recording) string {
+	if r.Failing != nil {
+		return r.Failing.String()
+	}
+	if len(r.Expiries) > 0 {
+		return "the sweep had moved " + r.Expiries[0].Column + " back by a day, so no lease holds it; if a slow timer frees the row, use --wait"
+	}
+	return "if the program writes it later than that, use --wait"
+}
