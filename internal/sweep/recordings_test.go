@@ -79,6 +79,12 @@ var recordedSweeps = []recordedSweep{
 		`duplicated: POST /orders got 201 after a retry, and it is more than once in table "orders"`, "repeated",
 	}},
 	{design: "api", requests: "orders.http", only: []string{"DATABASE_URL/before/cut/POST-orders.1", "produce/after/kill"}, want: []string{"repeated"}},
+	{design: "api-worker", bug: "books-again", requests: "orders.http", only: []string{"relay:produce/after/kill"}, want: []string{
+		`duplicated: POST /orders got 201, and it is more than once in table "ledger"`, "repeated",
+	}},
+	{design: "api-worker", bug: "marks-first", requests: "orders.http", only: []string{"worker:DATABASE_URL/after/kill/POST-orders.1"}, want: []string{
+		`lost: POST /orders got 201, but it is not in table "ledger"`,
+	}},
 }
 
 func (s *recordedSweep) name() string {
@@ -88,11 +94,17 @@ func (s *recordedSweep) name() string {
 	return strings.TrimSuffix(s.design+"-"+s.bug, "-")
 }
 
-func (s *recordedSweep) program() spec.Program {
-	if s.requests != "" {
-		return spec.Program{Requests: "../../integration/testdata/" + s.requests, Env: []string{"PORT={port:web}"}}
+// program describes the program, whose executable is service.
+func (s *recordedSweep) program(service string) spec.Program {
+	p := spec.Program{Command: []string{service, s.design, "{dir}", s.bug}}
+	if s.design == "api-worker" {
+		p.Command, p.Processes = nil, []string{"api=" + service + " api-alone {dir}", "relay=" + service + " api-relay {dir}", "worker=" + strings.Join(p.Command, " ")}
 	}
-	p := spec.Program{Service: true, Inputs: []string{"orders=testdata/orders.jsonl"}}
+	if s.requests != "" {
+		p.Requests, p.Env = "../../integration/testdata/"+s.requests, []string{"PORT={port:web}"}
+		return p
+	}
+	p.Service, p.Inputs = true, []string{"orders=testdata/orders.jsonl"}
 	if s.effects {
 		p.Effects = "cat {dir}/ledger*"
 	}
@@ -109,9 +121,8 @@ func (s *recordedSweep) program() spec.Program {
 func (s *recordedSweep) record(t *testing.T, service string) *sweep.Result {
 	var mu sync.Mutex
 	var all []*recording.Recording
-	o := sweep.Options{Program: s.program(), Selection: sweep.Selection{Only: s.only}}
-	o.Command = []string{service, s.design, "{dir}", s.bug}
-	if s.design == "api" {
+	o := sweep.Options{Program: s.program(service), Selection: sweep.Selection{Only: s.only}}
+	if s.design == "api" || s.design == "api-worker" {
 		schema, err := os.ReadFile("../../integration/service/api.sql")
 		if err != nil {
 			t.Fatal(err)
@@ -173,7 +184,7 @@ func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording
 		}
 		all = append(all, r)
 	}
-	if program, err = spec.New(s.program(), pace.Timers{}, 0, func(string) {}); err != nil {
+	if program, err = spec.New(s.program("service"), pace.Timers{}, 0, func(string) {}); err != nil {
 		t.Skip(err) // the system cannot run services
 	}
 	return program, all

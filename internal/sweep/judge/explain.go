@@ -118,7 +118,7 @@ func errorOrWait(r *recording.Recording) string {
 	if r.Failing != nil {
 		return r.Failing.String()
 	}
-	if len(r.Expiries) > 0 {
+	if len(r.Expiries) > 0 && stillLeased(r) == nil {
 		return "the sweep had moved " + r.Expiries[0].Column + " back by a day, so no lease holds it; if a slow timer frees the row, use --wait"
 	}
 	return "if the program writes it later than that, use --wait"
