@@ -92,5 +92,12 @@ func Read(path string) (*Scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("scenario: %w", err)
 	}
-	return Parse(path, data)
+	s, err := Parse(path, data)
+	if err == nil {
+		return s, nil
+	}
+	if other := text.OtherFormat(data, "a scenario file"); other != "" {
+		return nil, fmt.Errorf("%s: %s", text.Printable(path), other)
+	}
+	return nil, err
 }

@@ -1,5 +1,5 @@
 // Package text is the way in and the way out for text that users wrote. Decode reads a file or a request body, however
-// an editor or a shell saved it. Printable makes a name safe for a terminal. The package knows no file format.
+// an editor or a shell saved it. Printable makes a name safe for a terminal. The package parses no file format.
 //
 // No function replaces a byte with U+FFFD, and no error quotes the input, because it may have a password.
 package text

@@ -62,7 +62,14 @@ func Read(path string, s Settings) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.parse(path, content)
+	f, err := s.parse(path, content)
+	if err == nil {
+		return f, nil
+	}
+	if other := text.OtherFormat(content, "a .http file"); other != "" {
+		return nil, fmt.Errorf("%s: %s", text.Printable(path), other)
+	}
+	return nil, err
 }
 
 // Parse parses the content of a file without settings. The error has a line for each problem, which begins with "path:line: ".
