@@ -3,6 +3,7 @@ package integration
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -203,6 +204,45 @@ func TestSweepInGo(t *testing.T) {
 				if duplicated && !c.broken || !duplicated && c.broken && lostAck { // on a busy machine, more are duplicated
 					t.Errorf("%s: the log is %q", part.name, logs[part.name])
 				}
+			}
+		})
+	}
+}
+
+// TestSweepAll runs the cell with an outage, which only SweepAll adds.
+func TestSweepAll(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the end of an outage")
+	}
+	t.Parallel()
+	const outage = "produce/before/outage/first"
+	waits := func(part *fakeT, b *fencepost.Broker) { produceOneByOne(part, b) }
+	ignoresError := func(part *fakeT, b *fencepost.Broker) {
+		cl, err := kgo.NewClient(append(fastRetries(), kgo.SeedBrokers(b.Addr()), kgo.DefaultProduceTopic("orders"), kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))...)
+		if err != nil {
+			part.Fatalf("%v", err)
+		}
+		defer cl.Close()
+		cl.ProduceSync(part.Context(), kgo.StringRecord("value"))
+	}
+	for name, c := range map[string]struct {
+		test    func(*fakeT, *fencepost.Broker)
+		options []fencepost.SweepOption
+		want    map[string]bool // whether each subtest fails
+	}{
+		"without the option":               {waits, nil, map[string]bool{"no faults": false}},
+		"a producer that waits":            {waits, []fencepost.SweepOption{fencepost.SweepAll()}, map[string]bool{"no faults": false, outage: false}},
+		"a producer that ignores an error": {ignoresError, []fencepost.SweepOption{fencepost.SweepAll()}, map[string]bool{"no faults": false, outage: true}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			whole, got := &fakeT{TB: t}, map[string]bool{}
+			fencepost.Sweep(whole, c.test, append(c.options, fencepost.SweepOnly("outage"), fencepost.SweepBroker(fencepost.Topic("orders", 1)))...)
+			for _, part := range whole.subtests {
+				got[part.name] = part.Failed()
+			}
+			if !maps.Equal(got, c.want) {
+				t.Errorf("the subtests fail as in %v, want %v", got, c.want)
 			}
 		})
 	}
