@@ -63,8 +63,8 @@ type Program struct {
 
 	Wait     time.Duration // for outputs that come late
 	Forbid   []string      // the notes that fail the test
-	FailFast bool          // end at the first cell that breaks twice
-	Quick    bool          // run only the cells that find most
+	FailFast bool          // end at the first bug that is confirmed
+	Quick    bool          // run only the cells that find the most bugs
 
 	Baseline string // the file with the JSON report of an earlier sweep; only new bugs fail the test
 	Report   string // a file that gets the report: JSON for .json, JUnit for .xml, a page for .html, else text

@@ -49,7 +49,7 @@ func newCrash(c *client) *cobra.Command {
 			return c.changeCluster(cmd, fmt.Sprintf("/brokers/%s/crash?detect=%s&down=%s", url.PathEscape(args[0]), detect, down))
 		},
 	}
-	cmd.Flags().DurationVar(&detect, "detect", 0, "how long the other brokers still take it for alive")
+	cmd.Flags().DurationVar(&detect, "detect", 0, "how long the other brokers need to notice the crash")
 	cmd.Flags().DurationVar(&down, "down", 0, "when it starts again (default: never)")
 	return cmd
 }

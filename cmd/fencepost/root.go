@@ -47,8 +47,9 @@ The manual is in this binary. To list its pages, run: fencepost docs
 
 Exit codes:
   0  every record was written exactly once, or as --expect says, and every fault rule fired
-  1  otherwise, or if the program succeeded and no record is stored
+  1  the report has a finding, a rule never fired, or the program neither wrote nor read a record
   2  invalid flags, or an address or a file that cannot be used
+  3  some records could not be judged; the report names the limit
 If the report is good but the program fails, the exit code is the program's.`,
 		Example: `  fencepost --topic orders:3
   fencepost --fault 'disconnect after produce attempt=1 times=all' \

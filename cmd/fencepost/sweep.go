@@ -53,7 +53,7 @@ Start with fencepost docs tutorial.
 Exit codes:
   0  no cell breaks
   1  a cell breaks or could not run, a note is forbidden, or the sweep was interrupted
-  2  invalid flags, the program fails without faults, or a kill does not reach it`,
+  2  invalid flags, the program fails without faults, or it survives a kill, as in a container`,
 		Example: `  fencepost sweep --input orders=orders.jsonl \
     --dependency DATABASE_URL=postgres://localhost/billing -- ./billing
   fencepost sweep --requests orders.http \
@@ -88,7 +88,7 @@ func (f *sweepFlags) register(cmd *cobra.Command) {
 		}
 	}
 	flags.StringVar(&f.shard, "shard", "", "run only part `I/N` of the cells, such as 2/8")
-	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "length of the fault delay; it must exceed the program's request timeout")
+	flags.DurationVar(&f.program.Delay, "delay", fencepost.DefaultSweepDelay, "how long a cell with the fault delay holds a request; give the program's client a shorter request timeout")
 	flags.StringVar(&f.output, "output", outputText, "print `text|json|junit|html`")
 	flags.StringArrayVar(&f.reports, "report", nil, "also write the report to `FILE`: .json, .xml (JUnit), .html or text; repeatable")
 	flags.BoolVar(&f.exitOnEOF, "exit-on-eof", false, "end when standard input ends")

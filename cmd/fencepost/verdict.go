@@ -21,8 +21,8 @@ func newVerdict() *cobra.Command {
 		Long: `Ask a running broker whether every record was written exactly once.
 
 Exit codes:
-  0  yes
-  1  no; with --final also if nothing was produced, or if a fault rule never fired
+  0  every record was written exactly once
+  1  some record was not; with --final also if nothing was produced, or if a fault rule never fired
   3  not decided, because a client may still send a record again`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			query := url.Values{"topic": args, "records": records, "ignore": ignore}
@@ -60,6 +60,6 @@ Exit codes:
 	flags.StringVar(&expect, "expect", "", "expect `exactly-once|at-least-once` (default: as the broker does)")
 	flags.StringArrayVar(&ignore, "ignore", nil, "do not judge the topics that match `PATTERN`; repeatable")
 	flags.BoolVar(&strict, "strict", false, "fail if the verdict has a doubt")
-	flags.BoolVar(&ordered, "ordered", false, "report records that are out of order")
+	flags.BoolVar(&ordered, "ordered", false, "fail if records are out of order")
 	return cmd
 }

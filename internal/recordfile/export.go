@@ -24,7 +24,7 @@ const (
 var Formats = []string{formatRPK, formatKafkaUI, formatConsole}
 
 // FormatUsage is the help text of --input-format.
-const FormatUsage = "read the files as whole records that this `TOOL` has exported: rpk, kafka-ui or console"
+const FormatUsage = "read the files, with keys and headers, as this `TOOL` has exported them: rpk, kafka-ui, or console for kafka-console-consumer"
 
 // exported has the fields of rpk's JSON and of Kafka UI's, which differ in their case. Others are ignored.
 type exported struct {

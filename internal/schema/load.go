@@ -16,7 +16,7 @@ type Flags struct{ Values, Keys []string }
 
 // The help texts of the flags.
 const (
-	ValuesUsage = "the schema of a topic's values, as `TOPIC=FILE`: orders=order.avsc, orders=order.proto:shop.Order, or orders=bare:order.proto without the registry's framing; repeatable"
+	ValuesUsage = "encode and decode a topic's values with a schema, as `TOPIC=FILE`, such as orders=order.avsc or orders=order.proto:shop.Order; with bare: before the file, values have no schema id; repeatable"
 	KeysUsage   = "the schema of a topic's keys, as `TOPIC=FILE`, or a type such as orders=long: short, int, long, float or double; repeatable"
 )
 

@@ -58,7 +58,7 @@ func (f *forecast) left(done, planned int) time.Duration {
 func (f *forecast) adviceFor(o *Options, left time.Duration) string {
 	var flags []string
 	if !o.Quick {
-		flags = append(flags, "--quick runs only the cells that find most")
+		flags = append(flags, "--quick runs only the cells that find the most bugs")
 	}
 	if o.Shard.Count == 0 {
 		flags = append(flags, "--shard splits them among machines")

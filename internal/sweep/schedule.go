@@ -111,7 +111,7 @@ func (s *scheduler) addLocked(result **CellResult, r CellResult) bool {
 	return s.failFast && r.isConfirmed()
 }
 
-// startOrder returns the indexes of the trials: first the suspects, and then the cells that find most. Among equals, those come first that wait
+// startOrder returns the indexes of the trials: first the suspects, and then the cells that find the most bugs. Among equals, those come first that wait
 // for a heartbeat or for a leader. To fail fast, they come last.
 func (s *scheduler) startOrder(trials []cell.Trial) []int {
 	ranks := make([][]int, 5)

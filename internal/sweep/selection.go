@@ -17,7 +17,7 @@ import (
 type Selection struct {
 	Only, Skip []string // patterns, see Cell.Matches
 	Shard      Shard
-	Quick      bool // only the cells that find most
+	Quick      bool // only the cells that find the most bugs
 
 	needed []string // the cells that have shown a bug in an earlier report
 }

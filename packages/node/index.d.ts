@@ -99,7 +99,7 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   forbid?: string | string[]
   /** Whether the sweep ends at the first cell that breaks. */
   failFast?: boolean
-  /** Whether only the cells run that find most. */
+  /** Whether only the cells run that find the most bugs. */
   quick?: boolean
   /** The file with the JSON report of an earlier sweep. Only new bugs fail. */
   baseline?: string

@@ -20,7 +20,7 @@ type Trial struct {
 	Record int // that the fault is aimed at if the cell of a service has a Kind, or AnyRecord
 	// IsRedundant says that other cells find the same. It runs only if a pattern or an earlier report asks for it.
 	IsRedundant bool
-	IsQuick     bool // it is among the cells that find most, see faults.MarkQuick
+	IsQuick     bool // it is among the cells that find the most bugs, see faults.MarkQuick
 
 	RequestIndex int      // the index of the request that the fault is at
 	IsAfterFetch bool     // the call is that of a consumer

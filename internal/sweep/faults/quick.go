@@ -7,7 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 )
 
-// This file chooses the cells that find most. They run first, and --quick runs only them. The choice follows from the plan alone, so
+// This file chooses the cells that find the most bugs. They run first, and --quick runs only them. The choice follows from the plan alone, so
 // each sweep of a program has the same. TestQuick in internal/testkit/services counts what it misses.
 
 // These patterns are in the syntax of --only.

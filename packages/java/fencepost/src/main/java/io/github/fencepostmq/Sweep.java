@@ -181,7 +181,7 @@ public final class Sweep {
     return flags("--max-kinds=" + kinds);
   }
 
-  /** Runs only the cells that find most. */
+  /** Runs only the cells that find the most bugs. */
   public Sweep quick() {
     return flags("--quick");
   }
