@@ -16,8 +16,9 @@ func FailureWords(status string) []string {
 	return failureWord().FindAllString(strings.ToLower(status), -1)
 }
 
-// StatusesIn returns the values of a row that differs which may be a status.
-func (a *Application) StatusesIn(d state.Difference, want state.View) []compare.Subject {
+// StatusCandidates returns the values in a difference that may be a status: the wrong value, or the values of an unexpected row that no
+// expected row has. The caller decides which of them are one.
+func (a *Application) StatusCandidates(d state.Difference, want state.View) []compare.Subject {
 	switch d.Kind {
 	case compare.WrongValue:
 		return []compare.Subject{d.Subject}
@@ -45,7 +46,7 @@ func (b *Baseline) IsFailure(request int, s compare.Subject) bool {
 // HasGivenUp reports whether a state has a status that says so, and waiting does not help.
 func (b *Baseline) HasGivenUp(request int, m Match) bool {
 	return slices.ContainsFunc(m.Differences[:min(len(m.Differences), MaxExamined)], func(d state.Difference) bool {
-		return slices.ContainsFunc(b.App.StatusesIn(d, m.Want), func(s compare.Subject) bool { return b.IsFailure(request, s) })
+		return slices.ContainsFunc(b.App.StatusCandidates(d, m.Want), func(s compare.Subject) bool { return b.IsFailure(request, s) })
 	})
 }
 

@@ -175,7 +175,7 @@ func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen fu
 	return slices.DeleteFunc(steps, func(s cell.Step) bool { return s.Number > dependency.MaxPoints })
 }
 
-// markSteps sets Step.HasCells in a kind.
+// markSteps marks the steps of a kind that the usual cells already hit, so that the kind gets no second cell there.
 func (b *Baseline) markSteps(kind int) {
 	steps := b.Profile.Kinds[kind].Steps
 	for i, s := range steps {
@@ -185,7 +185,8 @@ func (b *Baseline) markSteps(kind int) {
 		}
 		c := b.Profile.CallsTo(s.Dependency)
 		steps[i].HasCells = b.KindOf(c.Record) == kind && slices.ContainsFunc(c.Points, func(p dependency.Point) bool {
-			return p.Instance == s.Instance && (p.Shape == s.Shape || s.EndOf != "" && p.Writes && !p.InTxn)
+			isSameCall, areBothCommits := p.Shape == s.Shape, s.EndOf != "" && p.Writes && !p.InTxn
+			return p.Instance == s.Instance && (isSameCall || areBothCommits)
 		})
 	}
 }

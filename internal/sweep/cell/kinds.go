@@ -44,7 +44,7 @@ type Step struct {
 	Topic      string
 	Number     int // among the calls to the dependency, from 1
 
-	HasCells bool // the cells without a record hit it
+	HasCells bool // the usual cells, whose names have no @, already hit it
 	IsRelays bool // it sends a row of an outbox, or marks that
 }
 

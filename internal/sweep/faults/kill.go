@@ -88,12 +88,12 @@ func isBeforeFirstCommit(c cell.Cell) bool {
 	return c.Request != "" && c.Fault == cell.Kill && c.API == "fetch"
 }
 
-// killHeld kills the process whose call is held. Before that, it has the time to respond or to commit. At the broker, the rule kills.
+// killHeld kills the process whose request or call is held.
 func killHeld(q *play.Requester) {
 	if q.Trial.Action != stage.Hold && q.Trial.Action != stage.Withhold {
-		return
+		return // nothing is held, because the broker's fault rule does the kill itself
 	}
-	if q.Trial.Phase == cell.Before {
+	if q.Trial.Phase == cell.Before { // a wrong program gets the time to respond or to commit before its write is done
 		q.Stage.Sleep(q.Spec.Timers.Hold)
 		q.AwaitEarlyCommit()
 	}

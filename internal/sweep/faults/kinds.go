@@ -19,7 +19,7 @@ func kindCells(profile *cell.Profile) (all []cell.Trial) {
 		steps, isNew := ownSteps(profile, n), !slices.ContainsFunc(profile.Kinds[:n], func(earlier cell.Kind) bool { return k.HasStepsOf(&earlier, profile.Process.Instance) })
 		for i, s := range steps {
 			for _, t := range cellsAtStep(profile, k, s) {
-				if !s.HasCells && !isRedundant(profile, cell.PointsAt(steps, s.Dependency), t) && (isNew || isForAlike(steps, i, t)) {
+				if !s.HasCells && !isRedundant(profile, cell.PointsAt(steps, s.Dependency), t) && (isNew || repeatedKindGetsCell(steps, i, t)) {
 					all = append(all, t)
 				}
 			}
@@ -76,28 +76,36 @@ func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.T
 	return all
 }
 
-// isForAlike reports whether a kind with the steps of an earlier one gets a cell at the step with an index. It gets an error at each Produce, at
-// each read outside a transaction, before the first write and after the last. It gets kills only if two of its writes last.
-func isForAlike(steps []cell.Step, i int, t cell.Trial) bool {
-	s, lasting := steps[i], 0
-	for _, other := range steps {
-		if other.Writes && !other.InTxn {
-			lasting++
-		}
-	}
+// repeatedKindGetsCell reports whether a kind with the same steps as an earlier one gets a cell at the step with an index. It gets mainly
+// errors, because two handlers with the same steps can still treat an error differently.
+func repeatedKindGetsCell(steps []cell.Step, i int, t cell.Trial) bool {
+	s := steps[i]
+	isProduce, isBefore := s.Topic != "", t.Phase == cell.Before
+	failsCall := slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse}, t.Fault)
 	switch {
-	case t.Fault == cell.Kill:
-		return lasting >= 2 && !s.InTxn && (t.Phase == cell.Before) == (s.Topic != "")
-	case s.Topic != "":
+	case t.Fault == cell.Kill: // it can only split the work between two writes that a rollback does not undo
+		isBetweenWrites := isProduce && isBefore || !isProduce && !isBefore
+		return countDurableWrites(steps) >= 2 && !s.InTxn && isBetweenWrites
+	case isProduce:
 		return t.Fault == cell.Fatal
-	case !slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse}, t.Fault):
+	case !failsCall:
 		return false
-	case !s.Writes:
-		return t.Phase == cell.Before && !s.InTxn
-	case t.Phase == cell.Before:
+	case !s.Writes: // before each read outside a transaction
+		return isBefore && !s.InTxn
+	case isBefore: // before the first write
 		return !cell.HasWrite(cell.PointsAt(steps[:i], s.Dependency))
 	}
-	return !cell.HasWrite(cell.PointsAt(steps[i+1:], s.Dependency))
+	return !cell.HasWrite(cell.PointsAt(steps[i+1:], s.Dependency)) // after the last write
+}
+
+// countDurableWrites counts the commits, and the writes outside a transaction.
+func countDurableWrites(steps []cell.Step) (n int) {
+	for _, s := range steps {
+		if s.Writes && !s.InTxn {
+			n++
+		}
+	}
+	return n
 }
 
 // isRedundant reports whether another cell in the same transaction finds what a cell at a call would. points are the calls to its dependency.
@@ -137,7 +145,7 @@ func thinOperation(profile *cell.Profile, t *cell.Trial) (exists bool) {
 	}
 	steps := slices.DeleteFunc(ownSteps(profile, r.Kind), func(s cell.Step) bool { return s.InTxn })
 	i := slices.IndexFunc(steps, func(s cell.Step) bool { return s.IsHitBy(*t) })
-	isNeeded := i >= 0 && isForAlike(steps, i, *t)
+	isNeeded := i >= 0 && repeatedKindGetsCell(steps, i, *t)
 	if r.IsBranch {
 		t.Kind = r.Route
 		return isNeeded

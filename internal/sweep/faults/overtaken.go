@@ -67,7 +67,7 @@ func playOvertaken(p *play.Player) {
 	}
 	hold := min(max(p.Base.Pace.CommitTime(), p.Spec.Timers.Hold), p.Spec.Timers.Silent)
 	isPassed := p.AwaitCommit(s.Input.Locations()[input], hold)
-	if isPassed && p.Rec.Restarts == 0 {
+	if isPassed && p.Rec.Restarts == 0 { // after a restart, the commit may be that of a process which has made the write itself
 		s.Target.Kill()
 		p.Trap.Drop()
 	} else {

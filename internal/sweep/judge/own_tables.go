@@ -115,7 +115,7 @@ func (diff *stateDiff) asDeleted(d state.Difference) *excuse {
 	if !deletesFrom(diff.rec, diff.base, d.Sink) || !hasOnlyMarks(diff.Lens.Sinks(), d.Sink) {
 		return nil
 	}
-	if w := diff.writesOf(owners, d.Sink); !w.areKnown || w.fewer {
+	if w := diff.compareWrites(owners, d.Sink); !w.areKnown || w.fewer {
 		return nil
 	}
 	return asOwnTable(d.Sink, deletesRows)

@@ -28,7 +28,7 @@ func (w writer) cure(m cause.Mistake, advice string) cause.Cause {
 func (end *endState) cureForMissing(request int, sink string, w writer, has []string) cause.Cause {
 	x, hasKey := end.rec.Requests.Exchanges[request], end.Requests[request].HasKey
 	isHandlersTable := func(other string) bool { return phrase.IsTable(other) && !end.writerOf(request, other).isConsumer }
-	switch seen, hasTable := cause.Seen(end.rec, sink, !end.writesOf([]int{request}, sink).fewer), slices.ContainsFunc(has, isHandlersTable); {
+	switch seen, hasTable := cause.Seen(end.rec, sink, !end.compareWrites([]int{request}, sink).fewer), slices.ContainsFunc(has, isHandlersTable); {
 	case seen != nil:
 		return *seen
 	case !w.isKnown:

@@ -186,7 +186,7 @@ func (end *endState) unexpected(all []state.Difference) Problem {
 
 // wasRepeated reports whether the run has more writes to a sink than one without faults.
 func (end *endState) wasRepeated(request int, sink string) bool {
-	return end.writesOf([]int{request}, sink).more
+	return end.compareWrites([]int{request}, sink).more
 }
 
 // wasRepeatedLater is wasRepeated for a retry that has come during a later request.
@@ -195,7 +195,7 @@ func (end *endState) wasRepeatedLater(request int, sink string) bool {
 	for i := request; i < len(end.Requests); i++ {
 		later = append(later, i)
 	}
-	w := end.writesOf(later, sink)
+	w := end.compareWrites(later, sink)
 	return w.more && !w.fewer
 }
 

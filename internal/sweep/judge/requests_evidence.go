@@ -70,7 +70,7 @@ func (diff *stateDiff) complete(x *evidence, d state.Difference) (request int) {
 		return diff.hit
 	}
 	if d.Kind == compare.WrongValue {
-		w := diff.writesOf(diff.ownersOf(d), d.Sink)
+		w := diff.compareWrites(diff.ownersOf(d), d.Sink)
 		x.couldRepeat, x.Means = w.more || !w.areKnown, diff.meaningOf(d)
 		hasUsualWrites := w.areComplete() && !w.more
 		x.isRecounted = d.HasGrown() && (phrase.IsTopic(d.Sink) || slices.Contains(diff.Polled, d.Sink) || hasUsualWrites)

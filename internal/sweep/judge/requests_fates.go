@@ -55,15 +55,15 @@ func (diff *stateDiff) statusIn(d state.Difference) (found *excuse) {
 	if wasThere || diff.isOfLeftOut(d) || d.Role == compare.Bookkeeping || d.Role == compare.Echo {
 		return nil
 	}
-	for _, s := range diff.StatusesIn(d, diff.Want) {
+	for _, s := range diff.StatusCandidates(d, diff.Want) {
 		request := owners[max(0, slices.Index(owners, diff.hit))]
 		isData := s.Role == compare.Unset || diff.base.Spec.RequestFile.Mentions(cmp.Or(s.Want, s.Got))
 		switch {
 		case diff.base.IsFailure(request, s):
 			return withStatus(d.Sink, s, true)
 		case !mayBeStatus(s) || s.Got == state.IsSet || isData || found != nil:
-		case diff.second() > 0 && !diff.writesOf(owners, d.Sink).unusual && diff.sendsBeforeCommit(): // the usual write may have come before the row
-		case phrase.IsTopic(d.Sink) || diff.writesOf(owners, d.Sink).areComplete():
+		case diff.second() > 0 && !diff.compareWrites(owners, d.Sink).unusual && diff.sendsBeforeCommit(): // the usual write may have come before the row
+		case phrase.IsTopic(d.Sink) || diff.compareWrites(owners, d.Sink).areComplete():
 			found = withStatus(d.Sink, s, false)
 		}
 	}
@@ -148,7 +148,7 @@ func (diff *stateDiff) fateBehind(d state.Difference) (request int, _ *excuse) {
 
 // isWrittenAgain reports whether a row that is not expected may be a duplicate with another number: its statement has run again, and it has no status.
 func (diff *stateDiff) isWrittenAgain(d state.Difference) bool {
-	return d.Kind == compare.Unexpected && diff.writesOf(diff.ownersOf(d), d.Sink).more && !slices.ContainsFunc(diff.StatusesIn(d, diff.Want), mayBeStatus)
+	return d.Kind == compare.Unexpected && diff.compareWrites(diff.ownersOf(d), d.Sink).more && !slices.ContainsFunc(diff.StatusCandidates(d, diff.Want), mayBeStatus)
 }
 
 // rowsNeeding returns how many rows like a missing one there would not be without the requests with a fate, up to one of them.

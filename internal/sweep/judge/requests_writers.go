@@ -128,8 +128,12 @@ type writes struct {
 // areComplete reports whether the application has made all its usual writes, or another one.
 func (w writes) areComplete() bool { return w.areKnown && (!w.fewer || w.unusual) }
 
-func (end *endState) writesOf(requests []int, sink string) (w writes) {
-	count := func(r *recording.Recording, run *story.Run) map[string]int {
+// compareWrites compares the statements with which some requests have changed a sink with those that they run without faults.
+func (end *endState) compareWrites(requests []int, sink string) (w writes) {
+	if end.faulty == nil || end.base.Usual == nil {
+		return w
+	}
+	countStatements := func(r *recording.Recording, run *story.Run) map[string]int {
 		n := map[string]int{}
 		for _, i := range end.withPartner(requests) {
 			x := r.Requests.Exchanges[i]
@@ -141,12 +145,12 @@ func (end *endState) writesOf(requests []int, sink string) (w writes) {
 		}
 		return n
 	}
-	if end.faulty == nil || end.base.Usual == nil {
-		return w
-	}
-	usual, got := count(end.Usual, end.base.Usual), count(end.rec, end.faulty)
+	usualRecording, usualStory := end.Usual, end.base.Usual
+	usual, got := countStatements(usualRecording, usualStory), countStatements(end.rec, end.faulty)
+	w.areKnown = len(usual) > 0
 	for statement, n := range usual {
-		w.areKnown, w.more, w.fewer = true, w.more || got[statement] > n, w.fewer || got[statement] < n
+		w.more = w.more || got[statement] > n
+		w.fewer = w.fewer || got[statement] < n
 		delete(got, statement)
 	}
 	w.unusual = len(got) > 0

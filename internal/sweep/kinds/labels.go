@@ -1,6 +1,7 @@
 package kinds
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -77,36 +78,41 @@ func (c *chooser) labelOfPath(unit int) (label string, members []int) {
 	return label, path.units
 }
 
-// stepOfPath names the write or call of a unit that fewest other units have. It returns "" if the source has only its path.
+// stepOfPath returns the label that best tells a unit from those with another path: "with" one of its steps, or "without" one of theirs.
+// It returns "" if all units of the source have one path.
 func (c *chooser) stepOfPath(unit int) string {
 	own, path := c.units[unit], c.path(unit)
-	others, count := map[string]int{}, 0
+	others, othersWith := 0, map[string]int{} // the units with another path, and how many of them have each step
 	for i, u := range c.units {
 		if u.Source != own.Source || c.path(i) == path {
 			continue
 		}
-		count++
+		others++
 		for _, step := range u.Path {
-			others[step]++
+			othersWith[step]++
 		}
 	}
-	if count == 0 {
+	if others == 0 {
 		return ""
 	}
 	if len(own.Path) == 0 {
 		return "that no output names"
 	}
-	step, lacked := slices.MinFunc(own.Path, func(a, b string) int { return others[a] - others[b] }), ""
-	for other, n := range others {
-		if others[step] == 0 || slices.Contains(own.Path, other) {
-			continue
-		}
-		if lacked == "" || n > others[lacked] || n == others[lacked] && other < lacked {
-			lacked = other
-		}
-	}
-	if lacked != "" && count-others[lacked] < others[step] {
+	rarest := slices.MinFunc(own.Path, func(a, b string) int { return othersWith[a] - othersWith[b] })
+	lacked := commonestExcept(othersWith, own.Path)
+	alsoHave, alsoLack := othersWith[rarest], others-othersWith[lacked]
+	if lacked != "" && alsoLack < alsoHave {
 		return "without " + lacked
 	}
-	return "with " + step
+	return "with " + rarest
+}
+
+// commonestExcept returns the step with the highest count that is not excluded, or "". Of equal ones it returns the first in the alphabet.
+func commonestExcept(counts map[string]int, excluded []string) (commonest string) {
+	for _, step := range slices.Sorted(maps.Keys(counts)) {
+		if !slices.Contains(excluded, step) && counts[step] > counts[commonest] {
+			commonest = step
+		}
+	}
+	return commonest
 }

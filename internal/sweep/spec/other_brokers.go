@@ -37,7 +37,7 @@ func (o *OtherBrokers) Identify(ctx context.Context, otherServers []stage.OtherS
 	var wg sync.WaitGroup
 	for _, s := range otherServers {
 		wg.Go(func() {
-			isKafka := o.question(ctx, s)()
+			isKafka := o.isKafkaOnce(ctx, s)()
 			mayBeKafka := !s.Address.Addr().IsLoopback() && !s.IsKnown && UsualAddress().MatchString(fmt.Sprint("host:", s.Address.Port()))
 			if isKafka || mayBeKafka {
 				o.add(s, isKafka)
@@ -47,7 +47,7 @@ func (o *OtherBrokers) Identify(ctx context.Context, otherServers []stage.OtherS
 	wg.Wait()
 }
 
-func (o *OtherBrokers) question(ctx context.Context, s stage.OtherServer) func() bool {
+func (o *OtherBrokers) isKafkaOnce(ctx context.Context, s stage.OtherServer) func() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.asked[s.Name] == nil {

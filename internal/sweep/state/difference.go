@@ -69,7 +69,7 @@ const maxPaired = 200
 func (l *Lens) pair(sink string, missing, unexpected []string) (wrong []Difference, restMissing, restUnexpected []string) {
 	for number := 0; len(missing) > 0 && len(unexpected) > 0; number++ {
 		s, m := mostAlike(unexpected, missing[:min(len(missing), maxPaired)])
-		got, want := cellsOf(unexpected[s]), cellsOf(missing[m])
+		got, want := fieldsOfKey(unexpected[s]), fieldsOfKey(missing[m])
 		for _, i := range differing(missing[m], got) {
 			f, d := l.fields[sink][i], newDifference(compare.WrongValue, sink, missing[m])
 			d.Subject = compare.WrongField(f.path, f.role, shown(got[i]), shown(want[i]))
@@ -85,11 +85,11 @@ func (l *Lens) pair(sink string, missing, unexpected []string) (wrong []Differen
 // maxRivals is the number of unexpected rows that compete for a missing one.
 const maxRivals = 8
 
-// mostAlike returns the indexes of the unexpected row and the missing row that differ in the fewest cells.
+// mostAlike returns the indexes of the unexpected row and the missing row that differ in the fewest fields.
 func mostAlike(unexpected, missing []string) (s, m int) {
 	least := -1
 	for i, key := range unexpected[:min(len(unexpected), maxRivals)] {
-		row := cellsOf(key)
+		row := fieldsOfKey(key)
 		for j := range missing {
 			if n := len(differing(missing[j], row)); least < 0 || n < least {
 				s, m, least = i, j, n
@@ -99,21 +99,28 @@ func mostAlike(unexpected, missing []string) (s, m int) {
 	return s, m
 }
 
-func cellsOf(key string) []string { return strings.Split(key, cellBreak) }
+func fieldsOfKey(key string) []string { return strings.Split(key, fieldBreak) }
 
-// differing returns the indexes of the cells in which a key differs from a row.
+// differing returns the indexes of the fields in which a key differs from a row.
 func differing(key string, row []string) (indexes []int) {
-	for i, cell := range cellsOf(key) {
-		if cell != row[i] {
+	for i, field := range fieldsOfKey(key) {
+		if field != row[i] {
 			indexes = append(indexes, i)
 		}
 	}
 	return indexes
 }
 
+// valuesOfRow returns the values in the key of a row, without its times and its empty fields.
+func valuesOfRow(key string) []string {
+	fields := fieldsOfKey(key)
+	return equalValues(fields, fields)
+}
+
+// equalValues returns the values that two rows have in the same field, without times.
 func equalValues(a, b []string) (values []string) {
-	for i, cell := range a {
-		if value, ok := strings.CutPrefix(cell, hasValue); ok && cell == b[i] && value != compare.AnyTime {
+	for i, field := range a {
+		if value, ok := strings.CutPrefix(field, hasValue); ok && field == b[i] && value != compare.AnyTime {
 			values = append(values, value)
 		}
 	}
@@ -123,11 +130,11 @@ func equalValues(a, b []string) (values []string) {
 // IsSet is the value of a field of which only its presence is compared.
 const IsSet = "set"
 
-func shown(cell string) string {
-	if cell == isSet || cell == hasValue+compare.AnyTime {
+func shown(field string) string {
+	if field == isSet || field == hasValue+compare.AnyTime {
 		return IsSet
 	}
-	return strings.TrimPrefix(cell, hasValue)
+	return strings.TrimPrefix(field, hasValue)
 }
 
 // An extraField is a field of a row that is no part of its key.
@@ -156,7 +163,7 @@ func (l *Lens) CompareExtraFields(want, got View) (all []Difference) {
 			d, role := newDifference(compare.WrongValue, sink, a.key), compare.Unset
 			if l.paths[sink][a.path] {
 				role = compare.Bookkeeping
-			} else if compare.MayEcho(a.value) && slices.Contains(cellsOf(a.key), hasValue+a.value) {
+			} else if compare.MayEcho(a.value) && slices.Contains(fieldsOfKey(a.key), hasValue+a.value) {
 				role = compare.Echo
 			}
 			d.Subject, d.number, d.found = compare.WrongField(a.path, role, a.value, ""), n, d.keys
@@ -185,7 +192,7 @@ func Merge(all []Difference) (merged []Difference) {
 
 // Row identifies the row of a difference, as the state has it. Equal rows are one.
 func (d *Difference) Row() string {
-	return d.Sink + cellBreak + append(slices.Clip(d.found), d.keys...)[0]
+	return d.Sink + fieldBreak + append(slices.Clip(d.found), d.keys...)[0]
 }
 
 // IsAsWanted reports whether the row with a wrong value is as another difference wants its row.

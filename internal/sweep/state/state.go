@@ -74,11 +74,11 @@ func NewLens(r Runs) (*Lens, error) {
 	return l, nil
 }
 
-// The cells of a key are joined by a byte that UTF-8 does not have, and begin with a mark unless they are null.
+// The fields of a key are joined by a byte that UTF-8 does not have, and begin with a mark unless they are null.
 const (
-	cellBreak = "\xff"
-	hasValue  = "="
-	isSet     = "+"
+	fieldBreak = "\xff"
+	hasValue   = "="
+	isSet      = "+"
 )
 
 func keyOf(row compare.Fields, on []field) string {
@@ -86,11 +86,11 @@ func keyOf(row compare.Fields, on []field) string {
 	for _, f := range on {
 		switch value, ok := row[f.path]; {
 		case ok && f.byValue:
-			key.WriteString(hasValue + strings.ReplaceAll(value, cellBreak, `\xff`))
+			key.WriteString(hasValue + strings.ReplaceAll(value, fieldBreak, `\xff`))
 		case ok:
 			key.WriteString(isSet)
 		}
-		key.WriteString(cellBreak)
+		key.WriteString(fieldBreak)
 	}
 	return key.String()
 }

@@ -30,25 +30,25 @@ func (l *Lens) Written(steps []View, step int) (values []string) {
 // WrittenTo is Written for one sink.
 func (l *Lens) WrittenTo(steps []View, step int, sink string) (values []string) {
 	for _, key := range l.made(steps, step, sink) {
-		values = append(values, equalValues(cellsOf(key), cellsOf(key))...)
+		values = append(values, valuesOfRow(key)...)
 	}
 	return values
 }
 
 // Owners returns the steps that write the row of a difference. Those are the steps that add it, or a row with a value that no other row has in the end.
 func (l *Lens) Owners(steps []View, d *Difference) (owners []int) {
-	row, end := cellsOf(d.keys[0]), steps[len(steps)-1][d.Sink]
-	rows := make([]int, len(row)) // that have each cell in the end
+	row, end := fieldsOfKey(d.keys[0]), steps[len(steps)-1][d.Sink]
+	rows := make([]int, len(row)) // that have each field in the end
 	for key, c := range end.rows.all() {
-		for i, cell := range cellsOf(key) {
-			if cell == row[i] {
+		for i, field := range fieldsOfKey(key) {
+			if field == row[i] {
 				rows[i] += c.total
 			}
 		}
 	}
 	isSameRow := func(key string) bool {
-		for i, cell := range cellsOf(key) {
-			if cell == row[i] && rows[i] == 1 && strings.HasPrefix(cell, hasValue) {
+		for i, field := range fieldsOfKey(key) {
+			if field == row[i] && rows[i] == 1 && strings.HasPrefix(field, hasValue) {
 				return true
 			}
 		}
@@ -64,10 +64,10 @@ func (l *Lens) Owners(steps []View, d *Difference) (owners []int) {
 
 // Novelties returns the values of a row that is not expected, as wrong values, if no row of a state has them in that field.
 func (l *Lens) Novelties(d *Difference, want View) (all []compare.Subject) {
-	row := cellsOf(d.keys[0])
+	row := fieldsOfKey(d.keys[0])
 	for key := range want[d.Sink].rows.all() {
-		for i, cell := range cellsOf(key) {
-			if cell == row[i] {
+		for i, field := range fieldsOfKey(key) {
+			if field == row[i] {
 				row[i] = ""
 			}
 		}
@@ -94,7 +94,7 @@ func (l *Lens) Messages(steps []View, run compare.Run) []compare.Input {
 		}
 		for step := range steps {
 			for _, key := range l.made(steps, step, sink) {
-				values := equalValues(cellsOf(key), cellsOf(key))
+				values := valuesOfRow(key)
 				if row, ok := rows[key]; ok && steps[len(steps)-1][sink].rows.of(key).total <= 1 { // equal rows do not show whose they are
 					values = valuesIn(row)
 				}

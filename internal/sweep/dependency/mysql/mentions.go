@@ -74,44 +74,56 @@ func (l level) pass(s sqltext.Lexemes, i int, isOutermost bool) level {
 	return l
 }
 
-// mentions returns those of one statement.
+// mentions returns the tokens of one statement that name a database.
 func mentions(s sqltext.Lexemes) (all []mention) {
 	if m, ok := databaseStatement(s); ok {
 		return []mention{m}
 	}
-	unqualified := map[string]bool{}
-	for i, l := range s {
-		if name := nameOf(l); name != "" && !s.Has(i+1, ".") {
+	unqualified := map[string]bool{} // the names that stand without a dot after them, among which are the tables and their aliases
+	for i, token := range s {
+		if name := nameOf(token); name != "" && !s.Has(i+1, ".") {
 			unqualified[strings.ToLower(name)] = true
 		}
 	}
-	var l level
-	var outer []level
+	var n nesting
 	for i := range s {
 		isQualifier := s.Has(i+1, ".") && !s.Has(i-1, ".") && nameOf(s[i]) != ""
+		isColumnOrRoutine := s.HasOneOf(i+3, ".", "(") // as in db.t.c and db.f()
 		switch {
 		case s.Has(i+1, ".", "*") && !s.Has(i-1, "on"): // a table, as in DELETE a.* FROM a. Only GRANT and REVOKE have ON db.*
-		case isQualifier && (l.expects || s.HasOneOf(i+3, ".", "(")):
-			all = append(all, mention{at: i, use: l.useOf(s, i), isRoutine: s.Has(i-1, "call") || !l.expects && s.Has(i+3, "(")})
+		case isQualifier && (n.expects || isColumnOrRoutine):
+			all = append(all, mention{at: i, use: n.useOf(s, i), isRoutine: s.Has(i-1, "call") || !n.expects && s.Has(i+3, "(")})
 		case isQualifier && !unqualified[strings.ToLower(nameOf(s[i]))]:
 			all = append(all, mention{at: i, use: unknown})
 		}
-		switch {
-		case s.Has(i, "("):
-			inner := level{expects: s.HasOneOf(i-1, "nextval", "setval", "lastval") || s.Has(i+1, "like")}
-			if l.expects && l.inList && !s.Has(i-1, "on") { // a join in parentheses
-				inner = l
-			}
-			l.expects = false
-			outer, l = append(outer, l), inner
-		case s.Has(i, ")") && len(outer) > 0:
-			l, outer = outer[len(outer)-1], outer[:len(outer)-1]
-		case s.Has(i-1, "(", "like"):
-		default:
-			l = l.pass(s, i, len(outer) == 0)
-		}
+		n.advance(s, i)
 	}
 	return append(all, shownDatabase(s)...)
+}
+
+// A nesting is the current level of a statement, with the levels of the parentheses around it.
+type nesting struct {
+	level
+	outer []level
+}
+
+// advance moves past the token at an index.
+func (n *nesting) advance(s sqltext.Lexemes, i int) {
+	switch {
+	case s.Has(i, "("):
+		beginsWithTable := s.HasOneOf(i-1, "nextval", "setval", "lastval") || s.Has(i+1, "like")
+		inner := level{expects: beginsWithTable}
+		if n.expects && n.inList && !s.Has(i-1, "on") { // a join in parentheses
+			inner = n.level
+		}
+		n.expects = false
+		n.outer, n.level = append(n.outer, n.level), inner
+	case s.Has(i, ")") && len(n.outer) > 0:
+		n.level, n.outer = n.outer[len(n.outer)-1], n.outer[:len(n.outer)-1]
+	case s.Has(i-1, "(", "like"): // in CREATE TABLE a (LIKE db.b), the table is still to come
+	default:
+		n.level = n.pass(s, i, len(n.outer) == 0)
+	}
 }
 
 // useOf returns the use of the database at an index.
