@@ -156,29 +156,32 @@ func TestConnections(t *testing.T) {
 }
 
 func TestMaxConnections(t *testing.T) {
-	s := newTestServer(t, respondEmpty)
-	s.Limits.MaxConnections = 3
-	var open []*testClient
-	for range 3 {
-		open = append(open, s.connect())
-	}
-	near, far := net.Pipe()
-	if err := s.ServeConn(far, AdvertisedAddr{}); !errors.Is(err, ErrTooManyConnections) {
-		t.Errorf("ServeConn returned %v, want ErrTooManyConnections", err)
-	}
-	if _, err := near.Read(make([]byte, 1)); err != io.EOF {
-		t.Errorf("Read returned %v, want EOF", err)
-	}
-	e := s.closeEntry()
-	if got := e.ContextMap(); got["reason"] != ReasonTooManyConnections.String() || got["detail"] != "the limit of 3 open connections is reached" {
-		t.Errorf("logged %v", got)
-	}
-	open[0].send(metadataFrames(1, 2))
-	open[0].receive(kmsg.NewPtrMetadataResponse(), 9, 1)
+	synctest.Test(t, func(t *testing.T) {
+		s := newTestServer(t, respondEmpty)
+		s.Limits.MaxConnections = 3
+		var open []*testClient
+		for range 3 {
+			open = append(open, s.connect())
+		}
+		near, far := net.Pipe()
+		if err := s.ServeConn(far, AdvertisedAddr{}); !errors.Is(err, ErrTooManyConnections) {
+			t.Errorf("ServeConn returned %v, want ErrTooManyConnections", err)
+		}
+		if _, err := near.Read(make([]byte, 1)); err != io.EOF {
+			t.Errorf("Read returned %v, want EOF", err)
+		}
+		e := s.closeEntry()
+		if got := e.ContextMap(); got["reason"] != ReasonTooManyConnections.String() || got["detail"] != "the limit of 3 open connections is reached" {
+			t.Errorf("logged %v", got)
+		}
+		open[0].send(metadataFrames(1, 2))
+		open[0].receive(kmsg.NewPtrMetadataResponse(), 9, 1)
 
-	open[1].Close()
-	s.wantClose(ReasonClientClosed)
-	s.wantServed()
+		open[1].Close()
+		s.wantClose(ReasonClientClosed)
+		synctest.Wait() // the server logs the close before it frees the place of the connection
+		s.wantServed()
+	})
 }
 
 func TestDrain(t *testing.T) {
