@@ -93,11 +93,5 @@ func Read(path string) (*Scenario, error) {
 		return nil, fmt.Errorf("scenario: %w", err)
 	}
 	s, err := Parse(path, data)
-	if err == nil {
-		return s, nil
-	}
-	if other := text.OtherFormat(data, "a scenario file"); other != "" {
-		return nil, fmt.Errorf("%s: %s", text.Printable(path), other)
-	}
-	return nil, err
+	return s, text.ExplainFormat(err, path, data, "a scenario file")
 }

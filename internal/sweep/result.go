@@ -77,7 +77,8 @@ type Result struct {
 func (r *Result) describe(b *baseline.Baseline) {
 	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Program.KeepsRunning(), b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
-	if r.Input, r.InputTopics = b.Profile.Records, b.Profile.Inputs; b.Reference != nil {
+	r.Input, r.InputTopics = b.Profile.Records, b.Profile.Inputs
+	if b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.Lead > 0
 	}
 	if b.Program == spec.Application {

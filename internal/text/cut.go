@@ -5,9 +5,10 @@ import "strings"
 // CutEnd returns the first n characters of a text, and reports whether it has more.
 func CutEnd(s string, n int) (start string, isCut bool) {
 	for i := range s {
-		if n--; n < 0 {
+		if n <= 0 {
 			return s[:i], true
 		}
+		n--
 	}
 	return s, false
 }

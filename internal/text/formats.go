@@ -1,5 +1,7 @@
 package text
 
+import "fmt"
+
 // This file recognizes the files that users give in place of a .http file or a scenario file. It goes by a few keys, and parses nothing.
 
 var (
@@ -11,9 +13,20 @@ var (
 	composeServices = Regexp(`(?m)^services:(?s:.*)^[ \t]+(?:image|build|extends):`)
 )
 
-// OtherFormat returns a sentence about a Postman collection, an OpenAPI file or a compose file, with what to do instead, or else "".
-// wanted is the kind of file that it should have been, such as "a scenario file". Call it only for a file that could not be read.
-func OtherFormat(content []byte, wanted string) string {
+// ExplainFormat replaces the error for a file that could not be parsed, if the file has another known format. It returns nil for nil.
+// wanted is the kind of file that it should have been, such as "a scenario file".
+func ExplainFormat(err error, path string, content []byte, wanted string) error {
+	if err == nil {
+		return nil
+	}
+	if other := otherFormat(content, wanted); other != "" {
+		return fmt.Errorf("%s: %s", Printable(path), other)
+	}
+	return err
+}
+
+// otherFormat returns a sentence about a Postman collection, an OpenAPI file or a compose file, with what to do instead, or else "".
+func otherFormat(content []byte, wanted string) string {
 	const requests = " into a .http file, and give that file to --requests; see fencepost docs http-files"
 	s, err := Normalize(content)
 	switch {

@@ -63,13 +63,7 @@ func Read(path string, s Settings) (*File, error) {
 		return nil, err
 	}
 	f, err := s.parse(path, content)
-	if err == nil {
-		return f, nil
-	}
-	if other := text.OtherFormat(content, "a .http file"); other != "" {
-		return nil, fmt.Errorf("%s: %s", text.Printable(path), other)
-	}
-	return nil, err
+	return f, text.ExplainFormat(err, path, content, "a .http file")
 }
 
 // Parse parses the content of a file without settings. The error has a line for each problem, which begins with "path:line: ".

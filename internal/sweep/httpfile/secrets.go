@@ -72,7 +72,8 @@ func (s *secretSet) addHeader(name, value string) {
 
 func (s *secretSet) addCookie(pair string) {
 	_, value, _ := strings.Cut(pair, "=")
-	if value = strings.Trim(value, `" `); !text.IsTooCommonToHide(value) {
+	value = strings.Trim(value, `" `)
+	if !text.IsTooCommonToHide(value) {
 		s.add(value, unescape(value))
 	}
 }

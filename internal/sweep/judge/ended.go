@@ -74,7 +74,8 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	if end.failed() { // the user knows that records may be missing
 		problems = slices.DeleteFunc(problems, func(p Problem) bool { return p.Outcome != cell.Duplicated })
 	}
-	if decision.Report = strings.TrimSuffix(v.String(), "\n"); b.Compares() {
+	decision.Report = strings.TrimSuffix(v.String(), "\n")
+	if b.Compares() {
 		v = &verdict.Report{State: verdict.ExactlyOnce}
 	}
 	p := Problem{Verdict: decision.Report}

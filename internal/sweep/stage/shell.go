@@ -105,5 +105,5 @@ func quoteFor(open byte, value string) string {
 	case '\'':
 		return strings.ReplaceAll(value, "'", `'\''`)
 	}
-	return "'" + quoteFor('\'', value) + "'"
+	return text.ShellWord(value)
 }

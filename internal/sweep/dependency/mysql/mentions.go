@@ -88,7 +88,7 @@ func mentions(s sqltext.Lexemes) (all []mention) {
 	var n nesting
 	for i := range s {
 		isQualifier := s.Has(i+1, ".") && !s.Has(i-1, ".") && nameOf(s[i]) != ""
-		isColumnOrRoutine := s.HasOneOf(i+3, ".", "(") // as in db.t.c and db.f()
+		isColumnOrRoutine := isQualifier && s.HasOneOf(i+3, ".", "(") // as in db.t.c and db.f()
 		switch {
 		case s.Has(i+1, ".", "*") && !s.Has(i-1, "on"): // a table, as in DELETE a.* FROM a. Only GRANT and REVOKE have ON db.*
 		case isQualifier && (n.expects || isColumnOrRoutine):
