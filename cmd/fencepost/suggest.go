@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/big"
 	"slices"
-	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
@@ -24,11 +24,23 @@ var wantedValues = map[string]string{
 	"bool": "true or false", "duration": "a number with its unit, such as 90s or 5m",
 }
 
+// isOutOfRange reports whether a flag for whole numbers has rejected a value for its size. pflag's error does not say why.
+func isOutOfRange(flag *pflag.Flag, value string) bool {
+	n, isNumber := new(big.Int).SetString(value, 0)
+	switch flag.Value.Type() {
+	case "int", "int32", "int64":
+		return isNumber
+	case "uint64":
+		return isNumber && n.Sign() > 0
+	}
+	return false
+}
+
 // suggestFlag adds to the error for an unknown flag what the user probably meant. For an invalid value it says what the flag takes.
 func suggestFlag(cmd *cobra.Command, err error) error {
 	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		flag := invalid.GetFlag()
-		if errors.Is(err, strconv.ErrRange) {
+		if isOutOfRange(flag, invalid.GetValue()) {
 			return fmt.Errorf("invalid --%s %q: the number is out of range", flag.Name, invalid.GetValue())
 		}
 		if want := wantedValues[flag.Value.Type()]; want != "" {
