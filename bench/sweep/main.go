@@ -97,6 +97,7 @@ func (t *table) addServices() {
 	t.add("sweep of the Python service, against the earlier release: s", m.wall, old.wall)
 	t.add("the same: s for each cell", m.wall/float64(len(m.Cells)), old.wall/float64(len(old.Cells)))
 	t.add("the same: CPU s for each cell of the service", m.cpuForEachCell(), old.cpuForEachCell())
+	t.add("the same: CPU s of Fencepost itself", m.ownCPU, old.ownCPU)
 	t.against("its kills, rebalance, SIGTERM and backlog", append(slices.Clone(oneInstance), service...))
 	transactional := []string{"--input", "orders=examples/billing/orders.jsonl", "--", filepath.Join(t.dir, "service"), "txn", "{dir}", "new-transactional-id"}
 	t.against("sweep of a service with a new transactional id at each start", transactional)

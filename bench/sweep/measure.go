@@ -18,6 +18,7 @@ type measured struct {
 	sweep.Result
 	wall      float64
 	cpu       float64 // of the whole machine, so also of PostgreSQL and of the processes that were killed; 0 unless it is Linux
+	ownCPU    float64 // of Fencepost itself, without its children; 0 unless it is Linux
 	firstCell float64 // until the cells begin
 	firstBug  float64 // until one is printed, at the latest in the report
 }
@@ -29,6 +30,15 @@ func busySeconds() float64 {
 	}
 	stat, _ := fs.Stat()
 	return stat.CPUTotal.User + stat.CPUTotal.Nice + stat.CPUTotal.System + stat.CPUTotal.IRQ + stat.CPUTotal.SoftIRQ
+}
+
+func ownSeconds(pid int) float64 {
+	p, err := procfs.NewProc(pid)
+	if err != nil {
+		return 0
+	}
+	stat, _ := p.Stat()
+	return stat.CPUTime()
 }
 
 // measure runs a sweep that has to end with an exit code.
@@ -53,6 +63,7 @@ func measure(binary string, code int, args []string) (m measured, err error) {
 			m.firstBug = time.Since(began).Seconds()
 		}
 	}
+	m.ownCPU = ownSeconds(cmd.Process.Pid) // it has closed its output, and stays in /proc until Wait
 	err = cmd.Wait()
 	m.wall, m.cpu = time.Since(began).Seconds(), busySeconds()-busy
 	if m.firstBug == 0 {

@@ -3,12 +3,9 @@
 package process
 
 import (
-	"encoding/binary"
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -31,8 +28,8 @@ func (s *sockets) peers(t *tree) []netip.AddrPort {
 	if s.remote == nil {
 		s.listening, s.remote = make(map[uint16]bool), make(map[netip.AddrPort]bool)
 	}
-	if inodes := s.newSockets(t.members()); len(inodes) > 0 { // the kernel needs milliseconds for its table
-		s.record(inodes, slices.Concat(readConnections("/proc/net/tcp"), readConnections("/proc/net/tcp6")))
+	if inodes := s.newSockets(t.members()); len(inodes) > 0 { // the kernel walks its whole table
+		s.record(inodes, readTCPSockets())
 	}
 	return slices.SortedFunc(maps.Keys(s.remote), netip.AddrPort.Compare)
 }
@@ -47,7 +44,7 @@ func (s *sockets) listens(t *tree) int {
 // localAddresses returns the own address of each TCP socket that a tree has open.
 func localAddresses(t *tree) (all []netip.AddrPort) {
 	inodes := new(sockets).newSockets(t.members())
-	for _, c := range slices.Concat(readConnections("/proc/net/tcp"), readConnections("/proc/net/tcp6")) {
+	for _, c := range readTCPSockets() {
 		if inodes[c.inode] {
 			all = append(all, c.local)
 		}
@@ -98,35 +95,4 @@ func (s *sockets) record(inodes map[string]bool, table []connection) {
 			s.remote[c.remote] = true
 		}
 	}
-}
-
-// A connection is a line of /proc/net/tcp.
-type connection struct {
-	local, remote netip.AddrPort
-	listens       bool
-	inode         string
-}
-
-func readConnections(path string) (all []connection) {
-	const local, remote, state, inode, listen = 1, 2, 3, 9, "0A"
-	table, _ := os.ReadFile(path)
-	for line := range strings.Lines(string(table)) {
-		if f := strings.Fields(line); len(f) > inode && f[inode] != "0" {
-			all = append(all, connection{parseAddress(f[local]), parseAddress(f[remote]), f[state] == listen, f[inode]})
-		}
-	}
-	return all
-}
-
-// parseAddress parses 0100007F:1F90. The address consists of words of 32 bits in the machine's byte order.
-func parseAddress(s string) netip.AddrPort {
-	words, portText, _ := strings.Cut(s, ":")
-	var ip []byte
-	for ; len(words) >= 8; words = words[8:] {
-		word, _ := strconv.ParseUint(words[:8], 16, 32)
-		ip = binary.NativeEndian.AppendUint32(ip, uint32(word))
-	}
-	addr, _ := netip.AddrFromSlice(ip)
-	port, _ := strconv.ParseUint(portText, 16, 16)
-	return netip.AddrPortFrom(addr.Unmap(), uint16(port))
 }

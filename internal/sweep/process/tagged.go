@@ -12,15 +12,26 @@ import (
 // tagWatchers has a watcher for each Command.Tag until EndTagged, because a daemon outlives its Group.
 var tagWatchers = struct {
 	sync.Mutex
-	byTag map[string]*watcher
-}{byTag: make(map[string]*watcher)}
+	byTag map[string]tagWatcher
+}{byTag: make(map[string]tagWatcher)}
+
+type tagWatcher struct {
+	*watcher
+	older map[processID]bool // than the tag, so they cannot have it
+}
 
 func watchTag(tag string) {
 	tagWatchers.Lock()
 	defer tagWatchers.Unlock()
-	if tagWatchers.byTag[tag] == nil {
-		tagWatchers.byTag[tag] = watch(tag)
+	if _, isWatched := tagWatchers.byTag[tag]; !isWatched {
+		tagWatchers.byTag[tag] = tagWatcher{watch(tag), existing()}
 	}
+}
+
+func olderThan(tag string) map[processID]bool {
+	tagWatchers.Lock()
+	defer tagWatchers.Unlock()
+	return tagWatchers.byTag[tag].older
 }
 
 func releaseTag(tag string) {
@@ -39,7 +50,7 @@ func EndTagged(ctx context.Context, tag string) {
 	if tag == "" || !cheapScan {
 		return
 	}
-	f := &family{selects: func(m member) bool { return m.pid != os.Getpid() && hasEntry(m.pid, tag) }}
+	f := &family{unrelated: olderThan(tag), selects: func(m member) bool { return m.pid != os.Getpid() && hasEntry(m.pid, tag) }}
 	for _, m := range f.keep() {
 		if f.selects(m) {
 			m.signal(syscall.SIGTERM)

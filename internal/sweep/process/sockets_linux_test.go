@@ -33,3 +33,15 @@ func TestUnixSockets(t *testing.T) {
 		t.Errorf("no connection to %s", path)
 	}
 }
+
+// TestTCPSockets wants the same from the kernel's two lists. It looks at a listener, because a list may skip a connection while others close.
+func TestTCPSockets(t *testing.T) {
+	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer l.Close()
+	own := func(all []connection) []connection {
+		return slices.Compact(slices.DeleteFunc(all, func(c connection) bool { return !c.listens || c.local.String() != l.Addr().String() }))
+	}
+	if got, want := own(readTCPSockets()), own(procConnections()); len(want) != 1 || !slices.Equal(got, want) {
+		t.Errorf("got %v, and /proc has %v", got, want)
+	}
+}
