@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestMain lets the test binary serve as the baseline, which bench starts as a process.
@@ -18,9 +20,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestBench(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	var out strings.Builder
 	if err := run(t.Context(), []string{"-short"}, &out); err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 const (
@@ -120,16 +121,11 @@ type transcript struct {
 	env    []string
 	files  map[string]string // that the page has written, by name
 	server *server
-	missed string // why a block was skipped
-
-	serverMissed bool // a skipped block would have started a broker
 }
 
 func newTranscript(t *testing.T) *transcript {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("the commands of the pages take a minute")
-	}
+	tier.Need(t, tier.EndToEnd)
 	bin, err := build()
 	if err != nil {
 		t.Fatal(err)
@@ -199,7 +195,9 @@ func (s *transcript) write(t *testing.T, name, text string) {
 // run runs the commands of a block and compares their output and exit codes.
 func (s *transcript) run(t *testing.T, b block) {
 	all := commands(b.lines)
-	s.require(t, all)
+	if why := missing(needed(all, s.files)); why != "" {
+		t.Fatal(why)
+	}
 	if slices.ContainsFunc(all, func(c command) bool { return strings.Contains(c.text, "$DATABASE_URL") }) {
 		s.env = append(s.env, "DATABASE_URL="+servertest.StartPostgres(t).NewDatabase(t, ""))
 	}
@@ -212,25 +210,6 @@ func (s *transcript) run(t *testing.T, b block) {
 			t.Errorf("$ %s\nthe output differs (-want +got):\n%s\nall of it:\n%s", c.text, diff, got)
 		}
 	}
-}
-
-// require skips a block if a client is not installed, or if an earlier block with the same broker was
-// skipped. If CI=true, it fails instead.
-func (s *transcript) require(t *testing.T, commands []command) {
-	t.Helper()
-	why := missing(needed(commands, s.files))
-	starts := slices.ContainsFunc(commands, func(c command) bool { return strings.HasSuffix(c.text, " &") })
-	if why == "" && (s.server != nil || s.serverMissed && !starts) {
-		why = s.missed
-	}
-	if why == "" {
-		return
-	}
-	s.missed, s.serverMissed = why, s.serverMissed || starts
-	if os.Getenv("CI") == "true" {
-		t.Fatal(why)
-	}
-	t.Skip(why)
 }
 
 // killServer is the command that stops the broker of a page.

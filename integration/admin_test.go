@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -18,9 +19,9 @@ import (
 // adminClient connects kadm to a broker.
 func adminClient(t *testing.T, b *fencepost.Broker) (context.Context, *kadm.Client) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), commandtest.Timeout)
 	t.Cleanup(cancel)
-	cl, err := kgo.NewClient(append(fastRetries(), kgo.SeedBrokers(b.Addr()))...)
+	cl, err := kgo.NewClient(append(commandtest.FastRetries(), kgo.SeedBrokers(b.Addr()))...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +77,7 @@ func TestAdminTopic(t *testing.T) {
 		}
 	}
 
-	cl, err := kgo.NewClient(append(fastRetries(), kgo.SeedBrokers(b.Addr()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	cl, err := kgo.NewClient(append(commandtest.FastRetries(), kgo.SeedBrokers(b.Addr()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))...)
 	if err != nil {
 		t.Fatal(err)
@@ -203,13 +204,13 @@ func TestKcatMetadata(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			kcat := kcatCommand(t)
+			kcat := commandtest.Kcat(t)
 			b := fencepost.RunT(t, fencepost.Topic("orders", 3), fencepost.Topic("audit", 1), fencepost.AutoCreate(false))
-			p := start(t, nil, "", kcat, append([]string{"-L", "-b", b.Addr()}, c.args...)...)
-			if code := p.wait(t); code != 0 {
+			p := commandtest.Start(t, nil, "", kcat, append([]string{"-L", "-b", b.Addr()}, c.args...)...)
+			if code := p.Wait(t); code != 0 {
 				t.Errorf("kcat -L: exit code %d", code)
 			}
-			if diff := cmp.Diff(c.want, strings.ReplaceAll(p.out.String(), b.Addr(), "ADDRESS")); diff != "" {
+			if diff := cmp.Diff(c.want, strings.ReplaceAll(p.Stdout.String(), b.Addr(), "ADDRESS")); diff != "" {
 				t.Errorf("output of kcat -L (-want +got):\n%s", diff)
 			}
 		})

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kbin"
@@ -82,8 +84,8 @@ type fetchTest struct {
 // startFetchTest starts a consumer that reads topics from their beginning.
 func startFetchTest(t *testing.T, b *testBroker, topics ...string) *fetchTest {
 	t.Helper()
-	f := &fetchTest{testBroker: b, t: t, producer: b.client(t, fastRetries()...)}
-	f.consumer = b.client(t, append(fastRetries(), wrapConnections(func(conn net.Conn) net.Conn { return &recordedConn{conn, &f.fetchRecorder} }),
+	f := &fetchTest{testBroker: b, t: t, producer: b.client(t, commandtest.FastRetries()...)}
+	f.consumer = b.client(t, append(commandtest.FastRetries(), wrapConnections(func(conn net.Conn) net.Conn { return &recordedConn{conn, &f.fetchRecorder} }),
 		kgo.ConsumeTopics(topics...), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))...)
 	return f
 }
@@ -99,12 +101,12 @@ func (f *fetchTest) produceAndRead(topics ...string) {
 			value := fmt.Sprint("record ", f.written)
 			f.written++
 			want[topic+" "+value] = true
-			if err := f.producer.ProduceSync(timeout(f.t), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr(); err != nil {
+			if err := f.producer.ProduceSync(commandtest.Context(f.t), &kgo.Record{Topic: topic, Value: []byte(value)}).FirstErr(); err != nil {
 				f.t.Fatal(err)
 			}
 		}
 	}
-	for ctx := timeout(f.t); len(want) > 0; {
+	for ctx := commandtest.Context(f.t); len(want) > 0; {
 		for _, got := range f.consumer.PollFetches(ctx).Records() {
 			if name := got.Topic + " " + string(got.Value); want[name] {
 				delete(want, name)
@@ -132,9 +134,7 @@ func TestFetchSession(t *testing.T) {
 // TestFetchSessionFaults fires faults in the middle of a session. They match topics and
 // partitions although the requests of a session do not list them each time.
 func TestFetchSessionFaults(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	for _, tt := range []struct {
 		fault   string
@@ -175,15 +175,15 @@ func TestFetchSessionTopicRecreated(t *testing.T) {
 		f.produceAndRead("t", "u")
 	}
 	admin := kadm.NewClient(b.client(t))
-	if _, err := admin.DeleteTopic(timeout(t), "t"); err != nil {
+	if _, err := admin.DeleteTopic(commandtest.Context(t), "t"); err != nil {
 		t.Fatal(err)
 	}
 	f.produceAndRead("u") // the other topic is not affected
 	if err := b.CreateTopic("t", 2); err != nil {
 		t.Fatal(err)
 	}
-	f.producer = b.client(t, fastRetries()...) // because kgo keeps the old topic id
-	f.consumer.PurgeTopicsFromClient("t")      // for the same reason
+	f.producer = b.client(t, commandtest.FastRetries()...) // because kgo keeps the old topic id
+	f.consumer.PurgeTopicsFromClient("t")                  // for the same reason
 	f.consumer.AddConsumeTopics("t")
 	for range 3 {
 		f.produceAndRead("t", "u")

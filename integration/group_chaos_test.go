@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -180,7 +182,7 @@ func (c *chaosGroupTest) stop() {
 		}
 		select {
 		case <-p.ended:
-		case <-timeout(c.t).Done():
+		case <-commandtest.Context(c.t).Done():
 			c.t.Fatalf("%s is still running", p.Name)
 		}
 		if code := p.cmd.ProcessState.ExitCode(); code != 0 {
@@ -194,7 +196,7 @@ func (c *chaosGroupTest) stop() {
 // remove removes a killed member from the group, so that the others need not wait until its
 // session ends.
 func (c *chaosGroupTest) remove(m chaosMember) {
-	ctx := timeout(c.t)
+	ctx := commandtest.Context(c.t)
 	if !c.consumerProtocol {
 		c.removeClassic(ctx, m.Name)
 		return
@@ -246,7 +248,7 @@ func (c *chaosGroupTest) killRandomMembers(duration time.Duration, removal float
 // many there are.
 func (c *chaosGroupTest) produce() (stop func() (records int64)) {
 	client := c.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(time.Millisecond))
-	ctx, cancel := context.WithCancel(timeout(c.t))
+	ctx, cancel := context.WithCancel(commandtest.Context(c.t))
 	ended := make(chan int64)
 	go func() {
 		var number int64
@@ -267,7 +269,7 @@ func (c *chaosGroupTest) produce() (stop func() (records int64)) {
 		c.t.Helper()
 		cancel()
 		number := <-ended
-		if err := client.Flush(timeout(c.t)); err != nil {
+		if err := client.Flush(commandtest.Context(c.t)); err != nil {
 			c.t.Fatal(err)
 		}
 		return number
@@ -277,7 +279,7 @@ func (c *chaosGroupTest) produce() (stop func() (records int64)) {
 // waitUntilCommitted waits until the group has committed all records.
 func (c *chaosGroupTest) waitUntilCommitted(ends []int64) {
 	c.t.Helper()
-	ctx := timeout(c.t)
+	ctx := commandtest.Context(c.t)
 	var last error
 	for {
 		if last = c.checkCommitted(ctx, ends); last == nil {
@@ -348,9 +350,7 @@ func (c *chaosGroupTest) checkFired() {
 // Killed members are removed from the group, because waiting for the end of their sessions
 // would take most of the time. In a long run one in ten is not.
 func TestGroupChaos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	duration, removal := chaosDuration, 1.0
 	if os.Getenv("FENCEPOST_LONG") != "" {
 		duration, removal = chaosLongDuration, 0.9
@@ -365,8 +365,7 @@ func TestGroupChaos(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			seed := rand.Uint64()
-			t.Logf("seed %d", seed)
+			seed := tier.Seed(t)
 			group := newChaosGroupTest(t, seed, c.consumerProtocol, slices.Concat(chaosFaults, c.faults)...)
 			for m := range chaosMembers {
 				group.start(m, false)
@@ -381,7 +380,7 @@ func TestGroupChaos(t *testing.T) {
 			for _, problem := range group.problems(expectedEndOffsets(records)) {
 				t.Error(problem)
 			}
-			if err := group.checkCommitted(timeout(t), expectedEndOffsets(records)); err != nil {
+			if err := group.checkCommitted(commandtest.Context(t), expectedEndOffsets(records)); err != nil {
 				t.Errorf("after all members left: %v", err)
 			}
 			group.CheckExactlyOnce(t, chaosTopic)

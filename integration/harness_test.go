@@ -1,66 +1,35 @@
 // Package integration tests Fencepost from outside: stock clients talk to a broker that runs
 // in the test or as a process. The tests compare the results that the clients got with the
-// records that a consumer reads afterwards.
+// records that a consumer reads afterwards. Begin with lost_ack_test.go.
+//
+// The tests of the command and of sweeps are in the directories command and sweep.
 package integration
 
 import (
 	"context"
-	"flag"
 	"net"
 	"os"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"go.uber.org/goleak"
 )
 
-// workDir is a temporary directory for the command that the tests build.
-var workDir string
-
-// parallelTests does not depend on the number of CPUs, because most tests wait for a timeout
-// of a client. The long variants have whole sweeps, which need the CPUs, so fewer run at a time.
-func parallelTests() string {
-	if kafkatest.IsFull() {
-		return "8"
-	}
-	return "20"
-}
+// parallelTests does not depend on the number of CPUs, because most tests wait for a timeout of a client.
+const parallelTests = 20
 
 func TestMain(m *testing.M) {
 	if spec := os.Getenv(chaosEnv); spec != "" {
 		os.Exit(chaosMain(spec))
 	}
-	os.Exit(runTests(m))
-}
-
-func runTests(m *testing.M) int {
-	dir, err := os.MkdirTemp("", "fencepost-integration-")
-	if err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(dir)
-	workDir = dir
-	flag.Parse()
-	if err := flag.Set("test.parallel", parallelTests()); err != nil {
-		panic(err)
-	}
-	code := m.Run()
-	if err := goleak.Find(); code == 0 && err != nil {
-		println("goroutines are left:", err.Error())
-		return 1
-	}
-	return code
+	os.Exit(commandtest.Main(m, parallelTests))
 }
 
 // loseEveryAckOnce is a fault rule: the first acknowledgement of every batch is lost.
 const loseEveryAckOnce = "disconnect after produce attempt=1 times=all"
-
-// clientTimeout is how long a test waits for a client. It is long enough for a busy machine.
-const clientTimeout = 5 * time.Minute
 
 // A testBroker is a broker with helpers that run clients against it.
 type testBroker struct {
@@ -108,8 +77,8 @@ func wrapConnections(wrap func(net.Conn) net.Conn) kgo.Opt {
 // finalVerdict waits until all requests are handled, and returns the final verdict on a topic.
 func (b *testBroker) finalVerdict(t testing.TB, topic string) verdict.Topic {
 	t.Helper()
-	b.Finish(timeout(t))
-	v, err := b.Verdict(timeout(t), fencepost.Query{Topics: []string{topic}, Final: true})
+	b.Finish(commandtest.Context(t))
+	v, err := b.Verdict(commandtest.Context(t), fencepost.Query{Topics: []string{topic}, Final: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,46 +88,10 @@ func (b *testBroker) finalVerdict(t testing.TB, topic string) verdict.Topic {
 	return v.Topics[0]
 }
 
-// timeout returns a context that ends after clientTimeout.
-func timeout(t testing.TB) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), clientTimeout)
-	t.Cleanup(cancel)
-	return ctx
-}
-
-// waitUntil fails the test if a condition does not become true.
-func waitUntil(t testing.TB, condition string, holds func() bool) {
-	t.Helper()
-	ctx := timeout(t)
-	again := time.NewTicker(time.Millisecond)
-	defer again.Stop()
-	for !holds() {
-		select {
-		case <-again.C:
-		case <-ctx.Done():
-			t.Fatalf("timed out waiting until %s", condition)
-		}
-	}
-}
-
-// fastRetries are options without kgo's default pauses, and with small batches so that a
-// few thousand records need many requests.
-func fastRetries() []kgo.Opt {
-	return []kgo.Opt{
-		kgo.RetryBackoffFn(func(int) time.Duration { return time.Millisecond }),
-		kgo.MetadataMinAge(10 * time.Millisecond),
-		kgo.ProducerBatchMaxBytes(4 << 10),
-		kgo.ProducerLinger(0),
-	}
-}
-
-// shortTimeout is how long a client with shortTimeouts waits for a Produce response.
-const shortTimeout = time.Second
-
-// shortTimeouts are options of a client that soon retries. kgo waits for the sum of both.
-func shortTimeouts() []kgo.Opt {
-	return []kgo.Opt{
-		kgo.ProduceRequestTimeout(shortTimeout / 2),
-		kgo.RequestTimeoutOverhead(shortTimeout / 2),
+// inVirtualTime returns a parallel test whose timeouts do not depend on the machine's speed. Its broker is that of startInMemory.
+func inVirtualTime(test func(*testing.T)) func(*testing.T) {
+	return func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, test)
 	}
 }

@@ -22,7 +22,9 @@ import (
 
 	"github.com/dustin/go-humanize"
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -171,14 +173,12 @@ func millionTopicsAnnounced() []byte {
 // TestHostileClients attacks a broker with many connections. Another producer still gets every
 // acknowledgement, and the broker never uses more memory than documented.
 func TestHostileClients(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	duration, shutdown := attackTime, shutdownTime
 	if os.Getenv("FENCEPOST_LONG") != "" {
 		duration, shutdown = longAttackTime, longShutdownTime
 	}
-	broker, addr := serve(t, "--memory", humanize.IBytes(hostileMemory), "--topic", "orders:3", "--topic", "producers:2",
+	broker, addr := commandtest.Serve(t, "--memory", humanize.IBytes(hostileMemory), "--topic", "orders:3", "--topic", "producers:2",
 		"--expect", "nothing", "--log-level", "error")
 	attack := startAttack(addr)
 	acks := produceDuringAttack(t, addr, duration)
@@ -188,17 +188,17 @@ func TestHostileClients(t *testing.T) {
 		t.Errorf("only %d hostile connections were served", connections)
 	}
 
-	peak := peakMemory(t, broker.cmd.Process.Pid)
+	peak := peakMemory(t, broker.Cmd.Process.Pid)
 	most := hostileMemory + fencepost.MemoryOverhead() + hostileConnections*fencepost.ConnectionOverhead
 	t.Logf("peak memory %s, documented limit %s", humanize.IBytes(peak), humanize.IBytes(uint64(most)))
 	if peak > uint64(most) {
 		t.Errorf("peak memory is %s, want at most %s", humanize.IBytes(peak), humanize.IBytes(uint64(most)))
 	}
-	if log := broker.errors.String(); strings.Contains(log, "please report it") {
-		t.Errorf("a request caused an internal error:\n%s", shorten(log))
+	if log := broker.Stderr.String(); strings.Contains(log, "please report it") {
+		t.Errorf("a request caused an internal error:\n%s", commandtest.Shorten(log))
 	}
 	began := time.Now()
-	if code := broker.signal(t, syscall.SIGTERM); code != 0 || time.Since(began) > time.Second+shutdown {
+	if code := broker.Signal(t, syscall.SIGTERM); code != 0 || time.Since(began) > time.Second+shutdown {
 		t.Errorf("the broker ended after %v with exit code %d", time.Since(began), code)
 	}
 }
@@ -260,7 +260,7 @@ func produceDuringAttack(t *testing.T, addr string, duration time.Duration) (ack
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx := timeout(t)
+	ctx := commandtest.Context(t)
 	for end := time.Now().Add(duration); time.Now().Before(end); acks++ {
 		r := &kgo.Record{Key: []byte(key(acks)), Value: bytes.Repeat([]byte("v"), 1000)}
 		if err := client.ProduceSync(ctx, r).FirstErr(); err != nil {

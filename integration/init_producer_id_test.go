@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -26,20 +27,15 @@ func TestInitProducerIDFaults(t *testing.T) {
 		{"delay 50ms", true},
 	} {
 		for _, phase := range []string{"before", "after"} {
-			t.Run(c.action+" "+phase, func(t *testing.T) {
-				t.Parallel()
+			t.Run(c.action+" "+phase, inVirtualTime(func(t *testing.T) {
 				rule := fmt.Sprintf("%s %s init_producer_id", c.action, phase)
-				b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Fault(rule))
-				cl, err := kgo.NewClient(append(append(fastRetries(), shortTimeouts()...), kgo.SeedBrokers(b.Addr()),
+				b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault(rule))
+				cl := b.client(t, append(append(commandtest.FastRetries(), commandtest.ShortTimeouts()...),
 					kgo.DefaultProduceTopic("orders"), kgo.RetryTimeout(20*time.Second))...)
-				if err != nil {
-					t.Fatal(err)
-				}
-				defer cl.Close()
 
 				var acknowledged []string
 				for n := range 2 {
-					ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
+					ctx, cancel := context.WithTimeout(t.Context(), commandtest.Timeout)
 					err := cl.ProduceSync(ctx, kgo.KeyStringRecord(key(n), "value")).FirstErr()
 					cancel()
 					if err == nil {
@@ -66,7 +62,7 @@ func TestInitProducerIDFaults(t *testing.T) {
 				if len(stored) > 0 {
 					b.CheckExactlyOnce(t, "orders")
 				}
-			})
+			}))
 		}
 	}
 }

@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
 
 // TestLostBatch crashes the leader before a follower has the second of three records.
 func TestLostBatch(t *testing.T) {
 	t.Parallel()
 	const rule = "crash lose after produce nth=2"
-	for client, settings := range map[string][]string{"Java": nil, "confluent-kafka": confluentFastRetries} {
+	for client, settings := range map[string][]string{"Java": nil, "confluent-kafka": commandtest.ConfluentFastRetries} {
 		for acks, want := range map[string]int{"1": 2, "all": 3} {
 			t.Run(client+" with acks="+acks, func(t *testing.T) {
 				t.Parallel()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -29,7 +30,7 @@ func produce(t testing.TB, client *kgo.Client, topic string, numbers []int) (fai
 	errs := make([]error, len(numbers))
 	var ended sync.WaitGroup
 	ended.Add(len(numbers))
-	ctx := timeout(t)
+	ctx := commandtest.Context(t)
 	for i, n := range numbers {
 		client.Produce(ctx, &kgo.Record{Topic: topic, Key: []byte(key(n)), Value: []byte("order")}, func(_ *kgo.Record, err error) {
 			errs[i] = err
@@ -51,11 +52,11 @@ func (b *testBroker) committedRecords(t testing.TB, topic string) (log []*kgo.Re
 	client := b.client(t)
 	defer client.Close()
 	admin := kadm.NewClient(client)
-	starts, err := admin.ListStartOffsets(timeout(t), topic)
+	starts, err := admin.ListStartOffsets(commandtest.Context(t), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ends, err := admin.ListCommittedOffsets(timeout(t), topic)
+	ends, err := admin.ListCommittedOffsets(commandtest.Context(t), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +69,7 @@ func (b *testBroker) committedRecords(t testing.TB, topic string) (log []*kgo.Re
 		reader := b.client(t, kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
 			kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {partition: kgo.NewOffset().At(from.Offset)}}))
 		for next := from.Offset; next < to.Offset; {
-			fetches := reader.PollFetches(timeout(t))
+			fetches := reader.PollFetches(commandtest.Context(t))
 			if err := fetches.Err(); err != nil {
 				t.Fatalf("reading %s from offset %d to %d: %v", topic, next, to.Offset, err)
 			}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -30,7 +31,7 @@ func TestTransactionalCopy(t *testing.T) {
 				options = append(options, fencepost.Fault(rule))
 			}
 			b := startBroker(t, options...)
-			producer := b.client(t, fastRetries()...)
+			producer := b.client(t, commandtest.FastRetries()...)
 			if failed := produce(t, producer, "originals", upTo(copiedRecords)); len(failed) > 0 {
 				t.Fatalf("records %v failed", failed)
 			}
@@ -60,14 +61,14 @@ func TestTransactionalCopy(t *testing.T) {
 // copyInTransactions copies every record once, in transactions of up to 20.
 func copyInTransactions(t *testing.T, b *testBroker, options ...kgo.Opt) {
 	t.Helper()
-	session, err := kgo.NewGroupTransactSession(append(slices.Concat(fastRetries(), options), kgo.SeedBrokers(b.Addr()), kgo.TransactionalID("copier"),
+	session, err := kgo.NewGroupTransactSession(append(slices.Concat(commandtest.FastRetries(), options), kgo.SeedBrokers(b.Addr()), kgo.TransactionalID("copier"),
 		kgo.ConsumerGroup("copiers"), kgo.ConsumeTopics("originals"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.FetchMaxBytes(1<<10), kgo.FetchMaxPartitionBytes(1<<10), kgo.DisableFetchSessions())...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer session.Close()
-	ctx := timeout(t)
+	ctx := commandtest.Context(t)
 	for done, turn := 0, 0; done < copiedRecords; turn++ {
 		records := session.PollRecords(ctx, 20).Records()
 		if err := ctx.Err(); err != nil {

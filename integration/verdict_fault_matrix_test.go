@@ -8,7 +8,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
@@ -24,7 +25,7 @@ func TestVerdictFaultMatrix(t *testing.T) {
 	for i, c := range []struct{ client, settings, idempotence string }{
 		{"kafkajs", `requestTimeout=500 retry={"retries":3,"initialRetryTime":50}`, "idempotent=true"},
 		{"aiokafka", "request_timeout_ms=500 retry_backoff_ms=10", "enable_idempotence=true"},
-		{"confluent-kafka", "socket.timeout.ms=500 reconnect.backoff.max.ms=100 message.timeout.ms=5000 " + noRebootstrap, "enable.idempotence=true"},
+		{"confluent-kafka", "socket.timeout.ms=500 reconnect.backoff.max.ms=100 message.timeout.ms=5000 " + commandtest.NoRebootstrap, "enable.idempotence=true"},
 	} {
 		for j, action := range []string{"disconnect", "drop", "error NOT_LEADER_OR_FOLLOWER", "error INVALID_RECORD", "delay 1200ms", "delay 700ms, disconnect"} {
 			for k, phase := range []string{"before", "after"} {
@@ -36,7 +37,7 @@ func TestVerdictFaultMatrix(t *testing.T) {
 						variant++
 						t.Run(strings.Join([]string{c.client, settings, fault}, "/"), func(t *testing.T) {
 							if !hasTurn {
-								kafkatest.SkipUnlessFull(t)
+								tier.Need(t, tier.Full)
 							}
 							t.Parallel()
 							b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(fault))

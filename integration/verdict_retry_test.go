@@ -17,10 +17,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,16 +31,14 @@ import (
 // TestVerdictWhileRetrying requests the verdict again and again while idempotent clients lose
 // the first response to every batch. It must never be negative.
 func TestVerdictWhileRetrying(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
-	fencepostCommand(t)
+	commandtest.Path(t)
 	for _, client := range []string{"confluent-kafka", "Java", "franz-go"} {
 		for pace, orders := range map[string]string{"100": "50", "0": "3000"} {
 			t.Run(client+" every "+pace+" ms", func(t *testing.T) {
 				if client != "franz-go" && pace != "0" { // the requests keep the processors busy for as long as the client writes
-					kafkatest.SkipUnlessFull(t)
+					tier.Need(t, tier.Full)
 				}
 				t.Parallel()
 				b := startBroker(t, fencepost.Topic("orders", 3), fencepost.HTTP("127.0.0.1:0"), fencepost.Fault(loseEveryAckOnce))
@@ -89,7 +89,7 @@ func (b *testBroker) verdictOverHTTP(*testing.T) (wrong bool, text string) {
 }
 
 func (b *testBroker) verdictFromCommand(t *testing.T) (wrong bool, text string) {
-	out, err := exec.Command(fencepostCommand(t), "verdict", "--http", b.HTTPAddr()).CombinedOutput()
+	out, err := exec.Command(commandtest.Path(t), "verdict", "--http", b.HTTPAddr()).CombinedOutput()
 	exit := (*exec.ExitError)(nil)
 	return err != nil && !(errors.As(err, &exit) && exit.ExitCode() == 3), string(out)
 }
@@ -102,7 +102,7 @@ func (b *testBroker) writeInBackground(t *testing.T, client, orders, pace string
 		if client == "confluent-kafka" {
 			settings = append(settings, "enable.idempotence=true")
 		}
-		return b.startWriter(t, client, append([]string{orders, pace}, settings...)...).ended
+		return b.startWriter(t, client, append([]string{orders, pace}, settings...)...).Ended
 	}
 	kgoClient := b.client(t, kgo.DefaultProduceTopic("orders"))
 	done := make(chan struct{})
@@ -171,12 +171,12 @@ func TestVerdictNetworkLosesResponse(t *testing.T) {
 			}
 			b := startBroker(t, options...)
 			var state atomic.Int32
-			client := b.client(t, slices.Concat(fastRetries(), tt.options, []kgo.Opt{
+			client := b.client(t, slices.Concat(commandtest.FastRetries(), tt.options, []kgo.Opt{
 				kgo.DefaultProduceTopic("orders"),
 				wrapConnections(func(conn net.Conn) net.Conn { return lossyConn{conn, &state} }),
 			})...)
 			for n := range 2 {
-				client.ProduceSync(timeout(t), kgo.KeyStringRecord(fmt.Sprint("o-", n), "order")) //nolint:errcheck // the log is checked below
+				client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord(fmt.Sprint("o-", n), "order")) //nolint:errcheck // the log is checked below
 			}
 			client.Close()
 			b.checkLogAndVerdict(t, tt.log, tt.findings...)
@@ -189,48 +189,46 @@ func TestVerdictNetworkLosesResponse(t *testing.T) {
 func TestVerdictDelayedRequest(t *testing.T) {
 	t.Parallel()
 	for _, phase := range []string{"before", "after"} {
-		t.Run(phase, func(t *testing.T) {
-			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("delay 1h "+phase+" produce"))
-			client := b.client(t, append(fastRetries(), shortTimeouts()...)...)
+		t.Run(phase, inVirtualTime(func(t *testing.T) {
+			b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("delay 1h "+phase+" produce"))
+			client := b.client(t, append(commandtest.FastRetries(), commandtest.ShortTimeouts()...)...)
 			if failed := produce(t, client, "orders", upTo(1)); len(failed) > 0 {
 				t.Fatal("the order failed")
 			}
 			client.Close()
-			v, err := b.Verdict(timeout(t), fencepost.Query{Wait: time.Millisecond, Final: true})
+			v, err := b.Verdict(commandtest.Context(t), fencepost.Query{Wait: time.Millisecond, Final: true})
 			if err != nil || v.State != fencepost.ExactlyOnce {
 				t.Errorf("%v, %s", err, v)
 			}
-		})
+		}))
 	}
 }
 
 // TestVerdictImpatientApplication has an application write an order again while its own idempotent
 // producer still waits for the response.
 func TestVerdictImpatientApplication(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for seconds")
-	}
 	t.Parallel()
-	const patience = 500 * time.Millisecond
-	b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("delay 3s after produce"))
-	client := b.client(t, kgo.DefaultProduceTopic("orders"))
-	for confirmed := false; !confirmed; {
-		result := make(chan error, 1)
-		client.Produce(t.Context(), kgo.KeyStringRecord("o-0", "order"), func(_ *kgo.Record, err error) { result <- err })
-		select {
-		case err := <-result:
-			if confirmed = true; err != nil {
-				t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		const patience = 500 * time.Millisecond
+		b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("delay 3s after produce"))
+		client := b.client(t, kgo.DefaultProduceTopic("orders"))
+		for confirmed := false; !confirmed; {
+			result := make(chan error, 1)
+			client.Produce(t.Context(), kgo.KeyStringRecord("o-0", "order"), func(_ *kgo.Record, err error) { result <- err })
+			select {
+			case err := <-result:
+				if confirmed = true; err != nil {
+					t.Fatal(err)
+				}
+			case <-time.After(patience):
 			}
-		case <-time.After(patience):
 		}
-	}
-	client.Close()
-	v := b.finalVerdict(t, "orders")
-	if len(b.committedRecords(t, "orders")) < 2 || v.Totals[verdict.ProbablyDuplicated] != 1 {
-		t.Error(v)
-	}
+		client.Close()
+		v := b.finalVerdict(t, "orders")
+		if len(b.committedRecords(t, "orders")) < 2 || v.Totals[verdict.ProbablyDuplicated] != 1 {
+			t.Error(v)
+		}
+	})
 }
 
 // TestVerdictIdentityOfRetry has an application write an order again with another trace id in its headers.
@@ -243,7 +241,7 @@ func TestVerdictIdentityOfRetry(t *testing.T) {
 			client := b.client(t, kgo.DefaultProduceTopic("orders"))
 			failed := 0
 			for attempt := range 2 {
-				err := client.ProduceSync(timeout(t), &kgo.Record{Value: []byte("order"), Headers: []kgo.RecordHeader{
+				err := client.ProduceSync(commandtest.Context(t), &kgo.Record{Value: []byte("order"), Headers: []kgo.RecordHeader{
 					{Key: "id", Value: []byte("o-0")}, {Key: "trace", Value: []byte{byte(attempt)}},
 				}}).FirstErr()
 				if err != nil {
@@ -260,13 +258,14 @@ func TestVerdictIdentityOfRetry(t *testing.T) {
 
 // TestVerdictRetryAfterScenario has a client send an order again after the next test has begun.
 func TestVerdictRetryAfterScenario(t *testing.T) {
+	tier.Need(t, tier.EndToEnd) // the scenario has to begin before the client's timeout
 	t.Parallel()
 	const fault = "drop after produce"
 	b := startBroker(t, fencepost.Topic("orders", 1), fencepost.HTTP("127.0.0.1:0"), fencepost.Fault(fault))
-	client := b.client(t, append(fastRetries(), shortTimeouts()...)...)
+	client := b.client(t, append(commandtest.FastRetries(), commandtest.ShortTimeouts()...)...)
 	result := make(chan error, 1)
 	client.Produce(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("order")}, func(_ *kgo.Record, err error) { result <- err })
-	if err := b.WaitFired(timeout(t), fault, 1); err != nil {
+	if err := b.WaitFired(commandtest.Context(t), fault, 1); err != nil {
 		t.Fatal(err)
 	}
 	resp, err := http.Post("http://"+b.HTTPAddr()+"/scenario", "application/yaml", strings.NewReader("topics: [{name: orders, records: 1}]"))

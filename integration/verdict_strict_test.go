@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -36,7 +38,7 @@ func TestVerdictStrict(t *testing.T) {
 			}
 			for range 2 {
 				client := b.client(t, kgo.DefaultProduceTopic("orders"))
-				if err := client.ProduceSync(timeout(t), kgo.StringRecord("tick")).FirstErr(); err != nil {
+				if err := client.ProduceSync(commandtest.Context(t), kgo.StringRecord("tick")).FirstErr(); err != nil {
 					t.Fatal(err)
 				}
 				client.Close()
@@ -44,8 +46,8 @@ func TestVerdictStrict(t *testing.T) {
 			if ok, text := b.finalOverHTTP(t, tt.query); ok != tt.want {
 				t.Errorf("ok is %v: %s", ok, text)
 			}
-			if tt.options == nil && tt.scenario == "" && tt.query == "" && !testing.Short() {
-				out, err := exec.Command(fencepostCommand(t), "verdict", "--strict", "--http", b.HTTPAddr()).CombinedOutput()
+			if tt.options == nil && tt.scenario == "" && tt.query == "" && tier.Runs(tier.EndToEnd) {
+				out, err := exec.Command(commandtest.Path(t), "verdict", "--strict", "--http", b.HTTPAddr()).CombinedOutput()
 				if err == nil || !strings.Contains(string(out), "orders fails the strict check") {
 					t.Errorf("fencepost verdict --strict: %v, %s", err, out)
 				}
@@ -88,12 +90,12 @@ func TestVerdictOnlyConsumed(t *testing.T) {
 			}
 			reader := b.client(t, kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 			for n := 0; n < 50; {
-				fetches := reader.PollFetches(timeout(t))
+				fetches := reader.PollFetches(commandtest.Context(t))
 				if n += fetches.NumRecords(); fetches.Err() != nil {
 					t.Fatal(fetches.Err())
 				}
 			}
-			if err := reader.CommitUncommittedOffsets(timeout(t)); err != nil {
+			if err := reader.CommitUncommittedOffsets(commandtest.Context(t)); err != nil {
 				t.Fatal(err)
 			}
 			reader.Close()

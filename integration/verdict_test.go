@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -85,7 +86,7 @@ func TestVerdictEqualRecords(t *testing.T) {
 		for partition := range int32(3) {
 			records = append(records, &kgo.Record{Value: []byte("tick"), Partition: partition})
 		}
-		if err := client.ProduceSync(timeout(t), records...).FirstErr(); err != nil {
+		if err := client.ProduceSync(commandtest.Context(t), records...).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		client.Close()
@@ -97,7 +98,7 @@ func TestVerdictEqualRecords(t *testing.T) {
 		now := time.Now()
 		for range 2 {
 			client := b.client(t, kgo.DefaultProduceTopic("orders"))
-			if err := client.ProduceSync(timeout(t), &kgo.Record{Value: []byte("tick"), Timestamp: now}).FirstErr(); err != nil {
+			if err := client.ProduceSync(commandtest.Context(t), &kgo.Record{Value: []byte("tick"), Timestamp: now}).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
 			client.Close()
@@ -135,7 +136,7 @@ func TestVerdictDeletedRecords(t *testing.T) {
 		client := b.client(t)
 		upTo := kadm.Offsets{}
 		upTo.AddOffset("orders", 0, 3, -1)
-		if _, err := kadm.NewClient(client).DeleteRecords(timeout(t), upTo); err != nil {
+		if _, err := kadm.NewClient(client).DeleteRecords(commandtest.Context(t), upTo); err != nil {
 			t.Fatal(err)
 		}
 		client.Close()
@@ -201,8 +202,8 @@ func TestVerdictKilledClient(t *testing.T) {
 			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
 			settings := append([]string{"enable.idempotence=true"}, singleRecordBatches...)
 			killed := b.startKcat(t, strings.Fields(orders), settings...)
-			waitUntil(t, "the orders arrive", func() bool { return len(b.Events()) == 5 })
-			killed.signal(t, syscall.SIGKILL)
+			commandtest.WaitUntil(t, "the orders arrive", func() bool { return len(b.Events()) == 5 })
+			killed.Signal(t, syscall.SIGKILL)
 			if tt.restart {
 				b.runKcat(t, strings.Fields(orders), settings...)
 			}
@@ -217,7 +218,7 @@ func TestVerdictIdentity(t *testing.T) {
 	b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Identity("key"))
 	for _, order := range []string{"order", "the same order"} {
 		client := b.client(t, kgo.DefaultProduceTopic("orders"))
-		if err := client.ProduceSync(timeout(t), kgo.KeyStringRecord("o-0", order)).FirstErr(); err != nil {
+		if err := client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord("o-0", order)).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		client.Close()

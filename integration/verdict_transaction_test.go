@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kversion"
@@ -21,10 +22,10 @@ func transact(t *testing.T, client *kgo.Client, end kgo.TransactionEndTry, keys 
 		t.Fatal(err)
 	}
 	for _, k := range keys {
-		err := client.ProduceSync(timeout(t), kgo.KeyStringRecord(k, "order")).FirstErr()
+		err := client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord(k, "order")).FirstErr()
 		produced = errors.Join(produced, err)
 	}
-	ctx, cancel := context.WithTimeout(timeout(t), commitTimeout)
+	ctx, cancel := context.WithTimeout(commandtest.Context(t), commitTimeout)
 	defer cancel()
 	return produced, client.EndTransaction(ctx, end)
 }
@@ -34,7 +35,7 @@ const commitTimeout = 500 * time.Millisecond
 
 func (b *testBroker) transactionalClient(t *testing.T, id string, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	return b.client(t, slices.Concat(fastRetries(), options, []kgo.Opt{kgo.TransactionalID(id), kgo.DefaultProduceTopic("orders")})...)
+	return b.client(t, slices.Concat(commandtest.FastRetries(), options, []kgo.Opt{kgo.TransactionalID(id), kgo.DefaultProduceTopic("orders")})...)
 }
 
 func TestVerdictTransaction(t *testing.T) {
@@ -52,9 +53,8 @@ func TestVerdictTransaction(t *testing.T) {
 		{"commit rejected", "error UNKNOWN_SERVER_ERROR before end_txn", kgo.TryCommit, "o-0 o-1", nil},
 		{"record rejected and transaction aborted", "error INVALID_RECORD before produce nth=2", kgo.TryAbort, "o-0 o-1", nil},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
+		t.Run(tt.name, inVirtualTime(func(t *testing.T) {
+			b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault(tt.fault))
 			client := b.transactionalClient(t, "tx")
 			if produced, ended := transact(t, client, tt.first, "o-0", "o-1"); produced == nil && ended == nil {
 				t.Fatal("the first transaction succeeded")
@@ -66,16 +66,15 @@ func TestVerdictTransaction(t *testing.T) {
 			}
 			client.Close()
 			if tt.findings == nil {
-				if v, err := b.Verdict(timeout(t), fencepost.Query{}); err != nil || v.State != fencepost.ExactlyOnce {
+				if v, err := b.Verdict(commandtest.Context(t), fencepost.Query{}); err != nil || v.State != fencepost.ExactlyOnce {
 					t.Errorf("before the program has ended, the verdict is %s, error %v", v, err)
 				}
 			}
 			b.checkLogAndVerdict(t, tt.log, tt.findings...)
-		})
+		}))
 	}
-	t.Run("record rejected and transaction aborted for good", func(t *testing.T) {
-		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("error INVALID_RECORD before produce nth=2"))
+	t.Run("record rejected and transaction aborted for good", inVirtualTime(func(t *testing.T) {
+		b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("error INVALID_RECORD before produce nth=2"))
 		client := b.transactionalClient(t, "tx")
 		if produced, ended := transact(t, client, kgo.TryAbort, "o-0", "o-1"); produced == nil || ended != nil {
 			t.Fatalf("transaction: %v, %v", produced, ended)
@@ -85,10 +84,9 @@ func TestVerdictTransaction(t *testing.T) {
 		if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), "2 records were aborted after an error, and no equal ones were committed later") {
 			t.Error(v)
 		}
-	})
-	t.Run("commit failed, and the program goes on", func(t *testing.T) {
-		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("error UNKNOWN_SERVER_ERROR before end_txn"))
+	}))
+	t.Run("commit failed, and the program goes on", inVirtualTime(func(t *testing.T) {
+		b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("error UNKNOWN_SERVER_ERROR before end_txn"))
 		for _, order := range []string{"o-0", "o-1"} {
 			client := b.transactionalClient(t, "tx")
 			if produced, ended := transact(t, client, kgo.TryCommit, order); produced != nil || (ended == nil) != (order == "o-1") {
@@ -97,33 +95,27 @@ func TestVerdictTransaction(t *testing.T) {
 			client.Close()
 		}
 		b.checkLogAndVerdict(t, "o-1", `never_committed key "o-0" 0:0 (error UNKNOWN_SERVER_ERROR before end_txn)`)
-	})
-	t.Run("never committed", func(t *testing.T) {
-		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1))
+	}))
+	t.Run("never committed", inVirtualTime(func(t *testing.T) {
+		b := startInMemory(t, fencepost.Topic("orders", 1))
 		b.leaveTransactionOpen(t).Close()
 		b.checkLogAndVerdict(t, "", `never_committed key "o-0" 0:0`)
-	})
-	t.Run("timed out", func(t *testing.T) {
-		if testing.Short() {
-			t.Skip("waits for seconds")
-		}
-		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1))
+	}))
+	t.Run("timed out", inVirtualTime(func(t *testing.T) {
+		b := startInMemory(t, fencepost.Topic("orders", 1))
 		b.leaveTransactionOpen(t).Close()
 		waitForTimeout(t, b.client(t))
 		b.checkLogAndVerdict(t, "", `never_committed key "o-0" 0:0`)
 		if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), `transaction "tx", which timed out`) {
 			t.Error(v)
 		}
-	})
-	t.Run("never committed, and another program wrote equal records before", func(t *testing.T) {
-		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1))
+	}))
+	t.Run("never committed, and another program wrote equal records before", inVirtualTime(func(t *testing.T) {
+		b := startInMemory(t, fencepost.Topic("orders", 1))
 		write := func(client *kgo.Client, key string, second int64) {
 			r := kgo.KeyStringRecord(key, "order")
 			r.Topic, r.Timestamp = "orders", time.Unix(second, 0)
-			if err := client.ProduceSync(timeout(t), r).FirstErr(); err != nil {
+			if err := client.ProduceSync(commandtest.Context(t), r).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -138,10 +130,9 @@ func TestVerdictTransaction(t *testing.T) {
 		other.Close()
 		client.Close()
 		b.checkLogAndVerdict(t, "o-0 o-1", `never_committed key "o-0" to key "o-1" 0:2`)
-	})
-	t.Run("never committed, and written again in another one", func(t *testing.T) {
-		t.Parallel()
-		b := startBroker(t, fencepost.Topic("orders", 1))
+	}))
+	t.Run("never committed, and written again in another one", inVirtualTime(func(t *testing.T) {
+		b := startInMemory(t, fencepost.Topic("orders", 1))
 		b.leaveTransactionOpen(t).Close()
 		client := b.transactionalClient(t, "restarted")
 		waitForTimeout(t, client)
@@ -150,7 +141,7 @@ func TestVerdictTransaction(t *testing.T) {
 		}
 		client.Close()
 		b.checkLogAndVerdict(t, "o-0")
-	})
+	}))
 }
 
 // TestVerdictRemovedTransaction removes the records of a transaction whose commit failed, before the verdict is asked for.
@@ -166,9 +157,8 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 		{"lost, records deleted", "o-1", false, `never committed  key "o-0"`},
 		{"lost, topic deleted", "o-1", true, `never committed  key "o-0"`},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
-			b := startBroker(t, fencepost.Topic("orders", 1), fencepost.Fault("error TRANSACTION_ABORTABLE before end_txn"))
+		t.Run(tt.name, inVirtualTime(func(t *testing.T) {
+			b := startInMemory(t, fencepost.Topic("orders", 1), fencepost.Fault("error TRANSACTION_ABORTABLE before end_txn"))
 			client := b.transactionalClient(t, "tx")
 			if writeOrAbort(t, client, "o-0") || !writeOrAbort(t, client, tt.next) {
 				t.Fatal("want that only the first commit fails")
@@ -177,9 +167,9 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 			all.AddOffset("orders", 0, -1, -1)
 			var err error
 			if tt.deleteTopic {
-				_, err = admin.DeleteTopic(timeout(t), "orders")
+				_, err = admin.DeleteTopic(commandtest.Context(t), "orders")
 			} else {
-				_, err = admin.DeleteRecords(timeout(t), all)
+				_, err = admin.DeleteRecords(commandtest.Context(t), all)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -188,7 +178,7 @@ func TestVerdictRemovedTransaction(t *testing.T) {
 			if v := b.finalVerdict(t, "orders"); !strings.Contains(v.String(), tt.want) {
 				t.Errorf("want %q: %s", tt.want, v)
 			}
-		})
+		}))
 	}
 }
 
@@ -215,7 +205,7 @@ func TestVerdictTopicOfOpenTransactionDeleted(t *testing.T) {
 			}
 			write := func(client *kgo.Client, topics ...string) {
 				for _, topic := range topics {
-					if err := client.ProduceSync(timeout(t), &kgo.Record{Topic: topic, Key: []byte("o-0")}).FirstErr(); err != nil {
+					if err := client.ProduceSync(commandtest.Context(t), &kgo.Record{Topic: topic, Key: []byte("o-0")}).FirstErr(); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -226,10 +216,10 @@ func TestVerdictTopicOfOpenTransactionDeleted(t *testing.T) {
 			}
 			write(client, "orders", "audit")
 			write(other, tt.equalIn...)
-			if _, err := kadm.NewClient(other).DeleteTopic(timeout(t), "audit"); err != nil {
+			if _, err := kadm.NewClient(other).DeleteTopic(commandtest.Context(t), "audit"); err != nil {
 				t.Fatal(err)
 			}
-			if tt.commits && client.EndTransaction(timeout(t), kgo.TryCommit) == nil {
+			if tt.commits && client.EndTransaction(commandtest.Context(t), kgo.TryCommit) == nil {
 				t.Fatal("the commit succeeded")
 			}
 			client.Close()
@@ -279,10 +269,10 @@ func writeOrAbort(t *testing.T, client *kgo.Client, key string) (committed bool)
 	if err := client.BeginTransaction(); err != nil {
 		t.Fatal(err)
 	}
-	if client.ProduceSync(timeout(t), kgo.KeyStringRecord(key, "order")).FirstErr() == nil && client.EndTransaction(timeout(t), kgo.TryCommit) == nil {
+	if client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord(key, "order")).FirstErr() == nil && client.EndTransaction(commandtest.Context(t), kgo.TryCommit) == nil {
 		return true
 	}
-	if err := client.EndTransaction(timeout(t), kgo.TryAbort); err != nil {
+	if err := client.EndTransaction(commandtest.Context(t), kgo.TryAbort); err != nil {
 		t.Fatal(err)
 	}
 	return false
@@ -291,8 +281,8 @@ func writeOrAbort(t *testing.T, client *kgo.Client, key string) (committed bool)
 // waitForTimeout waits until the broker has aborted the transaction of leaveTransactionOpen.
 func waitForTimeout(t *testing.T, client *kgo.Client) {
 	t.Helper()
-	waitUntil(t, "the broker aborts the transaction", func() bool {
-		all, err := kadm.NewClient(client).DescribeTransactions(timeout(t), "tx")
+	commandtest.WaitUntil(t, "the broker aborts the transaction", func() bool {
+		all, err := kadm.NewClient(client).DescribeTransactions(commandtest.Context(t), "tx")
 		return err == nil && all["tx"].State == "CompleteAbort"
 	})
 }
@@ -305,7 +295,7 @@ func (b *testBroker) leaveTransactionOpen(t *testing.T) *kgo.Client {
 	if err := client.BeginTransaction(); err != nil {
 		t.Fatal(err)
 	}
-	if err := client.ProduceSync(timeout(t), kgo.KeyStringRecord("o-0", "order")).FirstErr(); err != nil {
+	if err := client.ProduceSync(commandtest.Context(t), kgo.KeyStringRecord("o-0", "order")).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	return client

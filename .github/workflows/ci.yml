@@ -18,14 +18,14 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with: { go-version: "1.26", check-latest: true }
       - uses: actions/setup-java@v5
         with: { distribution: temurin, java-version: "17" }
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: "20" }
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-python@v7
         with: { python-version: "3.11" }
       - run: .ci/run
       - if: inputs.release
@@ -41,12 +41,10 @@ jobs:
     timeout-minutes: 20
     defaults:
       run: { shell: bash }
-    env:
-      CI: "false" # with "true" a test fails if a program that it needs is not installed
     steps:
       - run: git config --global core.autocrlf false # tests compare files byte by byte
-      - uses: actions/checkout@v6
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with: { go-version: "1.26", check-latest: true }
       - run: go run ./cmd/fencepost demo
-      - run: go test -short ./...
+      - run: go test ./...

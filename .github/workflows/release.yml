@@ -23,12 +23,12 @@ jobs:
       GH_TOKEN: ${{ github.token }}
       IMAGE: ghcr.io/${{ github.repository }}
     steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-go@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with: { go-version: "1.26", check-latest: true } # go.mod would give 1.26.0, without the fixes since
       - uses: actions/setup-java@v5
         with: { distribution: temurin, java-version: "17" }
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with: { node-version: "24" }
 
       - name: Build everything

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/pflag"
 )
@@ -126,9 +127,7 @@ func TestEachFlagHasItsUses(t *testing.T) {
 
 // TestFlagsWithEachKind runs each kind of program once, with all flags that it accepts, and compares the warnings.
 func TestFlagsWithEachKind(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs four sweeps without faults")
-	}
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	uses, warning := readFlagUses(t), regexp.MustCompile(`(?m)^fencepost: --(\S+) has no effect`)
 	for i, k := range programKinds {
@@ -172,9 +171,7 @@ func TestSingleRunWithoutDependency(t *testing.T) {
 }
 
 func TestRecordsAreCounted(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs sweeps without faults")
-	}
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	uses := readFlagUses(t)
 	commands := map[string][]string{

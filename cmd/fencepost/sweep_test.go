@@ -13,6 +13,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -90,9 +91,7 @@ func TestSweepInterrupted(t *testing.T) {
 // TestSweepUpstream compares the sweeps of a program with brokers in memory and in front of another cluster, which keeps
 // the topics of all runs.
 func TestSweepUpstream(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs four sweeps")
-	}
+	tier.Need(t, tier.EndToEnd)
 	for _, tt := range []struct {
 		name, plain string
 		code        int

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -28,9 +29,7 @@ func finalVerdict(t *testing.T, b *fencepost.Broker, q fencepost.Query) fencepos
 }
 
 func TestAtLeastOnce(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	duplicate, loss := fencepost.Fault("disconnect after produce nth=1"), fencepost.Fault("error INVALID_RECORD before produce nth=3")
 	records := func(n uint64) fencepost.Option { return fencepost.ExpectRecords("orders", n) }
@@ -84,9 +83,7 @@ func TestAtLeastOnceWaitsForTheRest(t *testing.T) {
 }
 
 func TestIgnore(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	b := fencepost.RunT(t, fencepost.Topic("orders", 1), fencepost.Topic("app-changelog", 1), fencepost.Identity("key"), fencepost.Ignore("*-changelog"))
 	cl := newClient(t, b)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
@@ -171,9 +172,7 @@ func TestCheckExactlyOnceReports(t *testing.T) {
 		f.wantError(t, "orders is not exactly once (seed 42)\n  duplicated  offsets 0 and 1 hold key \"o-41\": sent again without idempotence after its response was lost")
 	})
 	t.Run("an empty topic", func(t *testing.T) {
-		if testing.Short() {
-			t.Skip("waits for seconds")
-		}
+		tier.Need(t, tier.EndToEnd)
 		var f fakeT
 		b := fencepost.RunT(&f, fencepost.Topic("orders", 1), fencepost.Seed(7))
 		b.CheckExactlyOnce(&f, "orders")

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -11,9 +12,7 @@ import (
 
 // A topic that is created again begins at offset 0. Its records have nothing to do with those of the old topic.
 func TestUpstreamTopicCreatedAgain(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	for _, name := range []string{"through the gateway", "by another client of the cluster"} {
 		t.Run(name, func(t *testing.T) {

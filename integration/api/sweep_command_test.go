@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -52,8 +53,9 @@ func TestLedgerService(t *testing.T) {
 }
 
 func TestSweepCommand(t *testing.T) {
-	if testing.Short() || runtime.GOOS == "windows" {
-		t.Skip("it takes seconds, and kills a process group")
+	tier.Need(t, tier.EndToEnd)
+	if runtime.GOOS == "windows" {
+		t.Skip("it kills a process group")
 	}
 	const cell = "offset_commit/before/kill/first"
 	service := fencepost.Program{

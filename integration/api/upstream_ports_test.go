@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/gateway/upstream"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -49,9 +50,7 @@ func TestUpstreamPorts(t *testing.T) {
 
 // TestUpstreamPortTaken lets another program have the port of a broker that joins later.
 func TestUpstreamPortTaken(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	retried, started := make(chan struct{}, 100), make(chan struct{})
 	core, logged := observer.New(zap.DebugLevel)
 	log := zap.New(core, zap.Hooks(func(e zapcore.Entry) error {

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -29,8 +30,8 @@ func TestUpstreamLargeLog(t *testing.T) {
 		{"a connection stalls near the end", false, (records + 20) * size, (records - 2) * size},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			if tt.stallAt > 0 && testing.Short() {
-				t.Skip("waits for a timeout")
+			if tt.stallAt > 0 { // waits for a timeout
+				tier.Need(t, tier.EndToEnd)
 			}
 			t.Parallel()
 			var read atomic.Int64

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // A client is a Kafka client with the program that uses it.
@@ -77,11 +78,12 @@ func cache(t testing.TB, name string) string {
 	return path
 }
 
-// require skips the test if the client is not installed, or is left to the full tests.
+// require skips the test unless the client's tier runs, and fails it if the client is not installed.
 func (c *client) require(t *testing.T) {
 	t.Helper()
+	tier.Need(t, tier.EndToEnd)
 	if c.isSlow && !*update {
-		kafkatest.SkipUnlessFull(t)
+		tier.Need(t, tier.Full)
 	}
 	_, err := os.Stat(cache(t, c.installed))
 	installed := c.installed == "" || err == nil
@@ -89,10 +91,10 @@ func (c *client) require(t *testing.T) {
 		_, err := exec.LookPath(c.path)
 		installed = installed && err == nil
 	}
-	if c.compiles && !installed && os.Getenv("FENCEPOST_ALL_CLIENTS") == "" {
-		t.Skip(c.name + " is not installed: .ci/full clients installs and runs it")
+	if c.compiles && !installed {
+		tier.Need(t, tier.Full)
 	}
-	Require(t, c.name, installed, "integration/install")
+	tier.Require(t, c.name, installed, "integration/install")
 	if err := kafkatest.DependOn("."); err != nil { // the programs of the clients
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -110,8 +111,8 @@ func (c *comparison) compareFile(t *testing.T, file string, scripts []script) {
 	}
 	for _, sc := range scripts {
 		t.Run(sc.name, func(t *testing.T) {
-			if testing.Short() && (file == "groups_rebalance" || file == "consumer_groups") {
-				t.Skip("waits for timeouts of groups")
+			if file == "groups_rebalance" || file == "consumer_groups" { // waits for timeouts of groups
+				tier.Need(t, tier.EndToEnd)
 			}
 			if !sc.alone { // parallel scripts start after all others of the file
 				t.Parallel()

@@ -30,7 +30,7 @@ func TestGateway(t *testing.T) {
 			for _, sc := range r.scripts {
 				t.Run(sc.name, func(t *testing.T) {
 					if why := gatewayDifferences[sc.name]; why != "" {
-						t.Skip(why)
+						t.Skip("a gateway differs here:", why)
 					}
 					if !sc.alone {
 						t.Parallel()

@@ -14,6 +14,8 @@
 //	FENCEPOST_KAFKA=... go test ./integration/kafka -record  updates the recording
 //	go test ./integration/kafka -update                      writes docs/differences.md
 //
+// The scripts that wait for timeouts of groups also need FENCEPOST_TESTS=e2e.
+//
 // With a live Kafka TestRandom also compares random sequences of requests.
 //
 // Differences that are intended are listed in differences_test.go. Any other difference fails.

@@ -3,12 +3,11 @@ package kafka
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 )
@@ -35,8 +34,10 @@ func TestRandom(t *testing.T) {
 	}
 	a := &randomComparison{kafka: newScriptState(address), ours: newScriptState(startFencepost(t, "accept")), codes: map[string]int{}}
 	defer a.end()
-	t.Logf("rapid.seed=%d", chooseSeed(t, *operations/fewOperations+spareChecks))
-	rapid.Check(t, func(rt *rapid.T) {
+	if err := flag.Set("rapid.checks", fmt.Sprint(*operations/fewOperations+spareChecks)); err != nil {
+		t.Fatal(err)
+	}
+	tier.Check(t, func(rt *rapid.T) {
 		at := a.next(rt)
 		ops := generateOperations(rt, at)
 		rt.Logf("%s", strings.Join(operationNames(ops), "\n"))
@@ -48,21 +49,6 @@ func TestRandom(t *testing.T) {
 		t.Errorf("%d operations compared, want %d", a.played, *operations)
 	}
 	t.Logf("%d operations compared with Apache Kafka %s, in %d topics of %d partitions: %v", a.played, version, a.topics, partitionsPerTopic, a.codes)
-}
-
-// chooseSeed sets the seed and the number of checks. rapid prints the seed only after a
-// failure.
-func chooseSeed(t *testing.T, checks int) uint64 {
-	seed := rand.Uint64()
-	if given := flag.Lookup("rapid.seed").Value.String(); given != "0" {
-		seed, _ = strconv.ParseUint(given, 10, 64)
-	}
-	for name, value := range map[string]string{"rapid.seed": fmt.Sprint(seed), "rapid.checks": fmt.Sprint(checks)} {
-		if err := flag.Set(name, value); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return seed
 }
 
 func operationNames(ops []operation) (all []string) {

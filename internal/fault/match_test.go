@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -169,7 +170,7 @@ func matchSlowly(glob, name []rune) bool {
 }
 
 func TestMatchGlob(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		glob := rapid.StringMatching(`[aä€*?]{0,7}`).Draw(t, "glob")
 		name := rapid.StringMatching(`[aä€]{0,8}`).Draw(t, "name")
 		if got, want := matchGlob(glob, name), matchSlowly([]rune(glob), []rune(name)); got != want {

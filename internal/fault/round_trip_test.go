@@ -9,6 +9,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -132,7 +133,7 @@ func drawSchedule(t *rapid.T, r *Rule) {
 }
 
 func TestRuleRoundTrip(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		rule := anyRule().Draw(t, "rule")
 		text := rule.String()
 		got, err := Parse(text)

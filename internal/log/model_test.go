@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"pgregory.net/rapid"
 )
 
@@ -246,7 +247,7 @@ func (p *pair) check(t *rapid.T) {
 }
 
 func TestLogModel(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		p := &pair{log: Log{sizes: segmentSizes{
 			min:        rapid.SampledFrom([]int{64, 256, 1024}).Draw(t, "smallest"),
 			doubling:   1024,

@@ -5,12 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"pgregory.net/rapid"
 )
 
 // TestRewrite appends, trims, truncates and replaces batches, and compares the log with a list.
 func TestRewrite(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		l := &Log{sizes: threePerSegment}
 		l.SetRecycling(rapid.Bool().Draw(t, "recycling"))
 		var want [][]byte

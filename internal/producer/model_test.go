@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // A model is a simple sequence check. It stores all accepted batches and computes epoch, window
@@ -207,7 +208,7 @@ func regroup(first producer.Batch, skip int64, last producer.Batch) producer.Bat
 func TestTableModel(t *testing.T) {
 	for _, policy := range []producer.Policy{producer.Reject, producer.Accept} {
 		t.Run(policy.String(), func(t *testing.T) {
-			rapid.Check(t, func(t *rapid.T) {
+			tier.Check(t, func(t *rapid.T) {
 				m := &model{accept: policy == producer.Accept}
 				p := producer.New(policy)
 				for range rapid.IntRange(1, 60).Draw(t, "batches") {

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // Producer ids.
@@ -411,7 +412,7 @@ func TestAllBreak(t *testing.T) {
 
 // Batches that the caller should have rejected must not cause a panic.
 func TestInvalidBatch(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		p := producer.New(producer.Policy(rapid.Uint8Max(2).Draw(t, "policy")))
 		for range rapid.IntRange(1, 12).Draw(t, "batches") {
 			batch := producer.Batch{

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/fencepostmq/fencepost/internal/producer"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 const (
@@ -94,7 +95,7 @@ func TestInRange(t *testing.T) {
 
 // TestSequenceArithmetic compares with the same arithmetic in uint64.
 func TestSequenceArithmetic(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		sequence := rapid.OneOf(rapid.Int32Range(0, highest), rapid.Int32Range(highest-9, highest))
 		first := sequence.Draw(t, "first")
 		records := rapid.OneOf(rapid.Int32Range(1, 9), rapid.Int32Range(1, highest)).Draw(t, "records")

@@ -12,6 +12,7 @@ import (
 	"unicode/utf16"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"pgregory.net/rapid"
 )
 
@@ -141,7 +142,7 @@ func TestRead(t *testing.T) {
 	if f, err := read(`{"value":1}`); err != nil || !strings.HasPrefix(f.Note, path+": ") {
 		t.Errorf("got %+v, %v", f, err)
 	}
-	if testing.Short() {
+	if !tier.Runs(tier.EndToEnd) {
 		return
 	}
 	const many = 1_000_000
@@ -192,7 +193,7 @@ func TestParseBody(t *testing.T) {
 
 func TestPrintedRecordsAreReadBack(t *testing.T) {
 	bytes := rapid.OneOf(rapid.Just([]byte(nil)), rapid.SliceOf(rapid.Byte()), rapid.Map(rapid.String(), func(s string) []byte { return []byte(s) }))
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		want := readback.Record{
 			Partition: rapid.Int32Min(0).Draw(t, "partition"), Timestamp: time.UnixMilli(rapid.Int64Range(0, 1<<42).Draw(t, "time")).UTC(),
 			Key: bytes.Draw(t, "key"), Value: bytes.Draw(t, "value"),

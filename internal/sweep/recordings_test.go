@@ -20,6 +20,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -184,8 +185,11 @@ func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording
 		}
 		all = append(all, r)
 	}
+	if process.ErrCannotSupervise != nil {
+		t.Skip(process.ErrCannotSupervise)
+	}
 	if program, err = spec.New(s.program("service"), pace.Timers{}, 0, func(string) {}); err != nil {
-		t.Skip(err) // the system cannot run services
+		t.Fatal(err)
 	}
 	return program, all
 }

@@ -15,7 +15,7 @@ import (
 
 // screenshots is for looking at the page:
 //
-//	go test ./internal/web -run TestPage -screenshots DIR
+//	FENCEPOST_TESTS=e2e go test ./internal/web -run TestPage -screenshots DIR
 var screenshots = flag.String("screenshots", "", "save screenshots of the page in this `directory`")
 
 // TestPage tests the page in one browser. Each subtest has its own broker.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -72,7 +73,7 @@ func drawTag(t *rapid.T, to *kmsg.Tags) {
 // One decoder decodes several requests, some of them malformed, so that the test finds data
 // of an earlier request.
 func TestDecodeProduce(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		var d decoder
 		for range rapid.IntRange(1, 5).Draw(t, "requests") {
 			req := drawProduce(t)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/wire/sasl"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/zap"
@@ -102,7 +103,7 @@ func FuzzDecode(f *testing.F) {
 				f.Add(api.Key, v, req.AppendTo(nil))
 			}
 		}
-		if testing.Short() {
+		if !tier.Runs(tier.EndToEnd) {
 			continue // these seeds take seconds
 		}
 		for _, frame := range falseCountFrames(api.Key, api.Max, 4<<10) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -81,9 +82,7 @@ func TestMemoryOfFalseTopicCount(t *testing.T) {
 const maxPerByte = 128
 
 func TestMemoryOfDecoding(t *testing.T) {
-	if testing.Short() {
-		t.Skip("computes for seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	const size = 16 << 10
 	for _, api := range APIs() {
 		for _, v := range []int16{api.Min, flexibleFrom[api.Key] - 1, api.Max} {

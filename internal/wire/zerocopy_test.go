@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
@@ -81,7 +82,7 @@ func TestAttachRecords(t *testing.T) {
 	})
 	api, _ := Lookup(int16(kmsg.Fetch))
 	conns := map[string]net.Conn{"pipe": s.connect(), "TCP": s.connectTCP()}
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		c := conns[rapid.SampledFrom([]string{"pipe", "TCP"}).Draw(t, "connection")]
 		version := rapid.Int16Range(api.Min, api.Max).Draw(t, "version")
 		var want, requests []byte

@@ -65,9 +65,6 @@ func TestRequestTimeout(t *testing.T) {
 
 // TestEveryFault skips the faults that kgo reports as an error, and those that need a timeout.
 func TestEveryFault(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the sweep takes seconds")
-	}
 	fencepost.Sweep(t, func(t *testing.T, b *fencepost.Broker) {
 		if err := run(t.Context(), b.Addr(), 3, retryQuickly...); err != nil {
 			t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"pgregory.net/rapid"
 )
 
@@ -44,7 +45,7 @@ func drawLog(t *rapid.T) (log batches, open map[int64]bool) {
 
 // Each record is with one member at a time, and is delivered until it is accepted.
 func TestDeliveries(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	tier.Check(t, func(r *rapid.T) {
 		s, key, holders := New(), Key{}, map[int64]Member{}
 		log, open := drawLog(r)
 		s.Add("g", key)

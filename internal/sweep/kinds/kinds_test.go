@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 )
@@ -95,7 +96,7 @@ func TestChoose(t *testing.T) {
 
 // TestChooseCoversAll has a chosen unit for each path and each value, and the same choice each time.
 func TestChooseCoversAll(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		word := func(prefix string) string {
 			return prefix + rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, prefix)
 		}

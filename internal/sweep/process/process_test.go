@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // startScript starts a script whose processes keep a named pipe open as descriptor 3. It returns when the script has written a
@@ -112,9 +114,7 @@ func TestTerminate(t *testing.T) {
 		}
 	})
 	t.Run("reaches the child of a shell that does not pass it on, and the shell once", func(t *testing.T) {
-		if testing.Short() {
-			t.Skip("waits for seconds")
-		}
+		tier.Need(t, tier.EndToEnd)
 		g, out, _ := startScript(t, `trap "echo main" TERM; `+worker+` & until wait; do :; done`)
 		if ended := g.Terminate(t.Context()); !ended || out.String() != "main\nworker\n" {
 			t.Errorf("ended is %v, and the output %q", ended, out.String())

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // helpers are what this test binary does if the variable HELPER names one of them.
@@ -56,8 +58,8 @@ func TestNothingOutlivesThisProcess(t *testing.T) {
 		"a daemon whose group has ended":      {script: "setsid -f" + child, command: "forget", tag: "TEST_RUN=" + rand.Text(), linux: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if testing.Short() && c.linux {
-				t.Skip("starts many processes")
+			if c.linux { // starts many processes
+				tier.Need(t, tier.EndToEnd)
 			} else if c.linux {
 				needLinux(t)
 			}

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/go-sql-driver/mysql"
 )
 
@@ -34,12 +35,11 @@ type MySQL struct {
 // StartMySQL starts the MySQL that MySQLVariable names, or else MariaDB.
 func StartMySQL(t testing.TB) *MySQL {
 	t.Helper()
+	tier.Need(t, tier.EndToEnd)
 	server := os.Getenv(MySQLVariable)
 	m := &MySQL{IsMariaDB: server == ""}
 	if m.IsMariaDB {
 		server = Find(t, "mariadbd", "mariadb-server-core mariadb-client")
-	} else if testing.Short() {
-		t.Skip("starts mysqld")
 	}
 	dir := must(os.MkdirTemp("", "mysql"))(t) // t.TempDir is too long for the path of a socket
 	t.Cleanup(func() { os.RemoveAll(dir) })

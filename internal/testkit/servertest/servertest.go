@@ -1,5 +1,5 @@
-// Package servertest starts a real PostgreSQL, MySQL, MariaDB or Redis on loopback, and stops it when the test ends. If the
-// server is not installed, the test is skipped, or fails with CI=true.
+// Package servertest starts a real PostgreSQL, MySQL, MariaDB or Redis on loopback, and stops it when the test ends. Such a test
+// is in the end-to-end tier.
 package servertest
 
 import (
@@ -25,6 +25,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ports"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
@@ -39,9 +40,7 @@ const (
 // Find returns the path of a program, which may be in a directory of Debian's PostgreSQL.
 func Find(t testing.TB, program, debianPackage string) string {
 	t.Helper()
-	if testing.Short() {
-		t.Skipf("starts %s", program)
-	}
+	tier.Need(t, tier.EndToEnd)
 	if paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + program); len(paths) > 0 {
 		return paths[len(paths)-1]
 	}
@@ -49,11 +48,7 @@ func Find(t testing.TB, program, debianPackage string) string {
 	if err != nil {
 		path, err = exec.LookPath("/usr/sbin/" + program) // is only in the PATH of root
 	}
-	if err != nil && os.Getenv("CI") == "true" {
-		t.Fatalf("%s is not installed: apt-get install %s", program, debianPackage)
-	} else if err != nil {
-		t.Skipf("%s is not installed: apt-get install %s", program, debianPackage)
-	}
+	tier.Require(t, program, err == nil, "apt-get install "+debianPackage)
 	return path
 }
 
@@ -212,10 +207,12 @@ func (p *Postgres) Pooler(t testing.TB, database string) string {
 	return pooled
 }
 
+const listCopies = "SELECT datname FROM pg_database WHERE datname LIKE 'fencepost%'"
+
 // Copies returns the names of the databases that sweeps have created.
 func (p *Postgres) Copies(t testing.TB) []string {
 	t.Helper()
-	return MustQuery(t, p.URL(Admin, "postgres"), "SELECT datname FROM pg_database WHERE datname LIKE 'fencepost%'")
+	return MustQuery(t, p.URL(Admin, "postgres"), listCopies)
 }
 
 // Query runs statements on a new connection, and returns the first column of the rows of the last one.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // advice has the beginning of each advice that a report may give, and whether following it corrects a mistake of the design. Any other is wrong.
@@ -122,7 +123,7 @@ func TestStories(t *testing.T) {
 
 // TestAdvice has services for which a simpler rule would name another mistake.
 func TestAdvice(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for _, c := range []struct {
 		name, cell string
 		design     design

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // fullAppRun is the number of applications of docs/reliability.md.
@@ -78,7 +79,7 @@ func (d *appDesign) mistakeIn(f *sweep.Finding) mistake {
 }
 
 func TestApplications(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	countMistakes(t, 6, fullAppRun, appCeilings, func(t *testing.T, seed uint64) (*swept, score) {
 		s := sweepApp(t, appDesignOf(seed))
 		return s, s.score()

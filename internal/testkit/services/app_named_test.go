@@ -9,11 +9,11 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestApplicationRules has an application for each rule that the simulation has shown to be needed, in the cell that needs it.
 func TestApplicationRules(t *testing.T) {
-	skipIfShort(t)
 	const s = time.Second
 	for _, c := range []struct {
 		name, cell string
@@ -128,7 +128,7 @@ func TestApplicationRules(t *testing.T) {
 }
 
 func TestApplicationWithResponse(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	file := filepath.Join(t.TempDir(), "rejected.http")
 	if err := os.WriteFile(file, []byte("HTTP/1.1 429 Too Many Requests\n\n{}"), 0o600); err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestApplicationWithResponse(t *testing.T) {
 
 // TestApplicationWithBackground has whole sweeps of applications that also take orders of their own.
 func TestApplicationWithBackground(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, c := range map[string]struct {
 		design   appDesign
 		isBroken bool

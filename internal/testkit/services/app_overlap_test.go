@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // An appStock is how an order lowers the stock after it has read it. Without it, the order's transaction does both.
@@ -72,7 +73,7 @@ func (w *appWorld) auditOverlaps(l *ledger) {
 
 // TestTwoRequestsAtOnce plays each design in several styles, and with the choices that must not matter.
 func TestTwoRequestsAtOnce(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, c := range map[string]struct {
 		design appDesign
 		fault  string

@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestErrorsInsideStatus200 has applications that report a failure in the body.
 func TestErrorsInsideStatus200(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	const cut, fatal = "STORE/before/cut/POST-orders.1", "produce/before/fatal"
 	for _, c := range []struct {
 		name, cell string
@@ -41,7 +42,7 @@ func TestErrorsInsideStatus200(t *testing.T) {
 
 // TestLoginNeedsNoEffect has a login that stores its session in memory.
 func TestLoginNeedsNoEffect(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	d := &appDesign{Flow: onlySends, Login: loginInMemory, Orders: 2}
 	o := d.options(t, "produce/after/disconnect")
 	o.Forbid = []string{"no-effect"}

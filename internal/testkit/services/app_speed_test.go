@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // A diary has the virtual times of a sweep.
@@ -52,7 +53,7 @@ func sweepWithDiary(t *testing.T, design appDesign, change func(*sweep.Options))
 }
 
 func TestRunsWithoutFaultsOverlap(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	list := func(d appDesign, parallel int) (runs int, took time.Duration) {
 		s, diary := sweepWithDiary(t, d, func(o *sweep.Options) { o.Parallel, o.Only = parallel, []string{"fatal"} })
@@ -76,7 +77,7 @@ func TestRunsWithoutFaultsOverlap(t *testing.T) {
 }
 
 func TestFirstBugFirst(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, c := range map[string]struct {
 		design appDesign
 		first  string
@@ -96,7 +97,7 @@ func TestFirstBugFirst(t *testing.T) {
 }
 
 func TestCrowdedMachine(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
 	const start = 2 * time.Second
 	for _, isCrowded := range []bool{false, true} {

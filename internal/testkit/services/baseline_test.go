@@ -9,11 +9,12 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestBaseline compares sweeps with that of a service that skips failed writes.
 func TestBaseline(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	skips := design{OnFailure: skipsFailure, Key: true}
 	cells := []string{"STORE/before/*/1", "backlog"}
 	save := func(t *testing.T, r *swept) string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // styles has the model's own names, which the sweep knows, and nonsense with amounts of ten digits.
@@ -19,7 +20,7 @@ func (s style) with(other style) style {
 
 // TestExcusesOfServices gives each service the same result in both languages.
 func TestExcusesOfServices(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	const cut = "STORE/before/cut/1"
 	for _, c := range []struct {
 		name, cell string
@@ -62,7 +63,7 @@ func TestExcusesOfServices(t *testing.T) {
 
 // TestExcusesOfApplications does the same for applications.
 func TestExcusesOfApplications(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	const before, after = "worker:STORE/before/cut", "worker:STORE/after/cut"
 	audit := style{Audit: true, Metrics: countsFailure}
 	for _, c := range []struct {
@@ -107,7 +108,7 @@ func withOutbox(d appDesign) *appDesign {
 
 // TestStatusWithoutFlag has an application that gives an order up, and a user who has not named the status.
 func TestStatusWithoutFlag(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for _, c := range []struct {
 		language string
 		books    appBooks

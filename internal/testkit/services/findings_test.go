@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 func wantMistakes(t *testing.T, r *swept, want ...cause.Mistake) {
@@ -25,7 +26,7 @@ func wantMistakes(t *testing.T, r *swept, want ...cause.Mistake) {
 }
 
 func TestOneFindingForEachMistake(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, c := range map[string]struct {
 		design design
 		want   []cause.Mistake
@@ -51,7 +52,7 @@ func TestOneFindingForEachMistake(t *testing.T) {
 }
 
 func TestAdviceNamesNoGivenFlag(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	r := sweepDesign(t, plain(design{Sink: toTable, Key: true, Commits: beforeWork}), func(o *sweep.Options) {
 		o.Only, o.Wait, o.Promises = []string{"offset_commit/after/kill"}, 2*time.Second, []string{"ledger=at-least-once"}
 	})
@@ -62,7 +63,7 @@ func TestAdviceNamesNoGivenFlag(t *testing.T) {
 }
 
 func TestDeadLetterWithoutGroup(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	r := sweepDesign(t, plain(design{Key: true, Assigns: true, Commits: never, OnBad: movesBad, SkipsDeadLetter: true}), only("dead-letter"))
 	if !r.Passed() || r.Undecided != 1 {
 		t.Error(r)
@@ -71,7 +72,7 @@ func TestDeadLetterWithoutGroup(t *testing.T) {
 
 // TestProcessToChange has a worker whose lost write is only a wrong amount, and whose repeats show when other processes are killed.
 func TestProcessToChange(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	base := appDesign{Split: true, Flow: viaOutbox, PollEvery: time.Second / 10, Books: booksBalance, Commits: afterRecord, OnFailure: retries, Orders: 3}
 	r := sweepApp(t, &base)
 	if wantMistakes(t, r, cause.RepeatsWork); r.Findings[0].Process != "worker" || !slices.ContainsFunc(r.Findings[0].Cells, func(c string) bool { return strings.HasPrefix(c, "relay:") }) {
@@ -86,7 +87,7 @@ func TestProcessToChange(t *testing.T) {
 }
 
 func TestChangesOfFindings(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, c := range map[string]struct {
 		before, after design
 		only          []string

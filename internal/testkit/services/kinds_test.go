@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // withHandlers gives a design three handlers. The second gets the orders 6 and 11, and the third the order 9.
@@ -35,7 +36,7 @@ func (s *swept) names() (all []string) {
 }
 
 func TestRareHandler(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	batches, relayed := table, design{Sink: toOutbox, Key: true, RelayEvery: time.Second}
 	batches.Works, batches.BatchSize = fullBatches, 4
 	for name, c := range map[string]struct {
@@ -99,7 +100,7 @@ func TestKindWithoutWork(t *testing.T) {
 }
 
 func TestShardsOfKinds(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	d := withHandlers(design{Sink: toTable, Key: true, Works: inPool, Partitions: 3}, byHeader, true, 0, "")
 	list := func(s sweep.Shard) []string {
 		return sweepDesign(t, d, func(o *sweep.Options) { o.List, o.Shard = true, s }).names()
@@ -111,7 +112,7 @@ func TestShardsOfKinds(t *testing.T) {
 }
 
 func TestAllowCoversKinds(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for pattern, passes := range map[string]bool{"STORE/before/cut/1": true, "kill": true, "@orders-6": true, "STORE/before/cut/1@1": false, "@orders-9": false} {
 		r := sweepDesign(t, withHandlers(table, byField, false, 1, skips), func(o *sweep.Options) {
 			allowance, err := sweep.ParseAllowance(&o.Program, pattern)
@@ -135,7 +136,7 @@ func saved(t *testing.T, r *swept) string {
 }
 
 func TestFindingForEachHandler(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	const pattern = "STORE/before/cut"
 	skipping := table
 	skipping.OnFailure = skipsFailure
@@ -156,7 +157,7 @@ func TestFindingForEachHandler(t *testing.T) {
 
 // TestBaselineGetsItsCells has a bug that only a kill after the second delivery shows. Once it is corrected, that kill has to run all the same.
 func TestBaselineGetsItsCells(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	const kill = "offset_commit/before/kill"
 	file := design{Sink: toFile, Key: true}
 	earlier := saved(t, sweepDesign(t, withHandlers(file, "", false, 2, repeats), only(kill)))
@@ -185,7 +186,7 @@ func TestGridOfKinds(t *testing.T) {
 
 // TestKindThatIsMoved has a balance whose amounts do not all show in the input.
 func TestKindThatIsMoved(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	if r := sweepDesign(t, retryDesignOf(3000014), only("503")); !r.Passed() || len(r.Cells) != 2 || r.Cells[1].Outcome != cell.Moved {
 		t.Error(r)
 	}
@@ -193,7 +194,7 @@ func TestKindThatIsMoved(t *testing.T) {
 
 // TestKindThatWaitsForABatch has a record that is written only if it is fed alone.
 func TestKindThatWaitsForABatch(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	if r := sweepDesign(t, designOf(2000982), only("STORE/after/cut")); !r.Passed() || !strings.Contains(r.headline(t), "that no output names got no cell") {
 		t.Error(r)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -49,7 +50,7 @@ func TestStyles(t *testing.T) {
 
 // TestLedgers has the same ledger with the model's own names and with nonsense, whatever the sweep makes of the run.
 func TestLedgers(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	second := []string{"o-02"}
 	for _, s := range []style{{}, {Names: 1, Nonsense: true, Least: 2e9, Audit: true, Metrics: namesFailure, Attempts: true}} {
 		service := func(d design, cell string) *swept {

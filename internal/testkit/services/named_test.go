@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // plain completes a design with the simplest choices.
@@ -29,7 +30,6 @@ func only(patterns ...string) func(*sweep.Options) {
 
 // TestRules has a service for each rule of the manual, in the cell that needs the rule.
 func TestRules(t *testing.T) {
-	skipIfShort(t)
 	const s = time.Second
 	for _, c := range []struct {
 		name, cell string
@@ -125,7 +125,7 @@ func TestExcusedFromKills(t *testing.T) {
 
 // TestInputOrder has a join whose runs without faults agree, because each wave has the customers of its orders.
 func TestInputOrder(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	t.Run("a cell feeds an order before its customer", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Joins: true, Key: true, LateCustomer: true, Partitions: 2}), only("handover"))
 		if !r.Passed() || r.InOrder || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.String(), "passes if each input file is whole before the next") {
@@ -145,7 +145,7 @@ func TestInputOrder(t *testing.T) {
 
 // TestSlowSweeps holds the virtual time of two sweeps that end late.
 func TestSlowSweeps(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, c := range map[string]struct {
 		design  design
 		want    cell.Outcome
@@ -183,7 +183,7 @@ func TestStalledSweep(t *testing.T) {
 
 // TestFewRecords has a bug that only a full buffer shows.
 func TestFewRecords(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for records, isFound := range map[int]bool{12: false, 50: true} {
 		d := design{Works: timedBatches, BatchSize: 100, FlushAfter: 2 * time.Second, DropsOverflow: true, Key: true, Partitions: 2, Records: records}
 		r := sweepDesign(t, plain(d), only("handover"))

@@ -9,13 +9,14 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 func quick(o *sweep.Options) { o.Quick = true }
 
 // TestQuick counts the wrong programs that a whole sweep finds and --quick does not. A tenth may escape it.
 func TestQuick(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, sweepSeed := range map[string]func(*testing.T, uint64, func(*sweep.Options)) *swept{
 		"services": func(t *testing.T, seed uint64, change func(*sweep.Options)) *swept {
 			return sweepDesign(t, designOf(seed), change)

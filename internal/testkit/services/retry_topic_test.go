@@ -139,7 +139,6 @@ func TestRetryTopics(t *testing.T) {
 }
 
 func TestRetryTopicRules(t *testing.T) {
-	skipIfShort(t)
 	const s, passed = time.Second, `committed in "orders.retry" before its retry was done`
 	for _, c := range []struct {
 		name   string

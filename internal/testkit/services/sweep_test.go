@@ -147,9 +147,3 @@ func (s *swept) String() string {
 	}
 	return text.String()
 }
-
-func skipIfShort(t *testing.T) {
-	if t.Helper(); testing.Short() {
-		t.Skip("runs many sweeps")
-	}
-}

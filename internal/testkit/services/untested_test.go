@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // headline returns the first line of the report.
@@ -49,7 +50,7 @@ func wantUntested(t *testing.T, r *swept, want string) {
 }
 
 func TestUntestedPartsOfApplication(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	worker := appDesign{Split: true, Flow: onlySends, Books: booksRows, Idempotent: true, Commits: afterRecord, OnFailure: retries, Orders: 2}
 	t.Run("a process whose cells --only leaves out", func(t *testing.T) {
 		r := sweepApp(t, &worker, "api:produce/after/kill")
@@ -93,7 +94,7 @@ func TestUntestedPartsOfApplication(t *testing.T) {
 }
 
 func TestUntestedTopicOfService(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	d := plain(design{Sink: toTable, Key: true})
 	wantUntested(t, sweepDesign(t, d, func(o *sweep.Options) {
 		o.Only = []string{"offset_commit/after/kill"}
@@ -103,7 +104,7 @@ func TestUntestedTopicOfService(t *testing.T) {
 
 // TestSlowFirstSend has an application that needs longer for its first record than the first run waits for an idle application.
 func TestSlowFirstSend(t *testing.T) {
-	skipIfShort(t)
+	tier.Need(t, tier.EndToEnd)
 	for name, d := range map[string]*appDesign{
 		"a row waits while other routes follow": {PollEvery: 200 * time.Millisecond, Orders: 2, Pays: true},
 		"the relay marks its rows":              {PollEvery: 200 * time.Millisecond, Orders: 3, Marks: true},

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"go.uber.org/goleak"
 )
 
@@ -50,7 +51,7 @@ func Count(usual int) int {
 		return *histories
 	case kafkatest.RaceEnabled():
 		return usual / 10
-	case testing.Short():
+	case !tier.Runs(tier.EndToEnd):
 		return usual / 6
 	}
 	return usual
@@ -83,7 +84,7 @@ func Each(t *testing.T, histories int, play func(t *testing.T, seed uint64) (mor
 // Command returns the command that repeats the history of a seed.
 func Command(t *testing.T, seed uint64) string {
 	test, _, _ := strings.Cut(t.Name(), "/")
-	return fmt.Sprintf("go test ./internal/testkit/%s -run '^%s$' -seed=%d", strings.TrimSuffix(filepath.Base(os.Args[0]), ".test"), test, seed)
+	return fmt.Sprintf("FENCEPOST_TESTS=e2e go test ./internal/testkit/%s -run '^%s$' -seed=%d", strings.TrimSuffix(filepath.Base(os.Args[0]), ".test"), test, seed)
 }
 
 // OneOf returns a random element.

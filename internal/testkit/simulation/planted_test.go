@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -41,9 +42,7 @@ const maxHistories = 300
 
 // TestPlantedBugs plants bugs that the checks must find so often that TestVerdicts would fail.
 func TestPlantedBugs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("plays hundreds of histories")
-	}
+	tier.Need(t, tier.EndToEnd)
 	var produced atomic.Int64
 	for _, b := range append(clusterBugs(), []*bug{
 		{name: "a lost response is a success", reply: func(_ *wire.Request, r *wire.Reply) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/scenario"
-	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 const repositoryRoot = "../../.."
@@ -30,11 +30,9 @@ func testTree(t *testing.T, dir string) *tree {
 
 func needTool(t *testing.T, name string) {
 	t.Helper()
-	if _, err := exec.LookPath(name); err != nil && os.Getenv("CI") == "true" {
-		t.Fatal(err)
-	} else if err != nil {
-		t.Skip(err)
-	}
+	tier.Need(t, tier.EndToEnd)
+	_, err := exec.LookPath(name)
+	tier.Require(t, name, err == nil, ".ci/run install")
 }
 
 func TestReleasedScenariosOpen(t *testing.T) {
@@ -128,7 +126,7 @@ func TestRemovalFails(t *testing.T) {
 }
 
 func TestAdditionPasses(t *testing.T) {
-	kafkatest.SkipUnlessFull(t) // it compiles the command once more
+	tier.Need(t, tier.Full) // it compiles the command once more
 	forEachKind(t, additions, func(t *testing.T, source *tree, k kind, lines []string) {
 		var current []string
 		remember := kind{k.name, func(source *tree) (_ []string, err error) {
@@ -149,9 +147,7 @@ func TestAdditionPasses(t *testing.T) {
 
 // forEachKind runs a test for each kind, with a tree that has the edits, and with the lines of the edits of that kind.
 func forEachKind(t *testing.T, edits []edit, test func(t *testing.T, source *tree, k kind, lines []string)) {
-	if testing.Short() {
-		t.Skip("builds the command")
-	}
+	tier.Need(t, tier.EndToEnd)
 	// The go command reads the real directory with an overlay, because its cache has nothing for a copy.
 	compiled, copied := testTree(t, repositoryRoot), testTree(t, t.TempDir())
 	for _, pattern := range []string{openAPIFile, schemaFile, javaFiles, pythonFiles, "packages/node/*.*"} {

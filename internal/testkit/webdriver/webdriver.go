@@ -6,11 +6,12 @@ import (
 	"bytes"
 	"encoding/json"
 	"net/http"
-	"os"
 	"os/exec"
 	"regexp"
 	"testing"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // A Browser is a headless Chromium that a test controls with the WebDriver protocol.
@@ -23,21 +24,14 @@ type Browser struct {
 // Timeout is how long a script may run.
 const Timeout = time.Minute
 
-// Open starts Chromium. If it is not installed, the test is skipped, or fails in CI.
+// Open starts Chromium. The test is in the end-to-end tier.
 func Open(t testing.TB) *Browser {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("a browser takes seconds")
-	}
+	tier.Need(t, tier.EndToEnd)
 	var found [2]string
 	for i, name := range []string{"chromedriver", "chromium"} {
 		path, err := exec.LookPath(name)
-		if err != nil {
-			if os.Getenv("CI") == "true" {
-				t.Fatal(err)
-			}
-			t.Skipf("%v; install it with: apt-get install -y chromium chromium-driver", err)
-		}
+		tier.Require(t, name, err == nil, ".ci/browser")
 		found[i] = path
 	}
 	b := &Browser{t: t, client: &http.Client{Timeout: 2 * Timeout}}

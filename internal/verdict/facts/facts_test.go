@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
@@ -45,7 +46,7 @@ func TestSpans(t *testing.T) {
 	span := rapid.Custom(func(t *rapid.T) Span {
 		return Span{rapid.Int64Range(0, 30).Draw(t, "from"), rapid.Int64Range(0, 30).Draw(t, "to")}
 	})
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		var all Spans
 		set := map[int64]bool{}
 		for _, s := range rapid.SliceOf(span).Draw(t, "spans") {

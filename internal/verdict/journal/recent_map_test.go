@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"pgregory.net/rapid"
 )
 
@@ -15,7 +16,7 @@ func TestRecentMap(t *testing.T) {
 			keys = append(keys, key)
 		}
 	}
-	rapid.Check(t, func(t *rapid.T) {
+	tier.Check(t, func(t *rapid.T) {
 		var m recentMap[uint64]
 		var recent []uint64
 		limit := rapid.IntRange(1, 8).Draw(t, "limit")

@@ -1,0 +1,86 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// TestDependencyBaseline takes a service with two independent bugs from red to green. In the full tier it runs all cells, and ten sweeps
+// against its own report.
+func TestDependencyBaseline(t *testing.T) {
+	t.Parallel()
+	testDependencyBaseline(t, postgres.Get(t))
+}
+
+func testDependencyBaseline(t *testing.T, server sqlServer) {
+	saved, same := filepath.Join(t.TempDir(), "known.json"), repeats(server, 10)
+	var cells []string
+	if !tier.Runs(tier.Full) {
+		cells, same = []string{"--only", "DATABASE_URL/before/cut/*", "--only", "DATABASE_URL/before/pause/*", "--only", "garbage"}, 0
+	}
+	sweep := func(t *testing.T, bugs string, flags ...string) sweeps.Result {
+		return sweepCommand(t, nil, slices.Concat(dependencyFlags(t, server, "sql-shop"), cells, flags), service(t, "sql-shop", bugs))
+	}
+	wantChanges := func(t *testing.T, bugs string, want ...string) {
+		r := sweep(t, bugs, "--baseline", saved)
+		var got []string
+		for _, c := range r.Changes.Bugs {
+			got = append(got, string(c.Status)+": "+string(c.Outcome)+" in "+c.Sink+" after "+string(c.Class))
+		}
+		if slices.Sort(got); !slices.Equal(got, want) || r.Passed() == strings.HasPrefix(want[0], "new") || r.Changes.InputChanged {
+			t.Errorf("passed is %v, with %q; want %q", r.Passed(), got, want)
+		}
+	}
+	const lost, doubled = "lost in ledger after a failed call or write", "duplicated in ledger after a paused instance"
+
+	first := sweep(t, "swallows-errors,checks-first", "--report", saved)
+	if len(first.Findings) != 2 {
+		t.Fatalf("%d findings, want 2: %+v", len(first.Findings), first.Findings)
+	}
+	for i, want := range []string{"<- missing", "2: INSERT INTO ledger (1 row)"} {
+		if got := storyText(first.Findings[i]); !strings.Contains(got, want) {
+			t.Errorf("the story lacks %q:\n%s", want, got)
+		}
+	}
+	for range same {
+		wantChanges(t, "swallows-errors,checks-first", "still there: "+doubled, "still there: "+lost)
+	}
+	t.Run("one bug is corrected", func(t *testing.T) {
+		t.Parallel()
+		wantChanges(t, "swallows-errors", "gone: "+doubled, "still there: "+lost)
+	})
+	t.Run("a third is added", func(t *testing.T) {
+		t.Parallel()
+		wantChanges(t, "swallows-errors,checks-first,skips-the-rest", "new: lost in ledger after bad input", "still there: "+doubled, "still there: "+lost)
+	})
+}
+
+// storyText returns the steps of a finding's record with the fault.
+func storyText(f sweeps.Finding) string {
+	var lines []string
+	for i := 0; f.Story != nil && i < len(f.Story.Rows); i++ {
+		line := f.Story.Rows[i].Faulty
+		if lines = append(lines, line.Text); line.Mark != "" {
+			lines[i] += " <- " + line.Mark
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+func TestBaselineIsNotReplaced(t *testing.T) {
+	t.Parallel()
+	saved := commandtest.WriteFile(t, "known.json", "the report")
+	code, p := commandtest.Run(t, "sweep", "--baseline", saved, "--report", saved, "--", "true")
+	if data, _ := os.ReadFile(saved); code != 2 || !strings.Contains(p.Stderr.String(), "would replace") || string(data) != "the report" {
+		t.Errorf("exit code %d, and the file has %q", code, data)
+	}
+}

@@ -1,0 +1,39 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// TestDependencyCauses has mistakes that a request shows, and for which the steps of a record would suggest other advice.
+func TestDependencyCauses(t *testing.T) {
+	t.Parallel()
+	input := []string{"--input", "orders=" + ordersFile(t)}
+	t.Run("acks=0", func(t *testing.T) {
+		t.Parallel()
+		r := sweepCommand(t, nil, append([]string{"--topic", "invoices", "--only", "produce/before/fatal/first"}, input...), service(t, "no-acks", ""))
+		wantFinding(t, r, cell.Lost, "the producer has acks=0", "set acks=all")
+	})
+	t.Run("a paused instance", func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		t.Parallel()
+		flags := []string{"--effects", "cat {dir}/ledger", "--setup", "touch {dir}/ledger", "--only", "fetch/after/pause"}
+		wantFinding(t, sweepCommand(t, nil, append(flags, input...), service(t, "rewrites", "")), cell.Lost, "was right until the paused instance went on", "let the store reject its writes")
+	})
+}
+
+// TestDependencyDropsTable has a mistake that a statement shows.
+func TestDependencyDropsTable(t *testing.T) {
+	tier.Need(t, tier.Full)
+	t.Parallel()
+	testDependencyDropsTable(t, postgres.Get(t))
+}
+
+func testDependencyDropsTable(t *testing.T, server sqlServer) {
+	flags := append(dependencyFlags(t, server, "recreates"), "--only", "offset_commit/after/kill")
+	wantFinding(t, sweepCommand(t, nil, flags, service(t, "recreates", "")), cell.Lost, `ran "DROP TABLE IF EXISTS parcels" when it started again`, "keep the tables")
+}

@@ -1,0 +1,99 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// TestDriversH2 sweeps an application with H2 in memory as it is, and with the recipe of docs/databases.md. It needs drivers/install.
+func TestDriversH2(t *testing.T) {
+	tier.Need(t, tier.Full)
+	pg := servertest.StartPostgres(t)
+	java := "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Djava.io.tmpdir=" + t.TempDir()
+	wrong := []string{java, "WRONG=true"}
+
+	t.Run("the wrong one passes on H2", func(t *testing.T) {
+		command := []string{"--", "java", "-jar", onlyFile(t, shopJar), "--server.port={port:web}"}
+		r := sweepCommand(t, wrong, []string{"--requests", "../drivers/h2/orders.http"}, command)
+		hasKill := slices.ContainsFunc(r.Cells, func(c sweeps.CellResult) bool { return c.Fault == "kill" && c.Outcome == cell.ExactlyOnce })
+		if !r.Passed() || !hasKill || !pointsToH2(r) {
+			t.Errorf("%d of %d cells break; a kill has passed: %t; not tried: %v", r.Broken, len(r.Cells), hasKill, r.NotTried)
+		}
+	})
+	t.Run("the wrong one breaks with the recipe", func(t *testing.T) {
+		r := sweepH2Recipe(t, pg, wrong, "--only", "SPRING_DATASOURCE_URL/after/kill/POST-orders.1")
+		wantFinding(t, r, cell.WrongValue, `got 202, but balance in table "accounts" is 100000, and 100300 without faults`, "COMMIT")
+	})
+	t.Run("the right one passes with the recipe", func(t *testing.T) {
+		r := sweepH2Recipe(t, pg, []string{java})
+		wantPass(t, r, nil)
+		if pointsToH2(r) {
+			t.Errorf("the report points to the recipe: %v", r.NotTried)
+		}
+	})
+	wantNoCopies(t, pg)
+}
+
+const shopJar = "../../.cache/drivers/h2/target/shop.jar"
+
+var h2Recipe = regexp.MustCompile("(?s)\n## H2\n.*?```sh\n(.*?)```")
+
+// sweepH2Recipe runs the commands of the manual on an empty database. It replaces only the address, and adds flags to the sweep.
+func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ...string) (r sweeps.Result) {
+	t.Helper()
+	const address = "jdbc:postgresql://localhost/shop?user=shop&password=secret"
+	recipe := h2Recipe.FindStringSubmatch(readFile(t, "../../docs/databases.md"))
+	if recipe == nil || !strings.Contains(recipe[1], address) {
+		t.Fatalf("docs/databases.md has no commands with %s under H2", address)
+	}
+	dir := t.TempDir()
+	for name, pattern := range map[string]string{
+		"shop.jar": shopJar, "postgresql.jar": "../../.cache/drivers/spring/jars/postgresql-*.jar", "orders.http": "../drivers/h2/orders.http",
+	} {
+		if err := os.Symlink(onlyFile(t, pattern), filepath.Join(dir, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const prelude = `set -ef; cd "$1"; binary=$2 flags=$3
+		fencepost() { shift; "$binary" sweep --output json $flags "$@" >report.json; }
+	`
+	database := jdbcURL("postgresql", pg.NewDatabase(t, "")) + "&sslmode=disable" // Java rejects the server's certificate, which has no issuer
+	script := prelude + strings.ReplaceAll(recipe[1], address, database)
+	p := commandtest.Start(t, env, "", "sh", "-c", script, "sh", dir, commandtest.Path(t), strings.Join(flags, " "))
+	<-p.Ended
+	if err := json.Unmarshal([]byte(readFile(t, filepath.Join(dir, "report.json"))), &r); err != nil || p.Wait(t) != min(1, r.Broken) {
+		t.Fatalf("exit code %d with %d broken cells: %v", p.Wait(t), r.Broken, err)
+	}
+	return r
+}
+
+func pointsToH2(r sweeps.Result) bool {
+	return slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return strings.Contains(u.Why, "fencepost docs databases#h2") })
+}
+
+// onlyFile returns the absolute path of the one file that matches a pattern.
+func onlyFile(t *testing.T, pattern string) string {
+	t.Helper()
+	paths, _ := filepath.Glob(pattern)
+	if len(paths) != 1 {
+		t.Fatalf("%d files match %s: run integration/drivers/install", len(paths), pattern)
+	}
+	path, err := filepath.Abs(paths[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}

@@ -1,0 +1,89 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+)
+
+// sweepWithReports runs a sweep, and returns its exit code, its result, and all that it has written, by name.
+func sweepWithReports(t *testing.T, env []string, args ...string) (code int, r sweeps.Result, texts map[string]string) {
+	t.Helper()
+	dir, names, flags := t.TempDir(), []string{"r.txt", "r.json", "r.xml", "r.html"}, []string{"sweep"}
+	for _, name := range names {
+		flags = append(flags, "--report", filepath.Join(dir, name))
+	}
+	p := commandtest.Start(t, env, "", commandtest.Path(t), append(flags, args...)...)
+	code = p.Wait(t)
+	texts = map[string]string{"standard output": p.Stdout.String(), "standard error": p.Stderr.String()}
+	for _, name := range names {
+		texts[name] = readFile(t, filepath.Join(dir, name))
+	}
+	if err := json.Unmarshal([]byte(texts["r.json"]), &r); err != nil {
+		t.Fatal(err)
+	}
+	return code, r, texts
+}
+
+// TestSecrets has a service that prints its settings.
+func TestSecrets(t *testing.T) {
+	t.Parallel()
+	api := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(api.Close)
+	const password, token, hook = "tiger-lily", "tok-4711-0815", "Xq7wHookToken9"
+	const print = `echo "settings: $PGPASSWORD, $API_TOKEN, $PAYMENTS_URL, region $REGION"; `
+	flags := []string{
+		"--input", "orders=" + ordersFile(t), "--env", "API_TOKEN=" + token, "--env", "REGION=north",
+		"--dependency", "PAYMENTS_URL=" + api.URL + "/hooks/" + hook, "--calls", "POST /charges", "--only", "PAYMENTS_URL/after/kill", "--", "sh", "-c",
+	}
+	for name, c := range map[string]struct {
+		line string
+		code int
+	}{
+		"a cell breaks":           {print + "exec " + service(t, "", "")[1] + " payments {dir} no-key", 1},
+		"it fails without faults": {print + "exit 3", 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			code, _, texts := sweepWithReports(t, []string{"PGPASSWORD=" + password}, append(slices.Clone(flags), c.line)...)
+			if code != c.code || !strings.Contains(texts["r.json"], "settings: ***, ***, http://") || !strings.Contains(texts["r.json"], "/hooks/***, region north") {
+				t.Errorf("exit code %d, and the report %s", code, texts["r.json"])
+			}
+			for where, text := range texts {
+				for _, secret := range []string{password, token, hook} {
+					if strings.Contains(text, secret) {
+						t.Errorf("%s has %s", where, secret)
+					}
+				}
+			}
+		})
+	}
+}
+
+// TestRepeatWithOrdinaryPassword has a password that is also the scheme, the user and a part of a path.
+func TestRepeatWithOrdinaryPassword(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(nil) // the service does not call it
+	t.Cleanup(server.Close)
+	url := "cache://cache:cache@" + server.Listener.Addr().String() + "/cache"
+	args := slices.Concat([]string{"--only", "offset_commit/after/kill/first", "--dependency", "CACHE=" + url, "--env", "NAME=cache"},
+		flagsOf(t, "ledger"), service(t, "ledger", "commits-first"))
+	_, r, _ := sweepWithReports(t, nil, args...)
+	if len(r.Findings) != 1 || !strings.Contains(r.Findings[0].Repeat, strings.Replace(url, ":cache@", ":***@", 1)) {
+		t.Fatalf("got %+v", r.Findings)
+	}
+	command := strings.Replace(r.Findings[0].Repeat, "***", "cache", 1)
+	p := commandtest.Start(t, nil, "", "sh", "-c", commandtest.Path(t)+strings.TrimPrefix(command, "fencepost"))
+	if code := p.Wait(t); code != 1 || !strings.Contains(p.Stdout.String(), "1 of 1 cells break") || strings.Contains(command, "***") {
+		t.Errorf("exit code %d of %s", code, command)
+	}
+}

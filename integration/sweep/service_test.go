@@ -1,0 +1,374 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+var buildService = sync.OnceValues(func() (string, error) {
+	path := filepath.Join(commandtest.Dir(), "service")
+	if out, err := exec.Command("go", "build", "-o", path, "../service").CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%v: %s", err, out)
+	}
+	return path, kafkatest.DependOn("../service")
+})
+
+// service returns the end of a command line that runs a design of the program in the directory service.
+func service(t *testing.T, design, bug string) []string {
+	t.Helper()
+	tier.Need(t, tier.EndToEnd)
+	return serviceInAnyTier(t, design, bug)
+}
+
+func serviceInAnyTier(t *testing.T, design, bug string) []string {
+	t.Helper()
+	path, err := buildService()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return []string{"--", path, design, "{dir}", bug}
+}
+
+// ordersFile has the orders o-01 to o-12 of three customers.
+func ordersFile(t *testing.T) string { return fileOfOrders(t, 12) }
+
+func fileOfOrders(t *testing.T, n int) string {
+	var lines strings.Builder
+	for i := 1; i <= n; i++ {
+		fmt.Fprintf(&lines, `{"id": "o-%02d", "customer": %q, "cents": %d}`+"\n", i, []string{"ana", "bob", "cem"}[i%3], i)
+	}
+	return commandtest.WriteFile(t, "orders.jsonl", lines.String())
+}
+
+// flagsOf returns the flags that a design needs.
+func flagsOf(t *testing.T, design string) []string {
+	if design == "outbox" {
+		return []string{"--service", "--setup", "seq -f o-%02g 12 > {dir}/outbox", "--identity", "field=order", "--expect", "at-least-once"}
+	}
+	flags := []string{"--input", "orders=" + ordersFile(t)}
+	switch design {
+	case "ledger", "position", "buffer", "job", "queue", "noisy", "client", "reminder", "inbox", "cooperative", "batch", "tracker", "token":
+		return append(flags, "--effects", "cat {dir}/ledger*")
+	case "forward":
+		return append(flags, "--input-key", "customer")
+	case "totals":
+		return append(flags, "--last", "totals")
+	}
+	return flags
+}
+
+func sweepService(t *testing.T, env []string, design, bug string, flags ...string) (r sweeps.Result) {
+	t.Helper()
+	args := slices.Concat([]string{"sweep", "--output", "json"}, flagsOf(t, design), flags, service(t, design, bug))
+	p := commandtest.Start(t, env, "", commandtest.Path(t), args...)
+	code := p.Wait(t)
+	if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil || code != min(1, r.Broken) {
+		t.Fatalf("exit code %d with %d broken cells: %v", code, r.Broken, err)
+	}
+	if lines := strings.Count(p.Stderr.String(), "\n["); lines != len(r.Cells) {
+		t.Errorf("standard error has %d lines for %d cells", lines, len(r.Cells))
+	}
+	return r
+}
+
+var (
+	disturb       = []string{"--disturb", "touch {dir}/down; sleep 2; rm {dir}/down"}
+	threeBrokers  = []string{"--brokers", "3"}
+	twoPartitions = []string{"--topic", "orders:2"}
+)
+
+// TestWrongAndRightService is the real sweep of the default tier. Its cells kill at a request, so their outcomes do not depend on speed.
+func TestWrongAndRightService(t *testing.T) {
+	t.Parallel()
+	sweep := func(t *testing.T, bug string) sweeps.Result {
+		t.Parallel()
+		return sweepCommand(t, nil, append(flagsOf(t, "ledger"), "--only", "offset_commit/*/kill/first"), serviceInAnyTier(t, "ledger", bug))
+	}
+	t.Run("wrong", func(t *testing.T) {
+		wantFinding(t, sweep(t, "commits-first"), cell.Lost, "o-01", "only after the effect is stored")
+	})
+	t.Run("right", func(t *testing.T) {
+		r := sweep(t, "")
+		if len(r.Cells) != 2 {
+			t.Errorf("%d cells, want 2", len(r.Cells))
+		}
+		for _, c := range r.Cells {
+			if c.Outcome != cell.ExactlyOnce {
+				t.Errorf("%s: %s\n%s", c.Name(), c.Outcome, c.Report)
+			}
+		}
+	})
+}
+
+// TestServiceBugs runs each bug in the cell that is there to find it. TestRightServices has the corrected programs.
+func TestServiceBugs(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		design, bug, cell string
+		flags             []string
+		outcome           cell.Outcome
+		record, advice    string
+	}{
+		{"ledger", "commits-first", "offset_commit/after/kill/first", nil, cell.Lost, "o-01", "only after the effect is stored"},
+		{"ledger", "filters-and-commits-first", "offset_commit/after/kill/first", nil, cell.Lost, "o-03", "only after the effect is stored"},
+		{"relay", "forgets-audit", "produce/before/fatal/first-in-audit", nil, cell.Lost, "o-01", "do not commit past a failure"},
+		{"ledger", "not-idempotent", "offset_commit/before/kill/first", nil, cell.Duplicated, "o-01", "make the effect idempotent"},
+		{"ledger", "pool", "fetch/after/kill/first", nil, cell.Lost, "o-04", "only after the effect is stored"},
+		{"position", "stores-first", "fetch/after/kill/first", nil, cell.Lost, "o-04", "before the work is done"},
+		{"position", "ignores-errors", "produce/before/fatal/first", []string{"--wait", "1s"}, cell.Lost, "o-01", "wait for the result of each send"},
+		{"relay", "does-not-wait", "produce/before/kill/first", nil, cell.Lost, "o-01", "only after the output is acknowledged"},
+		{"relay", "", "produce/after/kill/first", nil, cell.Duplicated, "o-01", "--expect at-least-once"},
+		{"outbox", "marks-first", "produce/before/kill/first", nil, cell.Lost, "o-01", "mark work as done only after"},
+		{"txn", "output-outside", "txn_offset_commit/before/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
+		{"txn", "output-outside", "txn_offset_commit/after/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
+		{"txn", "output-outside", "end_txn/before/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
+		{"txn", "offsets-outside", "end_txn/after/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
+		{"queue", "pool", "share_acknowledge/after/kill/first", nil, cell.Lost, "o-01", "only after its work is done"},
+		{"queue", "rejects-retries", "share_acknowledge/before/kill/first", nil, cell.Lost, "o-04", "reject only"},
+		{"totals", "forgets", "produce/before/kill/first", nil, cell.Lost, "bob", "no state only in memory"},
+
+		{"relay", "logs-errors", "produce/before/fatal/first", nil, cell.Lost, "o-01", "do not commit past a failure"},
+		{"txn", "no-rewind", "produce/before/fatal/first", nil, cell.Lost, "o-01", "seek back"},
+		{"relay", "resends", "produce/before/outage/first", nil, cell.Duplicated, "o-01", "leave retries to the producer"},
+		{"relay", "no-idempotence", "produce/after/disconnect/first", nil, cell.Duplicated, "o-01", "enable.idempotence=true"},
+		{"buffer", "keeps-revoked", "fetch/after/rebalance/first", nil, cell.Duplicated, "o-01", "when partitions are revoked"},
+		{"buffer", "no-shutdown-hook", "fetch/after/sigterm/first", nil, cell.Duplicated, "o-01", "on SIGTERM"},
+		{"ledger", "latest", "start/before/backlog/first", nil, cell.Lost, "o-01", "auto.offset.reset=earliest"},
+		{"ledger", "skips-failures", "input/before/disturb/first", disturb, cell.Lost, "o-05", "do not commit past it"},
+		{"guarded", "no-idempotence", "produce/after/crash/first", threeBrokers, cell.Duplicated, "o-01", "enable.idempotence=true"},
+		{"relay", "no-idempotence", "produce/after/move/first", threeBrokers, cell.Duplicated, "o-01", "enable.idempotence=true"},
+		{"ledger", "reads-aborted", "input/before/aborted/first", nil, cell.Unexpected, "o-07", "read_committed"},
+
+		{"inbox", "checks-first", "fetch/after/pause/first", nil, cell.Duplicated, "o-01", "a unique constraint"},
+		{"relay", "", "produce/before/pause/first", nil, cell.Duplicated, "o-01", "the group's generation in the transaction"},
+		{"cooperative", "forgets-late", "fetch/after/handover/first", twoPartitions, cell.Lost, "", "partitions that are revoked now"},
+		{"timer", "does-not-flush", "produce/before/overtaken/first", nil, cell.Lost, "o-01", "only after the output is acknowledged"},
+		{"ledger", "commits-first", "offset_commit/after/ahead/first", nil, cell.Lost, "o-02", "only after the effect is stored"}, // at o-01, --effects still fails
+		{"batch", "skips-the-rest", "input/before/tombstone/first", nil, cell.Lost, "o-02", "go on with the rest of the batch"},
+		{"batch", "skips-the-rest", "input/before/garbage/first", nil, cell.Lost, "o-12", "go on with the rest of the batch"},
+		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, "o-01", "do not commit past it"},
+		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, cell.Reordered, "o-01", "hold the later records of its key back"},
+		{"forward", "retries-later", "produce/before/fatal/first", []string{"--last", "invoices=cents"}, cell.Lost, "bob", "wait for the result of each send"},
+		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, "o-01", "only after the output is acknowledged"},
+	} {
+		t.Run(c.design+" "+c.bug+" "+c.cell, func(t *testing.T) {
+			if c.design == "outbox" { // without input, the sweep waits for more than a minute before it calls a record lost
+				tier.Need(t, tier.Full)
+			}
+			t.Parallel()
+			r := sweepService(t, nil, c.design, c.bug, append(c.flags, "--only", c.cell)...)
+			if len(r.Cells) != 1 || len(r.Findings) != 1 {
+				t.Fatalf("%d cells and %d findings, want one of each", len(r.Cells), len(r.Findings))
+			}
+			f := r.Findings[0]
+			if f.Outcome != c.outcome || c.record != "" && !slices.Contains(f.Names, c.record) || !strings.Contains(f.Advice, c.advice) {
+				t.Errorf("%s %s\nto do: %s\nwant %s %s, and %q", f.Outcome, f.Text, f.Advice, c.outcome, c.record, c.advice)
+			}
+			if r.Cells[0].BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+c.cell+" --") {
+				t.Errorf("the cell did not run again, or the command to repeat it is %q", f.Repeat)
+			}
+		})
+	}
+}
+
+// TestRightServices has every cell reached, and none broken.
+func TestRightServices(t *testing.T) {
+	t.Parallel()
+	only := func(patterns ...string) (flags []string) {
+		for _, p := range patterns {
+			flags = append(flags, "--only", p)
+		}
+		return flags
+	}
+	blocked := map[string]cell.Outcome{"input/before/tombstone/first": cell.Blocked, "input/before/garbage/first": cell.Blocked}
+	for _, c := range []struct {
+		name, design string
+		flags        []string
+		cells        int
+		others       map[string]cell.Outcome // than exactly once
+	}{
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 16, blocked},
+		{"a position in a file", "position", nil, 6, blocked},
+		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 23, blocked},
+		{"a share group", "queue", nil, 10, blocked},
+		{"an aggregate", "totals", nil, 8, nil},
+		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 7,
+			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
+		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
+			map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated, "produce/after/kill/last": cell.Duplicated}},
+		{"an outbox", "outbox", only("produce"), 5, map[string]cell.Outcome{"produce/after/kill/first": cell.Duplicated}},
+		{"a zombie", "inbox", only("pause"), 2, nil},
+		{"a cooperative queue", "cooperative", append(only("handover"), twoPartitions...), 1, nil},
+		{"a commit on a timer", "timer", only("overtaken", "ahead"), 2, nil},
+		{"bad input", "batch", only("tombstone", "garbage"), 2, nil},
+		{"gaps", "tracker", only("gaps"), 1, nil},
+		{"a token", "token", append(only("start/before/disturb"), disturb...), 1, nil},
+		{"order", "forward", append(only("fatal"), "--ordered"), 1, nil},
+		{"timers in a file", "reminder", append(only("offset_commit/after/kill"), "--wait", "5s"), 1, nil},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			r := sweepService(t, nil, c.design, "", c.flags...)
+			if r.Broken > 0 || len(r.Cells) != c.cells || !r.Service {
+				t.Errorf("%d of %d cells break, want 0 of %d of a service", r.Broken, len(r.Cells), c.cells)
+			}
+			for _, got := range r.Cells {
+				if want, ok := c.others[got.Name()]; ok && got.Outcome != want || !ok && got.Outcome != cell.ExactlyOnce {
+					t.Errorf("%s: %s\n%s", got.Name(), got.Outcome, got.Report)
+				}
+			}
+		})
+	}
+}
+
+func TestServiceThatStalls(t *testing.T) {
+	t.Parallel()
+	r := sweepService(t, nil, "relay", "stalls", "--only", "fatal")
+	if c := r.Cells[0]; c.Outcome != cell.Stalled || c.Breaks || c.Restarts != 1 || len(r.Findings) != 1 {
+		t.Errorf("%s with %d restarts and %d findings; want a stall that is reported and breaks nothing", c.Outcome, c.Restarts, len(r.Findings))
+	}
+}
+
+func TestServiceThatWaitsAtGap(t *testing.T) {
+	t.Parallel()
+	r := sweepService(t, nil, "tracker", "counts-offsets", "--only", "gaps")
+	if c := r.Cells[0]; c.Outcome != cell.Stalled || !c.Breaks || !strings.Contains(r.Findings[0].Advice, "do not wait for the next offset") {
+		t.Errorf("%s, breaks is %v: %s", c.Outcome, c.Breaks, c.Report)
+	}
+}
+
+// TestAbortTransactions has services whose next process cannot end the transaction of a killed one, which stays open for a minute.
+func TestAbortTransactions(t *testing.T) {
+	t.Parallel()
+	const abort = "the sweep aborts transaction"
+	for _, c := range []struct {
+		name, bug string
+		flags     []string
+		want      cell.Outcome
+		aborts    bool // in the run that counts
+	}{
+		{"once the new process is quiet", "new-transactional-id", nil, cell.ExactlyOnce, true},
+		{"at once", "new-transactional-id", []string{"--abort-transactions"}, cell.ExactlyOnce, false},
+		{"not in the run that counts for a cell that breaks", "new-id-and-offsets-first", nil, cell.Hung, false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			got := sweepService(t, nil, "txn", c.bug, append(c.flags, "--only", "produce/after/kill/first", "--timeout", "15s")...).Cells[0]
+			aborts := slices.ContainsFunc(got.Events, func(e trace.Event) bool { return strings.HasPrefix(e.Text, abort) })
+			if got.Outcome != c.want || aborts != c.aborts || strings.Contains(got.Note, "--abort-transactions") != (c.want == cell.Hung) {
+				t.Errorf("%s with the note %q; aborts is %v", got.Outcome, got.Note, aborts)
+			}
+		})
+	}
+}
+
+// TestAbortPendingOffsets has a killed process whose open transaction keeps the next one from reading its offsets.
+func TestAbortPendingOffsets(t *testing.T) {
+	t.Parallel()
+	c := sweepService(t, nil, "txn", "new-transactional-id", "--only", "end_txn/before/kill/first").Cells[0]
+	if c.Outcome != cell.ExactlyOnce || c.Restarts != 1 || c.Note != "" {
+		t.Errorf("%s after %d restarts, with the note %q; want no wait for the transaction", c.Outcome, c.Restarts, c.Note)
+	}
+}
+
+// TestSweepOfJob has a program that only consumes, and ends.
+func TestSweepOfJob(t *testing.T) {
+	t.Parallel()
+	for bug, broken := range map[string]int{"": 0, "not-idempotent": 2} {
+		t.Run(bug, func(t *testing.T) {
+			t.Parallel()
+			r := sweepService(t, []string{"ORDERS=12"}, "job", bug, "--only", "*/*/disconnect/first")
+			if r.Service || len(r.Cells) != 2 || r.Broken != broken || broken > 0 && !slices.Equal(r.Findings[0].Names, []string{"o-01"}) {
+				t.Errorf("service is %v, %d of %d cells break: %+v", r.Service, r.Broken, len(r.Cells), r.Findings)
+			}
+		})
+	}
+}
+
+// TestServiceUpstream sweeps in front of another cluster: a second Fencepost, or Apache Kafka as in TestSweepCommand.
+func TestServiceUpstream(t *testing.T) {
+	t.Parallel()
+	for bug, broken := range map[string]int{"": 0, "offsets-outside": 1} {
+		t.Run(bug, func(t *testing.T) {
+			t.Parallel()
+			upstream := []string{"--upstream", fencepost.RunT(t).Addr()}
+			if kafka := os.Getenv("FENCEPOST_GATEWAY"); kafka != "" {
+				upstream = []string{"--upstream-config", filepath.Join(kafka, "plaintext.properties")}
+			}
+			// A busy cluster may create a topic more slowly than the client retries, and the wrong service drops an order whose send fails.
+			topics := []string{"--topic", "orders-{run}:1", "--topic", "invoices-{run}:1"}
+			args := slices.Concat([]string{"sweep", "--input", "orders-{run}=" + ordersFile(t), "--only", "end_txn/*/kill/*"}, topics, upstream, service(t, "txn", bug))
+			p := commandtest.Start(t, []string{"SUFFIX=run"}, "", commandtest.Path(t), args...)
+			code, out := p.Wait(t), p.Stdout.String()
+			if code != broken || !strings.Contains(out, fmt.Sprintf("%d of 2 cells break", broken)) || broken > 0 && !strings.Contains(out, `orders-{run} "o-01"`) {
+				t.Errorf("exit code %d", code)
+			}
+		})
+	}
+}
+
+func TestKillInSingleRun(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, design, bug, rule string
+		code                    int
+		want                    string
+	}{
+		{"a right service", "txn", "", "kill after end_txn", 0, "each input record has its output (12)"},
+		{"a right service that only consumes", "ledger", "", "kill after offset_commit nth=2", 0, "each input record has its output (12)"},
+		{"a lost effect", "ledger", "commits-first", "kill after offset_commit nth=2", 1, `lost  orders "o-02" (line 2): committed before the effect was stored`},
+		{"a loss in one of two topics", "relay", "forgets-audit", "error INVALID_RECORD before produce topic=audit nth=2", 1, `lost  orders "o-02" (line 2): not in "audit"`},
+		{"a consumer that begins at the end", "ledger", "latest", "kill after offset_commit", 2, "use --service"},
+		{"a share group that begins at the end", "queue", "", "kill after share_acknowledge", 2, "share.auto.offset.reset=earliest"},
+		{"records without an output", "ledger", "filters-and-commits-first", "kill after end_txn", 1, `no output names 2 of the 12 input records: orders "o-01" (line 1), "o-02" (line 2)`},
+		{"a pause", "ledger", "", "pause 2s after fetch", 0, "each input record has its output (12)"},
+		{"a lost output", "relay", "logs-errors", "error INVALID_RECORD before produce nth=3", 1, `lost  orders "o-03"`},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			code, p := commandtest.Run(t, slices.Concat(flagsOf(t, c.design), []string{"--fault", c.rule}, service(t, c.design, c.bug))...)
+			if code != c.code || !strings.Contains(p.Stderr.String(), c.want) {
+				t.Errorf("exit code %d, want %d and %q", code, c.code, c.want)
+			}
+		})
+	}
+}
+
+// TestSingleRunInput wants all input to be there for a program that reads to the end, and to arrive later with --service.
+func TestSingleRunInput(t *testing.T) {
+	t.Parallel()
+	const whole = "each input record has its output (12)"
+	t.Run("a program that ends", func(t *testing.T) {
+		t.Parallel()
+		copyTopic := fmt.Sprintf("%[1]s -C -b {brokers} -t orders -e -q | %[1]s -P -b {brokers} -t out", commandtest.Kcat(t))
+		code, p := commandtest.Run(t, "--input", "orders="+ordersFile(t), "--", "sh", "-c", copyTopic)
+		if code != 0 || !strings.Contains(p.Stderr.String(), whole) {
+			t.Errorf("exit code %d", code)
+		}
+	})
+	t.Run("a service that begins at the end", func(t *testing.T) {
+		t.Parallel()
+		code, p := commandtest.Run(t, slices.Concat(flagsOf(t, "ledger"), []string{"--service"}, service(t, "ledger", "latest"))...)
+		if code != 0 || !strings.Contains(p.Stderr.String(), whole) {
+			t.Errorf("exit code %d", code)
+		}
+	})
+}

@@ -1,0 +1,56 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+)
+
+// TestCheaperStarts has a program that starts a JVM, and then writes a record. The JVM prints its options.
+func TestCheaperStarts(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("java"); err != nil {
+		t.Skip("java is not installed")
+	}
+	produce := "echo a | " + commandtest.Kcat(t) + ` -P -E -b "$KAFKA_BOOTSTRAP_SERVERS" -t orders -X enable.idempotence=true`
+	for name, c := range map[string]struct {
+		flags                []string
+		java, then           string
+		level, archive, says string
+	}{
+		"unasked":                        {level: "1", archive: `\S+\.jsa`},
+		"--plain-starts":                 {flags: []string{"--plain-starts"}, level: "4"},
+		"the user's variable":            {flags: []string{"--env", "JAVA_TOOL_OPTIONS=-XX:TieredStopAtLevel=2"}, level: "2", archive: `\S+\.jsa`},
+		"the user's options":             {java: "-XX:TieredStopAtLevel=3 -XX:+UseParallelGC", level: "3", archive: `\S+\.jsa`},
+		"a JVM that rejects an option":   {then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "begins again"},
+		"a JVM that rejects the archive": {then: `case $JAVA_TOOL_OPTIONS in *SharedArchiveFile*) exit 1; esac`, level: "1", says: "without a class archive; --plain-starts"},
+		"a JVM whose output is hidden":   {java: "2>/dev/null", then: `case $JAVA_TOOL_OPTIONS in *AtExit*) rm -f "${JAVA_TOOL_OPTIONS##*=}"; exit 1; esac`, level: "1", says: "begins again"},
+		"a script that fails with any":   {then: `test -z "$JAVA_TOOL_OPTIONS"`, level: "4", says: "without its own options in JAVA_TOOL_OPTIONS"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			file := filepath.Join(t.TempDir(), "options")
+			script := strings.Join([]string{"java " + c.java + " -XX:+PrintFlagsFinal -version >" + file, c.then, produce}, "\n")
+			r, p := sweepProcess(t, []string{"JAVA_TOOL_OPTIONS="}, append(c.flags, "--only", "produce/after/disconnect/first", "--topic", "orders"), []string{"--", "sh", "-ec", script})
+			options, err := os.ReadFile(file)
+			if err != nil || !r.Passed() || !strings.Contains(p.Stderr.String(), c.says) {
+				t.Fatalf("want a pass that says %q: %v", c.says, err)
+			}
+			for name, want := range map[string]string{"TieredStopAtLevel": c.level, "SharedArchiveFile": c.archive} {
+				if !regexp.MustCompile(name + ` += ` + want + ` +\{`).Match(options) {
+					t.Errorf("the JVM of the cell has %q, want %q", regexp.MustCompile(name+".*").Find(options), want)
+				}
+			}
+			if said := strings.Join(r.Tuned, ""); said == "" != (c.level == "4") || strings.Contains(said, "archive") != (c.archive != "") {
+				t.Errorf("the report says %q", r.Tuned)
+			}
+		})
+	}
+}

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
+)
+
+func TestCheck(t *testing.T) {
+	if err := kafkatest.DependOn("testdata"); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct{ args, skips, output, err string }{
+		"an expected skip":   {"-run Passes|Skips ./testdata/sample", "# why\nneeds a", "1 passed, 0 failed, 1 skipped", "<nil>"},
+		"an unexpected skip": {"-run Passes|Skips ./testdata/sample", "\nneeds Linux", "ok", "unexpected skip of TestSkips/case"},
+		"only skips":         {"-run Skips ./testdata/sample", "needs a", "ok", "no test has run"},
+		"a renamed test":     {"-run Gone ./testdata/sample", "", "ok", "is selected"},
+		"no test files":      {"../kafkatest", "", "no test files", "no test has run"},
+		"a failure":          {"-run Fails ./testdata/sample", "", "got 1, want 2", "has failed"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			events, _ := exec.Command("go", strings.Fields("test -json -vet=off "+c.args)...).Output()
+			var out strings.Builder
+			err := check(bytes.NewReader(events), &out, c.skips, false)
+			if !strings.Contains(fmt.Sprint(err), c.err) || !strings.Contains(out.String(), c.output) {
+				t.Errorf("want %q and %q, got %v and:\n%s", c.err, c.output, err, &out)
+			}
+		})
+	}
+}
