@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"os"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -20,10 +21,17 @@ func isolated() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setsid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// existing returns all processes that exist now, without reading them.
+// lastList has the processes that any run has listed last, or is nil.
+var lastList atomic.Pointer[[]processID]
+
+// existing returns processes that have begun before now, without reading them. It may lack the newest, which a family then reads once.
 func existing() map[processID]bool {
-	all := make(map[processID]bool)
-	for _, id := range listProcesses() {
+	list := lastList.Load()
+	if list == nil {
+		list = new(listProcesses())
+	}
+	all := make(map[processID]bool, len(*list))
+	for _, id := range *list {
 		all[id] = true
 	}
 	return all
@@ -32,7 +40,9 @@ func existing() map[processID]bool {
 // readProcesses returns the living processes other than those in skip, and those of skip that still exist.
 func readProcesses(skip map[processID]bool) (all []member, skipped map[processID]bool) {
 	skipped = make(map[processID]bool, len(skip))
-	for _, id := range listProcesses() {
+	list := listProcesses()
+	lastList.Store(&list)
+	for _, id := range list {
 		if skip[id] {
 			skipped[id] = true
 		} else if m, alive := readMember(id); alive {
