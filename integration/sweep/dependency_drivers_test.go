@@ -88,9 +88,9 @@ func TestDriversMySQLRealName(t *testing.T) {
 	tier.Need(t, tier.Full)
 	server := servertest.StartMySQL(t)
 	liquibase := mysql2(t)
-	liquibase.command = []string{"--", "sh", "-c", `java -XX:TieredStopAtLevel=1 -cp "$0" liquibase.integration.commandline.LiquibaseCommandLine update \
+	liquibase.command = []string{"--", "sh", "-c", `cd .. && java -XX:TieredStopAtLevel=1 -cp "$0" liquibase.integration.commandline.LiquibaseCommandLine update \
 		--url "jdbc:mysql://{DATABASE_URL.host}:{DATABASE_URL.port}/{DATABASE_URL.database}" --default-schema-name "$REAL_NAME" \
-		--search-path .. --changelog-file drivers/liquibase/changelog.sql && exec node ../drivers/node/mysql2.js`, driverCache(t) + "/liquibase/jars/*"}
+		--changelog-file drivers/liquibase/changelog.sql && exec node drivers/node/mysql2.js`, driverCache(t) + "/liquibase/jars/*"}
 	liquibase.env = append(liquibase.env, "LIQUIBASE_COMMAND_USERNAME="+servertest.User, "LIQUIBASE_COMMAND_PASSWORD="+servertest.Password)
 	for name, d := range map[string]driver{"liquibase": liquibase, "typeorm": nodeDriver(t, "typeorm.js", "")} {
 		t.Run(name, func(t *testing.T) {
