@@ -78,25 +78,26 @@ var allowedImports = map[string][]string{
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
 	"internal/sweep/process": nil,
+	"internal/sweep/naming":  nil,
 	"internal/sweep/pace":    nil,
 	"internal/sweep/trace":   {"internal/broker/share", "internal/wire"},
-	"internal/sweep/compare": {"internal/readback"},
-	"internal/sweep/state":   {"internal/sweep/compare", "internal/readback"},
+	"internal/sweep/compare": {"internal/sweep/naming", "internal/readback"},
+	"internal/sweep/state":   {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
 	"internal/sweep/story":   {"internal/sweep/trace"},
-	"internal/sweep/stage":   {"internal/ports", "internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep/stage":   {"internal/sweep/naming", "internal/ports", "internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/phrase":    inSweep("compare stage"),
 	"internal/sweep/spec":      inSweep("compare dependency httpfile pace phrase process stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
-	"internal/sweep/kinds":     inSweep("compare phrase"),
+	"internal/sweep/kinds":     inSweep("compare naming phrase"),
 	"internal/sweep/cell":      inSweep("compare dependency spec stage trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording": inSweep("cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
-	"internal/sweep/baseline":  inSweep("cell compare dependency httpfile kinds pace phrase process recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
-	"internal/sweep/cause":     inSweep("baseline cell compare dependency phrase recording stage story trace"),
-	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile pace phrase recording spec stage state story trace", "internal/verdict"),
+	"internal/sweep/baseline":  inSweep("cell compare dependency httpfile kinds naming pace phrase process recording spec stage state story trace", "internal/verdict"),
+	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile naming pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
+	"internal/sweep/cause":     inSweep("baseline cell compare dependency naming phrase recording stage story trace"),
+	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile naming pace phrase recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
-	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play recording spec stage trace", "internal/verdict"),
+	"internal/sweep":           inSweep("baseline cell compare dependency faults judge naming pace phrase play recording spec stage trace", "internal/verdict"),
 	"internal/sweep/report":    inSweep("baseline cell compare judge story trace", "internal/sweep"),
 
 	// What the command, scenario files and the Go API share.
@@ -230,7 +231,7 @@ func listPackages(t *testing.T) (all []goPackage) {
 // TestPurePackages checks the packages that have no clock and no I/O.
 func TestPurePackages(t *testing.T) {
 	clock := regexp.MustCompile(`\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)\(|"(os|os/exec|net|net/http|context)"`)
-	for _, dir := range inSweep("pace compare state story kinds baseline cause judge") {
+	for _, dir := range inSweep("naming pace compare state story kinds baseline cause judge") {
 		files, _ := filepath.Glob(dir + "/*.go")
 		if len(files) == 0 {
 			t.Errorf("%s has no source", dir)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -57,7 +58,7 @@ func (u *topicUse) untested(b *baseline.Baseline) (phrases []string, left []cell
 	for _, topic := range b.Survey.Unused {
 		switch _, isWritten := u.written.Load(topic); {
 		case isWritten:
-		case hasFlow && baseline.IsFrameworkOrSpare(topic):
+		case hasFlow && naming.MayStayEmpty(topic):
 			spare = append(spare, topic)
 		default:
 			empty = append(empty, topic)

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
-	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -46,20 +46,13 @@ func idleNotes(s *spec.Spec, acts []trace.Act, hasTopics bool) (notes []Note) {
 func unwrittenNotes(s *spec.Spec, r *recording.Recording) (notes []Note) {
 	for _, name := range slices.Sorted(maps.Keys(s.Habits)) {
 		isKnown := func(topic string) bool {
-			return slices.Contains(slices.Concat(r.Survey.Written, r.Survey.Skipped, r.Survey.Empty), topic) || IsFrameworkOrSpare(topic)
+			return slices.Contains(slices.Concat(r.Survey.Written, r.Survey.Skipped, r.Survey.Empty), topic) || naming.MayStayEmpty(topic)
 		}
 		if empty := slices.DeleteFunc(slices.Clone(s.Habits[name].Topics), isKnown); len(empty) > 0 {
 			notes = append(notes, Note{Name: noteEmptyTopic, Text: fmt.Sprintf("%s reads %s, which no request writes to: does a send fail unnoticed?", phrase.NameOf(name), phrase.TopicList(empty))})
 		}
 	}
 	return notes
-}
-
-var spareTopic = text.Regexp(`(?i)^_|retry|-changelog$|-repartition$`)
-
-// IsFrameworkOrSpare reports whether a topic may well be empty without faults.
-func IsFrameworkOrSpare(topic string) bool {
-	return spareTopic().MatchString(topic) || state.IsForFailures(topic)
 }
 
 // failingNotes names the writes that never succeed.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -91,7 +92,7 @@ func transitTables(a, b *recording.Recording) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(a.Survey.Tables)) {
 		name := phrase.UserName(sink)
 		isEmptied := func(r *recording.Recording) bool { return len(r.Outputs[sink]) <= len(r.Survey.Early[sink]) }
-		if isEmptied(a) && isEmptied(b) && slices.Contains(a.Survey.WrittenTables, sink) && !compare.IsDeadLetterName(name) {
+		if isEmptied(a) && isEmptied(b) && slices.Contains(a.Survey.WrittenTables, sink) && !naming.IsForDeadLetters(name) {
 			sinks = append(sinks, sink)
 		}
 	}

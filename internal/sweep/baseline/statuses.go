@@ -2,19 +2,11 @@ package baseline
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
-
-// failureWord matches the usual words in a status with which a program gives work up.
-var failureWord = text.Regexp(`(?i)fail|cancel|error|reject|abort|declin|refund|compensat|dead|roll(?:ed)?.?back|revers|expired|timed?.?out`)
-
-func FailureWords(status string) []string {
-	return failureWord().FindAllString(strings.ToLower(status), -1)
-}
 
 // StatusCandidates returns the values in a difference that may be a status: the wrong value, or the values of an unexpected row that no
 // expected row has. The caller decides which of them are one.
@@ -31,13 +23,13 @@ func (a *Application) StatusCandidates(d state.Difference, want state.View) []co
 // IsFailure reports whether the user or a word calls a status a failure. A word does not count if the request also writes it without faults:
 // to write CANCELLED is the job of a request that cancels an order.
 func (b *Baseline) IsFailure(request int, s compare.Subject) bool {
-	words := FailureWords(s.Got)
+	words := naming.FailureWords(s.Got)
 	if !compare.IsStatus(s.Field, s.Got) || words == nil {
 		return b.Spec.NamesStatus(s.Got)
 	}
 	for _, value := range b.App.Lens.Written(b.App.Whole.Steps, request) {
 		if compare.IsStatus("", value) {
-			words = slices.DeleteFunc(words, func(word string) bool { return slices.Contains(FailureWords(value), word) })
+			words = slices.DeleteFunc(words, func(word string) bool { return slices.Contains(naming.FailureWords(value), word) })
 		}
 	}
 	return len(words) > 0 || b.Spec.NamesStatus(s.Got)

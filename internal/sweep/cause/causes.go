@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -140,7 +141,7 @@ func (e *Evidence) causeOfRepeat() *Cause {
 		c.Advice = "a share group cannot acknowledge in a transaction, so make the output idempotent"
 	case e.Reread && e.sink != compare.TopicSink:
 		c.Advice = idempotent
-	case e.Reread && slices.ContainsFunc(e.Base.Survey.Skipped, func(topic string) bool { return strings.HasSuffix(topic, "-changelog") }):
+	case e.Reread && slices.ContainsFunc(e.Base.Survey.Skipped, naming.IsStreamsChangelog):
 		c.Advice = "commit the offsets in the transaction that writes the output: in Kafka Streams, processing.guarantee=exactly_once_v2"
 	case e.Reread:
 		c.Advice = "commit the offsets in the transaction that writes the output"

@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Record is an input record, an output record, or a line of the effects as a value.
@@ -356,9 +355,3 @@ func (r *Reference) Effective() (inputs []int) {
 func Has(findings []Finding, kind Kind) bool {
 	return slices.ContainsFunc(findings, func(f Finding) bool { return f.Kind == kind })
 }
-
-// deadLetterName matches the usual names of dead letter topics, such as orders.DLT and orders-dead-letter.
-var deadLetterName = text.Regexp(`(?i)(^|[._-])(dlq|dlt|dead[._-]?letters?)($|[._-])`)
-
-// IsDeadLetterName reports whether a topic is named like a dead letter topic.
-func IsDeadLetterName(topic string) bool { return deadLetterName().MatchString(topic) }

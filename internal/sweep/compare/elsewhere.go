@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 )
 
 // This file looks for missing records in other sinks.
@@ -21,7 +23,7 @@ func (r *Reference) isTransit(sink string) bool { return slices.Contains(r.rules
 // MayTakeDeadLetters reports whether a sink is a topic or a table that is unused without faults, or is named like dead letters or by the user.
 func (r *Reference) MayTakeDeadLetters(sink string) bool {
 	kind, name := SplitSink(sink)
-	isNamed := IsDeadLetterName(name) || slices.Contains(r.rules.GivenUp, name)
+	isNamed := naming.IsForDeadLetters(name) || slices.Contains(r.rules.GivenUp, name)
 	return (kind == TopicSink || kind == TableSink) && !r.isTransit(sink) && (r.Usual(sink) == 0 || isNamed)
 }
 
@@ -112,7 +114,7 @@ func (r *Reference) Stored(run Run, except string) map[int]string {
 // NewSinks returns the topics and tables that have records in a run and none without faults, unless they are named like dead letters.
 func (r *Reference) NewSinks(run Run) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(run)) {
-		if _, name := SplitSink(sink); len(run[sink]) > 0 && r.MayTakeDeadLetters(sink) && !IsDeadLetterName(name) {
+		if _, name := SplitSink(sink); len(run[sink]) > 0 && r.MayTakeDeadLetters(sink) && !naming.IsForDeadLetters(name) {
 			sinks = append(sinks, sink)
 		}
 	}

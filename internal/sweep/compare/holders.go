@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -151,7 +152,7 @@ func (all *SideOutputs) byID(s *sideOutput) Holder {
 	switch {
 	case slices.ContainsFunc(all.givenUp, isMarked):
 		return Holder{s.sink, HasMark}
-	case IsDeadLetterName(name):
+	case naming.IsForDeadLetters(name):
 		return Holder{s.sink, HasValue}
 	}
 	return Holder{s.sink, HasID}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -21,9 +22,6 @@ func (l Label) IsID() bool { return l.Value != "" && l.Field == "" }
 // member matches a member of a JSON object whose value is a string or a number.
 var member = text.Regexp(`"([^"\\]{1,64})"\s*:\s*(?:"([^"\\]*)"|(-?[0-9][0-9.eE+-]*))`)
 
-// idName matches the usual names of a field that identifies a record, such as id, order_id and orderId.
-var idName = text.Regexp(`(?i:^(id|uuid|key)$|[_.-](id|uuid|key)$)|[a-z](Id|ID|Uuid|Key)$`)
-
 // Label returns the label of an input record: its key or its id if no other record has that, and otherwise the field with its best word.
 func (x *Index) Label(i int) Label {
 	in := &x.input[i]
@@ -34,7 +32,7 @@ func (x *Index) Label(i int) Label {
 	}
 	members := member().FindAllSubmatch(in.Value, -1)
 	for _, m := range members {
-		if value := slices.Concat(m[2], m[3]); idName().Match(m[1]) && x.isOnlyIn(value, i) {
+		if value := slices.Concat(m[2], m[3]); naming.IsID(string(m[1])) && x.isOnlyIn(value, i) {
 			l.Value = string(value)
 			return l
 		}
@@ -45,7 +43,7 @@ func (x *Index) Label(i int) Label {
 	l.Value = x.words[x.names[i]].text
 	for _, m := range members {
 		if value := slices.Concat(m[2], m[3]); hasWord(value, l.Value) {
-			if !idName().Match(m[1]) {
+			if !naming.IsID(string(m[1])) {
 				l.Field, l.Value = string(m[1]), string(value)
 			}
 			break

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -24,17 +25,6 @@ const (
 	Time
 )
 
-var (
-	camelHump = text.Regexp(`([a-z\d])([A-Z])`)
-	// bookkeepingName matches the name of a field that a fault changes, also in a correct program.
-	bookkeepingName = text.Regexp(`(?i)(?:^|[^a-z])(?:attempts?|retry|retries|tries|redelivered|offset|partition|error|duration|latency|elapsed)(?:$|[^a-z])`)
-)
-
-// IsBookkeepingName reports whether a field has the name of a counter, an offset, a duration or an error.
-func IsBookkeepingName(path string) bool {
-	return bookkeepingName().MatchString(camelHump().ReplaceAllString(lastName(path), "${1}_$2"))
-}
-
 func lastName(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
 
 // RoleOf returns the role of a field on which the runs without faults agree. values are all that it has there, apart from null.
@@ -46,7 +36,7 @@ func RoleOf(path string, values []string, clock Clock) Role {
 		return Unset
 	case slices.Equal(values, []string{AnyTime}), areNumbers && clock.areTimes(all):
 		return Time
-	case IsBookkeepingName(path) && (!areNumbers || areDense(all)):
+	case naming.IsBookkeeping(path) && (!areNumbers || areDense(all)):
 		return Bookkeeping
 	case areNumbers && len(all) == 1 && (all[0] == 0 || all[0] == 1):
 		return Tally
@@ -92,7 +82,7 @@ var statusText = text.Regexp(`^\pL[^ ]{0,47}(?: [^ ]{1,24})?$`)
 
 // IsStatus reports whether the value of a field may be a status.
 func IsStatus(path, value string) bool {
-	return statusText().MatchString(value) && !slices.Contains([]string{"t", "f", "true", "false", AnyTime}, value) && !IsBookkeepingName(path)
+	return statusText().MatchString(value) && !slices.Contains([]string{"t", "f", "true", "false", AnyTime}, value) && !naming.IsBookkeeping(path)
 }
 
 // A Skipped is a field whose value is not compared.

@@ -9,6 +9,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
@@ -21,7 +23,7 @@ import (
 type differenceGroup struct {
 	compare.Finding
 	excuse *excuse // nil if they break a promise
-	flag   string  // that would excuse one of them, or ""
+	hint   string  // names a flag that would excuse one of them, or ""
 }
 
 // groupByExcuse looks for an excuse for each difference of some findings, and for some wrong fields. run has the acts of the recording, and may be nil.
@@ -35,6 +37,7 @@ func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline,
 	if compare.Has(findings, compare.Lost) { // a row that waits for its relay is not given up
 		maps.DeleteFunc(statuses, func(_ int, s status) bool { return s.outcome == cell.Undecided && b.IsPolled(s.sink) })
 	}
+	failed := hintsForFailures(differences)
 	for n, d := range differences {
 		x := evidence{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
 		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d, fault.MayGiveUp), heldIn(d.Holder))
@@ -56,10 +59,25 @@ func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline,
 		}
 		all[i].Add(d)
 		if s := statuses[d.Input]; e == nil && d.Kind == compare.Lost && s.excuse != nil {
-			all[i].flag = s.flag
+			all[i].hint = "if the status in its other output gives the record up, use " + s.flag
+		} else if e == nil && d.Kind == compare.Lost {
+			all[i].hint = cmp.Or(all[i].hint, failed[d.Input])
 		}
 	}
 	return all, notes
+}
+
+// hintsForFailures suggests --given-up for each record that is not expected in a sink such as orders.failed.
+// The name is no excuse, because the program also writes there without faults, and that may be a result of its work.
+func hintsForFailures(differences []compare.Difference) map[int]string {
+	hints := map[int]string{}
+	for _, d := range differences {
+		name := phrase.UserName(d.Sink)
+		if d.Kind == compare.Unexpected && baseline.IsNamed(d.Subject) && naming.IsForFailures(name) {
+			hints[d.Input] = "if the program gives the record up in " + phrase.PlaceName(d.Sink) + ", use --given-up " + text.ShellWord(name)
+		}
+	}
+	return hints
 }
 
 // asRetried explains a record that has passed through a topic of the program only after an error, as through a retry topic. No output may be missing.
@@ -100,7 +118,7 @@ func statusesOf(spec *spec.Spec, differences []compare.Difference) map[int]statu
 	}
 	for _, d := range differences {
 		unit, isStatus := spec.UnitOf(d), mayBeStatus(d.Subject)
-		isFailure := isStatus && len(baseline.FailureWords(d.Got)) > 0
+		isFailure := isStatus && len(naming.FailureWords(d.Got)) > 0
 		switch {
 		case d.Kind != compare.WrongValue || unit == compare.NoInput || all[unit].isNamed:
 		case spec.NamesStatus(d.Got):

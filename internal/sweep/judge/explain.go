@@ -51,8 +51,8 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 		}
 		p := problemOf(e, why)
 		p.Breaks = g.excuse == nil
-		if g.flag != "" {
-			p.Because = phrase.JoinClauses(p.Because, "if the status in its other output gives the record up, use "+g.flag)
+		if g.hint != "" {
+			p.Because = phrase.JoinClauses(p.Because, g.hint)
 		}
 		if why.Mark != "" {
 			cause.MarkCommit(decision.Events, e.Commit, why.Mark)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -73,7 +74,7 @@ func (diff *stateDiff) statusIn(d state.Difference) (found *excuse) {
 // sideSinks returns the sinks outside the usual flow that have more than they should. A sink with a name for failures may be in use without faults.
 func (diff *stateDiff) sideSinks(all []state.Difference) (sinks []string) {
 	isNamed := func(sink string) bool {
-		return state.IsForFailures(sink) || slices.Contains(diff.base.Spec.GivenUp, phrase.UserName(sink))
+		return naming.IsForFailures(phrase.UserName(sink)) || slices.Contains(diff.base.Spec.GivenUp, phrase.UserName(sink))
 	}
 	for _, sink := range diff.Lens.SideSinks(diff.Want, diff.got) {
 		isUsed := slices.Contains(diff.base.Survey.WrittenTables, sink) || slices.Contains(diff.base.First.Survey.WrittenTables, sink) || phrase.IsTopic(sink) && diff.Want.Count(sink) > 0
@@ -94,7 +95,7 @@ func (diff *stateDiff) holders(all []state.Difference) func(request int) compare
 	sinks, mayBeAny := compare.Run{}, compare.Run{}
 	for _, sink := range diff.sideSinks(all) {
 		sinks[sink] = diff.rec.Outputs[sink]
-		if phrase.IsTopic(sink) || state.IsForFailures(sink) {
+		if phrase.IsTopic(sink) || naming.IsForFailures(phrase.UserName(sink)) {
 			mayBeAny[sink] = sinks[sink]
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -88,7 +89,7 @@ func (c *chooser) add(features []*feature) {
 }
 
 func (c *chooser) addNames(f *field) {
-	if f.hasIDs() || 2*len(f.values) > f.count && !f.isType() && !selectorName().MatchString(f.name) {
+	if f.hasIDs() || 2*len(f.values) > f.count && !f.isType() && !naming.IsSelector(f.name) {
 		return
 	}
 	for _, v := range f.features {
@@ -156,10 +157,8 @@ func (f *field) maySelect() bool {
 	return (2*len(f.values) <= f.count || f.isType()) && !f.hasIDs()
 }
 
-// typeName matches the usual names of an event's type. Such a name only ever adds kinds.
-var typeName = text.Regexp(`(?i)(type|kind|event|action|command|operation|\bop)(_?name)?$`)
-
-func (f *field) isType() bool { return !f.isResult && typeName().MatchString(f.name) }
+// isType goes by the name, which only ever adds kinds.
+func (f *field) isType() bool { return !f.isResult && naming.IsType(f.name) }
 
 // version matches the v1 of order.paid.v1.
 var version = text.Regexp(`(\b|_)v\d{1,2}\b|\BV\d{1,2}$`)
@@ -184,13 +183,10 @@ func (f *field) hasIDs() bool {
 	return len(values) > 2 && slices.ContainsFunc(values, func(v string) bool { return hasDigit(strings.TrimSuffix(v[len(head):], tail)) })
 }
 
-// selectorName matches the other usual names of a field that selects a handler.
-var selectorName = text.Regexp(`(?i)^header |(method|status|state)(_?name)?$`)
-
 // isData reports whether a field with few values is probably a customer or the like: it is the record's key, or has more than two values of
 // which none is rare. Nothing proves that, so a report names such a field.
 func (f *field) isData() bool {
-	if f.isResult || f.isType() || selectorName().MatchString(f.name) {
+	if f.isResult || f.isType() || naming.IsSelector(f.name) {
 		return false
 	}
 	least, most := f.count, 0

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -248,7 +249,7 @@ func (p *Player) surveyTopics() {
 	v.Written, v.Skipped = p.writtenTopics(&state)
 	v.Unknown, v.HasTopics = p.unknownTopics(&state), len(s.Kafka.Declared) > 0
 	for _, name := range s.Kafka.Declared {
-		if state.Topics[name].Starts == nil && s.Outputs.IsOutput(name) && !compare.IsDeadLetterName(name) {
+		if state.Topics[name].Starts == nil && s.Outputs.IsOutput(name) && !naming.MayStayEmpty(name) {
 			v.Empty = text.AppendNew(v.Empty, s.Outputs.PlainName(name))
 		}
 	}

@@ -10,14 +10,11 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
-
-// frameworkTopics match the topics that Kafka Streams, quixstreams, Connect, MirrorMaker and faust keep for themselves. Their
-// records differ from run to run.
-var frameworkTopics = []string{"*-changelog", "*-repartition", "changelog__*", "repartition__*", "connect-*", "mm2-*", "*-__assignor-*", "_*"}
 
 // A Reader reads what the program has written. It reads topics when it looks. It polls the effects outside Kafka, because no request shows
 // when they change.
@@ -58,7 +55,7 @@ func (r *Reader) ignores(name string) bool {
 // IsOutput reports whether the records that the program writes to a topic are compared.
 func (r *Reader) IsOutput(topic string) bool {
 	isAggregate := slices.Contains(r.config.Aggregates, r.PlainName(topic))
-	return !r.input.IsInput(topic) && !r.ignores(topic) && (isAggregate || !verdict.Ignores(frameworkTopics, topic))
+	return !r.input.IsInput(topic) && !r.ignores(topic) && (isAggregate || !naming.IsFrameworkTopic(topic))
 }
 
 // HasBackground reports whether the program writes to a topic without input.

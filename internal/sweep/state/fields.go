@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 )
 
 // This file chooses the fields that are compared.
@@ -63,7 +64,7 @@ func (l *Lens) chooseFields(sink string, rows []compare.Fields, others [][]compa
 		switch {
 		case f.role == compare.Bookkeeping:
 			paths[path] = true
-		case f.byValue, !compare.IsBookkeepingName(path) && agree(f):
+		case f.byValue, !naming.IsBookkeeping(path) && agree(f):
 			alone = append(alone, f)
 		}
 	}
