@@ -44,6 +44,8 @@ func TestPostgres(t *testing.T) {
 	t.Run("replication slots", func(t *testing.T) { testSlots(t, pg) })
 	t.Run("prepared transactions", func(t *testing.T) { testPrepared(t, pg) })
 	t.Run("a pooler", func(t *testing.T) { testPooler(t, pg) })
+	t.Run("a pooler with one database", func(t *testing.T) { testFixedPooler(t, pg) })
+	t.Run("a user who cannot enter the original", func(t *testing.T) { testLockedOut(t, pg) })
 	server := open(t, "DB="+pg.NewDatabase(t, accounts), Options{})
 	t.Run("shapes", func(t *testing.T) { testShapes(t, server) })
 	t.Run("what calls carry", func(t *testing.T) { testCarries(t, server) })

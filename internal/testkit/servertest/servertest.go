@@ -99,18 +99,20 @@ func serve(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func() error) {
 	}
 }
 
+func dial(port string) error {
+	conn, err := net.Dial("tcp", "127.0.0.1:"+port)
+	if err == nil {
+		conn.Close()
+	}
+	return err
+}
+
 // Redis starts a Redis with Password, and returns its URL.
 func Redis(t testing.TB) string {
 	t.Helper()
 	port := FreePort(t)
 	cmd := exec.Command(Find(t, "redis-server", "redis-server"), "--bind", "127.0.0.1", "--port", port, "--save", "", "--requirepass", Password)
-	serve(t, cmd, os.Kill, func() error {
-		conn, err := net.Dial("tcp", "127.0.0.1:"+port)
-		if err == nil {
-			conn.Close()
-		}
-		return err
-	})
+	serve(t, cmd, os.Kill, func() error { return dial(port) })
 	return fmt.Sprintf("redis://%s@127.0.0.1:%s", url.UserPassword("", Password), port)
 }
 
@@ -195,15 +197,24 @@ func (p *Postgres) ForeignServer(database string) string {
 // Pooler starts a PgBouncer, and returns the URL with which User reaches a database through it.
 func (p *Postgres) Pooler(t testing.TB, database string) string {
 	t.Helper()
+	return p.startPooler(t, database, "", "")
+}
+
+// FixedPooler is a Pooler that sends every name to that one database, and accepts the sweep's startup parameters.
+func (p *Postgres) FixedPooler(t testing.TB, database string) string {
+	t.Helper()
+	const settings = "pool_mode = transaction\nignore_startup_parameters = search_path,bytea_output,statement_timeout,lock_timeout,default_transaction_read_only\n"
+	return p.startPooler(t, database, "dbname="+path.Base(database), settings)
+}
+
+func (p *Postgres) startPooler(t testing.TB, database, target, settings string) string {
+	t.Helper()
 	cmd, port := exec.Command(Find(t, "pgbouncer", "pgbouncer"), "pooler.ini"), FreePort(t)
-	config := fmt.Sprintf("[databases]\n* = host=127.0.0.1 port=%s\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = %s\nunix_socket_dir =\nauth_file = users\n", p.Port, port)
+	config := fmt.Sprintf("[databases]\n* = host=127.0.0.1 port=%s %s\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = %s\nunix_socket_dir =\nauth_file = users\n%s", p.Port, target, port, settings)
 	cmd.Dir = p.Dir
 	cmd.SysProcAttr = prepareDir(t, p.Dir, map[string][]byte{"pooler.ini": []byte(config), "users": fmt.Appendf(nil, "%q %q\n", User, Password)})
 	pooled := strings.Replace(database, ":"+p.Port, ":"+port, 1)
-	serve(t, cmd, os.Kill, func() error {
-		_, err := Query(pooled, "SELECT 1")
-		return err
-	})
+	serve(t, cmd, os.Kill, func() error { return dial(port) }) // after a query it would stay connected, and the database could not be copied
 	return pooled
 }
 

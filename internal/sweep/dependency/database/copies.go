@@ -38,3 +38,11 @@ func (c *Copies) DropError(err error, d Database) error {
 	}
 	return fmt.Errorf("cannot drop the sweep's databases: %w. To drop them later: %s", err, d.DropCommand(c.Names()))
 }
+
+// CheckReached returns an error unless a connection to a copy is in that copy. A pooler may send every name to the user's database.
+func CheckReached(name, reached string) error {
+	if reached == name {
+		return nil
+	}
+	return fmt.Errorf("a connection to the copy %s has reached database %q, probably through a pooler: put the server's own port in the URL", name, reached)
+}

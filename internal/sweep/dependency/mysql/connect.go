@@ -111,6 +111,18 @@ func (c conn) execute(ctx context.Context, statements ...string) error {
 	return nil
 }
 
+// useCopy makes a copy the database of the connection.
+func (c conn) useCopy(ctx context.Context, name string) error {
+	if err := c.execute(ctx, "USE "+quote(name)); err != nil {
+		return err
+	}
+	reached, err := c.row(ctx, "SELECT database()")
+	if err != nil {
+		return err
+	}
+	return database.CheckReached(name, reached[0])
+}
+
 // scan calls f for each row of a query. A NULL is nil, and the values are valid until f returns.
 func (c conn) scan(ctx context.Context, f func(values [][]byte) error, query string, args ...any) error {
 	rows, err := c.QueryContext(ctx, query, args...)

@@ -160,7 +160,10 @@ func (c *Clone) build(ctx context.Context) error {
 	// If this were interrupted, the database might appear after it has been dropped.
 	creating, cancel := context.WithTimeout(context.WithoutCancel(ctx), dropTimeout)
 	defer cancel()
-	if err := to.execute(creating, "CREATE DATABASE "+quote(c.name)+" "+schema.options, "USE "+quote(c.name)); err != nil {
+	if err := to.execute(creating, "CREATE DATABASE "+quote(c.name)+" "+schema.options); err != nil {
+		return err
+	}
+	if err := to.useCopy(ctx, c.name); err != nil {
 		return err
 	}
 	for _, o := range schema.programs {

@@ -88,10 +88,28 @@ func (s *Source) connect(ctx context.Context, db string) (*pgconn.PgConn, error)
 	config := s.config.Copy()
 	config.Database = db
 	conn, err := pgconn.ConnectConfig(ctx, config)
-	if code(err) == notAuthorized && strings.HasPrefix(db, s.id) {
+	if isCopy := strings.HasPrefix(db, s.id); !isCopy {
+		return conn, err
+	}
+	if code(err) == notAuthorized {
 		return nil, fmt.Errorf("%s; each copy has a new name, so pg_hba.conf must admit the user to all databases", reason(err))
 	}
-	return conn, err
+	if err != nil {
+		return nil, err
+	}
+	if err := checkReached(ctx, conn, db); err != nil {
+		disconnect(conn)
+		return nil, err
+	}
+	return conn, nil
+}
+
+func checkReached(ctx context.Context, conn *pgconn.PgConn, db string) error {
+	rows, err := query(ctx, conn, "SELECT pg_catalog.current_database()")
+	if err != nil {
+		return err
+	}
+	return database.CheckReached(db, rows[0][0])
 }
 
 // connectOutside connects to a database that is not a copy. The user's comes last, because a connection to it keeps
