@@ -44,7 +44,7 @@ type Result struct {
 	Tried    []string        `json:"tried"` // each a phrase, such as: a rebalance
 	NotTried []cell.Untried  `json:"not_tried"`
 	Notes    []baseline.Note `json:"notes"`
-	Untested []string        `json:"untested,omitempty"` // the processes, topics, kinds and writes that a pass says nothing about, each a phrase
+	Untested []string        `json:"untested,omitempty"` // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
 
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of Options.Earlier
 	Listed  []ListedCell `json:"listed,omitzero"`    // with Options.List

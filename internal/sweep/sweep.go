@@ -161,7 +161,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 		all, _ := o.allTrials(b)
 		empty, spare := topics.untested(b)
 		usual := slices.DeleteFunc(slices.Clone(all), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
-		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all), empty, r.uncovered(b, append(usual, trials...))), append(left, spare...)
+		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all), empty, untestedTables(b), r.uncovered(b, append(usual, trials...))), append(left, spare...)
 		r.cover(b, trials)
 	}
 	r.conclude(b, left, o.Forbid)

@@ -13,7 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// This file finds the processes and topics that a sweep has not tested. No cell can break there, so the first line of a pass names them.
+// This file finds the processes, topics and tables that a sweep has not tested. No cell can break there, so the first line of a pass names them.
 
 // untestedProcesses returns a phrase for each process that no fault is aimed at. all has the trials that --only and --shard leave out, too.
 func untestedProcesses(s *spec.Spec, all []cell.Trial) (phrases []string) {
@@ -31,6 +31,15 @@ func untestedProcesses(s *spec.Spec, all []cell.Trial) (phrases []string) {
 		}
 	}
 	return phrases
+}
+
+// untestedTables returns a phrase for the tables that the sweep may not read. The program may still write them, as through a function
+// with SECURITY DEFINER.
+func untestedTables(b *baseline.Baseline) []string {
+	if b.Survey.Unreadable == nil {
+		return nil
+	}
+	return []string{"the URL's user may not read " + phrase.PlaceList(b.Survey.Unreadable)}
 }
 
 // A topicUse collects the topics that the program writes in any cell. It is safe for concurrent use.

@@ -197,6 +197,9 @@ func (p *Player) survey() {
 	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l stage.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)
+	for _, proxy := range s.Proxies {
+		v.Unreadable = append(v.Unreadable, proxy.Unreadable...)
+	}
 	for i := range v.Calls {
 		proxy := s.Proxies[i]
 		activity := proxy.Calls.Activity()

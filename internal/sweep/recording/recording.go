@@ -145,6 +145,7 @@ type Survey struct {
 	Unknown      []string `json:",omitempty"` // topics that it has asked for, and that do not exist
 	Empty        []string `json:",omitempty"` // declared topics without input or output
 	Unused       []string `json:",omitempty"` // topics without a record that are read, declared or asked for, whatever their names
+	Unreadable   []string `json:",omitempty"` // the sinks of the tables on which the URL's user has no privilege
 	OtherServers []string `json:",omitempty"` // other addresses that it connects to
 
 	Calls []cell.Calls `json:",omitempty"`

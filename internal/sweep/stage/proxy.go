@@ -25,7 +25,8 @@ type Proxy struct {
 	name  string
 	traps []callTrap
 
-	LacksTransactions bool // a table that was read does
+	LacksTransactions bool     // a table that was read does
+	Unreadable        []string // the sinks of the tables that the last poll had no privilege for
 
 	prefix  string // of the names of tables, if the program has several databases
 	ignores func(name string) bool
@@ -192,8 +193,13 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 		return Effects{}, err
 	}
 	e := Effects{Outputs: compare.Run{}, Tables: map[string][]compare.Column{}}
+	p.Unreadable = nil
 	for _, t := range tables {
 		sink, columns, rows := p.sinkOf(t)
+		if t.Unreadable {
+			p.Unreadable = append(p.Unreadable, sink)
+			continue
+		}
 		e.Tables[sink], p.LacksTransactions = columns, p.LacksTransactions || t.LacksTransactions
 		if !t.Untouched {
 			e.Outputs[sink] = rows

@@ -49,6 +49,8 @@ type Table struct {
 	Rows    [][]*string
 	// Untouched is for a large table that no run has changed. Its rows are not read.
 	Untouched bool
+	// Unreadable is for a table on which the URL's user has no privilege. It has no rows.
+	Unreadable bool
 	// LacksTransactions is for a table that a rollback may not restore, as one of MyISAM.
 	LacksTransactions bool
 }

@@ -113,7 +113,7 @@ func (c *Clone) Replace(ctx context.Context, r database.Replacement) (rows int, 
 // Without row_security a policy is an error, and does not hide rows.
 const beginSnapshot = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL lock_timeout = '200ms'; SET LOCAL row_security = off`
 
-// columnsQuery lists the columns of the tables that the user has to do with. A partition is a part of its table.
+// columnsQuery lists the columns of the tables, and whether the user has any privilege on the table. A partition is a part of its table.
 const columnsQuery = `
 WITH generated AS (
 	SELECT adrelid AS rel, adnum AS num, adbin::text ~ ':funcid 1574 ' AS serial FROM pg_attrdef WHERE adbin::text ~ '{FUNCEXPR'
@@ -124,11 +124,11 @@ WITH generated AS (
 	ORDER BY indrelid, EXISTS (SELECT FROM generated WHERE rel = indrelid AND num = ANY (indkey)), indisprimary DESC, indexrelid
 )
 SELECT n.nspname, c.relname, c.relkind, a.attname,
-	EXISTS (SELECT FROM generated WHERE rel = c.oid AND num = a.attnum AND serial), a.attnum = ANY (k.nums), a.atttypid = $1
+	EXISTS (SELECT FROM generated WHERE rel = c.oid AND num = a.attnum AND serial), a.attnum = ANY (k.nums), a.atttypid = $1,
+	has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE')
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN keys k ON k.rel = c.oid
 	JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
 WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
-	AND has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE')
 	AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
 ORDER BY n.nspname, c.relname, a.attnum`
 
@@ -163,6 +163,10 @@ func readTables(ctx context.Context, conn *pgconn.PgConn, skip func(table string
 			continue
 		}
 		table := r.Table
+		if table.Unreadable { // no error, because it may belong to another service
+			tables = append(tables, table)
+			continue
+		}
 		table.Untouched, err = isUntouched(r)
 		if err == nil && !table.Untouched {
 			err = readRows(ctx, conn, &table, r.selectAll(), &size)
@@ -211,7 +215,7 @@ func listRelations(ctx context.Context, conn *pgconn.PgConn) (all []relation, er
 // firstRelation returns the first table in the rows of columnsQuery.
 func firstRelation(columns [][]string) (r relation) {
 	schema, name, kind := columns[0][0], columns[0][1], columns[0][2]
-	r.Name = name
+	r.Name, r.Unreadable = name, columns[0][7] != "t"
 	if schema != "public" {
 		r.Name = schema + "." + name
 	}

@@ -43,6 +43,9 @@ func (s *Source) findLargeLocked(ctx context.Context) *largeTables {
 	l.nextXID = next[0][0]
 	relations, _ := listRelations(ctx, conn)
 	for _, r := range relations {
+		if r.Unreadable {
+			continue
+		}
 		size, err := query(ctx, conn, fmt.Sprintf("SELECT count(*) > %d OR sum(pg_column_size(t.*)) > %d FROM (SELECT * FROM %s LIMIT %[1]d + 1) t", database.LargeRows, database.LargeBytes, r.from))
 		if err != nil || size[0][0] != "t" {
 			continue
