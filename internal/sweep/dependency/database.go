@@ -79,6 +79,7 @@ type databaseServer struct {
 	engine   *database.Engine
 	source   database.Database
 	dropping sync.WaitGroup
+	isGone   atomic.Bool // the last wait for the server has failed
 }
 
 // openDatabase copies the database, unless only one clone will be made.
@@ -110,7 +111,7 @@ func (s *databaseServer) host() (host, port string) {
 }
 
 func (s *databaseServer) start(ctx context.Context, p *Proxy) (handler, error) {
-	clone, err := s.source.Clone(ctx)
+	clone, err := s.clone(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +121,19 @@ func (s *databaseServer) start(ctx context.Context, p *Proxy) (handler, error) {
 	h := &databaseHandler{Clone: clone, server: s, proxy: p}
 	defer clone.Disconnect() // --setup may drop the clone and create it again
 	return h, h.protect(ctx)
+}
+
+// clone waits for a server that restarts. If that stays down, the remaining runs fail at once.
+func (s *databaseServer) clone(ctx context.Context) (database.Clone, error) {
+	clone, err := s.source.Clone(ctx)
+	if database.IsDown(err) && !s.isGone.Load() {
+		err = waitUntilUp(ctx, database.IsDown, func(context.Context) (err error) {
+			clone, err = s.source.Clone(ctx) // a large copy may take longer than the wait
+			return err
+		})
+	}
+	s.isGone.Store(database.IsDown(err))
+	return clone, err
 }
 
 func (s *databaseServer) close() error {

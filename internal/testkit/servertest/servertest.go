@@ -69,8 +69,8 @@ func FreePort(t testing.TB) string {
 	return strconv.Itoa(port)
 }
 
-// serve starts a server, and returns when ready succeeds.
-func serve(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func() error) {
+// serve starts a server, and returns when ready succeeds. The function that it returns stops the server before the test ends.
+func serve(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func() error) (end func()) {
 	t.Helper()
 	log := must(os.Create(filepath.Join(t.TempDir(), "log")))(t)
 	defer log.Close()
@@ -83,10 +83,11 @@ func serve(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func() error) {
 		cmd.Wait()
 		close(exited)
 	}()
-	t.Cleanup(func() {
+	end = func() {
 		cmd.Process.Signal(stop)
 		<-exited
-	})
+	}
+	t.Cleanup(end)
 	timeout := time.After(startTimeout)
 	for err := ready(); err != nil; err = ready() {
 		select {
@@ -97,6 +98,7 @@ func serve(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func() error) {
 		}
 		t.Fatalf("%s does not start: %v\n%s", cmd.Path, err, must(os.ReadFile(log.Name()))(t))
 	}
+	return end
 }
 
 func dial(port string) error {
@@ -121,6 +123,8 @@ type Postgres struct {
 	Port      string
 	Dir       string // of its socket
 	databases atomic.Int32
+	cmd       *exec.Cmd
+	stop      func()
 }
 
 // StartPostgres starts a PostgreSQL.
@@ -140,13 +144,25 @@ func StartPostgres(t testing.TB) *Postgres {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
 	p.Port = FreePort(t)
-	cmd := command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300", "--max_prepared_transactions=10", "--wal_level=logical",
+	p.cmd = command(server, "-h", "127.0.0.1", "-p", p.Port, "-k", p.Dir, "--fsync=off", "--max_connections=300", "--max_prepared_transactions=10", "--wal_level=logical",
 		"--ssl=on", "--ssl_cert_file=../server.crt", "--ssl_key_file=../server.key")
-	serve(t, cmd, syscall.SIGQUIT, func() error {
+	p.stop = serve(t, p.cmd, syscall.SIGQUIT, func() error {
 		_, err := Query(p.URL(Admin, "postgres"), fmt.Sprintf("CREATE ROLE %s LOGIN CREATEDB PASSWORD '%s'", User, Password))
 		return err
 	})
 	return p
+}
+
+// Restart stops the server, calls a function, and starts the server again.
+func (p *Postgres) Restart(t testing.TB, whileDown func()) {
+	t.Helper()
+	p.stop()
+	whileDown()
+	cmd := &exec.Cmd{Path: p.cmd.Path, Args: p.cmd.Args, Dir: p.cmd.Dir, SysProcAttr: p.cmd.SysProcAttr}
+	p.stop = serve(t, cmd, syscall.SIGQUIT, func() error {
+		_, err := Query(p.URL(Admin, "postgres"), ";")
+		return err
+	})
 }
 
 // prepareDir writes files, and returns the attributes of the server's processes.

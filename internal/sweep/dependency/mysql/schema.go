@@ -157,6 +157,7 @@ func (c *Clone) build(ctx context.Context) error {
 		return err
 	}
 	defer to.close()
+	c.source.copies.Add(c.name)
 	// If this were interrupted, the database might appear after it has been dropped.
 	creating, cancel := context.WithTimeout(context.WithoutCancel(ctx), dropTimeout)
 	defer cancel()

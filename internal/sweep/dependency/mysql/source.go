@@ -176,7 +176,6 @@ func (s *Source) prepare(ctx context.Context) (err error) {
 // create makes a database from the schema and the rows of the template.
 func (s *Source) create(ctx context.Context) (*Clone, error) {
 	c := &Clone{name: fmt.Sprintf("%s_%d", s.id, s.count.Add(1)-1), source: s, borders: s.borders}
-	s.copies.Add(c.name)
 	c.borders.clone = c.name
 	if err := c.build(ctx); err != nil {
 		return nil, s.explainCopy(ctx, err)

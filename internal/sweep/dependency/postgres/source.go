@@ -43,8 +43,9 @@ type Source struct {
 	free                int // connections
 	slots               slotLimit
 	touched             *database.Touched
-	shared              map[string]string // see RememberShared
-	watched             string            // the database whose properties are among them, or ""
+	shared              map[string]string     // see RememberShared
+	watched             string                // the database whose properties are among them, or ""
+	stranded            map[string][][]string // the rows of preparedQuery by database; Leftovers sets it
 
 	creating sync.Mutex // guards the next six
 	conn     *pgconn.PgConn
@@ -125,15 +126,23 @@ func (s *Source) Leftovers(ctx context.Context) (names []string, err error) {
 	s.creating.Lock()
 	defer s.creating.Unlock()
 	rows, err := query(ctx, s.conn, leftoverQuery)
+	s.stranded = map[string][][]string{}
 	for _, row := range rows {
 		names = append(names, row[0])
+		s.stranded[row[0]], _ = query(ctx, s.conn, preparedQuery, row[0]) // after an error, dropdb says what is in its way
 	}
 	return names, err
 }
 
 func (s *Source) DropCommand(names []string) string {
-	return fmt.Sprintf("for d in %s; do dropdb --force -h %s -p %d -U %s $d; done",
-		strings.Join(names, " "), text.ShellWord(s.config.Host), s.config.Port, text.ShellWord(s.config.User))
+	login := fmt.Sprintf("-h %s -p %d -U %s", text.ShellWord(s.config.Host), s.config.Port, text.ShellWord(s.config.User))
+	var rollbacks strings.Builder
+	for _, name := range names {
+		for _, row := range s.stranded[name] {
+			fmt.Fprintf(&rollbacks, "psql %s -d %s -c %s -c %s; ", login, name, text.ShellWord(row[0]), text.ShellWord(row[1]))
+		}
+	}
+	return fmt.Sprintf("%sfor d in %s; do dropdb --force %s $d; done", &rollbacks, strings.Join(names, " "), login)
 }
 
 func (s *Source) Copy(ctx context.Context) error {
@@ -160,7 +169,7 @@ func (s *Source) createLocked(ctx context.Context, template string) (name string
 	if execute(ctx, s.conn, ";") != nil && ctx.Err() == nil { // the server may close idle connections
 		conn, err := s.connect(ctx, s.template)
 		if err != nil {
-			return "", fmt.Errorf("the connection to the server is lost: %s", reason(err))
+			return "", fmt.Errorf("the connection to the server is lost: %w", s.explainConnect(err))
 		}
 		disconnect(s.conn)
 		s.conn = conn
@@ -265,9 +274,13 @@ func (s *Source) drop(name string) error {
 	return nil
 }
 
+// preparedQuery returns the two statements that end each prepared transaction of a database. Its owner may have been dropped.
+const preparedQuery = `
+SELECT format('SET ROLE %I', coalesce(owner, session_user)), format('ROLLBACK PREPARED %L', gid) FROM pg_prepared_xacts WHERE database = $1`
+
 // rollBackPrepared ends the prepared transactions of a database, because even FORCE does not drop it with one.
 func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, db string) error {
-	statements, err := query(ctx, outside, "SELECT format('ROLLBACK PREPARED %L', gid), owner FROM pg_prepared_xacts WHERE database = $1", db)
+	statements, err := query(ctx, outside, preparedQuery, db)
 	if err != nil || len(statements) == 0 {
 		return err
 	}
@@ -277,8 +290,8 @@ func (s *Source) rollBackPrepared(ctx context.Context, outside *pgconn.PgConn, d
 	}
 	defer disconnect(conn)
 	for _, statement := range statements {
-		execute(ctx, conn, "SET ROLE "+quote(statement[1])) //nolint:errcheck // ROLLBACK then says who may end it
-		if err := execute(ctx, conn, statement[0]); err != nil {
+		execute(ctx, conn, statement[0]) //nolint:errcheck // ROLLBACK then says who may end it
+		if err := execute(ctx, conn, statement[1]); err != nil {
 			return err
 		}
 	}
