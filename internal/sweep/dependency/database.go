@@ -115,12 +115,13 @@ func (s *databaseServer) start(ctx context.Context, p *Proxy) (handler, error) {
 	if err != nil {
 		return nil, err
 	}
+	h := &databaseHandler{Clone: clone, server: s, proxy: p}
+	defer clone.Disconnect() // --setup may drop the clone and create it again
+	err = h.protect(ctx)
 	if lacking := clone.Uncopied(); lacking != "" {
 		p.server.warnings.add("uncopied", fmt.Sprintf("the copies of database %q lack %s", s.source.Name(), lacking))
 	}
-	h := &databaseHandler{Clone: clone, server: s, proxy: p}
-	defer clone.Disconnect() // --setup may drop the clone and create it again
-	return h, h.protect(ctx)
+	return h, err
 }
 
 // clone waits for a server that restarts. If that stays down, the remaining runs fail at once.

@@ -143,6 +143,21 @@ func testSlots(t *testing.T, pg *servertest.Postgres) {
 		end(server, p)
 	})
 
+	t.Run("slots that no statement names", func(t *testing.T) {
+		url := pg.URL(servertest.Admin, path.Base(pg.NewDatabase(t, accounts+`;
+			CREATE FUNCTION changes() RETURNS SETOF text LANGUAGE sql AS $$SELECT data FROM pg_logical_slot_get_changes('polled', NULL, NULL)$$`)))
+		servertest.MustQuery(t, url, "SELECT pg_create_logical_replication_slot(unnest('{polled,late}'::name[]), 'test_decoding')")
+		var notice string
+		end, server := keepsServer(t, pg, url), open(t, "DB="+url, Options{Notice: func(s string) { notice += s }})
+		p := start(t, server, Run{})
+		wantRows(t, p.Vars(1)["DB"], "DELETE FROM accounts")
+		wantRows(t, p.Vars(1)["DB"], "SELECT count(*) FROM changes() c WHERE c ~ 'DELETE'", "1")
+		if !strings.Contains(notice, "lack replication slot late until") {
+			t.Errorf("notice %q, want the other slot", notice)
+		}
+		end(server, p)
+	})
+
 	t.Run("a slot of --setup, and a long name", func(t *testing.T) {
 		end, server := keepsServer(t, pg, url), open(t, "DB="+url, Options{})
 		p := start(t, server, Run{})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -36,10 +37,14 @@ type Clone struct {
 func (c *Clone) Name() string { return c.name }
 
 func (c *Clone) Uncopied() string {
-	if len(c.uncopied) == 0 {
-		return ""
+	var parts []string
+	if len(c.uncopied) > 0 {
+		parts = append(parts, database.ListNames(c.uncopied)+", which the URL's user cannot copy. A superuser can")
 	}
-	return database.ListNames(c.uncopied) + ", which the URL's user cannot copy. A superuser can"
+	if slots := c.existing.lateSlots(); len(slots) > 0 {
+		parts = append(parts, "replication slot "+database.ListNames(slots)+" until a statement names it. The slot then has no earlier changes")
+	}
+	return strings.Join(parts, ". They also lack ")
 }
 
 // with calls f with the connection to the clone.

@@ -140,12 +140,25 @@ func (c *Clone) copySlots(request string) error {
 			continue
 		}
 		err := c.createSlot(c.serverName(name), e.uncopied[name])
-		delete(e.uncopied, name)
 		if err != nil && code(err) != noPrivilege && code(err) != duplicateObject { // the program may have a user who can create it
 			return fmt.Errorf("cannot copy replication slot %q: %s", name, reason(err))
 		}
+		delete(e.uncopied, name)
 	}
 	return nil
+}
+
+// lateSlots returns the user's logical slots of which the run has no copy yet.
+func (e *existing) lateSlots() (names []string) {
+	e.copying.Lock()
+	defer e.copying.Unlock()
+	for name, plugin := range e.uncopied {
+		if plugin != "" {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // createSlot has its own connection, because it may wait.
