@@ -229,6 +229,7 @@ func (g *Group) Terminate(ctx context.Context) bool {
 }
 
 // Usage returns the most that was used so far, and reports whether that is known. Only Linux knows it while the program runs.
+// Other Unix systems then return a lower bound: its growth shows work, but a program may be at work without that.
 func (g *Group) Usage() (u Usage, known bool) {
 	u, known = g.tree.usage()
 	if _, exited := g.ExitCode(); exited {

@@ -184,12 +184,25 @@ func TestEmptyGroupIsForgotten(t *testing.T) {
 	}
 }
 
+func TestUsageOfBusyProgram(t *testing.T) {
+	g, _, _ := startScript(t, `echo >&3; while :; do :; done`)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	hasUsedCPU := func() bool {
+		u, _ := g.Usage()
+		return u.CPU > 0
+	}
+	if !poll(ctx, 100*time.Millisecond, hasUsedCPU) {
+		t.Error("a running program has no CPU time")
+	}
+}
+
 func TestUsage(t *testing.T) {
 	// The shell exits at SIGTERM without waiting for its child, so its own usage lacks the child's.
 	const size = 100 << 20
 	g, _, _ := startScript(t, `dd if=/dev/zero bs=104857600 count=1 | (head -c 1 >/dev/null; echo >&3; sleep 60) & wait`)
 	during, known := g.Usage()
-	if known != cheapScan || known && during.Memory < size {
+	if known != cheapScan || during.Memory < size {
 		t.Errorf("while it runs: %+v, %v", during, known)
 	}
 	g.Terminate(t.Context())

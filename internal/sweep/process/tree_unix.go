@@ -127,8 +127,8 @@ func (t *tree) kill() {
 	t.forget()
 }
 
-// usage returns the most that the processes were seen to use, and reports whether it has measured them now.
-func (t *tree) usage() (u Usage, measured bool) {
-	measured = cheapScan && len(t.members()) > 0
-	return t.family.peakUsage(), measured
+// usage returns the most that the processes were seen to use, and reports whether that is exact. It is not with ps, which may print whole seconds.
+func (t *tree) usage() (u Usage, exact bool) {
+	isAlive := len(t.members()) > 0 // takes a sample
+	return t.family.peakUsage(), isAlive && cheapScan
 }

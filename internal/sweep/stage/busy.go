@@ -18,7 +18,7 @@ import (
 type cpuWatch struct {
 	sampled time.Time
 	cpu     time.Duration
-	unknown bool      // the system does not report it
+	unknown bool      // the system reports at most a lower bound
 	busy    time.Time // when it was last seen busy
 
 	computing time.Time // the same with pace.ComputingCPU
