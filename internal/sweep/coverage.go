@@ -103,6 +103,11 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	if b.Spec.Background.Exists() && len(b.Spec.DependencySpecs) > 0 {
 		left = append(left, cell.Untried{What: "calls that the program also makes without input", Why: "only those with a word of the input get faults"})
 	}
+	for _, calls := range b.Survey.Calls {
+		if calls.HasTwoPhases {
+			left = append(left, cell.Untried{What: "the recovery of a two-phase commit at " + calls.Dependency, Why: "no kill is aimed between its PREPARE and its COMMIT"})
+		}
+	}
 	seesRows := b.Spec.Effects != "" || len(b.Survey.Tables) > 0
 	if b.Program.KeepsRunning() && !seesRows && len(b.Spec.Calls) == 0 {
 		left = append(left, cell.Untried{What: "effects outside Kafka", Flag: "--dependency or --effects"})

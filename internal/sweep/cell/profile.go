@@ -103,6 +103,7 @@ type Calls struct {
 	Streams     []dependency.Point `json:",omitempty"` // see dependency.StreamPoints
 
 	LacksTransactions bool `json:",omitempty"` // the database has a table that a rollback does not restore
+	HasTwoPhases      bool `json:",omitempty"` // the program prepares transactions
 }
 
 // A Need is what a fault needs in a process.

@@ -38,6 +38,7 @@ func TestMySQL(t *testing.T) {
 	t.Run("commands", func(t *testing.T) { testMySQLCommands(t, my) })
 	t.Run("the catalog", func(t *testing.T) { testMySQLCatalog(t, my) })
 	t.Run("XA", func(t *testing.T) { testMySQLXA(t, my) })
+	t.Run("two-phase commit", func(t *testing.T) { testMySQLTwoPhases(t, server) })
 	t.Run("faults", func(t *testing.T) { testMySQLFaults(t, server) })
 }
 

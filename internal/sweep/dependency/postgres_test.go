@@ -34,6 +34,7 @@ func TestPostgres(t *testing.T) {
 	})
 	t.Run("drops", func(t *testing.T) { testDrops(t, pg) })
 	t.Run("other names", func(t *testing.T) { testOtherNames(t, pg) })
+	t.Run("a name of three parts", func(t *testing.T) { testThreePartName(t, pg) })
 	t.Run("owner, grants and settings", func(t *testing.T) { testProperties(t, pg) })
 	t.Run("functions and policies", func(t *testing.T) { testFunctionsAndPolicies(t, pg) })
 	t.Run("forms of the URL", func(t *testing.T) { testURLForms(t, pg) })

@@ -206,6 +206,7 @@ func (p *Player) survey() {
 		v.Calls[i].Connections, v.Calls[i].Obstacle, v.Calls[i].LacksTransactions = activity.Connections, activity.Obstacle, proxy.LacksTransactions
 		calls := proxy.Calls.CallsSince(p.marks[i])
 		v.Calls[i].Streams = dependency.StreamPoints(calls)
+		v.Calls[i].HasTwoPhases = slices.ContainsFunc(proxy.Calls.CallsSince(0), dependency.Call.PreparesTransaction)
 		v.WrittenTables = append(v.WrittenTables, writtenTables(v.Tables, slices.Concat(v.Calls[i].Idle, calls))...)
 		if points := dependency.Points(nil, calls); proxy.Name() == stage.RegistryVariable {
 			v.Calls[i].Points = points[:min(1, len(points))]

@@ -24,6 +24,7 @@ const cancelTimeout = 10 * time.Second
 
 // The SQLSTATE codes that this package acts on.
 const (
+	notSupported      = "0A000"
 	wrongPassword     = "28P01"
 	invalidText       = "22P02"
 	notAuthorized     = "28000"

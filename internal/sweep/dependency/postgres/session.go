@@ -294,6 +294,10 @@ func (s *session) responses() {
 			replaceBody(&out, kind, body, plain)
 			body = plain
 		}
+		if explained := s.clone.explainRealName(kind, body); explained != nil {
+			replaceBody(&out, kind, body, explained)
+			body = explained
+		}
 		if kind == msgAuthentication {
 			withoutChannelBinding(&out, body)
 		} else if kind == msgError {
