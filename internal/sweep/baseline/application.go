@@ -192,7 +192,7 @@ func (a *Application) Tolerates(d state.Difference) bool {
 // PolledTables returns the tables that the program's polls name.
 func PolledTables(s *recording.Survey) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(s.Tables)) {
-		isNamed := func(c dependency.Call) bool { return recording.NamesTable(c.WholeText(), phrase.UserName(sink)) }
+		isNamed := func(c dependency.Call) bool { return c.Access().Uses(phrase.UserName(sink)) }
 		if slices.ContainsFunc(s.Calls, func(c cell.Calls) bool { return slices.ContainsFunc(c.Idle, isNamed) }) {
 			sinks = append(sinks, sink)
 		}

@@ -301,7 +301,7 @@ func (b *Baseline) PollsWriteTo(sink string) bool {
 	isSink := recording.WritesTo(sink, b.Run)
 	return slices.ContainsFunc(b.Profile.Calls, func(c cell.Calls) bool {
 		return slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool {
-			return poll.Writes && isSink(&trace.Act{Event: trace.Event{Kind: trace.Called, Text: poll.WholeText()}})
+			return poll.Writes && isSink(&trace.Act{Event: trace.Event{Kind: trace.Called, Text: poll.WholeText()}, SQL: poll.SQL})
 		})
 	})
 }

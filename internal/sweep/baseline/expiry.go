@@ -7,32 +7,27 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file finds the tables from which a program deletes rows by their age, as an inbox does. A record that comes again after a long
 // downtime finds its mark gone, and every restart of a sweep comes at once.
 
-var (
-	deleteWhere = text.Regexp("(?is)\\bdelete\\s+(?:\\w+\\s+)?from\\s+(\\S+).*?\\bwhere\\b(.*)")
-	inequality  = text.Regexp("(\\w+)[\"`]?\\s*(?:<=|>=|<[^>]|>)")
-)
-
 // findExpiring sets Expiring from a run without faults.
 func (b *Baseline) findExpiring(r *recording.Recording) {
-	var statements []string
+	var statements []access.Statement
 	for _, w := range r.Writes {
-		statements = append(statements, w.Call.WholeText())
+		statements = append(statements, w.Call.Access().Statements...)
 	}
 	for _, c := range b.Profile.Calls {
 		for _, poll := range c.Idle {
-			statements = append(statements, poll.WholeText())
+			statements = append(statements, poll.Access().Statements...)
 		}
 	}
 	for _, sink := range slices.Sorted(maps.Keys(r.Survey.Tables)) {
-		deletes := func(statement string) bool { return deletesByAge(statement, sink, r) }
+		deletes := func(statement access.Statement) bool { return deletesByAge(statement, sink, r) }
 		if len(r.Outputs[sink]) > 0 && slices.ContainsFunc(statements, deletes) {
 			b.Expiring = append(b.Expiring, sink)
 		}
@@ -40,14 +35,11 @@ func (b *Baseline) findExpiring(r *recording.Recording) {
 }
 
 // deletesByAge reports whether a statement deletes the rows of a table that lie below or above a time.
-func deletesByAge(statement, sink string, r *recording.Recording) bool {
-	m := deleteWhere().FindStringSubmatch(statement)
-	if m == nil || !recording.NamesTable(m[1], phrase.UserName(sink)) {
-		return false
+func deletesByAge(statement access.Statement, sink string, r *recording.Recording) bool {
+	isTime := func(column string) bool {
+		return mayBeTime(r.Outputs[sink][0], column, compare.Clock{Began: float64(r.Began)})
 	}
-	return slices.ContainsFunc(inequality().FindAllStringSubmatch(m[2], -1), func(test []string) bool {
-		return mayBeTime(r.Outputs[sink][0], test[1], compare.Clock{Began: float64(r.Began)})
-	})
+	return statement.DeletesFrom(phrase.UserName(sink)) && slices.ContainsFunc(statement.Ranges, isTime)
 }
 
 // mayBeTime also holds for a column that the row lacks, because a time that the database generates is not read.

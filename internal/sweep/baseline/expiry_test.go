@@ -23,7 +23,7 @@ func TestDeletesByAge(t *testing.T) {
 		"DELETE FROM sessions WHERE seen < $1":                       false,
 		"SELECT * FROM inbox WHERE seen < $1":                        false,
 	} {
-		if got := deletesByAge(statement, inbox, r); got != want {
+		if got := deletesByAge(summaryOf(statement).First(), inbox, r); got != want {
 			t.Errorf("%s: got %t", statement, got)
 		}
 	}

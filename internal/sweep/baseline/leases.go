@@ -1,12 +1,11 @@
 package baseline
 
 import (
-	"cmp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -32,95 +31,80 @@ func (b *Baseline) IsPolled(sink string) bool {
 	return isPolled
 }
 
-// An Update has the words, in lower case, that may be columns of one table.
+// An Update has columns of one table, in lower case.
 type Update struct {
-	assigned []string // by an UPDATE
-	locks    []string // that one statement both assigns and tests
-	tested   []string // by any poll
+	assigned  []string // by an UPDATE
+	locks     []string // that one statement both assigns and tests
+	deadlines []string // those of locks that it tests with an inequality
+	tested    []string // by any poll
+	opaque    string   // the text of a call that may assign others
 }
 
-// UpdatesBy returns the tables that an instance updates, in its polls or in some acts.
+// UpdatesBy returns the tables that an instance may update, in its polls or in some acts.
 func (b *Baseline) UpdatesBy(instance int, acts []trace.Act) map[string]*Update {
-	var writes, polls []string
+	var writes, polls []access.Statement
+	opaque := ""
+	addWrite := func(call *access.Summary, text string) {
+		writes = append(writes, call.Statements...)
+		if call.Any(func(s access.Statement) bool { return s.IsOpaque }) {
+			opaque = text
+		}
+	}
 	for _, c := range b.Profile.Calls {
 		for _, poll := range c.Idle {
-			polls = text.AppendNew(polls, poll.WholeText())
+			polls = append(polls, poll.Access().Statements...)
 			if poll.Writes && poll.Instance == instance {
-				writes = text.AppendNew(writes, poll.WholeText())
+				addWrite(poll.Access(), poll.Text)
 			}
 		}
 	}
 	for _, a := range acts {
 		if a.Kind == trace.Called && a.Writes && a.Instance == instance {
-			writes = text.AppendNew(writes, a.WholeText())
+			addWrite(a.Access(), a.Text)
 		}
 	}
 	all := map[string]*Update{}
 	for sink := range b.Survey.Tables {
-		if u := updateOf(phrase.UserName(sink), writes, polls); u.locks != nil || u.assigned != nil && b.IsPolled(sink) {
+		u := updateOf(phrase.UserName(sink), writes, polls)
+		u.opaque = opaque
+		mayAssign := u.assigned != nil || opaque != ""
+		if u.locks != nil || mayAssign && b.IsPolled(sink) {
 			all[sink] = u
 		}
 	}
 	return all
 }
 
-func updateOf(table string, writes, polls []string) *Update {
+func updateOf(table string, writes, polls []access.Statement) *Update {
 	u := &Update{}
 	for _, statement := range writes {
-		assigned, tested := clausesOf(statement, table)
-		u.assigned = append(u.assigned, assigned...)
-		u.locks = append(u.locks, slices.DeleteFunc(assigned, func(word string) bool { return !slices.Contains(tested, word) })...)
-	}
-	for _, statement := range polls {
-		if recording.NamesTable(statement, table) {
-			_, tested := clausesOf(statement, table)
-			u.tested = append(u.tested, tested...)
+		for _, column := range statement.SetsIn(table) {
+			u.assigned = text.AppendNew(u.assigned, column)
+			if slices.Contains(statement.Tests, column) {
+				u.locks = text.AppendNew(u.locks, column)
+			}
+			if slices.Contains(statement.Ranges, column) {
+				u.deadlines = text.AppendNew(u.deadlines, column)
+			}
 		}
 	}
+	for _, statement := range polls {
+		if statement.Uses(table) {
+			u.tested = append(u.tested, statement.Tests...)
+		}
+	}
+	u.tested = slices.Compact(slices.Sorted(slices.Values(u.tested)))
 	return u
 }
 
-// clausesOf returns the words in the SET clauses of a statement that change a table, and those in all its WHERE clauses.
-func clausesOf(statement, table string) (assigned, tested []string) {
-	isBreak := func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	words := strings.FieldsFunc(strings.ToLower(statement), isBreak)
-	var clause *[]string
-	begun := len(words) // where the last UPDATE or INSERT begins
-	for i, word := range words {
-		switch {
-		case word == "insert", word == "update" && (i == 0 || words[i-1] != "do"):
-			begun, clause = i, nil
-		case word == "set" && begun < i && recording.NamesTable(strings.Join(words[begun:min(i, begun+maxTargetWords)], " "), table):
-			clause = &assigned
-		case word == "where":
-			clause = &tested
-		case slices.Contains([]string{"set", "from", "returning", "order"}, word):
-			clause = nil
-		case clause != nil:
-			*clause = append(*clause, word)
-		}
-	}
-	return assigned, tested
-}
-
-// maxTargetWords is the number of words in which a statement names its table, as INSERT INTO schema.table does.
-const maxTargetWords = 4
-
-// A stamp is a time in a row.
-type stamp struct {
-	recording.Lease
-	seconds float64
-}
-
-// LeasesIn returns the times of a table's rows that are leases. now is in seconds since 1970.
-func (b *Baseline) LeasesIn(sink string, rows []compare.Record, u *Update, now float64) (all []recording.Lease) {
-	clock := compare.Clock{Began: now}
-	usual := usualCellsOf(b.finished[sink], clock)
+// LeasesIn returns the times of a table's rows that are leases.
+func (b *Baseline) LeasesIn(sink string, rows []compare.Record, u *Update, run Period) (all []recording.Lease) {
+	usual := usualCellsOf(b.finished[sink], run.clock())
 	for _, row := range rows {
-		stamps := stampsOf(sink, row, clock)
-		leases := slices.DeleteFunc(stampsIn(stamps, u.locks), func(s stamp) bool { return s.seconds <= now })
+		stamps := run.stampsOf(sink, row)
+		leases := u.locksAmong(stamps, run)
 		if isFinished := len(b.finished[sink]) > 0 && usual.has(row); b.IsPolled(sink) && !isFinished {
-			leases = append(leases, u.claimsAmong(stamps)...)
+			leases = append(leases, u.claimsAmong(stamps, run)...)
 		}
 		for _, s := range leases {
 			all = text.AppendNew(all, s.Lease)
@@ -129,15 +113,16 @@ func (b *Baseline) LeasesIn(sink string, rows []compare.Record, u *Update, now f
 	return all
 }
 
-// stampsOf returns the times of a row, the earliest first.
-func stampsOf(sink string, row compare.Record, clock compare.Clock) (all []stamp) {
-	for _, cell := range row.Headers {
-		if seconds, dayBefore, isTime := clock.DayBefore(string(cell.Value)); isTime {
-			all = append(all, stamp{recording.Lease{Sink: sink, Column: cell.Key, Time: string(cell.Value), Past: dayBefore}, seconds})
+// locksAmong returns the times of a row until which a lock may still hold.
+func (u *Update) locksAmong(stamps []stamp, run Period) (locks []stamp) {
+	for _, s := range stampsIn(stamps, u.locks) {
+		isDeadline := slices.Contains(u.deadlines, strings.ToLower(s.Column)) // and no version, as in WHERE updated_at = ?
+		isAhead := s.asUTC > run.Now                                          // whatever the likely zone: in Berlin, a lock for one hour in UTC looks like the local clock
+		if isAhead || isDeadline && run.isAheadSomewhere(s) {
+			locks = append(locks, s)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b stamp) int { return cmp.Compare(a.seconds, b.seconds) })
-	return all
+	return locks
 }
 
 func stampsIn(all []stamp, columns []string) []stamp {
@@ -145,15 +130,31 @@ func stampsIn(all []stamp, columns []string) []stamp {
 }
 
 // claimsAmong returns the times that a claim has written to a waiting row. The row's earliest time may be that of its insert.
-func (u *Update) claimsAmong(stamps []stamp) []stamp {
+func (u *Update) claimsAmong(stamps []stamp, run Period) []stamp {
 	later := slices.DeleteFunc(slices.Clone(stamps), func(s stamp) bool { return s.seconds == stamps[0].seconds })
 	switch assigned := stampsIn(stamps, u.assigned); {
 	case len(stampsIn(later, u.assigned)) > 0: // an ORM assigns all columns
 		return stampsIn(later, u.assigned)
 	case len(assigned) > 0:
 		return assigned
+	case u.assigned != nil && len(stampsIn(later, u.tested)) > 0: // the database may set the time at each update
+		return stampsIn(later, u.tested)
+	case u.opaque != "":
+		return u.opaqueClaimsAmong(stamps, run)
 	}
-	return stampsIn(later, u.tested) // the database may set the time at each update
+	return nil
+}
+
+// opaqueClaimsAmong returns the times that a statement such as CALL claim(?) may have written to a waiting row.
+func (u *Update) opaqueClaimsAmong(stamps []stamp, run Period) (claims []stamp) {
+	for _, s := range stampsIn(stamps, u.tested) {
+		mayBeOfInsert := s.seconds == stamps[0].seconds && s.seconds <= run.Now
+		if !mayBeOfInsert {
+			s.Opaque = u.opaque
+			claims = append(claims, s)
+		}
+	}
+	return claims
 }
 
 // usualCells says what each column has in finished rows.

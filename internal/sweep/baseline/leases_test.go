@@ -8,18 +8,29 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/mysql"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 )
 
-func TestClausesOf(t *testing.T) {
+// summaryOf reads a statement of PostgreSQL, or one of MySQL if it has backticks.
+func summaryOf(sql string) *access.Summary {
+	if strings.Contains(sql, "`") {
+		return mysql.Dialect(true).Read(sql).SQL
+	}
+	return postgres.Dialect.Read(sql).SQL
+}
+
+func TestAssignedColumns(t *testing.T) {
 	for statement, want := range map[string]string{
-		`UPDATE "app"."outbox" o SET "Locked_At" = $1 WHERE created < $2`:                                                 "locked_at 1",
+		`UPDATE "app"."outbox" o SET "Locked_At" = $1 WHERE created < $2`:                                                 "locked_at",
 		"WITH c AS (SELECT id FROM outbox ORDER BY created FOR UPDATE) UPDATE outbox SET until = ? FROM c RETURNING sent": "until",
 		"UPDATE `outbox` SET owner = ?, until = ? ORDER BY created LIMIT ?":                                               "owner until",
 		"INSERT INTO outbox VALUES (?) ON CONFLICT (id) DO UPDATE SET until = ? WHERE id = ?":                             "until",
 		"UPDATE orders SET seen = now() WHERE id IN (SELECT id FROM outbox)":                                              "",
 		"SET LOCAL lock_timeout = ?; SELECT locked FROM outbox FOR UPDATE":                                                "",
 	} {
-		assigned, _ := clausesOf(statement, "outbox")
+		assigned := updateOf("outbox", summaryOf(statement).Statements, nil).assigned
 		if got := strings.Join(assigned, " "); got != want {
 			t.Errorf("%s: got %q, want %q", statement, got, want)
 		}
@@ -57,9 +68,9 @@ func TestLeasesIn(t *testing.T) {
 		{"a row that lacks a mark", "sent until=1772323200.5", "SET sent = ?, until = ?", []compare.Record{rowOf("sent=" + late + " until=1772323100.5")}, []string{"until=1772236800.5"}},
 	} {
 		b := &Baseline{finished: compare.Run{"outbox": c.finished}}
-		statements := []string{"UPDATE outbox " + c.update}
+		statements := summaryOf("UPDATE outbox " + c.update).Statements
 		var got []string
-		for _, l := range b.LeasesIn("outbox", []compare.Record{rowOf(c.row)}, updateOf("outbox", statements, statements), now) {
+		for _, l := range b.LeasesIn("outbox", []compare.Record{rowOf(c.row)}, updateOf("outbox", statements, statements), Period{Began: now - 10, Now: now}) {
 			got = append(got, l.Column+"="+l.Past)
 		}
 		if !slices.Equal(got, c.want) {

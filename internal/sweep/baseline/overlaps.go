@@ -74,13 +74,13 @@ func (h *handling) first(from int, is func(*trace.Act) bool) int {
 	return -1
 }
 
-func names(act *trace.Act, tables ...string) bool {
-	return slices.ContainsFunc(tables, func(table string) bool { return recording.NamesTable(act.WholeText(), phrase.UserName(table)) })
+func writesTo(act *trace.Act, tables []string) bool {
+	return slices.ContainsFunc(tables, func(table string) bool { return act.Access().WritesTo(phrase.UserName(table)) })
 }
 
 // firstChange returns the index of the handler's first write from an index on that has changed one of some tables, or -1.
 func (h *handling) firstChange(from int, tables ...string) int {
-	return h.first(from, func(a *trace.Act) bool { return a.Writes && (a.Rows == nil || *a.Rows > 0) && names(a, tables...) })
+	return h.first(from, func(a *trace.Act) bool { return a.Writes && (a.Rows == nil || *a.Rows > 0) && writesTo(a, tables) })
 }
 
 // seconds returns the requests that can be sent before a request has its response, the nearest first.
@@ -145,7 +145,7 @@ func (s *overlapSearch) lostUpdates(firsts []int) (all []cell.Overlap) {
 		}
 		decides := func(first, second int) bool {
 			isRival := !recording.IsGood(s.Whole.Statuses[second]) || isSameRoute(first, second) && s.handlingOf(first).firstRead(table) >= 0
-			onlyLooks := !slices.Contains(s.Effects[second], table) && s.handlingOf(second).first(0, func(a *trace.Act) bool { return names(a, table) }) >= 0
+			onlyLooks := !slices.Contains(s.Effects[second], table) && s.handlingOf(second).first(0, func(a *trace.Act) bool { return a.Access().Uses(phrase.UserName(table)) }) >= 0
 			return isRival && onlyLooks && s.writerBefore(second, table) == first
 		}
 		shared := s.lostUpdate(firsts, table, bothUpdate)
@@ -193,7 +193,7 @@ func (s *overlapSearch) lostUpdate(firsts []int, table string, isPair func(first
 }
 
 func (h *handling) firstRead(table string) int {
-	return h.first(0, func(a *trace.Act) bool { return !a.Writes && names(a, table) })
+	return h.first(0, func(a *trace.Act) bool { return !a.Writes && a.Access().Uses(phrase.UserName(table)) })
 }
 
 // riskyWrites returns the last change of a table in each transaction, from the first read on if a change follows that. Nothing shows which

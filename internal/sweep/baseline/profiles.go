@@ -101,7 +101,7 @@ func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
 
 // mayBeRelays reports whether an act names a table that is polled. A relay may share its process with a consumer.
 func (a *Application) mayBeRelays(act trace.Act) bool {
-	return slices.ContainsFunc(a.Polled, func(table string) bool { return recording.NamesTable(act.WholeText(), phrase.UserName(table)) })
+	return slices.ContainsFunc(a.Polled, func(table string) bool { return act.Access().Uses(phrase.UserName(table)) })
 }
 
 // processProfilesOf returns the profile of each process in some acts of a run.

@@ -90,7 +90,7 @@ func (b *Baseline) stepOf(a *trace.Act, run string) (s cell.Step, ok bool) {
 		return c.Dependency == a.Dependency && slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return poll.Shape == a.Shape })
 	}
 	s = cell.Step{Dependency: a.Dependency, Point: dependency.Point{
-		Shape: a.Shape, Nth: 1, Text: a.Text, Uncut: a.Uncut, Writes: a.Writes, Instance: instance, InTxn: a.Txn == trace.Begins || a.Txn == trace.Inside,
+		Shape: a.Shape, Nth: 1, Text: a.Text, Uncut: a.Uncut, SQL: a.SQL, Writes: a.Writes, Instance: instance, InTxn: a.Txn == trace.Begins || a.Txn == trace.Inside,
 	}}
 	return s, a.Kind == trace.Called && a.Shape != "" && !a.Chatter && a.Dependency != stage.RegistryVariable && !slices.ContainsFunc(b.Profile.Calls, isPoll)
 }
@@ -263,7 +263,7 @@ func (b *Baseline) otherWrites() []cell.Step {
 func (b *Baseline) completeKind(k *cell.Kind) {
 	polled := PolledTables(&recording.Survey{Tables: b.Survey.Tables, Calls: b.Profile.Calls})
 	marksRow := func(s cell.Step) bool {
-		return s.Writes && slices.ContainsFunc(polled, func(table string) bool { return recording.NamesTable(s.WholeText(), phrase.UserName(table)) })
+		return s.Writes && slices.ContainsFunc(polled, func(table string) bool { return s.Access().Uses(phrase.UserName(table)) })
 	}
 	stored := slices.IndexFunc(k.Steps, func(s cell.Step) bool { return s.Topic == "" && s.Writes })
 	for i := stored + 1; stored >= 0 && i+1 < len(k.Steps); i++ {
@@ -281,7 +281,7 @@ func (b *Baseline) completeKind(k *cell.Kind) {
 			k.Sinks = text.AppendNew(k.Sinks, s.Topic)
 		}
 		for _, sink := range b.Survey.WrittenTables {
-			if s.Topic == "" && s.Writes && recording.NamesTable(s.WholeText(), phrase.UserName(sink)) {
+			if s.Topic == "" && s.Writes && s.Access().WritesTo(phrase.UserName(sink)) {
 				k.Sinks = text.AppendNew(k.Sinks, sink)
 			}
 		}

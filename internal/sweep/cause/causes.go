@@ -210,7 +210,13 @@ func (e *Evidence) atDependency() string {
 		return ""
 	}
 	_, name := compare.SplitSink(e.Finding.Sink)
-	i := slices.IndexFunc(points, func(p dependency.Point) bool { return p.Writes && strings.Contains(p.WholeText(), name) })
+	isSink := func(p dependency.Point) bool {
+		if p.SQL != nil {
+			return p.SQL.WritesTo(name)
+		}
+		return strings.Contains(cmp.Or(p.Uncut, p.Text), name) // such as POST /charges
+	}
+	i := slices.IndexFunc(points, func(p dependency.Point) bool { return p.Writes && isSink(p) })
 	if i >= 0 && e.IsRepeat() && e.Path != nil && e.Path.Written() > e.Usual.Written() {
 		return e.moment + ", and the program ran " + phrase.Quote(points[i].Text) + " again"
 	}

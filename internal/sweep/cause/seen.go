@@ -2,12 +2,10 @@ package cause
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file has the causes that the broker or a proxy has seen, whatever the input. They come before any that is inferred.
@@ -33,17 +31,11 @@ func Seen(r *recording.Recording, sink string, wasStored bool) *Cause {
 	return nil
 }
 
-var (
-	wipesTable = text.Regexp(`(?i)^(?:drop table|truncate)\b`)
-	wipesAll   = text.Regexp(`(?i)^drop schema\b`)
-)
-
 // wiperOf returns the statement of a call that empties a sink, or "".
 func wiperOf(a *trace.Act, sink string) string {
-	for statement := range strings.SplitSeq(a.WholeText(), ";") {
-		statement = strings.TrimSpace(statement)
-		if wipesAll().MatchString(statement) || wipesTable().MatchString(statement) && recording.NamesTable(statement, phrase.UserName(sink)) {
-			return statement
+	for _, statement := range a.Access().Statements {
+		if statement.Wipes(phrase.UserName(sink)) {
+			return statement.Brief
 		}
 	}
 	return ""

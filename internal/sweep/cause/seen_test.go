@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -23,7 +24,7 @@ func TestWipedTable(t *testing.T) {
 	} {
 		r := &recording.Recording{
 			Trace: trace.State{Lives: []trace.Life{{Instance: 1}, {Instance: 1}}},
-			Acts:  []trace.Act{{Event: trace.Event{Kind: trace.Called, Text: c.statement}, Life: c.life, Writes: true, Applied: true}},
+			Acts:  []trace.Act{{Event: trace.Event{Kind: trace.Called, Text: c.statement}, SQL: postgres.Dialect.Read(c.statement).SQL, Life: c.life, Writes: true, Applied: true}},
 		}
 		if got := Seen(r, compare.TableSink.Named(c.table), c.wasStored); (got != nil) != c.wipes {
 			t.Errorf("%s: %+v", name, got)

@@ -101,6 +101,12 @@ func (c Clock) withoutTimes(s string) string {
 // dateTime matches a value that is a date with a time. The zone may be missing.
 var dateTime = text.Regexp(`^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:Z|([+-]\d\d):?(\d\d)?)?$`)
 
+// LacksZone reports whether a value is a date with a time, and without a zone.
+func LacksZone(value string) bool {
+	parts := dateTime().FindStringSubmatch(value)
+	return parts != nil && parts[3] == "" && !strings.HasSuffix(value, "Z")
+}
+
 // DayBefore reports whether a value is a time, and returns the same time of the day before in the same format. A time without a zone counts as UTC.
 func (c Clock) DayBefore(value string) (seconds float64, before string, isTime bool) {
 	const day = 24 * 3600

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
@@ -32,14 +33,18 @@ type Call struct {
 	Carries
 
 	// Only a statement has these.
-	Rows   *int  // that it has changed or returned, if the server has said so
-	Answer *bool // if it has returned one row with only true or false
-	Conn   int   // is the same for the calls of one connection
+	SQL    *access.Summary `json:",omitempty"`
+	Rows   *int            // that it has changed or returned, if the server has said so
+	Answer *bool           // if it has returned one row with only true or false
+	Conn   int             // is the same for the calls of one connection
 	Txn    database.TxnPart
 }
 
-// WholeText returns the text of a call to look for a name in.
+// WholeText returns the text of a call before it was cut for reports.
 func (c *Call) WholeText() string { return cmp.Or(c.Uncut, c.Text) }
+
+// Access returns the tables and columns that a call uses.
+func (c *Call) Access() *access.Summary { return access.Of(c.SQL, c.WholeText()) }
 
 // An Activity says whether the service is working with a dependency. Ignored calls are no work.
 type Activity struct {

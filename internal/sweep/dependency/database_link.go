@@ -37,7 +37,7 @@ func (d databaseLink) Subscribe() {
 }
 
 func (d databaseLink) Begin(r database.Request) database.Call {
-	sent := Call{Instance: d.link.instance, Shape: r.Shape, Text: r.Text, Writes: r.Writes, Carries: r.Carries, Conn: d.number, Txn: r.Txn}
+	sent := Call{Instance: d.link.instance, Shape: r.Shape, Text: r.Text, SQL: r.SQL, Writes: r.Writes, Carries: r.Carries, Conn: d.number, Txn: r.Txn}
 	sent.Chatter = r.Shape == database.StreamShape
 	return databaseCall{d.link, d.link.begin(sent)}
 }

@@ -13,10 +13,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/go-sql-driver/mysql"
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 const mysqlAccounts = `CREATE TABLE accounts (customer varchar(50) PRIMARY KEY, balance bigint); INSERT INTO accounts VALUES ('ana', 0)`
@@ -167,18 +167,18 @@ func testMySQLLogins(t *testing.T, my *servertest.MySQL) {
 func testMySQLShapes(t *testing.T, server *Server) {
 	p := start(t, server, Run{})
 	update := func(nth int) Point {
-		return Point{Shape: updateShape, Nth: nth, Text: mysqlRaise, Writes: true, InTxn: true}
+		return Point{Shape: updateShape, Nth: nth, Text: mysqlRaise, SQL: raiseSQL, Writes: true, InTxn: true}
 	}
-	commit := func(text string) Point {
-		return Point{Shape: "commit after " + updateShape, Nth: 1, Text: text, Writes: true}
+	commit := func(text string, sql *access.Summary) Point {
+		return Point{Shape: "commit after " + updateShape, Nth: 1, Text: text, SQL: sql, Writes: true}
 	}
 	for _, c := range []struct {
 		first, last string
 		want        []Point
 	}{
-		{"BEGIN", "COMMIT", []Point{{Shape: "begin", Nth: 1, Text: "BEGIN", InTxn: true}, update(1), update(2), commit("COMMIT")}},
-		{"SET autocommit = 0", "commit", []Point{update(1), update(2), commit("commit")}},
-		{"SET autocommit = 0", "SET autocommit = 1", []Point{update(1), update(2), commit("SET autocommit = ?")}},
+		{"BEGIN", "COMMIT", []Point{{Shape: "begin", Nth: 1, Text: "BEGIN", SQL: onlyVerb("begin"), InTxn: true}, update(1), update(2), commit("COMMIT", onlyVerb("commit"))}},
+		{"SET autocommit = 0", "commit", []Point{update(1), update(2), commit("commit", onlyVerb("commit"))}},
+		{"SET autocommit = 0", "SET autocommit = 1", []Point{update(1), update(2), commit("SET autocommit = ?", &access.Summary{})}},
 	} {
 		for _, parameters := range []string{"interpolateParams=false", "interpolateParams=true"} {
 			conn, mark := connectMySQL(t, p.Vars(1)["DB"], parameters), p.Mark()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -24,7 +25,8 @@ type Point struct {
 	Shape    string
 	Nth      int
 	Text     string
-	Uncut    string `json:",omitempty"` // see Call
+	Uncut    string          `json:",omitempty"` // see Call
+	SQL      *access.Summary `json:",omitempty"`
 	Writes   bool
 	Instance int  `json:",omitempty"` // that makes the call; 0 for any
 	InTxn    bool `json:",omitempty"` // the call is in a transaction, and does not end it
@@ -33,8 +35,8 @@ type Point struct {
 	EndOf string `json:",omitempty"` // the point is the commit after a call with this shape, and Of is about that call
 }
 
-// WholeText is that of the point's call.
-func (p Point) WholeText() string { return cmp.Or(p.Uncut, p.Text) }
+// Access returns the tables and columns that the point's call uses.
+func (p Point) Access() *access.Summary { return access.Of(p.SQL, cmp.Or(p.Uncut, p.Text)) }
 
 // matches reports whether a call is like the point's, or like the one whose transaction the point ends.
 func (p Point) matches(c *Call) bool {
@@ -52,7 +54,7 @@ func Points(idle, busy []Call) (points []Point) {
 	for _, c := range busy {
 		seen[c.Shape]++
 		if !skipped[c.Shape] && !c.Chatter && seen[c.Shape] <= MaxPointsOfShape && len(points) < MaxPoints {
-			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Uncut: c.Uncut, Writes: c.Writes, InTxn: c.Txn.IsOpen()})
+			points = append(points, Point{Shape: c.Shape, Nth: seen[c.Shape], Text: c.Text, Uncut: c.Uncut, SQL: c.SQL, Writes: c.Writes, InTxn: c.Txn.IsOpen()})
 		}
 	}
 	return points

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/google/go-cmp/cmp"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
-
-	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 const accounts = `CREATE TABLE accounts (customer text PRIMARY KEY, balance bigint); INSERT INTO accounts VALUES ('ana', 0)`
@@ -95,10 +95,16 @@ func balance(t *testing.T, p *Proxy) string {
 const updateShape = "update accounts set balance where customer"
 
 var bookPoints = []Point{
-	{Shape: "begin", Nth: 1, Text: "begin", InTxn: true},
-	{Shape: updateShape, Nth: 1, Text: raise, Writes: true, InTxn: true},
-	{Shape: updateShape, Nth: 2, Text: raise, Writes: true, InTxn: true},
-	{Shape: "commit after " + updateShape, Nth: 1, Text: "commit", Writes: true},
+	{Shape: "begin", Nth: 1, Text: "begin", SQL: onlyVerb("begin"), InTxn: true},
+	{Shape: updateShape, Nth: 1, Text: raise, SQL: raiseSQL, Writes: true, InTxn: true},
+	{Shape: updateShape, Nth: 2, Text: raise, SQL: raiseSQL, Writes: true, InTxn: true},
+	{Shape: "commit after " + updateShape, Nth: 1, Text: "commit", SQL: onlyVerb("commit"), Writes: true},
+}
+
+var raiseSQL = &access.Summary{Statements: []access.Statement{{Verb: "update", Sets: map[string][]string{"accounts": {"balance"}}, Tests: []string{"customer"}}}}
+
+func onlyVerb(verb string) *access.Summary {
+	return &access.Summary{Statements: []access.Statement{{Verb: verb}}}
 }
 
 func testShapes(t *testing.T, server *Server) {

@@ -2,7 +2,6 @@ package faults
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -133,7 +132,7 @@ func isRedundant(profile *cell.Profile, points []dependency.Point, t cell.Trial)
 }
 
 func onlyBegins(p dependency.Point) bool {
-	return !p.Writes && (strings.HasPrefix(p.Shape, "begin") || strings.HasPrefix(p.Shape, "start transaction")) && !strings.Contains(p.Shape, "select")
+	return !p.Writes && p.Access().OnlyBegins()
 }
 
 // thinOperation decides about a cell at a further operation of a route, and reports whether it exists. A process that takes the steps of an

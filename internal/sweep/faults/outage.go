@@ -2,7 +2,6 @@ package faults
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -60,7 +59,7 @@ func firstOfEachDependency(profile *cell.Profile, all []cell.Trial) (first []cel
 		hasWord := slices.ContainsFunc(profile.Kinds, func(k cell.Kind) bool {
 			return slices.ContainsFunc(k.Steps, func(s cell.Step) bool { return s.Of > 0 && s.IsHitBy(t) })
 		})
-		isStored := !strings.HasPrefix(strings.ToLower(t.Point.Call.Text), "delete")
+		isStored := t.Point.Call.Access().First().Verb != "delete"
 		return slices.Index([]bool{t.IsAfterFetch && isStored, hasWord, isStored, true}, true)
 	}
 	slices.SortStableFunc(all, func(a, b cell.Trial) int { return rank(a) - rank(b) })

@@ -12,7 +12,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file finds the tables that a program may keep for itself, such as a list of its loads, or an inbox whose old marks it deletes.
@@ -81,20 +80,15 @@ func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f c
 	})
 }
 
-var deletes = text.Regexp(`(?i)\bdelete\s+from\s+(\S+)`)
-
 // deletesFrom reports whether a run has deleted rows of a table without naming a record, or a poll may have.
 func deletesFrom(r *recording.Recording, b *baseline.Baseline, sink string) bool {
-	isDelete := func(statement string) bool {
-		m := deletes().FindStringSubmatch(statement)
-		return m != nil && recording.NamesTable(m[1], phrase.UserName(sink))
-	}
+	table := phrase.UserName(sink)
 	hasDeleted := func(a trace.Act) bool {
-		return a.Applied && (a.Rows == nil || *a.Rows > 0) && len(a.Inputs) == 0 && isDelete(a.WholeText())
+		return a.Applied && (a.Rows == nil || *a.Rows > 0) && len(a.Inputs) == 0 && a.Access().DeletesFrom(table)
 	}
 	for _, c := range b.Profile.Calls {
 		for _, poll := range c.Idle {
-			if isDelete(poll.WholeText()) {
+			if poll.Access().DeletesFrom(table) {
 				return true
 			}
 		}

@@ -3,7 +3,6 @@ package judge
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -34,7 +33,7 @@ func (end *endState) writerOf(request int, sink string) writer {
 func (end *endState) writerOfRows(request int, d state.Difference) writer {
 	acts, isSink := recording.ActsOf(end.Usual, request), recording.WritesTo(d.Sink, end.Usual.Name)
 	for i, a := range slices.Backward(acts) {
-		adds := a.Kind == trace.Written || strings.Contains(strings.ToLower(a.WholeText()), "insert")
+		adds := a.Kind == trace.Written || a.Access().Inserts()
 		if end.isPartial(request, d) && adds && isSink(&a) {
 			return end.writerAt(acts, i)
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -81,20 +80,12 @@ func (p *Player) watchPause(own compare.Words) (sinks []string) {
 	}
 	for i, proxy := range s.Proxies { // a row may leave an outbox before a look sees it
 		changes := slices.DeleteFunc(proxy.Calls.CallsSince(marks[i]), func(c dependency.Call) bool { return c.Rows != nil && *c.Rows == 0 })
-		for n, c := range changes {
-			if targets := writeTarget().FindAllString(c.WholeText(), -1); targets != nil {
-				changes[n].Text, changes[n].Uncut = strings.Join(targets, " "), ""
-			}
-		}
 		for _, table := range writtenTables(s.Outputs.Tables(), changes) {
 			sinks = text.AppendNew(sinks, table)
 		}
 	}
 	return sinks
 }
-
-// writeTarget matches the table that a statement changes. It leaves out tables that are only read.
-var writeTarget = text.Regexp(`(?i)\b(insert\s+into|update|delete\s+from|merge\s+into)\s+(only\s+)?[\w."]+`)
 
 func (p *Player) lookNow() compare.Run {
 	p.Stage.Outputs.Poll()

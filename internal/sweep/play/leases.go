@@ -6,8 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -34,8 +36,11 @@ func (p *Player) findLeases(in *stage.Instance) {
 		return
 	}
 	s.Outputs.Peek()
+	now := time.Now()
+	_, zone := now.Zone()
+	run := baseline.Period{Began: float64(p.Rec.Began), Now: float64(now.Unix() + 1), Zone: float64(zone)}
 	for _, sink := range slices.Sorted(maps.Keys(updated)) {
-		found := p.Base.LeasesIn(sink, s.Outputs.Rows(sink), updated[sink], float64(time.Now().Unix()+1))
+		found := p.Base.LeasesIn(sink, s.Outputs.Rows(sink), updated[sink], run)
 		for _, l := range found[:min(len(found), maxLeases)] {
 			p.leases = text.AppendNew(p.leases, l)
 		}
@@ -45,7 +50,7 @@ func (p *Player) findLeases(in *stage.Instance) {
 // expireLeases moves the times of the leases into the past, where the rows still have them.
 func (p *Player) expireLeases() {
 	for _, l := range p.leases {
-		rows, err := p.Stage.Replace(l.Sink, l.Column, l.Time, l.Past)
+		rows, err := p.expire(l)
 		if err == nil && rows == 0 {
 			continue
 		}
@@ -58,4 +63,19 @@ func (p *Player) expireLeases() {
 		p.Rec.Expiries = text.AppendNew(p.Rec.Expiries, e)
 	}
 	p.leases = nil
+}
+
+// expire moves the time of a lease, and returns the number of rows that had it.
+func (p *Player) expire(l recording.Lease) (rows int, err error) {
+	if l.Opaque == "" {
+		return p.Stage.Replace(l.Sink, l.Column, l.Time, l.Past)
+	}
+	for _, row := range p.Stage.Outputs.Rows(l.Sink) {
+		for _, cell := range row.Headers {
+			if cell.Key == l.Column && string(cell.Value) == l.Time {
+				return 0, fmt.Errorf("it cannot tell what %s sets", phrase.Quote(l.Opaque))
+			}
+		}
+	}
+	return 0, nil
 }

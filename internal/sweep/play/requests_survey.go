@@ -253,7 +253,7 @@ func (q *Requester) longestPoll() (longest time.Duration) {
 	for i, proxy := range q.Stage.Proxies {
 		written := writtenTables(q.Stage.Outputs.Tables(), proxy.Calls.CallsSince(q.marks[i]))
 		for _, c := range q.Rec.Survey.Calls[i].Idle {
-			if slices.ContainsFunc(written, func(sink string) bool { return recording.NamesTable(c.WholeText(), phrase.UserName(sink)) }) || proxy.Kind == dependency.TCP {
+			if slices.ContainsFunc(written, func(sink string) bool { return c.Access().Uses(phrase.UserName(sink)) }) || proxy.Kind == dependency.TCP {
 				longest = max(longest, proxy.Calls.Interval(c.Shape))
 			}
 		}

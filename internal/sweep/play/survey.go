@@ -215,15 +215,15 @@ func (p *Player) survey() {
 	p.surveyTopics()
 }
 
-// writtenTables returns the tables that the writes among some calls name.
+// writtenTables returns the tables that some calls write to.
 func writtenTables(tables map[string][]compare.Column, calls []dependency.Call) (sinks []string) {
-	statements := make(map[string]bool)
 	for _, c := range calls {
-		statements[c.WholeText()] = statements[c.WholeText()] || c.Writes
-	}
-	for statement, writes := range statements {
+		if !c.Writes {
+			continue
+		}
+		summary := c.Access()
 		for sink := range tables {
-			if writes && recording.NamesTable(statement, phrase.UserName(sink)) {
+			if summary.WritesTo(phrase.UserName(sink)) {
 				sinks = text.AppendNew(sinks, sink)
 			}
 		}

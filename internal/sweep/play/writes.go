@@ -6,17 +6,16 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// FirstWriteTo returns the point of the next write to a topic, or to a table that one of some calls names.
+// FirstWriteTo returns the point of the next write to a topic, or to a table that one of some calls writes to.
 func FirstWriteTo(sink string, writes []stage.Point) (_ stage.Point, ok bool) {
 	kind, name := compare.SplitSink(sink)
 	if kind == compare.TopicSink {
 		return stage.Point{Phase: cell.Before, Requests: cell.ProducesTo(name) + " attempt=1"}, true
 	}
-	i := slices.IndexFunc(writes, func(at stage.Point) bool { return recording.NamesTable(at.Call.WholeText(), name) })
+	i := slices.IndexFunc(writes, func(at stage.Point) bool { return at.Call.Access().WritesTo(name) })
 	if i < 0 {
 		return stage.Point{}, false
 	}
@@ -33,7 +32,7 @@ func (p *Player) WritesSince(marks []int) (all []stage.Point) {
 		for _, c := range proxy.Calls.CallsSince(mark) {
 			if c.Writes && !seen[c.Shape] {
 				seen[c.Shape] = true
-				all = append(all, stage.Point{Dependency: proxy.Name(), Phase: cell.Before, Call: dependency.Point{Shape: c.Shape, Nth: 1, Text: c.Text, Uncut: c.Uncut}})
+				all = append(all, stage.Point{Dependency: proxy.Name(), Phase: cell.Before, Call: dependency.Point{Shape: c.Shape, Nth: 1, Text: c.Text, Uncut: c.Uncut, SQL: c.SQL}})
 			}
 		}
 	}

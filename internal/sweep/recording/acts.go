@@ -24,7 +24,7 @@ func WritesTo(sink, run string) func(*trace.Act) bool {
 		case compare.TopicSink:
 			return a.Kind == trace.Written && stage.PlainName(a.Topic, run) == name
 		case compare.TableSink:
-			return a.Kind == trace.Called && NamesTable(a.WholeText(), name)
+			return a.Kind == trace.Called && a.Access().WritesTo(name)
 		case compare.CallsSink:
 			return a.Kind == trace.Called && MatchesCall(name, a.WholeText())
 		}
@@ -38,11 +38,4 @@ func MatchesCall(pattern, call string) bool {
 	method, route, _ := strings.Cut(strings.Join(strings.Fields(pattern), " "), " ")
 	ok, _ := path.Match(strings.ToUpper(method)+" *"+flat(strings.TrimSuffix(route, "/")), strings.TrimSuffix(strings.ReplaceAll(call, "/", "|"), "|"))
 	return ok
-}
-
-// NamesTable reports whether a statement has the name of a table as a word.
-func NamesTable(statement, table string) bool {
-	isBreak := func(r rune) bool { return strings.ContainsRune(" \t\n\"`(),;./", r) }
-	name := table[strings.LastIndexByte(table, '.')+1:]
-	return slices.ContainsFunc(strings.FieldsFunc(statement, isBreak), func(word string) bool { return strings.EqualFold(word, name) })
 }

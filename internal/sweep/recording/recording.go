@@ -81,6 +81,7 @@ type Recording struct {
 type Lease struct {
 	Sink, Column string
 	Time, Past   string // the value, and the one with which the lease has run out
+	Opaque       string // the statement that may have set the time, if the sweep does not understand it; the time then stays
 }
 
 // An Expiry says that the sweep has moved the times of a column into the past, or why it could not.
@@ -136,7 +137,7 @@ type Survey struct {
 
 	Early         compare.Run                 `json:",omitempty"` // the outputs before there was any input
 	Tables        map[string][]compare.Column `json:",omitempty"`
-	WrittenTables []string                    `json:",omitempty"` // those of Tables that its writes name
+	WrittenTables []string                    `json:",omitempty"` // those of Tables that it writes to
 	Written       []string                    // the topics of Outputs, sorted
 	Skipped       []string                    `json:",omitempty"` // other topics that the program writes
 

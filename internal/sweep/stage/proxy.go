@@ -99,7 +99,7 @@ func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
 	}
 	t.NoteAct(call.Began, trace.Act{
 		Event: e, Shape: call.Shape, Uncut: call.Uncut, Carries: trace.Carries(call.Carries), Writes: call.Writes, Applied: call.Delivered && call.Error == "", Rows: call.Rows,
-		Chatter: call.Chatter, Answer: call.Answer, Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
+		SQL: call.SQL, Chatter: call.Chatter, Answer: call.Answer, Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
 	})
 	if call.Fault == dependency.Cut || call.Fault == dependency.Unavailable || call.Fault == dependency.Respond {
 		p.mu.Lock()

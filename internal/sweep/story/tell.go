@@ -230,7 +230,7 @@ func (p *Path) name(s *Step) string {
 	case s.Kind == trace.Written:
 		return "Produce to " + s.Topic
 	case s.Kind == trace.Called:
-		return brief(s.Text)
+		return brief(s.Act)
 	case s.Kind == trace.Started:
 		return p.start(s)
 	case s.Kind == trace.Fed:
@@ -257,20 +257,13 @@ func (p *Path) start(s *Step) string {
 // maxCall is the length of the text of a call, in characters.
 const maxCall = 48
 
-// inserts are the words before the table in a statement that adds rows.
-var inserts = []string{"insert into", "insert ignore into", "replace into"}
-
 // brief leaves out the columns and values of an INSERT, and the end of a long statement.
-func brief(call string) string {
-	words := strings.Fields(strings.Replace(call, "(", " (", 1))
-	for _, insert := range inserts {
-		table := strings.Count(insert, " ") + 1
-		if len(words) > table+1 && strings.EqualFold(strings.Join(words[:table], " "), insert) {
-			return strings.Join(words[:table+1], " ")
-		}
+func brief(call *trace.Act) string {
+	if first := call.Access().First(); len(first.Inserts) > 0 && first.Brief != "" {
+		return text.Printable(first.Brief)
 	}
-	if letters := []rune(call); len(letters) > maxCall {
+	if letters := []rune(call.Text); len(letters) > maxCall {
 		return strings.TrimSpace(string(letters[:maxCall])) + "..."
 	}
-	return call
+	return call.Text
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/mysql"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -27,7 +28,7 @@ func TestBrief(t *testing.T) {
 		"UPDATE accounts SET balance = balance + ? WHERE customer = ?": "UPDATE accounts SET balance = balance + ? WHERE...",
 		"COMMIT": "COMMIT",
 	} {
-		if got := brief(call); got != want {
+		if got := brief(&trace.Act{Event: trace.Event{Text: call}, SQL: mysql.Dialect(true).Read(call).SQL}); got != want {
 			t.Errorf("brief(%q) = %q, want %q", call, got, want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -21,6 +22,7 @@ type Act struct {
 	Topic   string              `json:",omitempty"` // of a Produce, which has an act for each
 	Shape   string              `json:",omitempty"` // of a call
 	Uncut   string              `json:",omitempty"` // the text of a call before it was cut, if it was
+	SQL     *access.Summary     `json:",omitempty"` // of a call to a database
 	Carries
 
 	Writes  bool  `json:",omitempty"` // it may change something
@@ -35,8 +37,11 @@ type Act struct {
 	Txn  TxnPart `json:",omitempty"`
 }
 
-// WholeText returns the text of an act to look for a name in.
+// WholeText returns the text of an act before it was cut for reports.
 func (a *Act) WholeText() string { return cmp.Or(a.Uncut, a.Text) }
+
+// Access returns the tables and columns that an act uses.
+func (a *Act) Access() *access.Summary { return access.Of(a.SQL, a.WholeText()) }
 
 // Carries has the input records whose words are in a request.
 type Carries struct {

@@ -4,6 +4,8 @@ import (
 	"bufio"
 	"context"
 	"net"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 )
 
 // A Link is one connection of the program to the proxy.
@@ -36,6 +38,7 @@ type Link interface {
 // A Request is what the proxy knows of a call before its response.
 type Request struct {
 	Shape, Text string
+	SQL         *access.Summary
 	Writes      bool
 	Txn         TxnPart
 	Carries     Carries

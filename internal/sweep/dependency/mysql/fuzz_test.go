@@ -92,7 +92,7 @@ func FuzzConfine(f *testing.F) {
 	f.Add("USE shop; UPDATE `shop`.a, crm.b SET shop.a.n = get_lock('a', 1) /*!1 , x = '\\'' */", true)
 	f.Add(`PREPARE s FROM "DELETE FROM shop.a"; SHOW TABLES FROM shop; SELECT 1 FROM information_schema.t WHERE table_schema = 'shop'`, false)
 	f.Fuzz(func(t *testing.T, sql string, escapes bool) {
-		readStatement(sql, escapes)
+		Dialect(escapes).Read(sql)
 		withoutDefiner(sql)
 		if got, _ := shop.confine("DELETE FROM shop.a WHERE "+sql, escapes); !strings.HasPrefix(got, "DELETE FROM `copy`.a WHERE") {
 			t.Errorf("%q becomes %q", sql, got)

@@ -209,7 +209,7 @@ func (s *session) serveText(command []byte) error {
 		s.lastID = 0
 	}
 	sql := string(command[1:])
-	statement := readStatement(sql, s.escapes())
+	statement := Dialect(s.escapes()).Read(sql)
 	e := &edits{borders: s.borders, escapes: s.escapes()}
 	confined, why := e.apply(sql)
 	if why != "" {
@@ -242,7 +242,7 @@ func (s *session) recordFailure(statement sqltext.Statement, failure []byte) {
 	if statement.Shape == "" {
 		return
 	}
-	call := s.Begin(database.Request{Shape: statement.Shape, Text: statement.Text, Writes: statement.Writes})
+	call := s.Begin(database.Request{Shape: statement.Shape, Text: statement.Text, SQL: statement.SQL, Writes: statement.Writes})
 	call.Deliver()
 	call.Fail(describeError(failure))
 	call.End(true)
@@ -252,7 +252,7 @@ func (s *session) recordFailure(statement sqltext.Statement, failure []byte) {
 func (s *session) run(statement sqltext.Statement, values [][]byte, command []byte, read func(*response) error) error {
 	isAutocommit := s.status&protocol.SERVER_STATUS_AUTOCOMMIT != 0
 	if s.inTxn && !isAutocommit && turnsOnAutocommit(statement) {
-		statement = sqltext.Statement{Shape: "commit", Text: statement.Text, Writes: true, Ends: true, Txn: database.Commits}
+		statement = sqltext.Statement{Shape: "commit", Text: statement.Text, SQL: statement.SQL, Writes: true, Ends: true, Txn: database.Commits}
 	}
 	if statement.Shape == "" || statement.Ends && !s.inTxn { // pools roll back each connection that they get back
 		return s.exchange(s.BeginChore(), command, read)

@@ -21,14 +21,14 @@ var (
 	txnParts   = map[string]database.TxnPart{"begin": database.Begins, "start": database.Begins, "commit": database.Commits, "rollback": database.Aborts}
 )
 
-// readStatement reads the text of a query, which may have several statements. escapes is false with NO_BACKSLASH_ESCAPES.
-func readStatement(sql string, escapes bool) sqltext.Statement {
-	return sqltext.Dialect{Lexer: lexer(escapes), IsChore: isChore, Writes: writes, Part: txnPart}.Read(sql)
+// Dialect reads the queries of MySQL and MariaDB. escapes is false with NO_BACKSLASH_ESCAPES.
+func Dialect(escapes bool) sqltext.Dialect {
+	return sqltext.Dialect{Lexer: lexer(escapes), IsChore: isChore, Writes: writes, Part: txnPart}
 }
 
 func isChore(words []string) bool {
 	if words[0] != "select" {
-		return slices.Contains(chores, words[0]) && !slices.Contains(words, "for") // MariaDB has SET STATEMENT ... FOR
+		return slices.Contains(chores, words[0]) && !slices.Contains(words, "for") // as in SET @id = (SELECT ... FOR UPDATE)
 	}
 	for i, w := range words {
 		if !slices.Contains(harmless, w) && words[i-1] != "as" {

@@ -19,7 +19,7 @@ func TestReadStatement(t *testing.T) {
 		"SELECT book(1)":                                   "write",
 		"CALL book(1)":                                     "write",
 	} {
-		s, got := readStatement(sql, true), "read"
+		s, got := Dialect(true).Read(sql), "read"
 		if s.Shape == "" {
 			got = "chore"
 		} else if s.Writes {
@@ -29,7 +29,7 @@ func TestReadStatement(t *testing.T) {
 			t.Errorf("%s is a %s, want a %s", sql, got, want)
 		}
 	}
-	a, b := readStatement(`INSERT INTO t VALUES (1.5e3, "a\"b", _binary'x', 0x0a)`, true), readStatement("insert into t values (?, ?, ?, ?), (?, ?, ?, ?)", true)
+	a, b := Dialect(true).Read(`INSERT INTO t VALUES (1.5e3, "a\"b", _binary'x', 0x0a)`), Dialect(true).Read("insert into t values (?, ?, ?, ?), (?, ?, ?, ?)")
 	if a.Shape != b.Shape || a.Text != "INSERT INTO t VALUES (?, ?, ?, ?)" {
 		t.Errorf("the shapes are %q and %q, and the text is %q", a.Shape, b.Shape, a.Text)
 	}

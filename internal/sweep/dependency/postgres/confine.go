@@ -81,7 +81,7 @@ func (c *Clone) confine(sql string, isBlock bool) string {
 			copied, s = s[len(s)-1].End(), nil
 		}
 	}
-	for kind, token := range dialect.Tokens(sql) {
+	for kind, token := range Dialect.Tokens(sql) {
 		switch {
 		case kind == sqltext.Blank:
 		case token == ";":

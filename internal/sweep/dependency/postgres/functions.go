@@ -74,7 +74,7 @@ func (p position) next(previous, token string) position {
 func (r readerNames) callsWriter(sql string) bool {
 	var outer []position
 	at, previous := inExpression, ""
-	for kind, token := range dialect.Tokens(sql) {
+	for kind, token := range Dialect.Tokens(sql) {
 		if kind == sqltext.Word && token[0] != '"' {
 			token = strings.ToLower(token)
 		}

@@ -38,7 +38,7 @@ func mayNeedRenaming(sql string) bool {
 
 func lexemes(sql string) (s sqltext.Lexemes) {
 	at := 0
-	for kind, token := range dialect.Tokens(sql) {
+	for kind, token := range Dialect.Tokens(sql) {
 		if kind != sqltext.Blank {
 			s = append(s, sqltext.Lexeme{Kind: kind, Text: token, Start: at})
 		}

@@ -90,7 +90,8 @@ var (
 	txnParts = map[string]database.TxnPart{
 		"begin": database.Begins, "start": database.Begins, "commit": database.Commits, "end": database.Commits, "rollback": database.Aborts, "abort": database.Aborts,
 	}
-	dialect = sqltext.Dialect{Lexer: nextToken, IsChore: isChore, Writes: writes, Part: txnPart}
+	// Dialect reads the queries of PostgreSQL.
+	Dialect = sqltext.Dialect{Lexer: nextToken, IsChore: isChore, Writes: writes, Part: txnPart}
 )
 
 func txnPart(words []string) database.TxnPart {
@@ -102,7 +103,7 @@ func txnPart(words []string) database.TxnPart {
 
 // readStatement reads the text of a query, which may have several statements.
 func readStatement(sql string, readers readerNames) sqltext.Statement {
-	s := dialect.Read(sql)
+	s := Dialect.Read(sql)
 	s.Writes = s.Writes || s.Shape != "" && readers.callsWriter(sql)
 	return s
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
@@ -24,6 +25,7 @@ type Statement struct {
 	Text   string // has ? for each constant, and no comments
 	Writes bool
 	Ends   bool // it is only COMMIT or ROLLBACK
+	SQL    *access.Summary
 
 	Constants  string           // separated by spaces
 	Txn        database.TxnPart // "" unless it begins or ends a transaction
@@ -31,6 +33,7 @@ type Statement struct {
 }
 
 // A Dialect knows the statements of one kind of server. Its functions get the words of a statement in lower case, at least one.
+// Writes and Part look for keywords, so they get "" for a quoted or qualified name.
 type Dialect struct {
 	Lexer
 	IsChore func(words []string) bool // see Statement.Shape
@@ -42,15 +45,22 @@ var values = []string{"null", "true", "false", "default"}
 
 // Read reads the text of a query, which may have several statements.
 func (d Dialect) Read(sql string) (s Statement) {
-	statements, text, constants := d.split(sql)
 	var shape []string
-	for _, words := range statements {
-		if d.IsChore(words) {
-			continue
+	count := 0
+	s.SQL = &access.Summary{}
+	s.Text, s.Constants = d.split(sql, func(tokens Lexemes) {
+		words, keywords := wordsOf(tokens)
+		if len(words) == 0 {
+			return
 		}
-		s.Writes = s.Writes || d.Writes(words)
-		if part := d.Part(words); part != "" {
-			s.Ends, s.LeavesOpen = len(statements) == 1 && !part.IsOpen(), part.IsOpen()
+		count++
+		if d.IsChore(words) {
+			return
+		}
+		s.addSummary(tokens)
+		s.Writes = s.Writes || d.Writes(keywords)
+		if part := d.Part(keywords); part != "" {
+			s.LeavesOpen = part.IsOpen()
 			if s.Txn == "" || s.Txn.IsOpen() {
 				s.Txn = part
 			}
@@ -60,9 +70,34 @@ func (d Dialect) Read(sql string) (s Statement) {
 				shape = append(shape, w)
 			}
 		}
-	}
-	s.Shape, s.Text, s.Constants = strings.Join(shape, " "), text, constants
+	})
+	s.Shape = strings.Join(shape, " ")
+	s.Ends = count == 1 && s.Txn != "" && !s.LeavesOpen
 	return s
+}
+
+func (s *Statement) addSummary(tokens Lexemes) {
+	if len(s.SQL.Statements) == maxStatements {
+		s.SQL.Statements[maxStatements-1].IsOpaque = true
+		return
+	}
+	s.SQL.Statements = append(s.SQL.Statements, summarize(tokens))
+}
+
+// wordsOf returns the words of a statement in lower case. keywords has "" for those that can only be names, as in COPY mail ("to") FROM STDIN.
+func wordsOf(s Lexemes) (words, keywords []string) {
+	for i, l := range s {
+		if l.Kind != Word {
+			continue
+		}
+		word := plainName(l.Text)
+		words = append(words, word)
+		if isQuoted(l.Text) || s.Has(i-1, ".") {
+			word = ""
+		}
+		keywords = append(keywords, word)
+	}
+	return words, keywords
 }
 
 // isShapeWord leaves out values, and names that a driver numbers, such as those of savepoints.
@@ -75,38 +110,54 @@ func HasAny(words, wanted []string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return slices.Contains(wanted, w) })
 }
 
-// split returns the words of each statement in lower case, the text without constants and comments, and the constants.
-func (d Dialect) split(sql string) (statements [][]string, text, constants string) {
-	var out, found strings.Builder
-	var words []string
-	space := false
+// split passes the tokens of each statement to a function, and after maxTokens only its words. It returns Statement.Text and Statement.Constants.
+func (d Dialect) split(sql string, each func(Lexemes)) (text, constants string) {
+	var out shortText
+	var found strings.Builder
+	var tokens Lexemes
+	at := 0
 	for kind, token := range d.Tokens(sql) {
-		switch {
-		case kind == Blank:
-			space = out.Len() > 0
+		l := Lexeme{Kind: kind, Text: token, Start: at}
+		at = l.End()
+		if kind == Blank {
 			continue
-		case kind == Constant:
-			if left := maxConstants - found.Len(); left > 0 {
-				found.WriteString(token[:min(len(token), left)] + " ")
-			}
-			token = "?"
-		case kind == Word:
-			words = append(words, strings.ToLower(strings.Trim(token, "\"`")))
-		case token == ";" && len(words) > 0:
-			statements, words = append(statements, words), nil
 		}
-		if out.Len() < MaxText {
-			if space {
-				out.WriteByte(' ')
-			}
-			out.WriteString(token[:min(len(token), MaxText)])
+		out.add(l)
+		if left := maxConstants - found.Len(); kind == Constant && left > 0 {
+			found.WriteString(token[:min(len(token), left)] + " ")
 		}
-		space = false
+		if token == ";" {
+			each(tokens)
+			tokens = tokens[:0]
+		} else if len(tokens) < maxTokens || kind == Word && !IsOneOf(token, values) {
+			tokens = append(tokens, l)
+		}
+		if tokens.Has(len(tokens)-1, "for") {
+			_, tokens = tokens.CutSettings()
+		}
 	}
-	if len(words) > 0 {
-		statements = append(statements, words)
+	each(tokens)
+	return strings.TrimRight(out.String(), "; "), found.String()
+}
+
+// A shortText has the first tokens of a query, with ? for each constant.
+type shortText struct {
+	strings.Builder
+	end int // of the last token in the query
+}
+
+func (t *shortText) add(l Lexeme) {
+	if t.Len() >= MaxText {
+		return
 	}
-	return statements, strings.TrimRight(out.String(), "; "), found.String()
+	if t.Len() > 0 && l.Start > t.end {
+		t.WriteByte(' ')
+	}
+	t.end = l.End()
+	if l.Kind == Constant {
+		l.Text = "?"
+	}
+	t.WriteString(l.Text[:min(len(l.Text), MaxText)])
 }
 
 // A History has what the shape of a statement needs of the earlier ones on its connection.
@@ -117,7 +168,7 @@ type History struct {
 
 // Next returns the request for a statement that has a shape.
 func (h *History) Next(s Statement, part database.TxnPart, carries database.Carries) database.Request {
-	r := database.Request{Shape: s.Shape, Text: s.Text, Writes: s.Writes, Txn: part, Carries: carries}
+	r := database.Request{Shape: s.Shape, Text: s.Text, SQL: s.SQL, Writes: s.Writes, Txn: part, Carries: carries}
 	if s.Ends { // the COMMIT of a handler is not that of a relay which polls
 		r.Shape, r.Writes = r.Shape+" after "+h.previous, r.Writes && h.wrote
 	}

@@ -1,4 +1,4 @@
-// Package sqltext reads the text of SQL statements as far as the proxy needs it: their words, their constants and their part of a
+// Package sqltext reads the text of SQL statements as far as the proxy needs it: their tables, columns and constants, and their part of a
 // transaction. It checks no syntax, and each dialect brings its own tokens.
 package sqltext
 
@@ -100,6 +100,19 @@ func (s Lexemes) After(keywords ...string) int {
 		}
 	}
 	return -1
+}
+
+// CutSettings splits off SET STATEMENT ... FOR, which MariaDB's drivers put before a statement that has a timeout.
+func (s Lexemes) CutSettings() (settings, statement Lexemes) {
+	statement = s
+	for statement.Has(0, "set", "statement") && !statement.HasOneOf(2, "=", ":") { // a routine may have a variable of that name
+		end := statement.After("for")
+		if end < 0 {
+			break
+		}
+		statement = statement[end:]
+	}
+	return s[:len(s)-len(statement)], statement
 }
 
 // Replace returns the text of a statement with other tokens, and with its own blanks.
