@@ -49,7 +49,8 @@ type edits struct {
 	borders
 	escapes bool
 	depth   int
-	texts   map[int]string // by the start of a token
+	texts   map[int]string  // by the start of a token
+	names   map[string]bool // see mentions
 	why     string
 	undo    undo
 }
@@ -62,13 +63,14 @@ func (b borders) confine(sql string, escapes bool) (confined, why string) {
 
 func (e *edits) apply(sql string) (confined, why string) {
 	all := lexemes(sql, e.escapes)
-	e.texts = map[int]string{}
+	e.texts, e.names = map[int]string{}, map[string]bool{}
 	for rest := all; len(rest) > 0; {
 		end := rest.After(";")
 		if end < 0 {
 			end = len(rest) + 1
 		}
-		s := rest[:end-1]
+		settings, s := rest[:end-1].CutSettings()
+		e.redirect(settings)
 		e.redirect(s)
 		e.redirectCatalog(s)
 		e.separateLocks(s)
@@ -104,7 +106,7 @@ func (e *edits) reject(why string) { e.why = cmp.Or(e.why, why) }
 
 // redirect replaces the names of databases. A rejected name becomes that of no database, which the server's error then quotes.
 func (e *edits) redirect(s sqltext.Lexemes) {
-	for _, m := range mentions(s) {
+	for _, m := range mentions(s, e.names) {
 		name := nameOf(s[m.at])
 		switch {
 		case e.isOwn(name):

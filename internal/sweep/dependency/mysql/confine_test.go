@@ -37,7 +37,7 @@ func TestConfine(t *testing.T) {
 		}
 	}
 	for _, sql := range []string{
-		"INSERT crm.a SELECT * FROM shop.a", "DELETE FROM a USING a JOIN crm.b", "DROP TABLE a, `crm`.`b`", "SELECT crm.book(1)", "UPDATE mysql.user SET x = 1",
+		"INSERT crm.a SELECT * FROM shop.a", "DELETE FROM b USING a JOIN crm.b", "DROP TABLE a, `crm`.`b`", "SELECT crm.book(1)", "UPDATE mysql.user SET x = 1",
 		"CREATE VIEW v AS SELECT * FROM crm.a", "WITH c AS (SELECT 1) DELETE FROM crm.a", "DO 1; /*!50000 TRUNCATE crm.a */", "PREPARE s FROM 'DELETE FROM crm.a'",
 		"EXECUTE IMMEDIATE concat('a', 'b')", "PREPARE s FROM 'DELETE FROM sh' 'op.a'", "SET @a = 1, @@GLOBAL.x = 1", "GRANT ALL ON shop.* TO ana",
 	} {

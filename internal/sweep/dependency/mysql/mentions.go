@@ -1,13 +1,15 @@
 package mysql
 
 import (
+	"maps"
 	"strings"
+	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/sqltext"
 )
 
-// This file finds the names of databases in a statement. In a.b, the name a is a database where a table belongs, and else a table.
-// A database often has a table of its own name.
+// This file finds the names of databases in a statement. In a.b, the name a counts as a database that is changed, unless the statement
+// is known to only read there, or b is known to be a column. A database often has a table of its own name.
 
 // A mention is a token that names a database.
 type mention struct {
@@ -20,120 +22,116 @@ type mention struct {
 type use int
 
 const (
-	reads   use = iota
-	changed     // it may be changed
-	unknown     // the name is not where a table belongs, and the statement has no table of that name
+	changed use = iota // it may be changed
+	reads
 )
 
-// A level is the state of a statement within one pair of parentheses.
-type level struct {
-	isQuery bool // its tables are only read
-	inList  bool // of tables, so a comma begins another
-	hasJoin bool
-	expects bool // the next name is that of a table or a routine
+// A scope has what is known about the names of one statement.
+type scope struct {
+	s        sqltext.Lexemes
+	levels   []level
+	names    map[string]bool // that may be tables, aliases or variables, in lower case
+	earlier  map[string]bool // the same of the statements before it
+	onlyRead func() map[int]bool
+	isView   bool // it defines one, and a program can write through a view
 }
 
-var (
-	// beforeName precede the name of one object, and beforeList a list of tables.
-	beforeName = []string{"into", "references", "to", "as", "rename", "call", "trigger", "procedure", "function", "event", "handler", "describe"}
-	beforeList = []string{"table", "tables", "view", "sequence"}
-	// verbs begin a statement that writes the tables which follow.
-	verbs = []string{"insert", "replace", "update", "delete", "truncate", "create", "alter", "drop", "load"}
-	// modifiers may come between such a word and the name.
-	modifiers = []string{"low_priority", "high_priority", "delayed", "quick", "ignore", "if", "not", "exists", "lateral"}
-	afterList = []string{"where", "set", "group", "order", "having", "limit", "window", "values", "value", "union", "returning", "duplicate"}
-)
-
-// pass returns the level after the token at an index, which is no parenthesis.
-func (l level) pass(s sqltext.Lexemes, i int, isOutermost bool) level {
-	expected, isFunction := l.expects, s.Has(i+1, "(")
-	l.expects = false
-	switch {
-	case s.Has(i-1, ".") || s.Has(i+1, "."): // a name may be spelled as a keyword
-	case s.Has(i, "select"):
-		l = level{isQuery: true}
-	case s.HasOneOf(i, verbs...) && !s.HasOneOf(i-1, "key", "for", "on") && (!isFunction || s.Has(i, "update")):
-		l = level{inList: true, expects: true}
-	case s.Has(i, "from") && (l.isQuery || isOutermost), s.Has(i, "using") && !isFunction, s.HasOneOf(i, beforeList...) && !l.isQuery:
-		l.inList, l.expects = true, true
-	case s.HasOneOf(i, "join", "straight_join"):
-		l.hasJoin, l.expects = true, l.inList
-	case s.Has(i, ","):
-		l.expects = l.inList
-	case s.Has(i, "on"): // in CREATE TRIGGER, CREATE INDEX and GRANT
-		l.expects = !l.hasJoin
-	case s.Has(i, "like"):
-		l.expects = l.inList && !l.hasJoin && !l.isQuery
-	case s.HasOneOf(i, beforeName...), s.Has(i-1, "value", "for"), s.Has(i, "table"):
-		l.expects = true
-	case s.HasOneOf(i, modifiers...):
-		l.expects = expected
-	case s.HasOneOf(i, afterList...):
-		l.inList = false
-	}
-	return l
-}
-
-// mentions returns the tokens of one statement that name a database.
-func mentions(s sqltext.Lexemes) (all []mention) {
+// mentions returns the tokens of one statement that name a database. earlier has the names in the query so far, and gets those of s.
+func mentions(s sqltext.Lexemes, earlier map[string]bool) (all []mention) {
 	if m, ok := databaseStatement(s); ok {
-		return []mention{m}
+		all = append(all, m)
 	}
-	unqualified := map[string]bool{} // the names that stand without a dot after them, among which are the tables and their aliases
-	for i, token := range s {
-		if name := nameOf(token); name != "" && !s.Has(i+1, ".") {
-			unqualified[strings.ToLower(name)] = true
-		}
-	}
-	var n nesting
+	c := newScope(s, earlier)
 	for i := range s {
-		isQualifier := s.Has(i+1, ".") && !s.Has(i-1, ".") && nameOf(s[i]) != ""
-		isColumnOrRoutine := isQualifier && s.HasOneOf(i+3, ".", "(") // as in db.t.c and db.f()
-		switch {
-		case s.Has(i+1, ".", "*") && !s.Has(i-1, "on"): // a table, as in DELETE a.* FROM a. Only GRANT and REVOKE have ON db.*
-		case isQualifier && (n.expects || isColumnOrRoutine):
-			all = append(all, mention{at: i, use: n.useOf(s, i), isRoutine: s.Has(i-1, "call") || !n.expects && s.Has(i+3, "(")})
-		case isQualifier && !unqualified[strings.ToLower(nameOf(s[i]))]:
-			all = append(all, mention{at: i, use: unknown})
+		if isQualifier(s, i) && !c.isColumn(i) {
+			all = append(all, mention{at: i, use: c.useOf(i), isRoutine: c.isRoutine(i)})
 		}
-		n.advance(s, i)
 	}
+	maps.Copy(earlier, c.names)
 	return append(all, shownDatabase(s)...)
 }
 
-// A nesting is the current level of a statement, with the levels of the parentheses around it.
-type nesting struct {
-	level
-	outer []level
+func newScope(s sqltext.Lexemes, earlier map[string]bool) *scope {
+	c := &scope{s: s, levels: levelsOf(s), earlier: earlier, names: map[string]bool{"new": true, "old": true}} // the rows of a trigger
+	c.onlyRead = sync.OnceValue(func() map[int]bool { return sqltext.OnlyRead(s) })
+	c.isView = s.HasOneOf(0, "create", "alter") && s.After("view") > 0 && s.After("view") < s.After("select")
+	for i, token := range s {
+		mayBeTable := !s.Has(i-1, ".") || i >= 2 && (c.levels[i-2].expects || c.levels[i-2].isQuery)
+		if mayBeTable && !s.Has(i+1, ".") {
+			c.names[strings.ToLower(nameOf(token))] = true
+		}
+	}
+	return c
 }
 
-// advance moves past the token at an index.
-func (n *nesting) advance(s sqltext.Lexemes, i int) {
-	switch {
-	case s.Has(i, "("):
-		beginsWithTable := s.HasOneOf(i-1, "nextval", "setval", "lastval") || s.Has(i+1, "like")
-		inner := level{expects: beginsWithTable}
-		if n.expects && n.inList && !s.Has(i-1, "on") { // a join in parentheses
-			inner = n.level
-		}
-		n.expects = false
-		n.outer, n.level = append(n.outer, n.level), inner
-	case s.Has(i, ")") && len(n.outer) > 0:
-		n.level, n.outer = n.outer[len(n.outer)-1], n.outer[:len(n.outer)-1]
-	case s.Has(i-1, "(", "like"): // in CREATE TABLE a (LIKE db.b), the table is still to come
-	default:
-		n.level = n.pass(s, i, len(n.outer) == 0)
+// isQualifier reports whether the token at an index is the first part of a name with dots.
+func isQualifier(s sqltext.Lexemes, i int) bool {
+	if !s.Has(i+1, ".") || s.Has(i-1, ".") || i+2 == len(s) {
+		return false
 	}
+	isFraction := nameOf(s[i+2]) == "" && sqltext.IsDigit(s[i+2].Text[0]) && s[i].End() < s[i+1].Start // as in THEN .5
+	return !isFraction && nameOf(s[i]) != ""
+}
+
+// isColumn reports whether the name a.b at an index is known to be a column of the table or alias a.
+func (c *scope) isColumn(i int) bool {
+	s := c.s
+	if s.Has(i+2, "*") {
+		return !s.Has(i-1, "on") // only GRANT and REVOKE have ON db.*
+	}
+	if c.levels[i].expects || s.HasOneOf(i+3, ".", "(") { // as in db.t.c and db.f()
+		return false
+	}
+	if !c.names[strings.ToLower(nameOf(s[i]))] {
+		return false
+	}
+	return c.levels[i].inQuery || beginsOperand(s, i)
+}
+
+// beforeOperand are the keywords that a column or a variable may follow outside a query.
+var beforeOperand = []string{
+	"set", "where", "on", "by", "returning", "and", "or", "xor", "not", "between", "like", "rlike", "regexp", "escape", "div", "mod",
+	"case", "when", "then", "else", "interval", "binary", "from", "for", "in", "leading", "trailing", "both", "match", "default",
+	"if", "elseif", "elsif", "while", "until", "return", "do", "limit", "begin", "loop", "reverse", "column", "change", "modify",
+}
+
+// beginsOperand reports whether an expression may begin at an index.
+func beginsOperand(s sqltext.Lexemes, i int) bool {
+	if i == 0 || s[i-1].Kind == sqltext.Symbol {
+		return true
+	}
+	return s.HasOneOf(i-1, beforeOperand...) || s.Has(i-2, "key", "update")
+}
+
+func (c *scope) isRoutine(i int) bool {
+	return c.s.Has(i-1, "call") || !c.levels[i].expects && c.s.Has(i+3, "(")
 }
 
 // useOf returns the use of the database at an index.
-func (l level) useOf(s sqltext.Lexemes, i int) use {
-	isColumn := s.Has(i+3, ".")
-	isView := s.HasOneOf(0, "create", "alter") && s.After("view") > 0 && s.After("view") < s.After("select") // can be written to
+func (c *scope) useOf(i int) use {
+	s, l := c.s, c.levels[i]
 	switch {
-	case s.HasOneOf(0, "show", "describe", "desc"), s.HasOneOf(i-1, "references", "like") && l.expects, isColumn:
+	case c.isRoutine(i):
+		return changed
+	case s.Has(i-2, "value", "for"), s.Has(i+3, ".", "nextval"): // a sequence advances
+		return changed
+	case s.Has(i+3, "."): // a column, whose table has its own mention
 		return reads
-	case l.expects && l.isQuery && !isView && !s.Has(i-2, "value", "for"):
+	case s.HasOneOf(0, "show", "describe", "desc"), s.HasOneOf(i-1, "explain", "references", "like"):
+		return reads
+	case s.Has(i-2, "type", "of"), s.Has(i+3, "%"): // a variable gets the type of a column or a row
+		return reads
+	case c.isView:
+		return changed
+	case l.isQuery, l.inQuery && !l.expects:
+		return reads
+	case l.expects && c.onlyRead()[i]: // as in UPDATE t JOIN crm.rates r SET t.a = r.a
+		return reads
+	case l.expects || !beginsOperand(s, i):
+		return changed
+	case s.HasOneOf(i+2, "nextval", "currval"): // of a sequence in the copy, with sql_mode=ORACLE
+		return reads
+	case c.earlier[strings.ToLower(nameOf(s[i]))] && !s.HasOneOf(0, "create", "alter"): // a field, after DECLARE r ROW TYPE OF orders
 		return reads
 	}
 	return changed
@@ -153,10 +151,20 @@ func databaseStatement(s sqltext.Lexemes) (m mention, ok bool) {
 			if s.Has(0, "show") {
 				m.use = reads
 			}
-			return m, m.at < len(s)
+			lacksName := s.Has(i, "alter") && isDatabaseOption(s, m.at) // it alters the current database, which is the clone
+			return m, m.at < len(s) && !lacksName
 		}
 	}
 	return m, false
+}
+
+// isDatabaseOption reports whether an option of ALTER DATABASE begins at an index.
+func isDatabaseOption(s sqltext.Lexemes, i int) bool {
+	reserved, others := []string{"default", "character", "char", "collate", "read"}, []string{"charset", "comment", "encryption", "upgrade"}
+	if s.HasOneOf(i, others...) { // it is a name in ALTER DATABASE comment CHARACTER SET utf8mb4
+		return !s.HasOneOf(i+1, reserved...) && !s.HasOneOf(i+1, others...)
+	}
+	return s.HasOneOf(i, reserved...)
 }
 
 // shownDatabase returns the database in SHOW TABLES FROM db, or in SHOW COLUMNS FROM t FROM db.
@@ -173,7 +181,7 @@ func shownDatabase(s sqltext.Lexemes) []mention {
 		case skipsTable:
 			skipsTable = false
 		default:
-			return []mention{{at: i + 1}}
+			return []mention{{at: i + 1, use: reads}}
 		}
 	}
 	return nil

@@ -1,0 +1,54 @@
+//go:build unix
+
+package dependency
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+)
+
+// testMySQLOtherDatabases has a user with all privileges, and two databases that each have a table of their own name.
+func testMySQLOtherDatabases(t *testing.T, my *servertest.MySQL) {
+	_, other := newMySQLShop(t, my, "")
+	_, shop := newMySQLShop(t, my, "")
+	timeout := ""
+	if my.IsMariaDB {
+		timeout = "SET STATEMENT max_statement_time=30 FOR"
+	}
+	names := strings.NewReplacer("SHOP", shop, "OTHER", other, "TIMEOUT", timeout)
+	servertest.MustQuery(t, my.URL(servertest.Admin, ""), names.Replace(`CREATE TABLE SHOP.SHOP (sequence int, n int); INSERT INTO SHOP.SHOP VALUES (0, 0);
+		CREATE TABLE OTHER.OTHER (rate int) ENGINE=MyISAM; INSERT INTO OTHER.OTHER VALUES (7)`))
+	before := mysqlState(t, my, shop, other)
+	p := start(t, open(t, "DB="+my.URL(servertest.Admin, shop), Options{}), Run{})
+
+	const rejected = "only the database of the URL has a copy"
+	for _, c := range []struct{ sql, want string }{
+		{"TIMEOUT UPDATE OTHER.OTHER SET rate = 1", rejected},
+		{"TIMEOUT TRUNCATE OTHER.items", rejected},
+		{"UPDATE SHOP JOIN OTHER.OTHER SET rate = 2", rejected},
+		{"UPDATE { OJ OTHER.OTHER LEFT JOIN SHOP ON true } SET rate = 3", rejected},
+		{"DELETE r FROM SHOP JOIN OTHER.OTHER r", rejected},
+		{"CREATE TABLE m (rate int) ENGINE=MERGE UNION=(OTHER.OTHER); DELETE FROM m", rejected},
+		{"TIMEOUT UPDATE SHOP.SHOP SET n = 1", "1"},
+		{"UPDATE SHOP SET sequence = 1, SHOP.n = 2", "2"},
+		{"UPDATE SHOP OTHER SET OTHER.n = 3", "3"},
+		{"TIMEOUT UPDATE SHOP s JOIN OTHER.OTHER r SET s.n = r.rate", "7"},
+		{"ALTER DATABASE CHARACTER SET ascii; UPDATE SHOP SET n = (SELECT count(*) FROM information_schema.schemata WHERE schema_name = database() AND default_character_set_name = 'ascii')", "1"},
+		{"DELETE s FROM SHOP s JOIN OTHER.OTHER r ON r.rate > s.n", ""},
+	} {
+		rows, err := servertest.Query(p.Vars(1)["DB"], names.Replace(c.sql+"; SELECT n FROM SHOP"))
+		got := strings.Join(rows, " ")
+		if err != nil && strings.Contains(err.Error(), rejected) {
+			got, err = rejected, nil
+		}
+		if got != c.want || err != nil {
+			t.Errorf("%s: got %q and the error %v, want %q", c.sql, got, err, c.want)
+		}
+		if !slices.Equal(before, mysqlState(t, my, shop, other)) {
+			t.Fatalf("%s has changed a real database", c.sql)
+		}
+	}
+}
