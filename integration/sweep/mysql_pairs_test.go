@@ -36,6 +36,7 @@ func TestMySQLPairs(t *testing.T) {
 		{"ApplicationWithOperations", testApplicationWithOperations, !quick},
 		{"ApplicationWithBackground", testApplicationWithBackground, !quick},
 		{"ApplicationWithLeases", testApplicationWithLeases, !quick},
+		{"ApplicationWithClaims", testApplicationWithClaims, !quick},
 		{"RightApplications", testRightApplications, quick},
 		{"RightApplicationsWithTwoRequests", testRightApplicationsWithTwoRequests, !quick},
 		{"RightApplicationWithKeyInBody", testRightApplicationWithKeyInBody, !quick},
