@@ -12,7 +12,7 @@ import (
 
 func TestApplicationWithClaims(t *testing.T) {
 	t.Parallel()
-	onPostgres(t, testApplicationWithClaims)
+	testApplicationWithClaims(t, postgres.Get(t))
 }
 
 // testApplicationWithClaims kills a right relay while it has a lease of five minutes.
