@@ -60,7 +60,6 @@ func TestNothingOutlivesThisProcess(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if c.linux { // starts many processes
 				tier.Need(t, tier.EndToEnd)
-			} else if c.linux {
 				needLinux(t)
 			}
 			fifo := newFifo(t)
