@@ -34,6 +34,7 @@ func testMySQLOtherDatabases(t *testing.T, my *servertest.MySQL) {
 		{"CREATE TABLE m (rate int) ENGINE=MERGE UNION=(OTHER.OTHER); DELETE FROM m", rejected},
 		{"TIMEOUT UPDATE SHOP.SHOP SET n = 1", "1"},
 		{"UPDATE SHOP SET sequence = 1, SHOP.n = 2", "2"},
+		{"UPDATE (SELECT 1 AS value) SHOP JOIN items ON 1 = value, SHOP.SHOP s SET s.n = 4", "4"},
 		{"UPDATE SHOP OTHER SET OTHER.n = 3", "3"},
 		{"TIMEOUT UPDATE SHOP s JOIN OTHER.OTHER r SET s.n = r.rate", "7"},
 		{"ALTER DATABASE CHARACTER SET ascii; UPDATE SHOP SET n = (SELECT count(*) FROM information_schema.schemata WHERE schema_name = database() AND default_character_set_name = 'ascii')", "1"},

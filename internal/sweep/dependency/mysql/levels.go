@@ -21,7 +21,6 @@ var (
 	verbs = []string{"insert", "replace", "update", "delete", "truncate", "create", "alter", "drop", "load"}
 	// modifiers may come between such a word and the name.
 	modifiers = []string{"low_priority", "high_priority", "delayed", "quick", "ignore", "if", "not", "exists", "lateral"}
-	afterList = []string{"where", "set", "group", "order", "having", "limit", "window", "values", "value", "union", "returning", "duplicate"}
 )
 
 // pass returns the level after the token at an index, which is no parenthesis.
@@ -34,6 +33,7 @@ func (l level) pass(s sqltext.Lexemes, i int, isOutermost bool) level {
 		l = level{isQuery: true, inQuery: true}
 	case s.Has(i-1, "for", "update") && l.isQuery: // a lock; elsewhere FOR ends SET STATEMENT
 	case s.HasOneOf(i, beforeList...) && i+1 < len(s) && nameOf(s[i+1]) == "": // a column, as in SET sequence = 1
+	case s.HasOneOf(i, "view", "sequence") && s.HasOneOf(i-1, beforeOperand...): // the same in THEN sequence ELSE
 	case s.HasOneOf(i, verbs...) && !s.HasOneOf(i-1, "key", "on") && (!isFunction || s.Has(i, "update")):
 		l = level{inList: true, expects: true}
 	case s.Has(i, "from") && (l.isQuery || isOutermost), s.Has(i, "using") && !isFunction, s.HasOneOf(i, beforeList...) && !l.isQuery:
@@ -51,10 +51,25 @@ func (l level) pass(s sqltext.Lexemes, i int, isOutermost bool) level {
 	case s.HasOneOf(i, modifiers...):
 		l.expects = expected
 	case s.Has(i-1, "for"): // USE INDEX FOR ORDER BY does not end a list of tables
-	case s.HasOneOf(i, afterList...):
+	case l.endsList(s, i):
 		l.inList = false
 	}
 	return l
+}
+
+// endsList reports whether the token at an index ends a list of tables. A keyword that is not reserved may be a column, as in
+// JOIN b ON a.id = value, crm.c. So it counts only with the rest of its clause.
+func (l level) endsList(s sqltext.Lexemes, i int) bool {
+	switch {
+	case s.Has(i, "value", "("), s.Has(i, "duplicate", "key"):
+		return true
+	case s.Has(i, "window"):
+		return s.Has(i+2, "as", "(")
+	case s.Has(i, "returning"):
+		joinsTargets := !l.isQuery && (l.hasJoin || s.HasOneOf(i+1, ",", "join")) // such a statement has no RETURNING
+		return !joinsTargets
+	}
+	return s.HasOneOf(i, "where", "set", "group", "order", "having", "limit", "values", "union")
 }
 
 // levelsOf returns the level before each token.

@@ -92,7 +92,7 @@ func (c *scope) isColumn(i int) bool {
 var beforeOperand = []string{
 	"set", "where", "on", "by", "returning", "and", "or", "xor", "not", "between", "like", "rlike", "regexp", "escape", "div", "mod",
 	"case", "when", "then", "else", "interval", "binary", "from", "for", "in", "leading", "trailing", "both", "match", "default",
-	"if", "elseif", "elsif", "while", "until", "return", "do", "limit", "begin", "loop", "reverse", "column", "change", "modify",
+	"if", "elseif", "elsif", "while", "until", "return", "do", "limit", "begin", "loop", "reverse", "column", "add", "change", "modify",
 }
 
 // beginsOperand reports whether an expression may begin at an index.
