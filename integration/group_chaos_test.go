@@ -28,7 +28,7 @@ const (
 	chaosTopic, chaosGroupID = "orders", "readers"
 	chaosPartitions          = 8
 	chaosMembers             = 4
-	// chaosLongDuration is for FENCEPOST_LONG.
+	// chaosLongDuration is for the full tier.
 	chaosDuration, chaosLongDuration = 10 * time.Second, time.Minute
 	// These are upper limits; the times are random.
 	chaosKillInterval, chaosRestartDelay = 2500 * time.Millisecond, 500 * time.Millisecond
@@ -352,7 +352,7 @@ func (c *chaosGroupTest) checkFired() {
 func TestGroupChaos(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	duration, removal := chaosDuration, 1.0
-	if os.Getenv("FENCEPOST_LONG") != "" {
+	if tier.Runs(tier.Full) {
 		duration, removal = chaosLongDuration, 0.9
 	}
 	for _, c := range []struct {

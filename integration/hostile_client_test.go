@@ -33,7 +33,7 @@ const (
 	hostileConnections = 200       // open at the same time
 	hostileMemory      = 256 << 20 // the broker's limit for records
 
-	// The long times are for FENCEPOST_LONG.
+	// The long times are for the full tier.
 	attackTime, longAttackTime = 5 * time.Second, time.Minute
 	// shutdownTime is how long the broker may take for its verdict after it has stopped serving.
 	shutdownTime, longShutdownTime = 5 * time.Second, 30 * time.Second
@@ -175,7 +175,7 @@ func millionTopicsAnnounced() []byte {
 func TestHostileClients(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	duration, shutdown := attackTime, shutdownTime
-	if os.Getenv("FENCEPOST_LONG") != "" {
+	if tier.Runs(tier.Full) {
 		duration, shutdown = longAttackTime, longShutdownTime
 	}
 	broker, addr := commandtest.Serve(t, "--memory", humanize.IBytes(hostileMemory), "--topic", "orders:3", "--topic", "producers:2",

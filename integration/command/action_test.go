@@ -20,9 +20,7 @@ import (
 // TestAction runs the script of action.yml against a server that has the files of a release, and redirects to them as GitHub does.
 func TestAction(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("needs curl")
-	}
+	tier.RequireProgram(t, "curl", "curl")
 	var action struct {
 		Runs struct{ Steps []struct{ Run string } }
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -102,9 +101,7 @@ func TestCommandExitCode(t *testing.T) {
 
 func TestCommandWithoutRecords(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("bash, which can open connections, is not installed: apt-get install bash")
-	}
+	tier.RequireProgram(t, "bash", "bash")
 	for script, hint := range map[string]string{
 		"true": "does the program read KAFKA_BOOTSTRAP_SERVERS?",
 		// The broker closes the connection, because four zeros are no request.
@@ -273,9 +270,7 @@ func TestCommandDemoJSON(t *testing.T) {
 // went on, because the broker has inherited standard error.
 func TestCommandExitOnEOF(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("bash"); err != nil {
-		t.Skip("bash, which can start a program with pipes, is not installed: apt-get install bash")
-	}
+	tier.RequireProgram(t, "bash", "bash")
 	parent := commandtest.Start(t, nil, "", "bash", "-c", `coproc "$0" --ready json --exit-on-eof; cat <&"${COPROC[0]}"`, commandtest.Path(t))
 	parent.Find(t, &parent.Stdout, `"bootstrap_servers":`)
 	if code := parent.Signal(t, syscall.SIGKILL); code != -int(syscall.SIGKILL) {

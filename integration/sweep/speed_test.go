@@ -4,21 +4,19 @@ package sweep_test
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // TestCheaperStarts has a program that starts a JVM, and then writes a record. The JVM prints its options.
 func TestCheaperStarts(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("java"); err != nil {
-		t.Skip("java is not installed")
-	}
+	tier.RequireProgram(t, "java", "default-jdk-headless")
 	produce := "echo a | " + commandtest.Kcat(t) + ` -P -E -b "$KAFKA_BOOTSTRAP_SERVERS" -t orders -X enable.idempotence=true`
 	for name, c := range map[string]struct {
 		flags                []string

@@ -147,6 +147,7 @@ func stateOf(pid string) string {
 }
 
 func TestPause(t *testing.T) {
+	tier.RequireProgram(t, "ps", "procps")
 	for name, wrapper := range map[string]string{"a child": "env", "a child in another session": "setsid"} {
 		t.Run(name, func(t *testing.T) {
 			if wrapper != "env" {
@@ -171,6 +172,7 @@ func TestPause(t *testing.T) {
 }
 
 func TestEmptyGroupIsForgotten(t *testing.T) {
+	tier.RequireProgram(t, "ps", "procps")
 	g, _, _ := startScript(t, `(echo >&3; sleep 0.1) &`)
 	eventually(t, "the group is forgotten", g.tree.forgotten.Load)
 	eventually(t, "the watcher has ended", func() bool { return g.tree.watcher.cmd.Process.Signal(syscall.Signal(0)) != nil })

@@ -4,6 +4,7 @@ package tier
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"slices"
 )
 
@@ -66,4 +67,11 @@ func Require(t TB, tool string, installed bool, install string) {
 		t.Fatal(why)
 	}
 	t.Skip(why)
+}
+
+// RequireProgram is Require for a program in the PATH.
+func RequireProgram(t TB, program, debianPackage string) {
+	t.Helper()
+	_, err := exec.LookPath(program)
+	Require(t, program, err == nil, "apt-get install "+debianPackage)
 }
