@@ -69,7 +69,13 @@ func isQualifier(s sqltext.Lexemes, i int) bool {
 	if !s.Has(i+1, ".") || s.Has(i-1, ".") || i+2 == len(s) {
 		return false
 	}
-	isFraction := nameOf(s[i+2]) == "" && sqltext.IsDigit(s[i+2].Text[0]) && s[i].End() < s[i+1].Start // as in THEN .5
+	if s[i].End() == s[i+1].Start {
+		return nameOf(s[i]) != ""
+	}
+	if s.HasOneOf(i, "select", "from", "join", "update", "into", "table", "set", "where", "on", "and", "or", "by") {
+		return false // a name may begin with a dot, as in FROM .orders, and these words are reserved
+	}
+	isFraction := nameOf(s[i+2]) == "" && sqltext.IsDigit(s[i+2].Text[0]) // as in THEN .5
 	return !isFraction && nameOf(s[i]) != ""
 }
 

@@ -75,6 +75,7 @@ func TestNamesThatAreNoDatabase(t *testing.T) {
 		"UPDATE a o SET o.n = CASE WHEN o.id THEN sequence ELSE 0 END, o.ref = 1",
 		"ALTER TABLE a ADD a.n int",
 		"INSERT INTO a VALUE (1) RETURNING a.id, a.n",
+		"DELETE FROM .a WHERE .a.n = 1",
 		"INSERT INTO a VALUES (ids.nextval)",
 		"SELECT DISTINCT shop.a, group_concat(DISTINCT shop.b) FROM shop",
 		"CREATE VIEW v AS SELECT count(DISTINCT shop.a) FROM (shop JOIN crm ON (shop.a = crm.a)) HAVING crm.b",
