@@ -53,6 +53,7 @@ func (p *Player) outlast(hasPassed func(*stage.Snapshot) bool) {
 	stillTries := !p.Failed() && !isOver(v) && trap.Hits() > 1
 	if stillTries && hasPassed(v) && p.Trial.MayKill { // only its memory may have the record
 		p.take(pace.Kill)
+		p.Stage.Sleep(pace.SlowTick) // an attempt that it has just sent must fail, too
 	} else {
 		p.Rec.OutlastedOutage = stillTries
 	}
