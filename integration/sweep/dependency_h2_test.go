@@ -39,7 +39,7 @@ func TestDriversH2(t *testing.T) {
 	})
 	t.Run("the right one passes with the recipe", func(t *testing.T) {
 		r := sweepH2Recipe(t, pg, []string{java})
-		wantPass(t, r, nil)
+		wantPass(t, r, map[cell.Outcome][]string{cell.Blocked: {cell.Garbage}}) // its error handler retries for ever
 		if pointsToH2(r) {
 			t.Errorf("the report points to the recipe: %v", r.NotTried)
 		}
