@@ -130,4 +130,23 @@ func (f *family) pause() {
 
 // kill returns when all members are dead. It stops them first, because a child in another session is found only by
 // its parent.
-func (f *family) kill() { f.repeat(syscall.SIGKILL, f.stop(), func(member) bool { return true }) }
+func (f *family) kill() {
+	f.repeat(syscall.SIGKILL, childrenFirst(f.stop()), func(member) bool { return true })
+}
+
+// childrenFirst sorts each member before its parent. If the parent of a stopped process group dies first, the system sends the group
+// SIGHUP and SIGCONT, and a program below timeout(1) would take one more step.
+func childrenFirst(all []member) []member {
+	parents := make(map[int]int, len(all))
+	for _, m := range all {
+		parents[m.pid] = m.parent
+	}
+	depth := func(m member) (n int) {
+		for pid := m.parent; parents[pid] != 0 && n < len(all); pid = parents[pid] {
+			n++
+		}
+		return n
+	}
+	slices.SortFunc(all, func(a, b member) int { return depth(b) - depth(a) })
+	return all
+}

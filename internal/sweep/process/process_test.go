@@ -92,6 +92,17 @@ func TestKill(t *testing.T) {
 	}
 }
 
+// TestKillWakesNobody has a child that acts on the SIGHUP which it gets if its parent dies first. The sleeps lie between the two in the order of pids.
+func TestKillWakesNobody(t *testing.T) {
+	needLinux(t)
+	const child = `sh -c 'trap "echo woken >&3" HUP; sleep 20 & echo >&3; wait'`
+	g, _, alive := startScript(t, "for i in $(seq 100); do sleep 20 & done; timeout 100 "+child+"; true")
+	g.Kill()
+	if rest, _ := io.ReadAll(alive); len(rest) > 0 {
+		t.Errorf("the child wrote %q", rest)
+	}
+}
+
 func TestTerminate(t *testing.T) {
 	t.Run("waits for the child of a shell", func(t *testing.T) {
 		g, out, _ := startScript(t, `sh -c 'trap "sleep 0.2; echo flushed; exit" TERM; echo >&3; while :; do sleep 0.1; done' 2>/dev/null; true`)
