@@ -76,12 +76,12 @@ func Writer(t *testing.T, client string, args ...string) (argv []string) {
 	w := writerPrograms[client]
 	_, err := os.Stat(filepath.Join(cache, w.installed))
 	tier.Require(t, client, err == nil, installCommand)
-	argv = slices.Concat([]string{"env", "-C", filepath.Join(root, "integration/clients/writers"), w.env}, w.command, args)
+	argv = slices.Concat([]string{w.env}, w.command, args)
 	argv = slices.DeleteFunc(argv, func(word string) bool { return word == "" })
 	for i := range argv {
 		argv[i] = strings.ReplaceAll(argv[i], "@", cache)
 	}
-	return argv
+	return append([]string{"env", "-C", filepath.Join(root, "integration/clients/writers")}, argv...)
 }
 
 // FastRetries are options without kgo's default pauses, and with small batches so that a
@@ -95,7 +95,7 @@ func FastRetries() []kgo.Opt {
 	}
 }
 
-// shortTimeout is how long a client with shortTimeouts waits for a Produce response.
+// shortTimeout is how long a client with ShortTimeouts waits for a Produce response.
 const shortTimeout = time.Second
 
 // ShortTimeouts are options of a client that soon retries. kgo waits for the sum of both.
