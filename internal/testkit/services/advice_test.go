@@ -32,6 +32,7 @@ var advice = []struct {
 
 	{"after a failure, work the record out again", func(d *design) bool { return d.DefaultsRate || d.AddsAtRetry }},
 
+	{"hold later records back until the retry", func(d *design) bool { return d.OnFailure == retriesBehind || d.OnFailure == retriesAside }},
 	{"make the effect idempotent", repeatsWork},
 	{"send an Idempotency-Key", repeatsWork},
 	{"a call that fails may have had its effect", repeatsWork},

@@ -72,6 +72,12 @@ func (c *consumer) poll() []*kgo.Record {
 	if c.mustJoin {
 		return nil
 	}
+	if d := c.world.design; d != nil && d.Shape != "" && len(records) > maxPollRecords {
+		records, next = records[:maxPollRecords], offsets{}
+		for _, r := range records {
+			next[r.Partition] = r.Offset + 1
+		}
+	}
 	maps.Copy(c.positions, next)
 	return records
 }

@@ -14,6 +14,7 @@ import (
 type design struct {
 	style
 	handlers
+	readModel
 
 	Commits     commits
 	CommitEvery time.Duration // on a timer
@@ -96,7 +97,8 @@ const (
 	exitsAtFailure onFailure = "exits"
 	retries        onFailure = "retries"
 	retriesLater   onFailure = "retries-later"
-	retriesAside   onFailure = "retries-aside" // later, and commits meanwhile
+	retriesAside   onFailure = "retries-aside"  // later, and commits meanwhile
+	retriesBehind  onFailure = "retries-behind" // after later records, and commits only then
 	retriesByTopic onFailure = "retry-topic"
 	skipsFailure   onFailure = "skips"
 	movesFailure   onFailure = "dead-letter"
@@ -149,7 +151,8 @@ func (d *design) flaws() (all []flaw) {
 	}{
 		{"commits before the work", d.Commits == beforeWork},
 		{"commits what is fetched", d.Commits == timerFetched},
-		{"commits while a retry waits", d.OnFailure == retriesAside && canFail},
+		{"commits while a retry waits", d.OnFailure == retriesAside && (canFail || d.Shape != "" && !d.Versions)},
+		{"retries an old event after a newer one", d.OnFailure == retriesBehind && !d.Versions},
 		{"commits a retry that is not done", d.Retrier.commitsEarly()},
 		{"skips a failed write", d.OnFailure == skipsFailure && canFail},
 		{"drops the batch of a bad record", d.OnBad == dropsBatch && commits},
@@ -248,7 +251,7 @@ func (d *design) refine(r *rand.Rand, s style) *design {
 
 // An order is an input record. An invoice is an order with its price.
 type order struct {
-	ID       string `json:"id"`
+	ID       string `json:"id,omitempty"`
 	Customer string `json:"customer"`
 	Cents    int    `json:"cents"`
 	Test     bool   `json:"test"` // a service may filter it out
@@ -261,6 +264,9 @@ func (o order) isSame(other order) bool { return o.ID == other.ID }
 var customers = []string{"ana", "bob", "cem", "dia"}
 
 func (d *design) orders() (all []order) {
+	if d.Shape != "" {
+		return d.events
+	}
 	for i := 1; i <= d.Records; i++ {
 		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: d.amount(i), Test: i%5 == 3 && d.Handlers == 0}
 		if d.By == byField {

@@ -61,6 +61,9 @@ func (w *world) outputs() (unique, last output) {
 }
 
 func (w *world) audit() *ledger {
+	if w.design.Shape != "" {
+		return w.auditReadModel()
+	}
 	l := &ledger{}
 	for _, input := range w.design.inputs() {
 		w.auditInput(l, input)

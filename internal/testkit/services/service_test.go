@@ -173,7 +173,7 @@ func (s *service) catchUp() {
 const poolSize = 3
 
 func (s *service) handle(records []*kgo.Record) {
-	if s.Commits == beforeWork {
+	if s.Commits == beforeWork && s.Shape == "" { // a read model commits each record
 		s.commit()
 	}
 	s.catchUp()
@@ -218,6 +218,10 @@ func (s *service) collect(r *kgo.Record) {
 func (s *service) flush() {
 	batch := s.buffer
 	s.buffer = nil
+	if s.Merges {
+		s.merge(batch)
+		return
+	}
 	for _, r := range batch {
 		s.work(r)
 	}
@@ -247,6 +251,10 @@ func (s *service) writeBad(value []byte) error {
 }
 
 func (s *service) work(r *kgo.Record) {
+	if s.Shape != "" {
+		s.project(r)
+		return
+	}
 	o, _ := s.parse(r)
 	s.sleep(s.WorkTime)
 	d := s.choose(o)

@@ -24,6 +24,9 @@ type store struct {
 	audit    []string
 	outbox   []message
 	dead     [][]byte
+
+	writes  []write    // of a read model, that have had their effect
+	handled []position // the same, and those that a newer one has made needless
 }
 
 // A message is a row of the outbox.
@@ -138,7 +141,9 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			s.markSent(m.Serial)
 		}
 	default:
-		if r.Method != http.MethodGet && read(&m.Order) && !s.write(m.Order) && d.RejectsRepeat {
+		if d.Shape != "" && read(&m.Order) {
+			s.project(r.Header.Get("Idempotency-Key"), m.Order)
+		} else if r.Method != http.MethodGet && read(&m.Order) && !s.write(m.Order) && d.RejectsRepeat {
 			w.WriteHeader(http.StatusConflict)
 		}
 		io.WriteString(w, "{}")
@@ -208,6 +213,8 @@ func (db database) invoiceTables() []dependency.Table {
 		counter = []string{"attempts"}
 	}
 	switch {
+	case d.Shape != "":
+		return db.readModelTables()
 	case !d.hasTable():
 		return nil
 	case d.Sink != toBalance:

@@ -101,6 +101,12 @@ func (d *design) program(t *testing.T) spec.Program {
 	if d.Handlers > 0 {
 		p.Inputs = d.handlerInputs(t)
 	}
+	if d.Shape != "" {
+		p.InputKey = d.word("customer")
+	}
+	if d.Shape != "" && !d.Versions { // a paused instance would overwrite newer rows
+		p.Instances = 1
+	}
 	if d.Joins {
 		var rows []map[string]string
 		for _, name := range customers {
