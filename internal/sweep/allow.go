@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -29,6 +30,10 @@ func ParseAllowance(p *spec.Program, spec string) (Allowance, error) {
 
 func allows(all []Allowance, c cell.Cell, o cell.Outcome) bool {
 	return slices.ContainsFunc(all, func(a Allowance) bool { return c.Matches(a.pattern) && (a.outcome == "" || a.outcome == o) })
+}
+
+func allowsProblem(all []Allowance, c cell.Cell, p *judge.Problem) bool {
+	return allows(all, c, p.Outcome) || slices.ContainsFunc(p.Aliases, func(a judge.Alias) bool { return a.Allows && allows(all, c, a.Outcome) })
 }
 
 // allowancesFor returns the allowances of a lenient cell. One that matches a kill covers it, too.

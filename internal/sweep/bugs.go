@@ -19,7 +19,24 @@ type Bug struct {
 }
 
 func bugOf(p judge.Problem, c cell.Cell) Bug {
+	if p.KnownAs != nil {
+		p.Outcome, p.Direction = p.KnownAs.Outcome, p.KnownAs.Direction
+	}
 	return Bug{p.Outcome, p.Direction, p.Sink, faults.Of(c).Class}
+}
+
+// knownAs returns the other name that a problem has among the bugs of an earlier report, or nil.
+func knownAs(p judge.Problem, c cell.Cell, known []Bug) *judge.Alias {
+	if slices.Contains(known, bugOf(p, c)) {
+		return nil
+	}
+	for _, alias := range p.Aliases {
+		p.KnownAs = &alias
+		if slices.Contains(known, bugOf(p, c)) {
+			return &alias
+		}
+	}
+	return nil
 }
 
 // bugs returns those of a cell, each once.

@@ -102,7 +102,7 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	return baseline.Calibrate(s, spec.Ends, a, b)
 }
 
-// calibrateService runs a service a third time if it has dependencies or several kinds of records, to find the calls and writes of each.
+// calibrateService finds the kinds of records, their steps, and what they overwrite.
 func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Recording) (*baseline.Baseline, error) {
 	s := c.at.Spec
 	base, err := baseline.Calibrate(s, spec.Service, a, b)
@@ -110,22 +110,48 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Record
 		return base, err
 	}
 	base.FindKinds(a, b)
-	if len(s.DependencySpecs) == 0 && len(base.Profile.Kinds) < 2 {
-		base.FindSteps(nil)
-		return base, nil
-	}
 	c.at.Baseline = base
-	r, err := c.play(ctx, play.FindPoints, cell.Trial{})
+	snapshots := base.NewSnapshots(a, b)
+	var stepwise *recording.Recording
+	var errStepwise error
+	var wg sync.WaitGroup
+	if snapshots != nil {
+		quiet := c
+		quiet.at.Waiting, quiet.at.Obstacle = nil, nil
+		wg.Go(func() { stepwise, errStepwise = quiet.play(ctx, play.TakeSnapshots(snapshots), cell.Trial{}) })
+	}
+	if c.serially {
+		wg.Wait()
+	}
+	probe, err := c.probe(ctx)
+	wg.Wait()
+	if ctx.Err() != nil || play.IsBypass(errStepwise) { // after any other error, the report says that snapshots are missing
+		err = cmp.Or(err, errStepwise)
+	}
+	if err == nil && snapshots != nil && base.LearnDelay(snapshots, stepwise) { // the probe has not waited for the calls of its records
+		probe, err = c.probe(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
-	for i, calls := range r.Survey.Calls {
-		if calls.Dependency != stage.RegistryVariable {
+	for i := 0; probe != nil && i < len(probe.Survey.Calls); i++ {
+		if calls := probe.Survey.Calls[i]; calls.Dependency != stage.RegistryVariable {
 			base.Profile.Calls[i].Points, base.Profile.Calls[i].Record = calls.Points, calls.Record
 		}
 	}
-	base.FindSteps(r)
+	base.FindSteps(probe)
+	if snapshots != nil {
+		base.UseSnapshots(snapshots, stepwise)
+	}
 	return base, nil
+}
+
+// probe runs a service once more if it has dependencies or several kinds of records, to find the calls and writes of each. Otherwise it returns nil.
+func (c calibrator) probe(ctx context.Context) (*recording.Recording, error) {
+	if len(c.at.Spec.DependencySpecs) == 0 && len(c.at.Baseline.Profile.Kinds) < 2 {
+		return nil, nil
+	}
+	return c.play(ctx, play.FindPoints, cell.Trial{})
 }
 
 func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial) (*recording.Recording, error) {

@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -90,7 +91,8 @@ func (c *CellResult) conclude(excused Excuses) {
 	lines := []string{c.Report}
 	for i := range c.Problems {
 		p := &c.Problems[i]
-		p.Breaks = p.Breaks && !allows(excused.Allowed, c.Cell, p.Outcome)
+		p.Breaks = p.Breaks && !allowsProblem(excused.Allowed, c.Cell, p)
+		p.KnownAs = cmp.Or(p.KnownAs, knownAs(*p, c.Cell, excused.Known))
 		if p.IsBug() && slices.Contains(excused.Known, bugOf(*p, c.Cell)) {
 			p.Breaks, p.Known = false, true
 		}

@@ -40,6 +40,9 @@ type scheduler struct {
 	shared context.Context
 	needs  sync.WaitGroup
 
+	controls        sync.Map    // *control by controlKey
+	hasAwaitedRetry atomic.Bool // in vain, see cell.Trial.AwaitsRetry
+
 	hasSuspect atomic.Bool // the first one has begun
 
 	mu       sync.Mutex
@@ -210,7 +213,8 @@ func (s *scheduler) unclaim(c *CellResult) {
 	}
 }
 
-func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
+// tryInput plays a trial with the input that it names.
+func (s *scheduler) tryInput(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
 	r, rec, err := s.playOnce(ctx, b, t)
 	if err == nil && b.Program == spec.Application && rec.Killed && len(r.Problems) == 0 { // only a run without the kill shows whether the work needs a restart
 		t.MayKill = false

@@ -31,7 +31,7 @@ func (s *scheduler) playRequests(ctx context.Context, at play.Setting, script *p
 	run, got := r.Requests, a.Lens.View(r.Outputs)
 	sets, _ := a.Combinations(run.Exchanges)
 	for _, plan := range baseline.Plans(sets, t.Pair) {
-		if a.Closest(a.Known(run.Exchanges), len(a.Requests)-1, got).IsRight() {
+		if a.Closest(a.Known(run.Exchanges), len(run.Exchanges)-1, got).IsRight() {
 			break
 		}
 		if err := s.need(at, plan); err != nil {

@@ -164,6 +164,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all), empty, untestedTables(b), r.uncovered(b, append(usual, trials...))), append(left, spare...)
 		r.cover(b, trials)
 	}
+	r.Untested = append(r.Untested, untestedOutputs(b)...)
 	r.conclude(b, left, o.Forbid)
 	return err
 }

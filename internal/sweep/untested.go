@@ -42,6 +42,20 @@ func untestedTables(b *baseline.Baseline) []string {
 	return []string{"the URL's user may not read " + phrase.PlaceList(b.Survey.Unreadable)}
 }
 
+// untestedOutputs returns a phrase for each reason why a loss could not have shown.
+func untestedOutputs(b *baseline.Baseline) []string {
+	phrases := b.HiddenLosses()
+	if b.Profile.Records+len(b.Profile.Requests) > 0 && b.HasOnlyDeadLetters() {
+		phrases = append(phrases, "its only outputs without faults are dead letters (give it input that it accepts)")
+	}
+	for _, d := range b.Spec.DependencySpecs {
+		if b.Program == spec.Ends {
+			phrases = append(phrases, "no fault hit "+d.Name+" (the program ends by itself; use --service)")
+		}
+	}
+	return phrases
+}
+
 // A topicUse collects the topics that the program writes in any cell. It is safe for concurrent use.
 type topicUse struct{ written sync.Map }
 

@@ -36,7 +36,7 @@ type Application struct {
 	Marks     []state.Marks          // of each of those tables
 	Promise   func(sink string) (mayDuplicate, isStrict bool)
 
-	others expectedRuns
+	others *expectedRuns
 }
 
 // LearnedFrom returns what the first run of an application has shown.
@@ -124,7 +124,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, withEvidence(applicationDisagreement(d), x, y)
 	}
-	a := &Application{Requests: s.RequestFile.Requests, Lens: lens, Usual: x, Promise: b.promiseOf, others: expectedRuns{runs: map[string]*expectedRun{}}}
+	a := &Application{Requests: s.RequestFile.Requests, Lens: lens, Usual: x, Promise: b.promiseOf, others: &expectedRuns{runs: map[string]*expectedRun{}}}
 	a.Whole, a.Polled, b.App = a.newExpected(x), PolledTables(first.Survey), a
 	for _, table := range a.Polled {
 		a.Marks = append(a.Marks, state.FindMarks(table, a.Whole.Steps))

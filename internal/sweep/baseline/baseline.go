@@ -45,6 +45,10 @@ type Baseline struct {
 	Effective []int              // the input records with all effects
 	Outputs   []string           // see Result.WithoutFaults
 
+	Stepwise *Stepwise // nil unless an output has snapshots
+	watched  []string  // the sinks that get them
+	unseen   []unseenSink
+
 	App *Application // in place of those, with --requests
 
 	Expiring       []string     // the tables from which the program deletes rows by their age

@@ -2,6 +2,7 @@ package baseline
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 
@@ -150,7 +151,7 @@ func (a *Application) Need(plan cell.Trial, play func() (*recording.Recording, e
 	default:
 		return nil
 	}
-	o, key := &a.others, keyOf(plan)
+	o, key := a.others, keyOf(plan)
 	o.mu.Lock()
 	run, hasBegun := o.runs[key]
 	if !hasBegun {
@@ -173,4 +174,25 @@ func (a *Application) Need(plan cell.Trial, play func() (*recording.Recording, e
 	defer o.mu.Unlock()
 	o.done, run.expected = append(o.done, e), e
 	return nil
+}
+
+// Through returns the application as if its file ended after n requests, with the runs of Plans that have ended so far.
+func (a *Application) Through(n int) *Application {
+	if n == len(a.Requests) {
+		return a
+	}
+	shorten := func(e *Expected) *Expected {
+		return &Expected{Pair: e.Pair, Statuses: e.Statuses[:n], Steps: e.Steps[:n]}
+	}
+	shorter := *a
+	shorter.Requests, shorter.Whole, shorter.others = a.Requests[:n], shorten(a.Whole), &expectedRuns{runs: map[string]*expectedRun{}}
+	a.others.mu.Lock()
+	defer a.others.mu.Unlock()
+	for _, key := range slices.Sorted(maps.Keys(a.others.runs)) {
+		if e := a.others.runs[key].expected; e != nil {
+			e = shorten(e)
+			shorter.others.runs[key], shorter.others.done = &expectedRun{expected: e}, append(shorter.others.done, e)
+		}
+	}
+	return &shorter
 }

@@ -48,6 +48,6 @@ func (a *Application) IsUsual(r *recording.Recording) bool {
 		}
 	}
 	got := a.Lens.View(r.Outputs)
-	m := a.Closest([]*Expected{a.Whole}, len(a.Requests)-1, got)
+	m := a.Closest([]*Expected{a.Whole}, len(r.Requests.Exchanges)-1, got)
 	return len(m.Differences) == 0 && len(a.Lens.SideSinks(m.Want, got)) == 0
 }

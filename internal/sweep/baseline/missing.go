@@ -41,6 +41,8 @@ type Progress struct {
 	Outputs compare.Run
 	// RetryTopic is a topic from which the program has taken a failed record again, or "". Records only pass through it, so it has no dead letters.
 	RetryTopic string
+
+	Aimed, InputEnd int // see Recording
 }
 
 func (s Progress) IsCommitted(input int) bool {
@@ -154,10 +156,16 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 		delete(s.Outputs, s.RetryTopic)
 	}
 	m := &Shortfall{Progress: s, Base: b}
-	if aim.Compare != nil {
+	switch {
+	case s.InputEnd > 0:
+		m.Fed, m.Findings = s.Fed[:s.InputEnd], b.findingsAfter(s, s.InputEnd, aim)
+	case aim.Compare != nil:
 		m.Findings = aim.Compare(b, s.Outputs)
-	} else {
+	default:
 		m.Findings = b.Reference.Compare(s.Outputs)
+	}
+	if s.InputEnd == 0 && b.Stepwise != nil {
+		m.Findings = b.withStale(m.Findings, s, aim)
 	}
 	if len(m.Findings) == 0 {
 		return m
@@ -166,6 +174,9 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 	isBehind := s.ownTopics()
 	if i := slices.IndexFunc(transitTopics, func(topic string) bool { return isBehind[topic] }); i >= 0 {
 		m.BehindIn = transitTopics[i]
+	}
+	if s.InputEnd > 0 { // see KeepPassed
+		return m
 	}
 	if len(s.Trace.Commits) > 0 || len(b.Tail) > 0 { // otherwise nothing shows that the program waits for more
 		m.tail = s.batchTail(b.Spec.Input.Index)
@@ -224,6 +235,9 @@ func IsNamed(s compare.Subject) bool { return s.Input != compare.NoInput && !s.S
 
 // MayHeal reports whether more work of the program can make a finding go away.
 func (m *Shortfall) MayHeal(f compare.Finding) bool {
+	if slices.Contains(m.Base.Profile.Overwritten, f.Sink) && !f.IsStale() && f.Kind != compare.Moved { // a record that is still to come may delete a surplus row
+		return true
+	}
 	switch f.Kind {
 	case compare.Unexpected:
 		return len(m.Base.Spec.Aggregates) > 0
@@ -306,5 +320,5 @@ func (m *Shortfall) Outlook() pace.Outputs {
 }
 
 func ProgressOf(r *recording.Recording) Progress {
-	return Progress{Run: r.Name, Fed: r.Fed, Trace: &r.Trace, Outputs: r.Outputs, RetryTopic: r.Retry.Topic}
+	return Progress{Run: r.Name, Fed: r.Fed, Trace: &r.Trace, Outputs: r.Outputs, RetryTopic: r.Retry.Topic, Aimed: r.Aimed, InputEnd: r.InputEnd}
 }

@@ -36,6 +36,9 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 		c.Text = e.Missing() + ", because " + c.Text
 		return c
 	}
+	if e.IsRetriedLate {
+		return e.withContext(e.retriedLate())
+	}
 	if e.isGuess() && !e.Reread && len(e.Rec.FailedCalls) == 0 && !e.IsLoss() { // nothing was done twice
 		return e.withContext(e.CauseOfDifference())
 	}
@@ -64,7 +67,7 @@ func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 }
 
 func (e *Evidence) withContext(c *Cause) *Cause {
-	c.Because = e.atDependency()
+	c.Because = phrase.JoinClauses(e.atDependency(), e.staleRow())
 	isExplained := e.Finding.Kind == compare.WrongValue && e.Finding.Subjects[0].Means != ""
 	if !isExplained && (c.Advice != "" || !e.isDecidedByInput()) { // otherwise the flag would hide a bug
 		c.Because = phrase.JoinClauses(c.Because, e.offerIgnore())
@@ -92,7 +95,12 @@ func (e *Evidence) writer() string {
 	return ""
 }
 
-func (e *Evidence) Missing() string { return phrase.MissingIn(e.Finding.Sink) }
+func (e *Evidence) Missing() string {
+	if s := e.Stale(); s != nil && s.Stale.Keeps {
+		return "not applied to " + phrase.SinkName(e.Finding.Sink)
+	}
+	return phrase.MissingIn(e.Finding.Sink)
+}
 
 func (e *Evidence) Again() string {
 	switch e.sink {
@@ -226,7 +234,7 @@ func (e *Evidence) atDependency() string {
 // offerIgnore names the flag for a table that may differ on purpose. Only the user knows that.
 func (e *Evidence) offerIgnore() string {
 	switch _, name := compare.SplitSink(e.Finding.Sink); {
-	case e.IsOverwritten():
+	case e.IsOverwritten(), e.IsRetriedLate:
 	case e.isOwn():
 		return "if that field may differ, use " + phrase.IgnoreFlag(compare.FieldName(e.Finding.Sink, e.Finding.Subjects[0].Field))
 	case e.Finding.Kind == compare.WrongValue && e.IsLoss():

@@ -34,6 +34,8 @@ type Evidence struct {
 	Path, Usual *story.Path
 	// Shown is Lost or Duplicated if the paths show that as the cause of a wrong value. It is WrongValue if the record was written as usual after a failure.
 	Shown compare.Kind
+	// IsRetriedLate says that the retry of the record has overwritten the newer records that the finding names.
+	IsRetriedLate bool
 }
 
 // NewEvidence returns the evidence about a finding. run has the acts of the recording, and may be nil.
@@ -46,6 +48,7 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return baseline.IsNamed(s) && r.Fed[s.Input].Offset >= 0 }); i >= 0 {
 		e.record = f.Subjects[i].Input
 	}
+	e.findLateRetry()
 	unnamed := *e
 	if e.record == compare.NoInput && r.Aimed > 0 {
 		e.findSibling(r.Aimed - 1)
@@ -123,6 +126,11 @@ func (e *Evidence) follow(run *story.Run, input int) (path, usual *story.Path) {
 		return record
 	}
 	b := e.Base
+	if e.goesBySnapshots(input) {
+		faulty, plain := in(e.Rec.Fed), in(b.Stepwise.Fed)
+		faulty.CameAlone, plain.CameAlone = input == e.Rec.Aimed-1, true
+		return run.Follow(faulty, recording.WritesTo(e.Finding.Sink, e.Rec.Name)), b.Stepwise.Acts.Follow(plain, recording.WritesTo(e.Finding.Sink, b.Stepwise.Name))
+	}
 	path = run.Follow(in(e.Rec.Fed), recording.WritesTo(e.Finding.Sink, e.Rec.Name))
 	if (e.siblings != nil || e.Rec.Cell.Kind != "") && b.Alone != nil && slices.Contains(b.Probed(), input) {
 		return path, b.Alone.Follow(in(b.AloneFed), recording.WritesTo(e.Finding.Sink, b.AloneRun))
@@ -136,6 +144,10 @@ const MaxSuspects = 200
 // findWriter looks for the record whose writes to a table explain a wrong value. It tries the one that the amount suggests first, and then
 // those that name the row.
 func (e *Evidence) findWriter(run *story.Run) {
+	if e.lacksAimedWrite(run) {
+		e.record, e.Shown = e.Rec.Aimed-1, compare.Lost
+		return
+	}
 	x, row := e.Base.Spec.Input.Index, e.Finding.Subjects[0].Name
 	var naming, others []int
 	for input := range min(len(e.Rec.Fed), MaxSuspects) {
@@ -210,7 +222,7 @@ func suggests(f *compare.Finding, kind compare.Kind) bool {
 // IsInTopic reports whether the finding is about a topic.
 func (e *Evidence) IsInTopic() bool { return e.sink == compare.TopicSink }
 
-func (e *Evidence) IsLoss() bool { return e.means(compare.Lost) }
+func (e *Evidence) IsLoss() bool { return e.means(compare.Lost) && !e.IsRetriedLate }
 
 func (e *Evidence) IsRepeat() bool { return e.means(compare.Duplicated) && !e.IsLoss() }
 

@@ -13,6 +13,7 @@ const (
 	MarksBeforeWork    Mistake = "marks-before-work"
 	RepeatsWork        Mistake = "repeats-work"
 	Overwrites         Mistake = "overwrites"
+	RetriesLate        Mistake = "retries-late"
 	DropsBatch         Mistake = "drops-batch"
 	DropsDeadLetter    Mistake = "drops-dead-letter"
 	RejectsRecord      Mistake = "rejects-record"

@@ -12,6 +12,9 @@ import (
 // ProblemText names the records of a finding, and their cause.
 func ProblemText(e *Evidence, cause string) string {
 	x, f := e.Base.Spec.Input.Index, e.Finding
+	if e.IsRetriedLate {
+		return fmt.Sprintf("%s was written after %s: %s", x.Input(e.record).Topic+" "+phrase.Label(x, e.record), phrase.RecordsText(x, f), cause)
+	}
 	if f.Kind != compare.WrongValue {
 		return phrase.RecordsText(x, f) + ": " + cause
 	}
@@ -55,6 +58,8 @@ func blame(e *Evidence) string {
 	switch {
 	case e.IsOverwritten():
 		return "a paused instance wrote %s late"
+	case e.Shown == compare.Duplicated && e.isReplaced():
+		return "%s was written twice, and may have overwritten a newer record"
 	case e.Shown == compare.Duplicated:
 		return "%s was booked twice"
 	case e.Shown == compare.Lost:

@@ -25,6 +25,9 @@ type Profile struct {
 	Leading    int // how many of them precede the first record with all effects
 	Partitions int // of the input topic with the most
 
+	Overwritten []string   // the sinks whose rows later records replace or delete, and that snapshots judge
+	Overwrite   *Overwrite // or nil
+
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
 
@@ -43,6 +46,14 @@ type Profile struct {
 
 	Responses    []string // the dependencies that have a response of the user
 	CallPatterns []string // see Program.Calls
+}
+
+// An Overwrite is two input records of which the newer overwrites a row of the older.
+type Overwrite struct {
+	Kind         int // of the older
+	Older, Newer int
+	Until        int // the longest prefix that has the rows of the newer
+	Sink         string
 }
 
 // A Membership says whether a program subscribes as a member of a group.

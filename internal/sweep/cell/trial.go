@@ -22,6 +22,9 @@ type Trial struct {
 	IsRedundant bool
 	IsQuick     bool // it is among the cells that find the most bugs, see faults.MarkQuick
 
+	InputEnd    int  // the number of records or requests that the run gets; 0 for all
+	AwaitsRetry bool // see Player.awaitsRetry
+
 	RequestIndex int      // the index of the request that the fault is at
 	IsAfterFetch bool     // the call is that of a consumer
 	Topics       []string // that get a bad record, or in which a record waits

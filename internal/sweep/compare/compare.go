@@ -85,6 +85,7 @@ type Subject struct {
 
 	Shared bool   // other input records have the word, too, and Input is the first
 	Holder Holder // of a missing record, or of the records that an amount lacks
+	Stale  *Stale // nil unless the snapshots name the record; it may then have a Field with its values
 
 	// Only a wrong value has these.
 	Field     string
@@ -103,6 +104,9 @@ type Finding struct {
 	Subjects []Subject // those that can be named, in the order of the run without faults
 	Holder   Holder    // the first that one of its records has
 }
+
+// IsStale reports whether the snapshots have found it.
+func (f *Finding) IsStale() bool { return len(f.Subjects) > 0 && f.Subjects[0].Stale != nil }
 
 // A Method is how the outputs of a sink are compared.
 type Method string

@@ -29,11 +29,15 @@ func (r *Reference) MayTakeDeadLetters(sink string) bool {
 
 // sideOutputsIn returns the chosen sinks that have more records than without faults, and how many more they have.
 func (r *Reference) sideOutputsIn(run Run, isChosen func(sink string) bool) (_ *SideOutputs, more int) {
+	return r.sideOutputsBeyond(r.Usual, run, isChosen)
+}
+
+func (r *Reference) sideOutputsBeyond(usual func(sink string) int, run Run, isChosen func(sink string) bool) (_ *SideOutputs, more int) {
 	sinks := Run{}
 	for sink, records := range run {
-		if len(records) > r.Usual(sink) && isChosen(sink) {
+		if len(records) > usual(sink) && isChosen(sink) {
 			sinks[sink] = r.rules.readable(sink, records)
-			more += len(records) - r.Usual(sink)
+			more += len(records) - usual(sink)
 		}
 	}
 	return NewSideOutputs(r.rules.Input, sinks, r.rules.GivenUp), more

@@ -132,12 +132,20 @@ func (v *values) isMerged() bool {
 	return len(v.identity) > 0 && slices.ContainsFunc(v.changed, func(id string) bool { return len(v.records.having(strings.Split(id, ", "))) > 1 })
 }
 
-// identityOf returns the key of a table if both runs have the same keys, and otherwise the columns whose values are words of the input.
-// A generated key counts only if the input adds no row, because a statement that fails uses up an id.
-func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
+// keyOf returns the key of a table if both runs have the same keys, or nil. A generated key counts only if the input adds no row, because
+// a statement that fails uses up an id.
+func keyOf(columns []Column, early, a, b []Record) []Column {
 	key := where(columns, func(c Column) bool { return c.Key })
 	isGenerated := slices.ContainsFunc(key, func(c Column) bool { return c.Generated })
 	if len(key) > 0 && sameCells(a, b, key) && (!isGenerated || sameCells(early, a, key)) {
+		return key
+	}
+	return nil
+}
+
+// identityOf returns the key of a table, or else the columns whose values are words of the input.
+func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
+	if key := keyOf(columns, early, a, b); key != nil {
 		return key
 	}
 	return where(columns, func(c Column) bool {

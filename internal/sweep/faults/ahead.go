@@ -36,7 +36,7 @@ func whyNotAhead(profile *cell.Profile) []cell.Untried {
 	switch {
 	case profile.Records == 0 || profile.Commits == 0:
 		return cell.NotTried(commitsAhead, whyNoCommit(profile), "")
-	case !profile.HasWords:
+	case !profile.HasWords && profile.Overwritten == nil:
 		return cell.NotTried(commitsAhead, cell.NoWords, "")
 	}
 	return nil
@@ -82,8 +82,8 @@ func isAhead(p *play.Player) bool {
 	if !s.Outputs.Peek() {
 		return false
 	}
-	at := baseline.Progress{Fed: s.Input.Locations(), Trace: &v.State}
-	return slices.ContainsFunc(p.Base.Words.Compare(s.Outputs.Look()), func(f compare.Finding) bool {
+	at := baseline.Progress{Fed: s.Input.Locations(), Trace: &v.State, Outputs: s.Outputs.Look()}
+	return p.Base.IsAhead(at, s.Input.Fed()) || slices.ContainsFunc(lostByWords(p.Base, at.Outputs), func(f compare.Finding) bool {
 		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return baseline.IsNamed(s) && at.IsCommitted(s.Input) })
 	})
 }

@@ -32,6 +32,7 @@ func badInputFault(name string, value []byte) *Fault {
 			switch {
 			case profile.Records == 0:
 				return nil, cell.NotTried("bad input", cell.NoInput, "")
+			case profile.Overwritten != nil: // the snapshots show a loss
 			case profile.HasTotals:
 				return nil, cell.NotTried("bad input", "an aggregate or a count may change with one more record", "")
 			case !profile.HasWords:
@@ -40,10 +41,12 @@ func badInputFault(name string, value []byte) *Fault {
 			return cell.Scripted("input", cell.Before, name), nil
 		},
 		Script: func(p *play.Player) {
-			// The second record with an effect follows it, in the same batch as the first if they share their partition.
-			next := p.Base.Effective[min(1, len(p.Base.Effective)-1)]
+			next, end := placeOfBadRecord(p.Base)
 			p.Begin()
-			p.Stage.Input.FeedAround(play.BadRecord(p.Spec, next, value), next, name, what)
+			if p.Base.Profile.Overwritten != nil {
+				p.FeedCalmly(next - 1) // or else a batch might end with the bad record
+			}
+			p.Stage.Input.FeedAround(end, play.BadRecord(p.Spec, next, value), next, name, what)
 			p.Reach()
 			p.Finish()
 		},
@@ -58,8 +61,23 @@ func badInputFault(name string, value []byte) *Fault {
 	}
 }
 
+// maxBehindBad is the number of records that come behind a bad one, if later ones could repair their loss.
+const maxBehindBad = 4
+
+// placeOfBadRecord returns the record that follows a bad one, and up to which record the input comes together with them.
+func placeOfBadRecord(b *baseline.Baseline) (next, end int) {
+	if b.Profile.Overwritten == nil { // the second record with an effect, in the same batch as the first if they share their partition
+		return b.Effective[min(1, len(b.Effective)-1)], b.Spec.Input.Len()
+	}
+	next = b.Profile.Kinds[0].Record
+	return next, b.Stepwise.Next(min(b.Stepwise.Until(next), next+maxBehindBad))
+}
+
 // lostByWords returns the named records that are missing. The bad record may have outputs of its own.
 func lostByWords(b *baseline.Baseline, outputs compare.Run) (lost []compare.Finding) {
+	if b.Words == nil {
+		return nil
+	}
 	for _, f := range b.Words.Compare(outputs) {
 		if f.Records = len(f.Subjects); (f.Kind == compare.Lost || f.Kind == compare.Waiting) && f.Records > 0 {
 			lost = append(lost, f)

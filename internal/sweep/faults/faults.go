@@ -47,6 +47,7 @@ var table = []*Fault{
 	responseFault,
 	callOutageFault,
 	retryTopicFault,
+	lateRetryFault,
 	twiceFault,
 	slowCommitFault,
 	lostUpdateFault,

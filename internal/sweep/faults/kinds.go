@@ -23,12 +23,24 @@ func kindCells(profile *cell.Profile) (all []cell.Trial) {
 				}
 			}
 		}
-		isUnseen := len(k.Steps) == 0 && len(k.Sinks) > 0 && !k.IsLeftOut && k.Record > profile.Leading // only --effects shows its work
-		if isUnseen && len(profile.Kinds) > 1 && profile.Has(cell.NeedsInput) && profile.Commits > 0 {
+		if needsKillAfterCommit(profile, n) && profile.Has(cell.NeedsInput) && profile.Commits > 0 {
 			all = append(all, KillAtCommit(cell.After, k.Name, k.Record))
 		}
 	}
 	return all
+}
+
+// needsKillAfterCommit reports whether the usual kill after the first commit can miss the loss of a kind.
+func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
+	k := &profile.Kinds[kind]
+	if k.IsLeftOut || len(k.Sinks) == 0 {
+		return false
+	}
+	isUnseen := len(k.Steps) == 0   // only --effects shows its work
+	if profile.Overwritten != nil { // the usual kill feeds many records at once, which overwrite each other
+		return kind == 0 || isUnseen
+	}
+	return isUnseen && k.Record > profile.Leading && len(profile.Kinds) > 1
 }
 
 // KillAtCommit returns the cell that kills the program at the first commit past a record.

@@ -17,7 +17,7 @@ var (
 
 	quickInService = []string{
 		"produce/before/kill", "produce/before/fatal", "produce/after/disconnect", "offset_commit/before/kill", "share_acknowledge/*/kill", "end_txn/*/kill",
-		"end_txn/after/error", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.DeadLetter, faultRetryTopic,
+		"end_txn/after/error", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.DeadLetter, faultRetryTopic, faultLateRetry,
 	}
 	quickInApplication = []string{
 		"produce/before/kill", "produce/before/fatal", "end_txn/after/kill", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.Twice, cell.SlowCommit, cell.LostUpdate,
@@ -87,7 +87,7 @@ func findsMost(t cell.Trial, plan []cell.Trial) bool {
 func isQuickAtCall(t cell.Trial) bool {
 	at := t.Point.Call
 	switch t.Fault {
-	case cell.Outage, faultOvertaken, faultRetryTopic:
+	case cell.Outage, faultOvertaken, faultRetryTopic, faultLateRetry:
 		return true
 	case string(dependency.Cut):
 		return !at.InTxn && (t.Phase == cell.Before || at.Writes)

@@ -78,7 +78,7 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 			}
 		}
 	}
-	return all
+	return append(all, possibleLateRetries(dependencies)...)
 }
 
 // PossibleRequestTrials returns the trials of a request that does everything.

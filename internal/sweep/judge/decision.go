@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -59,7 +60,9 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 		rules.applyLeniency(decision.Problems)
 	}
 	for i := range decision.Problems {
-		decision.Problems[i].fitFlags(b.Spec)
+		p := &decision.Problems[i]
+		p.Evidence = phrase.JoinClauses(p.Evidence, shorterInput(r, b))
+		p.fitFlags(b.Spec)
 	}
 	return decision
 }

@@ -67,7 +67,7 @@ func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 	p := Problem{
 		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.Text, Because: why.Because, Advice: why.Advice,
 		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Record: e.Record() + 1,
-		Text: cause.ProblemText(e, why.Text),
+		Text: cause.ProblemText(e, why.Text), Aliases: aliasesOf(e),
 	}
 	if f.Kind != compare.Moved {
 		p.Story = e.Story()
@@ -75,7 +75,10 @@ func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 	if f.Kind == compare.WrongValue && f.Subjects[0].Excess != 0 {
 		p.Direction = phrase.Direction(f.Subjects[0].Excess > 0)
 	}
-	if f.Kind == compare.Lost && e.Base.Program.KeepsRunning() {
+	if e.IsRetriedLate {
+		p.Outcome = cell.WrongValue
+	}
+	if p.Outcome == cell.Lost && e.Base.Program.KeepsRunning() {
 		p.Evidence = evidenceOfLoss(e.Rec)
 	}
 	return p

@@ -56,17 +56,20 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 		return classified{}, nil
 	}
 	shortfall := baseline.NewShortfall(baseline.ProgressOf(r), b, rules.Aim)
+	if r.InputEnd > 0 {
+		shortfall.KeepPassed()
+	}
 	differences = classify(shortfall, r, rules.Goal)
 
 	isCompleted, comparesAll := r.Ending == recording.Completed, rules.Compare == nil
-	hasFinalAmounts := isCompleted && !differences.isBehind && !rules.EndsAtCommit
+	hasFinalAmounts := isCompleted && !differences.isBehind && !rules.EndsAtCommit && r.InputEnd == 0
 	mayLeaveAmountsOut := !comparesAll || len(b.Tail) > 0
 	if hasFinalAmounts && mayLeaveAmountsOut {
 		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, shortfall.Findings)...)
 	}
 	decision.Notes = slices.Concat(decision.Notes, baseline.NewSinkNotes(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))
 	if isCompleted && comparesAll {
-		wrongFields = b.Reference.CompareFields(r.Outputs)
+		wrongFields = fieldsBesideStale(b.Reference.CompareFields(r.Outputs), shortfall.Findings, r, b)
 	}
 	return differences, wrongFields
 }

@@ -42,6 +42,8 @@ type Problem struct {
 	Reach           cause.Reach `json:"-"`
 	MayBeOnlyLogged bool        `json:"-"` // see failFailureRecords
 	Record          int         `json:"-"` // 1 + the input record that it is about; 0 if none is known
+	Aliases         []Alias     `json:"-"`
+	KnownAs         *Alias      `json:"-"` // in the earlier report, or nil
 	Handler         Handler     `json:"-"`
 }
 

@@ -42,7 +42,7 @@ func judgeRequests(decision *Decision, r *recording.Recording, b *baseline.Basel
 		decision.Problems = problemsOfEnding(decision, r, b, rules, &classified{})
 		return
 	}
-	a := b.App
+	a := b.App.Through(len(r.Requests.Exchanges))
 	end := &endState{Application: a, rec: r, base: b, rules: rules, faulty: story.NewRun(r.Acts, &r.Trace), got: a.Lens.View(r.Outputs)}
 	end.allowed = a.Known(r.Requests.Exchanges)
 	end.hit = slices.IndexFunc(a.Requests, func(request httpfile.Request) bool { return request.String() == r.Cell.Request })

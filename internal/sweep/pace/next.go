@@ -80,7 +80,7 @@ type Situation struct {
 	HasLeases                          bool  // the same with rows that it has leased
 	HasSecond                          bool  // a second instance lives
 	Reached                            bool  // the fault has happened
-	Recovers                           bool  // a process computes, or has still to open a stream again
+	Recovers                           bool  // a process computes, has still to open a stream again, or may still retry in a run with a shorter input
 	Unassigned                         bool  // a second instance has ended, and the first has got no assignment since
 
 	Idle, Quiet time.Duration // see stage.Snapshot

@@ -113,7 +113,7 @@ func (p *Player) situation(g pace.Goal, v *stage.Snapshot) pace.Situation {
 	return pace.Situation{
 		Goal: g, HasInput: p.Spec.Input.Len() > 0, HasGroup: len(v.Groups) > 0, HasOrphans: len(v.Abandoned()) > 0, HasSecond: p.Stage.Second.IsAlive(),
 		Connected: v.Connected, Ready: v.Ready, Fetched: v.Fetched, Settled: v.Settled, OneShort: v.OneShort, Awaited: v.Awaited, Joining: v.Joining > 0, Behind: v.Behind,
-		Recovers: p.recovery.isGoingOn, HasLeases: len(p.leases) > 0,
+		Recovers: p.recovery.isGoingOn || p.awaitsRetry(v), HasLeases: len(p.leases) > 0,
 		Idle: v.Idle, Quiet: v.Quiet, SinceActive: time.Since(v.Active), SinceWork: time.Since(v.Worked),
 		Start: pace.Start{IsOver: !p.IsStarting, HasTimeout: p.Spec.Timeout > 0},
 	}

@@ -57,10 +57,14 @@ func (p *Player) Spring() (input int) {
 		steps = append([]int{input + 1}, steps...)
 	}
 	p.Arm()
+	pause := pace.Idle
+	if p.Base.Profile.Overwritten != nil { // more records would overwrite one that waits for the timer of its batch
+		pause = pace.Rested
+	}
 	for _, n := range steps {
 		if !p.Sprung() && p.Stage.Input.Fed() < min(n, in.Len()) {
 			p.Stage.Input.Feed(n)
-			p.AwaitTrap(pace.Idle)
+			p.AwaitTrap(pause)
 		}
 	}
 	p.AwaitTrap(pace.PastTrap)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -27,6 +28,7 @@ type finisher struct {
 // Finish feeds the rest of the input, waits until the run is over, stops the program, and reads its outputs.
 func (p *Player) Finish() {
 	p.revive()
+	p.lookForStale()
 	p.Stage.Input.FeedRest()
 	f := &finisher{player: p, flushed: -1, progress: time.Now()}
 	for interrupted := 0; !p.Failed(); p.Restart(p.Stage.Reader) {
@@ -210,11 +212,16 @@ func (p *Player) assess(state *trace.State) pace.Outputs {
 	case aim.Goal == pace.AnyOutputs, aim.EndsAtCommit:
 		return pace.Some
 	}
-	at := baseline.Progress{Run: p.Rec.Name, Fed: p.Stage.Input.Locations(), Trace: state, Outputs: outputs, RetryTopic: p.Rec.Retry.Topic}
-	outlook := baseline.NewShortfall(at, p.Base, p.script.Aim).Outlook()
+	outlook := baseline.NewShortfall(p.progress(state, outputs), p.Base, p.script.Aim).Outlook()
 	isRejected := slices.ContainsFunc(state.Failures, func(f trace.Failure) bool { return f.Rejected })
 	if outlook == pace.Whole && isRejected && len(p.Spec.Aggregates) > 0 {
 		return pace.Doubtful
 	}
 	return outlook
+}
+
+func (p *Player) progress(state *trace.State, outputs compare.Run) baseline.Progress {
+	at := baseline.ProgressOf(&p.Rec)
+	at.Fed, at.Trace, at.Outputs = p.Stage.Input.Locations(), state, outputs
+	return at
 }

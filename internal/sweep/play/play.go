@@ -94,6 +94,10 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 	if p.Stage, err = stage.Open(ctx, config); err != nil {
 		return &p.Rec, err
 	}
+	if t.InputEnd > 0 {
+		p.Rec.InputEnd = t.InputEnd
+		p.Stage.Input.EndAt(t.InputEnd)
+	}
 	p.Spec.WarnOfNearMisses(p.Stage)
 	if script.Goal != pace.AnyOutputs {
 		p.Stage.Kafka.Trace.CountGroups(p.Base.GroupsIn(p.Rec.Name))

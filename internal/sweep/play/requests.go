@@ -1,6 +1,7 @@
 package play
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -72,7 +73,7 @@ func (q *Requester) playCell(before, atTrap func(*Requester)) {
 	q.onTrap = atTrap
 	q.awaitUp()
 	isRight := true
-	for i := range q.Spec.RequestFile.Requests {
+	for i := range q.requestCount() {
 		if i == q.Trial.RequestIndex && before != nil {
 			before(q)
 		} else if i == q.Trial.RequestIndex {
@@ -89,6 +90,11 @@ func (q *Requester) playCell(before, atTrap func(*Requester)) {
 		}
 	}
 	q.conclude()
+}
+
+// requestCount returns how many requests a cell sends.
+func (q *Requester) requestCount() int {
+	return cmp.Or(q.Trial.InputEnd, len(q.Spec.RequestFile.Requests))
 }
 
 // await is that of a player, but it also causes the fault of the cell at its trap.

@@ -147,8 +147,23 @@ func (q *Requester) settle(i int, wasRight bool) bool {
 	}
 	m := q.match()
 	isLacking := slices.ContainsFunc(m.Differences, func(d state.Difference) bool { return d.Kind == compare.Lost })
-	q.run.Overtaken = q.run.Overtaken || isLacking && i < len(q.Base.App.Requests)-1
+	q.run.Overtaken = q.run.Overtaken || isLacking && i < q.requestCount()-1
+	if m.Expected != nil && !m.IsRight() {
+		q.noteWrongState(i)
+	}
 	return m.IsRight()
+}
+
+// noteWrongState keeps the last request after which the state was wrong, because the next one may have overwritten the damage.
+func (q *Requester) noteWrongState(i int) {
+	switch {
+	case i < q.Trial.RequestIndex, q.Trial.Pair.Second > 0:
+	case !q.isConfirmed(): // the state without the request may not be known yet
+	case i+1 == q.requestCount(): // the end shows it
+		q.Rec.ShorterEnd = 0
+	default:
+		q.Rec.ShorterEnd = i + 1
+	}
 }
 
 // conclude waits for the end of a cell. If work is missing then, all processes are stopped and started again, which may let them finish it.

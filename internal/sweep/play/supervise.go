@@ -143,7 +143,7 @@ func (p *Player) Restart(in *stage.Instance) {
 		r.FirstOutput = s.Commands.Output()
 	}
 	p.bury(in, p.Spec.Timers.Backoff(p.exits[in]))
-	if p.readsInput(in) {
+	if p.readsInput(in) && !p.holdsRest() {
 		s.Input.FeedRest()
 	}
 	if !p.IsStarting {

@@ -45,6 +45,9 @@ type Recording struct {
 
 	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
 
+	InputEnd   int `json:",omitempty"` // see cell.Trial
+	ShorterEnd int `json:",omitempty"` // the InputEnd with which damage would stay that the run had on its way; 0 if it had none
+
 	Aimed       int  `json:",omitempty"` // 1 + the input record that the fault was aimed at; 0 for none
 	MissedInput bool `json:",omitempty"` // the fault has hit only records that the program writes without input
 

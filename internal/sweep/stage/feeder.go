@@ -52,18 +52,22 @@ type Feeder struct {
 	locations  []Location                // of each input record
 	times      []float64                 // see Times
 	fed        int                       // how many records are written
+	end        int                       // how many will be
 	fedAt      time.Time
 }
 
 func newFeeder(s *Status, k *Kafka, c *Config) *Feeder {
-	return &Feeder{status: s, kafka: k, config: c, partitions: map[string]int32{}, ends: map[trace.Partition]int64{}}
+	return &Feeder{status: s, kafka: k, config: c, end: c.Input.Len(), partitions: map[string]int32{}, ends: map[trace.Partition]int64{}}
 }
 
 // Fed returns how many records are written.
 func (f *Feeder) Fed() int { return f.fed }
 
 // FedAll reports whether all records are written.
-func (f *Feeder) FedAll() bool { return f.fed == f.config.Input.Len() }
+func (f *Feeder) FedAll() bool { return f.fed >= f.end }
+
+// EndAt lets the input end after n records.
+func (f *Feeder) EndAt(n int) { f.end = min(n, f.config.Input.Len()) }
 
 // FedAt returns when records were last written, or the zero time.
 func (f *Feeder) FedAt() time.Time { return f.fedAt }
@@ -150,7 +154,7 @@ type outgoing struct {
 
 // take returns the next records until there are n, and notes them in the timeline.
 func (f *Feeder) take(n int, fault, remark string) (all []outgoing) {
-	if n = min(n, f.config.Input.Len()); f.fed >= n || f.status.Err() != nil {
+	if n = min(n, f.end); f.fed >= n || f.status.Err() != nil {
 		return nil
 	}
 	f.times = append(f.times, slices.Repeat([]float64{f.kafka.Trace.Seconds(time.Now())}, n-f.fed)...)
@@ -205,9 +209,9 @@ func (f *Feeder) FeedBackwards(between func()) {
 	}
 }
 
-// FeedAround writes the rest of the input, with one more record before the one with an index, in the partition of that.
-func (f *Feeder) FeedAround(extra compare.Record, before int, fault, what string) {
-	all := f.take(f.config.Input.Len(), fault, ", and among them "+what)
+// FeedAround writes records until there are n, with one more record before the one with an index, in the partition of that.
+func (f *Feeder) FeedAround(n int, extra compare.Record, before int, fault, what string) {
+	all := f.take(n, fault, ", and among them "+what)
 	if i := slices.IndexFunc(all, func(p outgoing) bool { return p.input == before }); i >= 0 {
 		extra.Partition, extra.Timestamp = all[i].Partition, all[i].Timestamp
 		all = slices.Insert(all, i, outgoing{extra, all[i].topic, compare.NoInput})

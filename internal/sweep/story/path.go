@@ -31,6 +31,7 @@ type Step struct {
 	Took    bool    // a write has had its effect, also in the end of its transaction
 	Settled float64 // when the program could know that
 
+	mayBeToSink bool // an Unknown step has written to that output
 	isMeanwhile bool // see SetAsideMeanwhile
 	isOfAnother bool // the call or write of an OtherFault is known to belong to another record
 }
@@ -51,11 +52,17 @@ func (r *Run) Follow(record Record, isSink func(*trace.Act) bool) *Path {
 	p := &Path{record: record, state: r.state}
 	commit, hasCommit := r.state.CommitPast(record.Partition, record.Offset)
 	holders, isCommitted := make(map[int]bool), false
+	hasOnlyIt := make(map[int]bool) // by life
 	for i := range r.acts {
 		a := &r.acts[i]
 		s := Step{Act: a}
 		got, isPast := a.Ranges[record.Partition], a.Offsets[record.Partition] > record.Offset
 		o, others := r.ownerOf(i, record, holders[a.Life])
+		if a.Kind == trace.Fetched {
+			hasOnlyIt[a.Life] = record.CameAlone && recordsIn(a) == 1 && got == trace.Range{First: record.Offset, End: record.Offset + 1}
+		} else if isRequest(a) && hasOnlyIt[a.Life] {
+			o, others = thisRecord, 0
+		}
 		switch {
 		case isChatter(a):
 			continue
@@ -73,7 +80,7 @@ func (r *Run) Follow(record Record, isSink func(*trace.Act) bool) *Path {
 		case a.Fault != "":
 			s.Role, s.isOfAnother = OtherFault, isRequest(a) && o == anotherRecord
 		case isRequest(a) && o == unknown && holders[a.Life] && !isCommitted:
-			s.Role = Unknown
+			s.Role, s.mayBeToSink = Unknown, a.Writes && r.facts[i].applied && isSink(a)
 		default:
 			continue
 		}
@@ -115,6 +122,11 @@ func (p *Path) Written() (n int) {
 		}
 	}
 	return n
+}
+
+// MayHaveWritten reports whether a write to the sink may be that of the record. A call that lacks its id is no proof that it made no call.
+func (p *Path) MayHaveWritten() bool {
+	return p.Find(func(s *Step) bool { return s.mayBeToSink }) != nil
 }
 
 // Commit returns the first commit past the record, or nil.

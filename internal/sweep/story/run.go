@@ -33,6 +33,7 @@ type Record struct {
 	Partition trace.Partition
 	Offset    int64
 	Siblings  []Record // all records with its id in their order, if it shares that
+	CameAlone bool     // the program had no other work, so all that a process does until its next fetch is for this record
 }
 
 // NewRun returns nil if the acts of a run are not all there.

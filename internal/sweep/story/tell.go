@@ -92,6 +92,9 @@ func markCommit(lines []Line, isEarly bool) {
 func markHarm(rows []Row, usual, faulty *Path, harm Harm) (marked bool) {
 	isWrite := func(l *Line) bool { return l.step != nil && l.step.ToSink && l.step.Took }
 	lacking, written := usual.Written()-faulty.Written(), 0
+	if faulty.MayHaveWritten() {
+		lacking = 0
+	}
 	for i := range rows {
 		left, right := &rows[i].Usual, &rows[i].Faulty
 		if isWrite(right) {

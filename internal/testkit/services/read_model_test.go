@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -310,6 +311,8 @@ func readModelOf(seed uint64) *design {
 	}
 }
 
+const silentPasses mistake = "the same, and the result does not say that a loss may be hidden"
+
 // readModelRun is the number of read models in internal/testkit/README.md.
 const readModelRun = 200
 
@@ -317,6 +320,7 @@ var readModelCeilings = []ceiling{
 	{correctFails, correctPrograms, 12, 1},
 	{correctUndecided, correctPrograms, 4, 1},
 	{wrongPasses, wrongPrograms, 42, 3},
+	{silentPasses, wrongPrograms, 42, 3},
 	{noVerdict, programs, 0, 0},
 	{falseBreak, cells, 70, 22},
 	{missedLoss, cells, 460, 40},
@@ -330,6 +334,11 @@ func TestReadModels(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	countMistakes(t, 6, readModelRun, readModelCeilings, func(t *testing.T, seed uint64) (*swept, score) {
 		s := sweepDesign(t, readModelOf(seed), nil)
-		return s, s.score()
+		all := s.score()
+		isAboutLoss := func(part string) bool { return strings.Contains(part, "a loss ") }
+		if all.found[wrongPasses] != nil && !slices.ContainsFunc(s.Untested, isAboutLoss) {
+			all.add(silentPasses, string(s.model.flaws()[0]))
+		}
+		return s, all
 	})
 }

@@ -1,0 +1,121 @@
+package baseline
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file says where the loss of a disturbed record or request would not have shown, so that a pass does not claim it.
+
+// An unseenSink may be overwritten, and has no snapshots to go by.
+type unseenSink struct{ sink, why string }
+
+var doubts = map[compare.Doubt]string{
+	compare.Polled:        "the program also uses it without input; turn that timer off",
+	compare.EndsUnchanged: "it ends as it began; leave out the last records, so that rows stay",
+	compare.EndsOtherwise: "its rows depend on how the input arrives; use --input-key, or --ignore for such a column",
+}
+
+// HiddenLosses returns a phrase for each sink or kind in which a loss can go unnoticed, with what to change.
+func (b *Baseline) HiddenLosses() (phrases []string) {
+	unseen := slices.Clone(b.unseen)
+	if b.Stepwise != nil {
+		overwritten := b.Stepwise.Overwritten()
+		for _, sink := range slices.Sorted(maps.Keys(overwritten)) {
+			if why, ok := doubts[overwritten[sink]]; ok {
+				unseen = append(unseen, unseenSink{sink, why})
+			}
+		}
+	}
+	for _, u := range unseen {
+		phrases = append(phrases, fmt.Sprintf("a later record may hide a loss in %s (%s)", phrase.PlaceName(u.sink), u.why))
+	}
+	return append(phrases, b.hiddenKinds()...)
+}
+
+// maxHiddenKinds is the number of kinds that one phrase names.
+const maxHiddenKinds = 3
+
+// hiddenKinds returns one phrase for all kinds with the same reason.
+func (b *Baseline) hiddenKinds() (phrases []string) {
+	labels, sinks := map[string][]string{}, map[string][]string{}
+	for _, k := range b.Profile.Kinds {
+		if k.IsLeftOut || k.Record == cell.AnyRecord {
+			continue // see Result.uncovered
+		}
+		for _, sink := range k.Sinks {
+			if why := b.whyHidden(k.Record, sink); why != "" {
+				labels[why], sinks[why] = text.AppendNew(labels[why], k.Label), text.AppendNew(sinks[why], sink)
+			}
+		}
+	}
+	for _, why := range slices.Sorted(maps.Keys(labels)) {
+		kinds := text.JoinSome(labels[why], maxHiddenKinds, "other kind")
+		phrases = append(phrases, fmt.Sprintf("a loss of %s may not show in %s (%s)", kinds, phrase.PlaceList(sinks[why]), why))
+	}
+	return phrases
+}
+
+// whyHidden returns "" if the loss of a record or request would show in a sink that it writes to.
+func (b *Baseline) whyHidden(unit int, sink string) string {
+	if b.App != nil {
+		isResult := !slices.Contains(b.App.Polled, sink) && slices.Contains(slices.Concat(b.App.Effects...), sink)
+		if isResult && !slices.Contains(b.App.Effects[unit], sink) {
+			return "the request changes no row there; give it other values"
+		}
+		return ""
+	}
+	s := b.Stepwise
+	if s == nil {
+		return ""
+	}
+	isOverwritten := slices.Contains(b.Profile.Overwritten, sink)
+	if !slices.Contains(s.Singles(), unit) {
+		if isOverwritten {
+			return "the program did not write the record when it came alone; set its batch size to 1"
+		}
+		return ""
+	}
+	effects := s.EffectsOf(unit)
+	i := slices.IndexFunc(effects, func(e compare.Effect) bool { return e.Sink == sink })
+	switch {
+	case i < 0 && s.HasResults(sink):
+		return "the record changes no row there; put one that does before it"
+	case i < 0, !isOverwritten, effects[i].Until == len(s.Fed):
+		return ""
+	case s.isUnordered:
+		return "its rows depend on several partitions; use --input-key and one input topic"
+	case !s.outlivesNext(unit, effects[i]):
+		return "the next record overwrites its row; put a record with another key between them"
+	}
+	return ""
+}
+
+// HasOnlyDeadLetters reports whether the runs without faults have no other output, as when the program cannot read the format of the input.
+func (b *Baseline) HasOnlyDeadLetters() bool {
+	var sinks []compare.Sink
+	if b.App != nil {
+		sinks = b.App.Lens.Sinks()
+	} else if b.Reference != nil {
+		sinks = b.Reference.Sinks()
+	}
+	hasAny := false
+	for _, s := range sinks {
+		name := phrase.UserName(s.Name)
+		switch {
+		case s.Method == compare.NotAtAll:
+		case naming.IsForDeadLetters(name), slices.Contains(b.Spec.GivenUp, name):
+			hasAny = true
+		default:
+			return false
+		}
+	}
+	return hasAny
+}

@@ -1,0 +1,158 @@
+package compare
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// This file reads a table, the lines of --effects or a topic of --last as rows that can be compared after any part of the input.
+
+// A rowState is what a sink has under one id. The id is the key of the row. Without a key it is all that is compared of the row, so an
+// update removes one row and adds another.
+type rowState struct {
+	id     string
+	count  int // of the rows
+	fields Fields
+}
+
+func (r rowState) equal(other rowState) bool {
+	return r.count == other.count && maps.Equal(r.fields, other.fields)
+}
+
+// A rowReader reads one sink. It keeps only the fields on which the runs without faults agree.
+type rowReader struct {
+	rules  *Rules
+	sink   string
+	key    []Column            // of a table, or nil
+	last   *last               // of a sink of --last, or nil
+	paths  []string            // of the compared fields, sorted
+	parsed map[string]rowState // by textOf; it saves parsing the rows that the input does not touch
+}
+
+func (r *Reference) newRowReader(sink string, a, b Run) *rowReader {
+	reader := &rowReader{rules: &r.rules, sink: sink, parsed: map[string]rowState{}}
+	reader.key = keyOf(r.rules.Tables[sink], r.rules.Early[sink], a[sink], b[sink])
+	reader.last, _ = r.expectations[sink].(*last)
+	reader.paths = reader.agreedPaths(reader.records(a), reader.records(b))
+	for _, record := range reader.records(a) {
+		reader.parsed[reader.textOf(&record)] = reader.parse(&record)
+	}
+	return reader
+}
+
+func (r *rowReader) hasKey() bool { return r.key != nil || r.last != nil }
+
+func (r *rowReader) records(run Run) []Record {
+	records, isRead := run[r.sink]
+	if !isRead { // a large table is read only once it has changed
+		records = r.rules.Early[r.sink]
+	}
+	if r.last == nil {
+		return records
+	}
+	var latest []Record
+	for key, value := range lastValues(r.last.part, r.last.lines, records).values {
+		if isBinary(value) && len(numbers(value)) == 1 { // such as a count of Kafka Streams
+			value = []byte(readable(value))
+		}
+		latest = append(latest, Record{Key: []byte(key), Value: value})
+	}
+	return latest
+}
+
+func (r *rowReader) keyOf(record *Record) string {
+	return string(record.Key) + joinCells(record, r.key)
+}
+
+func (r *rowReader) textOf(record *Record) string {
+	return string(record.Key) + "\x00" + string(record.Value) + joinCells(record, r.rules.Tables[r.sink])
+}
+
+// minAge is the age from which a time in a row is data, in seconds. A database writes the time of a measurement in another format than the input.
+const minAge = 2 * 24 * 3600
+
+func (r *rowReader) allFields(record *Record) Fields {
+	kind, _ := SplitSink(r.sink)
+	fields := FieldsOf(kind, record, r.rules.Clock)
+	for _, c := range r.rules.Tables[r.sink] {
+		if c.Generated { // a statement that fails uses up an id
+			delete(fields, c.Name)
+		}
+		if fields[c.Name] != AnyTime {
+			continue
+		}
+		value := string(cell(record, c.Name))
+		if seconds, _, isTime := r.rules.Clock.DayBefore(value); isTime && seconds < r.rules.Clock.Began-minAge {
+			fields[c.Name] = value
+		}
+	}
+	return fields
+}
+
+// agreedPaths returns the fields that have the same values in two runs, apart from times, bookkeeping, and what the user ignores.
+func (r *rowReader) agreedPaths(a, b []Record) (paths []string) {
+	type field struct{ key, path, value string }
+	surplus, values := map[field]int{}, map[string][]string{}
+	for i := range a {
+		for path, value := range r.allFields(&a[i]) {
+			surplus[field{r.keyOf(&a[i]), path, value}]++
+			values[path] = append(values[path], value)
+		}
+	}
+	for i := range b {
+		for path, value := range r.allFields(&b[i]) {
+			surplus[field{r.keyOf(&b[i]), path, value}]--
+		}
+	}
+	for f, n := range surplus {
+		if n != 0 {
+			delete(values, f.path)
+		}
+	}
+	for _, path := range slices.Sorted(maps.Keys(values)) {
+		role := RoleOf(path, values[path], r.rules.Clock)
+		if role != Time && role != Bookkeeping && !r.rules.ignores(r.sink, path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths[:min(len(paths), MaxFields)]
+}
+
+func (r *rowReader) parse(record *Record) rowState {
+	all, row := r.allFields(record), rowState{id: r.keyOf(record), fields: Fields{}}
+	values := make([]string, len(r.paths))
+	for i, path := range r.paths {
+		if value, ok := all[path]; ok {
+			row.fields[path], values[i] = value, value
+		}
+	}
+	if !r.hasKey() {
+		row.id = strings.Join(values, ", ")
+	}
+	return row
+}
+
+// read returns the rows of a run by their ids.
+func (r *rowReader) read(run Run) map[string]rowState {
+	rows := map[string]rowState{}
+	for _, record := range r.records(run) {
+		row, isParsed := r.parsed[r.textOf(&record)]
+		if !isParsed {
+			row = r.parse(&record)
+		}
+		row.count = rows[row.id].count + 1
+		rows[row.id] = row
+	}
+	return rows
+}
+
+// differingPaths returns the fields in which two rows differ.
+func (r *rowReader) differingPaths(a, b rowState) (paths []string) {
+	for _, path := range r.paths {
+		if a.fields[path] != b.fields[path] {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}

@@ -1,0 +1,250 @@
+package compare
+
+import (
+	"maps"
+	"slices"
+)
+
+// Snapshots has the rows of some sinks after some prefixes of the input, in a run without faults. Every prefix is a valid input, so
+// a run may end before a later record overwrites its damage. Snapshots does not change after Finish.
+type Snapshots struct {
+	ref       *Reference
+	final     Run   // without faults
+	partition []int // of each input record; equal numbers stand for one partition of one topic
+	histories []*history
+	prefixes  []int                  // the number of records before each snapshot, ascending
+	sizes     map[int]map[string]int // the number of outputs, by prefix and sink
+}
+
+// A history has the versions of each row of a sink. The first version of a row is that before the input, with the count 0 if it does not exist then.
+type history struct {
+	*rowReader
+	rows map[string][]version // by id
+
+	usage usage
+	sums  map[string]bool // the fields that records only add to
+	doubt Doubt
+}
+
+// A version is a row as some records have left it.
+type version struct {
+	rowState
+	Span
+}
+
+// A Span is the input records from one index up to another.
+type Span struct{ From, To int }
+
+// Record returns the only record of a span, or NoInput.
+func (s Span) Record() int {
+	if s.To != s.From+1 {
+		return NoInput
+	}
+	return s.From
+}
+
+func (s Span) isOnly(record int) bool { return record != NoInput && s.Record() == record }
+
+// A Doubt is why the snapshots of a sink accuse nobody.
+type Doubt uint8
+
+// The doubts.
+const (
+	NoDoubt       Doubt = iota
+	Polled              // its rows may be on their way, as in an outbox
+	EndsUnchanged       // the runs without faults do not show which of its columns to compare
+	EndsOtherwise       // the run with the snapshots has another result than the other runs without faults
+)
+
+// MaxSnapshotRows is the size of the largest sink that gets snapshots.
+const MaxSnapshotRows = 100_000
+
+// NewSnapshots returns the snapshots of some sinks before the input. a and b are the runs without faults.
+func (r *Reference) NewSnapshots(sinks map[string]Doubt, partition []int, a, b Run) *Snapshots {
+	s := &Snapshots{ref: r, final: a, partition: partition, prefixes: []int{0}, sizes: map[int]map[string]int{}}
+	for _, sink := range slices.Sorted(maps.Keys(sinks)) {
+		h := &history{rowReader: r.newRowReader(sink, a, b), rows: map[string][]version{}, doubt: sinks[sink]}
+		for id, row := range h.read(r.rules.Early) {
+			h.rows[id] = []version{{rowState: row}}
+		}
+		if h.doubt == NoDoubt && len(h.changes(a)) == 0 {
+			h.doubt = EndsUnchanged
+		}
+		s.histories = append(s.histories, h)
+	}
+	return s
+}
+
+// changes returns the rows in which a run differs from the last snapshot.
+func (h *history) changes(run Run) (changed []rowState) {
+	rows := h.read(run)
+	for id, versions := range h.rows {
+		if row := rows[id]; !row.equal(versions[len(versions)-1].rowState) {
+			row.id = id
+			changed = append(changed, row)
+		}
+	}
+	for id, row := range rows {
+		if h.rows[id] == nil {
+			changed = append(changed, row)
+		}
+	}
+	return changed
+}
+
+// HasChanged reports whether a run differs from the last snapshot.
+func (s *Snapshots) HasChanged(run Run) bool {
+	return slices.ContainsFunc(s.histories, func(h *history) bool { return len(h.changes(run)) > 0 })
+}
+
+// IsFinal reports whether a run has the rows with which the runs without faults end.
+func (s *Snapshots) IsFinal(run Run) bool {
+	return !slices.ContainsFunc(s.histories, func(h *history) bool { return !maps.EqualFunc(h.read(run), h.read(s.final), rowState.equal) })
+}
+
+// Add takes the snapshot after n records.
+func (s *Snapshots) Add(n int, run Run) {
+	span := Span{s.prefixes[len(s.prefixes)-1], n}
+	for _, h := range s.histories {
+		for _, row := range h.changes(run) {
+			if h.rows[row.id] == nil {
+				h.rows[row.id] = []version{{}}
+			}
+			h.rows[row.id] = append(h.rows[row.id], version{row, span})
+		}
+		s.classify(h)
+	}
+	s.prefixes, s.sizes[n] = append(s.prefixes, n), map[string]int{}
+	for sink, records := range run {
+		s.sizes[n][sink] = len(records)
+	}
+}
+
+// Finish takes the snapshot after the whole input.
+func (s *Snapshots) Finish(run Run) {
+	s.Add(s.ref.rules.Input.Len(), run)
+	for _, h := range s.histories {
+		if h.doubt == NoDoubt && len(h.changes(s.final)) > 0 {
+			h.doubt = EndsOtherwise
+		}
+	}
+}
+
+// Has reports whether there is a snapshot after n records.
+func (s *Snapshots) Has(n int) bool { return slices.Contains(s.prefixes, n) }
+
+// Next returns the shortest prefix with a snapshot that has at least n records, or else the longest.
+func (s *Snapshots) Next(n int) int {
+	i, _ := slices.BinarySearch(s.prefixes, n)
+	return s.prefixes[min(i, len(s.prefixes)-1)]
+}
+
+// Singles returns the records that have a snapshot before and after them.
+func (s *Snapshots) Singles() (records []int) {
+	for _, n := range s.prefixes {
+		if s.Has(n + 1) {
+			records = append(records, n)
+		}
+	}
+	return records
+}
+
+// Overwritten returns the sinks in which a later record can hide the loss of an earlier one.
+func (s *Snapshots) Overwritten() map[string]Doubt {
+	sinks := map[string]Doubt{}
+	for _, h := range s.histories {
+		if h.usage == overwritten {
+			sinks[h.sink] = h.doubt
+		}
+	}
+	return sinks
+}
+
+// judged returns the histories with one of some usages that can accuse a run.
+func (s *Snapshots) judged(usages ...usage) (all []*history) {
+	for _, h := range s.histories {
+		if h.doubt == NoDoubt && slices.Contains(usages, h.usage) {
+			all = append(all, h)
+		}
+	}
+	return all
+}
+
+// An Effect is what one record does to one sink.
+type Effect struct {
+	Sink string
+	// Until is the longest prefix in which no later record has touched its rows, or the whole input if none can hide their loss.
+	Until int
+	// Overwriter is the first record that replaces or deletes something that it has written, or NoInput.
+	Overwriter int
+}
+
+// EffectsOf returns the effects of one of the Singles.
+func (s *Snapshots) EffectsOf(record int) (all []Effect) {
+	for _, h := range s.histories {
+		e, isChanged := Effect{h.sink, s.ref.rules.Input.Len(), NoInput}, false
+		for _, versions := range h.rows {
+			i := slices.IndexFunc(versions, func(v version) bool { return v.isOnly(record) })
+			isChanged = isChanged || i >= 0
+			if i < 0 || h.usage != overwritten {
+				continue
+			}
+			e.Until = min(e.Until, s.until(versions, i))
+			if newer := h.overwriterOf(versions, i); newer != NoInput && (e.Overwriter == NoInput || newer < e.Overwriter) {
+				e.Overwriter = newer
+			}
+		}
+		if isChanged {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+// overwriterOf returns Effect.Overwriter for the version with an index. An update of other members of a document does not overwrite it.
+func (h *history) overwriterOf(versions []version, i int) int {
+	own := versions[i]
+	written := h.differingPaths(versions[i-1].rowState, own.rowState)
+	for _, later := range versions[i+1:] {
+		isReplaced := func(path string) bool { return !h.sums[path] && later.fields[path] != own.fields[path] }
+		if later.count != own.count || slices.ContainsFunc(written, isReplaced) {
+			return later.Record()
+		}
+	}
+	return NoInput
+}
+
+// Until returns the longest prefix that has all effects of a record.
+func (s *Snapshots) Until(record int) int {
+	until := s.ref.rules.Input.Len()
+	for _, e := range s.EffectsOf(record) {
+		until = min(until, e.Until)
+	}
+	return until
+}
+
+// until returns the longest prefix that has the version with an index.
+func (s *Snapshots) until(versions []version, i int) int {
+	if i+1 == len(versions) {
+		return s.ref.rules.Input.Len()
+	}
+	return versions[i+1].From
+}
+
+// SharesRows reports whether records of two partitions overwrite one row. Kafka keeps no order between those.
+func (s *Snapshots) SharesRows() bool {
+	for _, h := range s.judged(overwritten) {
+		for _, versions := range h.rows {
+			partitions := map[int]bool{}
+			for _, v := range versions {
+				if v.Record() != NoInput {
+					partitions[s.partition[v.Record()]] = true
+				}
+			}
+			if len(partitions) > 1 {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,296 @@
+package compare
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+)
+
+// This file compares a run with a snapshot. A row is stale if it is as in an earlier snapshot, and the record after that one is the lost one.
+
+// A Stale is what the snapshots say about a Subject.
+type Stale struct {
+	Span         // the records among which the lost one is
+	Last  Span   // the last records so far that write the row
+	Row   string // the key, or ""
+	Older int    // the record whose version the row has, or NoInput
+	Until int    // the longest prefix in which no record touches the row again
+	Lacks bool   // something that the record writes is missing
+	Keeps bool   // something that it replaces or deletes is still there
+}
+
+// IsLostDelete reports whether nothing is wrong but a row that should be gone.
+func (s *Stale) IsLostDelete() bool { return s.Keeps && !s.Lacks }
+
+// A Prefix is the part of the input that a run has got. The snapshots must have it.
+type Prefix struct {
+	Records int
+	Aimed   int // the record that came alone and met the fault, or NoInput
+}
+
+// Compare returns one difference for each record and overwritten sink. isKnown is false if a row is as in no snapshot. Such a state proves
+// nothing: the row may have the status FAILED, which explains the others.
+func (s *Snapshots) Compare(run Run, at Prefix) (all []Difference, isKnown bool) {
+	for _, h := range s.judged(overwritten) {
+		own, isKnown := s.compare(h, run, at)
+		if !isKnown {
+			return nil, false
+		}
+		all = append(all, own...)
+	}
+	return all, true
+}
+
+// LostIn names the records that an appended sink lacks, for when they share their words. It returns none unless it can name all.
+func (s *Snapshots) LostIn(sink string, run Run, at Prefix) []Difference {
+	for _, h := range s.judged(appended) {
+		if h.sink != sink {
+			continue
+		}
+		all, _ := s.compare(h, run, at)
+		if !slices.ContainsFunc(all, func(d Difference) bool { return d.Kind != Lost || d.Input == NoInput }) {
+			return all
+		}
+	}
+	return nil
+}
+
+func (s *Snapshots) compare(h *history, run Run, at Prefix) (all []Difference, isKnown bool) {
+	rows := h.read(run)
+	for id := range rows {
+		if h.rows[id] == nil {
+			return nil, false
+		}
+	}
+	for id, versions := range h.rows {
+		past := versionsIn(versions, at.Records)
+		c := rowComparison{h, id, past, rows[id], at.Aimed, s.until(versions, len(past)-1)}
+		own, isKnown := c.differences()
+		if !isKnown {
+			return nil, false
+		}
+		all = append(all, own...)
+	}
+	return mergeByRecord(all), true
+}
+
+// versionsIn returns the versions that a prefix makes.
+func versionsIn(versions []version, records int) []version {
+	return versions[:sort.Search(len(versions), func(i int) bool { return versions[i].To > records })]
+}
+
+func mergeByRecord(all []Difference) (merged []Difference) {
+	slices.SortFunc(all, func(a, b Difference) int {
+		return cmp.Or(a.Stale.From-b.Stale.From, a.Stale.To-b.Stale.To, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Stale.Row, b.Stale.Row), cmp.Compare(a.Field, b.Field))
+	})
+	for _, d := range all {
+		last := len(merged) - 1
+		if last < 0 || merged[last].Stale.Span != d.Stale.Span || merged[last].Kind != d.Kind {
+			merged = append(merged, d)
+			continue
+		}
+		s := merged[last].Stale
+		s.Older, s.Until = max(s.Older, d.Stale.Older), min(s.Until, d.Stale.Until)
+		s.Lacks, s.Keeps = s.Lacks || d.Stale.Lacks, s.Keeps || d.Stale.Keeps
+	}
+	return merged
+}
+
+// A rowComparison compares one row of a run with its versions so far, of which it should have the last.
+type rowComparison struct {
+	*history
+	id       string
+	versions []version
+	got      rowState
+	aimed    int
+	until    int // see Stale
+}
+
+func (c *rowComparison) want() rowState { return c.versions[len(c.versions)-1].rowState }
+
+func (c *rowComparison) differences() (all []Difference, isKnown bool) {
+	if c.got.count != c.want().count {
+		return c.ofCount()
+	}
+	for _, path := range c.differingPaths(c.got, c.want()) {
+		if c.sums[path] {
+			all = append(all, c.ofSum(path)...)
+			continue
+		}
+		lost, ok := c.after(func(v version) bool { return v.fields[path] == c.got.fields[path] })
+		if !ok || c.mayFollowFromRepeat(path, lost) {
+			return nil, false
+		}
+		all = append(all, c.blameField(Lost, lost, path))
+	}
+	return all, true
+}
+
+// after returns the index of the version after the last one that matches. The wanted version must not match.
+func (c *rowComparison) after(matches func(version) bool) (index int, ok bool) {
+	for i, v := range slices.Backward(c.versions) {
+		if matches(v) {
+			return i + 1, true
+		}
+	}
+	return 0, false
+}
+
+func (c *rowComparison) aimedVersion() (index int, ok bool) {
+	index = slices.IndexFunc(c.versions, func(v version) bool { return v.isOnly(c.aimed) })
+	return index, index >= 0
+}
+
+func (c *rowComparison) blame(kind Kind, index int) Difference {
+	span := c.versions[index].Span
+	d := Difference{kind, c.sink, Subject{Input: span.Record(), Stale: &Stale{Span: span, Last: c.versions[len(c.versions)-1].Span, Older: c.versions[index-1].Record(), Until: c.until}}}
+	if c.hasKey() {
+		d.Stale.Row = c.id
+	}
+	d.Name = fmt.Sprintf("records %d to %d", span.From+1, span.To)
+	if d.Input != NoInput {
+		d.Name = c.rules.Input.Name(d.Input)
+	}
+	return d
+}
+
+func (c *rowComparison) blameField(kind Kind, index int, path string) Difference {
+	d := c.blame(kind, index)
+	d.Field, d.Got, d.Want = path, c.got.fields[path], c.want().fields[path]
+	d.Stale.Lacks, d.Stale.Keeps = kind == Lost, kind == Lost
+	return d
+}
+
+// ofCount explains a row that is missing, or that should not be there.
+func (c *rowComparison) ofCount() (all []Difference, isKnown bool) {
+	surplus := c.got.count - c.want().count
+	lost, ok := c.after(func(v version) bool { return v.count == c.got.count })
+	if aimed, isAimed := c.aimedVersion(); isAimed && c.got.count > 0 && c.want().count > 0 { // equal rows do not show whose they are
+		switch step := c.versions[aimed].count - c.versions[aimed-1].count; {
+		case surplus == -step:
+			lost, ok = aimed, true
+		case surplus == step && !ok:
+			return []Difference{c.blame(Duplicated, aimed)}, true
+		}
+	} else if c.got.count > 0 && c.want().count > 0 {
+		return nil, false
+	}
+	if !ok {
+		return nil, false
+	}
+	if surplus > 0 && c.isHousekeeping(c.versions[lost].Span) {
+		return nil, true
+	}
+	d := c.blame(Lost, lost)
+	d.Stale.Lacks, d.Stale.Keeps = surplus < 0, surplus > 0
+	if next, ok := c.after(func(v version) bool { return v.equal(c.got) }); ok { // a late retry brings back any version of a deleted row
+		d.Stale.Older = c.versions[next-1].Record()
+	}
+	return []Difference{d}, true
+}
+
+// isHousekeeping reports whether some records add rows, and delete this one although it has no word of theirs. An inbox that keeps
+// only its last marks does that, and may ignore an error there.
+func (c *rowComparison) isHousekeeping(span Span) bool {
+	if c.mentions(span, c.id) {
+		return false
+	}
+	for _, versions := range c.rows {
+		if slices.ContainsFunc(versions, func(v version) bool { return v.Span == span && v.count > 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+// ofSum explains a sum that lacks the step of the aimed record, or has it twice. It ignores any other difference, which the end of the run shows.
+func (c *rowComparison) ofSum(path string) []Difference {
+	aimed, ok := c.aimedVersion()
+	if !ok {
+		return nil
+	}
+	if slices.Contains(slices.Collect(maps.Values(c.sums)), false) { // beside a field that is replaced, it may only count writes, as a version does
+		return nil
+	}
+	step, _ := stepOf(path, c.versions[aimed-1].rowState, c.versions[aimed].rowState)
+	switch surplus, _ := stepOf(path, c.want(), c.got); {
+	case step == 0:
+	case isClose(step, -surplus):
+		return []Difference{c.blameField(Lost, aimed, path)}
+	case isClose(step, surplus):
+		return []Difference{c.blameField(Duplicated, aimed, path)}
+	}
+	return nil
+}
+
+// mayFollowFromRepeat reports whether the row has a part of a version, and lacks only a value that is not in the record. A second
+// write of the same price may leave such an old value in the column price_has_changed.
+func (c *rowComparison) mayFollowFromRepeat(path string, index int) bool {
+	v := c.versions[index]
+	isApplied := func(other string) bool { return !c.sums[other] && c.got.fields[other] == v.fields[other] }
+	return slices.ContainsFunc(c.differingPaths(c.versions[index-1].rowState, v.rowState), isApplied) && !c.mentions(v.Span, v.fields[path])
+}
+
+// Confirms reports whether a control has the rows of the snapshot after n records, wherever a run differs from that.
+func (s *Snapshots) Confirms(run, control Run, n int) bool {
+	for _, h := range s.judged(overwritten) {
+		got, other := h.read(run), h.read(control)
+		for id, versions := range h.rows {
+			past := versionsIn(versions, n)
+			want := past[len(past)-1].rowState
+			if got[id].count != want.count && other[id].count != want.count {
+				return false
+			}
+			for _, path := range h.differingPaths(got[id], want) {
+				if other[id].fields[path] != want.fields[path] {
+					return false
+				}
+			}
+		}
+	}
+	return true
+}
+
+// IsSum reports whether records only add to a field.
+func (s *Snapshots) IsSum(sink, path string) bool {
+	return slices.ContainsFunc(s.histories, func(h *history) bool { return h.sink == sink && h.sums[path] })
+}
+
+// Findings groups the differences of a run with n records. A lost record is moved or waits if a sink outside the usual flow has it.
+// With trustsAny, any new output there may be about it: an update also does nothing if the insert before it is a dead letter.
+func (s *Snapshots) Findings(all []Difference, run Run, n int, trustsAny bool) (findings []Finding) {
+	usual := func(sink string) int { return s.sizes[n][sink] }
+	isTransit := func(sink string) bool {
+		return s.ref.isTransit(sink) && !slices.ContainsFunc(s.judged(overwritten), func(h *history) bool { return h.sink == sink })
+	}
+	waiting, _ := s.ref.sideOutputsBeyond(usual, run, isTransit)
+	dead, _ := s.ref.sideOutputsBeyond(usual, run, s.ref.MayTakeDeadLetters)
+	holderIn := func(side *SideOutputs, input int) Holder {
+		if input == NoInput {
+			return side.anyInput()
+		}
+		if h := side.Holder(input); h.Has > HasNothing || !trustsAny {
+			return h
+		}
+		return side.Any()
+	}
+	for _, d := range all {
+		if d.Kind == Lost {
+			d.Holder = holderIn(dead, d.Input)
+			if d.Holder.Has >= HasValue {
+				d.Kind = Moved
+			} else if h := holderIn(waiting, d.Input); h.Has > HasNothing {
+				d.Kind, d.Holder = Waiting, h
+			}
+		}
+		i := slices.IndexFunc(findings, func(f Finding) bool { return f.Kind == d.Kind && f.Sink == d.Sink })
+		if i < 0 {
+			i, findings = len(findings), append(findings, Finding{})
+		}
+		findings[i].Add(d)
+	}
+	sortFindings(findings)
+	return findings
+}

@@ -1,0 +1,72 @@
+package faults
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+const faultLateRetry = "late-retry"
+
+const lateRetryTried = "a failed write before a newer record for its row"
+
+// lateRetryFault fails a write, and at once feeds the next record for the same row. A retry that comes after that one leaves the old
+// value, and the input ends before a third record could repair it.
+var lateRetryFault = &Fault{
+	Name: faultLateRetry, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Applies: never, Slow: true, Lenient: always, Breaks: damage,
+	Moment: "an error came {}, and a newer record for its row followed", Tried: lateRetryTried, Cells: lateRetryCells,
+	Script: func(p *play.Player) {
+		p.Begin()
+		p.Spring()
+		p.Stage.Input.FeedRest()
+		p.AwaitFor(p.Spec.Timers.Lost, func(*stage.Snapshot) bool { return false }) // the row is right until the retry comes
+		p.Finish()
+	},
+}
+
+func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	pair := profile.Overwrite
+	if pair == nil && profile.Overwritten != nil {
+		return nil, cell.NotTried(lateRetryTried, "that needs two early records for one row, and each row in one partition", "")
+	}
+	if pair == nil {
+		return nil, nil
+	}
+	for _, s := range slices.Backward(ownSteps(profile, pair.Kind)) {
+		if !mayWriteTo(s, pair.Sink) {
+			continue
+		}
+		action := stage.Action(dependency.Cut)
+		if s.Topic != "" {
+			action = stage.Action(cell.FatalError.Produce)
+		}
+		t := profile.AtStep(&profile.Kinds[pair.Kind], s, cell.Before, faultLateRetry, action).For(pair.Older)
+		t.InputEnd = pair.Until
+		return []cell.Trial{t}, nil
+	}
+	return nil, nil
+}
+
+func mayWriteTo(s cell.Step, sink string) bool {
+	kind, name := compare.SplitSink(sink)
+	if kind == compare.TopicSink || s.Topic != "" {
+		return s.Topic == sink
+	}
+	return s.Writes && (kind == compare.EffectsSink || s.Access().WritesTo(name))
+}
+
+// possibleLateRetries returns the cells that the fault can have.
+func possibleLateRetries(dependencies []string) []cell.Trial {
+	all := cell.Scripted("produce", cell.Before, faultLateRetry)
+	for _, name := range dependencies {
+		for n := range dependency.MaxPoints {
+			all = append(all, cell.Trial{Cell: cell.New(name, cell.Before, faultLateRetry, strconv.Itoa(n+1), "")})
+		}
+	}
+	return all
+}

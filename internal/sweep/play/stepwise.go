@@ -1,0 +1,126 @@
+package play
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file has the run that takes the snapshots.
+
+// So many of the first records come one by one, and so many from the record of each kind. Faults hit those.
+const (
+	firstSingles  = 20
+	singlesOfKind = 4
+)
+
+// maxSinglesTime is how long a slow program gets records one by one that no fault is aimed at.
+const maxSinglesTime = 2 * time.Minute
+
+// TakeSnapshots returns the script of a run without faults that feeds records one by one. It finishes the snapshots, unless the program
+// holds its outputs back. Survey.Pace.Silence is how long a record has waited for its output.
+func TakeSnapshots(snapshots *compare.Snapshots) *Script {
+	return surveying(func(p *Player) {
+		p.beginSurvey()
+		p.Rec.Survey.Alone = map[int][]trace.Act{}
+		s, prefixes, began := &stepper{Player: p, snapshots: snapshots}, p.snapshotPrefixes(), time.Now()
+		for _, n := range slices.Sorted(maps.Keys(prefixes)) {
+			isNeeded := prefixes[n]
+			if isNeeded || !snapshots.AreSums() && time.Since(began) < maxSinglesTime {
+				s.takeSnapshot(n)
+			}
+		}
+		s.knowsDelay = false // the last batch is seldom full
+		if outputs, _ := s.feed(p.Spec.Input.Len(), snapshots.IsFinal); !p.Failed() {
+			snapshots.Finish(outputs)
+		}
+	})
+}
+
+// A stepper feeds the input from one snapshot to the next.
+type stepper struct {
+	*Player
+	snapshots *compare.Snapshots
+	hasOutput bool
+	// knowsDelay says that a record has had the time to show the timer of a batch, which the other runs may always have filled.
+	knowsDelay bool
+}
+
+func (s *stepper) takeSnapshot(n int) {
+	if s.Failed() {
+		return
+	}
+	outputs, v := s.feed(n, s.snapshots.HasChanged)
+	hasChanged := s.snapshots.HasChanged(outputs)
+	s.hasOutput = s.hasOutput || hasChanged
+	s.knowsDelay = s.knowsDelay || hasChanged || v.Idle > s.Spec.Timers.Stalled
+	switch {
+	case s.Failed(), s.Stage.Outputs.Unreadable() != nil:
+	case hasChanged, v.Settled && !s.Base.HasSilentGroup: // otherwise the records may wait for a full batch
+		s.snapshots.Add(n, outputs)
+	case !s.hasOutput && !s.Has(pace.Rested, v): // Kafka Streams holds its outputs back for 30 s
+		s.Abandon("")
+	}
+}
+
+// snapshotPrefixes returns after how many records a snapshot is due, apart from the last, and whether it is needed although the program is slow.
+func (p *Player) snapshotPrefixes() map[int]bool {
+	in, prefixes := p.Spec.Input, map[int]bool{}
+	for n := range firstSingles + 1 {
+		prefixes[in.Lead+n] = false
+	}
+	for _, record := range append(p.Base.Probed(), p.Base.Profile.Leading) {
+		for n := range singlesOfKind + 1 {
+			prefixes[record+n] = prefixes[record+n] || n <= 2 // before the record, after it, and after the next
+		}
+	}
+	prefixes[in.Thirds(1)], prefixes[in.Thirds(2)] = true, true
+	maps.DeleteFunc(prefixes, func(n int, _ bool) bool { return n == 0 || n >= in.Len() })
+	return prefixes
+}
+
+// feed feeds records until there are n. It returns when the program has handled them and its outputs are enough, or when no more will come.
+func (s *stepper) feed(n int, isEnough func(compare.Run) bool) (compare.Run, *stage.Snapshot) {
+	survey := s.Rec.Survey
+	survey.LacksActs = s.Stage.Kafka.Trace.MakeRoom() || survey.LacksActs
+	earlier := len(s.actsOfInput())
+	s.Stage.Input.Feed(n)
+	s.clock.restart()
+	var looked time.Time
+	var silence time.Duration // the longest in which the outputs were not enough
+	v := s.Await(func(v *stage.Snapshot) bool {
+		if !s.Has(pace.Handled, v) || time.Since(looked) < s.Spec.Timers.Wave {
+			return false
+		}
+		looked = time.Now()
+		if isEnough(s.lookNow()) {
+			survey.Pace.Silence = max(survey.Pace.Silence, silence)
+			return true
+		}
+		silence = max(silence, v.Idle)
+		return s.hasWaitedEnough(v)
+	})
+	if s.Stage.Input.Fed() > n { // a restart has fed the rest
+		s.Abandon("")
+	}
+	acts := s.actsOfInput()
+	survey.Alone[n-1] = acts[min(earlier, len(acts)):]
+	return s.lookNow(), v
+}
+
+func (s *stepper) hasWaitedEnough(v *stage.Snapshot) bool {
+	t := s.Spec.Timers
+	if v.Idle > t.Stalled+t.Quiet {
+		return true
+	}
+	isFilteredOut := v.Settled && s.Stage.Input.Fed() <= s.Base.Profile.Leading
+	if !s.knowsDelay && !isFilteredOut {
+		return false
+	}
+	return s.Has(pace.Rested, v) && v.Idle >= s.Rec.Survey.Pace.Patience(t.Quiet)
+}
