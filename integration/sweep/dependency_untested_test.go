@@ -27,3 +27,12 @@ func TestDependencyUntested(t *testing.T) {
 		t.Errorf("not tried: %+v, want the two-phase commit", r.NotTried)
 	}
 }
+
+// TestDependencyOfJob has a program that ends by itself, so no fault hits its calls.
+func TestDependencyOfJob(t *testing.T) {
+	t.Parallel()
+	r := sweepService(t, []string{"ORDERS=12"}, "job", "", "--only", "*/after/disconnect/first", "--dependency", "PAYMENTS_URL=stub")
+	if want := "no fault hit PAYMENTS_URL (the program ends by itself; use --service)"; !r.Passed() || !slices.Contains(r.Untested, want) {
+		t.Errorf("%d cells break, and untested is %q; want a pass with %q", r.Broken, r.Untested, want)
+	}
+}

@@ -18,7 +18,7 @@ import (
 func (o *Options) replayFor(b *baseline.Baseline, chosen []cell.Trial) []cell.Trial {
 	replay, applies := faults.Replay(b)
 	isKill := func(t cell.Trial) bool { return t.Name() == cell.WithoutKind(killBeforeCommit(b, 0).Name()) }
-	if !applies || !slices.ContainsFunc(chosen, isKill) || !o.Includes(killBeforeCommit(b, b.Profile.Kinds[0].Record).Cell) {
+	if !applies || !slices.ContainsFunc(chosen, isKill) || !o.Includes(killBeforeCommit(b, b.Profile.Kinds[0].Record-b.Profile.Kinds[0].MovedBy).Cell) {
 		return nil
 	}
 	return []cell.Trial{replay}

@@ -173,7 +173,7 @@ func (b *Baseline) aim(kind int, records []int) {
 			k.Steps[i].HasCells = false
 		}
 	}
-	k.Record, k.Line = best, b.Spec.Input.Index.Input(best).Line
+	k.Record, k.MovedBy, k.Line = best, best-k.Record, b.Spec.Input.Index.Input(best).Line
 	for _, e := range b.Stepwise.EffectsOf(best) {
 		k.Sinks = text.AppendNew(k.Sinks, e.Sink)
 	}

@@ -19,7 +19,7 @@ import (
 func (b *Baseline) Probed() (records []int) {
 	for _, k := range b.Profile.Kinds {
 		if !k.IsLeftOut && k.Record >= b.Spec.Input.Lead {
-			records = append(records, k.Record)
+			records = append(records, k.Record-k.MovedBy)
 		}
 	}
 	slices.Sort(records)

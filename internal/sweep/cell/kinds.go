@@ -23,6 +23,7 @@ type Kind struct {
 	Sinks  []string
 	Steps  []Step
 
+	MovedBy   int  // how far Record lies after the record in Name, whose loss the next record would hide
 	IsLeftOut bool // it is beyond the limit
 	// NewValues is the number of values that no earlier kind has.
 	NewValues int

@@ -63,7 +63,8 @@ func (s *stepper) takeSnapshot(n int) {
 	case s.Failed(), s.Stage.Outputs.Unreadable() != nil:
 	case hasChanged, v.Settled && !s.Base.HasSilentGroup: // otherwise the records may wait for a full batch
 		s.snapshots.Add(n, outputs)
-	case !s.hasOutput && !s.Has(pace.Rested, v): // Kafka Streams holds its outputs back for 30 s
+	case s.hasOutput, n <= s.Base.Profile.Leading:
+	case !s.Has(pace.Rested, v): // Kafka Streams holds its outputs back for 30 s
 		s.Abandon("")
 	}
 }
@@ -80,7 +81,7 @@ func (p *Player) snapshotPrefixes() map[int]bool {
 		}
 	}
 	prefixes[in.Thirds(1)], prefixes[in.Thirds(2)] = true, true
-	maps.DeleteFunc(prefixes, func(n int, _ bool) bool { return n == 0 || n >= in.Len() })
+	maps.DeleteFunc(prefixes, func(n int, _ bool) bool { return n < max(1, in.Lead) || n >= in.Len() })
 	return prefixes
 }
 

@@ -1,0 +1,57 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+)
+
+// TestReadModel has programs in which a later order overwrites each row that a fault hits.
+func TestReadModel(t *testing.T) {
+	t.Parallel()
+	database := "DATABASE_URL=" + postgres.Get(t).NewDatabase(t, "CREATE TABLE latest (customer text PRIMARY KEY, cents int)")
+	var records, requests string
+	for i, cents := range []int{700, 410, 950, 320, 880, 0, 560, 130, 240} {
+		order := fmt.Sprintf(`{"customer": %q, "cents": %d}`, []string{"ana", "bo", "cem"}[i%3], cents)
+		records += order + "\n"
+		requests += "###\nPOST http://127.0.0.1:{port:web}/orders\nContent-Type: application/json\n\n" + order + "\n\n"
+	}
+	dir := t.TempDir()
+	for name, content := range map[string]string{"orders.jsonl": records, "orders.http": requests} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	flags := []string{"--input", "orders=" + dir + "/orders.jsonl", "--dependency", database, "--only", "DATABASE_URL/before/cut"}
+
+	t.Run("a service that goes on after an error", func(t *testing.T) {
+		t.Parallel()
+		r := sweepCommand(t, nil, flags, service(t, "read-model", "continues"))
+		wantFinding(t, r, cell.Lost, "line 2", "retry the record or exit")
+	})
+	t.Run("a right service", func(t *testing.T) {
+		t.Parallel()
+		r := sweepCommand(t, nil, slices.Concat(flags, []string{"--only", "late-retry"}), service(t, "read-model", ""))
+		wantPass(t, r, nil)
+	})
+	for bug, broken := range map[string]int{"commits-first": 1, "none": 0} {
+		t.Run("a worker with the bug "+bug, func(t *testing.T) {
+			t.Parallel()
+			program := service(t, "read-model", bug)[1]
+			r := sweepCommand(t, nil, []string{
+				"--requests", dir + "/orders.http", "--dependency", database, "--topic", "orders", "--only", "worker:offset_commit/after/kill/POST-orders@1",
+				"--process", "api=PORT={port:web} " + program + " read-model-api", "--process", "worker=" + program + " read-model {dir} " + bug,
+			}, nil)
+			if r.Broken != broken || broken > 0 && !strings.Contains(r.Findings[0].Evidence, "a later one hides the damage") {
+				t.Errorf("%d cells break, want %d: %+v", r.Broken, broken, r.Findings)
+			}
+		})
+	}
+}

@@ -1,0 +1,118 @@
+package services
+
+import (
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// overwriting returns a read model with six events for most customers.
+func overwriting(s shape, d design) *design {
+	d.Shape, d.Events, d.Sink, d.Key = s, 6, toTable, true
+	return plain(d).withEvents(rand.New(rand.NewPCG(1, 1)))
+}
+
+// TestOverwrites has a service for each rule about records that overwrite each other.
+func TestOverwrites(t *testing.T) {
+	const s, cut = time.Second, "STORE/before/cut"
+	skips := design{OnFailure: skipsFailure, AtLeastOnce: true}
+	for name, c := range map[string]struct {
+		*design
+		cell   string
+		passes bool
+		says   string
+	}{
+		"a price that stays old":     {overwriting(upserts, skips), cut + firstKind, false, "so that no later record hides the damage"},
+		"a member of a document":     {overwriting(documents, skips), cut + firstKind, false, "to do: retry the record or exit"},
+		"a row that is not deleted":  {overwriting(deletes, skips), cut + "@orders-*", false, "is still there, which is deleted without faults"},
+		"a commit before the status": {overwriting(statuses, design{Commits: beforeWork}), "overtaken", false, "to do: commit offsets only after"},
+		"child rows in a second transaction": {
+			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, OnFailure: skipsFailure}), cut + "/2" + firstKind, false, "lost in stock",
+		},
+		"a batch with a timer": {
+			overwriting(upserts, design{Works: timedBatches, BatchSize: 3, FlushAfter: 4 * s, OnFailure: skipsFailure}), cut + firstKind, false, "lost in balances",
+		},
+		"a batch that is dropped": {overwriting(upserts, design{OnBad: dropsBatch}), "garbage", false, "together with a bad record"},
+		"a late retry":            {overwriting(upserts, design{OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", false, "an older record has overwritten a newer one"},
+		"the same with a version": {
+			overwriting(upserts, design{readModel: readModel{Versions: true}, OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", true, "exactly once, in 1 cell",
+		},
+		"a slow retry":              {overwriting(upserts, design{OnFailure: retriesLater, RetryAfter: 20 * s}), cut + firstKind, true, "exactly once, in 1 cell"},
+		"a DELETE as a dead letter": {overwriting(deletes, design{OnFailure: movesFailure}), cut, true, "moved"},
+		"only full batches":         {overwriting(upserts, design{Works: fullBatches, BatchSize: 4}), "backlog", true, "set its batch size to 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if r := sweepDesign(t, c.design, only(c.cell)); r.Passed() != c.passes || !strings.Contains(r.String(), c.says) {
+				t.Errorf("want passed=%v and %q:\n%s", c.passes, c.says, r)
+			}
+		})
+	}
+}
+
+func TestHiddenLossIsUntested(t *testing.T) {
+	mixed, grouped := overwriting(statuses, design{}), overwriting(statuses, design{})
+	slices.SortStableFunc(grouped.events, func(a, b order) int { return strings.Compare(a.Customer, b.Customer) })
+	wantUntested(t, sweepDesign(t, mixed, only("backlog")), "")
+	if r := sweepDesign(t, grouped, only("backlog")); !r.Passed() || !strings.Contains(r.headline(t), "put a record with another key between them") {
+		t.Error(r)
+	}
+	rejects := func(o *sweep.Options) { o.Only, o.GivenUp = []string{"backlog"}, []string{invoicesTopic} }
+	wantUntested(t, sweepDesign(t, plain(design{Sink: toTopic}), rejects), "its only outputs without faults are dead letters")
+}
+
+// TestOldNamesOfDamage has flags and reports with the names that a sweep gives without snapshots.
+func TestOldNamesOfDamage(t *testing.T) {
+	for _, c := range []struct {
+		shape
+		old    cell.Outcome
+		allows bool
+	}{{statuses, cell.WrongValue, true}, {deletes, cell.Duplicated, false}} {
+		d := overwriting(c.shape, design{OnFailure: skipsFailure})
+		listed := sweepDesign(t, d, func(o *sweep.Options) { o.List = true })
+		pattern := []string{"STORE/before/cut@" + listed.Kinds[len(listed.Kinds)-1].Name}
+		r := sweepDesign(t, d, only(pattern...))
+		if len(r.Cells) != 1 || r.Cells[0].Outcome != cell.Lost {
+			t.Fatal(r)
+		}
+		r.Cells[0].Problems[0].Outcome = c.old
+		earlier := filepath.Join(t.TempDir(), "earlier.json")
+		if err := report.WriteFile(earlier, r.Result); err != nil {
+			t.Fatal(err)
+		}
+		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = pattern, earlier }); !r.Passed() || r.Changes.Count(sweep.StillThere) != 1 {
+			t.Errorf("want a known bug:\n%s", r)
+		}
+		allowance, err := sweep.ParseAllowance(&spec.Program{}, "*="+string(c.old))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []sweep.Allowance{allowance} }); r.Passed() != c.allows {
+			t.Errorf("with %s allowed, want passed=%v:\n%s", c.old, c.allows, r)
+		}
+	}
+}
+
+// TestCostOfSums compares a service that adds to balances with one that adds rows.
+func TestCostOfSums(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	runs := func(s sink) int64 {
+		var n atomic.Int64
+		sweepDesign(t, plain(design{Sink: s, Key: true}), func(o *sweep.Options) { o.Recorded = func(*recording.Recording) { n.Add(1) } })
+		return n.Load()
+	}
+	if sums, rows := runs(toBalance), runs(toTable); sums > rows+1 {
+		t.Errorf("%d runs for sums, and %d for rows", sums, rows)
+	}
+}
