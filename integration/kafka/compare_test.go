@@ -114,6 +114,9 @@ func (c *comparison) compareFile(t *testing.T, file string, scripts []script) {
 			if file == "groups_rebalance" || file == "consumer_groups" { // waits for timeouts of groups
 				tier.Need(t, tier.EndToEnd)
 			}
+			if slices.ContainsFunc(sc.steps, func(s step) bool { return s.timed }) {
+				tier.Need(t, tier.EndToEnd)
+			}
 			if !sc.alone { // parallel scripts start after all others of the file
 				t.Parallel()
 			}

@@ -23,7 +23,7 @@ const waitCheckTime = 250 * time.Millisecond
 // sendPending sends a request over the connection with this name. The broker must not
 // respond yet. The step responseTo reads the response.
 func sendPending(name string, st step) step {
-	return prepareStep("over "+name+": "+st.name, func(s *scriptState) error {
+	pending := prepareStep("over "+name+": "+st.name, func(s *scriptState) error {
 		using := s.connection
 		s.connection, s.sendOnly = name, true
 		_, err := st.play(s)
@@ -39,6 +39,8 @@ func sendPending(name string, st step) step {
 		}
 		return nil
 	})
+	pending.timed = true
+	return pending
 }
 
 // send sends a request over the current connection without reading the response.
@@ -51,11 +53,17 @@ func (s *scriptState) send(c *conn, req kmsg.Request, h requestHeader) error {
 	return nil
 }
 
-// receivesNothing reports whether nothing arrives for this time.
+// receivesNothing reports whether nothing arrives for this time. It waits in many parts, so that one stall of the machine does not use up the
+// time in which the broker reads the request. The next request would then overtake it.
 func (c *conn) receivesNothing(d time.Duration) bool {
-	c.SetReadDeadline(time.Now().Add(d)) //nolint:errcheck // a connection of TCP has deadlines
-	_, err := c.r.Peek(1)
-	return errors.Is(err, os.ErrDeadlineExceeded)
+	const parts = 25
+	for range parts {
+		c.SetReadDeadline(time.Now().Add(d / parts)) //nolint:errcheck // a connection of TCP has deadlines
+		if _, err := c.r.Peek(1); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return false
+		}
+	}
+	return true
 }
 
 // responseTo reads the response to the request that sendPending sent over this connection.

@@ -31,6 +31,8 @@ type step struct {
 	play  func(s *scriptState) (kmsg.Response, error)
 	save  func(s *scriptState, resp kmsg.Response) // stores what later steps need, such as a member ID
 	setUp bool                                     // do not compare the response
+
+	timed bool // only a wait shows that the broker has read its request
 }
 
 // play plays a script on a broker, and returns the responses that are compared.
