@@ -20,7 +20,7 @@ type unseenSink struct{ sink, why string }
 var doubts = map[compare.Doubt]string{
 	compare.Polled:        "the program also uses it without input; turn that timer off",
 	compare.EndsUnchanged: "it ends as it began; leave out the last records, so that rows stay",
-	compare.EndsOtherwise: "its rows depend on how the input arrives; use --input-key, or --ignore for such a column",
+	compare.EndsOtherwise: "its rows depend on how the input arrives; use --input-key, --wait for a late batch, or --ignore for such a column",
 }
 
 // HiddenLosses returns a phrase for each sink or kind in which a loss can go unnoticed, with what to change.
@@ -43,22 +43,35 @@ func (b *Baseline) HiddenLosses() (phrases []string) {
 // maxHiddenKinds is the number of kinds that one phrase names.
 const maxHiddenKinds = 3
 
-// hiddenKinds returns one phrase for all kinds with the same reason.
+// hiddenKinds returns one phrase for all kinds with the same reason in the same sinks. It names a kind by its line, because a label may have a whole statement.
 func (b *Baseline) hiddenKinds() (phrases []string) {
-	labels, sinks := map[string][]string{}, map[string][]string{}
+	lines := map[string][]string{} // by the end of the phrase
 	for _, k := range b.Profile.Kinds {
 		if k.IsLeftOut || k.Record == cell.AnyRecord {
 			continue // see Result.uncovered
 		}
-		for _, sink := range k.Sinks {
+		sinks, shows := map[string][]string{}, false
+		written := k.Sinks
+		if len(written) == 0 && b.Stepwise != nil && !slices.Contains(b.Stepwise.Singles(), k.Record) { // it has waited for a full batch
+			written = b.Profile.Overwritten
+		}
+		for _, sink := range written {
 			if why := b.whyHidden(k.Record, sink); why != "" {
-				labels[why], sinks[why] = text.AppendNew(labels[why], k.Label), text.AppendNew(sinks[why], sink)
+				sinks[why] = append(sinks[why], sink)
+			} else if b.App != nil || b.Stepwise != nil && b.Stepwise.HasResults(sink) {
+				shows = true
 			}
 		}
+		if shows && cell.CountDurableWrites(k.Steps) == 1 { // one transaction is lost as a whole
+			continue
+		}
+		for why := range sinks {
+			end := fmt.Sprintf(" may not show in %s (%s)", phrase.PlaceList(sinks[why]), why)
+			lines[end] = append(lines[end], fmt.Sprint(k.Source, " line ", k.Line))
+		}
 	}
-	for _, why := range slices.Sorted(maps.Keys(labels)) {
-		kinds := text.JoinSome(labels[why], maxHiddenKinds, "other kind")
-		phrases = append(phrases, fmt.Sprintf("a loss of %s may not show in %s (%s)", kinds, phrase.PlaceList(sinks[why]), why))
+	for _, end := range slices.Sorted(maps.Keys(lines)) {
+		phrases = append(phrases, "a loss of "+text.JoinSome(lines[end], maxHiddenKinds, "other kind")+end)
 	}
 	return phrases
 }

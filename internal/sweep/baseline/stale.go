@@ -1,6 +1,8 @@
 package baseline
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -69,6 +71,7 @@ func (b *Baseline) findingsAfter(at Progress, n int, aim Aim) []compare.Finding 
 
 // EndThatShows returns after how many records the input has to end, so that the damage shows which a run has after n. ok is false without damage.
 func (b *Baseline) EndThatShows(at Progress, n int, aim Aim) (end int, ok bool) {
+	ends := map[compare.Span]int{} // a record that writes one row of a lost one may write them all
 	for _, f := range b.findingsAfter(at, n, aim) {
 		if f.Kind == compare.Duplicated && !b.AllowsDuplicates(f.Sink) {
 			return n, true
@@ -76,14 +79,20 @@ func (b *Baseline) EndThatShows(at Progress, n int, aim Aim) (end int, ok bool) 
 		if f.Kind != compare.Lost {
 			continue
 		}
+		ok = true
 		for _, s := range f.Subjects {
 			if b.Stepwise.isUnordered || b.hasPassed(at, s.Stale) {
 				return n, true
 			}
-			end, ok = max(end, s.Stale.Until), true // the commit of a later record may still pass it
+			if until := s.Stale.Until; until > n { // the commit of a later record may still pass it
+				ends[s.Stale.Span] = min(until, cmp.Or(ends[s.Stale.Span], until))
+			}
 		}
 	}
-	return end, ok
+	if !ok {
+		return 0, false
+	}
+	return slices.Max(slices.AppendSeq([]int{n}, maps.Values(ends))), true
 }
 
 // IsAhead reports whether a run has committed a record whose row is stale, and none of the first n records overwrites that row.

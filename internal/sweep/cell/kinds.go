@@ -88,6 +88,16 @@ func PointsAt(steps []Step, name string) (points []dependency.Point) {
 	return points
 }
 
+// CountDurableWrites counts the commits, and the writes outside a transaction.
+func CountDurableWrites(steps []Step) (n int) {
+	for _, s := range steps {
+		if s.Writes && !s.InTxn {
+			n++
+		}
+	}
+	return n
+}
+
 // Like returns the index of the first kind of the same topic or route for which a process takes the same steps as for the kind with an index.
 func (pr *Profile) Like(kind, instance int) int {
 	own := &pr.Kinds[kind]

@@ -128,6 +128,15 @@ func (s *Snapshots) Finish(run Run) {
 			h.doubt = EndsOtherwise
 		}
 	}
+	if s.judged(overwritten) == nil {
+		return
+	}
+	// A consumer that upserts a whole order also writes the tables whose values never change.
+	for _, h := range s.judged(appended) {
+		if h.hasKey() && s.ref.HasSharedKeys(h.sink) {
+			h.usage = overwritten
+		}
+	}
 }
 
 // Has reports whether there is a snapshot after n records.
@@ -168,67 +177,6 @@ func (s *Snapshots) judged(usages ...usage) (all []*history) {
 		}
 	}
 	return all
-}
-
-// An Effect is what one record does to one sink.
-type Effect struct {
-	Sink string
-	// Until is the longest prefix in which no later record has touched its rows, or the whole input if none can hide their loss.
-	Until int
-	// Overwriter is the first record that replaces or deletes something that it has written, or NoInput.
-	Overwriter int
-}
-
-// EffectsOf returns the effects of one of the Singles.
-func (s *Snapshots) EffectsOf(record int) (all []Effect) {
-	for _, h := range s.histories {
-		e, isChanged := Effect{h.sink, s.ref.rules.Input.Len(), NoInput}, false
-		for _, versions := range h.rows {
-			i := slices.IndexFunc(versions, func(v version) bool { return v.isOnly(record) })
-			isChanged = isChanged || i >= 0
-			if i < 0 || h.usage != overwritten {
-				continue
-			}
-			e.Until = min(e.Until, s.until(versions, i))
-			if newer := h.overwriterOf(versions, i); newer != NoInput && (e.Overwriter == NoInput || newer < e.Overwriter) {
-				e.Overwriter = newer
-			}
-		}
-		if isChanged {
-			all = append(all, e)
-		}
-	}
-	return all
-}
-
-// overwriterOf returns Effect.Overwriter for the version with an index. An update of other members of a document does not overwrite it.
-func (h *history) overwriterOf(versions []version, i int) int {
-	own := versions[i]
-	written := h.differingPaths(versions[i-1].rowState, own.rowState)
-	for _, later := range versions[i+1:] {
-		isReplaced := func(path string) bool { return !h.sums[path] && later.fields[path] != own.fields[path] }
-		if later.count != own.count || slices.ContainsFunc(written, isReplaced) {
-			return later.Record()
-		}
-	}
-	return NoInput
-}
-
-// Until returns the longest prefix that has all effects of a record.
-func (s *Snapshots) Until(record int) int {
-	until := s.ref.rules.Input.Len()
-	for _, e := range s.EffectsOf(record) {
-		until = min(until, e.Until)
-	}
-	return until
-}
-
-// until returns the longest prefix that has the version with an index.
-func (s *Snapshots) until(versions []version, i int) int {
-	if i+1 == len(versions) {
-		return s.ref.rules.Input.Len()
-	}
-	return versions[i+1].From
 }
 
 // SharesRows reports whether records of two partitions overwrite one row. Kafka keeps no order between those.

@@ -130,3 +130,13 @@ func TestControlConfirms(t *testing.T) {
 		}
 	}
 }
+
+// TestEffectEndsAtRewrite has a third record that stores the values of the first again.
+func TestEffectEndsAtRewrite(t *testing.T) {
+	c := stepped{input: []string{"ana 500", "bo 300", "ana 500", "bo 900"}, tables: []string{"ana:500", "ana:500 bo:300", "ana:500 bo:300", "ana:500 bo:900"}}
+	s := c.snapshots(t)
+	lost, _ := s.Compare(c.run(""), Prefix{Records: 1, Aimed: 0})
+	if s.Until(0) != 2 || len(lost) != 1 || lost[0].Stale.Until != 2 {
+		t.Errorf("the effect lasts for %d records, and the loss is %+v", s.Until(0), lost)
+	}
+}

@@ -66,10 +66,13 @@ func (s *Snapshots) compare(h *history, run Run, at Prefix) (all []Difference, i
 	}
 	for id, versions := range h.rows {
 		past := versionsIn(versions, at.Records)
-		c := rowComparison{h, id, past, rows[id], at.Aimed, s.until(versions, len(past)-1)}
+		c := rowComparison{h, id, past, rows[id], at.Aimed}
 		own, isKnown := c.differences()
 		if !isKnown {
 			return nil, false
+		}
+		for _, d := range own {
+			d.Stale.Until = s.until(h, versions, len(past)-1, at.Records)
 		}
 		all = append(all, own...)
 	}
@@ -105,7 +108,6 @@ type rowComparison struct {
 	versions []version
 	got      rowState
 	aimed    int
-	until    int // see Stale
 }
 
 func (c *rowComparison) want() rowState { return c.versions[len(c.versions)-1].rowState }
@@ -145,7 +147,7 @@ func (c *rowComparison) aimedVersion() (index int, ok bool) {
 
 func (c *rowComparison) blame(kind Kind, index int) Difference {
 	span := c.versions[index].Span
-	d := Difference{kind, c.sink, Subject{Input: span.Record(), Stale: &Stale{Span: span, Last: c.versions[len(c.versions)-1].Span, Older: c.versions[index-1].Record(), Until: c.until}}}
+	d := Difference{kind, c.sink, Subject{Input: span.Record(), Stale: &Stale{Span: span, Last: c.versions[len(c.versions)-1].Span, Older: c.versions[index-1].Record()}}}
 	if c.hasKey() {
 		d.Stale.Row = c.id
 	}

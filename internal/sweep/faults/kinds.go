@@ -96,7 +96,7 @@ func repeatedKindGetsCell(steps []cell.Step, i int, t cell.Trial) bool {
 	switch {
 	case t.Fault == cell.Kill: // it can only split the work between two writes that a rollback does not undo
 		isBetweenWrites := isProduce && isBefore || !isProduce && !isBefore
-		return countDurableWrites(steps) >= 2 && !s.InTxn && isBetweenWrites
+		return cell.CountDurableWrites(steps) >= 2 && !s.InTxn && isBetweenWrites
 	case isProduce:
 		return t.Fault == cell.Fatal
 	case !failsCall:
@@ -107,16 +107,6 @@ func repeatedKindGetsCell(steps []cell.Step, i int, t cell.Trial) bool {
 		return !cell.HasWrite(cell.PointsAt(steps[:i], s.Dependency))
 	}
 	return !cell.HasWrite(cell.PointsAt(steps[i+1:], s.Dependency)) // after the last write
-}
-
-// countDurableWrites counts the commits, and the writes outside a transaction.
-func countDurableWrites(steps []cell.Step) (n int) {
-	for _, s := range steps {
-		if s.Writes && !s.InTxn {
-			n++
-		}
-	}
-	return n
 }
 
 // isRedundant reports whether another cell in the same transaction finds what a cell at a call would. points are the calls to its dependency.
