@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -36,9 +37,19 @@ func readModel() {
 				continue
 			}
 			check(err)
+			if bug == "none-but-slow" && r.Offset == 1 {
+				workSlowly(conn)
+			}
 			check(client.CommitRecords(ctx, r))
 		}
 	}
+}
+
+// workSlowly has a row that exists only during its work.
+func workSlowly(conn *pgx.Conn) {
+	check(storeLatest(conn, order{Customer: "busy", Cents: 1}))
+	<-time.After(2 * time.Second)
+	check(storeLatest(conn, order{Customer: "busy"}))
 }
 
 func storeLatest(conn *pgx.Conn, o order) (err error) {

@@ -62,6 +62,7 @@ var Control = &Script{Play: func(p *Player) {
 	in.FeedBackwards(func() { p.AwaitGoal(pace.NextWave) })
 	in.EndAt(p.Trial.InputEnd)
 	in.FeedRest()
+	p.AwaitGoal(pace.Rested) // Finish would stop at the rows of the snapshot, which may be from the middle of a record's work
 	p.Reach()
 	p.Finish()
 }}

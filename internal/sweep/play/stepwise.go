@@ -28,7 +28,7 @@ func TakeSnapshots(snapshots *compare.Snapshots) *Script {
 	return surveying(func(p *Player) {
 		p.beginSurvey()
 		p.Rec.Survey.Alone = map[int][]trace.Act{}
-		s, prefixes, began := &stepper{Player: p, snapshots: snapshots}, p.snapshotPrefixes(), time.Now()
+		s, prefixes, began := &stepper{Player: p, snapshots: snapshots, commitsAfterWork: p.Base.Pace.Commits}, p.snapshotPrefixes(), time.Now()
 		for _, n := range slices.Sorted(maps.Keys(prefixes)) {
 			isNeeded := prefixes[n]
 			if isNeeded || !snapshots.AreSums() && time.Since(began) < maxSinglesTime {
@@ -49,6 +49,8 @@ type stepper struct {
 	hasOutput bool
 	// knowsDelay says that a record has had the time to show the timer of a batch, which the other runs may always have filled.
 	knowsDelay bool
+	// commitsAfterWork says that the commit of the last record has come with the end of its work, and not by a timer.
+	commitsAfterWork bool
 }
 
 func (s *stepper) takeSnapshot(n int) {
@@ -106,6 +108,7 @@ func (s *stepper) feed(n int, isEnough func(compare.Run) bool) (compare.Run, *st
 		silence = max(silence, v.Idle)
 		return s.hasWaitedEnough(v)
 	})
+	v = s.awaitEndOfWork(v)
 	if s.Stage.Input.Fed() > n { // a restart has fed the rest
 		s.Abandon("")
 	}
@@ -124,4 +127,17 @@ func (s *stepper) hasWaitedEnough(v *stage.Snapshot) bool {
 		return false
 	}
 	return s.Has(pace.Rested, v) && v.Idle >= s.Rec.Survey.Pace.Patience(t.Quiet)
+}
+
+// awaitEndOfWork waits for the commit of a quiet program that may only pause within a record, as at a slow call between two writes.
+func (s *stepper) awaitEndOfWork(v *stage.Snapshot) *stage.Snapshot {
+	if v.Settled || !s.commitsAfterWork {
+		s.commitsAfterWork = v.Settled
+		return v
+	}
+	earlier := len(s.actsOfInput())
+	v = s.AwaitFor(s.Spec.Timers.Stalled-v.Idle, func(v *stage.Snapshot) bool { return v.Settled })
+	acts := s.actsOfInput()
+	s.commitsAfterWork = v.Settled && slices.ContainsFunc(acts[min(earlier, len(acts)):], func(a trace.Act) bool { return a.Writes })
+	return v
 }
