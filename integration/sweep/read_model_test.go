@@ -41,6 +41,11 @@ func TestReadModel(t *testing.T) {
 		r := sweepCommand(t, nil, slices.Concat(flags, []string{"--only", "late-retry"}), service(t, "read-model", ""))
 		wantPass(t, r, nil)
 	})
+	t.Run("a right service that pauses between two writes", func(t *testing.T) {
+		t.Parallel()
+		r := sweepCommand(t, nil, slices.Concat(flags, []string{"--only", "offset_commit/after/kill"}), service(t, "read-model", "none-but-slow"))
+		wantPass(t, r, nil)
+	})
 	for bug, broken := range map[string]int{"commits-first": 1, "none": 0} {
 		t.Run("a worker with the bug "+bug, func(t *testing.T) {
 			t.Parallel()
@@ -53,5 +58,19 @@ func TestReadModel(t *testing.T) {
 				t.Errorf("%d cells break, want %d: %+v", r.Broken, broken, r.Findings)
 			}
 		})
+	}
+}
+
+// TestLateRetryInTopic has a topic whose last values count. Its fault at a Produce gets a second cell, for a record that comes alone.
+func TestLateRetryInTopic(t *testing.T) {
+	t.Parallel()
+	const name = "produce/before/fatal/first"
+	r := sweepService(t, nil, "forward", "retries-later", "--last", "invoices=cents", "--only", name)
+	if len(r.Cells) != 2 || r.Broken != 2 || len(r.Findings) != 1 {
+		t.Fatalf("%d of %d cells break, with %d findings; want two cells with the same finding", r.Broken, len(r.Cells), len(r.Findings))
+	}
+	wantFinding(t, r, cell.WrongValue, `"o-01" (line 1) was written after`, "hold later records back")
+	if f := r.Findings[0]; r.Cells[0].BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+name+" --") {
+		t.Errorf("the cell did not run again, or the command to repeat it is %q", f.Repeat)
 	}
 }

@@ -165,7 +165,6 @@ func TestServiceBugs(t *testing.T) {
 		{"batch", "skips-the-rest", "input/before/garbage/first", nil, cell.Lost, "o-12", "go on with the rest of the batch"},
 		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, "o-01", "do not commit past it"},
 		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, cell.Reordered, "o-01", "hold the later records of its key back"},
-		{"forward", "retries-later", "produce/before/fatal/first", []string{"--last", "invoices=cents"}, cell.Lost, "bob", "wait for the result of each send"},
 		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, "o-01", "only after the output is acknowledged"},
 	} {
 		t.Run(c.design+" "+c.bug+" "+c.cell, func(t *testing.T) {

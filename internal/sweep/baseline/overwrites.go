@@ -142,7 +142,7 @@ func (b *Baseline) recordsLike(kind int, r *recording.Recording) (alike []int) {
 // and goes on passes the failed record only with the commit of that next one.
 func (s *Stepwise) outlivesNext(record int, e compare.Effect) bool {
 	isNext := func(at stage.Location) bool { return at.Partition == s.Fed[record].Partition }
-	return e.Until == len(s.Fed) || slices.ContainsFunc(s.Fed[record+1:e.Until], isNext)
+	return slices.ContainsFunc(s.Fed[record+1:e.Until], isNext)
 }
 
 // aim moves the faults of a kind to the first of some records whose loss shows in most sinks. The cells keep their names.
@@ -183,6 +183,9 @@ func (b *Baseline) aim(kind int, records []int) {
 // findLateRetry keeps the closest two records so far of which the later overwrites the earlier. The closer they are, the more likely a retry comes after both.
 func (b *Baseline) findLateRetry(kind int, records []int) {
 	if b.Stepwise.isUnordered {
+		return
+	}
+	if len(b.Profile.Kinds[kind].Steps) == 0 && b.Profile.Overwrite != nil { // it has no write that could fail
 		return
 	}
 	for _, older := range records {

@@ -25,6 +25,9 @@ var lateRetryFault = &Fault{
 		p.Spring()
 		p.Stage.Input.FeedRest()
 		p.AwaitFor(p.Spec.Timers.Lost, func(*stage.Snapshot) bool { return false }) // the row is right until the retry comes
+		if p.Base.Pace.Commits {                                                    // a restart before the commit would repair the row
+			p.AwaitFor(max(p.Base.Pace.CommitTime(), p.Spec.Timers.Silent), func(v *stage.Snapshot) bool { return v.Settled })
+		}
 		p.Finish()
 	},
 }
@@ -49,7 +52,7 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		t.InputEnd = pair.Until
 		return []cell.Trial{t}, nil
 	}
-	return nil, nil
+	return nil, cell.NotTried(lateRetryTried, "the sweep has not seen the call that writes the row", "")
 }
 
 func mayWriteTo(s cell.Step, sink string) bool {

@@ -45,6 +45,10 @@ func TestOverwrites(t *testing.T) {
 		},
 		"a batch that is dropped": {overwriting(upserts, design{OnBad: dropsBatch}), "garbage", false, "together with a bad record"},
 		"a late retry":            {overwriting(upserts, design{OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", false, "an older record has overwritten a newer one"},
+		"the same before a rare commit": {
+			overwriting(upserts, design{OnFailure: retriesBehind, RetryAfter: 2 * s, Commits: timerDone, CommitEvery: 30 * s}),
+			"late-retry", false, "an older record has overwritten a newer one",
+		},
 		"the same with a version": {
 			overwriting(upserts, design{readModel: readModel{Versions: true}, OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", true, "exactly once, in 1 cell",
 		},
