@@ -43,14 +43,14 @@ func (c *CellResult) hasDamage() bool {
 	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.IsBug() && harmOf(&p) != "" })
 }
 
-// tryShorter plays a trial whose input ends early. That of a service is not reached if the snapshots cannot judge it.
+// tryShorter plays a trial whose input ends early. It is not reached if the runs without faults cannot judge it.
 func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
 	t.AwaitsRetry = !s.hasAwaitedRetry.Load()
 	r, rec, err := s.tryInput(ctx, b, t)
 	if err != nil || r.Outcome == cell.NotReached {
 		return r, rec, err
 	}
-	if b.Program == spec.Service && !s.isProof(ctx, b, &r, rec) {
+	if !s.isProof(ctx, b, &r, rec) {
 		const why = "the rows after a part of the input prove nothing"
 		return CellResult{Cell: r.Cell, Call: r.Call, Seconds: r.Seconds, Output: r.Output, Outcome: cell.NotReached, Note: why}, rec, nil
 	}
@@ -61,13 +61,16 @@ func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell
 }
 
 func (s *scheduler) isProof(ctx context.Context, b *baseline.Baseline, r *CellResult, rec *recording.Recording) bool {
+	if b.Program == spec.Application {
+		return !r.hasDamage() || s.control(ctx, b, play.ControlOfRequests, rec.InputEnd) != nil
+	}
 	if rec.Error != "" || !b.CanJudge(rec) {
 		return false
 	}
 	if !r.hasDamage() {
 		return true
 	}
-	outputs := s.control(ctx, b, rec.InputEnd)
+	outputs := s.control(ctx, b, play.Control, rec.InputEnd)
 	return outputs != nil && b.Stepwise.Confirms(rec.Outputs, outputs, rec.InputEnd)
 }
 
@@ -83,7 +86,7 @@ type control struct {
 }
 
 // control returns the outputs of that run, or nil if it fails. It plays the run unless another cell has.
-func (s *scheduler) control(ctx context.Context, b *baseline.Baseline, end int) compare.Run {
+func (s *scheduler) control(ctx context.Context, b *baseline.Baseline, script *play.Script, end int) compare.Run {
 	stored, _ := s.controls.LoadOrStore(controlKey{b, end}, &control{turn: make(chan struct{}, 1)})
 	c := stored.(*control)
 	c.turn <- struct{}{}
@@ -93,7 +96,7 @@ func (s *scheduler) control(ctx context.Context, b *baseline.Baseline, end int) 
 	}
 	at := s.at
 	at.Spec, at.Baseline, at.Waiting = b.Spec, b, nil
-	if r, err := s.play(ctx, at, play.Control, cell.Trial{InputEnd: end}); err == nil && r.Ending == recording.Completed {
+	if r, err := s.play(ctx, at, script, cell.Trial{InputEnd: end}); err == nil && r.Ending == recording.Completed {
 		c.outputs = r.Outputs
 	}
 	return c.outputs

@@ -293,3 +293,23 @@ func (q *Requester) SendDuplicate() {
 	q.duplicate = q.send(q.current)
 	q.Stage.SleepUntil(q.Spec.Timers.Quiet, q.duplicate.done, nil)
 }
+
+// ControlOfRequests is Control for an application. It is abandoned unless the application comes to rest in the state that the runs without
+// faults had after Trial.InputEnd requests. Those may have gone on before a slow worker had finished.
+var ControlOfRequests = &Script{Play: withRequests(func(q *Requester) {
+	q.awaitUp()
+	q.Reach()
+	isRight := true
+	for i := range q.requestCount() {
+		q.exchange(i, func() { isRight = q.settle(i, isRight) })
+	}
+	t := q.Spec.Timers
+	q.AwaitFor(t.Silent, func(v *stage.Snapshot) bool { return !q.hasUncommitted(v) && v.Idle >= q.Base.Pace.Patience(t.Lost) })
+	if q.Failed() {
+		return
+	}
+	q.look()
+	if !q.match().IsRight() {
+		q.Abandon("")
+	}
+})}

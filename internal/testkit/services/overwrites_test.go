@@ -120,3 +120,12 @@ func TestCostOfSums(t *testing.T) {
 		t.Errorf("%d runs for sums, and %d for rows", sums, rows)
 	}
 }
+
+// TestSlowWorkerAndShorterInput has a correct application whose runs without faults send the next request before the worker has finished.
+func TestSlowWorkerAndShorterInput(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	d := appDesignOf(2000008)
+	if r := sweepApp(t, d); d.WorkTime < 2*time.Second || !r.Passed() {
+		t.Error(r)
+	}
+}
