@@ -38,7 +38,7 @@ var allowedImports = map[string][]string{
 	"internal/log":                         {"internal/recordbatch"},
 	"internal/broker/compaction":           {"internal/recordbatch"},
 	"internal/verdict/identity":            {"internal/recordbatch"},
-	"internal/broker/config":               {"internal/recordbatch"},
+	"internal/broker/config":               {"internal/cluster", "internal/recordbatch"},
 
 	forAll: nil,
 
@@ -94,7 +94,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/recording": inSweep("cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
 	"internal/sweep/baseline":  inSweep("cell compare dependency dependency/access httpfile kinds naming pace phrase process recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile naming pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
-	"internal/sweep/cause":     inSweep("baseline cell compare dependency naming phrase recording stage story trace"),
+	"internal/sweep/cause":     inSweep("baseline cell compare dependency naming phrase recording stage story trace", "internal/verdict"),
 	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile naming pace phrase recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
 	"internal/sweep":           inSweep("baseline cell compare dependency faults judge naming pace phrase play recording spec stage trace", "internal/verdict"),

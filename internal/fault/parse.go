@@ -177,6 +177,9 @@ func (p *parser) errorCode() error {
 	return nil
 }
 
+// lostAckExample is for a user who guesses a rule, such as "drop ack".
+const lostAckExample = "to lose an acknowledgement, use 'disconnect after produce attempt=1 times=all'"
+
 // phase parses before or after.
 func (p *parser) phase() error {
 	const want = "before or after"
@@ -196,6 +199,8 @@ func (p *parser) phase() error {
 		return nil
 	case slices.Contains(allActions, word):
 		return p.fail(t, "no comma before "+strconv.Quote(t.text), "delay DURATION, ACTION", "")
+	case p.rule.Action == Drop && text.Suggest(t.text, phaseWords) == "":
+		return p.fail(t, "unexpected "+strconv.Quote(t.text), want+"; "+lostAckExample, "")
 	}
 	return p.fail(t, "unexpected "+strconv.Quote(t.text), want, text.Suggest(t.text, phaseWords))
 }

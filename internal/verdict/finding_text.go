@@ -183,7 +183,7 @@ func (a *attempt) again(first *attempt) (how, advice string) {
 	case a.ID >= 0 && a.Producer == first.Producer && a.Number == first.Number && a.Sequence() == first.Sequence():
 		return "after the broker had forgotten the producer", "keep producer.id.expiration.ms of the brokers longer than the time in which the producer retries"
 	case a.ID < 0:
-		how, advice = "without idempotence", "turn on idempotence (enable.idempotence=true)"
+		how, advice = "without idempotence", IdempotenceAdvice(a.Software, a.Client)
 		if a.send.Time != first.send.Time {
 			advice += ", and leave retries to the producer"
 		}

@@ -140,7 +140,7 @@ func countFinding(c *check.Count) Finding {
 		Advice: "look for a send that was not awaited: call flush() or close the producer before the program ends; or for records that the program gave up after an error",
 	}
 	if c.Have > c.Want {
-		f.Advice = "look for records that the application writes twice, or for another program that writes to the topic"
+		f.Advice = "look for records that the application writes twice, or for another program that writes to the topic; with --identity, the verdict names the duplicates"
 	}
 	if c.Extra > 0 {
 		f.Text += ", of which " + text.Plural(c.Extra, "is a copy", "are copies")

@@ -12,9 +12,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 // A Cause is why a finding has come about. Its text names no number of records, because findings are grouped by it.
@@ -160,7 +162,8 @@ func (e *Evidence) causeOfRepeat() *Cause {
 	case len(r.FailedCalls) > 0:
 		c.Text, c.Advice, c.Reach = e.Again()+" after a call had failed", "a call that fails may have had its effect: "+idempotent, AtThisFault
 	case len(r.Trace.Failures) > 0 && e.sink == compare.TopicSink:
-		c.Text, c.Advice = e.Again()+" after an error or a lost response", "turn on idempotence (enable.idempotence=true), and leave retries to the producer"
+		writer := r.Trace.Topics[stage.InRun(e.Finding.Sink, r.Name)]
+		c.Text, c.Advice = e.Again()+" after an error or a lost response", verdict.IdempotenceAdvice(writer.Software, writer.Client)+", and leave retries to the producer"
 		c.Mistake = Resends
 	case slices.ContainsFunc(r.Events, hasFailed):
 		c.Text, c.Advice = e.Again()+" after an error", "make the effect idempotent, and do not repeat the work because a later step failed"
@@ -192,7 +195,7 @@ func (e *Evidence) CauseOfDifference() *Cause {
 	case e.Finding.Kind == compare.Reordered && len(r.Trace.Failures) > 0:
 		return &Cause{
 			Text: "out of order in " + sink + ", after a write had failed", Mistake: Reorders, Process: e.writer(),
-			Advice: "after a failed send, hold the later records of its key back until it has succeeded; with retries in the producer, use enable.idempotence=true",
+			Advice: "after a failed send, hold the later records of its key back until it has succeeded; with retries in the producer, turn on its idempotence",
 		}
 	case e.Finding.Kind == compare.Reordered:
 		return &Cause{Text: "out of order in " + sink}

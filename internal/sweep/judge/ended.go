@@ -115,6 +115,9 @@ func adviceFor(o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
 	case cell.ProgramFailed:
 		return "let the client retry, because the error is temporary"
 	case cell.OutcomeOfKind(verdict.WrongCount):
+		if slices.ContainsFunc(v.Topics, hasEqualRecords) {
+			return "some records are equal: name their unique part with --identity, such as --identity key, to see which were written twice"
+		}
 		return "if the program writes for a fixed time, the number differs in each run: use --allow '*=wrong count'"
 	}
 	for _, t := range v.Topics {
@@ -123,4 +126,8 @@ func adviceFor(o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
 		}
 	}
 	return ""
+}
+
+func hasEqualRecords(t verdict.Topic) bool {
+	return t.Totals[verdict.WrongCount] > 0 && slices.ContainsFunc(t.Doubts, func(d verdict.Doubt) bool { return d.Kind == verdict.DoubtEqual })
 }

@@ -161,7 +161,7 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		topic := t.state.Topics[name]
 		topic.Produces, topic.Records, topic.Active = topic.Produces+min(1, first[name]), topic.Records+first[name], time.Now()
-		topic.Client = cmp.Or(topic.Client, x.req.Client)
+		topic.Client, topic.Software = cmp.Or(topic.Client, x.req.Client), cmp.Or(topic.Software, x.req.Software)
 		put(t.state.Topics, name, topic)
 		texts = append(texts, fmt.Sprintf("%s to %s", text.Plural(records[name], "record"), name))
 	}

@@ -138,6 +138,7 @@ type Topic struct {
 	Produces int             // requests with the first attempt of a batch
 	Records  int             // in those batches
 	Client   string          // that first wrote to it
+	Software string          `json:",omitempty"` // the library of a client that wrote to it
 	Starts   map[int32]int64 // the lowest offset that the program wrote, by partition; never changed
 	Active   time.Time       `json:"-"` // when records were last written, fetched or committed
 }

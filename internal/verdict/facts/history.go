@@ -56,6 +56,7 @@ const (
 type Exchange struct {
 	Request    uint64 // counts the requests; the batches of one request have the same number
 	Client     string
+	Software   string // the client's library, or ""; only for advice
 	Connection int64
 	Arrived    time.Time // when the request could first be read
 	Responded  time.Time // when the response was written, or would have been

@@ -75,7 +75,7 @@ func (f *inFlight) remove(r *request) {
 // exchange returns the facts about the request and its response.
 func (r *request) exchange(response *ClientResponse, rule string) facts.Exchange {
 	return facts.Exchange{
-		Request: r.number, Client: r.req.Client, Connection: r.req.Conn.ID, Arrived: r.at, Responded: r.responded,
+		Request: r.number, Client: r.req.Client, Software: r.req.Software, Connection: r.req.Conn.ID, Arrived: r.at, Responded: r.responded,
 		Response: responseOf(response), Code: response.Code, Rule: rule,
 	}
 }

@@ -1,0 +1,22 @@
+package verdict
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestIdempotenceAdvice(t *testing.T) {
+	for _, c := range []struct{ software, id, want string }{
+		{"kgo 1.22.0", "shop", "kgo.DisableIdempotentWrite"},
+		{"librdkafka 2.3.0", "sarama", "(enable.idempotence=true)"},
+		{"", "sarama", "Producer.Idempotent"},
+		{"", "shop@laptop (github.com/segmentio/kafka-go)", "kafka-go has no idempotence"},
+		{"confluent-kafka-python 2.12", "", "(enable.idempotence=true)"},
+		{"", "aiokafka-producer-1", "enable_idempotence=True"},
+		{"", "stockgoods", "in most clients"},
+	} {
+		if got := IdempotenceAdvice(c.software, c.id); !strings.Contains(got, c.want) {
+			t.Errorf("%q with the id %q gets %q, want %q", c.software, c.id, got, c.want)
+		}
+	}
+}
