@@ -11,10 +11,22 @@ import (
 
 // Verdict reports for each topic whether its records were written exactly once. String
 // formats it as text.
+//
+//	State            // the worst of all topics: ExactlyOnce, AtLeastOnce, Pending or NotExactlyOnce
+//	Topics           // each with Name, State, Counts, Findings and Doubts
+//	Groups           // what each consumer group has read, read again and skipped
+//	Notes []string   // they fail nothing
+//	Limits []string  // what could not be judged
 type Verdict = verdict.Report
 
 // Query selects what Broker.Verdict reports. The zero value asks for all topics, without
 // waiting.
+//
+//	Topics []string            // nil for all
+//	Wait time.Duration         // for records that a client may still send again
+//	Final bool                 // no client sends any more, so a pending record is a finding
+//	Records map[string]uint64  // the expected number, by topic
+//	Ordered, Strict bool       // as the options with these names
 type Query = verdict.Query
 
 // States of a Verdict and of each topic in it.
@@ -43,10 +55,23 @@ func (b *Broker) Expect(topic string, records uint64) { b.journal.Expect(topic, 
 
 // Event is one attempt to write a batch, or a request that a fault rule applied to. It has the
 // result, the response, and the rules that fired.
+//
+//	API, Client, Topic string
+//	Partition, Records int32
+//	Attempt int                // 1 when the batch arrives for the first time
+//	Result                     // its Outcome is accepted, duplicate, rejected and so on
+//	Response                   // its Status is returned, connection_closed, dropped or not_requested
+//	Rules []string
 type Event = journal.Event
 
 // Events returns the most recent events, and older events that were not routine, such as retries and errors.
 func (b *Broker) Events() []Event { return b.journal.Events() }
+
+// WatchFaults returns the events in which a fault rule fires or a batch arrives again, as they happen. The channel is closed when
+// ctx ends. The broker never waits for a slow reader: the field Missed of an event counts those before it that were left out.
+func (b *Broker) WatchFaults(ctx context.Context) <-chan Event {
+	return b.journal.SubscribeToFaults(ctx)
+}
 
 // finishTimeout is how long Finish waits for clients to close their connections.
 const finishTimeout = 2 * time.Second

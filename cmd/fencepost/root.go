@@ -58,7 +58,8 @@ If the report is good but the program fails, the exit code is the program's.`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s := session{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), flags: &f}
+			s := session{out: cmd.OutOrStdout(), err: cmd.ErrOrStderr(), flags: &f, watcher: new(watcher)}
+			defer s.watcher.stop()
 			switch {
 			case f.check:
 				return checkUpstream(cmd, &f)
@@ -109,6 +110,7 @@ func checkProgram(cmd *cobra.Command, args, faults []string) error {
 type session struct {
 	out, err io.Writer
 	flags    *rootFlags
+	watcher  *watcher
 	program  *sweep.SingleResult // nil unless a program was supervised
 }
 
@@ -145,6 +147,9 @@ func (s session) start(cmd *cobra.Command, w io.Writer, run string, more ...fenc
 	}
 	for _, f := range b.Faults() {
 		fmt.Fprintf(w, "fencepost: fault %q\n           %s\n", f.Rule, f.Rule.Describe())
+	}
+	if isTerminal(w) {
+		s.watcher.start(cmd.Context(), b, w)
 	}
 	return b, nil
 }
@@ -234,6 +239,7 @@ func nothingStoredHint(v fencepost.Verdict, code exitCode, connected bool, fault
 // report writes the verdict and the fault rules that never fired to w, or to the file of --report.
 // It also returns the verdict and the exit code.
 func (s session) report(w io.Writer, b *fencepost.Broker) (v fencepost.Verdict, code exitCode, err error) {
+	s.watcher.stop()
 	if v, err = s.flags.verdict(context.Background(), b); err != nil {
 		return v, exitPending, err
 	}

@@ -11,15 +11,23 @@ const subscriberBuffer = 1024
 // A subscriber reads events as they happen.
 type subscriber struct {
 	events chan Event
-	missed uint64 // events since the last one that fitted into the buffer
+	wants  func(*Event) bool // nil for all
+	missed uint64            // events since the last one that fitted into the buffer
 }
 
 // Subscribe returns a channel of events as they happen. It is closed when ctx ends. A
 // subscriber that is more than 1024 events behind misses some: the field Missed of the next
 // event counts them. To get earlier events too, subscribe first, then call Events, and skip
 // the numbers that come twice.
-func (j *Journal) Subscribe(ctx context.Context) <-chan Event {
-	s := &subscriber{events: make(chan Event, subscriberBuffer)}
+func (j *Journal) Subscribe(ctx context.Context) <-chan Event { return j.subscribe(ctx, nil) }
+
+// SubscribeToFaults is Subscribe for the events with a fault rule or a retry. The other events cost nothing.
+func (j *Journal) SubscribeToFaults(ctx context.Context) <-chan Event {
+	return j.subscribe(ctx, func(e *Event) bool { return len(e.Rules) > 0 || e.Attempt > 1 || e.Result.Outcome == Duplicate })
+}
+
+func (j *Journal) subscribe(ctx context.Context, wants func(*Event) bool) <-chan Event {
+	s := &subscriber{wants: wants, events: make(chan Event, subscriberBuffer)}
 	j.withLock(func() { j.subscribers = append(j.subscribers, s) })
 	context.AfterFunc(ctx, func() {
 		j.mu.Lock()
@@ -35,6 +43,9 @@ func (j *Journal) addLocked(e *Event) {
 	j.state.events.add(e)
 	j.changed = true
 	for _, s := range j.subscribers {
+		if s.wants != nil && !s.wants(e) {
+			continue
+		}
 		sent := *e
 		sent.Missed = s.missed
 		select {

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/journal"
+)
+
+// maxWatchedLines is the number of events that get a line in one second.
+const maxWatchedLines = 10
+
+// A watcher shows faults and retries while the broker runs.
+type watcher struct {
+	cancel  context.CancelFunc
+	printer sync.WaitGroup
+}
+
+func (w *watcher) start(ctx context.Context, b *fencepost.Broker, to io.Writer) {
+	ctx, w.cancel = context.WithCancel(ctx)
+	events := b.WatchFaults(ctx)
+	w.printer.Go(func() { printFaults(to, events) })
+}
+
+// stop returns after the last line, so that none comes within the report.
+func (w *watcher) stop() {
+	if w.cancel != nil {
+		w.cancel()
+		w.printer.Wait()
+	}
+}
+
+func printFaults(w io.Writer, events <-chan fencepost.Event) {
+	var shown, hidden uint64
+	endSecond := func() {
+		if hidden > 0 {
+			fmt.Fprintf(w, "fencepost: and %s\n", text.Plural(hidden, "more fault or retry", "more faults and retries"))
+		}
+		shown, hidden = 0, 0
+	}
+	defer endSecond()
+	for seconds := time.Tick(time.Second); ; {
+		select {
+		case <-seconds:
+			endSecond()
+		case e, ok := <-events:
+			if !ok {
+				return
+			}
+			if hidden += e.Missed; shown == maxWatchedLines {
+				hidden++
+				continue
+			}
+			shown++
+			fmt.Fprintln(w, text.Printable(faultLine(&e)))
+		}
+	}
+}
+
+func faultLine(e *fencepost.Event) string {
+	what, subject := "fault fired", e.API
+	if e.Result.Outcome == journal.Duplicate {
+		what = "retry recognized"
+	} else if len(e.Rules) == 0 {
+		what = "sent again"
+	}
+	if e.Kind == journal.KindBatch {
+		subject = fmt.Sprintf("%s for %s-%d", text.Plural(e.Records, "record", "records"), e.Topic, e.Partition)
+	}
+	return fmt.Sprintf("fencepost: %s: %s, %s; %s", what, subject, e.ResultText(), e.ResponseText())
+}

@@ -1,0 +1,50 @@
+package main
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestWatcher(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic("orders", 1), fencepost.Fault("disconnect after produce nth=2"))
+		var out strings.Builder
+		var w watcher
+		w.start(t.Context(), b, &out)
+		producer, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial), kgo.DefaultProduceTopic("orders"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer producer.Close()
+		for _, value := range []string{"a", "b", "c"} {
+			if err := producer.ProduceSync(t.Context(), kgo.StringRecord(value)).FirstErr(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.stop()
+		const want = "fencepost: fault fired: 1 record for orders-0, accepted at offset 1; connection closed\n" +
+			"fencepost: retry recognized: 1 record for orders-0, duplicate of base offset 1; acknowledged\n"
+		if out.String() != want {
+			t.Errorf("got\n%swant\n%s", &out, want)
+		}
+	})
+}
+
+func TestWatcherLimitsItsLines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		events := make(chan fencepost.Event, 100)
+		for range cap(events) {
+			events <- fencepost.Event{Missed: 1}
+		}
+		close(events)
+		var out strings.Builder
+		printFaults(&out, events)
+		if strings.Count(out.String(), "\n") != maxWatchedLines+1 || !strings.HasSuffix(out.String(), "and 190 more faults and retries\n") {
+			t.Error(out.String())
+		}
+	})
+}
