@@ -92,6 +92,9 @@ func (b *Broker) Connections() (open, opened int64) { return b.server.Connection
 
 // A Crash says how a broker crashes. The zero value is a crash that the others notice at once, and
 // that lasts until StartBroker.
+//
+//	Detect time.Duration  // until the other brokers notice
+//	Down time.Duration    // until the broker starts again
 type Crash = cluster.Crash
 
 // CrashBroker resets the connections of a broker and closes its port. Requests that it is handling
@@ -110,7 +113,7 @@ func (b *Broker) StopBroker(id int) error { return b.host.StopBroker(id) }
 func (b *Broker) StartBroker(id int) error { return b.host.StartBroker(id) }
 
 // MoveLeader lets another broker lead a partition. to is the id of that broker, which has to be alive and have a
-// replica. If to is 0, the next living replica becomes the leader.
+// replica. If to is 0 and no broker has that id, the next living replica becomes the leader.
 func (b *Broker) MoveLeader(topic string, partition, to int) error {
 	return b.host.MoveLeader(topic, int32(partition), int32(to))
 }
@@ -126,6 +129,9 @@ func (b *Broker) Leader(topic string, partition int) int {
 }
 
 // A ClusterStatus has the state of all brokers and the leaders of all partitions.
+//
+//	Brokers     // each with ID, Addresses, Running and Leads
+//	Partitions  // each with Topic, Partition, Leader, LeaderEpoch, Replicas and ISR
 type ClusterStatus = cluster.Status
 
 // Cluster returns the state of all brokers and the leaders of all partitions.

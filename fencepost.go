@@ -1,11 +1,22 @@
-// Package fencepost runs a Kafka broker for tests. The broker drops responses, closes
-// connections and returns errors on request, and reports whether every record was
-// written exactly once.
+// Package fencepost tests whether a Kafka application handles every message exactly once when something fails.
+//
+// # The broker
+//
+// [RunT] starts a Kafka broker in the process of a test, and [Run] does so anywhere else. A [Fault] rule makes it drop responses, close
+// connections or return errors. Its [Verdict] says whether every record was written exactly once:
 //
 //	b := fencepost.RunT(t, fencepost.Topic("orders", 3),
 //		fencepost.Fault("disconnect after produce attempt=1 times=all"))
 //	... produce to b.Addr() with any client ...
 //	b.CheckExactlyOnce(t, "orders")
+//
+// # The sweep
+//
+// A sweep chooses the faults itself. It runs your code without faults, then once for each fault that fits, and compares the results.
+// [Sweep] does that for a function that produces. [SweepCommand] does it for a [Program] in a process of its own, which it also kills
+// and cuts off from its database.
+//
+// The command "fencepost docs go-test" prints the manual for this package.
 package fencepost
 
 import (
@@ -171,6 +182,10 @@ func (b *Broker) serveHTTP(l net.Listener, log *zap.Logger) {
 }
 
 // A ListenError is returned by Run if it cannot listen on an Address. HTTP or Registry is set if that is the one of this option.
+//
+//	Address string
+//	HTTP, Registry bool
+//	Err error
 type ListenError = listener.ListenError
 
 // sweepAccess makes a Broker a sweep.Broker. The alias keeps the embedded field private.
@@ -200,7 +215,7 @@ func (b *Broker) newSweepAccess() sweepAccess {
 		},
 		Pipe: func(port int32) (net.Conn, error) {
 			at := backend.Piped
-			at.Port = port
+			at.Node, at.Port = b.backend.Nodes()[0], port
 			return backend.Pipe(b.server, at)
 		},
 		DisableCompaction: b.backend.DisableCompaction, Aim: b.faults.Aim,

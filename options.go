@@ -29,32 +29,33 @@ import (
 type Option func(*config) error
 
 type config struct {
-	listen       []listenAddress
-	inMemory     bool
-	tls          bool
-	tlsFiles     []string
-	sasl         bool        // clients have to authenticate
-	users        *sasl.Users // none without sasl, unless clients create them
-	http         string
-	registry     registryConfig
-	topics       []broker.Topic
-	groupConfigs []configs.Preset
-	rules        []fault.Rule
-	seed         uint64
-	criteria     verdict.Criteria
-	ordered      bool
-	traced       bool                // see CountWorkload
-	kill         func()              // see OnKill
-	pause        func(time.Duration) // see OnPause
-	expected     map[string]uint64   // number of records by topic
-	verdictWait  time.Duration
-	settle       time.Duration
-	broker       broker.Options
-	upstream     *upstream.Config // of a real cluster, nil for brokers in memory
-	release      wire.Release     // see KafkaVersion
-	partitioner  client.Partitioner
-	limits       wire.Limits
-	log          *zap.Logger
+	listen        []listenAddress
+	inMemory      bool
+	tls           bool
+	tlsFiles      []string
+	sasl          bool        // clients have to authenticate
+	users         *sasl.Users // none without sasl, unless clients create them
+	http          string
+	registry      registryConfig
+	topics        []broker.Topic
+	brokerConfigs []string
+	groupConfigs  []configs.Preset
+	rules         []fault.Rule
+	seed          uint64
+	criteria      verdict.Criteria
+	ordered       bool
+	traced        bool                // see CountWorkload
+	kill          func()              // see OnKill
+	pause         func(time.Duration) // see OnPause
+	expected      map[string]uint64   // number of records by topic
+	verdictWait   time.Duration
+	settle        time.Duration
+	broker        broker.Options
+	upstream      *upstream.Config // of a real cluster, nil for brokers in memory
+	release       wire.Release     // see KafkaVersion
+	partitioner   client.Partitioner
+	limits        wire.Limits
+	log           *zap.Logger
 
 	flags         []string     // see CommandFlags; nil without it
 	scenarioRules []fault.Rule // those of rules that a scenario has added
@@ -107,8 +108,22 @@ func newConfig(options []Option) (*config, error) {
 		}
 	}
 	c.broker.Seed, c.broker.Log, c.broker.Users = c.seed, c.log, c.users
-	return c, nil
+	return c, c.finishBrokerConfigs()
 }
+
+// finishBrokerConfigs passes the options BrokerConfig on to the brokers.
+func (c *config) finishBrokerConfigs() error {
+	if c.upstream != nil && len(c.brokerConfigs) > 0 {
+		return errors.New("a real cluster has its own configs: use either --broker-config or --upstream")
+	}
+	if warning := c.warning(); warning != "" {
+		c.log.Warn(warning)
+	}
+	c.broker.Configs = configs.NewStatic(c.brokerConfigs)
+	return c.broker.Configs.Check()
+}
+
+func (c *config) warning() string { return configs.Warning(c.brokerConfigs) }
 
 // setProtocol sets the default protocol of a listener, and checks that the options suit the protocol.
 func (c *config) setProtocol(l *listenAddress) error {

@@ -11,13 +11,14 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
+	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/web"
 )
 
 // Scenario reads options from a YAML file: the seed, the number of brokers, topics, fault rules, what is expected, the
-// ignored topics, identities, group configs, the policy for unknown producers, the Kafka version and the partitioner.
+// ignored topics, identities, broker and group configs, the policy for unknown producers, the Kafka version and the partitioner.
 // "expect: nothing" has no effect here.
 func Scenario(path string) Option {
 	return func(c *config) error {
@@ -58,6 +59,9 @@ func (c *config) apply(s *scenario.Scenario) error {
 	}
 	for _, part := range s.Identity {
 		options = append(options, Identity(part))
+	}
+	for _, setting := range s.BrokerConfig {
+		options = append(options, BrokerConfig(setting))
 	}
 	for _, setting := range s.GroupConfig {
 		options = append(options, GroupConfig(setting))
@@ -113,7 +117,8 @@ func (b *Broker) startScenario(ctx context.Context, when string, text []byte) er
 	if scenario.MayHaveLostLines(text) {
 		b.log.Warn("a comment may hide the rest of the scenario: curl -d @FILE removes the line ends, and --data-binary @FILE keeps them")
 	}
-	c := *b.config
+	c, static := *b.config, configs.NewStatic(s.BrokerConfig)
+	s.BrokerConfig = nil // it cannot change
 	c.topics, c.rules, c.expected = nil, nil, map[string]uint64{}
 	if err := c.apply(s); err != nil {
 		return err
@@ -129,6 +134,11 @@ func (b *Broker) startScenario(ctx context.Context, when string, text []byte) er
 	if n := memory.Brokers(); s.Brokers > 0 && s.Brokers != n {
 		return fmt.Errorf("%d brokers need another cluster: this one has %d", s.Brokers, n)
 	}
+	for name, value := range static {
+		if b.config.broker.Configs[name] != value {
+			return fmt.Errorf("the broker config %s=%s needs another broker: start it with --broker-config", name, value)
+		}
+	}
 	if s.Registry && b.RegistryURL() == "" {
 		return errors.New("a registry needs another broker: this one has none")
 	}
@@ -137,10 +147,10 @@ func (b *Broker) startScenario(ctx context.Context, when string, text []byte) er
 	if when == web.AfterTest {
 		c.broker.UnknownProducer = memory.UnknownProducer()
 	}
+	b.suitClients(&c)
 	if err := memory.Reset(ts.nextTopics(when, c.topics, memory.Layout()), c.broker.UnknownProducer); err != nil {
 		return err
 	}
-	b.suitClients(&c)
 	memory.SetGroupConfigs(c.groupConfigs)
 	b.positions.Reset()
 	b.journal.ResetAll(ctx, c.criteria)
@@ -188,6 +198,7 @@ func (b *Broker) startInSweep(ctx context.Context, memory *broker.Broker, when s
 	if when == web.AfterSuite {
 		when = web.AfterTest // a deleted topic cannot be compared with the run without faults
 	}
+	b.suitClients(c)
 	before := memory.Layout()
 	if err := memory.Reset(ts.nextTopics(when, c.topics, before), memory.UnknownProducer()); err != nil {
 		return err
@@ -198,7 +209,6 @@ func (b *Broker) startInSweep(ctx context.Context, memory *broker.Broker, when s
 			b.journal.DeleteTopic(t.Name)
 		}
 	}
-	b.suitClients(c)
 	memory.SetGroupConfigs(c.groupConfigs)
 	b.positions.Reset()
 	return b.addRules(slices.DeleteFunc(c.rules, func(r fault.Rule) bool { return ts.sweepRules[r.String()] }))

@@ -27,6 +27,9 @@ func RunT(t TB, options ...Option) *Broker {
 	if err != nil {
 		t.Fatalf("fencepost: %v", err)
 	}
+	if warning := b.config.warning(); warning != "" {
+		t.Logf("fencepost: %s", warning)
+	}
 	t.Cleanup(func() {
 		t.Helper()
 		b.Close()

@@ -59,6 +59,7 @@ type commonFlags struct {
 	topics          []string
 	seed            uint64
 	unknownProducer string
+	brokerConfigs   []string
 	groupConfigs    []string
 	kafkaVersion    string
 	partitioner     string
@@ -77,6 +78,7 @@ type commonFlags struct {
 // register adds the flags. Within a group, their order is that of the help text.
 func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsage string) {
 	flags.StringArrayVar(&f.topics, "topic", nil, "create the topic `NAME[:PARTITIONS[:key=value,...]]`; repeatable")
+	flags.StringArrayVar(&f.brokerConfigs, "broker-config", nil, "set Kafka's broker config `NAME=VALUE`; repeatable; see fencepost docs apis")
 	flags.StringArrayVar(&f.groupConfigs, "group-config", nil, "set `[GROUP:]NAME=VALUE` for one group or all; repeatable")
 	flags.IntVar(&f.brokers, "brokers", 1, "run `N` brokers, 1 to 9")
 	flags.StringVar(&f.upstream, "upstream", "", "forward requests to the real cluster at `HOST:PORT,...`; see fencepost docs gateway")
@@ -97,7 +99,7 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	f.schemas.register(flags)
 	setGroup(flags, flagtable.Program, "scenario")
 	setGroup(flags, flagtable.Outcomes, "records", "ignore", "identity", "strict", "ordered")
-	setGroup(flags, flagtable.Broker, "topic", "group-config", "brokers", "upstream", "upstream-config", "unknown-producer", "kafka-version",
+	setGroup(flags, flagtable.Broker, "topic", "broker-config", "group-config", "brokers", "upstream", "upstream-config", "unknown-producer", "kafka-version",
 		"partitioner", "seed", "tls", "sasl", "sasl-lifetime", "registry", "schema", "key-schema")
 }
 
@@ -106,6 +108,9 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 func (f *commonFlags) options(changed func(flag string) bool, run string) (o []fencepost.Option) {
 	if f.scenario != "" {
 		o = append(o, fencepost.Scenario(f.scenario))
+	}
+	for _, setting := range f.brokerConfigs {
+		o = append(o, fencepost.BrokerConfig(setting))
 	}
 	if changed("seed") {
 		o = append(o, fencepost.Seed(f.seed))
@@ -319,14 +324,19 @@ func (f *rootFlags) options(cmd *cobra.Command, run string) ([]fencepost.Option,
 		}
 		f.expect.all = s.Expect
 	}
-	o := []fencepost.Option{
-		fencepost.Log(log), fencepost.Memory(memory), fencepost.Settle(f.settle), fencepost.AutoCreate(f.autoCreate),
-		fencepost.Partitions(f.partitions), fencepost.MaxConnections(f.maxConnections), fencepost.IdleTimeout(f.idleTimeout),
-	}
+	o := []fencepost.Option{fencepost.Log(log), fencepost.Memory(memory), fencepost.Settle(f.settle), fencepost.MaxConnections(f.maxConnections)}
 	for _, rule := range f.faults { // before those of the scenario, so that they take precedence
 		o = append(o, fencepost.Fault(rule))
 	}
 	o = append(o, f.commonFlags.options(changed, run)...)
+	for flag, option := range map[string]fencepost.Option{ // they override a broker config
+		"auto-create": fencepost.AutoCreate(f.autoCreate), "partitions": fencepost.Partitions(f.partitions),
+		"max-connections": fencepost.MaxConnections(f.maxConnections), "idle-timeout": fencepost.IdleTimeout(f.idleTimeout),
+	} {
+		if changed(flag) {
+			o = append(o, option)
+		}
+	}
 	o = append(o, f.schemas.options(f.registryListen, run)...)
 	o = append(o, f.listenOptions(changed, cmd.ArgsLenAtDash() >= 0 || f.ready != "")...)
 	return o, nil

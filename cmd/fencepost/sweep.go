@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/fencepostmq/fencepost"
+	configs "github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -151,6 +153,14 @@ func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults
 	return sweptBroker{b.(*fencepost.Broker), f}, nil
 }
 
+// configWarning returns the one that a single broker would log. The brokers of a sweep have no log.
+func (f *commonFlags) configWarning() string {
+	if s, err := scenario.Read(f.scenario); err == nil {
+		return configs.Warning(slices.Concat(s.BrokerConfig, f.brokerConfigs))
+	}
+	return configs.Warning(f.brokerConfigs)
+}
+
 // A sweptBroker is a broker whose verdict follows the flags.
 type sweptBroker struct {
 	*fencepost.Broker
@@ -186,6 +196,9 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	p := progress{w: cmd.ErrOrStderr()}
+	if warning := f.configWarning(); warning != "" {
+		p.show(sweep.Progress{Note: warning})
+	}
 	o.Progress, o.IsCrowded = p.show, new(process.Load).IsCrowded
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()

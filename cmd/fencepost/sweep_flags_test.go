@@ -65,7 +65,7 @@ var flagUses = map[string]string{
 	"plain-starts": "++++xx", "shard=1/1": "++++xx",
 
 	// These configure the broker, which every kind has.
-	"topic": "++++++", "group-config": "++++++", "brokers": "++++++", "upstream": "++++++", "upstream-config": "++++++", "unknown-producer": "++++++",
+	"topic": "++++++", "broker-config": "++++++", "group-config": "++++++", "brokers": "++++++", "upstream": "++++++", "upstream-config": "++++++", "unknown-producer": "++++++",
 	"kafka-version": "++++++", "partitioner": "++++++", "seed": "++++++", "tls": "++++++", "sasl": "++++++", "sasl-lifetime": "++++++",
 	"registry": "++++++", "schema": "++++++", "key-schema": "++++++",
 }

@@ -33,6 +33,24 @@ var differences = []difference{
 		),
 	},
 	{
+		situation: "a topic that a Metadata request creates",
+		kafka:     "is missing in the responses of the next milliseconds",
+		ours:      "is missing only in that response. A group reader of kafka-go that starts before its topic then gets no partitions and sees no change, even with `WatchPartitionChanges`. Create the topic first, as with `--topic`",
+		reason:    "the result should not depend on timing",
+	},
+	{
+		situation: "the first rebalance of a classic group",
+		kafka:     "waits 3 s for more members (`group.initial.rebalance.delay.ms`)",
+		ours:      "does not wait. If a test relies on that time, use `--fault 'delay 3s before join_group times=all'`",
+		reason:    "a consumer in a test should start quickly",
+	},
+	{
+		situation: "DescribeConfigs for a broker",
+		kafka:     "lists all configs and all listeners",
+		ours:      "lists the defaults of topics and groups, the configs that programs usually look up, and the listener that the client uses",
+		reason:    "the others have no meaning here",
+	},
+	{
 		situation: "a producer with epoch -1 that the partition does not know",
 		kafka:     "accepted without a sequence check; a known producer gets INVALID_PRODUCER_EPOCH",
 		ours:      "always INVALID_PRODUCER_EPOCH",

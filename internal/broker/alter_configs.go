@@ -133,3 +133,10 @@ func checkBrokerID(node int32, name, what, orEmpty string) *apiError {
 	}
 	return errorf(kerr.InvalidRequest, "Unexpected broker id, expected %d%s, but received %s", node, orEmpty, name)
 }
+
+// AcceptKafka39 sets whether topics may also have the configs that Kafka 3.9 accepts.
+func (b *Broker) AcceptKafka39(accepts bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.configs.AcceptsKafka39 = accepts
+}

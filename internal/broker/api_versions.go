@@ -62,7 +62,7 @@ func (b *Broker) checkClient(node int32, r *kmsg.ApiVersionsRequest) *kerr.Error
 		return nil
 	case r.ClusterID == nil || r.NodeID == noNode:
 		return kerr.InvalidRequest
-	case *r.ClusterID != b.clusterID || node != 0 && r.NodeID != node:
+	case *r.ClusterID != b.clusterID || node != anyNode && r.NodeID != node:
 		return kerr.RebootstrapRequired
 	}
 	return nil

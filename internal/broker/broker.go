@@ -15,6 +15,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"strconv"
 	"sync"
@@ -45,13 +46,15 @@ type Options struct {
 	// UnknownProducer decides about the first batch of a producer that does not begin at
 	// sequence 0.
 	UnknownProducer producer.Policy
+	// Configs has further broker configs. The fields above override it.
+	Configs config.Static
 	// Seed determines the cluster id, the topic ids and the ids of group members.
 	Seed uint64
 	// Memory limits the bytes of batches that are stored; 0 for no limit.
 	Memory int64
 	// Users are those that the admin APIs show and change; nil for none.
 	Users *sasl.Users
-	// Log gets a warning when a limit is reached. It may be nil.
+	// Log gets a warning when a limit is reached or a member of a group is rejected. It may be nil.
 	Log *zap.Logger
 }
 
@@ -59,6 +62,8 @@ type Options struct {
 // cluster.
 type Broker struct {
 	options        Options
+	nodes          cluster.Set
+	rejections     rejections
 	clusterID      string
 	memory         memory
 	cleaners       *cleaners
@@ -101,18 +106,20 @@ func New(o Options) *Broker {
 	if o.Users == nil {
 		o.Users = sasl.NewUsers()
 	}
+	nodes := cluster.BrokersFrom(int32(o.Configs.Number("node.id")), o.Brokers)
 	b := &Broker{
 		options: o, memory: memory{limit: o.Memory, log: o.Log}, random: rand.New(rand.NewPCG(o.Seed, 0)),
-		alive: cluster.FirstBrokers(o.Brokers), leadersChanged: make(chan struct{}),
+		nodes: nodes, alive: nodes, leadersChanged: make(chan struct{}),
 		topics: map[string]*topic{}, byID: map[[16]byte]*topic{}, byMetric: map[string]string{},
 		deletedTopics: map[string][]producer.Positions{},
 	}
 	b.nextProducerID.Store(firstProducerID)
 	b.polled.Store(new(make(chan struct{})))
-	b.configs = config.NewStore(cluster.FirstNode, staticConfigs(o))
+	b.configs = config.NewStore(int(nodes.First()), staticConfigs(o))
 	b.memory.reclaim = b.reclaim
 	b.cleaners = newCleaners(o.Log)
 	b.groups, b.shares = group.New(newMemberIDs(o.Seed)), share.New()
+	b.groups.Sessions = group.SessionLimits{Min: o.Configs.Millis("group.min.session.timeout.ms"), Max: o.Configs.Millis("group.max.session.timeout.ms")}
 	b.txns = newTransactions(b.newProducerID, b.groups, &b.memory, o.Log)
 	id := b.uuidLocked()
 	b.clusterID = base64.RawURLEncoding.EncodeToString(id[:])
@@ -128,7 +135,11 @@ func staticConfigs(o Options) map[string]string {
 	configs := map[string]string{
 		"process.roles": "broker,controller", "offsets.topic.replication.factor": replicas,
 		"transaction.state.log.replication.factor": replicas, "transaction.state.log.min.isr": "1",
+		"group.initial.rebalance.delay.ms": "0",
 	}
+	maps.Copy(configs, o.Configs)
+	delete(configs, "auto.create.topics.enable")
+	delete(configs, "num.partitions")
 	if replicas != "1" {
 		configs["default.replication.factor"] = replicas
 	}
@@ -180,7 +191,7 @@ func (b *Broker) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 	case *kmsg.SyncGroupRequest:
 		return b.syncGroup(ctx, req, r)
 	case *kmsg.ApiVersionsRequest:
-		return respond(b.apiVersions(req.Node(), req.Conn.Release(), r))
+		return respond(b.apiVersions(nodeOf(req), req.Conn.Release(), r))
 	case *kmsg.MetadataRequest:
 		return respond(b.metadata(req.Conn, r))
 	case *kmsg.FindCoordinatorRequest:
@@ -228,7 +239,7 @@ var handlers = [...]func(*Broker, *wire.Request) kmsg.Response{
 	kmsg.AddOffsetsToTxn:            handler((*Broker).addOffsetsToTxn),
 	kmsg.EndTxn:                     handler((*Broker).endTxn),
 	kmsg.TxnOffsetCommit:            handler((*Broker).txnOffsetCommit),
-	kmsg.DescribeConfigs:            nodeHandler((*Broker).describeConfigs),
+	kmsg.DescribeConfigs:            (*Broker).describeConfigs,
 	kmsg.AlterConfigs:               nodeHandler((*Broker).alterConfigs),
 	kmsg.DescribeLogDirs:            nodeHandler((*Broker).describeLogDirs),
 	kmsg.CreatePartitions:           handler((*Broker).createPartitions),
@@ -276,5 +287,5 @@ func handler[R kmsg.Request](serve func(*Broker, R) kmsg.Response) func(*Broker,
 
 // nodeHandler adapts a method whose result depends on the broker that the client asked.
 func nodeHandler[R kmsg.Request](serve func(*Broker, int32, R) kmsg.Response) func(*Broker, *wire.Request) kmsg.Response {
-	return func(b *Broker, req *wire.Request) kmsg.Response { return serve(b, req.Node(), req.Body.(R)) }
+	return func(b *Broker, req *wire.Request) kmsg.Response { return serve(b, nodeOf(req), req.Body.(R)) }
 }

@@ -37,6 +37,7 @@ func (b *Broker) consumerGroupHeartbeat(req *wire.Request, r *kmsg.ConsumerGroup
 		Owned: ownedPartitions(r), ServerAssignsID: r.Version == 0, Topics: b.groupTopics(), SessionTimeout: settings.SessionTimeout,
 	})
 	if err != nil {
+		b.logRejection(req, r.Group, err)
 		resp.ErrorCode, resp.ErrorMessage = errorCode(err), kmsg.StringPtr(err.Error())
 		return resp
 	}

@@ -49,7 +49,7 @@ func (b *Broker) coordinatorOf(k coordinatorKey) int32 {
 
 // checkCoordinator returns an error unless a broker is the coordinator.
 func (b *Broker) checkCoordinator(node int32, k coordinatorKey) *kerr.Error {
-	if node == 0 || b.coordinatorOf(k) == node {
+	if node == anyNode || b.coordinatorOf(k) == node {
 		return nil
 	}
 	return kerr.NotCoordinator
@@ -60,7 +60,7 @@ func (b *Broker) checkCoordinator(node int32, k coordinatorKey) *kerr.Error {
 func (b *Broker) coordinate(req *wire.Request, k coordinatorKey, serve func()) *kerr.Error {
 	b.coordinating.RLock()
 	defer b.coordinating.RUnlock()
-	if err := b.checkCoordinator(req.Node(), k); err != nil || req.Conn.BrokerCrashed() {
+	if err := b.checkCoordinator(nodeOf(req), k); err != nil || req.Conn.BrokerCrashed() {
 		return kerr.NotCoordinator
 	}
 	serve()
@@ -112,5 +112,5 @@ func (b *Broker) MoveCoordinator(groupID, transactionalID string) error {
 		k = keyOfTxn(transactionalID)
 	}
 	b.coordinatorOf(k) // creates the topic
-	return b.MoveLeader(k.topic, k.partition(), 0)
+	return b.MoveLeader(k.topic, k.partition(), cluster.NextReplica)
 }

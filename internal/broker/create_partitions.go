@@ -88,7 +88,7 @@ func (b *Broker) addPartitions(req *kmsg.CreatePartitionsRequestTopic, validateO
 		if req.Assignment != nil {
 			return slices.Clone(req.Assignment[number-len(current)].Replicas)
 		}
-		return cluster.Assign(number, factor, b.options.Brokers)
+		return cluster.Assign(number, factor, b.nodes)
 	})
 	all := append(slices.Clone(current), added...)
 	t.partitions.Store(&all)

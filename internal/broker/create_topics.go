@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/broker/config"
-	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -183,7 +182,7 @@ func (b *Broker) checkReplicas(brokers []int32, factor int) *apiError {
 		if i > 0 && id == ordered[i-1] {
 			return errorf(kerr.InvalidReplicaAssignment, "The manual partition assignment includes the broker %d more than once.", id)
 		}
-		if !cluster.FirstBrokers(b.options.Brokers).Has(id) {
+		if !b.nodes.Has(id) {
 			return errorf(kerr.InvalidReplicaAssignment, "The manual partition assignment includes broker %d, but no such broker is registered.", id)
 		}
 	}

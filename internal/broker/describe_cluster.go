@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -30,7 +29,7 @@ func (b *Broker) describeCluster(c *wire.Conn, r *kmsg.DescribeClusterRequest) k
 	if r.IncludeClusterAuthorizedOperations {
 		resp.ClusterAuthorizedOperations = clusterOperations
 	}
-	for _, id := range cluster.FirstBrokers(b.options.Brokers).IDs() {
+	for _, id := range b.nodes.IDs() {
 		if !alive.Has(id) && !r.IncludeFencedBrokers {
 			continue
 		}

@@ -1,7 +1,9 @@
 package broker
 
 import (
+	"net"
 	"slices"
+	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -18,14 +20,15 @@ import (
 //   - An unknown resource type is an error for the whole request.
 //
 // Differences from Apache Kafka:
-//   - the configs of the broker are a part of Kafka's;
+//   - the configs of the broker are a part of Kafka's, and its listeners are only the one that the client uses;
 //   - there are no client metrics and broker loggers;
 //   - the message for an unknown resource type names the type.
 
 // maxDescribedConfigs limits the response, because a small request can name a topic many times.
 const maxDescribedConfigs = 50_000
 
-func (b *Broker) describeConfigs(node int32, r *kmsg.DescribeConfigsRequest) kmsg.Response {
+func (b *Broker) describeConfigs(request *wire.Request) kmsg.Response {
+	r := request.Body.(*kmsg.DescribeConfigsRequest)
 	for i := range r.Resources {
 		switch kind := r.Resources[i].ResourceType; kind {
 		case kmsg.ConfigResourceTypeTopic, kmsg.ConfigResourceTypeBroker, kmsg.ConfigResourceTypeGroupConfig:
@@ -42,7 +45,7 @@ func (b *Broker) describeConfigs(node int32, r *kmsg.DescribeConfigsRequest) kms
 		result.ResourceType, result.ResourceName = req.ResourceType, req.ResourceName
 		var err *apiError
 		if n < maxDescribedConfigs {
-			result.Configs, err = b.describeResource(node, r, req)
+			result.Configs, err = b.describeResource(request.Conn.AdvertisedAddr, r, req)
 		} else {
 			err = errorf(kerr.PolicyViolation, "A response has at most %d configs. Request fewer resources.", maxDescribedConfigs)
 		}
@@ -55,7 +58,7 @@ func (b *Broker) describeConfigs(node int32, r *kmsg.DescribeConfigsRequest) kms
 	return resp
 }
 
-func (b *Broker) describeResource(node int32, r *kmsg.DescribeConfigsRequest, req *kmsg.DescribeConfigsRequestResource) ([]kmsg.DescribeConfigsResponseResourceConfig, *apiError) {
+func (b *Broker) describeResource(at wire.AdvertisedAddr, r *kmsg.DescribeConfigsRequest, req *kmsg.DescribeConfigsRequestResource) ([]kmsg.DescribeConfigsResponseResourceConfig, *apiError) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	switch req.ResourceType {
@@ -67,7 +70,7 @@ func (b *Broker) describeResource(node int32, r *kmsg.DescribeConfigsRequest, re
 			return nil, errorf(kerr.UnknownTopicOrPartition, "")
 		}
 	case kmsg.ConfigResourceTypeBroker:
-		if err := checkBrokerID(node, req.ResourceName, "Broker", " or empty string"); err != nil {
+		if err := checkBrokerID(at.Node, req.ResourceName, "Broker", " or empty string"); err != nil {
 			return nil, err
 		}
 	default:
@@ -81,6 +84,9 @@ func (b *Broker) describeResource(node int32, r *kmsg.DescribeConfigsRequest, re
 		return len(req.ConfigNames) > 0 && !slices.Contains(req.ConfigNames, c.Name)
 	})
 	for i := range configs {
+		if name := configs[i].Name; name == "listeners" || name == "advertised.listeners" {
+			configs[i].Value, configs[i].Source, configs[i].ConfigSynonyms = new(listenerURL(at)), kmsg.ConfigSourceStaticBrokerConfig, nil
+		}
 		if !r.IncludeSynonyms {
 			configs[i].ConfigSynonyms = nil
 		}
@@ -89,4 +95,15 @@ func (b *Broker) describeResource(node int32, r *kmsg.DescribeConfigsRequest, re
 		}
 	}
 	return configs, nil
+}
+
+func listenerURL(at wire.AdvertisedAddr) string {
+	protocol := "PLAINTEXT"
+	if at.TLS != nil {
+		protocol = "SSL"
+	}
+	if at.Users != nil {
+		protocol = "SASL_" + protocol
+	}
+	return protocol + "://" + net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port)))
 }

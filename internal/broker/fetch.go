@@ -42,7 +42,7 @@ func (b *Broker) fetch(ctx context.Context, req *wire.Request, r *kmsg.FetchRequ
 	if invalidIsolation(r.IsolationLevel) {
 		return wire.ErrorResponse(r, kerr.InvalidRequest.Code, "")
 	}
-	f := b.read(req.Node(), r)
+	f := b.read(nodeOf(req), r)
 	if f.complete() {
 		return f.response(req)
 	}
@@ -58,7 +58,7 @@ func (b *Broker) fetch(ctx context.Context, req *wire.Request, r *kmsg.FetchRequ
 	}
 	for {
 		// Read again after registering, because records may have been appended in between.
-		f = b.read(req.Node(), r)
+		f = b.read(nodeOf(req), r)
 		// The partitions differ if a topic was deleted, and then nothing would end the wait.
 		if f.complete() || !slices.Equal(f.partitions(), waitOn) {
 			return f.response(req)

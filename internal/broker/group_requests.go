@@ -55,7 +55,7 @@ func await[T any](ctx context.Context, b *Broker, req *wire.Request, groupID str
 	defer poll.Stop()
 	for {
 		changed := b.leaderChange()
-		if b.checkCoordinator(req.Node(), keyOfGroup(groupID)) != nil {
+		if b.checkCoordinator(nodeOf(req), keyOfGroup(groupID)) != nil {
 			return resp, notCoordinator()
 		}
 		select {

@@ -19,9 +19,6 @@ import (
 // Difference from Apache Kafka: an open transaction is aborted before the response is sent, so the
 // error CONCURRENT_TRANSACTIONS never occurs.
 
-// maxTransactionTimeout is Kafka's default of transaction.max.timeout.ms.
-const maxTransactionTimeout = 900_000
-
 func (b *Broker) initProducerID(r *kmsg.InitProducerIDRequest) kmsg.Response {
 	resp := r.ResponseKind().(*kmsg.InitProducerIDResponse)
 	p, err := b.initProducer(r)
@@ -40,7 +37,7 @@ func (b *Broker) initProducer(r *kmsg.InitProducerIDRequest) (txn.Producer, *ker
 	switch timeout := r.TransactionTimeoutMillis; {
 	case *r.TransactionalID == "":
 		return txn.Producer{}, kerr.InvalidRequest
-	case timeout < 1 || timeout > maxTransactionTimeout:
+	case timeout < 1 || int64(timeout) > b.options.Configs.Number("transaction.max.timeout.ms"):
 		return txn.Producer{}, kerr.InvalidTransactionTimeout
 	}
 	var current *txn.Producer

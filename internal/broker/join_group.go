@@ -41,6 +41,8 @@ func (b *Broker) joinGroup(ctx context.Context, req *wire.Request, r *kmsg.JoinG
 	resp.Members, resp.SkipAssignment = joined.Members, joined.SkipAssignment
 	if joined.Err == nil {
 		resp.ProtocolType, resp.Protocol = &joined.ProtocolType, &joined.Protocol
+	} else {
+		b.logRejection(req, r.Group, joined.Err)
 	}
 	return respond(resp)
 }

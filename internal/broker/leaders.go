@@ -11,14 +11,24 @@ import (
 )
 
 // The brokers of a cluster share the topics of one Broker. They differ in the partitions that they
-// lead, and a request of a client goes to one of them: wire.Request.Node. Node 0 is this process
-// itself, for example when the verdict reads the log. It may read and write everywhere.
+// lead, and a request of a client goes to one of them.
+
+// anyNode is the broker for a request of this process itself, as when the verdict reads the log. It may read and write everywhere.
+const anyNode = -2
+
+// nodeOf returns the broker that a request goes to. The connection of a client to broker 0 has a host.
+func nodeOf(req *wire.Request) int32 {
+	if req.Node() == 0 && req.Conn.Host == "" {
+		return anyNode
+	}
+	return req.Node()
+}
 
 // Brokers returns the number of brokers.
 func (b *Broker) Brokers() int { return b.options.Brokers }
 
 // Nodes returns the ids of all brokers, sorted.
-func (b *Broker) Nodes() []int32 { return cluster.FirstBrokers(b.options.Brokers).IDs() }
+func (b *Broker) Nodes() []int32 { return b.nodes.IDs() }
 
 // living returns the brokers that the cluster takes for alive.
 func (b *Broker) living() cluster.Set {
@@ -95,17 +105,20 @@ func (t *topic) unclean() cluster.Unclean {
 	return cluster.UncleanDisabled
 }
 
-// MoveLeader makes a living replica the leader of a partition. If to is 0, it takes the next living
-// replica.
+// MoveLeader makes a living replica the leader of a partition. to may be cluster.NextReplica.
+// In a cluster without a broker 0, 0 means the same.
 func (b *Broker) MoveLeader(topic string, number, to int32) (err error) {
 	p := b.topicByName(topic).partition(number)
 	if p == nil {
 		return fmt.Errorf("there is no partition %s-%d", topic, number)
 	}
+	if to == 0 && !b.nodes.Has(0) {
+		to = cluster.NextReplica
+	}
 	b.changeLeaders(func() {
 		lead := p.lead.Load()
 		next := to
-		if to == 0 {
+		if to == cluster.NextReplica {
 			next = lead.Next()
 		}
 		switch living := b.alive.Filter(lead.Replicas); {
@@ -113,7 +126,7 @@ func (b *Broker) MoveLeader(topic string, number, to int32) (err error) {
 			err = fmt.Errorf("%s-%d is offline, because its replicas %v are down", topic, number, lead.Replicas)
 		case lead.Leader == cluster.NoLeader:
 			err = fmt.Errorf("%s-%d is offline, because its living replicas %v are not in sync", topic, number, living)
-		case to == 0 && next == lead.Leader:
+		case to == cluster.NextReplica && next == lead.Leader:
 			err = fmt.Errorf("%s-%d has no other living replica: it has %v", topic, number, living)
 		case !slices.Contains(living, next):
 			err = fmt.Errorf("broker %d cannot lead %s-%d: its living replicas are %v", to, topic, number, living)
@@ -161,12 +174,12 @@ func (p *partition) setLead(next *cluster.Partition) (moved bool) {
 
 // hasReplica reports whether a broker has a replica of the partition.
 func (p *partition) hasReplica(node int32) bool {
-	return node == 0 || slices.Contains(p.lead.Load().Replicas, node)
+	return node == anyNode || slices.Contains(p.lead.Load().Replicas, node)
 }
 
 // checkLeader returns an error unless a broker leads the partition.
 func (p *partition) checkLeader(node int32) *kerr.Error {
-	if node == 0 || p.lead.Load().Leader == node {
+	if node == anyNode || p.lead.Load().Leader == node {
 		return nil
 	}
 	return kerr.NotLeaderForPartition

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -52,7 +51,7 @@ func (b *Broker) listConfigResources(r *kmsg.ListConfigResourcesRequest) kmsg.Re
 
 // nodeNames returns the ids of all brokers as names of resources.
 func (b *Broker) nodeNames() (names []string) {
-	for _, id := range cluster.FirstBrokers(b.options.Brokers).IDs() {
+	for _, id := range b.nodes.IDs() {
 		names = append(names, strconv.Itoa(int(id)))
 	}
 	return names

@@ -29,6 +29,7 @@ type partition struct {
 	mu        sync.Mutex
 	log       log.Log
 	producers *producer.Table
+	arrivals  arrivals
 	txns      partitionTxns
 	waiting   map[chan struct{}]struct{} // fetches that wait for records
 	deleted   bool                       // with its topic: nothing is written any more
@@ -79,7 +80,7 @@ func (p *partition) tryAppend(req *wire.Request, batch *recordbatch.Batch, resul
 	switch {
 	case p.deleted:
 		return errorf(kerr.UnknownTopicOrPartition, "the topic was deleted")
-	case p.checkLeader(req.Node()) != nil, req.Conn.BrokerCrashed(): // since the request arrived
+	case p.checkLeader(nodeOf(req)) != nil, req.Conn.BrokerCrashed(): // since the request arrived
 		return errNotLeader
 	}
 	sequence := producer.Batch{ProducerID: batch.ProducerID, Epoch: batch.ProducerEpoch, FirstSequence: batch.FirstSequence, RecordCount: batch.NumRecords}
@@ -188,12 +189,12 @@ func (p *partition) boundsAt(node int32) logBounds {
 	return p.boundsLocked(node)
 }
 
-// boundsLocked returns the offsets of the log at a broker. For node 0 no high watermark is held, because the verdict is about
+// boundsLocked returns the offsets of the log at a broker. For anyNode no high watermark is held, because the verdict is about
 // what is stored.
 func (p *partition) boundsLocked(node int32) logBounds {
 	p.applyRetentionLocked()
 	b := logBounds{p.log.Start(), p.log.End(), p.watermarkLocked(), p.epochs}
-	if node == 0 {
+	if node == anyNode {
 		b.watermark = watermark{b.end, p.stableLocked()}
 	}
 	if c := p.behind[node]; c != nil { // a follower of an offline partition

@@ -137,7 +137,7 @@ func (b *Broker) produceTopic(req *wire.Request, r *kmsg.ProduceRequest, t *kmsg
 		result := &results[i]
 		options.Partition = t.Partitions[i].Partition
 		p := topic.partition(options.Partition)
-		if err := checkProduce(req.Node(), r, topic, p, notFound); err != nil {
+		if err := checkProduce(nodeOf(req), r, topic, p, notFound); err != nil {
 			result.ErrorCode, result.ErrorMessage = err.codeAndMessage()
 			if err.code == kerr.NotEnoughReplicas.Code {
 				result.LogStartOffset, _ = p.offsets()

@@ -18,6 +18,33 @@ import (
 //
 // Difference from Apache Kafka: Kafka deletes whole segments, some minutes later.
 
+// retentionDelay is how long a record stays in a topic that sets retention.ms to its default. Frameworks such as Quix Streams copy that value
+// from another topic, and rely on Kafka's log.retention.check.interval.ms to read records with old timestamps.
+const retentionDelay = 5 * time.Minute
+
+// arrivals has the ends of a log, at most one for each second. Only the first may be older than retentionDelay.
+type arrivals []arrival
+
+type arrival struct{ second, end int64 }
+
+// endOfOld notes the end of the log, and returns the offset below which all records have been there for retentionDelay.
+func (a *arrivals) endOfOld(now time.Time, end int64) int64 {
+	all := *a
+	if last := len(all) - 1; last >= 0 && all[last].second == now.Unix() {
+		all[last].end = end
+	} else if last < 0 || all[last].end != end {
+		all = append(all, arrival{now.Unix(), end})
+	}
+	old := now.Add(-retentionDelay).Unix()
+	for len(all) > 1 && all[1].second < old {
+		all = all[1:]
+	}
+	if *a = all; all[0].second < old {
+		return all[0].end
+	}
+	return 0
+}
+
 func (p *partition) applyRetention() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -33,7 +60,10 @@ func (p *partition) applyRetentionLocked() {
 	if s.RetentionBytes >= 0 {
 		p.log.TrimToSize(s.RetentionBytes)
 	}
-	if s.RetentionMillis >= 0 {
+	if s.HasDefaultRetention() {
+		now := time.Now()
+		p.log.TrimBeforeUpTo(now.UnixMilli()-s.RetentionMillis, p.arrivals.endOfOld(now, p.log.End()))
+	} else if s.RetentionMillis >= 0 {
 		p.log.TrimBefore(time.Now().UnixMilli() - s.RetentionMillis)
 	}
 	p.releaseTrimmedLocked(before)
@@ -63,10 +93,10 @@ func (b *Broker) reclaim() bool {
 	return b.memory.used.Load() < before
 }
 
-// Retention returns the retention.ms of a topic, or -1 if this broker does not delete its records for their age.
+// Retention returns the retention.ms of a topic, or -1 if this broker does not delete an old record on arrival.
 func (b *Broker) Retention(topic string) int64 {
 	if t := b.topicByName(topic); t != nil {
-		if s := t.settings.Load(); s.Delete {
+		if s := t.settings.Load(); s.Delete && !s.HasDefaultRetention() {
 			return s.RetentionMillis
 		}
 	}

@@ -23,6 +23,7 @@ func (b *Broker) shareGroupHeartbeat(req *wire.Request) kmsg.Response {
 		SubscribedTopics: r.SubscribedTopicNames, Topics: b.groupTopics(), SessionTimeout: settings.SessionTimeout,
 	})
 	if err != nil {
+		b.logRejection(req, r.GroupID, err)
 		resp.ErrorCode, resp.ErrorMessage = errorCode(err), new(err.Error())
 		return resp
 	}

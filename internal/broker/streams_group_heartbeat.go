@@ -45,6 +45,7 @@ func (b *Broker) streamsGroupHeartbeat(req *wire.Request) kmsg.Response {
 		SessionTimeout: settings.SessionTimeout, AssignmentInterval: settings.AssignmentInterval, Standbys: settings.Standbys,
 	}, resp)
 	if err != nil {
+		b.logRejection(req, r.Group, err)
 		return streamsError(r, &apiError{errorCode(err), err.Error()})
 	}
 	if r.MemberEpoch < 0 {

@@ -148,7 +148,7 @@ func (b *Broker) createTopic(spec topicSpec, validateOnly bool) (*topic, *apiErr
 		if spec.assignment != nil {
 			return spec.assignment[int32(n)]
 		}
-		return cluster.Assign(n, cmp.Or(spec.replicas, b.options.defaultReplicas()), b.options.Brokers)
+		return cluster.Assign(n, cmp.Or(spec.replicas, b.options.defaultReplicas()), b.nodes)
 	})
 	t.partitions.Store(&partitions)
 	if validateOnly {

@@ -3,20 +3,25 @@ package cluster
 import "math/bits"
 
 const (
-	// FirstNode is the lowest id of a broker. The others follow without gaps.
+	// FirstNode is the default id of the first broker. The others follow without gaps.
 	FirstNode = 1
+	// MaxFirstNode is the highest id of the first broker. A Set has room for all that follow it.
+	MaxFirstNode = 50
 	// MaxBrokers is the most brokers of a cluster.
 	MaxBrokers = 9
 )
 
-// A Set is a set of broker ids from FirstNode to MaxBrokers.
-type Set uint16
+// A Set is a set of broker ids from 0 to 63.
+type Set uint64
 
 // All has every id.
 const All = ^Set(0)
 
 // FirstBrokers returns the ids 1 to n.
-func FirstBrokers(n int) Set { return 1<<(n+FirstNode) - 1<<FirstNode }
+func FirstBrokers(n int) Set { return BrokersFrom(FirstNode, n) }
+
+// BrokersFrom returns n ids in a row.
+func BrokersFrom(first int32, n int) Set { return (1<<n - 1) << first }
 
 func setOf(ids []int32) (s Set) {
 	for _, id := range ids {
@@ -26,7 +31,7 @@ func setOf(ids []int32) (s Set) {
 }
 
 // Has reports whether the set contains a broker.
-func (s Set) Has(id int32) bool { return id >= FirstNode && id <= MaxBrokers && s&(1<<id) != 0 }
+func (s Set) Has(id int32) bool { return id >= 0 && s&(1<<id) != 0 }
 
 // With returns the set with one more broker.
 func (s Set) With(id int32) Set { return s | 1<<id }
@@ -35,14 +40,14 @@ func (s Set) With(id int32) Set { return s | 1<<id }
 func (s Set) Without(id int32) Set { return s &^ (1 << id) }
 
 // Len returns the number of brokers.
-func (s Set) Len() int { return bits.OnesCount16(uint16(s)) }
+func (s Set) Len() int { return bits.OnesCount64(uint64(s)) }
 
 // First returns the lowest id, or NoLeader if the set is empty.
 func (s Set) First() int32 {
 	if s == 0 {
 		return NoLeader
 	}
-	return int32(bits.TrailingZeros16(uint16(s)))
+	return int32(bits.TrailingZeros64(uint64(s)))
 }
 
 // IDs returns the ids, sorted.

@@ -18,7 +18,7 @@ func TestAssign(t *testing.T) {
 		{3, 2, 5, []int32{4, 5}},
 		{4, 2, 5, []int32{5, 1}},
 	} {
-		if diff := cmp.Diff(tt.want, Assign(tt.partition, tt.replicas, tt.brokers)); diff != "" {
+		if diff := cmp.Diff(tt.want, Assign(tt.partition, tt.replicas, FirstBrokers(tt.brokers))); diff != "" {
 			t.Errorf("partition %d of a topic with %d replicas on %d brokers (-want +got):\n%s", tt.partition, tt.replicas, tt.brokers, diff)
 		}
 	}

@@ -5,11 +5,15 @@
 package cluster
 
 import (
+	"math"
 	"slices"
 )
 
 // NoLeader is the leader of a partition whose replicas are all down.
 const NoLeader = -1
+
+// NextReplica stands for Partition.Next where the id of a new leader is expected.
+const NextReplica = math.MinInt32
 
 // A Partition says which brokers have a partition, and which of them leads it. It is never
 // changed: a new one replaces it.
@@ -107,11 +111,11 @@ func (p *Partition) Offline(alive Set) []int32 {
 const DefaultReplicas = 3
 
 // Assign returns the replicas of a partition by its number. The preferred leaders take turns:
-// broker 1 leads partition 0, broker 2 partition 1, and so on.
-func Assign(partition, replicas, brokers int) []int32 {
+// the first broker leads partition 0, the second partition 1, and so on.
+func Assign(partition, replicas int, brokers Set) []int32 {
 	ids := make([]int32, replicas)
 	for i := range ids {
-		ids[i] = int32((partition+i)%brokers) + FirstNode
+		ids[i] = int32((partition+i)%brokers.Len()) + brokers.First()
 	}
 	return ids
 }

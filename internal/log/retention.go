@@ -13,10 +13,13 @@ func (l *Log) TrimToSize(minSize int64) {
 // TrimBefore removes batches from the start while their max timestamp is before timestamp, in
 // milliseconds since 1970 (retention.ms). It stops at a batch without timestamps, because the
 // age of that batch is unknown.
-func (l *Log) TrimBefore(timestamp int64) {
+func (l *Log) TrimBefore(timestamp int64) { l.TrimBeforeUpTo(timestamp, l.End()) }
+
+// TrimBeforeUpTo is TrimBefore for the batches below an offset.
+func (l *Log) TrimBeforeUpTo(timestamp, end int64) {
 	l.trimWhile(func(h batchHeader) bool {
 		t := h.maxTimestamp()
-		return t >= 0 && t < timestamp
+		return t >= 0 && t < timestamp && h.lastOffset() < end
 	})
 }
 

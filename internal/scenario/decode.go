@@ -222,6 +222,9 @@ func (d *decoder) scenario(n ast.Node) *Scenario {
 		field{"identity", func(n ast.Node) {
 			d.oneOrList(n, func(n ast.Node) { s.Identity = append(s.Identity, d.identity(n)) })
 		}},
+		field{"broker-config", func(n ast.Node) {
+			d.oneOrList(n, func(n ast.Node) { s.BrokerConfig = append(s.BrokerConfig, d.brokerConfig(n)) })
+		}},
 		field{"group-config", func(n ast.Node) {
 			d.oneOrList(n, func(n ast.Node) { s.GroupConfig = append(s.GroupConfig, d.groupConfig(n)) })
 		}},
@@ -303,6 +306,7 @@ func (d *decoder) configs(n ast.Node) map[string]string {
 // checkConfigs adds an error for a config that a topic cannot have.
 func (d *decoder) checkConfigs(n *ast.MappingNode, configs map[string]string) {
 	store := config.NewStore(0, nil)
+	store.AcceptsKafka39 = true // a flag may set the version, so the broker decides
 	_, err := store.Validate(config.Topic(""), configs)
 	if err == nil {
 		return
@@ -338,6 +342,17 @@ func (d *decoder) identity(n ast.Node) string {
 	s, _ := scalar(n)
 	if _, err := (identity.Set{}).With(s); err != nil || s == "" || s == "none" {
 		d.unexpected(n, identity.Want, text.Suggest(s, []string{string(identity.Key), string(identity.Value)}))
+	}
+	return s
+}
+
+// brokerConfig decodes NAME=VALUE.
+func (d *decoder) brokerConfig(n ast.Node) string {
+	s, ok := scalar(n)
+	if !ok {
+		d.unexpected(n, "NAME=VALUE, such as node.id=0", "")
+	} else if err := config.CheckSetting(s); err != nil {
+		d.errorAt(start(n), err.Error())
 	}
 	return s
 }

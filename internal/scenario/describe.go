@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
 )
@@ -25,7 +26,10 @@ func (s *Scenario) Describe() string {
 		section("seed", fmt.Sprintf("%d, so that random choices are the same in every run", *s.Seed))
 	}
 	if s.Brokers > 1 {
-		section("brokers", fmt.Sprintf("%d, with ids from 1 on", s.Brokers))
+		section("brokers", fmt.Sprintf("%d, with ids from %d on", s.Brokers, config.NewStatic(s.BrokerConfig).Number("node.id")))
+	}
+	for _, setting := range s.BrokerConfig {
+		section("config", config.DescribeSetting(setting))
 	}
 	var topics, faults []string
 	for i := range s.Topics {

@@ -59,6 +59,7 @@ type Scenario struct {
 	Identity        Identities   `json:"identity,omitempty"`         // what makes two records equal
 	Strict          bool         `json:"strict,omitempty"`           // a doubt fails the verdict
 	UnknownProducer string       `json:"unknown-producer,omitempty"` // whether a partition accepts a first batch with a sequence above 0
+	BrokerConfig    []string     `json:"broker-config,omitempty"`    // each NAME=VALUE
 	GroupConfig     []string     `json:"group-config,omitempty"`     // each [GROUP:]NAME=VALUE
 	KafkaVersion    string       `json:"kafka-version,omitempty"`    // whose request versions are served
 	Partitioner     string       `json:"partitioner,omitempty"`      // the hash for the keys of input

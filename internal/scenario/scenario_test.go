@@ -110,7 +110,7 @@ func TestJSON(t *testing.T) {
 
 func TestParseErrors(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"expects: nothing", `1:1: unknown key "expects": want seed, brokers, topics, faults, expect, ignore, identity, group-config, registry, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "expect"?`},
+		{"expects: nothing", `1:1: unknown key "expects": want seed, brokers, topics, faults, expect, ignore, identity, broker-config, group-config, registry, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "expect"?`},
 		{"group-config: {share.auto.offset.reset: earliest}", `1:15: unexpected mapping: want [GROUP:]NAME=VALUE, such as share.auto.offset.reset=earliest`},
 		{"group-config: [share.isolation.levl=x]", `1:16: unknown group config "share.isolation.levl"; did you mean "share.isolation.level"?`},
 		{"seed: -1", `1:7: unexpected "-1": want a whole number from 0 to 18446744073709551615`},
@@ -133,13 +133,13 @@ func TestParseErrors(t *testing.T) {
 		{"faults:\n  - drop aftr produce", `2:5: fault "drop aftr produce", column 6: unexpected "aftr": want before or after; did you mean "after"?`},
 		{"faults:\n  - drop: x", `2:5: unexpected mapping: want a fault rule, such as disconnect after produce; in quotes if it contains a colon`},
 		{"faults:\n  - drop after produce name=a\n  - drop after fetch name=a", `3:5: a second fault rule with name=a`},
-		{"orders", `1:1: unexpected "orders": want the keys seed, brokers, topics, faults, expect, ignore, identity, group-config, registry, strict, unknown-producer, kafka-version, partitioner or sweep`},
+		{"orders", `1:1: unexpected "orders": want the keys seed, brokers, topics, faults, expect, ignore, identity, broker-config, group-config, registry, strict, unknown-producer, kafka-version, partitioner or sweep`},
 		{"topics: *orders", `1:10: unknown alias "orders": want an anchor &orders before it`},
 		{"seed: 1\n---\nseed: 2", `3:1: a second document: want one scenario in a file`},
 		{"seed: 1\nseed: 2", `2:1: mapping key "seed" already defined at [1:1]`},
 		{"topics:\n\t- a", `2:1: found character '\t' that cannot start any token`},
 		{"topics: [a", `1:9: sequence end token ']' not found`},
-		{"sed: 1\nexpect: all", "1:1: unknown key \"sed\": want seed, brokers, topics, faults, expect, ignore, identity, group-config, registry, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean \"seed\"?\n" +
+		{"sed: 1\nexpect: all", "1:1: unknown key \"sed\": want seed, brokers, topics, faults, expect, ignore, identity, broker-config, group-config, registry, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean \"seed\"?\n" +
 			`a.yaml:2:9: unexpected "all": want exactly-once, at-least-once or nothing`},
 	} {
 		_, err := Parse("a.yaml", []byte(c.text))

@@ -63,9 +63,9 @@ func (s *Server) moveLeader(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	to, text := 0, r.URL.Query().Get("to")
+	to, text := cluster.NextReplica, r.URL.Query().Get("to")
 	if text != "" {
-		if to, err = strconv.Atoi(text); err != nil || to == 0 {
+		if to, err = strconv.Atoi(text); err != nil || to < int(s.o.Cluster.Cluster().Brokers[0].ID) {
 			return badRequest(fmt.Sprintf("invalid to %q", text), "the id of a broker", "")
 		}
 	}

@@ -51,7 +51,7 @@ type Cluster interface {
 	StopBroker(id int) error
 	StartBroker(id int) error
 	CrashBroker(id int, c cluster.Crash) error
-	MoveLeader(topic string, partition, to int) error // to 0 for any other broker
+	MoveLeader(topic string, partition, to int) error // to may be cluster.NextReplica
 }
 
 // Options configure a Server. Those without "may be nil" are required.

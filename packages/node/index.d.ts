@@ -21,6 +21,8 @@ export interface Scenario {
   'kafka-version'?: '4.4' | '3.9'
   /** How `write` hashes keys: `murmur2` as Java and kafkajs do, or `crc32` as librdkafka does. */
   partitioner?: 'murmur2' | 'crc32'
+  /** Broker configs such as `node.id=0`. */
+  'broker-config'?: string | string[]
   /** Group configs such as `share.auto.offset.reset=earliest`; for one group after `GROUP:`. */
   'group-config'?: string | string[]
   /** Whether the broker has a schema registry, see `registryUrl`. */
@@ -136,6 +138,7 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   /** The address of the broker, for a program that cannot be given another one. */
   listen?: string
   kafkaVersion?: Scenario['kafka-version']
+  brokerConfig?: Pairs
   groupConfig?: Pairs
   /** Whether the program does not end by itself. */
   service?: boolean

@@ -209,9 +209,10 @@ function withFencepost({ flags, ...scenario }, test) {
   const run = async (...context) => {
     const until = deadline(run, context)
     const { brokers, seed, registry } = scenario
-    const key = JSON.stringify([brokers, seed, registry, flags]) // these cannot change
+    const allFlags = [...(flags ?? []), ...[scenario['broker-config'] ?? []].flat().map((setting) => `--broker-config=${setting}`)]
+    const key = JSON.stringify([brokers, seed, registry, allFlags]) // these cannot change
     const found = idle.findIndex((entry) => entry.key === key)
-    const broker = found < 0 ? await Fencepost.start({ brokers, seed, registry, flags }) : idle.splice(found, 1)[0].broker
+    const broker = found < 0 ? await Fencepost.start({ brokers, seed, registry, flags: allFlags }) : idle.splice(found, 1)[0].broker
     deadlines.set(broker, until)
     try {
       await broker.reset(scenario)

@@ -9,6 +9,7 @@ package config
 //lint:file-ignore ST1005 The error texts are those of Apache Kafka.
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -34,6 +35,8 @@ func Topic(name string) Resource { return Resource{kmsg.ConfigResourceTypeTopic,
 
 // A Store holds the configs that are set for each resource. It is not safe for concurrent use.
 type Store struct {
+	AcceptsKafka39 bool // topics may also have the configs of kafka39Definitions
+
 	broker        Resource
 	static        map[string]string
 	values        map[Resource]map[string]string
@@ -47,7 +50,7 @@ type Store struct {
 func NewStore(brokerID int, static map[string]string) *Store {
 	return &Store{
 		broker: Resource{kmsg.ConfigResourceTypeBroker, strconv.Itoa(brokerID)}, static: static,
-		values: map[Resource]map[string]string{Cluster: {"min.insync.replicas": "1"}}, // as in a new Kafka cluster
+		values: map[Resource]map[string]string{Cluster: {"min.insync.replicas": cmp.Or(static["min.insync.replicas"], "1")}}, // as in a new Kafka cluster
 	}
 }
 
@@ -94,7 +97,7 @@ func (s *Store) Groups() (names []string) {
 func (s *Store) Validate(r Resource, values map[string]string) (map[string]string, error) {
 	valid := make(map[string]string, len(values))
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		d := definitions[r.Type].byName[name]
+		d := s.definitionOf(r, name)
 		switch {
 		case d == nil && r.Type == kmsg.ConfigResourceTypeBroker:
 			continue // Kafka accepts any name, for plugins
@@ -150,7 +153,7 @@ func (s *Store) layers(r Resource, values map[string]string) []layer {
 // returns only those that are set.
 func (s *Store) Describe(r Resource, values map[string]string) (all []kmsg.DescribeConfigsResponseResourceConfig) {
 	layers := s.layers(r, values)
-	for _, d := range definitions[r.Type].sorted {
+	for _, d := range describedDefinitions(r, values) {
 		if c := d.describe(layers); r != Cluster || c.Source != kmsg.ConfigSourceDefaultConfig {
 			all = append(all, c)
 		}

@@ -42,6 +42,11 @@ func (s *TopicSettings) CompactionDelay() time.Duration {
 	return time.Duration(s.MaxCompactionLag) * time.Millisecond
 }
 
+// HasDefaultRetention reports whether retention.ms is set to Kafka's default.
+func (s *TopicSettings) HasDefaultRetention() bool {
+	return s.RetentionMillis == (7 * 24 * time.Hour).Milliseconds()
+}
+
 // DeletesRecords reports whether retention may delete records.
 func (s *TopicSettings) DeletesRecords() bool {
 	return s.Delete && (s.RetentionBytes >= 0 || s.RetentionMillis >= 0)

@@ -12,6 +12,9 @@ import (
 // no member sent.
 const noGeneration = -1
 
+// SessionLimits are the shortest and the longest session timeout of a JoinRequest.
+type SessionLimits struct{ Min, Max time.Duration }
+
 // A JoinRequest is a JoinGroup request. Its slices must not change afterwards.
 type JoinRequest struct {
 	Group      string
@@ -81,7 +84,7 @@ func (c *Coordinator) joinableLocked(r *JoinRequest) (*group, error) {
 	switch {
 	case r.Group == "":
 		return nil, kerr.InvalidGroupID
-	case r.SessionTimeout < minSessionTimeout || r.SessionTimeout > maxSessionTimeout:
+	case r.SessionTimeout < c.Sessions.Min || r.SessionTimeout > c.Sessions.Max:
 		return nil, kerr.InvalidSessionTimeout
 	case r.MemberID != "" && c.groups[r.Group] == nil:
 		return nil, kerr.UnknownMemberID

@@ -57,6 +57,8 @@ const (
 
 // A Coordinator stores all groups. Its methods may be called concurrently.
 type Coordinator struct {
+	Sessions SessionLimits // must not change after the first request
+
 	newID func() string
 
 	mu      sync.Mutex // guards the fields below and everything reachable from them
@@ -70,7 +72,7 @@ type Coordinator struct {
 // New returns a coordinator without groups. newID returns the unique part of a new
 // member id; it is called by one goroutine at a time.
 func New(newID func() string) *Coordinator {
-	return &Coordinator{newID: newID, groups: map[string]*group{}}
+	return &Coordinator{Sessions: SessionLimits{minSessionTimeout, maxSessionTimeout}, newID: newID, groups: map[string]*group{}}
 }
 
 // A group has members of one protocol, and offsets that outlive the members.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/broker"
-	"github.com/fencepostmq/fencepost/internal/cluster"
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/verdict/journal"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -55,7 +54,7 @@ const closeTimeout = 800 * time.Millisecond
 
 func (m *memory) OpenClient(options ...kgo.Opt) (*kgo.Client, func(), error) {
 	server := wire.NewServer(m.Broker, m.TopicName, m.log)
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(PipeAddr(cluster.FirstNode)), kgo.ClientID("fencepost"),
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(PipeAddr(m.Nodes()[0])), kgo.ClientID("fencepost"),
 		kgo.Dialer(func(_ context.Context, _, address string) (net.Conn, error) { return Pipe(server, pipedAt(address)) }))...)
 	return client, func() {
 		client.Close()

@@ -7,7 +7,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// MoveLeader lets another broker lead a partition, the next living replica if to is 0.
+// MoveLeader lets another broker lead a partition. to may be cluster.NextReplica.
 func (h *Host) MoveLeader(topic string, partition, to int32) error {
 	return h.countMove(h.backend.MoveLeader(topic, partition, to))
 }
@@ -38,7 +38,7 @@ func (h *Host) CrashNode(node int32, crash cluster.Crash, cause wire.Firing) {
 
 // MoveLeaderOf implements fault.Cluster.
 func (h *Host) MoveLeaderOf(tp wire.TopicPartition) bool {
-	return h.MoveLeader(tp.Topic, tp.Partition, 0) == nil
+	return h.MoveLeader(tp.Topic, tp.Partition, cluster.NextReplica) == nil
 }
 
 // MoveCoordinatorOf implements fault.Cluster.

@@ -145,13 +145,11 @@ func (h *Host) Addrs() []string {
 	return all
 }
 
-// Dial connects without a network to the broker with one of the addresses of Bootstrap, or else to broker 1. users is nil unless
+// Dial connects without a network to the broker with one of the addresses of Bootstrap, or else to the first. users is nil unless
 // the client has to authenticate.
 func (h *Host) Dial(address string, users *sasl.Users) (net.Conn, error) {
-	at := backend.Piped
-	if i := slices.Index(h.Bootstrap(), address); i >= 0 {
-		at = backend.Piped.AddressOf(h.backend.Nodes()[i])
-	}
+	i := max(0, slices.Index(h.Bootstrap(), address))
+	at := backend.Piped.AddressOf(h.backend.Nodes()[i])
 	at.Users = users
 	return backend.Pipe(h.server, at)
 }

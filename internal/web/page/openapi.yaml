@@ -604,7 +604,7 @@ paths:
         "204": {description: The broker has this state.}
         "400":
           description: The scenario is invalid. If only a topic is, a part of the scenario may be set up.
-          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, group-config, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "topics"?'}}}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/Error"}, examples: {misspelled: {value: {error: 'unknown key "topcs": want seed, brokers, topics, faults, expect, ignore, identity, broker-config, group-config, strict, unknown-producer, kafka-version, partitioner or sweep; did you mean "topics"?'}}}}}
         "413": {$ref: "#/components/responses/TooLarge"}
   /reset:
     post:
@@ -753,6 +753,7 @@ components:
         ignore: {type: [string, array], items: {type: string}, description: Patterns of topics that are not judged.}
         strict: {type: boolean, description: A doubt fails the verdict.}
         identity: {type: [string, array], items: {type: string}, description: "key, value, header=NAME or field=PATH. After TOPIC: it applies to one topic."}
+        broker-config: {type: [string, array], items: {type: string}, description: "NAME=VALUE. The broker has to have been started with it."}
         group-config: {type: [string, array], items: {type: string}, description: "NAME=VALUE for all groups. After GROUP: it applies to one."}
         unknown-producer: {type: string, enum: [reject, accept]}
         kafka-version: {type: string, enum: ["4.4", "3.9"]}

@@ -59,7 +59,7 @@ test('check ignores expect nothing', withFencepost(unchecked, (kafka) => assert.
 
 test('a registry', async () => {
   await withFencepost({ expect: 'nothing' }, (kafka) => assert.equal(kafka.registryUrl, undefined))()
-  await withFencepost({ expect: 'nothing', registry: true, 'group-config': 'share.auto.offset.reset=earliest' }, async (kafka) => {
+  await withFencepost({ expect: 'nothing', registry: true, 'broker-config': 'node.id=0', 'group-config': 'share.auto.offset.reset=earliest' }, async (kafka) => {
     assert.deepEqual(await (await fetch(`${kafka.registryUrl}/subjects`)).json(), [])
   })()
 })

@@ -129,3 +129,8 @@ def test_pytest_under_a_sweep(pytester):
     result = pytester.run("env", "IDEMPOTENCE=false", *command)
     assert result.ret == 1
     result.stdout.fnmatch_lines(['*duplicated*"o-1"*', "*repeat with: fencepost sweep --only*"])
+
+
+@pytest.mark.fencepost(broker_config="node.id=0", expect="nothing")
+def test_broker_config(fencepost):
+    assert [broker["id"] for broker in fencepost.request("GET", "/brokers")["brokers"]] == [0]

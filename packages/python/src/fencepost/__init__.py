@@ -35,10 +35,17 @@ def run(*faults: str, flags: Iterable[str] = (), **scenario: Any) -> Iterator[Fe
     The arguments are the fault rules, further flags of the command such as ["--tls=auto"], and the other keys of a scenario file,
     such as topics=["orders:3"].
     """
-    with contextlib.closing(Fencepost(scenario.get("brokers"), scenario.get("seed"), flags, scenario.get("registry", False))) as broker:
+    with contextlib.closing(Fencepost(*_start_arguments(flags, scenario))) as broker:
         broker.reset(*faults, **scenario)
         yield broker
         broker._check_at_end()
+
+
+def _start_arguments(flags: Iterable[str], scenario: dict[str, Any]) -> tuple[int | None, int | None, tuple[str, ...], bool]:
+    """Returns the arguments of Fencepost, which cannot change while it runs."""
+    configs = scenario.get("broker_config", ())
+    config_flags = [f"--broker-config={setting}" for setting in ([configs] if isinstance(configs, str) else configs)]
+    return scenario.get("brokers"), scenario.get("seed"), (*flags, *config_flags), scenario.get("registry", False)
 
 
 class Fencepost:

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from fencepost import Fencepost, FencepostError
+from fencepost import Fencepost, FencepostError, _start_arguments
 
 BROKER = pytest.StashKey[Fencepost]()
 
@@ -34,7 +34,7 @@ def fencepost(request: pytest.FixtureRequest, _fencepost_brokers: dict[Any, Fenc
     """A Kafka broker that has only the topics and fault rules of the marker fencepost."""
     marker = request.node.get_closest_marker("fencepost") or pytest.mark.fencepost().mark
     scenario = dict(marker.kwargs)
-    fixed = scenario.get("brokers"), scenario.get("seed"), tuple(scenario.pop("flags", ())), scenario.get("registry", False)
+    fixed = _start_arguments(scenario.pop("flags", ()), scenario)
     try:
         if fixed not in _fencepost_brokers or _fencepost_brokers[fixed].has_ended():
             _fencepost_brokers[fixed] = Fencepost(*fixed)
