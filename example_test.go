@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// docs/go-test.md shows this test.
+// README.md and docs/go-test.md show this test.
 func TestLostAck(t *testing.T) {
 	b := fencepost.RunT(t, fencepost.Topic("orders", 1),
 		fencepost.Fault("disconnect after produce attempt=1 times=all"))

@@ -32,6 +32,11 @@ func OnPause(pause func(time.Duration)) Option {
 }
 
 // FaultStatus is a fault rule with its counters.
+//
+//	Rule                      // its method String returns the text
+//	Seen, Matched, Fired int  // requests of its API, those that match, and those that got the fault
+//	Held int                  // requests and responses that wait for Release
+//	NearMiss string           // why it has not fired
 type FaultStatus = fault.Status
 
 // Fault adds a fault rule, see the option Fault.

@@ -9,18 +9,37 @@ import (
 )
 
 // A Group is a consumer group with its members and its committed offsets.
+//
+//	Name string
+//	State string                 // as Kafka names it, such as Stable
+//	Members []Member
+//	Partitions []GroupPartition
 type Group = admin.Group
 
 // A GroupPartition is how far a group has come in a partition.
+//
+//	Topic string
+//	Partition int32
+//	Committed int64  // -1 without a commit
+//	Lag int64
+//	Position int64   // the offset that its member has last asked for, or -1
 type GroupPartition = admin.GroupPartition
 
 // A Member is a member of a consumer group.
+//
+//	ID, ClientID, InstanceID string
+//	Partitions map[string][]int32    // its assignment, by topic
 type Member = admin.Member
 
 // Groups returns all consumer groups, sorted by name.
 func (b *Broker) Groups(ctx context.Context) ([]Group, error) { return b.inside.Groups(ctx) }
 
 // A Position is the offset that a client asked for in its last Fetch request for a partition.
+//
+//	ClientID, Topic string
+//	Partition int32
+//	Offset int64
+//	Time time.Time
 type Position = admin.Position
 
 // Positions returns the position of each client id in each partition that it has fetched, also of consumers without a group.
@@ -56,6 +75,12 @@ func (b *Broker) WaitConsumed(ctx context.Context, group, topic string) error {
 }
 
 // A Transaction is an open transaction.
+//
+//	ID string                      // the transactional id
+//	ProducerID int64
+//	Epoch int16
+//	Started, Deadline time.Time
+//	Partitions map[string][]int32  // by topic
 type Transaction = admin.Transaction
 
 // Transactions returns the open transactions, sorted by transactional id.

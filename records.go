@@ -20,9 +20,18 @@ func (b *Broker) CreateTopic(name string, partitions int) error {
 }
 
 // A Record is a stored record.
+//
+//	Key, Value           // slices of bytes; nil for null
+//	Headers []Header
+//	Partition int32
+//	Offset int64
+//	Timestamp time.Time
 type Record = readback.Record
 
 // A Header is a header of a record.
+//
+//	Key string
+//	Value       // a slice of bytes; nil for null
 type Header = readback.Header
 
 // Records returns the records of a topic, sorted by partition and offset. Fault rules do not
