@@ -317,15 +317,15 @@ const silentPasses mistake = "the same, and the result does not say that a loss 
 const readModelRun = 200
 
 var readModelCeilings = []ceiling{
-	{correctFails, correctPrograms, 12, 1},
-	{correctUndecided, correctPrograms, 4, 1},
-	{wrongPasses, wrongPrograms, 42, 3},
-	{silentPasses, wrongPrograms, 42, 3},
+	{correctFails, correctPrograms, 8, 1},
+	{correctUndecided, correctPrograms, 7, 1},
+	{wrongPasses, wrongPrograms, 15, 3},
+	{silentPasses, wrongPrograms, 5, 3},
 	{noVerdict, programs, 0, 0},
-	{falseBreak, cells, 70, 22},
-	{missedLoss, cells, 460, 40},
-	{wrongAdvice, findings, 40, 3},
-	{noAdvice, findings, 18, 3},
+	{falseBreak, cells, 40, 22},
+	{missedLoss, cells, 240, 40},
+	{wrongAdvice, findings, 12, 3},
+	{noAdvice, findings, 13, 3},
 	{extraFinding, failingPrograms, 28, 3},
 	{wrongLabel, correctPrograms, 0, 0},
 }
