@@ -48,3 +48,14 @@ func TestPasswordIsNotShown(t *testing.T) {
 		}
 	}
 }
+
+// TestAlteringStaysAccepted has configs that a program for the release 8a709509 may set with AlterConfigs.
+func TestAlteringStaysAccepted(t *testing.T) {
+	all := map[string]string{
+		"advertised.listeners": "PLAINTEXT://localhost:9092", "group.initial.rebalance.delay.ms": "0", "log.cleaner.enable": "true",
+		"log.retention.check.interval.ms": "1000", "log.retention.minutes": "1", "offsets.retention.minutes": "1",
+	}
+	if _, err := NewStore(1, nil).Validate(Cluster, all); err != nil {
+		t.Error(err)
+	}
+}
