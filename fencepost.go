@@ -3,7 +3,7 @@
 // # The broker
 //
 // [RunT] starts a Kafka broker in the process of a test, and [Run] does so anywhere else. A [Fault] rule makes it drop responses, close
-// connections or return errors. Its [Verdict] says whether every record was written exactly once:
+// connections or return errors. Its [Verdict] reports whether every record was written exactly once:
 //
 //	b := fencepost.RunT(t, fencepost.Topic("orders", 3),
 //		fencepost.Fault("disconnect after produce attempt=1 times=all"))

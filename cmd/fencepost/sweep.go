@@ -153,7 +153,7 @@ func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults
 	return sweptBroker{b.(*fencepost.Broker), f}, nil
 }
 
-// configWarning returns the one that a single broker would log. The brokers of a sweep have no log.
+// configWarning names the broker configs without an effect, because the brokers of a sweep have no log.
 func (f *commonFlags) configWarning() string {
 	if s, err := scenario.Read(f.scenario); err == nil {
 		return configs.Warning(slices.Concat(s.BrokerConfig, f.brokerConfigs))

@@ -52,7 +52,8 @@ func printFaults(w io.Writer, events <-chan fencepost.Event) {
 			if !ok {
 				return
 			}
-			if hidden += e.Missed; shown == maxWatchedLines {
+			hidden += e.Missed
+			if shown == maxWatchedLines {
 				hidden++
 				continue
 			}

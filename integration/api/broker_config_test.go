@@ -19,12 +19,7 @@ import (
 
 func pipedClient(t *testing.T, b *fencepost.Broker) *kgo.Client {
 	t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial), kgo.DefaultProduceTopic("orders"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
-	return client
+	return newClient(t, b, kgo.Dialer(b.Dial))
 }
 
 // TestFirstBrokerID moves a leader away from the first broker, which then has to reject a batch, and back to it.

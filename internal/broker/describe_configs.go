@@ -20,7 +20,8 @@ import (
 //   - An unknown resource type is an error for the whole request.
 //
 // Differences from Apache Kafka:
-//   - the configs of the broker are a part of Kafka's, and its listeners are only the one that the client uses;
+//   - the configs of the broker are a part of Kafka's;
+//   - only the client's own listener is described;
 //   - there are no client metrics and broker loggers;
 //   - the message for an unknown resource type names the type.
 

@@ -39,7 +39,8 @@ func (a *arrivals) endOfOld(now time.Time, end int64) int64 {
 	for len(all) > 1 && all[1].second < old {
 		all = all[1:]
 	}
-	if *a = all; all[0].second < old {
+	*a = all
+	if all[0].second < old {
 		return all[0].end
 	}
 	return 0
