@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // TestReadModel has programs in which a later order overwrites each row that a fault hits.
@@ -70,7 +71,8 @@ func TestLateRetryInTopic(t *testing.T) {
 		t.Fatalf("%d of %d cells break, with %d findings; want two cells with the same finding", r.Broken, len(r.Cells), len(r.Findings))
 	}
 	wantFinding(t, r, cell.WrongValue, `"o-01" (line 1) was written after`, "hold later records back")
-	if f := r.Findings[0]; r.Cells[0].BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+name+" --") {
+	// The cell that ends first runs again, and then stands for the finding.
+	if f := &r.Findings[0]; r.Cell(f).BrokeAgain == nil || !strings.HasPrefix(f.Repeat, "fencepost sweep --only "+text.ShellWord(f.Cells[0])+" --") {
 		t.Errorf("the cell did not run again, or the command to repeat it is %q", f.Repeat)
 	}
 }
