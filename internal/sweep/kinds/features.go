@@ -64,7 +64,7 @@ func (c *chooser) findFeatures() (data []*field) {
 			}
 			switch {
 			case !f.maySelect():
-			case seemsData || len(f.values) > maxValues && !f.isType():
+			case seemsData || f.hasManyValues():
 				data = append(data, f)
 			default:
 				c.add(f.features)
@@ -157,6 +157,32 @@ func (f *field) maySelect() bool {
 	return (2*len(f.values) <= f.count || f.isType()) && !f.hasIDs()
 }
 
+// hasManyValues reports whether a field has too many values to give each a kind.
+func (f *field) hasManyValues() bool {
+	if f.isType() && !f.isNumericType() {
+		return false // names of types are no ids, but numbers may be
+	}
+	return len(f.values) > maxValues
+}
+
+var wholeNumber = text.Regexp(`^-?\d+$`)
+
+// isNumericType reports whether a field has the numbers of an enum, such as the types 1, 2 and 3.
+func (f *field) isNumericType() bool {
+	if !f.isType() {
+		return false
+	}
+	if len(f.values) > max(maxValues, f.count/2) {
+		return false // a field such as "event" or "transaction" may number the records
+	}
+	for value := range f.values {
+		if !wholeNumber().MatchString(value) {
+			return false
+		}
+	}
+	return true
+}
+
 // isType goes by the name, which only ever adds kinds.
 func (f *field) isType() bool { return !f.isResult && naming.IsType(f.name) }
 
@@ -167,6 +193,9 @@ func hasDigit(s string) bool { return strings.ContainsAny(s, "0123456789") }
 
 // hasIDs reports whether a field has more than two values that differ in digits, as ids and amounts do. A version does not count.
 func (f *field) hasIDs() bool {
+	if f.isNumericType() {
+		return false
+	}
 	var values []string
 	for v := range f.values {
 		values = append(values, version().ReplaceAllString(v, ""))

@@ -54,6 +54,10 @@ func TestChoose(t *testing.T) {
 		"even customers":  {func(i int) string { return ">ledger who=" + cycle(i, "ana", "bo", "cem") }, []string{"1:  (20)"}, "who"},
 		"the key":         {func(i int) string { return fmt.Sprintf(">ledger key=%s who=%[1]s", cycle(i, "ana", "bo")) }, []string{"1:  (20)"}, "key who"},
 		"too many values": {func(i int) string { return ">ledger art=" + string(rune('a'+max(0, i-11))) }, []string{"1:  (20)"}, "art"},
+		"numeric types":   {func(i int) string { return fmt.Sprint(">ledger type=", 1+i%3) }, []string{"1: type=2 (7)", "2: type=3 (6)", "3: type=1 (7)"}, ""},
+		"many numbers":    {func(i int) string { return fmt.Sprint(">ledger type=", i%10) }, []string{"1:  (20)"}, "type"},
+		"numbered events": {func(i int) string { return fmt.Sprint(">ledger event=", i) }, []string{"1:  (20)"}, ""},
+		"ids of events":   {func(i int) string { return fmt.Sprint(">ledger event=e-", i%3) }, []string{"1:  (20)"}, ""},
 		"mixed versions": {func(i int) string {
 			return ">ledger t=" + when(i < 18, "o.paid.v1", cycle(i, "o.sent.v1", "o.lost.v2"))
 		}, []string{"1: t=o.paid.v1 (18)", "18: t=o.sent.v1 (1)", "19: t=o.lost.v2 (1)"}, ""},
