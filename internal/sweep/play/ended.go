@@ -78,7 +78,7 @@ func (p *Player) checkEnded() {
 	case r.Ending == recording.TimedOut:
 		s.Fail(s.Commands.Errorf("even without faults the program did not end within %s", p.clock.limit))
 	case r.ExitCode != 0:
-		s.Fail(s.Commands.Errorf("even without faults the program ended with exit code %d", r.ExitCode))
+		s.Fail(s.Commands.Errorf("even without faults the program ended with exit code %d%s", r.ExitCode, topicHint(&s.Snapshot().State)))
 	case !v.State.Passed() && (produced || !hasEffects):
 		s.Fail(fmt.Errorf("even without faults not every record is written exactly once:\n%s", strings.TrimSuffix(v.String(), "\n")))
 	case !s.Snapshot().Connected:

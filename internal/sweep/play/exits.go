@@ -54,7 +54,7 @@ func (p *Player) exitError(in *stage.Instance) error {
 	} else if in.ExitCode() == 0 {
 		hint = "a step that ends belongs in --setup, and a server has to stay in the foreground; " + hint
 	}
-	return in.Errorf("even without faults %s ended with exit code %d; %s", phrase.NameOf(in.Name), in.ExitCode(), hint)
+	return in.Errorf("even without faults %s ended with exit code %d%s; %s", phrase.NameOf(in.Name), in.ExitCode(), topicHint(&p.Stage.Snapshot().State), hint)
 }
 
 // isAnotherStarting reports whether a process may have exited only because another is not ready yet.

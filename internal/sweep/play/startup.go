@@ -52,7 +52,11 @@ func (p *Player) notReady(v *stage.Snapshot, waited time.Duration) error {
 	if !v.Connected {
 		p.meter.sample(s)
 		s.CheckBypass(p.meter.otherServers())
-		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.otherServers(), s.Commands.Output(), "if it only needs longer, set --timeout")
+		remedies := []string{"if it only needs longer, set --timeout"}
+		if hint := topicHint(&v.State); hint != "" { // a process that has exited is no longer connected
+			remedies = append(remedies, "a process may have exited"+hint)
+		}
+		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.otherServers(), s.Commands.Output(), remedies...)
 	}
 	var others []string
 	positions := v.Current(1).Positions
@@ -65,15 +69,21 @@ func (p *Player) notReady(v *stage.Snapshot, waited time.Duration) error {
 			others = text.AppendNew(others, phrase.Quote(partition.Topic))
 		}
 	}
-	hints := []string{"does it subscribe to the topic of --input?"}
+	hint := "does it subscribe to the topic of --input?"
 	if slices.Sort(others); len(others) > 0 {
-		hints = []string{"it reads " + strings.Join(others, ", ")}
+		hint = "it reads " + strings.Join(others, ", ")
 	}
-	if unknown := slices.Sorted(maps.Keys(v.Unknown)); len(unknown) > 0 {
-		hints = append(hints, "it asks for "+phrase.TopicList(unknown)+", which --topic creates")
+	return s.Commands.Errorf("the program has connected, but has not fetched from partition %s within %s; %s%s; %s",
+		missing, waited, hint, topicHint(&v.State), phrase.See("it-does-not-read-its-input"))
+}
+
+// topicHint returns a clause to append to an error if the program has asked for topics that do not exist, or "".
+func topicHint(state *trace.State) string {
+	missing := slices.Sorted(maps.Keys(state.Unknown))
+	if len(missing) == 0 {
+		return ""
 	}
-	hints = append(hints, phrase.See("it-does-not-read-its-input"))
-	return s.Commands.Errorf("the program has connected, but has not fetched from partition %s within %s; %s", missing, waited, strings.Join(hints, "; "))
+	return "; it asks for " + phrase.TopicList(missing) + ", which --topic creates"
 }
 
 // firstUnread returns the first partition of the input that has no position, and reports whether there is one.
@@ -113,11 +123,11 @@ func FailureOf(s *spec.Spec, r *recording.Recording) error {
 	}
 	switch {
 	case r.Ending == recording.Exited && r.ExitCode != 0:
-		return fmt.Errorf("%w\n%s", fail("even without faults the program ended with exit code %d", r.ExitCode), phrase.See("it-exits"))
+		return fmt.Errorf("%w\n%s", fail("even without faults the program ended with exit code %d%s", r.ExitCode, topicHint(&r.Trace)), phrase.See("it-exits"))
 	case r.Ending == recording.Exited && s.Service:
 		return notConnected("the program ended before it had connected", nil, r.Output)
 	case r.Ending == recording.Crashing:
-		return fail("even without faults the program exits again and again, last with exit code %d; %s", r.ExitCode, phrase.See("it-exits"))
+		return fail("even without faults the program exits again and again, last with exit code %d%s; %s", r.ExitCode, topicHint(&r.Trace), phrase.See("it-exits"))
 	case r.Ending == recording.TimedOut:
 		return neverDone{fail("even without faults the program was not done within --timeout %s; %s; %s", (&baseline.Baseline{Spec: s, Program: spec.Service}).Timeout(), r.Detail, phrase.See("it-is-never-done"))}
 	}

@@ -1,10 +1,27 @@
 package play
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
+
+func TestExitNamesMissingTopic(t *testing.T) {
+	for _, ending := range []recording.Ending{recording.Exited, recording.Crashing} {
+		r := &recording.Recording{Ending: ending, ExitCode: 1}
+		if err := FailureOf(&spec.Spec{}, r); err == nil || strings.Contains(err.Error(), "--topic") {
+			t.Errorf("%s with all its topics: got %v", ending, err)
+		}
+		r.Trace.Unknown = map[string]bool{"invoices": true}
+		const want = `exit code 1; it asks for topic "invoices", which --topic creates`
+		if err := FailureOf(&spec.Spec{}, r); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", ending, err, want)
+		}
+	}
+}
 
 func TestFirstUnread(t *testing.T) {
 	a, b := trace.Partition{Topic: "orders"}, trace.Partition{Topic: "orders", Partition: 1}
