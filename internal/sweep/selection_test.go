@@ -30,6 +30,24 @@ func TestPatternsOfApplications(t *testing.T) {
 	}
 }
 
+func TestPatternOfTwoParts(t *testing.T) {
+	p := &spec.Program{Processes: []string{"billing=./billing", "relay=./relay"}}
+	c := cell.Cell{Process: "billing", API: "offset_commit", Phase: cell.After, Fault: cell.Kill, Position: "first@events-9", Kind: "events-9"}
+	for pattern, want := range map[string]bool{
+		"offset_commit/after": true, "billing:offset_commit/after": true, "offset_commit/after@events-9": true,
+		"offset_commit/before": false, "produce/after": false, "relay:offset_commit/after": false, "offset_commit/after@1": false,
+	} {
+		if err := CheckPattern(p, pattern); err != nil || c.Matches(pattern) != want {
+			t.Errorf("%s: matches is not %t, or %v", pattern, want, err)
+		}
+	}
+	for _, pattern := range []string{"offset_commit/aft", "offset_commit/after/", "after/kill", "offset_commit/*", "*/after", "*/*"} {
+		if c.Matches(pattern) || CheckPattern(p, pattern) == nil {
+			t.Errorf("%s matches, or is accepted", pattern)
+		}
+	}
+}
+
 func TestPatternOfStream(t *testing.T) {
 	p := &spec.Program{Processes: []string{"billing=./billing", "relay=./relay"}, Dependencies: []string{"DB=postgres://localhost/shop"}}
 	if err := CheckPattern(p, "relay:DB/after/cut/stream"); err != nil {

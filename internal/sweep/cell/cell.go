@@ -44,6 +44,8 @@ const (
 	Lose       = "lose"
 	Move       = "move"
 	Outage     = "outage"
+
+	OnePartition = "one-partition"
 )
 
 // The other faults that scripts or causes know by name.
@@ -54,6 +56,8 @@ const (
 	Garbage    = "garbage"
 	DeadLetter = "dead-letter"
 	Replay     = "replay"
+	Deadlock   = "deadlock"
+	KeyOrder   = "order"
 )
 
 // The positions of cells.
@@ -87,6 +91,7 @@ func (c Cell) nameInProcess() string {
 // position, or one part of the name, such as disconnect. Patterns are those of path.Match. A pattern matches in every process, unless
 // it begins with one, as relay:kill does. The name of a process matches all its cells. A route matches all its operations,
 // and a pattern matches the cells of all kinds of records, unless it ends with one, as kill@events-9 does. The cells without a record are @1.
+// The first two parts of the name match, too, if the pattern spells them out, as offset_commit/after does.
 func (c Cell) Matches(pattern string) bool {
 	if process, rest, hasProcess := strings.Cut(pattern, ":"); hasProcess && c.Process != "" {
 		return matches(process, c.Process) && c.Matches(rest)
@@ -96,6 +101,9 @@ func (c Cell) Matches(pattern string) bool {
 	}
 	c.Position = c.positionFor(pattern)
 	name := c.nameInProcess()
+	if pattern == path.Dir(path.Dir(name)) {
+		return true
+	}
 	route := c.Route()
 	parts := append(strings.Split(name, "/"), name, path.Dir(name))
 	if c.Request != "" {
