@@ -33,7 +33,7 @@ type Program struct {
 	Service bool   // it does not end by itself; input implies that
 
 	Input      map[string][]any  // the values of each topic, see Broker.Write
-	InputFiles map[string]string // the file of each topic
+	InputFiles map[string]string // the file or the folder of each topic
 	InputKey   string            // the JSON field of a value that is its key
 
 	// These are command lines for a shell.
@@ -90,6 +90,8 @@ type Program struct {
 	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 
 	PlainStarts bool // set nothing in JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, with which starts are cheaper
+
+	KeySeparator string // between the key and the value in each line of InputFiles
 }
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
@@ -189,7 +191,7 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*sweep.Resul
 func (p *Program) values(c *sweepConfig) *flagtable.Values {
 	program := spec.Program{
 		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
-		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, InputFormat: p.InputFormat, MaxKinds: p.MaxKinds,
+		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, KeySeparator: p.KeySeparator, InputFormat: p.InputFormat, MaxKinds: p.MaxKinds,
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,

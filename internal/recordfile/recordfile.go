@@ -1,4 +1,4 @@
-// Package recordfile reads records that users give in a file or a request body.
+// Package recordfile reads records that users give in a file, a folder or a request body.
 //
 // A file has values or whole records. Its first entry decides:
 //
@@ -13,9 +13,11 @@
 package recordfile
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -39,20 +41,24 @@ type File struct {
 	Records []readback.Record
 	// Plain are the same records with JSON in place of what a schema has encoded, as schema.Registry decodes it.
 	Plain []readback.Record
-	// Lines has the line at which each record begins, from 1.
+	// Lines has the line at which each record begins, from 1. For a folder it has the number of each file.
 	Lines []int
-	// Whole reports whether the file has whole records, and not only their values.
+	// Names has the file of each record of a folder. It is nil for a file.
+	Names []string
+	// Whole reports whether the file has whole records, and not only their values. It is false for a folder.
 	Whole bool
 	// Note is a sentence that the user must see, or "". It says how a file with two possible meanings was read.
 	Note string
 
-	isExport bool // the values look like the export of a tool, and Note says so
+	lacksFlag bool // the values seem to have keys or to be an export, and Note names the flag for that
 }
 
 // Options say how a file is read.
 type Options struct {
 	// Key is the field of each value that becomes the key of its record, or "". Dots separate the names of nested fields.
 	Key string
+	// KeySeparator is the text between the key and the value in each line, or "". \t stands for a tab.
+	KeySeparator string
 	// Format is the tool that has exported the file, or "". See Formats.
 	Format string
 	// Schemas encodes the keys and values, if it has a schema for Topic.
@@ -60,11 +66,18 @@ type Options struct {
 	Topic   string
 }
 
-// ReadWith reads the file at path. Errors about the file, and the note, begin with the path.
+// ReadWith reads the file or the folder at path. Errors about the file, and the note, begin with the path.
 func ReadWith(path string, o Options) (*File, error) {
-	if err := CheckFormat(o.Format); err != nil {
+	if err := cmp.Or(CheckFormat(o.Format), o.checkSeparator()); err != nil {
 		return nil, err
 	}
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return readFolder(path, o)
+	}
+	return readFile(path, o)
+}
+
+func readFile(path string, o Options) (*File, error) {
 	data, err := text.ReadFile(path, MaxFileSize)
 	if err != nil {
 		return nil, err
@@ -88,7 +101,7 @@ func Parse(data []byte, o Options) (*File, error) {
 		return nil, err
 	}
 	f := new(File)
-	entries, read, err := f.split(s, o.Format)
+	entries, read, err := f.split(s, o)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +120,7 @@ func Parse(data []byte, o Options) (*File, error) {
 		if err == nil {
 			f.Records[i], f.Plain[i], err = o.encode(r)
 		}
-		if err != nil && f.isExport {
+		if err != nil && f.lacksFlag {
 			err = fmt.Errorf("%w; %s", err, f.Note)
 		}
 		if err != nil {
@@ -119,8 +132,12 @@ func Parse(data []byte, o Options) (*File, error) {
 }
 
 // split returns the entries of a file and the function that reads one, and sets Whole and Note.
-func (f *File) split(s, format string) (entries []entry, read func(entry) (readback.Record, error), err error) {
-	if f.Whole = format != ""; format == formatConsole {
+func (f *File) split(s string, o Options) (entries []entry, read func(entry) (readback.Record, error), err error) {
+	if o.KeySeparator != "" {
+		return f.splitKeyed(s, o.KeySeparator)
+	}
+	f.Whole = o.Format != ""
+	if o.Format == formatConsole {
 		entries, err = splitLines(s)
 		return slices.DeleteFunc(entries, isConsoleSummary), entry.consoleRecord, err
 	}
@@ -131,8 +148,8 @@ func (f *File) split(s, format string) (entries []entry, read func(entry) (readb
 	if f.Whole, f.Note = classify(entries[0].text, isList); f.Whole {
 		return entries, entry.recordOfFile, nil
 	}
-	if note := noteOnExport(entries[0].text); note != "" {
-		f.Note, f.isExport = note, true
+	if note := cmp.Or(noteOnExport(entries[0].text), noteOnKeys(entries[0].text)); note != "" {
+		f.Note, f.lacksFlag = note, true
 	} else if f.Note == "" {
 		f.Note = noteOnBrokenJSON(entries)
 	}

@@ -66,10 +66,12 @@ export type Pairs = string | string[] | Record<string, string | number | boolean
 
 /** The flags of `fencepost sweep`, see `fencepost docs program`. */
 export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed' | 'identity' | 'strict' | 'ignore' | 'partitioner' | 'registry' | 'flags'> {
-  /** For each topic the name of a file, or values as in NewRecord. */
+  /** For each topic the name of a file or a folder, or values as in NewRecord. */
   input?: Record<string, string | unknown[]>
   /** The JSON field of a value that is its key. */
   inputKey?: string
+  /** The text between the key and the value in each line of the input files. */
+  keySeparator?: string
   /** The tool that has written the input files. */
   inputFormat?: string
   /** For each topic the file with the schema of its values. */

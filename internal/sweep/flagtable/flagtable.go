@@ -49,8 +49,9 @@ const maxParallel = 1000
 // Flags returns the table, with fields that point into v. Within a group, its order is that of the help text.
 func (v *Values) Flags() []Flag {
 	return []Flag{
-		{Name: "input", Group: Records, Field: &v.Inputs, Single: true, Path: afterName, Usage: "feed a service the records of a file, as `TOPIC=FILE`; repeatable"},
+		{Name: "input", Group: Records, Field: &v.Inputs, Single: true, Path: afterName, Usage: "feed a service the records of a file or a folder, as `TOPIC=FILE`; repeatable"},
 		{Name: "input-key", Group: Records, Field: &v.InputKey, Single: true, Usage: "take each record's key from the JSON `FIELD`"},
+		{Name: "key-separator", Group: Records, Field: &v.KeySeparator, Single: true, Usage: "read each line as a key, this `TEXT` and a value, as kafka-console-producer does"},
 		{Name: "input-format", Group: Records, Field: &v.InputFormat, Single: true, Usage: recordfile.FormatUsage},
 		{Name: "service", Group: Records, Field: &v.Service, Single: true, Usage: "the program keeps running; needed if it has no --input, or exits when it is idle"},
 

@@ -93,12 +93,15 @@ func (p *Program) readFiles(schemas *schema.Set, notice func(string)) (map[strin
 		if topic == "" || name == "" {
 			return nil, fmt.Errorf("invalid --input %q: want TOPIC=FILE, such as orders=orders.jsonl", spec)
 		}
-		file, err := recordfile.ReadWith(name, recordfile.Options{Key: p.InputKey, Format: p.InputFormat, Schemas: schemas, Topic: topic})
+		file, err := recordfile.ReadWith(name, recordfile.Options{Key: p.InputKey, KeySeparator: p.KeySeparator, Format: p.InputFormat, Schemas: schemas, Topic: topic})
 		if err != nil {
 			return nil, fmt.Errorf("--input: %w", err)
 		}
 		if len(file.Records) == 0 {
 			return nil, fmt.Errorf("--input: %s has no records: want one value in each line", name)
+		}
+		if n := len(file.Names); n > 1 {
+			notice(fmt.Sprintf("%s: the report counts each file as a line, from %q (line 1) to %q (line %d)", name, file.Names[0], file.Names[n-1], n))
 		}
 		if file.Note != "" {
 			notice(file.Note)

@@ -35,11 +35,12 @@ type Program struct {
 	RequestsEnv  string   // the environment in http-client.env.json
 	RequestsVars []string // NAME=VALUE, for the variables of the file
 
-	Inputs      []string // TOPIC=FILE
-	InputKey    string   // the JSON field that is the key of each input record
-	InputFormat string
-	MaxKinds    int          // of records, or of further operations, that get cells; 0 for the default
-	Schemas     schema.Flags // with which the input is encoded; the broker must have the same
+	Inputs       []string // TOPIC=FILE
+	InputKey     string   // the JSON field that is the key of each input record
+	KeySeparator string   // between the key and the value in each line of the input
+	InputFormat  string
+	MaxKinds     int          // of records, or of further operations, that get cells; 0 for the default
+	Schemas      schema.Flags // with which the input is encoded; the broker must have the same
 
 	// These are command lines for a shell.
 	Setup    string // runs before each run
@@ -106,6 +107,8 @@ func (p *Program) check() error {
 		return errors.New("empty --given-up: want a status, topic or table, such as FAILED")
 	case p.InputKey != "" && len(p.Inputs) == 0:
 		return errors.New("--input-key needs --input")
+	case p.KeySeparator != "" && len(p.Inputs) == 0:
+		return errors.New("--key-separator needs --input")
 	case p.InputFormat != "" && len(p.Inputs) == 0:
 		return errors.New("--input-format needs --input")
 	case p.Disturb != "" && !p.MayServe():

@@ -37,7 +37,7 @@ def sweep(
 ) -> str:
     """Runs a program once for each kind of fault, and raises an AssertionError with the report if one breaks it. Returns the report.
 
-    `input` has for each topic a file, or values as in Fencepost.write. `effects` is a command line that prints one line for each
+    `input` has for each topic a file, a folder, or values as in Fencepost.write. `effects` is a command line that prints one line for each
     effect outside Kafka. `expect` is "exactly-once" or "at-least-once". Every other flag of `fencepost sweep` is a keyword, too:
     only=["kill"], input_key="id", fail_fast=True, or wait=90 in seconds. A flag that takes NAME=VALUE also takes a dict:
     env={"LOG": "debug"}. Each note of a sweep that passes is a FencepostWarning.

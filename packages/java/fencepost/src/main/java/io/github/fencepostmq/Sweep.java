@@ -61,7 +61,7 @@ public final class Sweep {
     return sweep;
   }
 
-  /** Adds a file with the input of a topic. */
+  /** Adds a file or a folder with the input of a topic. */
   public Sweep input(String topic, Path file) {
     return flags("--input=" + topic + "=" + file);
   }
@@ -74,6 +74,11 @@ public final class Sweep {
       lines.append("{\"partition\":-1,\"offset\":0,\"time\":null,\"value\":").append(Json.encode(value)).append("}\n");
     }
     return this;
+  }
+
+  /** Sets the text between the key and the value in each line of the input files. */
+  public Sweep keySeparator(String separator) {
+    return flags("--key-separator=" + separator);
   }
 
   /** Sets the .http file whose requests are the input of an application. */
