@@ -138,7 +138,7 @@ var allowedImports = map[string][]string{
 	"integration/api":              nil,
 	"integration/command":          nil,
 	"integration/sweep":            nil,
-	"integration/service":          nil,
+	"integration/service":          {"internal/testkit/kafkatest"},
 	"bench/sweep":                  inSweep("compare", "internal/sweep"),
 	"integration/clients":          nil,
 	"integration/kafka":            {""},

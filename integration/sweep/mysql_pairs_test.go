@@ -21,6 +21,7 @@ func TestMySQLPairs(t *testing.T) {
 	}{
 		{"DependencyPairs", testDependencyPairs, quick},
 		{"DependencyHandlers", testDependencyHandlers, !quick},
+		{"DependencyDeadlock", testDependencyDeadlock, !quick},
 		{"DependencyOutage", testDependencyOutage, !quick},
 		{"DependencyBaseline", testDependencyBaseline, !quick},
 		{"DependencyRetryTopic", testDependencyRetryTopic, !quick},

@@ -7,7 +7,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -18,7 +17,7 @@ import (
 
 // kindOf returns the entry of a cell in the list of what was tried. {} stands for a number of requests, and # for one of calls.
 func kindOf(c cell.Cell, call string) string {
-	if call != "" && c.Fault != cell.Outage {
+	if call != "" && c.Fault != cell.Outage && c.Fault != cell.Deadlock {
 		return "# to " + c.API
 	}
 	_, kind := faults.TextsOf(c)
@@ -126,13 +125,12 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	if b.Program == spec.Ends && b.Profile.Brokers <= 1 && b.Profile.Produces+b.Profile.Commits > 0 && !b.Profile.Upstream {
 		left = append(left, cell.Untried{What: faults.FailedBrokers, Flag: "--brokers 3"})
 	}
-	hasOrder := b.Reference != nil && slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })
 	switch {
 	case b.Program == spec.Application, b.Program == spec.Ends && b.Compares():
 	case !b.Survey.Ordered && b.Profile.Produces > 0:
 		left = append(left, cell.Untried{What: "order", Flag: "--ordered"})
-	case b.Survey.Ordered && b.Program.KeepsRunning() && !hasOrder:
-		left = append(left, cell.Untried{What: "order", Why: "no key has several outputs in one order, from input in one partition", Flag: "--input-key"})
+	case b.Survey.Ordered && b.Program.KeepsRunning():
+		left = append(left, b.WhyNoOrder()...)
 	}
 	return left
 }

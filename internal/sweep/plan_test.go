@@ -122,7 +122,7 @@ func TestParallelism(t *testing.T) {
 // TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
 func TestGentleCells(t *testing.T) {
 	usual := cell.Profile{Workload: cell.Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: cell.DynamicGroup, Records: faults.EnoughRecords, Partitions: 2, HasWords: true}
-	const all = "pause handover overtaken ahead alone tombstone garbage gaps"
+	const all = "pause handover join overtaken ahead alone tombstone garbage gaps"
 	for name, c := range map[string]struct {
 		change    func(*cell.Profile)
 		selection Selection
@@ -135,7 +135,7 @@ func TestGentleCells(t *testing.T) {
 		"a static member":           {func(profile *cell.Profile) { profile.Group = cell.StaticGroup }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
 		"two static members":        {func(profile *cell.Profile) { profile.Group, profile.Instances = cell.StaticGroup, 2 }, Selection{}, strings.Replace(all, "handover", "handover side-by-side", 1)},
 		"no group":                  {func(profile *cell.Profile) { profile.Group, profile.Commits = cell.NoGroup, 0 }, Selection{}, "tombstone garbage gaps"},
-		"an aggregate":              {func(profile *cell.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "pause handover overtaken"},
+		"an aggregate":              {func(profile *cell.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "pause handover join overtaken"},
 		"one partition":             {func(profile *cell.Profile) { profile.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps"},
 		"a member of a share group": {func(profile *cell.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps"},
 	} {

@@ -189,6 +189,9 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, erro
 
 // needsRepeat reports whether a second run tells more about a cell. A program that fails has already done so many times.
 func (c *CellResult) needsRepeat() bool {
+	if c.Fault == cell.KeyOrder {
+		return false // it only reports the runs without faults
+	}
 	return c.Breaks && c.compared && c.Outcome != cell.Hung && c.Outcome != cell.ProgramFailed
 }
 

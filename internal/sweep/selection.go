@@ -47,6 +47,9 @@ func (s Selection) includesService(profile *cell.Profile, t cell.Trial) bool {
 // selectsService reports whether a cell of a service may run. Later requests than the first have not found more bugs, so their cells run only if
 // a pattern names them.
 func (s Selection) selectsService(profile *cell.Profile, t cell.Trial) bool {
+	if t.IsProven {
+		return !slices.ContainsFunc(s.Skip, t.Matches)
+	}
 	f := faults.Of(t.Cell)
 	isLenient := f.IsLenient(t.Cell)
 	isOnRequest := f.OnRequest != nil && f.OnRequest(profile) || isLenient && profile.Upstream

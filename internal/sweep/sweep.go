@@ -177,6 +177,7 @@ func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
 	all := cell.EndedTrials(append(cell.StrictCells(b.Profile.Workload, o.Delay), cell.LenientCells(b.Profile.Workload)...))
+	all = append(all, b.Profile.OnePartitionTrials()...)
 	faults.MarkQuickEnded(all)
 	return all, nil
 }

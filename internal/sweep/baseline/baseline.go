@@ -176,6 +176,7 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 		b.Profile.Leading = b.Effective[0]
 	}
 	b.Profile.HasTotals = hasMethod(reference, compare.ByLast) || hasMethod(reference, compare.ByCount)
+	b.describeOrder()
 	rules.OnlyWords, rules.Partition = true, nil
 	if words, err := compare.NewReference(rules, x.Outputs, y.Outputs); err == nil {
 		b.Words, b.Profile.HasWords = words, hasMethod(words, compare.ByWords)

@@ -40,6 +40,8 @@ const (
 	NoteMoved        = string(cell.Moved)
 	NoteDoubled      = "doubled"
 	NoteSigterm      = "sigterm"
+	NoteRebalance    = "rebalance"
+	noteOrder        = "order"
 	noteRegistry     = "registry"
 	NoteUndecided    = string(cell.Undecided) // only if it is forbidden
 
@@ -57,7 +59,7 @@ func (n Note) IsBypass() bool { return n.Name == NoteBypass }
 var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, NoteBlocked, NoteStale, NoteTeardown, NoteBypass, NoteTwice, noteNewTopic, NoteUndecided,
 	NoteRepeated, NoteGivenUp, NoteStillFailing, noteIdle, noteFailingCall, NoteMoved, NoteDoubled, noteRegistry, NoteOutside,
-	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy, noteNoRecord, NoteSigterm,
+	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy, noteNoRecord, NoteSigterm, NoteRebalance, noteOrder,
 }
 
 // notesOf returns what the user should know about two runs without faults.

@@ -154,7 +154,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
 		Inputs: s.Input.Topics, Outputs: r.Survey.Written, Calls: slices.Clone(r.Survey.Calls), Records: s.Input.Len(),
 		Instances: s.Instances, FixedAddress: s.Listen != "", Disturbs: s.Disturb != "", Retries: s.Retry,
-		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls,
+		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, SentTogether: sentTogether(r),
 	}
 	for _, life := range r.Trace.Lives {
 		if life.Instance > stage.SecondNumber {
@@ -193,4 +193,15 @@ func membershipOf(life *trace.Life) cell.Membership {
 		return cell.DynamicGroup
 	}
 	return cell.NoGroup
+}
+
+// sentTogether returns Profile.SentTogether. It takes the highest partition, because a program may look only at the first result.
+func sentTogether(r *recording.Recording) map[string]int32 {
+	all := map[string]int32{}
+	for name, topic := range r.Trace.Topics {
+		if len(topic.Together) > 0 {
+			all[stage.PlainName(name, r.Name)] = slices.Max(topic.Together)
+		}
+	}
+	return all
 }

@@ -20,6 +20,7 @@ const (
 	ReadsAborted       Mistake = "reads-aborted"
 	ForgetsState       Mistake = "forgets-state"
 	GoesOnWrongly      Mistake = "goes-on-wrongly"
+	SharesKey          Mistake = "shares-key"
 )
 
 // The mistakes of a producer or a relay.

@@ -115,9 +115,15 @@ func LenientCells(w Workload) (cells []Cell) {
 	return append(cells, w.commitCells([]FaultKind{disconnect, retriable})...)
 }
 
-// IsLenient reports whether the cell is one of LenientCells.
+// IsLenient reports whether the cell is one of LenientCells, or of OnePartitionTrials.
 func IsLenient(c Cell) bool {
-	return c.Fault == Outage || c.Fault == Lose || (c.API == "offset_commit" || c.API == "end_txn") && (c.Fault == Disconnect || c.Fault == Retriable)
+	switch c.Fault {
+	case Outage, Lose, OnePartition:
+		return true
+	case Disconnect, Retriable:
+		return c.API == "offset_commit" || c.API == "end_txn"
+	}
+	return false
 }
 
 func (w Workload) commitCells(kinds []FaultKind) (cells []Cell) {

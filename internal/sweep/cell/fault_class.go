@@ -12,4 +12,5 @@ const (
 	ClassEqualRequests FaultClass = "two equal requests at once"
 	ClassTwoRequests   FaultClass = "two requests at once"
 	ClassTwoInstances  FaultClass = "a start of two instances"
+	ClassNone          FaultClass = "no fault"
 )

@@ -31,6 +31,11 @@ type Profile struct {
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
 
+	ChecksOrder bool // --ordered finds a key with several outputs in a topic
+	HasDisorder bool // those of some key come in another order in each run without faults
+
+	SentTogether map[string]int32 // by topic, a partition whose batch has shared a Produce with others
+
 	Processes []ProcessProfile // of each process, if they have names
 	Requests  []RequestProfile // that get faults; nil without --requests
 	LeftOut   []string         // the labels of the operations that get none

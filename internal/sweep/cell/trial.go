@@ -1,6 +1,7 @@
 package cell
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -22,6 +23,7 @@ type Trial struct {
 	IsRedundant bool
 	IsQuick     bool // it is among the cells that find the most bugs, see faults.MarkQuick
 
+	IsProven    bool // the runs without faults have shown its bug, so it counts whatever --only selects
 	InputEnd    int  // the number of records or requests that the run gets; 0 for all
 	AwaitsRetry bool // see Player.awaitsRetry
 
@@ -105,6 +107,21 @@ func (pr *Profile) InEachTopic(fault string, action stage.Action) (all []Trial) 
 		}
 	}
 	return all
+}
+
+// OnePartitionTrials returns the cell in which one partition of a Produce fails, if the process writes to several in one request.
+func (pr *Profile) OnePartitionTrials() []Trial {
+	for _, topic := range pr.Outputs {
+		partition, isKnown := pr.SentTogether[topic]
+		if !isKnown {
+			continue
+		}
+		conditions := fmt.Sprintf("%s partition=%d%s", TopicCondition([]string{topic}), partition, FirstAttempt)
+		t := NewTarget("produce", conditions, 1).Trial(Before, OnePartition, stage.Action(retriable.Produce), FirstRequest)
+		t.AtLaunch, t.Point.SeveralBatches = true, true
+		return []Trial{t}
+	}
+	return nil
 }
 
 // TopicCondition returns the condition of a fault rule for topics. It is "" if the rule would become too long.

@@ -181,6 +181,7 @@ type Reference struct {
 	sinks        []Sink
 	expectations map[string]expectation
 	fields       map[string]*ownFields
+	disorders    []Disorder
 }
 
 // A Disagreement is the error of NewReference if the two runs differ.
@@ -208,6 +209,7 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 		if problem != "" {
 			return nil, &Disagreement{sink, problem}
 		}
+		e = r.withOrder(&s, e, w, a[sink], b[sink])
 		if w != nil && !rules.OnlyWords {
 			r.fields[sink] = r.rules.expectOwnFields(&s, w, labelsOf(e), a[sink], b[sink])
 		}
@@ -249,10 +251,6 @@ func (r *Rules) expect(s *Sink, a, b []Record) (e expectation, w *words, problem
 		s.Method, e = NotAtAll, anything{}
 	default:
 		s.Method, e, problem = ByCount, count(len(a)), differentCounts(a, b)
-	}
-	if kind, _ := SplitSink(s.Name); r.Partition != nil && w != nil && kind == TopicSink {
-		o := expectOrder(w, r.Partition, a, b)
-		s.Ordered, e = len(o.keys), all{e, o}
 	}
 	return e, w, problem
 }

@@ -64,6 +64,13 @@ func (d databaseCall) Pass(phase Phase) bool {
 	return d.call.pass(phase, d.link.ctx.Done())
 }
 
+func (d databaseCall) Deadlock() bool {
+	if !d.call.trapped(Before) || d.call.trap.action != Deadlock {
+		return false
+	}
+	return !d.call.pass(Before, nil)
+}
+
 func (d databaseCall) Count(rows int, answer *bool) {
 	d.link.mu.Lock()
 	defer d.link.mu.Unlock()

@@ -40,6 +40,7 @@ func TestMySQL(t *testing.T) {
 	t.Run("the catalog", func(t *testing.T) { testMySQLCatalog(t, my) })
 	t.Run("XA", func(t *testing.T) { testMySQLXA(t, my) })
 	t.Run("two-phase commit", func(t *testing.T) { testMySQLTwoPhases(t, server) })
+	t.Run("deadlocks", func(t *testing.T) { testMySQLDeadlocks(t, server, mysqlVictims) })
 	t.Run("faults", func(t *testing.T) { testMySQLFaults(t, server) })
 }
 

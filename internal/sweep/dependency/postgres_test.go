@@ -51,6 +51,7 @@ func TestPostgres(t *testing.T) {
 	t.Run("shapes", func(t *testing.T) { testShapes(t, server) })
 	t.Run("what calls carry", func(t *testing.T) { testCarries(t, server) })
 	t.Run("faults", func(t *testing.T) { testFaults(t, server) })
+	t.Run("deadlocks", func(t *testing.T) { testDeadlocks(t, pg, pgxVictims) })
 	t.Run("other messages", func(t *testing.T) { testOtherMessages(t, server) })
 }
 

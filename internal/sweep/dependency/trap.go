@@ -24,6 +24,7 @@ const (
 	Hold        Action = "hold"     // it waits for Release or Drop, or until the client disconnects
 	Unavailable Action = "503"      // the proxy responds to an HTTP call with 503; in any other case it is Cut
 	Respond     Action = "response" // the same with Options.Response
+	Deadlock    Action = "deadlock" // a statement fails as the victim of a deadlock, and its connection lives
 )
 
 // Failure returns how the calls to a kind of dependency fail. After a cut, an HTTP client may repeat the call itself.

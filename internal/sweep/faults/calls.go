@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -59,4 +60,15 @@ func playCall(p *play.Player) {
 	p.Spring()
 	p.AwaitGoal(pace.NextWave)
 	p.Finish()
+}
+
+// isCommittedPastFailure reports whether a record is lost because the program has gone on after its failed call.
+func isCommittedPastFailure(e *cause.Evidence) bool {
+	if !e.IsLoss() || e.Commit == nil {
+		return false
+	}
+	if e.CommitsEarly() {
+		return false // as with auto-commit, which loses the record at any fault
+	}
+	return !e.WasSkippedLater() // as by a retry that finds the mark of the first attempt
 }

@@ -18,10 +18,12 @@ import (
 
 // table is the table of all faults, in the order of a report.
 var table = []*Fault{
+	orderFault,
 	killFault,
 	fatalFault,
 	disconnectFault,
 	outageFault,
+	onePartitionFault,
 	endTxnErrorFault,
 	endTxnDisconnectFault,
 	loseFault,
@@ -34,6 +36,7 @@ var table = []*Fault{
 	abortedFault,
 	pauseFault,
 	handoverFault,
+	joinFault,
 	sideBySideFault,
 	overtakenFault,
 	aheadFault,
@@ -46,6 +49,7 @@ var table = []*Fault{
 	unavailableFault,
 	responseFault,
 	callOutageFault,
+	deadlockFault,
 	retryTopicFault,
 	lateRetryFault,
 	twiceFault,
@@ -90,7 +94,7 @@ type Fault struct {
 	Lenient func(cell.Cell) bool
 	// Breaks has the outcomes that break a lenient cell. If it is nil, all may.
 	Breaks []cell.Outcome
-	// MayGiveUp says that the fault outlasts the retries of a correct program. So --forbid does not count what its cells show.
+	// MayGiveUp says that a correct program may give the record up, as when the fault outlasts its retries. So --forbid does not count what its cells show.
 	MayGiveUp bool
 	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
 	OnRequest func(*cell.Profile) bool

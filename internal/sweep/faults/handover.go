@@ -16,22 +16,31 @@ const faultHandover = "handover"
 // gives a partition up.
 var handoverFault = &Fault{
 	Name: faultHandover, Class: cell.ClassStop, Moment: "partitions moved to a second instance and back, and the group rebalanced", Tried: "partitions that leave and come back",
-	Applies: func(profile *cell.Profile) bool { return profile.Reads() && profile.Instances != 1 },
+	Applies: mayRunTwice,
 	Cells:   handoverCells, Script: playHandover, Cause: causeOfRebalance, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
 }
 
 // EnoughRecords is the size of an input that fills the small buffers of a client library.
 const EnoughRecords = 50
 
-func handoverCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-	const what = "partitions that leave and come back"
+func mayRunTwice(profile *cell.Profile) bool { return profile.Reads() && profile.Instances != 1 }
+
+// whyNoHandover returns why no partition can move to a second instance, or nil.
+func whyNoHandover(profile *cell.Profile, what string) []cell.Untried {
 	switch {
 	case whyOneInstance(profile) != nil:
-		return nil, whyOneInstance(profile)
+		return whyOneInstance(profile)
 	case whyNoRebalance(profile) != "":
-		return nil, cell.NotTried(what, whyNoRebalance(profile), "")
+		return cell.NotTried(what, whyNoRebalance(profile), "")
 	case profile.Partitions < 2:
-		return nil, cell.NotTried(what, "the input has one partition", "--topic "+profile.Inputs[0]+":2")
+		return cell.NotTried(what, "the input has one partition", "--topic "+profile.Inputs[0]+":2")
+	}
+	return nil
+}
+
+func handoverCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	if why := whyNoHandover(profile, "partitions that leave and come back"); why != nil {
+		return nil, why
 	}
 	var few []cell.Untried
 	if profile.Records < EnoughRecords {
@@ -45,10 +54,7 @@ func playHandover(p *play.Player) {
 	limit := p.Base.Pace.MoveTime(p.Spec.Timers)
 	p.Begin()
 	p.StartSecond()
-	reads := func(v *stage.Snapshot) bool { return len(v.Current(stage.SecondNumber).Positions) > 0 }
-	if v := p.AwaitFor(limit, func(v *stage.Snapshot) bool { return reads(v) || !s.Second.IsAlive() }); !reads(v) {
-		p.Abandon(play.NoPartition)
-	}
+	awaitSecondReads(p)
 	s.Input.Feed(records / 4)
 	v := p.Await(func(v *stage.Snapshot) bool {
 		return p.Has(pace.Handled, v) || !s.Second.IsAlive() || !s.Target.IsAlive()
@@ -60,4 +66,13 @@ func playHandover(p *play.Player) {
 	rebalance(p, max(1, records*3/4))
 	p.AwaitGoal(pace.Handled)
 	p.Finish()
+}
+
+// awaitSecondReads waits until a partition has moved to the second instance. Otherwise it abandons the cell.
+func awaitSecondReads(p *play.Player) {
+	reads := func(v *stage.Snapshot) bool { return len(v.Current(stage.SecondNumber).Positions) > 0 }
+	v := p.AwaitFor(p.Base.Pace.MoveTime(p.Spec.Timers), func(v *stage.Snapshot) bool { return reads(v) || !p.Stage.Second.IsAlive() })
+	if !reads(v) {
+		p.Abandon(play.NoPartition)
+	}
 }

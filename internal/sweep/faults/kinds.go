@@ -119,11 +119,7 @@ func isRedundant(profile *cell.Profile, points []dependency.Point, t cell.Trial)
 	isOutside := func(p dependency.Point) bool { return !p.InTxn || p.Instance != at.Instance }
 	switch t.Fault {
 	case cell.Kill: // the server rolls all of it back, so the last write stands for the others
-		rest := points[i+1:]
-		if end := slices.IndexFunc(rest, isOutside); end >= 0 {
-			rest = rest[:end]
-		}
-		return cell.HasWrite(rest)
+		return cell.HasWrite(restOfTransaction(points, at))
 	case string(dependency.Cut): // the program gets the same error as before the call, and nothing lasts
 		return t.Phase == cell.After
 	case cell.Pause: // the first statement holds no lock yet, and a write after a read may use an old value
@@ -133,6 +129,20 @@ func isRedundant(profile *cell.Profile, points []dependency.Point, t cell.Trial)
 	return false
 }
 
+// restOfTransaction returns the points that follow one in its transaction, without the commit.
+func restOfTransaction(points []dependency.Point, at dependency.Point) []dependency.Point {
+	if !at.InTxn {
+		return nil
+	}
+	rest := points[slices.Index(points, at)+1:]
+	for i, p := range rest {
+		if !p.InTxn || p.Instance != at.Instance {
+			return rest[:i]
+		}
+	}
+	return rest
+}
+
 func onlyBegins(p dependency.Point) bool {
 	return !p.Writes && p.Access().OnlyBegins()
 }
@@ -140,6 +150,9 @@ func onlyBegins(p dependency.Point) bool {
 // thinOperation decides about a cell at a further operation of a route, and reports whether it exists. A process that takes the steps of an
 // earlier operation gets the errors if a body may select a branch there: one new value may only be what selects the other process's steps.
 func thinOperation(profile *cell.Profile, t *cell.Trial) (exists bool) {
+	if t.Fault == cell.Deadlock {
+		return true // a process has only one
+	}
 	r := profile.Request
 	if len(profile.Kinds) == 0 || !r.IsBranch && (profile.Like(r.Kind, profile.Process.Instance) == r.Kind || t.Pair != cell.Pair{} || isBeforeFirstCommit(t.Cell)) {
 		return true

@@ -2,7 +2,6 @@ package faults
 
 import (
 	"slices"
-	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -61,15 +60,4 @@ func mayWriteTo(s cell.Step, sink string) bool {
 		return s.Topic == sink
 	}
 	return s.Writes && (kind == compare.EffectsSink || s.Access().WritesTo(name))
-}
-
-// possibleLateRetries returns the cells that the fault can have.
-func possibleLateRetries(dependencies []string) []cell.Trial {
-	all := cell.Scripted("produce", cell.Before, faultLateRetry)
-	for _, name := range dependencies {
-		for n := range dependency.MaxPoints {
-			all = append(all, cell.Trial{Cell: cell.New(name, cell.Before, faultLateRetry, strconv.Itoa(n+1), "")})
-		}
-	}
-	return all
 }

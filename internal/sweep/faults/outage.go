@@ -19,7 +19,7 @@ var callOutageFault = &Fault{
 	Cells: outageCells, Script: playOutage, Slow: true, Lenient: always, Breaks: damage, MayGiveUp: true,
 	AtRequest: &AtRequest{Moment: "an outage began for " + cell.TheProcess + " {}", Cells: outagesAtRequest, AtTrap: (*play.Requester).AwaitOutage},
 	Cause: func(e *cause.Evidence) *cause.Cause {
-		if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() || e.WasSkippedLater() || e.Rec.Life(e.Commit.Life).End == stage.Exited {
+		if !isCommittedPastFailure(e) || e.Rec.Life(e.Commit.Life).End == stage.Exited {
 			return nil
 		}
 		c := cause.GivesUp(e.Rec)

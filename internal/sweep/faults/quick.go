@@ -13,7 +13,7 @@ import (
 // These patterns are in the syntax of --only.
 var (
 	// quickWithFlag have cells only because the user has given a flag for them.
-	quickWithFlag = []string{faultDisturb, faultResponse, faultSideBySide, cell.Lose, faultAborted}
+	quickWithFlag = []string{faultDisturb, faultResponse, faultSideBySide, cell.Lose, faultAborted, cell.KeyOrder}
 
 	quickInService = []string{
 		"produce/before/kill", "produce/before/fatal", "produce/after/disconnect", "offset_commit/before/kill", "share_acknowledge/*/kill", "end_txn/*/kill",

@@ -3,6 +3,7 @@ package faults
 import (
 	"cmp"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -16,7 +17,7 @@ const faultRebalance = "rebalance"
 
 // rebalanceFault lets the group rebalance while records are in memory.
 var rebalanceFault = &Fault{
-	Name: faultRebalance, Class: cell.ClassStop, Moment: "the group rebalanced while records were in memory", Tried: "a rebalance", Slow: true, Cause: causeOfRebalance,
+	Name: faultRebalance, Class: cell.ClassStop, Moment: "the group rebalanced while records were in memory", Tried: "a rebalance", Slow: true, Cause: causeOfOrderlyRebalance,
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if why := whyNoRebalance(profile); why != "" {
 			return nil, cell.NotTried("a rebalance", why, "")
@@ -76,21 +77,12 @@ func whyNoRebalance(profile *cell.Profile) string {
 // so one is held until then.
 func rebalance(p *play.Player, records int) {
 	s, t := p.Stage, p.Spec.Timers
-	v := p.AwaitGoal(pace.GotInput)
-	heartbeat := "heartbeat"
-	if v.Requests[kmsg.StreamsGroupHeartbeat].Arrived > 0 {
-		heartbeat = "streams_group_heartbeat"
-	} else if v.Requests[kmsg.ConsumerGroupHeartbeat].Arrived > v.Requests[kmsg.JoinGroup].Arrived {
-		heartbeat = "consumer_group_heartbeat"
-	}
-	hold := s.Arm(stage.Point{Phase: cell.Before, Requests: heartbeat + " name=sweep-rebalance"}, stage.Hold)
-	p.AwaitFor(t.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
-	s.Input.Feed(records)
-	p.AwaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Fetched })
-	if s.Sleep(t.Wave / 2); p.Failed() { // meanwhile the client passes the records to the program
+	hold := holdHeartbeat(p)
+	feedIntoMemory(p, records)
+	if p.Failed() {
 		return
 	}
-	v = s.Snapshot()
+	v := s.Snapshot()
 	for _, group := range s.Kafka.Rebalance() {
 		p.Reach()
 		p.Note(trace.Disturbed, "group %s rebalances", group)
@@ -100,6 +92,46 @@ func rebalance(p *play.Player, records int) {
 		return v.Requests[kmsg.SyncGroup].Handled + v.Requests[kmsg.OffsetFetch].Handled
 	}
 	p.AwaitFor(p.Base.Pace.StallTime(t, v.Ready), func(now *stage.Snapshot) bool { return joins(now) > joins(v) && now.Idle >= t.Wave })
+}
+
+const classicHeartbeat = "heartbeat"
+
+// heartbeatRequest returns the API of the program's heartbeats.
+func heartbeatRequest(v *stage.Snapshot) string {
+	switch {
+	case v.Requests[kmsg.StreamsGroupHeartbeat].Arrived > 0:
+		return "streams_group_heartbeat"
+	case v.Requests[kmsg.ConsumerGroupHeartbeat].Arrived > v.Requests[kmsg.JoinGroup].Arrived:
+		return "consumer_group_heartbeat"
+	}
+	return classicHeartbeat
+}
+
+// holdHeartbeat waits for the next heartbeat, and holds it. The trap is nil if the run has failed.
+func holdHeartbeat(p *play.Player) stage.Trap {
+	v := p.AwaitGoal(pace.GotInput)
+	hold := p.Stage.Arm(stage.Point{Phase: cell.Before, Requests: heartbeatRequest(v) + " name=sweep-rebalance"}, stage.Hold)
+	p.AwaitFor(p.Spec.Timers.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
+	return hold
+}
+
+// feedIntoMemory feeds the input up to a record, and waits until the client has probably passed it to the program.
+func feedIntoMemory(p *play.Player, records int) {
+	p.Stage.Input.Feed(records)
+	p.AwaitFor(p.Spec.Timers.Quiet, func(v *stage.Snapshot) bool { return v.Fetched })
+	p.Stage.Sleep(p.Spec.Timers.Wave / 2)
+}
+
+// causeOfOrderlyRebalance adds a note where duplicates are allowed, because a rebalance is no failure.
+func causeOfOrderlyRebalance(e *cause.Evidence) *cause.Cause {
+	c := causeOfRebalance(e)
+	if c == nil || !e.IsRepeat() {
+		return c
+	}
+	if e.AllowsDuplicates && e.Rec.Restarts == 0 {
+		c.Note = &baseline.Note{Name: baseline.NoteRebalance, Text: "the program repeats work at an orderly rebalance: it gives partitions up before it has committed their work"}
+	}
+	return c
 }
 
 func causeOfRebalance(e *cause.Evidence) *cause.Cause {

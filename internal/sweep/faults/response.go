@@ -26,7 +26,7 @@ var responseFault = &Fault{
 		return profile.AtCalls(cell.Before, faultResponse, stage.Action(dependency.Respond), getsResponse(profile)), whyNoResponse(profile)
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
-		if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() || e.WasSkippedLater() {
+		if !isCommittedPastFailure(e) {
 			return nil
 		}
 		return &cause.Cause{

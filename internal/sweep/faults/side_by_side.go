@@ -22,7 +22,7 @@ const (
 var sideBySideFault = &Fault{
 	Name: faultSideBySide, Class: cell.ClassTwoInstances, Moment: "two instances ran side by side", Tried: sideBySide,
 	Script: playSideBySide, Cause: causeOfTwoInstances, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
-	Applies: func(profile *cell.Profile) bool { return profile.Reads() && profile.Instances != 1 },
+	Applies: mayRunTwice,
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
 		case profile.Instances == 0:

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -63,6 +64,7 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 	profile := cell.Profile{
 		Workload: cell.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
 		Inputs: []string{"*"}, Group: cell.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2, Responses: dependencies,
+		Outputs: []string{"*"}, SentTogether: map[string]int32{"*": 1}, ChecksOrder: true,
 	}
 	for _, name := range dependencies {
 		profile.Calls = append(profile.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})
@@ -78,7 +80,18 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 			}
 		}
 	}
-	return append(all, possibleLateRetries(dependencies)...)
+	all = append(all, cell.Scripted("produce", cell.Before, faultLateRetry)...)
+	return slices.Concat(all, atAnyCall(faultLateRetry, dependencies), atAnyCall(cell.Deadlock, dependencies))
+}
+
+// atAnyCall returns the cells that a fault can have if it chooses one call.
+func atAnyCall(fault string, dependencies []string) (all []cell.Trial) {
+	for _, name := range dependencies {
+		for n := range dependency.MaxPoints {
+			all = append(all, cell.Trial{Cell: cell.New(name, cell.Before, fault, strconv.Itoa(n+1), "")})
+		}
+	}
+	return all
 }
 
 // PossibleRequestTrials returns the trials of a request that does everything.
@@ -94,6 +107,9 @@ func PossibleRequestTrials(dependencies []string) []cell.Trial {
 		r.Calls = append(r.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: []dependency.Point{{Writes: true}}, Streams: anyStream})
 	}
 	all, _ := Plan(&cell.Profile{Workload: cell.Workload{Produces: 1, Brokers: 2}, Requests: []cell.RequestProfile{r}, Responses: dependencies})
+	for _, name := range dependencies {
+		all = append(all, r.Trial(r.Route, cell.NewHit(cell.Before, cell.Deadlock, "", ""), stage.Point{Dependency: name}))
+	}
 	return all
 }
 

@@ -119,7 +119,7 @@ func waitsIn(sink string) *doubt {
 func undecided(b *baseline.Baseline, f *compare.Finding, d doubt) Problem {
 	cause := phrase.MissingIn(f.Sink) + ", " + d.Why
 	return Problem{
-		Outcome: cell.Undecided, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: cause, Advice: d.Advice,
+		Outcome: cell.Undecided, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: cause, Advice: d.Advice,
 		Text: phrase.RecordsText(b.Spec.Input.Index, f) + ": " + cause,
 	}
 }

@@ -25,7 +25,7 @@ var unnoticedKinds = []verdict.Kind{verdict.FalselyAcknowledged, verdict.Duplica
 
 // harmlessOutcomes leave every record stored once, or the program has reported the failure. They do not break a lenient cell.
 var harmlessOutcomes = []cell.Outcome{
-	cell.ProgramFailed, cell.Hung, cell.InDoubt, cell.CouldNotRun, cell.OutcomeOfKind(verdict.Unconfirmed), cell.OutcomeOfKind(verdict.CommitUnconfirmed), cell.OutcomeOfKind(verdict.Reordered),
+	cell.ProgramFailed, cell.Hung, cell.InDoubt, cell.CouldNotRun, cell.OutcomeOfKind(verdict.Unconfirmed), cell.OutcomeOfKind(verdict.CommitUnconfirmed),
 }
 
 // JudgeVerdict returns the outcome of a cell of a program that ends, and reports whether it breaks the cell.
@@ -51,7 +51,13 @@ func JudgeVerdict(c cell.Cell, end End, v *verdict.Report, promise verdict.Promi
 			o = cell.InDoubt
 		}
 	}
-	return o, (o != cell.ProgramFailed || c.Fault != cell.Fatal) && (!cell.IsLenient(c) || !slices.Contains(harmlessOutcomes, o))
+	if !cell.IsLenient(c) || !slices.Contains(harmlessOutcomes, o) {
+		return o, o != cell.ProgramFailed || c.Fault != cell.Fatal
+	}
+	if !end.failed() && worstOf([]verdict.Kind{verdict.Reordered}, v) != cell.ExactlyOnce { // an unconfirmed send must not hide that
+		return cell.Reordered, true
+	}
+	return o, false
 }
 
 // worstOf returns the first of kinds that the verdict has.

@@ -52,6 +52,8 @@ func TestJudgeVerdict(t *testing.T) {
 		{"a failed program in an outage", cell.Outage, failed, verdictWith(missing), cell.ProgramFailed, false},
 		{"a program that hangs in an outage", cell.Outage, hung, verdictWith(missing), cell.Hung, false},
 		{"an unconfirmed record in an outage", cell.Outage, ok, verdictWith(unconfirmed), "unconfirmed", false},
+		{"another order in an outage", cell.Outage, ok, verdictWith(verdict.Reordered), cell.Reordered, true},
+		{"the same beside an unconfirmed record", cell.Outage, ok, verdictWith(unconfirmed, verdict.Reordered), cell.Reordered, true},
 		{"a missing record in an outage", cell.Outage, ok, verdictWith(missing), "missing", true},
 		{"a duplicate of a program that hangs in an outage", cell.Outage, hung, verdictWith(duplicated), cell.Duplicated, true},
 	} {

@@ -18,7 +18,8 @@ import (
 // maxNames is the number of records that a Problem lists.
 const maxNames = 100
 
-func namesOf(f *compare.Finding) (names []string) {
+// NamesOf returns Problem.Names for a finding.
+func NamesOf(f *compare.Finding) (names []string) {
 	for _, s := range f.Subjects[:min(maxNames, len(f.Subjects))] {
 		names = append(names, s.Name)
 	}
@@ -65,7 +66,7 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 	f := e.Finding
 	p := Problem{
-		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: why.Text, Because: why.Because, Advice: why.Advice,
+		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: why.Text, Because: why.Because, Advice: why.Advice,
 		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Record: e.Record() + 1,
 		Text: cause.ProblemText(e, why.Text), Aliases: aliasesOf(e),
 	}
@@ -91,7 +92,7 @@ func excusedProblem(e *cause.Evidence, why *excuse) Problem {
 		what = e.CauseOfDifference().Text
 	}
 	return Problem{
-		Outcome: why.outcome, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: namesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, MayBeOnlyLogged: why.mayBeOnlyLogged,
+		Outcome: why.outcome, Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: what + ", but " + why.why, Advice: why.advice, MayBeOnlyLogged: why.mayBeOnlyLogged,
 		Text: cause.ProblemText(e, what) + ", but " + why.why,
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -32,9 +33,20 @@ const neverTwice = "if it never runs twice, use --instances 1"
 
 // StartSecond starts the second instance, and waits until its group has given it an assignment. Otherwise it abandons the cell.
 func (p *Player) StartSecond() {
-	s := p.Stage
-	s.Second.Start()
-	isIn := func(v *stage.Snapshot) bool { return v.Current(stage.SecondNumber).Assigned > 0 }
+	p.startSecond(func(v *stage.Snapshot) bool { return v.Current(stage.SecondNumber).Assigned > 0 })
+}
+
+// StartSecondUntil is StartSecond, but holds the first request of an API, and waits only for that. The trap is nil if the run has failed.
+func (p *Player) StartSecondUntil(api string) stage.Trap {
+	hold := p.Stage.Arm(stage.Point{Phase: cell.Before, Requests: api + " name=sweep-second", OfSecond: true}, stage.Hold)
+	if hold != nil {
+		p.startSecond(func(*stage.Snapshot) bool { return hold.Fired() > 0 })
+	}
+	return hold
+}
+
+func (p *Player) startSecond(isIn func(*stage.Snapshot) bool) {
+	p.Stage.Second.Start()
 	began := time.Now()
 	v := p.Await(func(v *stage.Snapshot) bool {
 		at := p.situation(pace.SecondIn, v)

@@ -59,6 +59,12 @@ func (s *Stage) hits(at Point) func(*wire.Request) bool {
 	isPast := func(c wire.Commit) bool { return trace.Partition(c.TopicPartition) == partition && c.Offset > offset }
 	hasRecord := func(b wire.Batch) bool { return slices.Contains(s.batchCarries(&b).Inputs, at.Of-1) }
 	return func(req *wire.Request) bool {
+		if at.OfSecond {
+			return s.Kafka.numberOf(req.Conn) == SecondNumber
+		}
+		if at.SeveralBatches && len(req.Batches) < 2 {
+			return false
+		}
 		if len(s.copies) > 1 && s.Kafka.numberOf(req.Conn) != target {
 			return false
 		}

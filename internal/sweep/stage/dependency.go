@@ -27,6 +27,9 @@ type Point struct {
 	Requests string           // at the broker: the API and the conditions of a fault rule
 	Of       int              `json:",omitempty"` // at the broker: 1 + the input record that the request has or commits; 0 for any
 	Call     dependency.Point // at another dependency
+
+	OfSecond       bool `json:",omitempty"` // at the broker: the request is one of the second instance
+	SeveralBatches bool `json:",omitempty"` // at the broker: it is a Produce to several partitions
 }
 
 // Rule returns the fault rule for a point of the broker, and "" for any other.

@@ -28,8 +28,9 @@ type Proxy struct {
 	LacksTransactions bool     // a table that was read does
 	Unreadable        []string // the sinks of the tables that the last poll had no privilege for
 
-	prefix  string // of the names of tables, if the program has several databases
-	ignores func(name string) bool
+	prefix    string // of the names of tables, if the program has several databases
+	ignores   func(name string) bool
+	isOrdered bool // rows get their serial numbers
 
 	untouched []string  // the large tables that were not read at some poll
 	bypassed  time.Time // when the program was first seen to connect to the server itself
@@ -49,7 +50,7 @@ type FailedCall struct {
 
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	c := s.config
-	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores}
+	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores, isOrdered: s.Kafka.Ordered}
 	if slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
 		p.prefix = p.name + "."
 	}
@@ -101,7 +102,7 @@ func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
 		Event: e, Shape: call.Shape, Uncut: call.Uncut, Carries: trace.Carries(call.Carries), Writes: call.Writes, Applied: call.Delivered && call.Error == "", Rows: call.Rows,
 		SQL: call.SQL, Chatter: call.Chatter, Answer: call.Answer, Conn: strconv.Itoa(call.Conn), Txn: trace.TxnPart(call.Txn),
 	})
-	if call.Fault == dependency.Cut || call.Fault == dependency.Unavailable || call.Fault == dependency.Respond {
+	if call.Fault != "" && call.Fault != dependency.Hold {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.failed = append(p.failed, FailedCall{Dependency: p.name, Text: call.Text, Fault: call.Fault, Delivered: call.Delivered, Seconds: t.Seconds(call.Began)})
@@ -219,6 +220,9 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 func (p *Proxy) sinkOf(t dependency.Table) (sink string, columns []compare.Column, rows []compare.Record) {
 	t.Name = p.prefix + t.Name
 	columns, rows = rowsOf(t, p.ignores)
+	if p.isOrdered {
+		setSerials(t, rows)
+	}
 	return compare.TableSink.Named(t.Name), columns, rows
 }
 
@@ -278,4 +282,17 @@ func rowsOf(t dependency.Table, ignores func(name string) bool) (columns []compa
 		rows[j].Headers = cells
 	}
 	return columns, rows
+}
+
+// setSerials gives each row the value of its serial column as the offset, if the table has such a column.
+func setSerials(t dependency.Table, rows []compare.Record) {
+	serial := slices.IndexFunc(t.Columns, func(c dependency.Column) bool { return c.Generated && c.Integer })
+	if serial < 0 {
+		return
+	}
+	for i, row := range t.Rows {
+		if row[serial] != nil {
+			rows[i].Offset, _ = strconv.ParseInt(*row[serial], 10, 64)
+		}
+	}
 }

@@ -149,6 +149,19 @@ func (t *Trace) touchLocked(topic string) {
 	put(t.state.Topics, topic, state)
 }
 
+// addTogether adds the partitions of a topic to Topic.Together if a Produce has several batches.
+func addTogether(partitions []int32, topic string, batches []wire.Batch) []int32 {
+	if len(batches) < 2 {
+		return partitions
+	}
+	for i := range batches {
+		if batches[i].Topic == topic {
+			partitions = text.AppendNew(slices.Clip(partitions), batches[i].Partition)
+		}
+	}
+	return partitions
+}
+
 func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 	records, first := map[string]int{}, map[string]int{}
 	for i := range x.req.Batches {
@@ -162,6 +175,7 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 		topic := t.state.Topics[name]
 		topic.Produces, topic.Records, topic.Active = topic.Produces+min(1, first[name]), topic.Records+first[name], time.Now()
 		topic.Client, topic.Software = cmp.Or(topic.Client, x.req.Client), cmp.Or(topic.Software, x.req.Software)
+		topic.Together = addTogether(topic.Together, name, x.req.Batches)
 		put(t.state.Topics, name, topic)
 		texts = append(texts, fmt.Sprintf("%s to %s", text.Plural(records[name], "record"), name))
 	}

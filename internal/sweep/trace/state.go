@@ -140,7 +140,8 @@ type Topic struct {
 	Client   string          // that first wrote to it
 	Software string          `json:",omitempty"` // the library of a client that wrote to it
 	Starts   map[int32]int64 // the lowest offset that the program wrote, by partition; never changed
-	Active   time.Time       `json:"-"` // when records were last written, fetched or committed
+	Together []int32         `json:",omitempty"` // the partitions whose batches have shared a Produce with others; never changed
+	Active   time.Time       `json:"-"`          // when records were last written, fetched or committed
 }
 
 // An Input is how far the program has come in a partition that it reads.

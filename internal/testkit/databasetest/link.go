@@ -58,6 +58,7 @@ type call struct{ end func() }
 
 func (call) Trapped(database.Phase) bool   { return false }
 func (call) Pass(database.Phase) bool      { return true }
+func (call) Deadlock() bool                { return false }
 func (call) Deliver()                      {}
 func (call) Count(int, *bool)              {}
 func (call) Fail(string)                   {}

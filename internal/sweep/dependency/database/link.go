@@ -53,6 +53,8 @@ type Call interface {
 	Trapped(Phase) bool
 	// Pass causes that fault, and reports whether the call or its response goes on. Only the goroutine that reads from the client may pass Before.
 	Pass(Phase) bool
+	// Deadlock causes the fault of the call if that is a deadlock, and reports whether it is. The engine then lets the statement fail.
+	Deadlock() bool
 	Deliver()
 	// Count adds rows that the call has changed or returned. The answer is that of the last row, if it is only true or false.
 	Count(rows int, answer *bool)

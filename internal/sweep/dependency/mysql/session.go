@@ -265,6 +265,10 @@ func (s *session) run(statement sqltext.Statement, values [][]byte, command []by
 	}
 	s.inTxn = part.IsOpen() || statement.LeavesOpen
 	call := s.Begin(s.history.Next(statement, part, s.Carries(withConstants(values, statement, s.escapes()))))
+	isVictim := call.Deadlock()
+	if isVictim {
+		return s.deadlock(call, statement, command, read)
+	}
 	return s.exchange(call, command, func(r *response) error {
 		err := read(r)
 		r.report(statement)

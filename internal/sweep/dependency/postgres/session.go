@@ -134,6 +134,7 @@ func (s *session) requests() {
 	var out bytes.Buffer
 	earlier := 0 // the bytes of out that belong to earlier requests
 	for {
+		start := out.Len()
 		kind, body, err := readMessage(s.fromClient, &out)
 		if err != nil {
 			return
@@ -144,13 +145,16 @@ func (s *session) requests() {
 			endAll([]database.Call{c}, false)
 			return
 		}
-		if isTrapped(c, database.Before) {
+		isVictim := c != nil && c.Deadlock()
+		if isVictim {
+			replaceBody(&out, kind, out.Bytes()[start+headerSize:], failingBody(kind))
+		} else if isTrapped(c, database.Before) {
 			if _, err := s.server.Write(out.Next(earlier)); err != nil || !c.Pass(database.Before) {
 				c.End(false)
 				return
 			}
 		}
-		if c != nil {
+		if c != nil && !isVictim {
 			c.Deliver()
 		}
 		if s.expect(kind, c) {
@@ -285,18 +289,17 @@ func (s *session) expect(kind byte, c database.Call) bool {
 func (s *session) responses() {
 	var out bytes.Buffer
 	from := bufio.NewReaderSize(s.server, bufferSize)
+	rewrites := []func(kind byte, body []byte) []byte{asDeadlock, s.clone.withoutPrefix, s.clone.explainRealName}
 	for {
 		kind, body, err := readMessage(from, &out)
 		if err != nil {
 			return
 		}
-		if plain := s.clone.withoutPrefix(kind, body); plain != nil {
-			replaceBody(&out, kind, body, plain)
-			body = plain
-		}
-		if explained := s.clone.explainRealName(kind, body); explained != nil {
-			replaceBody(&out, kind, body, explained)
-			body = explained
+		for _, rewrite := range rewrites {
+			if changed := rewrite(kind, body); changed != nil {
+				replaceBody(&out, kind, body, changed)
+				body = changed
+			}
 		}
 		if kind == msgAuthentication {
 			withoutChannelBinding(&out, body)

@@ -1,0 +1,24 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+func TestDependencyDeadlock(t *testing.T) {
+	t.Parallel()
+	testDependencyDeadlock(t, postgres.Get(t))
+}
+
+func testDependencyDeadlock(t *testing.T, server sqlServer) {
+	pair{"sql-repeats", "drops-rejected", "deadlock", dependencyFlags(t, server, "sql-repeats"), "committed after a deadlock", cell.ExactlyOnce}.check(t)
+	t.Run("it exits", func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		t.Parallel()
+		wantCells(t, sweepCommand(t, nil, append(dependencyFlags(t, server, "sql-inbox"), "--only", "deadlock"), service(t, "sql-inbox", "")), 1, cell.ExactlyOnce)
+	})
+}

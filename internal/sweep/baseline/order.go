@@ -1,0 +1,50 @@
+package baseline
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+)
+
+// describeOrder turns each disorder of the runs without faults into a cell or a note.
+func (b *Baseline) describeOrder() {
+	hasOrder := slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })
+	for _, d := range b.Reference.Disorders() {
+		if d.IsBug() {
+			b.Profile.HasDisorder = true
+			continue
+		}
+		where := "in " + phrase.PlaceName(d.Sink) + ", in the same way in both runs"
+		if phrase.IsTable(d.Sink) {
+			where = "in the serial column of " + phrase.PlaceName(d.Sink)
+		}
+		records := phrase.RecordsText(b.Spec.Input.Index, &d.Finding)
+		b.Notes = append(b.Notes, Note{Name: noteOrder, Text: "even without faults, the records of a key are out of order " + where + ": " + records})
+	}
+	b.Profile.ChecksOrder = hasOrder || b.Profile.HasDisorder
+}
+
+// WhyNoOrder returns why --ordered checks nothing in the cells of a service, or nil.
+func (b *Baseline) WhyNoOrder() []cell.Untried {
+	const what, noKey = "order", "no key has several outputs in one order, from input in one partition"
+	switch {
+	case b.Profile.ChecksOrder:
+		return nil
+	case b.Profile.Produces == 0:
+		return cell.NotTried("order after a fault", "only that of records in topics is compared", "")
+	case b.hasInputKeys():
+		return cell.NotTried(what, noKey, "")
+	}
+	return cell.NotTried(what, noKey, "--input-key")
+}
+
+func (b *Baseline) hasInputKeys() bool {
+	for i := range b.Spec.Input.Len() {
+		if b.Spec.Input.Index.Input(i).Key != nil {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,105 @@
+package faults
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+const deadlockTried = "a deadlock"
+
+// deadlockFault fails one write of each process, and leaves its connection open. A program may retry a lost connection, and take every
+// error of the server for a bad record.
+var deadlockFault = &Fault{
+	Name: cell.Deadlock, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a deadlock came {}", Tried: deadlockTried,
+	Applies: writesToDatabase, Cells: deadlockCells, Script: playCall, Lenient: always, Breaks: damage, MayGiveUp: true,
+	AtRequest: &AtRequest{Moment: cell.TheProcess + " met a deadlock {}", Cells: deadlockAtRequest},
+	Cause:     causeOfDeadlock,
+}
+
+func writesToDatabase(profile *cell.Profile) bool {
+	return profile.AtCalls(cell.Before, "", "", func(_ *cell.Calls, at dependency.Point) bool { return at.SQL != nil && at.Writes }) != nil
+}
+
+// locksRows reports whether a call is a single statement that changes rows. The proxy can only fail a call as a whole, and a procedure
+// may commit on its way.
+func locksRows(at dependency.Point) bool {
+	if at.SQL == nil || len(at.SQL.Statements) != 1 {
+		return false
+	}
+	return slices.Contains([]string{"insert", "update", "delete", "merge", "replace"}, at.SQL.First().Verb)
+}
+
+// isVictim chooses the last write of each transaction. There, a program that repeats only the failed statement loses the earlier ones.
+func isVictim(c *cell.Calls, at dependency.Point) bool {
+	if c.LacksTransactions {
+		return false // the proxy could not undo a write to a MyISAM table
+	}
+	if !locksRows(at) {
+		return false
+	}
+	return !slices.ContainsFunc(restOfTransaction(c.Points, at), locksRows)
+}
+
+func deadlockCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	const action = stage.Action(dependency.Deadlock)
+	all := profile.AtCalls(cell.Before, cell.Deadlock, action, isVictim)
+	for n := range profile.Kinds {
+		steps := ownSteps(profile, n)
+		for _, s := range steps {
+			if s.Topic != "" || s.HasCells {
+				continue
+			}
+			calls := profile.CallsTo(s.Dependency)
+			calls.Points = cell.PointsAt(steps, s.Dependency)
+			if isVictim(&calls, s.Point) {
+				all = append(all, profile.AtStep(&profile.Kinds[n], s, cell.Before, cell.Deadlock, action))
+			}
+		}
+	}
+	if all == nil {
+		return nil, whyNoDeadlock(profile)
+	}
+	return firstOfEachDependency(profile, all)[:1], nil
+}
+
+// deadlockAtRequest returns the cell of a process if that is at the profile's request.
+func deadlockAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+	hit := cell.NewHit(cell.Before, cell.Deadlock, stage.Action(dependency.Deadlock), "")
+	var all []cell.Trial
+	for _, part := range profile.AtEachRequest() {
+		for _, write := range part.AtCalls(cell.Before, "", "", isVictim) {
+			t := part.Request.Trial(part.Request.Route, hit, write.Point)
+			t.IsAfterFetch = slices.Contains(part.Request.Consuming, write.Point.Call.Text)
+			all = append(all, t)
+		}
+	}
+	if all == nil {
+		return nil, whyNoDeadlock(profile)
+	}
+	best := firstOfEachDependency(profile, all)[:1]
+	if best[0].RequestIndex != profile.Request.Index {
+		return nil, nil
+	}
+	return best, nil
+}
+
+func whyNoDeadlock(profile *cell.Profile) []cell.Untried {
+	if !writesToDatabase(profile) {
+		return nil
+	}
+	return cell.NotTried(deadlockTried+profile.OfProcess(), "that needs a single INSERT, UPDATE or DELETE, and tables that a rollback restores", "")
+}
+
+func causeOfDeadlock(e *cause.Evidence) *cause.Cause {
+	if !isCommittedPastFailure(e) {
+		return nil
+	}
+	return &cause.Cause{
+		Text: e.Missing() + ", and committed after a deadlock", Mark: "after the failure", Mistake: cause.CommitsPastFailure, Reach: cause.AtThisFault,
+		Advice: "a deadlock is no fault of the record, and undoes its whole transaction: roll back and repeat the transaction, or exit",
+	}
+}

@@ -1,0 +1,60 @@
+package faults
+
+import (
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+const (
+	faultJoin = "join"
+	joinTried = "a second instance that joins during work"
+)
+
+// joinFault takes partitions from the program while it has their records in memory, as a deployment or an autoscaler does.
+var joinFault = &Fault{
+	Name: faultJoin, Class: cell.ClassStop, Moment: "a second instance joined while records were in memory", Tried: joinTried,
+	Applies: mayRunTwice, Script: playJoin, Cause: causeOfOrderlyRebalance, TwoInstances: true, Slow: true, Lenient: always, Breaks: damage,
+	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
+		if why := whyNoHandover(profile, joinTried); why != nil {
+			return nil, why
+		}
+		return cell.Scripted("fetch", cell.After, faultJoin), nil
+	},
+}
+
+// playJoin lets the second instance start before any input, because a JVM takes longer for that than the first for its work. The first
+// learns of the join from a heartbeat, which waits until the records are fetched.
+func playJoin(p *play.Player) {
+	s, t := p.Stage, p.Spec.Timers
+	p.Begin()
+	p.FeedLeading()
+	join := p.StartSecondUntil(joinRequest(p.AwaitGoal(pace.GotInput)))
+	heartbeat := holdHeartbeat(p)
+	if p.Failed() {
+		return
+	}
+	join.Release()
+	p.AwaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Joining > 0 || len(v.Current(stage.SecondNumber).Members) > 0 })
+	feedIntoMemory(p, max(s.Input.Fed()+1, p.Spec.Input.Thirds(2)))
+	p.Note(trace.Disturbed, "a second instance joins the group")
+	heartbeat.Release()
+	awaitSecondReads(p)
+	p.Reach()
+	p.AwaitGoal(pace.Handled)
+	// Otherwise the stop of the second instance could repeat work, and the join would be blamed.
+	p.AwaitFor(p.Base.Pace.CommitTime(), func(v *stage.Snapshot) bool { return v.Settled })
+	p.EndSecond()
+	p.Finish()
+}
+
+// joinRequest returns the request before which the group does not know a new member. With the newer protocols a member joins with
+// a heartbeat, so the request before that is taken.
+func joinRequest(v *stage.Snapshot) string {
+	if heartbeatRequest(v) == classicHeartbeat {
+		return "join_group"
+	}
+	return "find_coordinator"
+}

@@ -1,0 +1,28 @@
+package faults
+
+import (
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+)
+
+// onePartitionFault rejects one batch of a Produce and stores the others, as a broker does that has lost one of its partitions.
+var onePartitionFault = &Fault{
+	Name: cell.OnePartition, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "one partition of a Produce failed, and the others were stored",
+	Tried: failedWrites, Untried: "a Produce that fails in one partition", Script: playRule, Lenient: always, Breaks: damage, Cause: causeOfOnePartition,
+	Applies: func(profile *cell.Profile) bool { return profile.OnePartitionTrials() != nil },
+	Cells:   func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) { return profile.OnePartitionTrials(), nil },
+}
+
+func causeOfOnePartition(e *cause.Evidence) *cause.Cause {
+	if !e.IsRepeat() || !phrase.IsTopic(e.Finding.Sink) {
+		return nil
+	}
+	if e.Reread || e.Rec.Restarts > 0 {
+		return nil // the program has exited at the error, so the repeat is that of any restart
+	}
+	return &cause.Cause{
+		Text: e.Again() + ", after another partition of its Produce had failed", Mistake: cause.Resends, Reach: cause.AtThisFault,
+		Advice: "send only the failed records again, or leave retries to an idempotent producer" + e.OrAllow(),
+	}
+}
