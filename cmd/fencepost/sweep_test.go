@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	}
 	if stop := os.Getenv(stopAddress); stop != "" && os.Getenv("FENCEPOST_CELL") == "produce/before/disconnect/each" {
 		net.Dial("tcp", stop) //nolint:errcheck // the test waits for it
-		select {}
+		<-time.After(time.Hour) // without a timer, Go would end the program as deadlocked
 	}
 	options := []kgo.Opt{
 		kgo.SeedBrokers(os.Getenv("KAFKA_BOOTSTRAP_SERVERS")), kgo.DefaultProduceTopic("orders-" + os.Getenv("FENCEPOST_RUN")),
