@@ -359,3 +359,6 @@ func (e *Evidence) committedEarly() *Cause {
 	}
 	return c
 }
+
+// DeadlockAdvice is for a consumer that skips a record after a deadlock.
+const DeadlockAdvice = "a deadlock is no fault of the record: roll back and repeat the whole transaction, or exit"

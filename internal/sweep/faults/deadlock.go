@@ -63,7 +63,7 @@ func deadlockCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	if all == nil {
 		return nil, whyNoDeadlock(profile)
 	}
-	return firstOfEachDependency(profile, all)[:1], nil
+	return bestVictim(profile, all), nil
 }
 
 // deadlockAtRequest returns the cell of a process if that is at the profile's request.
@@ -80,11 +80,19 @@ func deadlockAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	if all == nil {
 		return nil, whyNoDeadlock(profile)
 	}
-	best := firstOfEachDependency(profile, all)[:1]
+	best := bestVictim(profile, all)
 	if best[0].RequestIndex != profile.Request.Index {
 		return nil, nil
 	}
 	return best, nil
+}
+
+// bestVictim returns one of some cells. It prefers a transaction, because that holds locks while it waits for more.
+func bestVictim(profile *cell.Profile, all []cell.Trial) []cell.Trial {
+	if slices.ContainsFunc(all, func(t cell.Trial) bool { return t.Point.Call.InTxn }) {
+		all = slices.DeleteFunc(all, func(t cell.Trial) bool { return !t.Point.Call.InTxn })
+	}
+	return firstOfEachDependency(profile, all)[:1]
 }
 
 func whyNoDeadlock(profile *cell.Profile) []cell.Untried {
@@ -100,6 +108,6 @@ func causeOfDeadlock(e *cause.Evidence) *cause.Cause {
 	}
 	return &cause.Cause{
 		Text: e.Missing() + ", and committed after a deadlock", Mark: "after the failure", Mistake: cause.CommitsPastFailure, Reach: cause.AtThisFault,
-		Advice: "a deadlock is no fault of the record, and undoes its whole transaction: roll back and repeat the transaction, or exit",
+		Advice: cause.DeadlockAdvice,
 	}
 }
