@@ -98,7 +98,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile naming pace phrase recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
 	"internal/sweep":           inSweep("baseline cell compare dependency faults judge naming pace phrase play recording spec stage trace", "internal/verdict"),
-	"internal/sweep/report":    inSweep("baseline cell compare judge story trace", "internal/sweep"),
+	"internal/sweep/report":    inSweep("baseline cell compare judge phrase story trace", "internal/sweep", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.
 	"internal/sweep/flagtable": inSweep("baseline spec", "internal/recordfile", "internal/sweep"),

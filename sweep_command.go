@@ -92,6 +92,7 @@ type Program struct {
 	PlainStarts bool // set nothing in JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, with which starts are cheaper
 
 	KeySeparator string // between the key and the value in each line of InputFiles
+	Verbose      bool   // the text report lists each cell
 }
 
 // SweepCommand runs a program once for each kind of fault, and fails the test with the report if one breaks it. Otherwise it
@@ -118,7 +119,7 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 		}
 	}
 	var text strings.Builder
-	report.Write(&text, result, report.Text, false) //nolint:errcheck // a Builder does not fail
+	report.Write(&text, result, report.Text, report.Style{}) //nolint:errcheck // a Builder does not fail
 	switch {
 	case ctx.Err() != nil:
 		t.Errorf("fencepost: interrupted after %d of %d cells: %v\n%s", len(result.Cells), result.Planned, context.Cause(ctx), &text)
@@ -202,7 +203,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{
 		Program: program, Selection: selection, Forbid: p.Forbid, FailFast: p.FailFast,
 		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel,
-		PlainStarts: p.PlainStarts,
+		PlainStarts: p.PlainStarts, Verbose: p.Verbose,
 	}}
 }
 

@@ -53,7 +53,7 @@ func TestAgentsPage(t *testing.T) {
 	list, sweep := commands[0], commands[1]
 
 	output, code := s.bash(t, list)
-	want := "...\n  compared   ...\n...\n  no faults  ...\n...\n  worker:offset_commit/...\n...\n  api:produce/before/kill/POST-orders-id-pay ...\n...\n"
+	want := "...\n  compared   ...\n...\n...- without faults: ...\n...\n  worker:offset_commit/...\n...\n  api:produce/before/kill/POST-orders-id-pay ...\n...\n"
 	if diff := mismatch(want, output); diff != "" || code != 0 {
 		t.Fatalf("$ %s\ngot exit code %d (-want +got):\n%s", list, code, diff)
 	}

@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -38,7 +40,7 @@ With --output json, the verdict is printed as JSON, and the rest to standard err
 			if err != nil {
 				return err
 			}
-			if err := output.print(cmd, web.NewVerdict(v, nil), v.String()); err != nil {
+			if err := output.print(cmd, web.NewVerdict(v, nil), strings.Join(text.Wrap("", v.String(), columns(out)), "\n")); err != nil {
 				return err
 			}
 			if err := showSweep(cmd.Context(), out); err != nil && cmd.Context().Err() == nil {
@@ -86,7 +88,7 @@ type demo struct {
 
 // showSequenceCheck sends batches with chosen epochs and sequence numbers.
 func (d *demo) showSequenceCheck() error {
-	fmt.Fprint(d.out, "An idempotent producer numbers its records. The broker uses the numbers to recognize retries:\n\n")
+	fmt.Fprint(d.out, "An idempotent producer numbers its records.\nThe broker uses the numbers to recognize retries:\n\n")
 	fmt.Fprintf(d.out, "  %-27s %-6s %-10s %s\n", "batch", "epoch", "sequences", "result")
 	cl, err := kgo.NewClient(kgo.SeedBrokers(d.broker.Addr()), kgo.MaxVersions(versionsWithTopicNames()))
 	if err != nil {
@@ -180,7 +182,7 @@ const (
 
 // showLostAcks runs a stock producer that loses the first acknowledgement of each batch.
 func (d *demo) showLostAcks() error {
-	fmt.Fprintf(d.out, "A stock franz-go producer writes %d records and loses the first acknowledgement of every batch:\n  %s\n\n", demoRecords, demoFault)
+	fmt.Fprintf(d.out, "A stock franz-go producer writes %d records,\nand loses the first acknowledgement of every batch:\n  %s\n\n", demoRecords, demoFault)
 	if err := d.broker.Fault(demoFault); err != nil {
 		return err
 	}

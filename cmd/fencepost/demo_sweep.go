@@ -47,7 +47,7 @@ func showSweep(ctx context.Context, out io.Writer) error {
 	if err := os.WriteFile(input, []byte("o-1\no-2\no-3\no-4\no-5\no-6\n"), 0o600); err != nil {
 		return err
 	}
-	fmt.Fprint(out, "\nA billing service commits each order before it writes its ledger. The sweep kills it around the commit:\n\n")
+	fmt.Fprint(out, "\nA billing service commits each order before it writes its ledger.\nThe sweep kills it around the commit:\n\n")
 	result, err := sweep.Run(ctx, sweep.Options{
 		Program:   spec.Program{Command: []string{self, "demo", "service"}, Inputs: []string{"orders=" + input}, Effects: `cat "$FENCEPOST_DIR/ledger"`},
 		Selection: sweep.Selection{Only: []string{"offset_commit/*/kill"}}, Timers: demoTimers(),
@@ -59,12 +59,13 @@ func showSweep(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	result.Command = []string{"billing"}
-	if err := report.Write(out, result, report.Text, hasColor(out)); err != nil {
+	if err := report.Write(out, result, report.Text, styleOf(out)); err != nil {
 		return err
 	}
 	if result.Broken == 0 {
 		return errors.New("the sweep has not found the lost order")
 	}
+	fmt.Fprint(out, "\nThe demo has this bug on purpose.\nTo sweep your own program: fencepost docs tutorial\n")
 	return nil
 }
 

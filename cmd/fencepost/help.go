@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -91,6 +90,7 @@ func printHelp(cmd *cobra.Command, _ []string) {
 // helpText wraps everything but the examples, which must stay commands.
 func helpText(cmd *cobra.Command, width int) string {
 	h := helpWriter{width: max(width, minHelpWidth)}
+	h.introduce(cmd)
 	h.prose(cmp.Or(cmd.Long, cmd.Short))
 	h.WriteString("\nUsage:\n")
 	if cmd.Runnable() {
@@ -150,8 +150,6 @@ var (
 	softBreak = text.Regexp(`(?m)^\S.*(\n\S.*)+`)
 	// listHead matches the indentation of a line, with its label if it has one, such as an exit code.
 	listHead = text.Regexp(`^( +(\S+  +)?)?`)
-	// helpWord keeps the command that prints a page in one line.
-	helpWord = text.Regexp(`fencepost docs \S+|\S+`)
 )
 
 // prose fills paragraphs to the width. An indented line is an item of a list, or a command if a tab indents it.
@@ -167,19 +165,7 @@ func (h *helpWriter) prose(text string) {
 	}
 }
 
-// wrap writes head and then text, whose further lines are indented as far as head is long.
-func (h *helpWriter) wrap(head, text string) {
-	line := head
-	for i, word := range helpWord().FindAllString(text, -1) {
-		switch {
-		case i == 0:
-			line += word
-		case utf8.RuneCountInString(line+" "+word) <= h.width:
-			line += " " + word
-		default:
-			h.WriteString(line + "\n")
-			line = strings.Repeat(" ", len(head)) + word
-		}
-	}
-	h.WriteString(line + "\n")
+// wrap writes head and then line, whose further parts are indented as far as head is long.
+func (h *helpWriter) wrap(head, line string) {
+	h.WriteString(strings.Join(text.Wrap(head, line, h.width), "\n") + "\n")
 }

@@ -92,3 +92,13 @@ Flags:
 		}
 	}
 }
+
+func TestShortHelp(t *testing.T) {
+	for _, cmd := range append(newRoot().Commands(), newRoot()) {
+		var out strings.Builder
+		code := run(t.Context(), append(strings.Fields(cmd.CommandPath())[1:], "-h"), &out, &out)
+		if rows := strings.Count(out.String(), "\n"); code != exitOK || rows > screenRows || !strings.Contains(out.String(), cmd.CommandPath()) {
+			t.Errorf("exit code %d with %d rows:\n%s", code, rows, &out)
+		}
+	}
+}

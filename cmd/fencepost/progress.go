@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -16,6 +17,7 @@ import (
 type progress struct {
 	w      io.Writer
 	broken int
+	shown  string    // the line that a terminal shows now
 	waited time.Time // when it last said what a run waits for
 }
 
@@ -28,11 +30,11 @@ func (p *progress) show(step sweep.Progress) {
 	}
 	switch {
 	case step.Found != nil:
-		p.clear()
-		fmt.Fprintln(p.w, report.FoundLines(step.Found, hasColor(p.w)))
+		p.above(report.Found(step.Found, styleOf(p.w)))
 	case step.Note != "":
-		p.clear()
-		fmt.Fprintln(p.w, "fencepost:", text.PrintableLines(step.Note))
+		for line := range strings.SplitSeq("fencepost: "+text.PrintableLines(step.Note), "\n") {
+			p.above(strings.Join(text.Wrap("", line, columns(p.w)), "\n"))
+		}
 	case step.Waiting != "" && !isTerminal(p.w) && time.Since(p.waited) < waitingInterval:
 	case step.Waiting != "":
 		p.waited = time.Now()
@@ -59,9 +61,19 @@ func timeLeft(step sweep.Progress) string {
 // line prints a line, on a terminal in place of the last one. It does not wrap there, because only its last part would be replaced.
 func (p *progress) line(line string) {
 	if isTerminal(p.w) {
+		p.shown = line
 		fmt.Fprintf(p.w, "\r\x1b[K\x1b[?7l%s\x1b[?7h", line)
 	} else {
 		fmt.Fprintln(p.w, line)
+	}
+}
+
+// above prints lines that stay. On a terminal, the progress line returns below them.
+func (p *progress) above(lines string) {
+	p.clear()
+	fmt.Fprintln(p.w, lines)
+	if p.shown != "" {
+		p.line(p.shown)
 	}
 }
 
@@ -77,3 +89,5 @@ func isTerminal(w io.Writer) bool {
 }
 
 func hasColor(w io.Writer) bool { return isTerminal(w) && os.Getenv("NO_COLOR") == "" }
+
+func styleOf(w io.Writer) report.Style { return report.Style{Color: hasColor(w), Width: columns(w)} }

@@ -59,7 +59,7 @@ var flagUses = map[string]string{
 	"expect=out=at-least-once": "w+++w+", "last=out": ">+++w+", "given-up=FAILED": "w+++xx", "allow=kill": "++++xx", "records=out=COUNT": "++++++",
 	"ignore=other": "++++++", "identity=key": "+++w++", "strict": "+w++++", "ordered": "+w+w++",
 
-	"forbid=undecided": "++++xx", "baseline": "++++xx", "output=text": "++++++", "report": "++++++",
+	"forbid=undecided": "++++xx", "baseline": "++++xx", "verbose": "++++xx", "output=text": "++++++", "report": "++++++",
 
 	"parallel=2": "++++xx", "fail-fast": "++++xx", "quick": "++++xx", "wait=10ms": "xw++x+", "timeout=1m": "++++++", "abort-transactions": "ww++++",
 	"plain-starts": "++++xx", "shard=1/1": "++++xx",

@@ -11,7 +11,7 @@ import (
 )
 
 // notRepeated are the flags that choose cells or say where the report goes.
-var notRepeated = []string{"only", "allow", "shard", "output", "report", "progress", "exit-on-eof", "forbid", "fail-fast", "quick", "baseline"}
+var notRepeated = []string{"only", "allow", "shard", "output", "report", "progress", "exit-on-eof", "forbid", "fail-fast", "quick", "baseline", "verbose"}
 
 // repeatCommand returns the command that repeats a cell: a sweep of this cell if outputs are compared, otherwise a
 // single run with its rule.

@@ -30,7 +30,7 @@ func (f *sweepFlags) clearReports() error {
 func (f *sweepFlags) conclude(cmd *cobra.Command, r *sweep.Result, sweepErr error) (err error) {
 	// A CI server reads JUnit and HTML, so they have an error, too. People and scripts have standard error for that.
 	if format := report.Format(f.output); sweepErr == nil || format == report.JUnit || format == report.HTML {
-		err = report.Write(cmd.OutOrStdout(), r, format, hasColor(cmd.OutOrStdout()))
+		err = report.Write(cmd.OutOrStdout(), r, format, styleOf(cmd.OutOrStdout()))
 	}
 	for _, name := range f.reports {
 		err = errors.Join(err, report.WriteFile(name, r))

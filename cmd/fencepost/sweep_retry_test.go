@@ -22,7 +22,7 @@ func TestRetryWithNewTimestamp(t *testing.T) {
 	t.Parallel()
 	t.Run("is no first attempt in a cell", func(t *testing.T) {
 		t.Parallel()
-		code, stdout, stderr := runCommand(t, "sweep", "--only", "produce/before/disconnect/each", "--only", "produce/before/retriable/each", "--", os.Args[0], "resender")
+		code, stdout, stderr := runCommand(t, "sweep", "--verbose", "--only", "produce/before/disconnect/each", "--only", "produce/before/retriable/each", "--", os.Args[0], "resender")
 		if code != exitOK || strings.Count(stdout, "exactly once  ") != 2 {
 			t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 		}

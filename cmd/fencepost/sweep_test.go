@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -38,7 +39,7 @@ func TestMain(m *testing.M) {
 		os.Exit(m.Run())
 	}
 	if stop := os.Getenv(stopAddress); stop != "" && os.Getenv("FENCEPOST_CELL") == "produce/before/disconnect/each" {
-		net.Dial("tcp", stop) //nolint:errcheck // the test waits for it
+		net.Dial("tcp", stop)   //nolint:errcheck // the test waits for it
 		<-time.After(time.Hour) // without a timer, Go would end the program as deadlocked
 	}
 	options := []kgo.Opt{
@@ -79,7 +80,7 @@ func TestSweepInterrupted(t *testing.T) {
 		interrupt()
 	}()
 	var stdout, stderr bytes.Buffer
-	code := run(ctx, []string{"sweep", "--parallel", "1", "--only", "produce/before/disconnect/*", "--", os.Args[0]}, &stdout, &stderr)
+	code := run(ctx, []string{"sweep", "--verbose", "--parallel", "1", "--only", "produce/before/disconnect/*", "--", os.Args[0]}, &stdout, &stderr)
 	if code != exitFailed || !strings.Contains(stderr.String(), "interrupted after 2 of 3 cells") {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
@@ -103,13 +104,15 @@ func TestSweepUpstream(t *testing.T) {
 			t.Setenv(nonidempotentProducer, tt.plain)
 			sweep := func(args ...string) (table string) {
 				var stdout, stderr bytes.Buffer
-				args = append(append([]string{"sweep", "--only", "disconnect", "--only", "retriable", "--only", "fatal"}, args...), "--", os.Args[0])
+				args = append(append([]string{"sweep", "--verbose", "--only", "disconnect", "--only", "retriable", "--only", "fatal"}, args...), "--", os.Args[0])
 				if code := run(t.Context(), args, &stdout, &stderr); code != tt.code {
 					t.Errorf("exit code %d, want %d: %s%s", code, tt.code, &stdout, &stderr)
 				}
-				table, _, _ = strings.Cut(stdout.String(), "\n\n1. produce/") // the findings of each cell have offsets and times
-				_, table, _ = strings.Cut(table, "\n\n")                      // the overview has a time
-				return table
+				cells := regexp.MustCompile(`(?m)^[! ] [a-z ]+  (disconnect|error) .*$`).FindAllString(stdout.String(), -1) // the rest has offsets and times
+				if cells == nil {
+					t.Errorf("the report lists no cell:\n%s", &stdout)
+				}
+				return strings.Join(cells, "\n")
 			}
 			cluster := fencepost.RunT(t)
 			if diff := cmp.Diff(sweep(), sweep("--upstream", cluster.Addr())); diff != "" {

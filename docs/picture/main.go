@@ -28,10 +28,10 @@ var colors = []struct {
 	line *regexp.Regexp
 	fill string
 }{
-	{regexp.MustCompile(`^! |broke its promise|the program loses|^  lost |cells break`), "#ff7b72"},
-	{regexp.MustCompile(`^  exactly once|^    to do:`), "#7ee787"},
+	{regexp.MustCompile(`^--- Bug|^FAILED|^  lost `), "#ff7b72"},
+	{regexp.MustCompile(`^  to do:`), "#7ee787"},
 	{regexp.MustCompile(`\| killed|response is lost|<- missing`), "#e3b341"},
-	{regexp.MustCompile(`^ +-+\+|^    still missing`), "#9198a1"},
+	{regexp.MustCompile(`^  - still missing`), "#9198a1"},
 }
 
 func main() {

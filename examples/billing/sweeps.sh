@@ -6,7 +6,7 @@
 sweep_ends() {
   local code=0 began=$SECONDS report flags
   read -ra flags <<<"${SWEEP_FLAGS:-}"
-  report=$(fencepost sweep ${flags[@]+"${flags[@]}"} "${@:3}") || code=$?
+  report=$(fencepost sweep --verbose ${flags[@]+"${flags[@]}"} "${@:3}") || code=$?
   printf '%s\n' "$report"
   if [ "$code" -ne "$1" ] || ! grep -Eq "$2" <<<"$report"; then
     printf 'FAILED: fencepost sweep %s\n  got exit code %d, want %d and a line with %s\n' "${*:3}" "$code" "$1" "$2" >&2

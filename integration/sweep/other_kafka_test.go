@@ -40,7 +40,7 @@ func TestOtherKafka(t *testing.T) {
 				}
 				return
 			}
-			if start, _, _ := strings.Cut(report, "compared"); !strings.Contains(start, want) || !strings.Contains(start, "(--forbid bypass)") {
+			if _, end, _ := strings.Cut(report, "WARNING"); !strings.Contains(end, want) || !strings.Contains(end, "(to fail for this: --forbid bypass)") {
 				t.Errorf("the report does not begin with the note %q", want)
 			}
 			if strings.Contains(report, other+", to which it connects") {

@@ -285,7 +285,7 @@ func TestSweepDelay(t *testing.T) {
 	for client, settings := range map[string]string{"kafkajs": "requestTimeout=500", "aiokafka": "request_timeout_ms=500"} {
 		t.Run(client, func(t *testing.T) {
 			t.Parallel()
-			args := []string{"sweep", "--delay", "1s", "--only", "produce/*/delay/first", "--"}
+			args := []string{"sweep", "--verbose", "--delay", "1s", "--only", "produce/*/delay/first", "--"}
 			code, p := commandtest.Run(t, append(args, commandtest.Writer(t, client, "2", "each", settings)...)...)
 			if out := p.Stdout.String(); code != 1 || strings.Count(out, "! probably duplicated  delay 1s ") != 2 {
 				t.Errorf("exit code %d, or other than two cells with duplicates", code)

@@ -37,14 +37,14 @@ func TestSweepNotes(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { cache.Close() })
-	args := slices.Concat([]string{"sweep", "--only", "tombstone", "--topic", "audit", "--topic", "orders.DLT", "--teardown", "echo no server; exit 7", "--forbid", "blocked"},
+	args := slices.Concat([]string{"sweep", "--verbose", "--only", "tombstone", "--topic", "audit", "--topic", "orders.DLT", "--teardown", "echo no server; exit 7", "--forbid", "blocked"},
 		flagsOf(t, "noisy"), service(t, "noisy", ""))
 	p := commandtest.Start(t, []string{"CACHE=" + cache.Addr().String()}, "", commandtest.Path(t), args...)
 	if code := p.Wait(t); code != 1 {
 		t.Errorf("exit code %d, want 1 for the forbidden note", code)
 	}
 	wanted := []string{
-		"did not pass", "tried      bad input\n", "other cells: left out by --only", "CreateTopics v0 is not served", `asks for topic "refunds", which does not exist`,
+		"FAILED", "tried      bad input\n", "other cells: left out by --only", "CreateTopics v0 is not served", `asks for topic "refunds", which does not exist`,
 		`topic "audit" stays empty`, "a record without a value blocks its partition", "--teardown ended with exit code 7: no server", "\n0 of 1 cells break (seed 42)\n",
 	}
 	if runtime.GOOS == "linux" {

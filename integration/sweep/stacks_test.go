@@ -88,7 +88,7 @@ func testApplicationWithLeases(t *testing.T, server sqlServer) {
 	})
 	t.Run("claims without a time", func(t *testing.T) {
 		tier.Need(t, tier.Full)
-		wantFinding(t, sweep(t, "claims-without-time", ""), cell.Lost, "those that it has claimed")
+		wantFinding(t, sweep(t, "claims-without-time", ""), cell.Lost, "is still claimed by a relay that has died")
 	})
 	t.Run("a trigger sets the time", func(t *testing.T) {
 		tier.Need(t, tier.Full)

@@ -113,6 +113,9 @@ func (c *CellResult) setOutcome() {
 	}
 }
 
+// When says what has happened in the cell, as a clause that can follow "when".
+func (c *CellResult) When() string { return faults.ClauseOf(c.Cell, c.Call) + c.addedFault }
+
 // flakiness orders cells by how likely they break again.
 func (c *CellResult) flakiness() int {
 	switch {

@@ -18,7 +18,7 @@ import (
 // kindOf returns the entry of a cell in the list of what was tried. {} stands for a number of requests, and # for one of calls.
 func kindOf(c cell.Cell, call string) string {
 	if call != "" && c.Fault != cell.Outage && c.Fault != cell.Deadlock {
-		return "# to " + c.API
+		return "faults at # to " + c.API
 	}
 	_, kind := faults.TextsOf(c)
 	return kind
@@ -69,7 +69,7 @@ func longerOutage(cells []CellResult) []cell.Untried {
 }
 
 // leftOut returns the trials of a plan that do not run, apart from those at later requests.
-func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untried) {
+func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untried) {
 	deselected := 0
 	for _, t := range plan {
 		f := faults.Of(t.Cell)
@@ -87,7 +87,7 @@ func leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untri
 		}
 	}
 	if deselected > 0 {
-		left = slices.Insert(left, 0, cell.Untried{What: text.Plural(deselected, "other cell"), Why: "left out by --only or --shard"})
+		left = slices.Insert(left, 0, cell.Deselected(deselected, s.flags()))
 	}
 	return left
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -247,8 +248,12 @@ func TestRecordings(t *testing.T) {
 
 func checkReport(t *testing.T, golden string, r *sweep.Result) {
 	var text bytes.Buffer
-	if err := report.Write(&text, r, report.Text, false); err != nil {
+	r.Verbose = true
+	if err := report.Write(&text, r, report.Text, report.Style{}); err != nil {
 		t.Fatal(err)
+	}
+	if n := len(regexp.MustCompile(`(?m)^  to do( in \S+)?: \w`).FindAll(text.Bytes(), -1)); n != len(r.Findings) {
+		t.Errorf("%d of %d findings have advice", n, len(r.Findings))
 	}
 	if *record || *update {
 		if err := os.WriteFile(golden, text.Bytes(), 0o644); err != nil {
@@ -277,11 +282,11 @@ func TestCauseNeedsEvidence(t *testing.T) {
 		}
 		r := judge(t, program, all)
 		var text strings.Builder
-		if err := report.Write(&text, r, report.Text, false); err != nil {
+		if err := report.Write(&text, r, report.Text, report.Style{}); err != nil {
 			t.Fatal(err)
 		}
-		if r.Broken == 0 || strings.Contains(r.Findings[0].Cause, ",") || strings.Contains(text.String(), "to do:") {
-			t.Errorf("%s: want a broken cell without a cause and advice:\n%s", c.sweep.name(), &text)
+		if r.Broken == 0 || strings.Contains(r.Findings[0].Cause, ",") || strings.Count(text.String(), "to do: the cause is unknown. Look at") != len(r.Findings) {
+			t.Errorf("%s: want a broken cell without a cause:\n%s", c.sweep.name(), &text)
 		}
 	}
 }

@@ -45,6 +45,7 @@ type Result struct {
 	NotTried []cell.Untried  `json:"not_tried"`
 	Notes    []baseline.Note `json:"notes"`
 	Untested []string        `json:"untested,omitempty"` // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
+	Remedies Remedies        `json:"-"`
 
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of Options.Earlier
 	Listed  []ListedCell `json:"listed,omitzero"`    // with Options.List
@@ -63,6 +64,7 @@ type Result struct {
 	RunName  string `json:"-"` // of the run that Workload is from
 	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
 
+	Verbose  bool `json:"-"` // see Options
 	secrets  *text.Redactor
 	replayed bool // a run has delivered all input again
 
@@ -128,6 +130,9 @@ func (r *Result) conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 		all = append(all, movedNotes(strict)...)
 	}
 	r.addNotes(all, forbidden)
+	for i := range allowed {
+		allowed[i].IsExempt = true
+	}
 	r.addNotes(allowed, nil)
 	r.Notes = append(r.Notes[:0], judge.LimitDiffers(r.Notes)...)
 }

@@ -27,6 +27,21 @@ func (s Selection) Includes(c cell.Cell) bool {
 	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, c.Matches)) && !slices.ContainsFunc(s.Skip, c.Matches)
 }
 
+// flags names the flags that choose cells, apart from --quick.
+func (s Selection) flags() string {
+	var given []string
+	if len(s.Only) > 0 {
+		given = append(given, "--only")
+	}
+	if len(s.Skip) > 0 {
+		given = append(given, "SweepSkip")
+	}
+	if s.Shard.Count > 0 {
+		given = append(given, "--shard")
+	}
+	return text.JoinAnd(given)
+}
+
 // hasTimeFor reports whether Quick lets a trial run.
 func (s Selection) hasTimeFor(t cell.Trial) bool {
 	return !s.Quick || t.IsQuick || slices.Contains(s.needed, t.Name())

@@ -37,6 +37,7 @@ type Options struct {
 	Earlier  string   // the file with the JSON report of an earlier sweep, whose bugs break no cell
 	Repeat   int      // how often each cell runs; 0 for once, and one cell of each cause twice
 	List     bool     // no cell runs
+	Verbose  bool     // the text report lists each cell
 	Secrets  []string // passwords that appear in no result and no error
 
 	// Start starts the broker of a run. It is called concurrently.
@@ -90,7 +91,7 @@ func (o *Options) check() error {
 // No process, directory or database of a run is left when Run returns.
 func Run(ctx context.Context, o Options) (*Result, error) {
 	began := time.Now()
-	r := &Result{Command: slices.Concat(o.Command, o.Processes), Processes: o.ProcessNames(), secrets: o.Redactor(), Cells: []CellResult{}, Findings: []Finding{}}
+	r := &Result{Command: slices.Concat(o.Command, o.Processes), Processes: o.ProcessNames(), Verbose: o.Verbose, secrets: o.Redactor(), Cells: []CellResult{}, Findings: []Finding{}}
 	err := run(ctx, o, r)
 	if r.Interrupted = ctx.Err() != nil; err != nil && !r.Interrupted {
 		r.Error = err.Error()
@@ -159,9 +160,10 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	}
 	if b.Program.KeepsRunning() {
 		all, _ := o.allTrials(b)
-		empty, spare := topics.untested(b)
+		r.Remedies = Remedies{}
+		empty, spare := topics.untested(b, r.Remedies)
 		usual := slices.DeleteFunc(slices.Clone(all), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
-		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all), empty, untestedTables(b), r.uncovered(b, append(usual, trials...))), append(left, spare...)
+		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all, r.Remedies), empty, untestedTables(b, r.Remedies), r.uncovered(b, append(usual, trials...))), append(left, spare...)
 		r.cover(b, trials)
 	}
 	r.Untested = append(r.Untested, untestedOutputs(b)...)
@@ -207,7 +209,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 		for i := range chosen {
 			chosen[i].MayKill = o.expectsKills(profile, chosen[i].Cell)
 		}
-		return chosen, slices.Concat(left, o.unmatched(all), leftOut(b, all, chosen)), nil
+		return chosen, slices.Concat(left, o.unmatched(all), o.leftOut(b, all, chosen)), nil
 	}
 	hint := ""
 	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
@@ -235,7 +237,7 @@ func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *Result)
 		return nil, nil, errors.New("no cell to run: --quick has none of the cells that --only selects; leave one of the two out")
 	}
 	if r.LeftOutByQuick > 0 {
-		left = append(left, cell.Untried{What: text.Plural(r.LeftOutByQuick, "other cell"), Why: "left out by --quick"})
+		left = append(left, cell.Deselected(r.LeftOutByQuick, "--quick"))
 	}
 	return quick, left, nil
 }

@@ -13,10 +13,20 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// This file finds the processes, topics and tables that a sweep has not tested. No cell can break there, so the first line of a pass names them.
+// This file finds the processes, topics and tables that a sweep has not tested. No cell can break there, so a pass names them.
+
+// Remedies say what to do about the phrases of Result.Untested.
+type Remedies map[string]string
+
+// with records the remedy for a phrase, and returns the phrase.
+func (all Remedies) with(phrase, remedy string) string {
+	all[phrase] = remedy
+	return phrase
+}
 
 // untestedProcesses returns a phrase for each process that no fault is aimed at. all has the trials that --only and --shard leave out, too.
-func untestedProcesses(s *spec.Spec, all []cell.Trial) (phrases []string) {
+func untestedProcesses(s *spec.Spec, all []cell.Trial, remedies Remedies) (phrases []string) {
+	const remedy = "add input that gives it work, and name its database or API with --dependency"
 	names := s.InstanceNames()
 	if len(names) < 2 { // a sweep without any cell is an error
 		return nil
@@ -25,9 +35,9 @@ func untestedProcesses(s *spec.Spec, all []cell.Trial) (phrases []string) {
 		isOwn := func(t cell.Trial) bool { return t.Process == name && t.API != stage.RegistryVariable } // any process may ask the registry
 		isAtWork := func(t cell.Trial) bool { return isOwn(t) && t.Point.Requests+t.Point.Dependency != "" }
 		if !slices.ContainsFunc(all, isOwn) {
-			phrases = append(phrases, name+" got no cell")
+			phrases = append(phrases, remedies.with(name+" got no cell", remedy))
 		} else if !slices.ContainsFunc(all, isAtWork) {
-			phrases = append(phrases, name+" did no work that a cell can hit")
+			phrases = append(phrases, remedies.with(name+" did no work that a cell can hit", remedy))
 		}
 	}
 	return phrases
@@ -35,11 +45,11 @@ func untestedProcesses(s *spec.Spec, all []cell.Trial) (phrases []string) {
 
 // untestedTables returns a phrase for the tables that the sweep may not read. The program may still write them, as through a function
 // with SECURITY DEFINER.
-func untestedTables(b *baseline.Baseline) []string {
+func untestedTables(b *baseline.Baseline, remedies Remedies) []string {
 	if b.Survey.Unreadable == nil {
 		return nil
 	}
-	return []string{"the URL's user may not read " + phrase.PlaceList(b.Survey.Unreadable)}
+	return []string{remedies.with("the URL's user may not read "+phrase.PlaceList(b.Survey.Unreadable), "grant SELECT, or use --ignore")}
 }
 
 // untestedOutputs returns a phrase for each reason why a loss could not have shown.
@@ -75,7 +85,7 @@ func (u *topicUse) watch(next func(*recording.Recording)) func(*recording.Record
 
 // untested returns the topics that are read or declared and got no record, not even in a cell. A topic that gets one only with a fault is for
 // failures, whatever its name. Of the others only a name can tell that, and only if records flow somewhere else.
-func (u *topicUse) untested(b *baseline.Baseline) (phrases []string, left []cell.Untried) {
+func (u *topicUse) untested(b *baseline.Baseline, remedies Remedies) (phrases []string, left []cell.Untried) {
 	hasFlow := b.Profile.Records > 0 || len(b.Survey.Written) > 0
 	var empty, spare []string
 	for _, topic := range b.Survey.Unused {
@@ -88,7 +98,11 @@ func (u *topicUse) untested(b *baseline.Baseline) (phrases []string, left []cell
 		}
 	}
 	if empty != nil {
-		phrases = []string{phrase.TopicList(empty) + " got no record"}
+		remedy := "if the program reads it, add --input " + empty[0] + "=FILE; otherwise add input that fills it, or use "
+		if b.Program == spec.Application {
+			remedy = "add a request that fills it, or use "
+		}
+		phrases = []string{remedies.with(phrase.TopicList(empty)+" got no record", remedy+phrase.IgnoreFlag(empty[0]))}
 	}
 	if b.WritesNoRecord() && empty == nil {
 		phrases = append(phrases, "Kafka got no record")

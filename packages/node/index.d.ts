@@ -131,6 +131,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   allowForeignWrites?: boolean
   /** Whether to set nothing in `JAVA_TOOL_OPTIONS` and `NODE_COMPILE_CACHE`, with which starts are cheaper. */
   plainStarts?: boolean
+  /** Lists each cell in the report. */
+  verbose?: boolean
   /** For the variable of an HTTP dependency, the file with a response that rejects a call. */
   response?: Pairs
   /** Further environment variables of the program. */

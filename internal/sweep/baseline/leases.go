@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -201,4 +202,33 @@ func (u usualCells) has(row compare.Record) bool {
 		}
 	}
 	return true
+}
+
+// ClaimedTable returns a table in which a row is unfinished at the end of a run, after the death of a relay that claims its rows.
+// A relay claims them if it updates the table before its first Produce, as with SET status = 'SENDING'.
+func (b *Baseline) ClaimedTable(r *recording.Recording) (sink string, ok bool) {
+	for _, death := range r.Acts {
+		if death.Kind != trace.Killed && death.Kind != trace.Exited {
+			continue
+		}
+		send := slices.IndexFunc(r.Acts, func(a trace.Act) bool { return a.Kind == trace.Written && a.Instance == death.Instance })
+		if send < 0 {
+			continue
+		}
+		updates := b.UpdatesBy(death.Instance, r.Acts[:send])
+		for _, sink := range slices.Sorted(maps.Keys(updates)) {
+			if b.IsPolled(sink) && b.hasUnfinishedRow(sink, r) {
+				return sink, true
+			}
+		}
+	}
+	return "", false
+}
+
+func (b *Baseline) hasUnfinishedRow(sink string, r *recording.Recording) bool {
+	if len(b.finished[sink]) == 0 { // the relay deletes what it has sent
+		return len(r.Outputs[sink]) > 0
+	}
+	usual := usualCellsOf(b.finished[sink], compare.Clock{Began: float64(r.Began)})
+	return slices.ContainsFunc(r.Outputs[sink], func(row compare.Record) bool { return !usual.has(row) })
 }

@@ -168,6 +168,7 @@ type Note struct {
 	Name      string `json:"name"` // for --forbid
 	Text      string `json:"text"`
 	Forbidden bool   `json:"forbidden,omitempty"`
+	IsExempt  bool   `json:"-"` // --forbid does not count it, because only a fault has shown it at which a program may give up
 }
 
 func SideSinkNote(sink string) Note {

@@ -23,7 +23,7 @@ func (b *Baseline) describeOrder() {
 		records := phrase.RecordsText(b.Spec.Input.Index, &d.Finding)
 		b.Notes = append(b.Notes, Note{Name: noteOrder, Text: "even without faults, the records of a key are out of order " + where + ": " + records})
 	}
-	b.Profile.ChecksOrder = hasOrder || b.Profile.HasDisorder
+	b.Profile.IsOrdered, b.Profile.ChecksOrder = b.Survey.Ordered, hasOrder || b.Profile.HasDisorder
 }
 
 // WhyNoOrder returns why --ordered checks nothing in the cells of a service, or nil.

@@ -254,5 +254,5 @@ func (e *Evidence) Story() *story.Story {
 		harm = story.Repeated
 	}
 	x := e.Base.Spec.Input.Index
-	return story.Tell(x.Input(e.record).Topic+" "+phrase.Label(x, e.record), "in "+phrase.SinkName(e.Finding.Sink), e.Usual, e.Path, harm)
+	return story.Tell(x.Input(e.record).Topic+" "+phrase.Label(x, e.record), phrase.OutputIn(e.Finding.Sink), e.Usual, e.Path, harm)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Trial is a cell with what it takes to play it. Runs without faults and single runs are trials, too.
@@ -46,9 +47,17 @@ type Untried struct {
 	What string `json:"what"`
 	Why  string `json:"why,omitempty"`  // if it does not apply to the program
 	Flag string `json:"flag,omitempty"` // that tries it
+
+	Process   string `json:"-"` // that it is about, if the same may be tried in another
+	LeftOutBy string `json:"-"` // the flags of the user that have deselected it, or ""
 }
 
 func NotTried(what, why, flag string) []Untried { return []Untried{{What: what, Why: why, Flag: flag}} }
+
+// Deselected returns the entry for the cells that some flags have left out.
+func Deselected(cells int, flags string) Untried {
+	return Untried{What: text.Plural(cells, "other cell"), Why: "left out by " + flags, LeftOutBy: flags}
+}
 
 // Scripted returns a cell whose fault the script causes itself.
 func Scripted(api, phase, fault string) []Trial {

@@ -15,7 +15,7 @@ import (
 const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
-	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playRule,
+	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playRule,
 	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce), cell.FirstAttempt))},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		action := stage.Action(cell.FatalError.Produce)
@@ -24,7 +24,7 @@ var fatalFault = &Fault{
 }
 
 var disconnectFault = &Fault{
-	Name: cell.Disconnect, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a disconnect {}", Tried: failedWrites, Applies: produces, Script: playRule,
+	Name: cell.Disconnect, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a disconnect {}", Tried: failedWrites, Applies: produces, Script: playRule,
 	AtRequest: &AtRequest{Moment: cell.TheProcess + " lost the response to a Produce", Cells: cell.AtProduce(cell.NewHit(cell.After, cell.Disconnect, "disconnect", cell.FirstAttempt))},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		at := func(t cell.Target, phase string) []cell.Trial {

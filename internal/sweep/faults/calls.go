@@ -41,7 +41,7 @@ var cutFault = &Fault{
 }
 
 var unavailableFault = &Fault{
-	Name: string(dependency.Unavailable), Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "status 503 {}", Script: playCall,
+	Name: string(dependency.Unavailable), Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "status 503 {}", Script: playCall,
 	Applies: never, // it has a cell wherever an HTTP call is cut
 	AtRequest: &AtRequest{
 		Moment: cell.TheProcess + " got status 503 {}",

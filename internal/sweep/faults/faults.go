@@ -62,6 +62,7 @@ var table = []*Fault{
 type Fault struct {
 	Name   string
 	Moment string // what happens, in words; {} stands for the request or the call, such as: after a Produce
+	Verb   string // joins the process and a Moment that has no subject, as "was" does for: killed {}
 	Tried  string // for the list of what was tried; faults with the same text share an entry, and {} stands for their number of requests
 
 	// Untried is the same for the list of what was not tried, if it differs.
@@ -131,9 +132,9 @@ var damage = []cell.Outcome{cell.Lost, cell.HalfDone, cell.Unexpected, cell.Dupl
 
 // endedFaults are those that only programs which end meet.
 var endedFaults = []*Fault{
-	{Name: cell.Drop, Class: cell.ClassFailure, Moment: "a drop {}", Tried: failedWrites},
-	{Name: cell.Retriable, Class: cell.ClassFailure, Moment: "a retriable error {}", Tried: failedWrites},
-	{Name: cell.Delay, Class: cell.ClassFailure, Moment: "a delay {}", Tried: "slow responses"},
+	{Name: cell.Drop, Class: cell.ClassFailure, Verb: "met", Moment: "a drop {}", Tried: failedWrites},
+	{Name: cell.Retriable, Class: cell.ClassFailure, Verb: "met", Moment: "a retriable error {}", Tried: failedWrites},
+	{Name: cell.Delay, Class: cell.ClassFailure, Verb: "met", Moment: "a delay {}", Tried: "slow responses"},
 }
 
 // Of returns the fault of a cell. An earlier report may have one that is not known, which counts as a failure.
@@ -198,6 +199,22 @@ var requestNames = map[string]string{
 // MomentOf says in words what happens in a cell. call is the statement or request at a dependency, or "".
 func MomentOf(c cell.Cell, call string) string {
 	moment, _ := TextsOf(c)
+	return fillIn(moment, c, call)
+}
+
+// ClauseOf is MomentOf as a clause that can follow "when".
+func ClauseOf(c cell.Cell, call string) string {
+	moment, _ := TextsOf(c)
+	if f := Of(c); f.Verb != "" && moment == f.Moment {
+		moment = cell.TheProcess + " " + f.Verb + " " + moment
+	}
+	if c.Process != "" && !strings.Contains(moment, cell.TheProcess) {
+		moment += " (in " + cell.TheProcess + ")"
+	}
+	return fillIn(moment, c, call)
+}
+
+func fillIn(moment string, c cell.Cell, call string) string {
 	if strings.Contains(moment, cell.TheProcess) {
 		moment = strings.ReplaceAll(moment, cell.TheProcess, phrase.NameOf(c.Process))
 	} else if c.Process != "" {

@@ -15,7 +15,7 @@ const killsTried = "kills of the program at {}"
 
 // killFault sends SIGKILL before and after each kind of write.
 var killFault = &Fault{
-	Name: cell.Kill, Class: cell.ClassStop, Needs: cell.NeedsWrite, Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
+	Name: cell.Kill, Class: cell.ClassStop, Needs: cell.NeedsWrite, Verb: "was", Moment: "killed {}", Tried: killsTried, Cells: killCells, Script: playKill,
 	Untried: "kills", Applies: writesToBroker,
 	AtRequest: &AtRequest{Moment: cell.TheProcess + " was killed {}", Tried: killsTried, Cells: killsAtRequest, AtTrap: killHeld},
 	Lenient:   isBeforeFirstCommit, Breaks: damage,

@@ -14,9 +14,15 @@ import (
 // --allow and --baseline.
 var orderFault = &Fault{
 	Name: cell.KeyOrder, Class: cell.ClassNone, Moment: "nothing failed", Tried: "the order without faults", Applies: never, Lenient: always,
-	Script: (*play.Player).Reach, Judge: judgeOrder,
+	Judge: judgeOrder,
+	Script: func(p *play.Player) {
+		if !p.Base.Profile.ChecksOrder {
+			p.Abandon("no key has several outputs in a topic")
+		}
+		p.Reach()
+	},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		if !profile.ChecksOrder {
+		if !profile.IsOrdered {
 			return nil, nil
 		}
 		all := cell.Scripted("input", cell.After, cell.KeyOrder)

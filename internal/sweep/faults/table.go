@@ -64,7 +64,7 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 	profile := cell.Profile{
 		Workload: cell.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
 		Inputs: []string{"*"}, Group: cell.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2, Responses: dependencies,
-		Outputs: []string{"*"}, SentTogether: map[string]int32{"*": 1}, ChecksOrder: true,
+		Outputs: []string{"*"}, SentTogether: map[string]int32{"*": 1}, IsOrdered: true,
 	}
 	for _, name := range dependencies {
 		profile.Calls = append(profile.Calls, cell.Calls{Dependency: name, Kind: dependency.HTTP, Points: slices.Repeat([]dependency.Point{{Writes: true}}, dependency.MaxPoints), Streams: anyStream})

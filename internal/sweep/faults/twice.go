@@ -38,7 +38,7 @@ func whyNotTwice(profile *cell.Profile) []cell.Untried {
 	if profile.Retries {
 		return cell.NotTried(twiceAtOnce, noKey, suggestKeys(profile))
 	}
-	return cell.NotTried(twiceAtOnce+", and a retry", noKey, phrase.JoinClauses(suggestKeys(profile), "--retry tries a retry"))
+	return cell.NotTried(twiceAtOnce+", and a retry", noKey, phrase.JoinClauses(suggestKeys(profile), "--retry for a retry"))
 }
 
 // suggestKeys returns the flags for the names that look like a key, or "".

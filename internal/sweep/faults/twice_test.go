@@ -10,7 +10,7 @@ import (
 func TestWhyNotTwice(t *testing.T) {
 	profile := &cell.Profile{Requests: []cell.RequestProfile{{HasKey: true}, {}, {LikeKey: "order[nonce]"}, {LikeKey: "order[nonce]"}}}
 	const flag = "--requests-key 'order[nonce]', if that is its key"
-	if got := whyNotTwice(profile); !slices.Equal(got, cell.NotTried(twiceAtOnce+", and a retry", noKey, flag+"; --retry tries a retry")) {
+	if got := whyNotTwice(profile); !slices.Equal(got, cell.NotTried(twiceAtOnce+", and a retry", noKey, flag+"; --retry for a retry")) {
 		t.Errorf("got %q", got)
 	}
 	profile.Retries = true

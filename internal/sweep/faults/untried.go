@@ -38,7 +38,7 @@ func (f *Fault) appliesTo(profile *cell.Profile) bool {
 }
 
 func whyOmitted(f *Fault, profile *cell.Profile) cell.Untried {
-	u := cell.Untried{What: cmp.Or(f.Untried, f.Tried), Why: "the sweep has no such cell for " + phrase.NameOf(profile.Process.Name)}
+	u := cell.Untried{What: cmp.Or(f.Untried, f.Tried), Process: profile.Process.Name, Why: "the sweep has no such cell for " + phrase.NameOf(profile.Process.Name)}
 	if isReader := profile.Request == nil && profile.Has(cell.NeedsInput); !isReader && profile.Reads() {
 		u.Why, u.Flag = phrase.NameOf(profile.Process.Name)+" gets such faults only if it reads the input of a sweep", "--input"
 	}

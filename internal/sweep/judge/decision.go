@@ -56,6 +56,7 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	if r.MissedInput && len(decision.Problems) == 0 {
 		decision.Outcome, decision.Note = cell.NotReached, "the fault has hit only records that the program writes without input; turn its timer off"
 	}
+	adviseOnClaim(decision.Problems, r, b)
 	if rules.IsLenient {
 		rules.applyLeniency(decision.Problems)
 	}

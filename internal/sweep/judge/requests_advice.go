@@ -42,6 +42,8 @@ func (end *endState) cureForMissing(request int, sink string, w writer, has []st
 		return w.cure(cause.WeakKey, keyWithTheWork)
 	case phrase.IsTopic(sink) && hasTable, phrase.IsTable(sink) && slices.ContainsFunc(has, phrase.IsTopic):
 		return w.cure(cause.WritesApart, useOutbox)
+	case phrase.IsTopic(sink) && slices.ContainsFunc(has, phrase.IsEffects): // the rows are in a store that only --effects reads
+		return w.cure(cause.WritesApart, useOutbox)
 	case phrase.IsTable(sink) && hasTable:
 		return w.cure(cause.LacksTransaction, "write all rows of a request in one transaction")
 	case phrase.IsTopic(sink) && len(has) == 0:
@@ -60,6 +62,10 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	case givesUp != nil && goesOn:
 		c := w.cure(cause.CommitsEarly, givesUp.Advice)
 		c.Reach = givesUp.Reach
+		return c
+	case end.rec.Cell.Fault == cell.Deadlock && goesOn:
+		c := w.cure(cause.CommitsEarly, cause.DeadlockAdvice)
+		c.Reach = cause.AtThisFault
 		return c
 	case end.rules.Class == cell.ClassBadInput && end.rec.Cell.Process == w.process && !hasExited:
 		return w.cure(cause.DropsBatch, cause.DropsBatchAdvice)

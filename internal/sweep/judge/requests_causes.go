@@ -113,7 +113,7 @@ func (end *endState) story(request int, sink string, harm story.Harm) *story.Sto
 	if end.second() > 0 {
 		faulty.SetAsideMeanwhile()
 	}
-	return story.Tell(end.Requests[request].String(), "in "+phrase.PlaceName(sink), usual, faulty, harm)
+	return story.Tell(end.Requests[request].String(), phrase.OutputIn(sink), usual, faulty, harm)
 }
 
 func (end *endState) lost(all []state.Difference) Problem {

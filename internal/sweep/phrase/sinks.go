@@ -77,3 +77,11 @@ func isKind(kind compare.SinkKind) func(sink string) bool {
 		return own == kind
 	}
 }
+
+// OutputIn names one output of a sink.
+func OutputIn(sink string) string {
+	if IsEffects(sink) {
+		return "--effects prints its line"
+	}
+	return "its output is in " + PlaceName(sink)
+}

@@ -49,7 +49,7 @@ func TestPageInBrowser(t *testing.T) {
 	b := webdriver.Open(t)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if r := results()[req.URL.Path[1:]]; r != nil {
-			Write(w, r, HTML, false) //nolint:errcheck // the page would lack its end
+			Write(w, r, HTML, Style{}) //nolint:errcheck // the page would lack its end
 		}
 	}))
 	defer server.Close()

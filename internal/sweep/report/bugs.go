@@ -7,8 +7,9 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -17,57 +18,24 @@ import (
 // bugs returns a line for each finding that is a bug. Those come first among the findings.
 func bugs(r *sweep.Result) (lines []string) {
 	for i := range r.Findings {
-		if f := &r.Findings[i]; f.Breaks && f.Outcome != cell.CouldNotRun || f.Known || f.Unconfirmed {
-			lines = append(lines, text.Printable(bugLine(f)))
-		} else {
-			break
+		if f := &r.Findings[i]; f.IsBug() {
+			lines = append(lines, harm(r, f)+" "+whenAll(r, f)+standing(f))
 		}
 	}
 	return lines
 }
 
-// FoundLines returns the lines that tell the user of a bug while the sweep goes on.
-func FoundLines(f *sweep.Finding, color bool) string {
-	lines := palette(color).paint(red, "found") + "  " + text.Printable(bugLine(f))
-	if f.Advice != "" {
-		lines += "\n       " + toDo(f) + ": " + text.Printable(f.Advice)
+// Found tells the user of a bug while the sweep goes on. On a terminal it is one line, because the report follows there.
+func Found(f *sweep.Finding, style Style) string {
+	line := style.paint(red, "found") + "  " + text.Printable(string(f.Outcome)+after(": ", f.Cause)+" ("+shorten(cmp.Or(f.Moments...))+")")
+	if style.Width == 0 {
+		return line + "\n       " + toDo(f) + ": " + text.Printable(advice(f))
 	}
-	return lines
-}
-
-// toDo returns the label of a finding's advice.
-func toDo(f *sweep.Finding) string {
-	if f.Process == "" {
-		return "to do"
+	const more = " ..."
+	if parts := text.Wrap("", line, style.Width-len(more)); len(parts) > 1 {
+		return parts[0] + more
 	}
-	return "to do in " + text.Printable(f.Process)
-}
-
-// maxSinks is the number of outputs that a line names.
-const maxSinks = 3
-
-// bugLine says what is wrong, why, and at which moment.
-func bugLine(f *sweep.Finding) string {
-	line := string(f.Outcome)
-	if len(f.Sinks) > maxSinks {
-		line += " in " + text.JoinAnd(text.FirstFew(f.Sinks, maxSinks-1))
-	} else if len(f.Sinks) > 0 {
-		line += " in " + text.JoinAnd(f.Sinks)
-	}
-	if f.Outcome == cell.WrongValue && f.Text != "" { // its amounts say more than its cause
-		first, _, _ := strings.Cut(f.Text, "\n")
-		line = string(f.Outcome) + ": " + strings.TrimSuffix(first, ": "+cmp.Or(f.Moments...))
-	} else if f.Cause != "" {
-		line += ": " + f.Cause
-	}
-	moment := shorten(cmp.Or(f.Moments...))
-	if len(f.Kinds) == 1 {
-		line += ", for " + kindsOf(f)
-	}
-	if more := len(f.Cells) - 1; more > 0 {
-		moment += ", and " + text.Plural(more, "more cell")
-	}
-	return line + " (" + moment + ")" + standing(f)
+	return line
 }
 
 // standing says why a bug breaks nothing, after a space.
@@ -90,7 +58,7 @@ func isExcused(c *sweep.CellResult) bool {
 	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Known || p.Unconfirmed })
 }
 
-// otherChanges counts the bugs that are not new, for the first line.
+// otherChanges counts the bugs that are not new.
 func otherChanges(r *sweep.Result) string {
 	c := r.Changes
 	return also(
@@ -103,19 +71,24 @@ func changes(r *sweep.Result) (rows []row) {
 	if r.Changes == nil {
 		return nil
 	}
+	head := row{Label: "since", Items: []string{"the report " + text.Printable(r.Changes.File)}}
 	if r.Changes.InputChanged {
 		rows = append(rows, row{Label: "input", Items: []string{"it has changed, so a bug may come or go without a change of the program"}})
 	}
 	for _, f := range r.Changes.Findings {
-		rows = append(rows, row{Label: string(f.Status), Items: changeLines(r.Changes, f), Fails: f.Status == sweep.New})
+		change := row{Label: string(f.Status), Items: changeLines(r.Changes, f)}
+		if f.Status == sweep.New {
+			change.color = red
+		}
+		rows = append(rows, change)
 	}
 	if gone := r.Changes.NotesGone; gone != nil {
 		rows = append(rows, row{Label: "notes gone", Items: []string{text.Printable(text.JoinAnd(gone))}})
 	}
 	if rows == nil {
-		return []row{{Label: "no change", Items: []string{"neither sweep has a bug"}}}
+		return []row{head, {Label: "no change", Items: []string{"neither sweep has a bug"}}}
 	}
-	return rows
+	return append([]row{head}, rows...)
 }
 
 // changeLines says what is wrong in a finding, and in which cells that has changed.
@@ -127,7 +100,9 @@ func changeLines(all *sweep.Changes, f sweep.ChangedFinding) (lines []string) {
 		if b.Direction != "" {
 			harm += " (" + b.Direction + ")"
 		}
-		if b.Sink != "" {
+		if b.Sink == phrase.UserName(compare.Effects) {
+			harm += " in what --effects prints"
+		} else if b.Sink != "" {
 			harm += " in " + b.Sink
 		}
 		harms, classes, isUntried = text.AppendNew(harms, harm), text.AppendNew(classes, string(b.Class)), isUntried && all.Of(b).Untried
@@ -152,19 +127,4 @@ func changeLines(all *sweep.Changes, f sweep.ChangedFinding) (lines []string) {
 		lines[i] = text.Printable(lines[i])
 	}
 	return lines
-}
-
-// bugsText returns the end of a text report, apart from its last lines.
-func (p palette) bugsText(r *sweep.Result) string {
-	var s strings.Builder
-	if lines := bugs(r); len(lines) > 0 {
-		s.WriteString("\n" + p.paint(bold, "bugs") + "\n")
-		for i, line := range lines {
-			fmt.Fprintf(&s, "  %d. %s\n", i+1, line)
-		}
-	}
-	if rows := changes(r); rows != nil {
-		s.WriteString("\n" + p.paint(bold, "since "+text.Printable(r.Changes.File)) + "\n" + p.table(rows, 0))
-	}
-	return s.String()
 }

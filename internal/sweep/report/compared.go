@@ -1,7 +1,9 @@
 package report
 
 import (
+	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -14,7 +16,7 @@ func compared(r *sweep.Result) []string {
 	var sinks sinkGroups
 	for _, s := range r.Compared {
 		if s.Method != compare.NotAtAll {
-			sinks.add(s.Name, ", "+method(s))
+			sinks.add(s.Name, ", "+method(r, s))
 		}
 	}
 	items := sinks.items()
@@ -23,14 +25,58 @@ func compared(r *sweep.Result) []string {
 	}
 	if r.AtLeastOnce && len(items) > 0 {
 		items = append(items, "duplicates are allowed")
+	} else if len(r.MayRepeat) > 0 {
+		items = append(items, "duplicates are allowed in "+text.JoinAnd(r.MayRepeat))
+	}
+	return append(items, withoutFaults(r)...)
+}
+
+// withoutFaults says what else the runs without faults have shown.
+func withoutFaults(r *sweep.Result) (items []string) {
+	phrases := r.WithoutFaults
+	for _, s := range r.Compared {
+		if s.PerRecord != nil && len(phrases) > 0 { // the phrases begin with those numbers, which method has
+			phrases = phrases[1:]
+		}
+	}
+	for _, phrase := range phrases {
+		items = append(items, "without faults: "+phrase)
+	}
+	if r.InOrder {
+		items = append(items, "the runs without faults agree only if each input file is whole before the next, so all runs are fed in that way")
 	}
 	return items
 }
 
+// perRecord says how many outputs an input record has in a sink.
+func perRecord(r *sweep.Result, s compare.Sink) string {
+	if s.PerRecord == nil {
+		return "the number of outputs of each record"
+	}
+	number := strconv.Itoa(s.PerRecord[1])
+	if s.PerRecord[0] < s.PerRecord[1] {
+		number = fmt.Sprint(s.PerRecord[0], " to ", number)
+	}
+	if s.Traced < r.Input {
+		return fmt.Sprintf("number (%s each for %d of %d records)", number, s.Traced, r.Input)
+	}
+	return "number (" + number + " for each record)"
+}
+
+// onlyCounted names the outputs in which a duplicate can hide a loss.
+func onlyCounted(r *sweep.Result) []string {
+	var sinks sinkGroups
+	for _, s := range r.Compared {
+		if s.Method == compare.ByCount && len(s.Values)+len(s.Fields) == 0 {
+			sinks.add(s.Name, ", so a duplicate can hide a loss (use --identity, or --last for an aggregate)")
+		}
+	}
+	return sinks.items()
+}
+
 // method says how a sink is compared.
-func method(s compare.Sink) string {
+func method(r *sweep.Result, s compare.Sink) string {
 	var by []string
-	values := "values"
 	switch s.Method {
 	case compare.ByRows:
 		if len(s.Values) == 0 {
@@ -38,7 +84,7 @@ func method(s compare.Sink) string {
 		}
 		return "by the whole content"
 	case compare.ByWords:
-		by, values = append(by, "the number of outputs of each input record"), "their values"
+		by = append(by, perRecord(r, s))
 	case compare.ByCount:
 		by = append(by, "count")
 	case compare.ByLast:
@@ -48,13 +94,10 @@ func method(s compare.Sink) string {
 		by = append(by, string(s.Method))
 	}
 	if len(s.Values)+len(s.Fields) > 0 || s.Method == compare.ByValues {
-		by = append(by, values)
+		by = append(by, "values")
 	}
 	if s.Ordered > 0 {
 		by = append(by, "the order within "+text.Plural(s.Ordered, "key"))
-	}
-	if s.Method == compare.ByCount && len(by) == 1 {
-		return "only by count, so a duplicate can hide a loss (--identity, or --last for an aggregate)"
 	}
 	return "by " + text.JoinAnd(by)
 }
@@ -131,7 +174,7 @@ func (all sinkGroups) items() (items []string) {
 	for _, g := range all {
 		switch names := text.JoinAnd(g.names); {
 		case g.kind == compare.EffectsSink:
-			items = append(items, "--effects"+g.remark)
+			items = append(items, "the lines that --effects prints"+g.remark)
 		case g.kind == compare.CallsSink || len(g.names) == 1:
 			items = append(items, string(g.kind)+" "+names+g.remark)
 		default:

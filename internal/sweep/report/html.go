@@ -24,9 +24,9 @@ var (
 // page is parsed on first use, because that would slow down the start of every broker.
 var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"conclusion": conclusion, "overview": overview, "workload": workload, "closing": closing, "cellReport": cellReport,
-		"heading": heading, "bugs": bugs, "changes": changes, "remark": func(c sweep.CellResult) string { return remark(&c) },
-		"where": where, "grids": grids, "kindsOf": kindsOf, "outputsOf": outputsOf, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
+		"result": result, "limits": limits, "background": background, "title": title, "lastLine": lastLine, "cellReport": cellReport,
+		"heading": heading, "bugs": bugs, "advice": advice, "remark": func(c sweep.CellResult) string { return remark(&c) },
+		"details": details, "grids": grids, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
 		"draw": func(events []trace.Event, wide bool) drawing {
 			if wide {
 				return draw(events, drawnWideWindow)

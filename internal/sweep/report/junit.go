@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
@@ -52,12 +53,15 @@ func message(line, details string) *junitMessage {
 }
 
 func writeJUnit(w io.Writer, r *sweep.Result) error {
+	var output textWriter
+	output.table(allRows(r))
+	output.result(r)
 	suite := junitSuite{
 		Name: "fencepost sweep of " + distinctName(r), Seconds: junitSeconds(r.Seconds),
-		Properties: []junitProperty{{"result", conclusion(r)}}, Output: palette(false).overviewText(r) + palette(false).bugsText(r),
+		Properties: []junitProperty{{"result", result(r)}}, Output: output.String(),
 	}
-	for _, row := range overview(r) {
-		suite.Properties = append(suite.Properties, junitProperty{row.Label, row.line()})
+	for _, row := range allRows(r) {
+		suite.Properties = append(suite.Properties, junitProperty{row.Label, strings.Join(row.Items, "; ")})
 	}
 	for _, c := range append(casesOfSweep(r), casesOfCells(r)...) {
 		suite.add(c, distinctName(r))
@@ -98,7 +102,7 @@ func casesOfSweep(r *sweep.Result) (cases []junitCase) {
 		line, _, _ := strings.Cut(r.Error, "\n")
 		cases = append(cases, junitCase{Name: "sweep", Failure: message(line, r.Error)})
 	case r.Interrupted && (len(r.NotRun) == 0 || r.FailedFast):
-		cases = append(cases, junitCase{Name: "sweep", Error: message(conclusion(r), "")})
+		cases = append(cases, junitCase{Name: "sweep", Error: message(result(r), "")})
 	case len(r.Cells)+len(r.NotRun)+len(r.Listed) == 0: // Jenkins rejects a file without cases
 		cases = append(cases, junitCase{Name: "sweep", Skipped: message("no cell to run", "")})
 	}
@@ -130,10 +134,26 @@ func bugNumbers(c *sweep.CellResult) string {
 	return " (" + strings.Join(names, ", ") + ")"
 }
 
+// findingsOfCell returns the heading of each finding that a cell has, with advice if the report of the cell has none.
+func findingsOfCell(r *sweep.Result, c *sweep.CellResult) string {
+	var lines []string
+	for i := range r.Findings {
+		f := &r.Findings[i]
+		if !slices.Contains(f.Cells, c.Name()) {
+			continue
+		}
+		lines = append(lines, heading(r, i))
+		if !strings.Contains(c.Report, "to do:") {
+			lines = append(lines, "  "+toDo(f)+": "+advice(f))
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
 func casesOfCells(r *sweep.Result) (cases []junitCase) {
 	for _, c := range r.Cells {
 		jc := junitCase{Name: c.Name(), Seconds: junitSeconds(c.Seconds), Output: text.PrintableLines(c.Output)}
-		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name())+remark(&c)+bugNumbers(&c), strings.TrimSpace(cellReport(c)+"\n"+c.Note))
+		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name())+remark(&c)+bugNumbers(&c), strings.Join(nonEmpty(cellReport(c), findingsOfCell(r, &c), c.Note), "\n"))
 		if c.Breaks {
 			jc.Failure = m
 		} else if c.Outcome == cell.NotReached || c.Outcome == cell.Undecided || isExcused(&c) {
@@ -148,7 +168,7 @@ func casesOfCells(r *sweep.Result) (cases []junitCase) {
 		if r.FailedFast {
 			cases = append(cases, junitCase{Name: name, Skipped: message("not run, because of --fail-fast", "")})
 		} else {
-			cases = append(cases, junitCase{Name: name, Error: message("not run: "+outcomeOfSweep(r), "")})
+			cases = append(cases, junitCase{Name: name, Error: message("not run: "+whyFailed(r, typedName(r)), "")})
 		}
 	}
 	return cases

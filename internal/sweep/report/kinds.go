@@ -36,22 +36,27 @@ func kinds(r *sweep.Result) (items []string) {
 	return items
 }
 
-// kindLine returns a text such as: events type=refund (5 records, line 9): 3 cells; writes table "ledger".
+// kindLine returns a text such as: events type=refund (5 records): 3 faults at line 9; writes table "ledger".
 func kindLine(r *sweep.Result, k sweep.CoveredKind) string {
 	line, unit := shorten(k.Label), "record"
 	if r.Requests > 0 {
 		unit = "request"
 	}
+	writes := "; no write was seen"
+	if len(k.Writes) > 0 {
+		writes = "; writes " + text.JoinAnd(k.Writes)
+	}
+	if len(r.Kinds) == 1 && k.Count > 1 {
+		return fmt.Sprintf("%s: all %s seem to be handled alike", line, text.Plural(k.Count, unit))
+	}
+	faults := text.Plural(k.Cells, "fault")
 	if k.Count > 0 {
-		line += fmt.Sprintf(" (%s, line %d)", text.Plural(k.Count, unit), k.Line)
+		line, faults = line+" ("+text.Plural(k.Count, unit)+")", fmt.Sprint(faults, " at line ", k.Line)
 	}
-	switch {
-	case k.LeftOut:
+	if k.LeftOut {
 		return line + ": left out"
-	case len(k.Writes) == 0:
-		return line + ": " + text.Plural(k.Cells, "cell") + "; no write was seen"
 	}
-	return line + ": " + text.Plural(k.Cells, "cell") + "; writes " + text.JoinAnd(k.Writes)
+	return line + ": " + faults + writes
 }
 
 // maxKinds is the number of kinds that a finding names.

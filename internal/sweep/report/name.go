@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -62,4 +63,25 @@ func distinctName(r *sweep.Result) string {
 		return program(r)
 	}
 	return shorten(text.Printable(text.ShellLine(r.Command...)))
+}
+
+// program returns the name of the program in a report.
+func program(r *sweep.Result) string {
+	if len(r.Processes) == 1 {
+		return r.Processes[0]
+	} else if len(r.Processes) > 1 {
+		return "the application (" + shorten(strings.Join(r.Processes, ", ")) + ")"
+	}
+	return cmp.Or(shortName(r.Command), "the program")
+}
+
+// typedName is program, without the shell that runs the command of a scenario file.
+func typedName(r *sweep.Result) string {
+	if len(r.Command) != 3 || !slices.Equal(r.Command[:2], []string{"sh", "-c"}) {
+		return program(r)
+	}
+	if line := strings.TrimSpace(r.Command[2]); utf8.RuneCountInString(line) <= maxName {
+		return text.Printable(line)
+	}
+	return shortName(strings.Fields(r.Command[2]))
 }

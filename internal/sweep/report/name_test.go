@@ -23,7 +23,7 @@ func TestShortName(t *testing.T) {
 		r := results()["green"]
 		r.Command = strings.Fields(command)
 		got := written(t, r, Text, false)
-		if !strings.HasPrefix(got, want+" kept its promise") || !strings.Contains(got, "\n"+want+" gets 12 records") {
+		if !strings.HasPrefix(got, "Sweep of "+want+", with 12 records") {
 			t.Errorf("%s: want the name %q:\n%s", command, want, got)
 		}
 	}

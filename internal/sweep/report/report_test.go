@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -20,7 +22,7 @@ import (
 func written(t *testing.T, r *sweep.Result, format Format, color bool) string {
 	t.Helper()
 	var s strings.Builder
-	if err := Write(&s, r, format, color); err != nil {
+	if err := Write(&s, r, format, Style{Color: color}); err != nil {
 		t.Fatal(err)
 	}
 	return s.String()
@@ -52,32 +54,46 @@ func golden(t *testing.T, name, got string) {
 // TestResultInAllFormats changes a sweep that has passed.
 func TestResultInAllFormats(t *testing.T) {
 	for _, c := range []struct {
-		change     func(*sweep.Result)
-		want, tone string
+		change             func(*sweep.Result)
+		inJSON, want, tone string
 	}{
-		{func(*sweep.Result) {}, "billing kept its promise, exactly once, in 2 cells", "good"},
-		{func(r *sweep.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells", "good"},
-		{func(r *sweep.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost", "good"},
-		{func(r *sweep.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached", "warn"},
-		{func(r *sweep.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided", "good"},
-		{func(r *sweep.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell", "warn"},
-		{func(r *sweep.Result) { r.Cells = nil }, "the sweep of billing has no cell to run", "warn"},
-		{func(r *sweep.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells", "bad"},
-		{func(r *sweep.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run", "bad"},
-		{func(r *sweep.Result) { r.Notes[0].Forbidden = true }, "billing did not pass: the note blocked is forbidden", "bad"},
-		{func(r *sweep.Result) { r.Interrupted = true }, "the sweep of billing was interrupted after 2 of 2 cells", "bad"},
-		{func(r *sweep.Result) { r.Interrupted, r.Cells = true, nil }, "the sweep of billing was interrupted before the first cell", "bad"},
-		{func(r *sweep.Result) { r.NotRun = []string{"a/b/c/d"} }, "the sweep of billing ended after 2 of 3 cells", "bad"},
-		{func(r *sweep.Result) { r.Error = "a kill has missed" }, "the sweep of billing failed after 2 of 2 cells", "bad"},
+		{func(*sweep.Result) {}, "billing kept its promise, exactly once, in 2 cells",
+			"PASSED in 14 s: no record was lost or duplicated under 2 faults", "good"},
+		{func(r *sweep.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells",
+			"PASSED in 14 s: no record was lost under 2 faults", "good"},
+		{func(r *sweep.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost",
+			"PASSED in 14 s: no record was lost or duplicated under 1 of 2 faults", "good"},
+		{func(r *sweep.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached",
+			"PASSED in 14 s: nothing fails the sweep, but no fault has shown that the outputs stay right", "warn"},
+		{func(r *sweep.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided",
+			"PASSED in 14 s: no record was lost or duplicated under 1 of 2 faults", "warn"},
+		{func(r *sweep.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell",
+			"PASSED in 14 s, with 2 untested parts: no record was lost or duplicated under 2 faults", "warn"},
+		{func(r *sweep.Result) { r.Cells = nil }, "the sweep of billing has no cell to run",
+			"PASSED in 14 s: there was no fault to try", "warn"},
+		{func(r *sweep.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells",
+			"FAILED in 14 s: billing has 1 bug", "bad"},
+		{func(r *sweep.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run",
+			"FAILED in 14 s: 1 cell could not run", "bad"},
+		{func(r *sweep.Result) { r.Notes[0].Forbidden = true }, "billing did not pass: the note blocked is forbidden",
+			"FAILED in 14 s: the note blocked is forbidden", "bad"},
+		{func(r *sweep.Result) { r.Interrupted = true }, "the sweep of billing was interrupted after 2 of 2 cells",
+			"FAILED in 14 s: the sweep was interrupted after 2 of 2 cells", "bad"},
+		{func(r *sweep.Result) { r.Interrupted, r.Cells = true, nil }, "the sweep of billing was interrupted before the first cell",
+			"FAILED in 14 s: the sweep was interrupted before the first cell", "bad"},
+		{func(r *sweep.Result) { r.NotRun = []string{"a/b/c/d"} }, "the sweep of billing ended after 2 of 3 cells",
+			"FAILED in 14 s: the sweep ended after 2 of 3 cells", "bad"},
+		{func(r *sweep.Result) { r.Error = "a kill has missed" }, "the sweep of billing failed after 2 of 2 cells",
+			"FAILED in 14 s: the sweep stopped with an error after 2 of 2 cells", "bad"},
 	} {
-		t.Run(c.want, func(t *testing.T) {
-			r, want, fails := results()["green"], c.want+" (14 s)", c.tone == "bad"
+		t.Run(c.inJSON, func(t *testing.T) {
+			r, want, fails := results()["green"], c.want, c.tone == "bad"
 			c.change(r)
 			code := map[string]string{"good": green, "warn": yellow, "bad": red}[c.tone]
-			if got := written(t, r, Text, true); !strings.HasPrefix(got, "\x1b[1;"+code+"m"+want+"\x1b[0m\n") {
+			if got := written(t, r, Text, true); !strings.HasSuffix(strings.TrimSuffix(got, lastLine(r)+"\n"), "\x1b[1;"+code+"m"+want+"\x1b[0m\n") {
 				t.Errorf("text: %q", got)
 			}
-			if got := written(t, r, JSON, false); !strings.HasPrefix(got, fmt.Sprintf("{\n  \"result\": %q,\n  \"passed\": %v,", want, !fails)) {
+			if got := written(t, r, JSON, false); !strings.HasPrefix(got, fmt.Sprintf("{\n  \"result\": %q,\n  \"passed\": %v,", c.inJSON+" (14 s)", !fails)) {
 				t.Errorf("JSON: %s", got)
 			}
 			if got := written(t, r, HTML, false); !strings.Contains(got, `<h1 class="`+c.tone+`">`+want+"<") {
@@ -142,5 +158,43 @@ func TestLanesOfProcesses(t *testing.T) {
 	}
 	if fetch := d.Rows[0]; fetch.Arrow != "right" || fetch.Left+fetch.Width != 100 {
 		t.Errorf("the worker's records do not go to its lane: %+v", fetch)
+	}
+}
+
+func TestTerminal(t *testing.T) {
+	for name, r := range results() {
+		var narrow strings.Builder
+		if err := Write(&narrow, r, Text, Style{Width: 80}); err != nil {
+			t.Fatal(err)
+		}
+		piped := written(t, r, Text, false)
+		for line := range strings.SplitSeq(narrow.String(), "\n") {
+			if isCommand := strings.HasPrefix(line, "  repeat with: "); isCommand && !strings.Contains(piped, line+"\n") {
+				t.Errorf("%s: the command is broken: %s", name, line)
+			} else if !isCommand && utf8.RuneCountInString(line) > 80 {
+				t.Errorf("%s: too wide: %s", name, line)
+			}
+		}
+		words := func(s string) []string { return slices.Sorted(strings.FieldsSeq(strings.ReplaceAll(s, "|", ""))) }
+		if diff := cmp.Diff(words(piped), words(narrow.String())); diff != "" {
+			t.Errorf("%s: -piped +terminal:\n%s", name, diff)
+		}
+	}
+}
+
+func TestLimitsOfPass(t *testing.T) {
+	r := results()["green"]
+	r.Cells[0].Outcome, r.NotTried = cell.Lost, append(r.NotTried, cell.Deselected(9, "--quick"))
+	r.Untested, r.Remedies = []string{"relay got no cell"}, sweep.Remedies{"relay got no cell": "add input"}
+	const want = `
+  allowed   1 fault lost records
+  left out  9 other cells, each a run with one fault; to try them, leave out --quick
+  UNTESTED  relay got no cell; add input
+
+PASSED in 14 s, with 1 untested part and only some of the faults: no record was lost or duplicated under 1 of 2 faults
+0 of 2 cells break (seed 42)
+`
+	if got := written(t, r, Text, false); !strings.HasSuffix(got, want) {
+		t.Errorf("got:\n%s\nwant the end:%s", got, want)
 	}
 }

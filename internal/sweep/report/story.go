@@ -1,30 +1,33 @@
 package report
 
 import (
-	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// story returns the lines of a story, in two columns. moment is the fault in words.
-func (p palette) story(s *story.Story, moment string) []string {
-	rows := append([]story.Row{{Usual: story.Line{Text: "without faults"}, Faulty: story.Line{Text: shorten(moment)}}}, s.Rows...)
-	width := 0
+// story writes a story in two columns. On a narrow terminal, each wraps by itself.
+func (w *textWriter) story(s *story.Story) {
+	const indent, border = "    ", " | "
+	rows := append([]story.Row{{Usual: story.Line{Text: "without faults"}, Faulty: story.Line{Text: "with the fault"}}}, s.Rows...)
+	left, right := 0, 0
 	for _, row := range rows {
-		width = max(width, utf8.RuneCountInString(stepText(row.Usual)))
+		left, right = max(left, text.Width(stepText(row.Usual))), max(right, text.Width(stepText(row.Faulty)))
 	}
-	lines := []string{"the story of " + text.Printable(s.Record) + ":"}
-	for i, row := range rows {
-		padding := strings.Repeat(" ", width-utf8.RuneCountInString(stepText(row.Usual)))
-		line := fmt.Sprintf("  %s%s | %s", p.step(row.Usual), padding, p.step(row.Faulty))
-		if lines = append(lines, strings.TrimRight(line, " ")); i == 0 {
-			lines = append(lines, "  "+strings.Repeat("-", width+1)+"+"+strings.Repeat("-", width+1))
+	if room := w.Width - len(indent+border); room > 0 && left+right > room {
+		left = min(left, max(room/2, room-right))
+		right = room - left
+	}
+	w.prose(indent, "the steps of "+text.Printable(s.Record))
+	for _, row := range rows {
+		usual, faulty := w.step(row.Usual, left), w.step(row.Faulty, right)
+		height := max(len(usual), len(faulty))
+		usual, faulty = append(usual, make([]string, height)...), append(faulty, make([]string, height)...)
+		for i := range height {
+			w.line(indent + usual[i] + strings.Repeat(" ", max(0, left-text.Width(usual[i]))) + border + faulty[i])
 		}
 	}
-	return lines
 }
 
 func stepText(l story.Line) string {
@@ -34,12 +37,17 @@ func stepText(l story.Line) string {
 	return strings.TrimSpace(text.Printable(l.Text) + "  <- " + l.Mark)
 }
 
-func (p palette) step(l story.Line) string {
-	switch {
-	case l.Mark != "":
-		return p.paint(bold+";"+red, stepText(l))
-	case l.Fault:
-		return p.paint(bold, stepText(l))
+// step returns the lines of a step in its column.
+func (p Style) step(l story.Line, width int) []string {
+	color := ""
+	if l.Mark != "" {
+		color = bold + ";" + red
+	} else if l.Fault {
+		color = bold
 	}
-	return stepText(l)
+	lines := text.Wrap("", stepText(l), width)
+	for i := range lines {
+		lines[i] = p.paint(color, lines[i])
+	}
+	return lines
 }

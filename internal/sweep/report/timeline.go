@@ -94,7 +94,7 @@ func eventText(e trace.Event) string {
 const maxLane = 48
 
 // timeline returns the lines for the events in a window. Two instances have a lane each.
-func (p palette) timeline(events []trace.Event, w window) (lines []string) {
+func (p Style) timeline(events []trace.Event, w window) (lines []string) {
 	const noTime = "          "
 	steps, lane, withSecond := w.steps(events), 0, trace.InstanceWithSecond(events)
 	if withSecond > 0 {

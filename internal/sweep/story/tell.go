@@ -52,7 +52,7 @@ const (
 // maxRows is the number of rows of a story. A longer one, as of a crash loop, loses its middle.
 const maxRows = 40
 
-// Tell returns the story of a record. output says where its outputs are, for a write that no step shows.
+// Tell returns the story of a record. output names its output, for a write that no step shows.
 func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
 	left, right := withoutEnd(usual.lines(), false), withoutEnd(faulty.lines(), harm == Missing)
 	markCommit(left, usual.CommitsEarly())
@@ -60,7 +60,7 @@ func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
 	rows := align(left, right)
 	if !markHarm(rows, usual, faulty, harm) && harm != Other {
 		mark := map[Harm]string{Missing: markMissing, Repeated: markAgain}[harm]
-		rows = append(rows, Row{Line{Text: "in the end: " + output}, Line{Mark: mark}})
+		rows = append(rows, Row{Line{Text: output}, Line{Mark: mark}})
 	}
 	rows = fold(rows)
 	if more := len(rows) - maxRows; more > 1 {
@@ -195,7 +195,7 @@ func (p *Path) line(s *Step, deliveries int) Line {
 	} else if s.Rows != nil && s.Role == Request {
 		l.Text += " (" + text.Plural(*s.Rows, "row") + ")"
 	}
-	if s.Others > 0 {
+	if s.Others > 0 && s.Role != Delivery {
 		l.Text += " with " + text.Plural(s.Others, "other")
 	}
 	if s.isOfAnother {
@@ -237,7 +237,8 @@ func (p *Path) name(s *Step) string {
 	case s.Kind == trace.Started:
 		return p.start(s)
 	case s.Kind == trace.Fed:
-		return strings.TrimPrefix(strings.TrimSpace(s.Text[strings.LastIndex(s.Text, ", ")+1:]), "and ")
+		last := strings.TrimPrefix(strings.TrimSpace(s.Text[strings.LastIndex(s.Text, ", ")+1:]), "and ")
+		return strings.Replace(last, "among them", "the input has", 1)
 	}
 	return strings.TrimPrefix(strings.TrimPrefix(s.Text, "the program "), "is ")
 }

@@ -82,7 +82,7 @@ func TestStories(t *testing.T) {
 		{"a write that is repeated", "STORE/after/kill/1", design{Sink: toTable}, `
 			POST /insert/ledger | POST /insert/ledger: handled, but the response is lost
 			                    | killed, and started again at offset 1
-			                    | fetched again with 10 others
+			                    | fetched again
 			                    | POST /insert/ledger  <- again
 			offset committed    | offset committed`},
 		{"a failure that is skipped", "STORE/before/503/1", design{OnFailure: skipsFailure, Key: true}, `
@@ -97,9 +97,9 @@ func TestStories(t *testing.T) {
 			                    | 1: POST /insert/ledger, which was held  <- again`},
 		{"a start at the end", "backlog", design{Latest: true, Sink: toFile, Key: true}, `
 			                         | the program is not running yet
-			fetched with 3 others    |
+			fetched                  |
 			offset committed         | offset committed
-			in the end: in --effects | <- missing`},
+			--effects prints its line | <- missing`},
 		{"a relay that goes on", "fatal", design{Sink: toOutbox, RelayEvery: fetchWait, OnFailure: skipsFailure, Key: true}, `
 			offset committed    | offset committed
 			                    | Produce to invoices: INVALID_RECORD
@@ -113,8 +113,8 @@ func TestStories(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			r := sweepDesign(t, plain(c.design), only(c.cell))
-			_, story, _ := strings.Cut(r.String(), "the story of")
-			story, _, _ = strings.Cut(story, "the end of its output")
+			_, story, _ := strings.Cut(r.String(), "the steps of")
+			story, _, _ = strings.Cut(story, "its log:")
 			if words := func(s string) string { return strings.Join(strings.Fields(s), " ") }; !strings.Contains(words(story), words(c.want)) {
 				t.Errorf("want the story\n%s\ngot:\n%s", c.want, r)
 			}

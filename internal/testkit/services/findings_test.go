@@ -43,7 +43,7 @@ func TestOneFindingForEachMistake(t *testing.T) {
 			r := sweepDesign(t, plain(c.design), nil)
 			wantMistakes(t, r, c.want...)
 			var junit strings.Builder
-			report.Write(&junit, r.Result, report.JUnit, false)
+			report.Write(&junit, r.Result, report.JUnit, report.Style{})
 			if !strings.Contains(r.String(), c.says) || strings.Count(junit.String(), "(bug ") < r.Broken {
 				t.Errorf("want %q, and a bug's number in each failure:\n%s\n%s", c.says, r, &junit)
 			}

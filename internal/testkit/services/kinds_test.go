@@ -85,7 +85,7 @@ func TestOneHandlerHasNoFurtherCells(t *testing.T) {
 func TestKindsBeyondTheLimit(t *testing.T) {
 	d := withHandlers(table, byField, true, 2, skips)
 	r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.MaxKinds = []string{"cut"}, 2 })
-	if head := r.headline(t); !r.Passed() || !strings.Contains(head, "but orders type=amended") || !strings.Contains(head, `no fault hit "POST /insert/ledger_amended"`) || !strings.Contains(r.String(), "only 2 get cells (--max-kinds ") {
+	if head := r.headline(t); !r.Passed() || !strings.Contains(head, "but orders type=amended") || !strings.Contains(head, `no fault hit "POST /insert/ledger_amended"`) || !strings.Contains(r.String(), "only 2 get cells (use --max-kinds ") {
 		t.Error(r)
 	}
 }
@@ -94,7 +94,7 @@ func TestKindWithoutWork(t *testing.T) {
 	d := table
 	d.Filters = true
 	r := sweepDesign(t, plain(d), only("STORE/before/cut"))
-	if wantUntested(t, r, "orders test=true got no cell"); !strings.Contains(r.String(), `1 output for 10 of 12 records in table "ledger"`) {
+	if wantUntested(t, r, "orders test=true got no cell"); !strings.Contains(r.String(), `table ledger, by number (1 each for 10 of 12 records)`) {
 		t.Error(r)
 	}
 }
@@ -174,11 +174,11 @@ func TestGridOfKinds(t *testing.T) {
 		{Name: "STORE/before/cut/1@orders-6", Phase: "before", Fault: "cut", Outcome: cell.Lost, Breaks: true},
 		{Name: "STORE/after/cut/1@orders-6", Phase: "after", Fault: "cut", Outcome: cell.ExactlyOnce},
 	}
-	if !slices.Equal(refunded.Steps[0].Cells, want) || !strings.Contains(r.String(), `orders type=refunded (2 records, line 1): 2 cells; writes table "ledger"`) {
+	if !slices.Equal(refunded.Steps[0].Cells, want) || !strings.Contains(r.String(), `orders type=refunded (2 records): 2 faults at line 1; writes table "ledger"`) {
 		t.Errorf("%+v\n%s", refunded, r)
 	}
 	var page strings.Builder
-	report.Write(&page, r.Result, report.HTML, false)
+	report.Write(&page, r.Result, report.HTML, report.Style{})
 	if strings.Count(page.String(), `class="untried">gap`) != 2 || !strings.Contains(page.String(), `<span class="mark bad" title="STORE/before/cut/1@orders-6: lost">lost</span>`) {
 		t.Errorf("want a gap for the kill of each further kind, and the loss:\n%s", &page)
 	}

@@ -66,7 +66,7 @@ func TestSigtermNote(t *testing.T) {
 	for _, graceful := range []bool{false, true} {
 		d := design{Sink: toTopic, Commits: timerDone, CommitEvery: 5 * time.Second, AtLeastOnce: true, Graceful: graceful}
 		r := sweepDesign(t, plain(d), only("sigterm"))
-		if hasNote := strings.Contains(r.String(), "(--forbid sigterm)"); hasNote == graceful || !r.Passed() {
+		if hasNote := strings.Contains(r.String(), "(to fail for this: --forbid sigterm)"); hasNote == graceful || !r.Passed() {
 			t.Errorf("it finishes its work at SIGTERM: %t\n%s", graceful, r)
 		}
 	}

@@ -60,7 +60,7 @@ func TestRules(t *testing.T) {
 		{"the same with rows that stay", "fatal", design{Sink: toMarkedOutbox, RelayEvery: s / 2, OnFailure: staysStuck, Key: true}, cell.Stalled, false, ""},
 		{"a relay that never gets its turn", "garbage", design{Sink: toOutbox, RelayEvery: 2 * s, OnBad: exitsAtBad, Key: true}, cell.Blocked, false, `wait in table "outbox"`},
 		{"a relay that skips a row", "fatal", design{Sink: toOutbox, RelayEvery: s / 2, OnFailure: skipsFailure, Key: true}, cell.Lost, true, "a restart"},
-		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, cell.ExactlyOnce, false, `1 output for each record in "invoices"`},
+		{"a slow relay", "backlog", design{Sink: toMarkedOutbox, RelayEvery: 5 * s, Key: true}, cell.ExactlyOnce, false, `topic invoices, by number (1 for each record)`},
 		{"two relays without a lock", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, SharesOutbox: true, Key: true}, cell.Duplicated, true, "the note doubled is forbidden"},
 		{"two relays with a leader", "side-by-side", design{Sink: toOutbox, RelayEvery: s, RunsTwice: true, Partitions: 2, Key: true}, cell.ExactlyOnce, false, ""},
 		{"two instances that commit late", "side-by-side", design{Commits: timerDone, CommitEvery: 30 * s, RunsTwice: true, Partitions: 2, AtLeastOnce: true}, cell.ExactlyOnce, false, ""},
@@ -84,8 +84,8 @@ func TestRules(t *testing.T) {
 		{"the timer commits only what is done", "alone", design{Works: fullBatches, BatchSize: 4, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.NotReached, false, ""},
 		{"a timer writes the batch first", "alone", design{Works: timedBatches, BatchSize: 4, FlushAfter: 2 * s, Commits: timerDone, CommitEvery: 5 * s, Key: true}, cell.ExactlyOnce, false, ""},
 		{"records are filtered out", "backlog", design{Filters: true, Key: true}, cell.ExactlyOnce, false, `no output names orders "o-03" (line 3), "o-08" (line 8)`},
-		{"each record is written twice", "backlog", design{WritesTwice: true}, cell.ExactlyOnce, false, "(--forbid twice)"},
-		{"no group", "backlog", design{Assigns: true, Commits: never, Key: true}, cell.ExactlyOnce, false, "reads its whole input again at each start (--forbid uncommitted)"},
+		{"each record is written twice", "backlog", design{WritesTwice: true}, cell.ExactlyOnce, false, "(to fail for this: --forbid twice)"},
+		{"no group", "backlog", design{Assigns: true, Commits: never, Key: true}, cell.ExactlyOnce, false, "reads its whole input again at each start (to fail for this: --forbid uncommitted)"},
 
 		{"a join", "ahead", design{Joins: true, Key: true}, cell.ExactlyOnce, false, "each input file is whole before the next"},
 		{"a join that commits first", "offset_commit/after/kill", design{Joins: true, Commits: beforeWork, Key: true}, cell.Lost, true, ""},
@@ -104,7 +104,7 @@ func TestForbidUndecided(t *testing.T) {
 	r := sweepDesign(t, plain(design{Works: fullBatches, BatchSize: 4, Key: true}), func(o *sweep.Options) {
 		o.Only, o.Forbid = []string{"offset_commit/*/kill"}, []string{"undecided"}
 	})
-	if r.Passed() || r.Broken > 0 || r.Undecided != 1 || !strings.Contains(r.String(), "did not pass: the note undecided is forbidden; 1 cell is undecided") {
+	if r.Passed() || r.Broken > 0 || r.Undecided != 1 || !strings.Contains(r.String(), "1 cell is undecided (this fails because of --forbid undecided)") {
 		t.Error(r)
 	}
 }

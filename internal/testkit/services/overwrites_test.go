@@ -38,10 +38,10 @@ func TestOverwrites(t *testing.T) {
 		"a row that is not deleted":  {overwriting(deletes, skips), cut + "@orders-*", false, "is still there, which is deleted without faults"},
 		"a commit before the status": {overwriting(statuses, design{Commits: beforeWork}), "overtaken", false, "to do: commit offsets only after"},
 		"child rows in a second transaction": {
-			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, OnFailure: skipsFailure}), cut + "/2" + firstKind, false, "lost in stock",
+			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, OnFailure: skipsFailure}), cut + "/2" + firstKind, false, `lost  orders line 20 (cents "6812"): not applied to table "stock"`,
 		},
 		"a batch with a timer": {
-			overwriting(upserts, design{Works: timedBatches, BatchSize: 3, FlushAfter: 4 * s, OnFailure: skipsFailure}), cut + firstKind, false, "lost in balances",
+			overwriting(upserts, design{Works: timedBatches, BatchSize: 3, FlushAfter: 4 * s, OnFailure: skipsFailure}), cut + firstKind, false, `lost  orders line 2 (cents "564"): not in table "balances"`,
 		},
 		"a batch that is dropped": {overwriting(upserts, design{OnBad: dropsBatch}), "garbage", false, "together with a bad record"},
 		"a late retry":            {overwriting(upserts, design{OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", false, "an older record has overwritten a newer one"},
@@ -50,9 +50,9 @@ func TestOverwrites(t *testing.T) {
 			"late-retry", false, "an older record has overwritten a newer one",
 		},
 		"the same with a version": {
-			overwriting(upserts, design{readModel: readModel{Versions: true}, OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", true, "exactly once, in 1 cell",
+			overwriting(upserts, design{readModel: readModel{Versions: true}, OnFailure: retriesBehind, RetryAfter: 2 * s}), "late-retry", true, "no record was lost or duplicated under 1 fault",
 		},
-		"a slow retry":              {overwriting(upserts, design{OnFailure: retriesLater, RetryAfter: 20 * s}), cut + firstKind, true, "exactly once, in 1 cell"},
+		"a slow retry":              {overwriting(upserts, design{OnFailure: retriesLater, RetryAfter: 20 * s}), cut + firstKind, true, "no record was lost or duplicated under 1 fault"},
 		"a DELETE as a dead letter": {overwriting(deletes, design{OnFailure: movesFailure}), cut, true, "moved"},
 		"only full batches":         {overwriting(upserts, design{Works: fullBatches, BatchSize: 4}), "backlog", true, "set its batch size to 1"},
 	} {

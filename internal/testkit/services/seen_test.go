@@ -86,7 +86,7 @@ func TestSigtermAtProduce(t *testing.T) {
 		"it exits":   {want: cell.Lost, texts: []string{"not killed"}},
 		"it freezes": {
 			prelude: func(p *proc) { p.onTerm = p.Pause }, want: cell.Lost,
-			texts: []string{"(the program got " + killed + ")", "| the program got " + killed, "| killed by the sweep 13s later, and started again"},
+			texts: []string{"--- Bug 1: a request was lost when the program got " + killed, "| killed by the sweep 13s later, and started again"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -121,9 +121,9 @@ func TestSameErrorAgain(t *testing.T) {
 		timeout time.Duration
 		want    string
 	}{
-		"a Produce":             {design{Sink: toTopic}, "produce/before/kill", rejectAfterRestart, 0, "1. hung: " + atProduce},
-		"a Produce with pauses": {design{Sink: toTopic, RetryAfter: 2 * time.Second}, "produce/before/kill", rejectAfterRestart, 0, "1. hung: " + atProduce},
-		"a call":                {design{Key: true, RejectsRepeat: true}, "STORE/after/kill/1", nil, 15 * time.Second, "1. hung: " + atCall},
+		"a Produce":             {design{Sink: toTopic}, "produce/before/kill", rejectAfterRestart, 0, "hung  the program did not finish: " + atProduce},
+		"a Produce with pauses": {design{Sink: toTopic, RetryAfter: 2 * time.Second}, "produce/before/kill", rejectAfterRestart, 0, "hung  the program did not finish: " + atProduce},
+		"a call":                {design{Key: true, RejectsRepeat: true}, "STORE/after/kill/1", nil, 15 * time.Second, "hung  the program did not finish: " + atCall},
 		"a call beside a loss":  {design{Key: true, RejectsRepeat: true}, "STORE/after/kill/1", nil, 0, "and SIGTERM; " + atCall},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -165,7 +165,7 @@ func TestExpiredRecords(t *testing.T) {
 					}
 				})
 			})
-			wantText(t, r, "did not pass: the note expired is forbidden", `topic "events" gets records that are older than the topic's retention.ms on arrival`)
+			wantText(t, r, "s: the note expired is forbidden", `topic "events" gets records that are older than the topic's retention.ms on arrival`)
 		})
 	}
 }

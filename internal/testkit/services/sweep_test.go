@@ -39,6 +39,7 @@ type swept struct {
 // sweepModel runs the real sweep in virtual time. It fails the test if a cell has no ledger.
 func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 	t.Helper()
+	o.Verbose = true
 	s, start := &swept{model: m}, o.Start
 	var runs sync.Map
 	o.Start = func(l stage.Launch) (play.Broker, error) {
@@ -52,6 +53,11 @@ func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 		s.Result, _ = sweep.Run(context.Background(), o) // the result has the error
 		simtest.Pause(time.Minute)                       // for the timers of the proxies
 	})
+	var printed strings.Builder
+	report.Write(&printed, s.Result, report.Text, report.Style{})
+	if n := len(toDoLine.FindAllString(printed.String(), -1)); n != len(s.Findings) {
+		t.Errorf("%d of %d findings have advice:\n%s", n, len(s.Findings), &printed)
+	}
 	var err error
 	if s.ledgers, err = ledgersOf(s.Cells, &runs); err != nil {
 		t.Fatalf("%v: %s", err, m)
@@ -61,6 +67,8 @@ func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 
 // base also returns the world of an appWorld.
 func (w *world) base() *world { return w }
+
+var toDoLine = regexp.MustCompile(`(?m)^  to do( in \S+)?: \w`)
 
 var runInOutput = regexp.MustCompile(`run (\w+):`)
 
@@ -147,7 +155,7 @@ func writeInput[T any](t *testing.T, s style, topic string, values []T) (flag st
 func (s *swept) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%s\nflaws: %q\n", s.model, s.model.flaws())
-	report.Write(&text, s.Result, report.Text, false)
+	report.Write(&text, s.Result, report.Text, report.Style{})
 	for i := range s.Cells {
 		fmt.Fprintf(&text, "%-50s %5.0f s  %-13s %+v\n", s.Cells[i].Name(), s.Cells[i].Seconds, s.Cells[i].Outcome, *s.ledgers[i])
 	}

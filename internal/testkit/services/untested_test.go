@@ -21,7 +21,7 @@ func (s *swept) headline(t *testing.T) string {
 	t.Helper()
 	var text strings.Builder
 	var parsed struct{ Result string }
-	report.Write(&text, s.Result, report.JSON, false)
+	report.Write(&text, s.Result, report.JSON, report.Style{})
 	if err := json.Unmarshal([]byte(text.String()), &parsed); err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ test('a note is a warning', async (t) => {
   assert.match(warn.mock.calls.map((call) => call.arguments[0]).join(), /cannot drop.*\(--forbid teardown\)/)
 })
 
-test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), /^Error: [^\n]*forbid[^]*not tried[^]*cannot drop/))
+test('a forbidden note', () => assert.rejects(sweep(producer, { ...withNote, forbid: 'teardown' }), /^Error: [^\n]*forbid[^]*cannot drop[^]*FAILED/))
 
 test('a baseline', async (t) => {
   t.mock.method(console, 'warn', () => {})

@@ -38,5 +38,5 @@ def test_baseline(tmp_path):
 
 
 def test_forbidden_note():
-    with pytest.raises(AssertionError, match=r"(?s)^[^\n]*forbid.*not tried.*cannot drop"):
+    with pytest.raises(AssertionError, match=r"(?s)^[^\n]*forbid.*cannot drop.*FAILED"):
         sweep_with_note(forbid="teardown")

@@ -1,17 +1,17 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <testsuite name="fencepost sweep of billing" tests="3" failures="0" errors="0" skipped="1" time="14.200">
   <properties>
-    <property name="result" value="billing kept its promise, exactly once, in 2 of 3 cells; 1 is undecided (14 s)"></property>
-    <property name="compared" value="tables ledger and accounts, by the number of outputs of each input record and their values; topic invoices, by the number of outputs of each input record"></property>
-    <property name="no faults" value="the two runs agree only if each input file is whole before the next, so all cells are fed in that way; 1 output for each record in &#34;invoices&#34;"></property>
-    <property name="tried" value="kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL"></property>
-    <property name="not tried" value="brokers that crash (--brokers 3); order (--ordered)"></property>
-    <property name="note" value="a record that is not JSON blocks its partition (--forbid blocked)"></property>
+    <property name="result" value="PASSED in 14 s: no record was lost or duplicated under 2 of 3 faults"></property>
+    <property name="compared" value="tables ledger and accounts, by the number of outputs of each record and values; topic invoices, by the number of outputs of each record; without faults: 1 output for each record in &#34;invoices&#34;; the runs without faults agree only if each input file is whole before the next, so all runs are fed in that way"></property>
+    <property name="tried" value="kills of the program at 3 of its requests to Kafka; a second instance; bad input; 4 calls to DATABASE_URL"></property>
+    <property name="not tried" value="brokers that crash (use --brokers 3); order (use --ordered)"></property>
+    <property name="note" value="a record that is not JSON blocks its partition (to fail for this: --forbid blocked)"></property>
+    <property name="undecided" value="the outputs may be wrong when the program met a fatal error before a Produce; find out why nothing takes them"></property>
   </properties>
   <testcase classname="fencepost.fetch" name="fetch/after/kill/first of billing" time="1.500"></testcase>
   <testcase classname="fencepost.produce" name="produce/before/kill/first of billing" time="1.500"></testcase>
   <testcase classname="fencepost.produce" name="produce/before/fatal/first of billing" time="1.500">
-    <skipped message="undecided: produce/before/fatal/first">undecided  orders &#34;o-01&#34; (line 1): not in &#34;invoices&#34;, but records still wait in table &#34;outbox&#34;</skipped>
+    <skipped message="undecided: produce/before/fatal/first">undecided  orders &#34;o-01&#34; (line 1): not in &#34;invoices&#34;, but records still wait in table &#34;outbox&#34;&#xA;Warning: the outputs may be wrong when the program met a fatal error before a Produce&#xA;  to do: find out why nothing takes them</skipped>
   </testcase>
-  <system-out>billing kept its promise, exactly once, in 2 of 3 cells; 1 is undecided (14 s)&#xA;  compared   tables ledger and accounts, by the number of outputs of each input record and their values&#xA;             topic invoices, by the number of outputs of each input record&#xA;  no faults  the two runs agree only if each input file is whole before the next, so all cells are fed in that way&#xA;             1 output for each record in &#34;invoices&#34;&#xA;  tried      kills of the program at 3 of its requests to Kafka, a second instance, bad input, 4 calls to DATABASE_URL&#xA;  not tried  brokers that crash (--brokers 3); order (--ordered)&#xA;  note       a record that is not JSON blocks its partition (--forbid blocked)&#xA;</system-out>
+  <system-out>  compared   - tables ledger and accounts, by the number of outputs of each record and values&#xA;             - topic invoices, by the number of outputs of each record&#xA;             - without faults: 1 output for each record in &#34;invoices&#34;&#xA;             - the runs without faults agree only if each input file is whole before the next, so all runs are fed in that way&#xA;  tried      kills of the program at 3 of its requests to Kafka; a second instance; bad input; 4 calls to DATABASE_URL&#xA;  not tried  - brokers that crash (use --brokers 3)&#xA;             - order (use --ordered)&#xA;  note       a record that is not JSON blocks its partition (to fail for this: --forbid blocked)&#xA;  undecided  the outputs may be wrong when the program met a fatal error before a Produce; find out why nothing takes them&#xA;PASSED in 14 s: no record was lost or duplicated under 2 of 3 faults&#xA;</system-out>
 </testsuite>

@@ -55,7 +55,7 @@ func probeExit(err error) {
 func probeReport() error {
 	var text bytes.Buffer
 	var fields map[string]any
-	if err := errors.Join(report.Write(&text, new(sweep.Result), report.JSON, false), json.Unmarshal(text.Bytes(), &fields)); err != nil {
+	if err := errors.Join(report.Write(&text, new(sweep.Result), report.JSON, report.Style{}), json.Unmarshal(text.Bytes(), &fields)); err != nil {
 		return err
 	}
 	for name := range fields {

@@ -146,6 +146,11 @@ public final class Sweep {
     return flags("--plain-starts");
   }
 
+  /** Lists each cell in the report. */
+  public Sweep verbose() {
+    return flags("--verbose");
+  }
+
   /** Adds a cell in which a call to an HTTP dependency gets the response of a file, which rejects it. */
   public Sweep response(String variable, Path file) {
     return flags("--response=" + variable + "=" + file);

@@ -52,7 +52,7 @@ class SweepTest {
   @Test
   void forbiddenNote() {
     String report = assertThrows(AssertionError.class, withNote().forbid("teardown")::run).getMessage();
-    assertTrue(report.matches("(?s)[^\n]*forbid.*not tried.*cannot drop.*"), report);
+    assertTrue(report.matches("(?s)[^\n]*forbid.*cannot drop.*FAILED.*"), report);
     assertFalse(report.contains("kafka-clients"), report);
   }
 

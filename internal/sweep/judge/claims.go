@@ -1,0 +1,30 @@
+package judge
+
+import (
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+)
+
+// adviseOnClaim gives its own advice to the problems that a row explains which a dead relay has claimed.
+func adviseOnClaim(problems []Problem, r *recording.Recording, b *baseline.Baseline) {
+	if len(problems) == 0 || stillLeased(r) != nil { // the claim has a time, and may still run out
+		return
+	}
+	table, isClaimed := b.ClaimedTable(r)
+	if !isClaimed {
+		return
+	}
+	advice := "a row of " + phrase.PlaceName(table) + " is still claimed by a relay that has died: store the time of each claim, and take rows again " +
+		"whose claim is too old; or hold the claim as a lock in a transaction, with FOR UPDATE SKIP LOCKED"
+	for i := range problems {
+		p := &problems[i]
+		switch {
+		case p.Mistake == cause.RelayDrops, p.Advice == waitsIn(table).Advice:
+			p.Advice = advice
+		case p.Mistake == "" && p.Sink == phrase.UserName(table): // the record was sent, but its row stays at a status such as SENDING
+			p.Advice = advice
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// This file tells one finding.
+
+// heading says what happens in the finding with an index, and when.
+func heading(r *sweep.Result, i int) string {
+	f, label := &r.Findings[i], "Warning"
+	if f.IsBug() {
+		label = fmt.Sprintf("Bug %d%s", i+1, standing(f))
+	} else if f.Breaks {
+		label = "Error"
+	}
+	return label + ": " + harm(r, f) + " " + when(r, f)
+}
+
+// harms say what happens at the outcomes that need no number.
+var harms = map[cell.Outcome]string{
+	cell.Unexpected: "an output appeared that should not exist", cell.WrongValue: "a wrong value was stored", cell.Stalled: "the program stalled",
+	cell.ProgramFailed: "the program failed", cell.Hung: "the program did not finish", cell.CouldNotRun: "the sweep could not finish its run",
+	cell.Undecided:                                "the outputs may be wrong",
+	cell.OutcomeOfKind(verdict.WrongCount):        "the number of records changed",
+	cell.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
+}
+
+func harm(r *sweep.Result, f *sweep.Finding) string {
+	if line, ok := harms[f.Outcome]; ok {
+		return line
+	}
+	subject := "records were"
+	switch {
+	case r.Requests > 0:
+		subject = "a request was"
+	case f.Records == 1:
+		subject = "1 record was"
+	case f.Records > 1:
+		subject = fmt.Sprint(f.Records, " records were")
+	}
+	return subject + " " + string(f.Outcome)
+}
+
+func when(r *sweep.Result, f *sweep.Finding) string {
+	return "when " + text.Printable(r.Cell(f).When())
+}
+
+// whenAll is when, and counts the other cells.
+func whenAll(r *sweep.Result, f *sweep.Finding) string {
+	return when(r, f) + after(", and under ", counted(len(f.Cells)-1, "more fault"))
+}
+
+// maxMoments is the number of further moments that a finding lists.
+const maxMoments = 3
+
+// details returns the lines between the outcome of a finding and its story.
+func details(r *sweep.Result, f *sweep.Finding) []string {
+	c := r.Cell(f)
+	lines := []string{f.Because, f.Evidence, after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
+	if len(f.Sinks) > 1 {
+		lines = append(lines, fmt.Sprintf("in %d outputs: %s", len(f.Sinks), strings.Join(f.Sinks, ", ")))
+	} else if f.Sink != phrase.UserName(compare.Effects) && !strings.Contains(f.Text, f.Sink) {
+		lines = append(lines, string(f.Outcome)+" in "+f.Sink)
+	}
+	if f.Verdict != "" {
+		lines = append(lines, fmt.Sprintf("in %s, with exit code %d", c.Name(), c.ExitCode))
+	}
+	if c.BrokenRuns > 0 {
+		lines = append(lines, "it "+brokeIn(c))
+	} else if c.BrokeAgain != nil && !*c.BrokeAgain {
+		lines = append(lines, "it depends on timing: a second run did not show it")
+	}
+	for i := range lines {
+		lines[i] = text.PrintableLines(lines[i])
+	}
+	return nonEmpty(lines...)
+}
+
+// advice returns what to do about a finding. Without a known cause, that is where to look.
+func advice(f *sweep.Finding) string {
+	const more = "; --report FILE.html shows the requests around the fault, and more of the program's log"
+	switch {
+	case f.Advice != "":
+		return f.Advice
+	case f.Outcome == cell.CouldNotRun:
+		return "correct what the error names, and run the sweep again"
+	case f.Story != nil:
+		return "the cause is unknown. Look at the code of the first step that differs from the run without faults" + more
+	}
+	return "the cause is unknown. Look at what the program does after this fault" + more
+}
+
+func (w *textWriter) finding(r *sweep.Result, i int) {
+	f := &r.Findings[i]
+	w.line("")
+	w.prose("--- ", w.paint(bold, heading(r, i)))
+	if f.Verdict != "" {
+		w.prose("  ", text.PrintableLines(withoutAdvice(f)))
+	} else {
+		w.prose("  "+w.paint(colorOf(f.Outcome, f.Breaks), string(f.Outcome))+"  ", text.PrintableLines(f.Text))
+	}
+	for _, line := range details(r, f) {
+		w.prose("  - ", line)
+	}
+	w.course(f, r.Cell(f))
+	w.log(f, r.Cell(f))
+	w.prose("  "+w.paint(bold, toDo(f)+":")+" ", text.PrintableLines(advice(f)))
+	if f.Repeat != "" {
+		w.line("  repeat with: " + text.Printable(f.Repeat))
+	}
+}
+
+// withoutAdvice returns the verdict of a finding without the advice that the finding ends with.
+func withoutAdvice(f *sweep.Finding) string {
+	isAdvice := func(line string) bool { return strings.TrimSpace(line) == "to do: "+f.Advice }
+	return strings.Join(slices.DeleteFunc(strings.Split(f.Verdict, "\n"), isAdvice), "\n")
+}
+
+// course writes the story of a finding's record, or else the timeline of its cell.
+func (w *textWriter) course(f *sweep.Finding, c *sweep.CellResult) {
+	if f.Story == nil && len(c.Events) == 0 {
+		return
+	}
+	w.line("")
+	switch {
+	case f.Story != nil:
+		w.story(f.Story)
+	case causeUnknown(f):
+		w.prose("    ", strings.Join(w.timeline(c.Events, textWideWindow), "\n"))
+	default:
+		w.prose("    ", strings.Join(w.timeline(c.Events, textWindow), "\n"))
+	}
+	w.line("")
+}
+
+// log writes the last lines of the process that has met the fault. If the program has not recovered, its last process says more.
+func (w *textWriter) log(f *sweep.Finding, c *sweep.CellResult) {
+	printed := cmp.Or(c.FirstOutput, c.Output)
+	if f.Outcome == cell.Hung || f.Outcome == cell.ProgramFailed {
+		printed = c.Output
+	}
+	lines := strings.Split(strings.TrimSpace(printed), "\n")
+	if lines[0] == "" || f.Outcome == cell.CouldNotRun { // its error has the log
+		return
+	}
+	lines = lines[max(0, len(lines)-outputLines):]
+	for i, line := range lines {
+		lines[i] = w.paint(faint, shorten(text.Printable(strings.TrimSuffix(line, "\r"))))
+	}
+	w.prose("  its log: ", strings.Join(lines, "\n"))
+}
+
+// The text of a finding has these events. Without a known cause, it has more.
+var (
+	textWindow     = window{4, 7}
+	textWideWindow = window{10, 20}
+)
+
+// outputLines is the number of lines of the program's output that the text of a finding has.
+const outputLines = 4
+
+// causeUnknown reports whether the reader has to find the cause in the timeline.
+func causeUnknown(f *sweep.Finding) bool {
+	return f.Advice == "" && f.Story == nil && f.Verdict == "" && f.Outcome != cell.CouldNotRun
+}
+
+// toDo returns the label of a finding's advice.
+func toDo(f *sweep.Finding) string {
+	if f.Process == "" {
+		return "to do"
+	}
+	return "to do in " + text.Printable(f.Process)
+}

@@ -1,0 +1,127 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file has the rows directly above the result: all that weakens a pass, or fails a sweep without a bug.
+
+// limits returns those rows, the most important last.
+func limits(r *sweep.Result) []row {
+	var all rows
+	if passed(r) {
+		all = remarks(r)
+		all.add("allowed", "", allowed(r)...)
+		all.add("only counted", yellow, onlyCounted(r)...)
+		all.add("undecided", yellow, undecidedFindings(r)...)
+		all.add("left out", yellow, deselected(r)...)
+		all.add("UNTESTED", bold+";"+yellow, untestedParts(r)...)
+	}
+	all = append(all, changes(r)...)
+	for _, n := range r.Notes {
+		if n.Forbidden {
+			all.add("forbidden", red, n.Text+" (this fails because of --forbid "+n.Name+")")
+		} else if n.IsBypass() { // the program may have reached real data
+			all.add("WARNING", bold+";"+yellow, noteText(n))
+		}
+	}
+	if cells := counted(len(r.NotRun), "cell"); cells != "" && r.FailedFast {
+		all.add("not run", "", cells+", because of --fail-fast")
+	} else if cells != "" {
+		all.add("not run", red, cells)
+	}
+	if r.Error != "" {
+		all = append(all, row{"error", []string{text.PrintableLines(r.Error)}, red})
+	}
+	return all
+}
+
+// remarks returns the notes that fail nothing, and the faults that have not happened.
+func remarks(r *sweep.Result) (all rows) {
+	for _, n := range r.Notes {
+		if !n.Forbidden && !n.IsBypass() {
+			all.add("note", "", noteText(n))
+		}
+	}
+	var notes []string
+	cells := map[string][]string{}
+	for _, c := range r.Cells {
+		note := c.Note
+		if c.Outcome == cell.NotReached {
+			note = "the fault did not happen, so it has tested nothing" + after(": ", c.Note)
+		}
+		if note != "" {
+			notes, cells[note] = text.AppendNew(notes, note), append(cells[note], c.Name())
+		}
+	}
+	for _, note := range notes {
+		names := cells[note][0] + after(" and ", counted(len(cells[note])-1, "more cell"))
+		all = append(all, row{Label: "note", Items: []string{text.Printable(names) + ": " + text.PrintableLines(note)}})
+	}
+	return all
+}
+
+func noteText(n baseline.Note) string {
+	if n.IsExempt {
+		return n.Text
+	}
+	return n.Text + " (to fail for this: --forbid " + n.Name + ")"
+}
+
+// consequences say what a fault with an outcome has done.
+var consequences = map[cell.Outcome]string{
+	cell.Lost: "lost records", cell.HalfDone: "left a request half done", cell.Duplicated: "caused duplicates", cell.WrongValue: "left a wrong value",
+	cell.Blocked: "stopped the program at a bad record", cell.Stalled: "stalled the program until a restart",
+	cell.Moved: "moved records elsewhere, as to a dead letter topic", cell.GivenUp: "made the program record a failure and give up",
+	cell.ProgramFailed: "made the program exit with an error", cell.Hung: "kept the program from finishing",
+}
+
+// allowed counts the cells in which something went wrong that fails no sweep, or that the user accepts.
+func allowed(r *sweep.Result) (items []string) {
+	var outcomes []cell.Outcome
+	cells := map[cell.Outcome]int{}
+	for _, c := range r.Cells {
+		isToldElsewhere := isExcused(&c) || slices.Contains([]cell.Outcome{cell.ExactlyOnce, cell.NotReached, cell.Undecided}, c.Outcome)
+		if !isToldElsewhere {
+			outcomes = text.AppendNew(outcomes, c.Outcome)
+			cells[c.Outcome]++
+		}
+	}
+	for _, o := range outcomes {
+		items = append(items, text.Plural(cells[o], "fault")+" "+cmp.Or(consequences[o], fmt.Sprintf("had the outcome %q", o)))
+	}
+	return items
+}
+
+func undecidedFindings(r *sweep.Result) (items []string) {
+	for i := range r.Findings {
+		if f := &r.Findings[i]; f.Outcome == cell.Undecided {
+			items = append(items, "the outputs may be wrong "+whenAll(r, f)+"; "+advice(f))
+		}
+	}
+	return items
+}
+
+// deselected counts the cells that a flag has left out.
+func deselected(r *sweep.Result) (items []string) {
+	for _, u := range r.NotTried {
+		if u.LeftOutBy != "" {
+			items = append(items, u.What+", each a run with one fault; to try them, leave out "+u.LeftOutBy)
+		}
+	}
+	return items
+}
+
+func untestedParts(r *sweep.Result) (items []string) {
+	for _, part := range r.Untested {
+		items = append(items, part+after("; ", r.Remedies[part]))
+	}
+	return items
+}

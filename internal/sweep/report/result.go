@@ -1,0 +1,205 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file has the sentences with which a report begins and ends.
+
+// title says what was swept.
+func title(r *sweep.Result) string {
+	name := "Sweep of " + typedName(r)
+	switch {
+	case r.Requests > 0:
+		return name + ", with " + text.Plural(r.Requests, "request")
+	case r.Input > 0:
+		return fmt.Sprintf("%s, with %s of %s", name, text.Plural(r.Input, "record"), text.Printable(text.JoinAnd(r.InputTopics)))
+	case r.Service:
+		return name + ", without input"
+	case r.Workload.Produces > 0:
+		return name + ", which sends " + text.Plural(r.Workload.Produces, "Produce request")
+	}
+	return name
+}
+
+// result returns the line with PASSED or FAILED. A list of cells has neither, unless something is wrong without faults.
+func result(r *sweep.Result) string {
+	switch {
+	case !passed(r):
+		return "FAILED" + after(" in ", duration(r)) + ": " + whyFailed(r, typedName(r))
+	case r.Listed != nil:
+		return listedCells(r, typedName(r))
+	}
+	known := 0
+	for i := range r.Findings {
+		if r.Findings[i].Known {
+			known++
+		}
+	}
+	limits := nonEmpty(counted(len(r.Untested), "untested part"), counted(known, "known bug"), counted(len(bugs(r))-known, "unconfirmed bug"))
+	if len(deselected(r)) > 0 {
+		limits = append(limits, "only some of the faults")
+	}
+	return "PASSED" + after(" in ", duration(r)) + after(", with ", text.JoinAnd(limits)) + ": " + whatWasShown(r)
+}
+
+func duration(r *sweep.Result) string {
+	switch {
+	case r.Seconds == 0:
+		return ""
+	case r.Seconds < 10:
+		return fmt.Sprintf("%.1f s", r.Seconds)
+	}
+	return fmt.Sprintf("%.0f s", r.Seconds)
+}
+
+func whyFailed(r *sweep.Result, name string) string {
+	isBroken := r.Broken > r.CouldNotRun
+	switch {
+	case r.Interrupted:
+		return "the sweep was interrupted" + progress(r)
+	case r.Error != "":
+		return "the sweep stopped with an error" + progress(r)
+	case isBroken && r.Changes != nil:
+		return name + " has " + text.Plural(r.Changes.Count(sweep.New), "new bug") + otherChanges(r) + also(couldNotRun(r), forbidden(r))
+	case isBroken:
+		return name + " has " + text.Plural(max(1, len(bugs(r))), "bug") + also(couldNotRun(r), forbidden(r))
+	case r.CouldNotRun > 0:
+		return couldNotRun(r) + also(forbidden(r))
+	case forbidden(r) != "":
+		return forbidden(r)
+	}
+	return "the sweep ended" + progress(r)
+}
+
+// whatWasShown counts only the cells whose fault has happened, and whose outputs are right.
+func whatWasShown(r *sweep.Result) string {
+	right, faults := countRight(r), text.Plural(len(r.Cells), "fault")
+	switch {
+	case len(r.Cells) == 0:
+		return "there was no fault to try"
+	case right == 0:
+		return "nothing fails the sweep, but no fault has shown that the outputs stay right"
+	case right < len(r.Cells):
+		faults = fmt.Sprintf("%d of %s", right, faults)
+	}
+	harms, repeat := []string{"no record was lost"}, "duplicated"
+	if r.Requests > 0 {
+		harms, repeat = []string{"no request was lost", "half done"}, "done twice"
+	}
+	if !r.AtLeastOnce && len(r.MayRepeat) == 0 {
+		harms = append(harms, repeat)
+	}
+	return text.JoinOr(harms) + " under " + faults
+}
+
+func countRight(r *sweep.Result) (n int) {
+	for i := range r.Cells {
+		if isRight(r, &r.Cells[i]) {
+			n++
+		}
+	}
+	return n
+}
+
+func isRight(r *sweep.Result, c *sweep.CellResult) bool {
+	return c.Outcome == cell.ExactlyOnce || c.Outcome == cell.Duplicated && repeatsAsAllowed(r, c)
+}
+
+func listedCells(r *sweep.Result, name string) string {
+	return fmt.Sprintf("%s runs without faults, and has %s; none was run", name, text.Plural(len(r.Listed), "cell")) + also(estimate(r), quick(r))
+}
+
+// lastLine must keep its words, because scripts match it.
+func lastLine(r *sweep.Result) string {
+	return fmt.Sprintf("%d of %d cells break (seed %d)", r.Broken-r.CouldNotRun, len(r.Cells), r.Seed)
+}
+
+// after returns a text after a prefix, or "" if the text is empty.
+func after(prefix, s string) string {
+	if s == "" {
+		return ""
+	}
+	return prefix + s
+}
+
+func nonEmpty(all ...string) []string {
+	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
+}
+
+// passed reports whether a report is green.
+func passed(r *sweep.Result) bool { return r.Passed() && len(r.NotRun) == 0 }
+
+func estimate(r *sweep.Result) string {
+	if r.EstimatedSeconds == 0 {
+		return ""
+	}
+	return "a sweep takes " + text.About(time.Duration(r.EstimatedSeconds)*time.Second)
+}
+
+func quick(r *sweep.Result) string {
+	if !r.Quick {
+		return ""
+	}
+	return "--quick has left out " + text.Plural(r.LeftOutByQuick, "cell")
+}
+
+// repeatsAsAllowed reports whether the problems of a cell are only in outputs that may repeat.
+func repeatsAsAllowed(r *sweep.Result, c *sweep.CellResult) bool {
+	return r.AtLeastOnce || len(c.Problems) > 0 && !slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return !slices.Contains(r.MayRepeat, p.Sink) })
+}
+
+// progress says how far a sweep has come that did not run to its end.
+func progress(r *sweep.Result) string {
+	if len(r.Cells) == 0 {
+		return " before the first cell"
+	}
+	planned := max(r.Planned, len(r.Cells)+len(r.NotRun))
+	return fmt.Sprintf(" after %d of %s", len(r.Cells), text.Plural(planned, "cell")) + also(counted(r.Broken-r.CouldNotRun, "cell breaks", "cells break"))
+}
+
+// counted is text.Plural, but "" for 0.
+func counted(n int, one string, many ...string) string {
+	if n == 0 {
+		return ""
+	}
+	return text.Plural(n, one, many...)
+}
+
+// also returns the clauses that are not empty, each after a semicolon.
+func also(clauses ...string) (s string) {
+	for _, c := range clauses {
+		if c != "" {
+			s += "; " + c
+		}
+	}
+	return s
+}
+
+func couldNotRun(r *sweep.Result) string {
+	return counted(r.CouldNotRun, "cell could not run", "cells could not run")
+}
+
+// forbidden names the forbidden notes, or returns "".
+func forbidden(r *sweep.Result) string {
+	var names []string
+	for _, n := range r.Notes {
+		if name := text.Printable(n.Name); n.Forbidden && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return "the note " + names[0] + " is forbidden"
+	}
+	return "the notes " + text.JoinAnd(names) + " are forbidden"
+}
