@@ -28,7 +28,8 @@ func Register(files fs.FS) { embedded = Manual{files} }
 func Embedded() Manual { return embedded }
 
 // Read returns a page such as clients, clients.md or docs/clients.md, or a section such as clients#java.
-// Without a name it returns the list of pages. For a name of an earlier release it returns the successor.
+// Without a name it returns the list of pages. For a name of an earlier release it returns the successor,
+// and for a section that was dropped it returns the whole page.
 func (m Manual) Read(reference string) (string, error) {
 	name, anchor, _ := strings.Cut(reference, "#")
 	if next, isMoved := successor(name, anchor); isMoved {
@@ -46,12 +47,18 @@ func (m Manual) Read(reference string) (string, error) {
 		return "", err
 	}
 	lines := parse(string(source))
-	if anchor != "" {
-		if lines, err = section(lines, strings.ToLower(anchor)); err != nil {
-			return "", fmt.Errorf("page %s: %w", name, err)
-		}
+	if anchor == "" {
+		return render(name, lines), nil
 	}
-	return render(name, lines), nil
+	anchor = strings.ToLower(anchor)
+	part, err := section(lines, anchor)
+	if err == nil {
+		return render(name, part), nil
+	}
+	if wasReleased(name, anchor) {
+		return render(name, lines), nil
+	}
+	return "", fmt.Errorf("page %s: %w", name, err)
 }
 
 // find returns the name of a page's file, without the directory and the extension.

@@ -2,70 +2,87 @@ package manual
 
 import (
 	"cmp"
+	_ "embed"
+	"slices"
 	"strings"
 )
 
 // moved has the pages and sections that earlier releases name in their messages and reports, each with its successor.
 // A section without an entry has the successor of its page.
 var moved = map[string]string{
-	"services":                                    "program",
-	"services#cells":                              "cells#records",
-	"services#outcomes":                           "outcomes#outcomes",
-	"services#untested-parts":                     "reports#untested-parts",
-	"services#notes":                              "reports#notes",
-	"services#what-is-compared":                   "outcomes#records",
-	"services#the-process":                        "cells#records",
-	"services#a-single-run":                       "program#a-single-run",
-	"services#limits":                             "program#limits",
-	"applications":                                "program#requests",
-	"applications#2-name-the-processes":           "program#processes",
-	"applications#what-is-right":                  "outcomes#requests",
-	"applications#responses":                      "outcomes#responses",
-	"applications#retries":                        "outcomes#retries",
-	"applications#the-cells":                      "cells#requests",
-	"applications#several-operations-at-one-path": "cells#requests",
-	"applications#two-requests-at-once":           "cells#two-requests-at-once",
-	"applications#when-a-run-is-over":             "speed#waiting",
-	"judging":                                     "outcomes",
-	"judging#the-runs-without-faults":             "outcomes#records",
-	"judging#committed":                           "outcomes#records",
-	"judging#when-a-run-ends":                     "speed#waiting",
-	"judging#writes-without-input":                "outcomes#writes-without-input",
-	"judging#lost-or-undecided":                   "outcomes#outcomes",
-	"judging#excuses":                             "outcomes#fields",
-	"judging#fields":                              "outcomes#fields",
-	"judging#dead-letters":                        "outcomes#dead-letters",
-	"judging#retry-topics":                        "cells#calls",
-	"judging#given-up":                            "outcomes#given-up",
-	"judging#several-inputs":                      "program#records",
-	"dependencies":                                "program#databases-and-apis",
-	"dependencies#cells":                          "cells#calls",
-	"dependencies#postgresql":                     "databases#postgresql",
-	"dependencies#the-url":                        "databases#postgresql",
-	"dependencies#what-counts-as-a-write":         "databases#postgresql",
-	"dependencies#what-is-compared":               "outcomes#tables",
-	"dependencies#outside-the-clone":              "databases#outside-the-copy",
-	"dependencies#past-the-proxy":                 "databases#past-the-proxy",
-	"dependencies#http":                           "program#http",
-	"dependencies#an-error-of-your-own":           "cells#an-error-of-your-own",
-	"running":                                     "reports",
-	"running#select-and-allow-cells":              "cells#select-and-allow-cells",
-	"running#speed":                               "speed",
-	"running#cheaper-starts":                      "speed#cheaper-starts",
-	"running#reports":                             "reports#formats",
-	"running#another-kafka":                       "reports#another-kafka",
-	"fixing":                                      "reports#findings",
-	"fixing#compare-with-an-earlier-sweep":        "reports#compare-with-an-earlier-sweep",
-	"fixing#a-bug-that-comes-and-goes":            "cells#select-and-allow-cells",
-	"fixing#check-a-set-up":                       "cells#select-and-allow-cells",
-	"sweep":                                       "cells#a-program-that-ends",
-	"sweep#the-outcomes":                          "outcomes#outcomes",
-	"recipes#a-faster-jvm":                        "speed#cheaper-starts",
-	"upgrading#an-old-cell-breaks":                "upgrading",
-	"upgrading#processes-and-their-environment":   "upgrading",
-	"upgrading#dependencies":                      "upgrading",
-	"upgrading#input-and-schemas":                 "upgrading",
-	"upgrading#the-verdict":                       "upgrading",
+	"services":                                     "program",
+	"services#cells":                               "cells#records",
+	"services#outcomes":                            "outcomes#outcomes",
+	"services#untested-parts":                      "reports#untested-parts",
+	"services#notes":                               "reports#notes",
+	"services#what-is-compared":                    "outcomes#records",
+	"services#the-process":                         "cells#records",
+	"services#a-single-run":                        "program#a-single-run",
+	"services#limits":                              "program#limits",
+	"applications":                                 "program#requests",
+	"applications#2-name-the-processes":            "program#processes",
+	"applications#what-is-right":                   "outcomes#requests",
+	"applications#responses":                       "outcomes#responses",
+	"applications#retries":                         "outcomes#retries",
+	"applications#the-cells":                       "cells#requests",
+	"applications#several-operations-at-one-path":  "cells#requests",
+	"applications#two-requests-at-once":            "cells#two-requests-at-once",
+	"applications#when-a-run-is-over":              "speed#waiting",
+	"judging":                                      "outcomes",
+	"judging#the-runs-without-faults":              "outcomes#records",
+	"judging#committed":                            "outcomes#records",
+	"judging#when-a-run-ends":                      "speed#waiting",
+	"judging#writes-without-input":                 "outcomes#writes-without-input",
+	"judging#lost-or-undecided":                    "outcomes#outcomes",
+	"judging#excuses":                              "outcomes#fields",
+	"judging#fields":                               "outcomes#fields",
+	"judging#dead-letters":                         "outcomes#dead-letters",
+	"judging#retry-topics":                         "cells#calls",
+	"judging#given-up":                             "outcomes#given-up",
+	"judging#several-inputs":                       "program#records",
+	"dependencies":                                 "program#databases-and-apis",
+	"dependencies#cells":                           "cells#calls",
+	"dependencies#postgresql":                      "databases#postgresql",
+	"dependencies#the-url":                         "databases#postgresql",
+	"dependencies#what-counts-as-a-write":          "databases#postgresql",
+	"dependencies#what-is-compared":                "outcomes#tables",
+	"dependencies#outside-the-clone":               "databases#outside-the-copy",
+	"dependencies#past-the-proxy":                  "databases#past-the-proxy",
+	"dependencies#http":                            "program#http",
+	"dependencies#an-error-of-your-own":            "cells#an-error-of-your-own",
+	"running":                                      "reports",
+	"running#select-and-allow-cells":               "cells#select-and-allow-cells",
+	"running#speed":                                "speed",
+	"running#cheaper-starts":                       "speed#cheaper-starts",
+	"running#reports":                              "reports#formats",
+	"running#another-kafka":                        "reports#another-kafka",
+	"fixing":                                       "reports#findings",
+	"fixing#compare-with-an-earlier-sweep":         "reports#compare-with-an-earlier-sweep",
+	"fixing#a-bug-that-comes-and-goes":             "cells#select-and-allow-cells",
+	"fixing#check-a-set-up":                        "cells#select-and-allow-cells",
+	"sweep":                                        "cells#a-program-that-ends",
+	"sweep#the-outcomes":                           "outcomes#outcomes",
+	"databases#the-form-of-the-url":                "database-copies#the-form-of-the-url",
+	"databases#functions-that-write":               "database-copies#functions-that-write",
+	"databases#what-a-copy-of-mysql-has":           "database-copies#what-a-copy-of-mysql-has",
+	"databases#settings-of-mysql-drivers":          "database-copies#settings-of-mysql-drivers",
+	"databases#the-real-name-in-your-settings":     "database-copies#the-real-name-in-your-settings",
+	"databases#other-results-than-on-postgresql":   "database-copies#other-results-than-on-postgresql",
+	"databases#mongodb":                            "database-copies#mongodb",
+	"databases#a-shared-redis":                     "database-copies#a-shared-redis",
+	"databases#clickhouse":                         "database-copies#clickhouse",
+	"databases#mysql-with-your-own-commands":       "database-copies#mysql-with-your-own-commands",
+	"databases#how-the-sweep-notices":              "database-copies#how-the-sweep-notices",
+	"databases#outside-a-copy-of-postgresql":       "database-copies#outside-a-copy-of-postgresql",
+	"databases#outside-a-copy-of-mysql-or-mariadb": "database-copies#outside-a-copy-of-mysql-or-mariadb",
+	"databases#replication-slots":                  "database-copies#replication-slots",
+	"databases#limits-of-the-proxy-for-mysql":      "database-copies#limits",
+	"recipes#a-faster-jvm":                         "speed#cheaper-starts",
+	"upgrading#an-old-cell-breaks":                 "upgrading",
+	"upgrading#processes-and-their-environment":    "upgrading",
+	"upgrading#dependencies":                       "upgrading",
+	"upgrading#input-and-schemas":                  "upgrading",
+	"upgrading#the-verdict":                        "upgrading",
 }
 
 // outside has the pages of earlier releases whose text is no longer in the binary, each with what is printed in its place.
@@ -78,4 +95,20 @@ func successor(name, anchor string) (string, bool) {
 	page := typedName(name)
 	next := cmp.Or(moved[page+"#"+strings.ToLower(anchor)], moved[page])
 	return next, next != ""
+}
+
+// released has one line for each page: its name, and then the sections that earlier releases had.
+// Before you drop a section that is not listed, add it.
+//
+//go:embed released.txt
+var released string
+
+// wasReleased reports whether a page had a section in an earlier release. That tells a dropped section from a misspelt one.
+func wasReleased(page, anchor string) bool {
+	for line := range strings.Lines(released) {
+		if name, sections, _ := strings.Cut(line, " "); name == page {
+			return slices.Contains(strings.Fields(sections), anchor)
+		}
+	}
+	return false
 }

@@ -4,12 +4,16 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 // TestMoved checks that each name of an earlier release prints a part of today's manual, and hides none.
 func TestMoved(t *testing.T) {
 	m := Manual{os.DirFS("../..")}
-	for old := range moved {
+	for old, next := range moved {
+		if strings.Contains(next, "#") && !hasSection(next) {
+			t.Errorf("%s has moved to %s, which does not exist", old, next)
+		}
 		if text, err := m.Read(old); err != nil || !strings.HasPrefix(text, "#") {
 			t.Errorf("%s: got %q and error %v", old, text, err)
 		}
@@ -28,12 +32,48 @@ func TestMoved(t *testing.T) {
 		"running#select-and-allow-cells":  "## Select and allow cells",
 		"docs/Judging.md#When-a-run-ends": "## Waiting",
 		"fixing#the-story-of-a-record":    "## Findings",
+		"databases#mongodb":               "### MongoDB",
 		"recipes":                         "# Recipes",
 	} {
 		text, err := m.Read(reference)
 		if got, _, _ := strings.Cut(text, "\n"); got != want {
 			t.Errorf("%s: got %q and error %v, want %q", reference, got, err, want)
 		}
+	}
+}
+
+// hasSection reports whether today's manual has the section of a reference such as clients#java.
+func hasSection(reference string) bool {
+	page, anchor, _ := strings.Cut(reference, "#")
+	source, err := os.ReadFile("../../docs/" + page + ".md")
+	if err != nil {
+		return false
+	}
+	_, err = section(parse(string(source)), anchor)
+	return err == nil
+}
+
+// TestReleased checks that each section of an earlier release prints a part of today's manual.
+func TestReleased(t *testing.T) {
+	m := Manual{os.DirFS("../..")}
+	for line := range strings.Lines(released) {
+		page, sections, _ := strings.Cut(line, " ")
+		for anchor := range strings.FieldsSeq(sections) {
+			if text, err := m.Read(page + "#" + anchor); err != nil || !strings.HasPrefix(text, "#") {
+				t.Errorf("%s#%s: got %q and error %v", page, anchor, text, err)
+			}
+		}
+	}
+}
+
+func TestDroppedSection(t *testing.T) {
+	const page = "# Recipes\n\n## Debezium\n"
+	m := Manual{fstest.MapFS{"docs/recipes.md": {Data: []byte(page)}}}
+	if got, err := m.Read("docs/Recipes.md#Avro"); got != page {
+		t.Errorf("got %q and error %v, want the whole page", got, err)
+	}
+	if got, err := m.Read("recipes#h2"); err == nil {
+		t.Errorf("got %q for a section of another page, want an error", got)
 	}
 }
 
