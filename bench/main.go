@@ -4,7 +4,7 @@
 // requests, copies them into memory and sends prepared responses. Each server runs in a
 // process of its own. bench needs Linux to read their CPU time and memory.
 //
-//	go run ./bench            prints the table of docs/performance.md
+//	go run ./bench            prints the table of bench/README.md
 //	go run ./bench -short     takes a few seconds, to see whether everything works
 //	go run ./bench -against kfake    compares with kfake in place of the baseline
 //	go run ./bench -against FILE     compares with another build of Fencepost

@@ -2,7 +2,7 @@
 // with the input. Run it on a quiet machine, in the root of the repository, after examples/install python shop. With -shop URL, it also
 // sweeps examples/shop, with a database of its own on that PostgreSQL server. -spring needs integration/frameworks/applications spring before.
 //
-//	go run ./bench/sweep                  prints the figures of docs/performance.md
+//	go run ./bench/sweep                  prints the figures of bench/README.md
 //	go run ./bench/sweep -earlier FILE    also compares with the binary of an earlier release
 package main
 

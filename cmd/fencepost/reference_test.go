@@ -50,7 +50,7 @@ const flagTableHead = "| flag | what it does |\n|---|---|\n"
 const introduction = "With a program after `--`, Fencepost starts a broker, runs the program once, and prints a [verdict](verdict.md) on its records.\n" +
 	"Without a program, the broker serves until Ctrl-C, and most of the commands below talk to such a broker.\n" +
 	"`fencepost sweep` [runs a program many times](how-a-sweep-works.md), each time with one fault, which is called a cell.\n\n" +
-	"`--help` after each command has examples. Words in braces, such as `{dir}`, are [placeholders](program.md#placeholders).\n"
+	"`--help` after a command lists its flags. Words in braces, such as `{dir}`, are [placeholders](program.md#placeholders).\n"
 
 func reference(root *cobra.Command) string {
 	var s strings.Builder
