@@ -97,8 +97,9 @@ var allowedImports = map[string][]string{
 	"internal/sweep/cause":     inSweep("baseline cell compare dependency naming phrase recording stage story trace", "internal/verdict"),
 	"internal/sweep/judge":     inSweep("baseline cause cell compare httpfile naming pace phrase recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/faults":    inSweep("baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
-	"internal/sweep":           inSweep("baseline cell compare dependency faults judge naming pace phrase play recording spec stage trace", "internal/verdict"),
-	"internal/sweep/report":    inSweep("baseline cell compare judge phrase story trace", "internal/sweep", "internal/verdict"),
+	"internal/sweep/result":    inSweep("baseline cell compare dependency faults judge naming phrase recording spec stage trace", "internal/verdict"),
+	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play recording result spec stage"),
+	"internal/sweep/report":    inSweep("baseline cell compare judge phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.
 	"internal/sweep/flagtable": inSweep("baseline spec", "internal/recordfile", "internal/sweep"),
@@ -139,7 +140,7 @@ var allowedImports = map[string][]string{
 	"integration/command":          nil,
 	"integration/sweep":            nil,
 	"integration/service":          {"internal/testkit/kafkatest"},
-	"bench/sweep":                  inSweep("compare", "internal/sweep"),
+	"bench/sweep":                  inSweep("compare result"),
 	"integration/clients":          nil,
 	"integration/kafka":            {""},
 	"internal/testkit/histories":   nil,

@@ -20,6 +20,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -105,25 +106,25 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 	}
 	ctx, stop := sweepContext(t)
 	defer stop()
-	result, err := p.sweep(ctx, t, &c)
+	swept, err := p.sweep(ctx, t, &c)
 	if err != nil {
 		t.Fatalf("fencepost: %v", err)
 		return
 	}
-	for i, f := range result.Findings {
-		result.Findings[i].Repeat = fmt.Sprintf("fencepost.SweepOnly(%q)", f.Cells[0])
+	for i, f := range swept.Findings {
+		swept.Findings[i].Repeat = fmt.Sprintf("fencepost.SweepOnly(%q)", f.Cells[0])
 	}
 	if p.Report != "" {
-		if err := report.WriteFile(p.Report, result); err != nil {
+		if err := report.WriteFile(p.Report, swept); err != nil {
 			t.Errorf("fencepost: %v", err)
 		}
 	}
 	var text strings.Builder
-	report.Write(&text, result, report.Text, report.Style{}) //nolint:errcheck // a Builder does not fail
+	report.Write(&text, swept, report.Text, report.Style{}) //nolint:errcheck // a Builder does not fail
 	switch {
 	case ctx.Err() != nil:
-		t.Errorf("fencepost: interrupted after %d of %d cells: %v\n%s", len(result.Cells), result.Planned, context.Cause(ctx), &text)
-	case !result.Passed():
+		t.Errorf("fencepost: interrupted after %d of %d cells: %v\n%s", len(swept.Cells), swept.Planned, context.Cause(ctx), &text)
+	case !swept.Passed():
 		t.Errorf("%s", strings.TrimSpace(text.String()))
 	default:
 		t.Logf("%s", strings.TrimSpace(text.String()))
@@ -150,7 +151,7 @@ func sweepContext(t TB) (_ context.Context, stop func()) {
 	}
 }
 
-func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*sweep.Result, error) {
+func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Result, error) {
 	if len(p.Command)+len(p.Processes) == 0 {
 		return nil, errors.New("missing Command in the Program")
 	}

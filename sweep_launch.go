@@ -8,19 +8,19 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-func init() { sweep.RegisterBroker(startRun) }
+var brokerOptions = sweep.BrokerOptions[Option]{
+	CountWorkload:   CountWorkload,
+	OnKill:          OnKill,
+	OnPause:         OnPause,
+	HTTP:            HTTP,
+	UnknownProducer: UnknownProducer,
+	Fault:           Fault,
+}
 
-// startRun starts the broker of one run, for SweepCommand and for the command. The options override the defaults of the run.
+// startRun starts the broker of one run of SweepCommand. The options override the defaults of the run.
 // Their fault rules come after that of the cell.
 func startRun(l stage.Launch, options ...Option) (play.Broker, error) {
-	defaults := []Option{CountWorkload(), OnKill(l.Kill), OnPause(l.Pause), HTTP("127.0.0.1:0")}
-	if l.AcceptsUnknown {
-		defaults = append(defaults, UnknownProducer("accept"))
-	}
-	if l.Rule != "" {
-		defaults = append(defaults, Fault(l.Rule))
-	}
-	b, err := Run(slices.Concat(defaults, options, []Option{listenForInstances(l.Listen)})...)
+	b, err := Run(slices.Concat(brokerOptions.For(l), options, []Option{listenForInstances(l.Listen)})...)
 	if err != nil {
 		return nil, err
 	}

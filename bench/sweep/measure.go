@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/prometheus/procfs"
 )
 
 // A measured is one sweep, with its times in seconds.
 type measured struct {
-	sweep.Result
+	result.Result
 	wall      float64
 	cpu       float64 // of the whole machine, so also of PostgreSQL and of the processes that were killed; 0 unless it is Linux
 	ownCPU    float64 // of Fencepost itself, without its children; 0 unless it is Linux

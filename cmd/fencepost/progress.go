@@ -44,9 +44,9 @@ func (p *progress) show(step sweep.Progress) {
 	case step.Cell == nil:
 		p.line(fmt.Sprintf("running %s, %d at a time", text.Plural(step.Planned, "cell"), step.Parallel) + timeLeft(step))
 	case isTerminal(p.w):
-		p.line(fmt.Sprintf("%s, %d broken", report.CellLine(step, hasColor(p.w)), p.broken) + timeLeft(step))
+		p.line(fmt.Sprintf("%s, %d broken", report.CellLine(step.Cell, step.Done, step.Planned, hasColor(p.w)), p.broken) + timeLeft(step))
 	default:
-		p.line(report.CellLine(step, false) + timeLeft(step))
+		p.line(report.CellLine(step.Cell, step.Done, step.Planned, false) + timeLeft(step))
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost"
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
@@ -111,7 +111,7 @@ type session struct {
 	out, err io.Writer
 	flags    *rootFlags
 	watcher  *watcher
-	program  *sweep.SingleResult // nil unless a program was supervised
+	program  *result.SingleResult // nil unless a program was supervised
 }
 
 // start starts the broker and prints its addresses and fault rules to w. run is the name of the program's run.
@@ -266,7 +266,7 @@ func (s session) report(w io.Writer, b *fencepost.Broker) (v fencepost.Verdict, 
 func (s session) write(w io.Writer, r fencepost.Verdict, unfired []fencepost.FaultStatus, ok bool) error {
 	v := struct {
 		web.Verdict
-		Program *sweep.SingleResult `json:"program,omitempty"`
+		Program *result.SingleResult `json:"program,omitempty"`
 	}{web.NewVerdict(r, unfired), s.program}
 	if v.OK = ok; s.program != nil {
 		if s.flags.program.Effects != "" { // then a program need not produce

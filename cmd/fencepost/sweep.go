@@ -144,13 +144,26 @@ func (f *sweepFlags) sweepOptions(changed func(string) bool) (o sweep.Options, e
 	return f.addTo(o), nil
 }
 
+var brokerOptions = sweep.BrokerOptions[fencepost.Option]{
+	CountWorkload:   fencepost.CountWorkload,
+	OnKill:          fencepost.OnKill,
+	OnPause:         fencepost.OnPause,
+	HTTP:            fencepost.HTTP,
+	UnknownProducer: fencepost.UnknownProducer,
+	Fault:           fencepost.Fault,
+}
+
 // launch starts the broker of one run. Flags override the defaults.
 func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults ...fencepost.Option) (play.Broker, error) {
-	b, err := sweep.StartBroker(l, slices.Concat(defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))...)
+	options := slices.Concat(brokerOptions.For(l), defaults, f.schemas.options("", l.Run), f.options(changed, l.Run))
+	for _, address := range l.Listen {
+		options = append(options, fencepost.Listen(address))
+	}
+	b, err := fencepost.Run(options...)
 	if err != nil {
 		return nil, err
 	}
-	return sweptBroker{b.(*fencepost.Broker), f}, nil
+	return sweptBroker{b, f}, nil
 }
 
 // configWarning names the broker configs without an effect, because the brokers of a sweep have no log.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/spf13/pflag"
 )
 
@@ -15,7 +15,7 @@ var notRepeated = []string{"only", "allow", "shard", "output", "report", "progre
 
 // repeatCommand returns the command that repeats a cell: a sweep of this cell if outputs are compared, otherwise a
 // single run with its rule.
-func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *sweep.Result, c *sweep.CellResult) []string {
+func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *result.Result, c *result.CellResult) []string {
 	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
 	isApplication := f.program.Requests != "" || len(f.program.Processes) > 0 // a single run lacks these flags
 	if isCompared || isApplication || f.hasSection || r.Attached {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -18,8 +18,8 @@ func TestRepeatApplication(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f, flags := parseSweepFlags(t, args...)
-			cell := &sweep.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []judge.Problem{{Verdict: "missing"}}}
-			got := f.repeatCommand(flags, f.program.Command, new(sweep.Result), cell)
+			cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []judge.Problem{{Verdict: "missing"}}}
+			got := f.repeatCommand(flags, f.program.Command, new(result.Result), cell)
 			if diff := cmp.Diff(slices.Concat([]string{"fencepost", "sweep", "--only", cell.Name()}, args), got); diff != "" {
 				t.Errorf("(-want +got)\n%s", diff)
 			}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/spf13/cobra"
 )
 
@@ -27,7 +28,7 @@ func (f *sweepFlags) clearReports() error {
 }
 
 // conclude writes the reports of a sweep that has ended with an error or without, and returns the error of the command.
-func (f *sweepFlags) conclude(cmd *cobra.Command, r *sweep.Result, sweepErr error) (err error) {
+func (f *sweepFlags) conclude(cmd *cobra.Command, r *result.Result, sweepErr error) (err error) {
 	// A CI server reads JUnit and HTML, so they have an error, too. People and scripts have standard error for that.
 	if format := report.Format(f.output); sweepErr == nil || format == report.JUnit || format == report.HTML {
 		err = report.Write(cmd.OutOrStdout(), r, format, styleOf(cmd.OutOrStdout()))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
 
 // runCommand runs the command in this process.
@@ -30,7 +30,7 @@ func TestRetryWithNewTimestamp(t *testing.T) {
 	t.Run("nor in the command that repeats the cell", func(t *testing.T) {
 		t.Parallel()
 		_, stdout, stderr := runCommand(t, "sweep", "--only", "produce/after/disconnect/each", "--output", "json", "--", os.Args[0], "resender")
-		var r sweep.Result
+		var r result.Result
 		if err := json.Unmarshal([]byte(stdout), &r); err != nil || len(r.Findings) != 1 {
 			t.Fatalf("error %v: %s%s", err, stdout, stderr)
 		}

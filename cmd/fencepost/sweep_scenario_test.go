@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -115,8 +115,8 @@ func TestScenarioWithFlags(t *testing.T) {
 	}
 	t.Run("the command that repeats a cell reads the section", func(t *testing.T) {
 		f, flags := parseSweep(t, "expect: at-least-once")
-		cell := &sweep.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []judge.Problem{{Verdict: "missing"}}}
-		words := f.repeatCommand(flags, f.program.Command, new(sweep.Result), cell)
+		cell := &result.CellResult{Cell: cell.Cell{API: "produce"}, Problems: []judge.Problem{{Verdict: "missing"}}}
+		words := f.repeatCommand(flags, f.program.Command, new(result.Result), cell)
 		if words[1] != "sweep" || !slices.Contains(words, "s.yaml") {
 			t.Errorf("got %q", words)
 		}

@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -184,7 +184,7 @@ func testRightApplications(t *testing.T, server sqlServer) {
 	}
 }
 
-func wantExactlyOnce(t *testing.T, r sweeps.Result) {
+func wantExactlyOnce(t *testing.T, r result.Result) {
 	t.Helper()
 	for _, c := range r.Cells {
 		if c.Outcome != cell.ExactlyOnce {
@@ -205,7 +205,7 @@ func TestApplicationPromises(t *testing.T) {
 }
 
 func testApplicationPromises(t *testing.T, server sqlServer) {
-	sweep := func(t *testing.T, flags ...string) sweeps.Result {
+	sweep := func(t *testing.T, flags ...string) result.Result {
 		t.Parallel()
 		return sweepCommand(t, nil, flags, withOutbox.args(t, server, ""))
 	}

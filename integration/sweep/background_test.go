@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -27,7 +27,7 @@ func testApplicationWithBackground(t *testing.T, server sqlServer) {
 		r := sweepCommand(t, nil, []string{"--only", "kill", "--only", "cut"}, a.args(t, server, ""))
 		wantNote(t, r, `table "orders" and topic "orders" without any input`)
 		wantNote(t, r, `table "outbox" is not judged`)
-		isAtCommit := func(c sweeps.CellResult) bool {
+		isAtCommit := func(c result.CellResult) bool {
 			return strings.EqualFold(c.Call, "commit") && c.Outcome == cell.ExactlyOnce
 		}
 		if !r.Passed() || r.Undecided > 0 || !slices.ContainsFunc(r.Cells, isAtCommit) {
@@ -64,7 +64,7 @@ func TestServiceWithBackground(t *testing.T) {
 	})
 }
 
-func wantNote(t *testing.T, r sweeps.Result, words string) {
+func wantNote(t *testing.T, r result.Result, words string) {
 	t.Helper()
 	if !slices.ContainsFunc(r.Notes, func(n baseline.Note) bool { return strings.Contains(n.Text, words) }) {
 		t.Errorf("no note has %q: %v", words, r.Notes)

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -27,7 +27,7 @@ func testDependencyBaseline(t *testing.T, server sqlServer) {
 	if !tier.Runs(tier.Full) {
 		cells, same = []string{"--only", "DATABASE_URL/before/cut/*", "--only", "DATABASE_URL/before/pause/*", "--only", "garbage"}, 0
 	}
-	sweep := func(t *testing.T, bugs string, flags ...string) sweeps.Result {
+	sweep := func(t *testing.T, bugs string, flags ...string) result.Result {
 		return sweepCommand(t, nil, slices.Concat(dependencyFlags(t, server, "sql-shop"), cells, flags), service(t, "sql-shop", bugs))
 	}
 	wantChanges := func(t *testing.T, bugs string, want ...string) {
@@ -65,7 +65,7 @@ func testDependencyBaseline(t *testing.T, server sqlServer) {
 }
 
 // storyText returns the steps of a finding's record with the fault.
-func storyText(f sweeps.Finding) string {
+func storyText(f result.Finding) string {
 	var lines []string
 	for i := 0; f.Story != nil && i < len(f.Story.Rows); i++ {
 		line := f.Story.Rows[i].Faulty

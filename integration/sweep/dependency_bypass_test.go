@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -37,7 +37,7 @@ func oneCell(t *testing.T, url string, more ...string) []string {
 	return append([]string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + url, "--only", "offset_commit/before/kill/first"}, more...)
 }
 
-func wantBypassNote(t *testing.T, r sweeps.Result, words string) {
+func wantBypassNote(t *testing.T, r result.Result, words string) {
 	t.Helper()
 	if !r.Passed() || !slices.ContainsFunc(r.Notes, func(n baseline.Note) bool { return n.Name == "bypass" && strings.Contains(n.Text, words) }) {
 		t.Errorf("%d cells break, and the notes are %v; want a pass with %q", r.Broken, r.Notes, words)

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -109,7 +109,7 @@ func TestDependencyTables(t *testing.T) {
 			RETURN NEW;
 		END $$;
 		CREATE TRIGGER audit BEFORE UPDATE ON latest FOR EACH ROW EXECUTE FUNCTION audit()`)
-	sweep := func(flags ...string) sweeps.Result {
+	sweep := func(flags ...string) result.Result {
 		flags = append(flags, "--setup", `psql -v ON_ERROR_STOP=1 "$DATABASE_URL" -f `+migration, "--only", "offset_commit/before/kill/last")
 		return sweepCommand(t, nil, append(dependencyFlags(t, pg, "sql-latest"), flags...), service(t, "sql-latest", "overwrites"))
 	}
@@ -200,7 +200,7 @@ func TestDependencyLargeTable(t *testing.T) {
 	args := slices.Concat([]string{"-c", limit + `exec "$0" "$@"`, commandtest.Path(t), "sweep", "--output", "json"}, flags, service(t, "sql-balance", "retries-commit"))
 	p := commandtest.Start(t, nil, "", "sh", args...)
 	kilobytes := peakUntilEnd(p)
-	var r sweeps.Result
+	var r result.Result
 	if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil || p.Wait(t) != 1 {
 		t.Fatalf("exit code %d, want 1: %v", p.Wait(t), err)
 	}

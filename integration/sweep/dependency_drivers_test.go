@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -180,7 +180,7 @@ func (d driver) dependency(database string) string {
 	return "DATABASE_URL=" + database
 }
 
-func (d driver) sweep(t *testing.T, dependency string, flags ...string) sweeps.Result {
+func (d driver) sweep(t *testing.T, dependency string, flags ...string) result.Result {
 	return sweepCommand(t, d.env, append(flags, "--input", "orders="+ordersFile(t), "--dependency", dependency), d.command)
 }
 
@@ -210,7 +210,7 @@ func (d driver) testRight(t *testing.T, dependency string) {
 }
 
 // verbsOfCells returns the first word of each statement at which a cell has a fault.
-func verbsOfCells(r sweeps.Result, phase, fault string) (verbs []string) {
+func verbsOfCells(r result.Result, phase, fault string) (verbs []string) {
 	for _, c := range r.Cells {
 		if c.Call != "" && c.Phase == phase && c.Fault == fault {
 			verbs = append(verbs, strings.Fields(c.Call)[0])
@@ -220,7 +220,7 @@ func verbsOfCells(r sweeps.Result, phase, fault string) (verbs []string) {
 }
 
 // wantStory fails unless the run with the fault has, in this order, lines with these parts in a finding's story.
-func wantStory(t *testing.T, r sweeps.Result, parts ...string) {
+func wantStory(t *testing.T, r result.Result, parts ...string) {
 	t.Helper()
 	var lines []string
 	for _, f := range r.Findings {

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -28,7 +28,7 @@ func TestDriversH2(t *testing.T) {
 	t.Run("the wrong one passes on H2", func(t *testing.T) {
 		command := []string{"--", "java", "-jar", onlyFile(t, shopJar), "--server.port={port:web}"}
 		r := sweepCommand(t, wrong, []string{"--requests", "../drivers/h2/orders.http"}, command)
-		hasKill := slices.ContainsFunc(r.Cells, func(c sweeps.CellResult) bool { return c.Fault == "kill" && c.Outcome == cell.ExactlyOnce })
+		hasKill := slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Fault == "kill" && c.Outcome == cell.ExactlyOnce })
 		if !r.Passed() || !hasKill || !pointsToH2(r) {
 			t.Errorf("%d of %d cells break; a kill has passed: %t; not tried: %v", r.Broken, len(r.Cells), hasKill, r.NotTried)
 		}
@@ -52,7 +52,7 @@ const shopJar = "../../.cache/drivers/h2/target/shop.jar"
 var h2Recipe = regexp.MustCompile("(?s)\n## H2\n.*?```sh\n(.*?)```")
 
 // sweepH2Recipe runs the commands of the manual on an empty database. It replaces only the address, and adds flags to the sweep.
-func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ...string) (r sweeps.Result) {
+func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ...string) (r result.Result) {
 	t.Helper()
 	const address = "jdbc:postgresql://localhost/shop?user=shop&password=secret"
 	recipe := h2Recipe.FindStringSubmatch(readFile(t, "../../docs/databases.md"))
@@ -80,7 +80,7 @@ func sweepH2Recipe(t *testing.T, pg *servertest.Postgres, env []string, flags ..
 	return r
 }
 
-func pointsToH2(r sweeps.Result) bool {
+func pointsToH2(r result.Result) bool {
 	return slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return strings.Contains(u.Why, "fencepost docs databases#h2") })
 }
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -29,7 +29,7 @@ func eventsFile(t *testing.T) string {
 	return commandtest.WriteFile(t, "events.jsonl", lines.String())
 }
 
-func kindsOf(r sweeps.Result) (lines []string) {
+func kindsOf(r result.Result) (lines []string) {
 	for _, k := range r.Kinds {
 		lines = append(lines, fmt.Sprintf("%s: %d, line %d", k.Label, k.Count, k.Line))
 	}
@@ -42,7 +42,7 @@ func TestDependencyHandlers(t *testing.T) {
 }
 
 func testDependencyHandlers(t *testing.T, server sqlServer) {
-	sweep := func(t *testing.T, bug string, quickCells ...string) sweeps.Result {
+	sweep := func(t *testing.T, bug string, quickCells ...string) result.Result {
 		flags := []string{"--input", "orders=" + eventsFile(t), "--dependency", "DATABASE_URL=" + newBilling(t, server)}
 		if !tier.Runs(tier.Full) {
 			t.Parallel()
@@ -84,7 +84,7 @@ func TestMySQLWithoutTransactions(t *testing.T) {
 			t.Parallel()
 			url := server.NewDatabase(t, mysqlSchema.Replace(readFile(t, "../service/schema.sql"))+"ALTER TABLE inbox ENGINE = "+engine+";")
 			r := sweepCommand(t, nil, []string{"--list", "--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + url}, service(t, "sql-inbox", ""))
-			if slices.ContainsFunc(r.Listed, func(c sweeps.ListedCell) bool { return c.Name() == "DATABASE_URL/after/kill/2" }) != want {
+			if slices.ContainsFunc(r.Listed, func(c result.ListedCell) bool { return c.Name() == "DATABASE_URL/after/kill/2" }) != want {
 				t.Errorf("want the kill after the first write: %v, got %+v", want, r.Listed)
 			}
 		})

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
@@ -49,7 +49,7 @@ func TestDependencyOutsideClone(t *testing.T) {
 	t.Run("the flag, a setting and a role", func(t *testing.T) {
 		p := sweep(t, "INSERT INTO stock VALUES (1); ALTER DATABASE "+billing+" SET timezone = 'Asia/Tokyo';"+
 			"DO $$ BEGIN CREATE ROLE reporting; EXCEPTION WHEN duplicate_object OR unique_violation THEN END $$", "--allow-foreign-writes", "--forbid", "outside-clone")
-		var r sweeps.Result
+		var r result.Result
 		if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil {
 			t.Fatal(err)
 		}

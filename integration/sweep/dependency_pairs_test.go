@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -37,13 +37,13 @@ func dependencyFlags(t *testing.T, server sqlServer, design string) []string {
 }
 
 // sweepCommand sweeps a command, which begins with --. Its output must not have the password.
-func sweepCommand(t *testing.T, env, flags, command []string) sweeps.Result {
+func sweepCommand(t *testing.T, env, flags, command []string) result.Result {
 	t.Helper()
 	r, _ := sweepProcess(t, env, flags, command)
 	return r
 }
 
-func sweepProcess(t *testing.T, env, flags, command []string) (r sweeps.Result, p *commandtest.Process) {
+func sweepProcess(t *testing.T, env, flags, command []string) (r result.Result, p *commandtest.Process) {
 	t.Helper()
 	args := slices.Concat([]string{"sweep", "--output", "json"}, flags, command)
 	p = commandtest.Start(t, env, "", commandtest.Path(t), args...)
@@ -58,7 +58,7 @@ func sweepProcess(t *testing.T, env, flags, command []string) (r sweeps.Result, 
 }
 
 // wantFinding fails unless a finding has an outcome and, in its text, the words.
-func wantFinding(t *testing.T, r sweeps.Result, outcome cell.Outcome, words ...string) {
+func wantFinding(t *testing.T, r result.Result, outcome cell.Outcome, words ...string) {
 	t.Helper()
 	var found []string
 	for _, f := range r.Findings {
@@ -81,7 +81,7 @@ var badRecords = []string{"tombstone", "garbage"}
 
 // wantPass fails unless the sweep has passed, and has reached each cell at a call. Each cell that it has reached must be exactly once, or have
 // an outcome that others lists for its fault.
-func wantPass(t *testing.T, r sweeps.Result, others map[cell.Outcome][]string) {
+func wantPass(t *testing.T, r result.Result, others map[cell.Outcome][]string) {
 	t.Helper()
 	calls := 0
 	for _, c := range r.Cells {

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -16,7 +16,7 @@ import (
 // other process reads the input.
 func TestOutboxRecipe(t *testing.T) {
 	t.Parallel()
-	sweep := func(t *testing.T, relayBug string, flags ...string) sweeps.Result {
+	sweep := func(t *testing.T, relayBug string, flags ...string) result.Result {
 		t.Parallel()
 		line := func(design, bug string) string { return strings.Join(service(t, design, bug)[1:], " ") }
 		return sweepCommand(t, nil, flags, []string{

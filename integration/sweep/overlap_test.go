@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // sweepOverlaps runs some cells of a design of service/api_overlap.go.
-func sweepOverlaps(t *testing.T, server sqlServer, design, bug string, flags ...string) sweeps.Result {
+func sweepOverlaps(t *testing.T, server sqlServer, design, bug string, flags ...string) result.Result {
 	requests := "orders-of-items.http"
 	if design == "api-relays" || design == "api-confirms" {
 		requests = "orders.http"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -22,16 +22,16 @@ func TestDependencyRetryTopic(t *testing.T) {
 func testDependencyRetryTopic(t *testing.T, server sqlServer) {
 	// The patterns do not name the fault, so its cell runs only if the cut shows the topic.
 	oneCall := []string{"--only", "DATABASE_URL/before/cut/3", "--only", "DATABASE_URL/before/retry-*"}
-	sweep := func(t *testing.T, command []string, flags ...string) sweeps.Result {
+	sweep := func(t *testing.T, command []string, flags ...string) result.Result {
 		return sweepCommand(t, nil, append(dependencyFlags(t, server, "sql-retries"), flags...), command)
 	}
-	wantLoss := func(t *testing.T, r sweeps.Result) {
+	wantLoss := func(t *testing.T, r result.Result) {
 		t.Helper()
 		wantFinding(t, r, cell.Lost, `"o-02"`, `committed in "later" before its retry was done`, "all earlier records of its partition")
 	}
-	wantOneCell := func(t *testing.T, r sweeps.Result) {
+	wantOneCell := func(t *testing.T, r result.Result) {
 		t.Helper()
-		cells := slices.DeleteFunc(r.Cells, func(c sweeps.CellResult) bool { return c.Fault != "retry-topic" })
+		cells := slices.DeleteFunc(r.Cells, func(c result.CellResult) bool { return c.Fault != "retry-topic" })
 		if !r.Passed() || len(cells) != 1 || cells[0].Outcome != cell.ExactlyOnce {
 			t.Errorf("%d cells break; want none, and one cell retry-topic that is exactly once: %+v", r.Broken, cells)
 		}

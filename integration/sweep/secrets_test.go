@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
 
 // sweepWithReports runs a sweep, and returns its exit code, its result, and all that it has written, by name.
-func sweepWithReports(t *testing.T, env []string, args ...string) (code int, r sweeps.Result, texts map[string]string) {
+func sweepWithReports(t *testing.T, env []string, args ...string) (code int, r result.Result, texts map[string]string) {
 	t.Helper()
 	dir, names, flags := t.TempDir(), []string{"r.txt", "r.json", "r.xml", "r.html"}, []string{"sweep"}
 	for _, name := range names {

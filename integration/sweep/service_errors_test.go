@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 )
 
@@ -145,7 +145,7 @@ func TestSweepScenario(t *testing.T) {
 	if code != 1 || p.Stdout.String() != string(read("r.txt")) || !strings.Contains(p.Stdout.String(), "repeat with: fencepost sweep --only offset_commit/before/kill/first --scenario "+file+"\n") {
 		t.Errorf("exit code %d, or the text is wrong", code)
 	}
-	var result sweeps.Result
+	var result result.Result
 	if err := json.Unmarshal(read("r.json"), &result); err != nil || result.Broken != 1 || len(result.Cells) != 2 {
 		t.Errorf("JSON has %d of %d broken cells: %v", result.Broken, len(result.Cells), err)
 	}

@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -147,7 +147,7 @@ func TestFailFast(t *testing.T) {
 func TestOneCause(t *testing.T) {
 	t.Parallel()
 	r := sweepService(t, nil, "ledger", "commits-first", "--only", "offset_commit/after/kill", "--only", "ahead", "--parallel", "1")
-	again := slices.DeleteFunc(slices.Clone(r.Cells), func(c sweeps.CellResult) bool { return c.BrokeAgain == nil })
+	again := slices.DeleteFunc(slices.Clone(r.Cells), func(c result.CellResult) bool { return c.BrokeAgain == nil })
 	if r.Broken != 2 || len(r.Findings) != 1 || len(again) != 1 {
 		t.Errorf("%d cells break with %d findings, and %d ran again; want 2, 1 and 1", r.Broken, len(r.Findings), len(again))
 	}

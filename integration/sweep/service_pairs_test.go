@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -44,7 +44,7 @@ func (c pair) sweep(t *testing.T, bug string) (_ cell.Outcome, code int, report 
 	args := slices.Concat([]string{"sweep", "--output", "json", "--only", c.cell}, c.flags, service(t, c.design, bug))
 	p := commandtest.Start(t, nil, "", commandtest.Path(t), args...)
 	code = p.Wait(t)
-	var r sweeps.Result
+	var r result.Result
 	if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil || len(r.Cells) != 1 {
 		t.Fatalf("exit code %d with %d cells, want one cell: %v\n%s", code, len(r.Cells), err, p.Stderr.String())
 	}

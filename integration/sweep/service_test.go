@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/kafkatest"
@@ -74,7 +74,7 @@ func flagsOf(t *testing.T, design string) []string {
 	return flags
 }
 
-func sweepService(t *testing.T, env []string, design, bug string, flags ...string) (r sweeps.Result) {
+func sweepService(t *testing.T, env []string, design, bug string, flags ...string) (r result.Result) {
 	t.Helper()
 	args := slices.Concat([]string{"sweep", "--output", "json"}, flagsOf(t, design), flags, service(t, design, bug))
 	p := commandtest.Start(t, env, "", commandtest.Path(t), args...)
@@ -97,7 +97,7 @@ var (
 // TestWrongAndRightService is the real sweep of the default tier. Its cells kill at a request, so their outcomes do not depend on speed.
 func TestWrongAndRightService(t *testing.T) {
 	t.Parallel()
-	sweep := func(t *testing.T, bug string) sweeps.Result {
+	sweep := func(t *testing.T, bug string) result.Result {
 		t.Parallel()
 		return sweepCommand(t, nil, append(flagsOf(t, "ledger"), "--only", "offset_commit/*/kill/first"), serviceInAnyTier(t, "ledger", bug))
 	}

@@ -7,14 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	sweeps "github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
 // sweepRelay sweeps an API with an outbox, and a relay of service/api_relays.go.
-func sweepRelay(t *testing.T, url, design, bug string, flags ...string) sweeps.Result {
+func sweepRelay(t *testing.T, url, design, bug string, flags ...string) result.Result {
 	t.Helper()
 	line := func(design, bug string) string { return strings.Join(service(t, design, bug)[1:], " ") }
 	return sweepCommand(t, nil, flags, []string{
@@ -24,7 +24,7 @@ func sweepRelay(t *testing.T, url, design, bug string, flags ...string) sweeps.R
 }
 
 // wantCells fails unless a sweep has some cells, all with one outcome, and each has the words in its report.
-func wantCells(t *testing.T, r sweeps.Result, n int, outcome cell.Outcome, words ...string) {
+func wantCells(t *testing.T, r result.Result, n int, outcome cell.Outcome, words ...string) {
 	t.Helper()
 	if len(r.Cells) != n {
 		t.Errorf("%d cells, want %d", len(r.Cells), n)
@@ -69,7 +69,7 @@ func TestApplicationWithLeases(t *testing.T) {
 }
 
 func testApplicationWithLeases(t *testing.T, server sqlServer) {
-	sweep := func(t *testing.T, bug, schema string) sweeps.Result {
+	sweep := func(t *testing.T, bug, schema string) result.Result {
 		t.Parallel()
 		url := newDatabase(t, server, "api.sql", "api_leases.sql")
 		if schema != "" {

@@ -73,6 +73,8 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	}
 	if s.MayServe() {
 		c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Service}
+		// A cell can expect only what is the same in both runs. The first gets its input in three parts and the second gets it at once,
+		// so that outputs which depend on the batches differ between them.
 		a, b, err := c.playTwo(ctx, play.InWaves, play.AtOnce)
 		ends := func(r *recording.Recording) bool { return r.Ending == recording.Exited && play.FailureOf(s, r) == nil }
 		switch {
@@ -189,6 +191,7 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 	playSecond := func() {
 		quiet := c
 		quiet.at.Waiting = nil
+		// Other generated ids and another order of the partitions reveal the columns that cannot be compared, such as ids and running totals.
 		b, errB = quiet.play(ctx, second, cell.Trial{OtherIDs: c.at.Spec.HasDatabase()})
 	}
 	if !c.serially {

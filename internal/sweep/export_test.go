@@ -7,19 +7,20 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
 // ResultOf returns the result of a sweep that has these recordings.
-func ResultOf(b *baseline.Baseline, recordings []*recording.Recording) *Result {
-	r := &Result{Command: []string{"billing"}, Planned: len(recordings)}
-	r.describe(b)
+func ResultOf(b *baseline.Baseline, recordings []*recording.Recording) *result.Result {
+	r := &result.Result{Command: []string{"billing"}, Planned: len(recordings)}
+	r.Describe(b)
 	for _, rec := range recordings {
-		r.Cells = append(r.Cells, Judge(rec, b, Excuses{}))
+		r.Cells = append(r.Cells, result.Judge(rec, b, result.Excuses{}))
 	}
 	_, left := faults.Plan(&b.Profile)
-	r.conclude(b, left, nil)
-	r.summarize()
+	r.Conclude(b, left, nil)
+	r.Summarize()
 	return r
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
 
 // A failure record is a row or a record that a failure leaves outside the usual flow, and that lacks the value of the unit. It may be how the program
@@ -20,12 +21,12 @@ const maxFailedSinks = 10
 
 // failFailureRecords plays a cell again in which a failure record has left a loss undecided. This time the first write to each new sink fails, too.
 // It returns the new result if the unit is then lost.
-func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t cell.Trial, first CellResult, rec *recording.Recording) (CellResult, error) {
+func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t cell.Trial, first result.CellResult, rec *recording.Recording) (result.CellResult, error) {
 	if first.Breaks || !slices.ContainsFunc(first.Problems, func(p judge.Problem) bool { return p.MayBeOnlyLogged }) || ctx.Err() != nil {
 		return first, nil
 	}
 	var sinks []string
-	for _, sink := range first.sideSinks {
+	for _, sink := range first.SideSinks() {
 		if at, ok := play.FirstWriteTo(sink, rec.Writes); ok && len(sinks) < maxFailedSinks {
 			sinks, t.FailedWrites = append(sinks, sink), append(t.FailedWrites, at)
 		}
@@ -46,6 +47,7 @@ func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline
 			again.Problems[i].Because = phrase.JoinClauses(p.Because, "the first write to "+phrase.PlaceList(sinks)+" failed, too, so nothing records the failure")
 		}
 	}
-	again.Seconds, again.notes = first.Seconds, slices.Concat(first.notes, again.notes)
+	again.Seconds = first.Seconds
+	again.KeepNotesOf(first)
 	return again, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
 
 // This file finds out whether a record is missing only because it came before one that it needs from another topic.
@@ -27,7 +28,7 @@ func (s *session) inOrderOnce(ctx context.Context) func() (*baseline.Baseline, e
 
 // tryInOrder plays a trial again with each input file whole before the next. It returns the first result if the program fails with that order
 // even without faults.
-func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResult, rec *recording.Recording) (CellResult, error) {
+func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.CellResult, rec *recording.Recording) (result.CellResult, error) {
 	b, err := s.inOrder()
 	if play.IsBypass(err) {
 		return first, err
@@ -39,12 +40,12 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 		record, isAimed = b.RecordNamed(s.at.Baseline.NameOf(rec.Aimed - 1))
 	}
 	isInLead := isAimed && record < b.Spec.Input.Lead // no fault hits those records
-	isOwn := func(p judge.Problem) bool { return dependsOnOrder(p) && p.Record == rec.Aimed }
+	isOwn := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Record == rec.Aimed }
 	switch {
 	case isInLead && slices.ContainsFunc(first.Problems, isOwn) && hasHadAllItNeeds(b, record, rec):
 		return first, nil
 	case isInLead && t.Kind != "":
-		return blameOrder(first, "the fault may only have delayed a record that another one needs"), nil
+		return result.BlameOrder(first, "the fault may only have delayed a record that another one needs"), nil
 	case isAimed && t.Kind != "":
 		t = t.For(record)
 	case t.Kind == "":
@@ -57,7 +58,7 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 		t = trials[i]
 	}
 	again, _, err := s.try(ctx, b, t)
-	return JudgeInOrder(first, again), err
+	return result.JudgeInOrder(first, again), err
 }
 
 // hasHadAllItNeeds reports whether the order of the input files cannot explain the loss of a record that a fault was aimed at. The record must
@@ -65,37 +66,4 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first CellResu
 func hasHadAllItNeeds(inOrder *baseline.Baseline, record int, rec *recording.Recording) bool {
 	kind, in := inOrder.KindOf(record), inOrder.Spec.Input
 	return kind >= 0 && len(inOrder.Profile.Kinds[kind].Sinks) > 0 && (in.Index.Input(record).Topic == in.Topics[0] || rec.Restarts == 0 || rec.Killed && rec.Restarts == 1)
-}
-
-// JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
-func JudgeInOrder(first, again CellResult) CellResult {
-	first.Seconds += again.Seconds
-	if len(again.bugsOfRuns) > 0 {
-		first.BrokeAgain, first.bugsOfRuns = new(true), append(first.bugsOfRuns, again.bugsOfRuns...)
-	}
-	if len(again.bugsOfRuns) > 0 || again.Outcome == cell.NotReached {
-		return first
-	}
-	return blameOrder(first, "the cell passes if each input file is whole before the next")
-}
-
-// blameOrder makes the problems of a cell undecided that the order of several inputs can explain.
-func blameOrder(c CellResult, why string) CellResult {
-	for i, p := range c.Problems {
-		if dependsOnOrder(p) {
-			c.Problems[i] = judge.Problem{
-				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Key: "order", Text: p.Text + "; " + why,
-				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, this cell is no concern",
-			}
-		}
-	}
-	c.Report = ""
-	c.conclude(Excuses{})
-	c.bugsOfRuns = c.bugs()
-	return c
-}
-
-// dependsOnOrder reports whether the order of several inputs can explain a problem.
-func dependsOnOrder(p judge.Problem) bool {
-	return p.IsBug() && (p.Outcome == cell.Lost || p.Outcome == cell.Unexpected)
 }

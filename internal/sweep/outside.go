@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
 
 // outside returns what the runs have done, or have tried to do, outside the clones of their databases. It also looks after an interruption.
@@ -18,7 +19,7 @@ func (s *session) outside(ctx context.Context) (notes []string) {
 
 // reportOutside adds those notes to a result, and to the error of the sweep. A rejected statement or a role that stays is often its cause.
 // The result also names each database that has no clones.
-func (s *session) reportOutside(ctx context.Context, r *Result, err error) error {
+func (s *session) reportOutside(ctx context.Context, r *result.Result, err error) error {
 	add := func(name, text string) {
 		r.Notes = append(r.Notes, baseline.Note{Name: name, Text: text, Forbidden: slices.Contains(s.options.Forbid, name)})
 	}

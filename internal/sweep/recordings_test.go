@@ -24,6 +24,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -120,7 +121,7 @@ func (s *recordedSweep) program(service string) spec.Program {
 }
 
 // record runs the sweep, and saves the runs without faults and the first run of each cell.
-func (s *recordedSweep) record(t *testing.T, service string) *sweep.Result {
+func (s *recordedSweep) record(t *testing.T, service string) *result.Result {
 	var mu sync.Mutex
 	var all []*recording.Recording
 	o := sweep.Options{Program: s.program(service), Selection: sweep.Selection{Only: s.only}}
@@ -157,7 +158,7 @@ func (s *recordedSweep) record(t *testing.T, service string) *sweep.Result {
 		}
 		return fencepost.Run(options...)
 	}
-	result, err := sweep.Run(context.Background(), o)
+	swept, err := sweep.Run(context.Background(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +172,7 @@ func (s *recordedSweep) record(t *testing.T, service string) *sweep.Result {
 	if err := os.WriteFile("testdata/"+s.name()+".jsonl", lines.Bytes(), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	return result
+	return swept
 }
 
 func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording.Recording) {
@@ -195,7 +196,7 @@ func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording
 	return program, all
 }
 
-func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *sweep.Result {
+func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *result.Result {
 	t.Helper()
 	n := slices.IndexFunc(all, func(r *recording.Recording) bool { return r.Survey == nil })
 	var b *baseline.Baseline
@@ -212,7 +213,7 @@ func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *sweep.
 }
 
 // summaryOf returns what recordedSweep.want has.
-func summaryOf(r *sweep.Result) (lines []string) {
+func summaryOf(r *result.Result) (lines []string) {
 	for _, f := range r.Findings {
 		lines = append(lines, string(f.Outcome)+": "+f.Cause)
 	}
@@ -246,7 +247,7 @@ func TestRecordings(t *testing.T) {
 	}
 }
 
-func checkReport(t *testing.T, golden string, r *sweep.Result) {
+func checkReport(t *testing.T, golden string, r *result.Result) {
 	var text bytes.Buffer
 	r.Verbose = true
 	if err := report.Write(&text, r, report.Text, report.Style{}); err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -50,14 +50,14 @@ func (o *Options) namedKills(b *baseline.Baseline) (all []cell.Trial) {
 
 // killsAfter returns a kill for the first record of each kind that the replay has doubled in an output, unless a cell has shown that repeat.
 // If no difference names a record, each kind gets one.
-func (o *Options) killsAfter(b *baseline.Baseline, replay *CellResult, cells []*CellResult) (due []cell.Trial) {
+func (o *Options) killsAfter(b *baseline.Baseline, replay *result.CellResult, cells []*result.CellResult) (due []cell.Trial) {
 	type repeat struct {
 		kind int
 		sink string
 	}
 	known := map[repeat]bool{}
 	for _, c := range cells {
-		for _, p := range c.repeats() {
+		for _, p := range c.Repeats() {
 			known[repeat{p.Handler.Kind - 1, p.Sink}], known[repeat{p.Handler.Kind - 1, ""}] = true, true
 		}
 	}
@@ -66,7 +66,7 @@ func (o *Options) killsAfter(b *baseline.Baseline, replay *CellResult, cells []*
 		if kind < 0 || record < b.Spec.Input.Lead || known[repeat{kind, sink}] || known[repeat{b.Profile.Like(kind, 0), sink}] {
 			return
 		}
-		hasRun := slices.ContainsFunc(cells, func(c *CellResult) bool { return c != nil && c.Name() == t.Name() })
+		hasRun := slices.ContainsFunc(cells, func(c *result.CellResult) bool { return c != nil && c.Name() == t.Name() })
 		hasRun = hasRun || len(b.Probed()) == 1 && record == b.Spec.Input.Lead // as the kill before the first commit
 		if !hasRun && !slices.ContainsFunc(due, func(d cell.Trial) bool { return d.Record == record }) {
 			t.MayKill = o.expectsKills(&b.Profile, t.Cell)
@@ -74,26 +74,16 @@ func (o *Options) killsAfter(b *baseline.Baseline, replay *CellResult, cells []*
 		}
 	}
 	isTaken := map[repeat]bool{}
-	for _, d := range replay.doubled {
+	for _, d := range replay.Doubled() {
 		if at := (repeat{b.KindOf(d.Input), d.Sink}); d.Input != compare.NoInput && !isTaken[at] {
 			isTaken[at] = true
 			add(d.Input, phrase.UserName(d.Sink))
 		}
 	}
-	if len(replay.doubled) > 0 && len(isTaken) == 0 && len(b.Probed()) > 1 {
+	if len(replay.Doubled()) > 0 && len(isTaken) == 0 && len(b.Probed()) > 1 {
 		for _, record := range b.Probed() {
 			add(record, "")
 		}
 	}
 	return due
-}
-
-// repeats returns the problems of a cell in which work is done twice. The cell may be nil.
-func (c *CellResult) repeats() (all []judge.Problem) {
-	for i := 0; c != nil && i < len(c.Problems); i++ {
-		if harmOf(&c.Problems[i]) == cell.Duplicated {
-			all = append(all, c.Problems[i])
-		}
-	}
-	return all
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -25,14 +26,14 @@ import (
 // A scheduler plays the trials of a sweep, several at a time.
 type scheduler struct {
 	at        play.Setting
-	excused   Excuses
+	excused   result.Excuses
 	failFast  bool
 	serially  bool
 	admission admission
 	// times is how often each trial is played. If it is 0, one cell of each cause runs a second time.
 	times    int
 	recorded func(*recording.Recording) // may be nil
-	done     func(*CellResult)          // is called one at a time; may be nil
+	done     func(*result.CellResult)   // is called one at a time; may be nil
 	// inOrder returns what the program does with each input file whole before the next. It is nil unless the files are fed side by side.
 	inOrder func() (*baseline.Baseline, error)
 
@@ -53,11 +54,11 @@ type scheduler struct {
 var errFailFast = errors.New("a cell has broken")
 
 // run returns the result of each trial, or nil for one that has not ended, and why the sweep has ended early.
-func (s *scheduler) run(ctx context.Context, trials []cell.Trial, parallel int, gap time.Duration) ([]*CellResult, error) {
+func (s *scheduler) run(ctx context.Context, trials []cell.Trial, parallel int, gap time.Duration) ([]*result.CellResult, error) {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	s.repeated, s.shared = make(map[string]bool), ctx
-	results, running := make([]*CellResult, len(trials)), make(chan struct{}, parallel)
+	results, running := make([]*result.CellResult, len(trials)), make(chan struct{}, parallel)
 	var order []int
 	for _, i := range s.startOrder(trials) {
 		order = append(order, slices.Repeat([]int{i}, max(1, s.times))...)
@@ -100,18 +101,21 @@ func sleep(ctx context.Context, d time.Duration) {
 }
 
 // addLocked adds a run to the result of its cell, and reports whether the sweep fails fast.
-func (s *scheduler) addLocked(result **CellResult, r CellResult) bool {
+func (s *scheduler) addLocked(sum **result.CellResult, r result.CellResult) bool {
 	if s.times > 1 {
-		r.Runs, r.BrokenRuns = 1, min(1, len(r.bugs()))
+		r.Runs, r.BrokenRuns = 1, 0
+		if r.HasBugs() {
+			r.BrokenRuns = 1
+		}
 	}
-	if *result != nil {
-		r = (*result).join(r)
+	if *sum != nil {
+		r = (*sum).Join(r)
 	}
-	*result = &r
+	*sum = &r
 	if s.done != nil && (s.times <= 1 || r.Runs == s.times) {
 		s.done(&r)
 	}
-	return s.failFast && r.isConfirmed()
+	return s.failFast && r.IsConfirmed()
 }
 
 // startOrder returns the indexes of the trials: first the suspects, and then the cells that find the most bugs. Among equals, those come first that wait
@@ -127,10 +131,10 @@ func (s *scheduler) startOrder(trials []cell.Trial) []int {
 }
 
 // secondRun returns a function that plays a trial once more. For the first suspect that run begins at once, so that its bug is confirmed sooner.
-func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (result func() (CellResult, error), stop func()) {
+func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (wait func() (result.CellResult, error), stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t.KeepOrphans = true
-	playAgain := func() (CellResult, error) {
+	playAgain := func() (result.CellResult, error) {
 		r, _, err := s.try(ctx, s.at.Baseline, t)
 		return r, err
 	}
@@ -138,14 +142,14 @@ func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (result func() 
 		return playAgain, cancel
 	}
 	var wg sync.WaitGroup
-	var r CellResult
+	var r result.CellResult
 	var err error
 	wg.Go(func() { r, err = playAgain() })
-	result = func() (CellResult, error) {
+	wait = func() (result.CellResult, error) {
 		wg.Wait()
 		return r, err
 	}
-	return result, func() {
+	return wait, func() {
 		cancel()
 		wg.Wait()
 	}
@@ -156,7 +160,7 @@ func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (result func() 
 const maxTries = 3
 
 // runCell plays a trial as often as its result needs. An error ends the whole sweep.
-func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, error) {
+func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (result.CellResult, error) {
 	playAgain, stop := s.secondRun(ctx, t)
 	defer stop()
 	r, rec, err := s.try(ctx, s.at.Baseline, t)
@@ -174,12 +178,12 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, erro
 		if r.Seconds += first.Seconds; r.Breaks {
 			r.BrokeAgain = new(first.Breaks)
 		}
-	case s.inOrder != nil && slices.ContainsFunc(r.Problems, dependsOnOrder):
+	case s.inOrder != nil && slices.ContainsFunc(r.Problems, result.DependsOnOrder):
 		return s.tryInOrder(ctx, t, r, rec)
-	case s.times == 0 && r.needsRepeat() && s.claim(&r):
-		var again CellResult
+	case s.times == 0 && r.NeedsRepeat() && s.claim(&r):
+		var again result.CellResult
 		again, err = playAgain()
-		r.BrokeAgain, r.Seconds, r.bugsOfRuns = new(again.Breaks), r.Seconds+again.Seconds, append(r.bugsOfRuns, again.bugsOfRuns...)
+		r.AddSecondRun(again)
 		if !again.Breaks {
 			s.unclaim(&r)
 		}
@@ -187,16 +191,8 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (CellResult, erro
 	return r, err
 }
 
-// needsRepeat reports whether a second run tells more about a cell. A program that fails has already done so many times.
-func (c *CellResult) needsRepeat() bool {
-	if c.Fault == cell.KeyOrder {
-		return false // it only reports the runs without faults
-	}
-	return c.Breaks && c.compared && c.Outcome != cell.Hung && c.Outcome != cell.ProgramFailed
-}
-
 // claim reports whether a cell is the first with one of its causes.
-func (s *scheduler) claim(c *CellResult) (isFirst bool) {
+func (s *scheduler) claim(c *result.CellResult) (isFirst bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range c.Problems {
@@ -208,7 +204,7 @@ func (s *scheduler) claim(c *CellResult) (isFirst bool) {
 }
 
 // unclaim lets another cell with the same cause run a second time.
-func (s *scheduler) unclaim(c *CellResult) {
+func (s *scheduler) unclaim(c *result.CellResult) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, p := range c.Problems {
@@ -217,7 +213,7 @@ func (s *scheduler) unclaim(c *CellResult) {
 }
 
 // tryInput plays a trial with the input that it names.
-func (s *scheduler) tryInput(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
+func (s *scheduler) tryInput(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
 	r, rec, err := s.playOnce(ctx, b, t)
 	if err == nil && b.Program == spec.Application && rec.Killed && len(r.Problems) == 0 { // only a run without the kill shows whether the work needs a restart
 		t.MayKill = false
@@ -236,7 +232,7 @@ func (s *scheduler) tryInput(ctx context.Context, b *baseline.Baseline, t cell.T
 
 // tryWithLeases plays a broken cell once more without moving any time, and takes that run if it does not break. The time may have been
 // that of an order which a job then cancels as too old.
-func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t cell.Trial, r CellResult, rec *recording.Recording) (CellResult, *recording.Recording, error) {
+func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t cell.Trial, r result.CellResult, rec *recording.Recording) (result.CellResult, *recording.Recording, error) {
 	t.KeepLeases = true
 	other, otherRec, err := s.playOnce(ctx, b, t)
 	seconds := r.Seconds + other.Seconds
@@ -247,7 +243,7 @@ func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t c
 	return r, rec, err
 }
 
-func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
+func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
 	at := s.at
 	at.Spec, at.Baseline = b.Spec, b
 	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }
@@ -262,13 +258,13 @@ func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.T
 	_, hasMissedKill := errors.AsType[*play.MissedKillError](err)
 	switch {
 	case hasMissedKill || play.IsBypass(err):
-		return CellResult{}, rec, err
+		return result.CellResult{}, rec, err
 	case err != nil:
 		rec.Error = err.Error()
 	case s.recorded != nil:
 		s.recorded(rec)
 	}
-	return Judge(rec, b, s.excused), rec, nil
+	return result.Judge(rec, b, s.excused), rec, nil
 }
 
 // play is play.Run, once the machine has room.

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -28,7 +29,7 @@ func TestRunThatFails(t *testing.T) {
 		{cell.Kill, true, cell.CouldNotRun},
 	} {
 		rec := &recording.Recording{Cell: cell.New("fetch", cell.After, c.fault, cell.First, ""), Reached: c.reached, Error: "--effects ended with exit code 5"}
-		r := Judge(rec, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Service}, Excuses{})
+		r := result.Judge(rec, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Service}, result.Excuses{})
 		if r.Outcome != c.want || r.Breaks != (c.want == cell.CouldNotRun) || !strings.Contains(r.Report+r.Note, rec.Error) {
 			t.Errorf("%s, reached=%v: got %s, breaks=%v: %s", c.fault, c.reached, r.Outcome, r.Breaks, r.Report)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -34,8 +35,9 @@ func TestRedactor(t *testing.T) {
 }
 
 func TestSecretOfAnotherText(t *testing.T) {
-	r := &Result{Command: []string{"./api", "Hunter22"}, Cells: []CellResult{{Output: "wrong login Hunter22"}, {Output: "connecting to amqp://app:Hunter22@mq"}}}
-	r.redact(new(Options).Redactor())
+	r := &result.Result{Command: []string{"./api", "Hunter22"}, Cells: []result.CellResult{{Output: "wrong login Hunter22"}, {Output: "connecting to amqp://app:Hunter22@mq"}}}
+	r.SetSecrets(new(Options).Redactor())
+	r.Redact()
 	if got := r.Command[1] + ", " + r.Cells[0].Output + ", " + r.RedactCommand([]string{"Hunter22"})[0]; got != "***, wrong login ***, ***" {
 		t.Errorf("got %s", got)
 	}

@@ -7,8 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -157,3 +159,37 @@ func CheckPattern(p *spec.Program, pattern string) error {
 var routePattern = text.Regexp(`(^|[/:])(GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS|\*)[^/:]*$`)
 
 func withAnyRoute(pattern string) string { return routePattern().ReplaceAllString(pattern, "${1}POST") }
+
+// ParseAllowance reads PATTERN[=OUTCOME].
+func ParseAllowance(p *spec.Program, spec string) (result.Allowance, error) {
+	pattern, name, _ := strings.Cut(spec, "=")
+	o := strings.ReplaceAll(name, "-", " ")
+	if o != "" && !slices.Contains(cell.OutcomeNames(), o) {
+		return result.Allowance{}, fmt.Errorf("%q: unknown outcome %q: want %s", spec, name, text.JoinOr(cell.OutcomeNames()))
+	}
+	return result.Allowance{Pattern: pattern, Outcome: cell.Outcome(o)}, CheckPattern(p, pattern)
+}
+
+// leftOut returns the trials of a plan that do not run, apart from those at later requests.
+func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untried) {
+	deselected := 0
+	for _, t := range plan {
+		f := faults.Of(t.Cell)
+		switch {
+		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Program.KeepsRunning() && !t.IsFirst():
+		case f.Follows != nil, t.IsRedundant: // it may not apply
+		case t.Kind != "" && b.Profile.Upstream:
+			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
+		case f.OnRequest != nil && f.OnRequest(&b.Profile):
+			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
+		case b.Program.KeepsRunning() && f.IsLenient(t.Cell) && b.Profile.Upstream:
+			left = text.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
+		default:
+			deselected++
+		}
+	}
+	if deselected > 0 {
+		left = slices.Insert(left, 0, cell.Deselected(deselected, s.flags()))
+	}
+	return left
+}

@@ -2,14 +2,13 @@ package sweep
 
 import (
 	"context"
-	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -17,12 +16,12 @@ import (
 // lost one may be the last.
 
 // try plays a trial. If that passes although its state was wrong on the way, a run that ends there decides.
-func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
+func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
 	if t.InputEnd > 0 {
 		return s.tryShorter(ctx, b, t)
 	}
 	r, rec, err := s.tryInput(ctx, b, t)
-	if err != nil || rec.ShorterEnd == 0 || r.hasDamage() {
+	if err != nil || rec.ShorterEnd == 0 || r.HasDamage() {
 		return r, rec, err
 	}
 	if rec.Ending != recording.Completed { // it has not come to the later records
@@ -31,20 +30,17 @@ func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial)
 	t.InputEnd = rec.ShorterEnd
 	shorter, shorterRec, err := s.tryShorter(ctx, b, t)
 	r.Seconds += shorter.Seconds
-	if err != nil || !shorter.hasDamage() {
+	if err != nil || !shorter.HasDamage() {
 		return r, rec, err
 	}
-	shorter.Seconds, shorter.notes, shorter.followUps = r.Seconds, slices.Concat(r.notes, shorter.notes), r.followUps
+	shorter.Seconds = r.Seconds
+	shorter.KeepNotesOf(r)
+	shorter.KeepFollowUpsOf(r)
 	return shorter, shorterRec, nil
 }
 
-// hasDamage reports whether a bug of a cell is in its outputs.
-func (c *CellResult) hasDamage() bool {
-	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.IsBug() && harmOf(&p) != "" })
-}
-
 // tryShorter plays a trial whose input ends early. It is not reached if the runs without faults cannot judge it.
-func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell.Trial) (CellResult, *recording.Recording, error) {
+func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
 	t.AwaitsRetry = !s.hasAwaitedRetry.Load()
 	r, rec, err := s.tryInput(ctx, b, t)
 	if err != nil || r.Outcome == cell.NotReached {
@@ -52,22 +48,22 @@ func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell
 	}
 	if !s.isProof(ctx, b, &r, rec) {
 		const why = "the rows after a part of the input prove nothing"
-		return CellResult{Cell: r.Cell, Call: r.Call, Seconds: r.Seconds, Output: r.Output, Outcome: cell.NotReached, Note: why}, rec, nil
+		return result.CellResult{Cell: r.Cell, Call: r.Call, Seconds: r.Seconds, Output: r.Output, Outcome: cell.NotReached, Note: why}, rec, nil
 	}
-	if r.Breaks && r.hasDamage() { // the sweep fails anyway
+	if r.Breaks && r.HasDamage() { // the sweep fails anyway
 		s.hasAwaitedRetry.Store(true)
 	}
 	return r, rec, nil
 }
 
-func (s *scheduler) isProof(ctx context.Context, b *baseline.Baseline, r *CellResult, rec *recording.Recording) bool {
+func (s *scheduler) isProof(ctx context.Context, b *baseline.Baseline, r *result.CellResult, rec *recording.Recording) bool {
 	if b.Program == spec.Application {
-		return !r.hasDamage() || s.control(ctx, b, play.ControlOfRequests, rec.InputEnd) != nil
+		return !r.HasDamage() || s.control(ctx, b, play.ControlOfRequests, rec.InputEnd) != nil
 	}
 	if rec.Error != "" || !b.CanJudge(rec) {
 		return false
 	}
-	if !r.hasDamage() {
+	if !r.HasDamage() {
 		return true
 	}
 	outputs := s.control(ctx, b, play.Control, rec.InputEnd)

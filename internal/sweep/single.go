@@ -12,27 +12,17 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
-
-// A SingleResult is the result of a single run.
-type SingleResult struct {
-	ExitCode int             `json:"exit_code"` // of a program that ended by itself
-	Restarts int             `json:"restarts"`
-	Input    int             `json:"input"` // records
-	Problems []judge.Problem `json:"problems,omitempty"`
-	Note     string          `json:"note,omitempty"`
-	Compared bool            `json:"compared"` // with runs without faults
-	Whole    bool            `json:"whole"`    // every input record has had its effect
-}
 
 // Single runs a program once, against the broker that start returns and with the fault rules of that broker. The program
 // is fed, killed and started again as in a cell. When ctx ends, it gets SIGTERM.
 //
 // Only if a fault has fired and the outputs do not have each input record once does the program run again: twice, without faults,
 // with brokers of Options.Start. Then the comparison tells a lost record from one that the program filters out.
-func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broker, error), stdout, stderr io.Writer) (*SingleResult, error) {
+func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broker, error), stdout, stderr io.Writer) (*result.SingleResult, error) {
 	s, err := openSession(ctx, o)
 	if s != nil {
 		defer s.close()
@@ -61,25 +51,25 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	if err != nil {
 		return nil, s.redacted(seen.explain(err))
 	}
-	result := &SingleResult{ExitCode: r.ExitCode, Restarts: r.Restarts, Input: s.spec.Input.Len()}
-	if result.Input == 0 || ctx.Err() != nil {
-		return result, nil
+	single := &result.SingleResult{ExitCode: r.ExitCode, Restarts: r.Restarts, Input: s.spec.Input.Len()}
+	if single.Input == 0 || ctx.Err() != nil {
+		return single, nil
 	}
-	err = s.judgeSingle(ctx, r, result)
-	result.redact(s.secrets())
-	return result, err
+	err = s.judgeSingle(ctx, r, single)
+	single.Redact(s.secrets())
+	return single, err
 }
 
-func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, result *SingleResult) error {
+func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, single *result.SingleResult) error {
 	x := s.spec.Input.Index
 	t, hasAmounts := x.Trace(r.Outputs), len(s.spec.Aggregates) > 0 || r.Reached && len(s.spec.DependencySpecs) > 0
-	if result.Whole = t.One == result.Input && !hasAmounts; result.Whole {
+	if single.Whole = t.One == single.Input && !hasAmounts; single.Whole {
 		return nil
 	}
 	if !r.Reached {
 		if len(t.None) > 0 && !hasAmounts {
-			result.Note = fmt.Sprintf("no output names %d of the %s: %s; no fault fired, so the program probably filters them out or rejects them",
-				len(t.None), text.Plural(result.Input, "input record"), phrase.RecordsText(x, &compare.Finding{Records: len(t.None), Subjects: t.None}))
+			single.Note = fmt.Sprintf("no output names %d of the %s: %s; no fault fired, so the program probably filters them out or rejects them",
+				len(t.None), text.Plural(single.Input, "input record"), phrase.RecordsText(x, &compare.Finding{Records: len(t.None), Subjects: t.None}))
 		}
 		return nil
 	}
@@ -88,14 +78,14 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, resul
 	if play.IsBypass(err) {
 		return err
 	} else if err != nil {
-		result.Note = "the outputs cannot be compared: " + err.Error()
+		single.Note = "the outputs cannot be compared: " + err.Error()
 		return ctx.Err()
 	}
 	findings := b.Reference.Compare(r.Outputs)
-	result.Problems, result.Compared, result.Whole = judge.Explain(&judge.Decision{}, r, b, &judge.Rules{}, findings, nil), true, len(findings) == 0
-	for i, p := range result.Problems {
+	single.Problems, single.Compared, single.Whole = judge.Explain(&judge.Decision{}, r, b, &judge.Rules{}, findings, nil), true, len(findings) == 0
+	for i, p := range single.Problems {
 		if p.MayBeOnlyLogged {
-			result.Problems[i].Advice = "a sweep finds out whether that is only a log"
+			single.Problems[i].Advice = "a sweep finds out whether that is only a log"
 		}
 	}
 	return nil

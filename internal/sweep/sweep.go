@@ -2,7 +2,7 @@
 // reports the cells that break it.
 //
 // Data flows one way: package faults gives the cells, package play turns each into a recording, and package judge reads that.
-// This package schedules the runs and gathers the result. It does not know how a broker works, and prints nothing.
+// Package result gathers what the runs show. This package schedules them. It does not know how a broker works, and prints nothing.
 package sweep
 
 import (
@@ -22,6 +22,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -31,7 +32,7 @@ import (
 type Options struct {
 	spec.Program
 	Selection
-	Allow    []Allowance
+	Allow    []result.Allowance
 	Forbid   []string // names of notes
 	FailFast bool
 	Earlier  string   // the file with the JSON report of an earlier sweep, whose bugs break no cell
@@ -61,12 +62,12 @@ type Options struct {
 // Progress is a step of a sweep.
 type Progress struct {
 	Done, Planned int
-	Parallel      int           // before the first cell
-	Left          time.Duration // until all cells have ended; an estimate
-	Cell          *CellResult   // that has ended; nil before the first
-	Found         *Finding      // that is confirmed, with its first cell and without its story
-	Note          string        // what the user should know now, if Cell is nil
-	Waiting       string        // what a run that takes long waits for, if Cell is nil
+	Parallel      int                // before the first cell
+	Left          time.Duration      // until all cells have ended; an estimate
+	Cell          *result.CellResult // that has ended; nil before the first
+	Found         *result.Finding    // that is confirmed, with its first cell and without its story
+	Note          string             // what the user should know now, if Cell is nil
+	Waiting       string             // what a run that takes long waits for, if Cell is nil
 }
 
 // DefaultDelay is the Options.Delay of the command and of the Go API.
@@ -89,38 +90,39 @@ func (o *Options) check() error {
 
 // Run runs a sweep. If ctx ends while cells run, the result has those that had ended. The result is never nil: after an error, it has that error.
 // No process, directory or database of a run is left when Run returns.
-func Run(ctx context.Context, o Options) (*Result, error) {
+func Run(ctx context.Context, o Options) (*result.Result, error) {
 	began := time.Now()
-	r := &Result{Command: slices.Concat(o.Command, o.Processes), Processes: o.ProcessNames(), Verbose: o.Verbose, secrets: o.Redactor(), Cells: []CellResult{}, Findings: []Finding{}}
+	r := &result.Result{Command: slices.Concat(o.Command, o.Processes), Processes: o.ProcessNames(), Verbose: o.Verbose, Cells: []result.CellResult{}, Findings: []result.Finding{}}
+	r.SetSecrets(o.Redactor())
 	err := run(ctx, o, r)
 	if r.Interrupted = ctx.Err() != nil; err != nil && !r.Interrupted {
 		r.Error = err.Error()
 	}
-	r.redact(r.secrets)
-	r.summarize()
+	r.Redact()
+	r.Summarize()
 	r.Seconds = time.Since(began).Seconds()
 	return r, err
 }
 
-func run(ctx context.Context, o Options, r *Result) (err error) {
+func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	if err := o.check(); err != nil {
 		return err
 	}
 	began := time.Now()
-	var earlier *Result
+	var earlier *result.Result
 	if o.Earlier != "" {
 		var err error
-		if earlier, err = readEarlier(o.Earlier); err != nil {
+		if earlier, err = result.ReadEarlier(o.Earlier); err != nil {
 			return err
 		}
-		o.needed = cellsWithBugs(earlier)
+		o.needed = result.CellsWithBugs(earlier)
 	}
-	var topics topicUse
-	o.Recorded = topics.watch(o.Recorded)
+	var topics result.TopicUse
+	o.Recorded = topics.Watch(o.Recorded)
 	s, err := openSession(ctx, o)
 	if s != nil {
 		defer s.close()
-		defer func() { r.secrets = s.secrets() }()
+		defer func() { r.SetSecrets(s.secrets()) }()
 	}
 	if err != nil {
 		return err
@@ -134,7 +136,7 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	for _, warning := range o.idleInSweep(b) {
 		s.notice(warning)
 	}
-	r.describe(b)
+	r.Describe(b)
 	r.Tuned = s.tuning.Settings()
 	trials, left, err := o.plan(b)
 	if err != nil {
@@ -148,26 +150,22 @@ func run(ctx context.Context, o Options, r *Result) (err error) {
 	}
 	r.InputHash = s.spec.InputHash()
 	if o.List {
-		r.list(b, trials)
+		r.List(b, trials)
 		_, _, f := s.prepareCells(b, len(trials))
 		r.EstimatedSeconds = (time.Since(began) + f.estimate).Round(time.Second).Seconds()
 	} else {
 		trials, err = s.runCells(ctx, b, trials, earlier, r)
 	}
 	if earlier != nil && !o.List {
-		r.Changes = r.changesSince(earlier, o.Earlier, o.cellNames(b), err == nil && ctx.Err() == nil && len(r.NotRun) == 0)
-		JudgeUnconfirmed(r.Cells, r.Changes)
+		r.CompareWith(earlier, o.Earlier, o.cellNames(b), err == nil && ctx.Err() == nil && len(r.NotRun) == 0)
 	}
+	plan := result.Plan{Chosen: trials}
 	if b.Program.KeepsRunning() {
-		all, _ := o.allTrials(b)
-		r.Remedies = Remedies{}
-		empty, spare := topics.untested(b, r.Remedies)
-		usual := slices.DeleteFunc(slices.Clone(all), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
-		r.Untested, left = slices.Concat(untestedProcesses(b.Spec, all, r.Remedies), empty, untestedTables(b, r.Remedies), r.uncovered(b, append(usual, trials...))), append(left, spare...)
-		r.cover(b, trials)
+		plan.All, _ = o.allTrials(b)
+		plan.ByDefault = slices.DeleteFunc(slices.Clone(plan.All), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
 	}
-	r.Untested = append(r.Untested, untestedOutputs(b)...)
-	r.conclude(b, left, o.Forbid)
+	left = append(left, r.SetCoverage(b, plan, &topics)...)
+	r.Conclude(b, left, o.Forbid)
 	return err
 }
 
@@ -215,7 +213,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
 		hint = "; the cells of a service need --service"
 	}
-	for _, u := range mergeReasons(left) {
+	for _, u := range result.MergeReasons(left) {
 		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))
 	}
 	switch {
@@ -230,7 +228,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 }
 
 // keepQuick returns the trials that --quick runs, and adds the others to what is left out.
-func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *Result) ([]cell.Trial, []cell.Untried, error) {
+func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *result.Result) ([]cell.Trial, []cell.Untried, error) {
 	quick := slices.DeleteFunc(slices.Clone(trials), func(t cell.Trial) bool { return !o.hasTimeFor(t) })
 	r.Quick, r.LeftOutByQuick = true, len(trials)-len(quick)
 	if len(quick) == 0 && o.Shard.Count == 0 {
@@ -245,7 +243,7 @@ func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *Result)
 // expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
 func (o *Options) expectsKills(profile *cell.Profile, c cell.Cell) bool {
 	covers := func(pattern string) bool { return faults.MatchesKill(profile, c, pattern) }
-	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a Allowance) bool { return covers(a.pattern) })
+	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a result.Allowance) bool { return covers(a.Pattern) })
 }
 
 // prepareCells returns how many of some cells run at a time, the time between two starts, and how long all take.
@@ -271,7 +269,7 @@ func (s *session) advise(f *forecast, left time.Duration) {
 }
 
 // runCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
-func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *Result, r *Result) ([]cell.Trial, error) {
+func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *result.Result, r *result.Result) ([]cell.Trial, error) {
 	o := &s.options
 	parallel, gap, forecast := s.prepareCells(b, len(trials))
 	if o.Parallel > 0 {
@@ -280,11 +278,11 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.warnOfTooManyRuns(b, r.Parallel)
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel, Left: forecast.estimate})
-	done, confirmed := 0, []CellResult{}
+	done, confirmed := 0, []result.CellResult{}
 	cells := &scheduler{
-		at: s.setting(b.Spec, b), excused: Excuses{o.Allow, knownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, serially: parallel == 1,
+		at: s.setting(b.Spec, b), excused: result.Excuses{Allowed: o.Allow, Known: result.KnownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, serially: parallel == 1,
 		admission: admission{isCrowded: o.IsCrowded},
-		done: func(c *CellResult) {
+		done: func(c *result.CellResult) {
 			if c.Fault == cell.Replay {
 				return
 			}
@@ -302,11 +300,11 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 	results, replays := results[:len(trials)], results[len(trials):]
 	due := o.followUps(b, results)
 	if len(replays) > 0 && replays[0] != nil {
-		r.replayed, due = replays[0].isDecided(), append(due, o.killsAfter(b, replays[0], results)...)
+		r.Replayed, due = replays[0].IsDecided(), append(due, o.killsAfter(b, replays[0], results)...)
 	}
 	if err == nil && len(due) > 0 {
 		trials, r.Planned = slices.Concat(trials, due), r.Planned+len(due)
-		var more []*CellResult
+		var more []*result.CellResult
 		more, err = cells.run(ctx, due, parallel, gap)
 		results = append(results, more...)
 	}
@@ -319,7 +317,7 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 	}
 	if earlier != nil && err == nil && o.Repeat <= 1 {
 		cells.times, cells.done, cells.failFast = 1, nil, false
-		err = s.runAgain(toRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r, func(trials []cell.Trial) ([]*CellResult, error) {
+		err = s.runAgain(result.ToRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r, func(trials []cell.Trial) ([]*result.CellResult, error) {
 			return cells.run(ctx, trials, parallel, gap)
 		})
 	}
@@ -330,7 +328,7 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 }
 
 // runAgain runs the trials with some indexes once more, and adds those runs to their cells.
-func (s *session) runAgain(indexes []int, trials []cell.Trial, r *Result, run func([]cell.Trial) ([]*CellResult, error)) error {
+func (s *session) runAgain(indexes []int, trials []cell.Trial, r *result.Result, run func([]cell.Trial) ([]*result.CellResult, error)) error {
 	if len(indexes) == 0 {
 		return nil
 	}
@@ -342,7 +340,7 @@ func (s *session) runAgain(indexes []int, trials []cell.Trial, r *Result, run fu
 	results, err := run(again)
 	for n, i := range indexes {
 		if results[n] != nil {
-			r.Cells[i] = r.Cells[i].join(*results[n])
+			r.Cells[i] = r.Cells[i].Join(*results[n])
 		}
 	}
 	return err

@@ -6,17 +6,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file has the list of bugs, and what has changed since an earlier report.
 
 // bugs returns a line for each finding that is a bug. Those come first among the findings.
-func bugs(r *sweep.Result) (lines []string) {
+func bugs(r *result.Result) (lines []string) {
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.IsBug() {
 			lines = append(lines, harm(r, f)+" "+whenAll(r, f)+standing(f))
@@ -26,7 +26,7 @@ func bugs(r *sweep.Result) (lines []string) {
 }
 
 // Found tells the user of a bug while the sweep goes on. On a terminal it is one line, because the report follows there.
-func Found(f *sweep.Finding, style Style) string {
+func Found(f *result.Finding, style Style) string {
 	line := style.paint(red, "found") + "  " + text.Printable(string(f.Outcome)+after(": ", f.Cause)+" ("+shorten(cmp.Or(f.Moments...))+")")
 	if style.Width == 0 {
 		return line + "\n       " + toDo(f) + ": " + text.Printable(advice(f))
@@ -39,7 +39,7 @@ func Found(f *sweep.Finding, style Style) string {
 }
 
 // standing says why a bug breaks nothing, after a space.
-func standing(f *sweep.Finding) string {
+func standing(f *result.Finding) string {
 	switch {
 	case f.Known:
 		return " [known]"
@@ -49,25 +49,25 @@ func standing(f *sweep.Finding) string {
 	return ""
 }
 
-func isKnown(c *sweep.CellResult) bool {
+func isKnown(c *result.CellResult) bool {
 	return !c.Breaks && slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Known })
 }
 
 // isExcused reports whether a cell would break without an earlier report.
-func isExcused(c *sweep.CellResult) bool {
+func isExcused(c *result.CellResult) bool {
 	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Known || p.Unconfirmed })
 }
 
 // otherChanges counts the bugs that are not new.
-func otherChanges(r *sweep.Result) string {
+func otherChanges(r *result.Result) string {
 	c := r.Changes
 	return also(
-		counted(c.Count(sweep.StillThere), "is still there", "are still there"), counted(c.Count(sweep.BugGone), "is gone", "are gone"),
-		counted(c.Count(sweep.NotTried), "was not tried", "were not tried"), counted(c.Count(sweep.Unconfirmed), "showed in only one run", "showed in only one run"))
+		counted(c.Count(result.StillThere), "is still there", "are still there"), counted(c.Count(result.BugGone), "is gone", "are gone"),
+		counted(c.Count(result.NotTried), "was not tried", "were not tried"), counted(c.Count(result.Unconfirmed), "showed in only one run", "showed in only one run"))
 }
 
 // changes returns a row for each change since an earlier report.
-func changes(r *sweep.Result) (rows []row) {
+func changes(r *result.Result) (rows []row) {
 	if r.Changes == nil {
 		return nil
 	}
@@ -77,7 +77,7 @@ func changes(r *sweep.Result) (rows []row) {
 	}
 	for _, f := range r.Changes.Findings {
 		change := row{Label: string(f.Status), Items: changeLines(r.Changes, f)}
-		if f.Status == sweep.New {
+		if f.Status == result.BugNew {
 			change.color = red
 		}
 		rows = append(rows, change)
@@ -92,7 +92,7 @@ func changes(r *sweep.Result) (rows []row) {
 }
 
 // changeLines says what is wrong in a finding, and in which cells that has changed.
-func changeLines(all *sweep.Changes, f sweep.ChangedFinding) (lines []string) {
+func changeLines(all *result.Changes, f result.ChangedFinding) (lines []string) {
 	var harms, classes []string
 	isUntried := true
 	for _, b := range f.Bugs {
@@ -108,7 +108,7 @@ func changeLines(all *sweep.Changes, f sweep.ChangedFinding) (lines []string) {
 		harms, classes, isUntried = text.AppendNew(harms, harm), text.AppendNew(classes, string(b.Class)), isUntried && all.Of(b).Untried
 	}
 	line := text.JoinAnd(harms) + ", after " + strings.Join(classes, ", or ")
-	if f.Status == sweep.Unconfirmed {
+	if f.Status == result.Unconfirmed {
 		line += "; only one run has shown it, so try --repeat 10 --only " + all.Of(f.Bugs[0]).Cells[0]
 	} else if isUntried {
 		line += "; this was not tried before"

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file says what a sweep has compared, and what it has not.
 
-func compared(r *sweep.Result) []string {
+func compared(r *result.Result) []string {
 	var sinks sinkGroups
 	for _, s := range r.Compared {
 		if s.Method != compare.NotAtAll {
@@ -32,7 +32,7 @@ func compared(r *sweep.Result) []string {
 }
 
 // withoutFaults says what else the runs without faults have shown.
-func withoutFaults(r *sweep.Result) (items []string) {
+func withoutFaults(r *result.Result) (items []string) {
 	phrases := r.WithoutFaults
 	for _, s := range r.Compared {
 		if s.PerRecord != nil && len(phrases) > 0 { // the phrases begin with those numbers, which method has
@@ -49,7 +49,7 @@ func withoutFaults(r *sweep.Result) (items []string) {
 }
 
 // perRecord says how many outputs an input record has in a sink.
-func perRecord(r *sweep.Result, s compare.Sink) string {
+func perRecord(r *result.Result, s compare.Sink) string {
 	if s.PerRecord == nil {
 		return "the number of outputs of each record"
 	}
@@ -64,7 +64,7 @@ func perRecord(r *sweep.Result, s compare.Sink) string {
 }
 
 // onlyCounted names the outputs in which a duplicate can hide a loss.
-func onlyCounted(r *sweep.Result) []string {
+func onlyCounted(r *result.Result) []string {
 	var sinks sinkGroups
 	for _, s := range r.Compared {
 		if s.Method == compare.ByCount && len(s.Values)+len(s.Fields) == 0 {
@@ -75,7 +75,7 @@ func onlyCounted(r *sweep.Result) []string {
 }
 
 // method says how a sink is compared.
-func method(r *sweep.Result, s compare.Sink) string {
+func method(r *result.Result, s compare.Sink) string {
 	var by []string
 	switch s.Method {
 	case compare.ByRows:
@@ -102,7 +102,7 @@ func method(r *sweep.Result, s compare.Sink) string {
 	return "by " + text.JoinAnd(by)
 }
 
-func notCompared(r *sweep.Result) []string {
+func notCompared(r *result.Result) []string {
 	var sinks sinkGroups
 	for _, name := range r.NotCompared {
 		sinks.add(name, "")
@@ -123,7 +123,7 @@ func notCompared(r *sweep.Result) []string {
 const maxFields = 20
 
 // skippedFields names the fields whose values are not compared, with the reason.
-func skippedFields(r *sweep.Result) (items []string) {
+func skippedFields(r *result.Result) (items []string) {
 	for _, why := range []struct {
 		compare.Reason
 		one, many string

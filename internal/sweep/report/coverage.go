@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -33,7 +33,7 @@ func (all *rows) add(label, color string, items ...string) {
 }
 
 // coverage says what was compared, tried and not tried.
-func coverage(r *sweep.Result) (all rows) {
+func coverage(r *result.Result) (all rows) {
 	all.add("compared", "", compared(r)...)
 	all.add("not compared", "", notCompared(r)...)
 	all.add("kinds", "", kinds(r)...)
@@ -44,24 +44,24 @@ func coverage(r *sweep.Result) (all rows) {
 }
 
 // background returns all rows apart from the limits, for the formats that have room for them.
-func background(r *sweep.Result) rows {
+func background(r *result.Result) rows {
 	if passed(r) {
 		return coverage(r)
 	}
 	return append(coverage(r), remarks(r)...)
 }
 
-func allRows(r *sweep.Result) rows { return append(background(r), limits(r)...) }
+func allRows(r *result.Result) rows { return append(background(r), limits(r)...) }
 
 // shortcuts says what the sweep has done to be faster, and which flag turns it off.
-func shortcuts(r *sweep.Result) (items []string) {
+func shortcuts(r *result.Result) (items []string) {
 	if len(r.Tuned) > 0 {
 		items = append(items, strings.Join(r.Tuned, ", and ")+" (to turn that off: --plain-starts)")
 	}
 	return items
 }
 
-func notTried(r *sweep.Result) (items []string) {
+func notTried(r *result.Result) (items []string) {
 	all := r.NotTried
 	if r.Input > 0 && !r.Service && !slices.ContainsFunc(all, func(u cell.Untried) bool { return strings.HasPrefix(u.What, "kills") }) {
 		all = slices.Concat([]cell.Untried{{What: "kills", Why: "it ends by itself", Flag: "--service"}}, all)

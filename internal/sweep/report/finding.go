@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -17,7 +17,7 @@ import (
 // This file tells one finding.
 
 // heading says what happens in the finding with an index, and when.
-func heading(r *sweep.Result, i int) string {
+func heading(r *result.Result, i int) string {
 	f, label := &r.Findings[i], "Warning"
 	if f.IsBug() {
 		label = fmt.Sprintf("Bug %d%s", i+1, standing(f))
@@ -36,7 +36,7 @@ var harms = map[cell.Outcome]string{
 	cell.OutcomeOfKind(verdict.CommitUnconfirmed): "a commit was never confirmed",
 }
 
-func harm(r *sweep.Result, f *sweep.Finding) string {
+func harm(r *result.Result, f *result.Finding) string {
 	if line, ok := harms[f.Outcome]; ok {
 		return line
 	}
@@ -52,12 +52,12 @@ func harm(r *sweep.Result, f *sweep.Finding) string {
 	return subject + " " + string(f.Outcome)
 }
 
-func when(r *sweep.Result, f *sweep.Finding) string {
+func when(r *result.Result, f *result.Finding) string {
 	return "when " + text.Printable(r.Cell(f).When())
 }
 
 // whenAll is when, and counts the other cells.
-func whenAll(r *sweep.Result, f *sweep.Finding) string {
+func whenAll(r *result.Result, f *result.Finding) string {
 	return when(r, f) + after(", and under ", counted(len(f.Cells)-1, "more fault"))
 }
 
@@ -65,7 +65,7 @@ func whenAll(r *sweep.Result, f *sweep.Finding) string {
 const maxMoments = 3
 
 // details returns the lines between the outcome of a finding and its story.
-func details(r *sweep.Result, f *sweep.Finding) []string {
+func details(r *result.Result, f *result.Finding) []string {
 	c := r.Cell(f)
 	lines := []string{f.Because, f.Evidence, after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
 	if len(f.Sinks) > 1 {
@@ -88,7 +88,7 @@ func details(r *sweep.Result, f *sweep.Finding) []string {
 }
 
 // advice returns what to do about a finding. Without a known cause, that is where to look.
-func advice(f *sweep.Finding) string {
+func advice(f *result.Finding) string {
 	const more = "; --report FILE.html shows the requests around the fault, and more of the program's log"
 	switch {
 	case f.Advice != "":
@@ -101,7 +101,7 @@ func advice(f *sweep.Finding) string {
 	return "the cause is unknown. Look at what the program does after this fault" + more
 }
 
-func (w *textWriter) finding(r *sweep.Result, i int) {
+func (w *textWriter) finding(r *result.Result, i int) {
 	f := &r.Findings[i]
 	w.line("")
 	w.prose("--- ", w.paint(bold, heading(r, i)))
@@ -122,13 +122,13 @@ func (w *textWriter) finding(r *sweep.Result, i int) {
 }
 
 // withoutAdvice returns the verdict of a finding without the advice that the finding ends with.
-func withoutAdvice(f *sweep.Finding) string {
+func withoutAdvice(f *result.Finding) string {
 	isAdvice := func(line string) bool { return strings.TrimSpace(line) == "to do: "+f.Advice }
 	return strings.Join(slices.DeleteFunc(strings.Split(f.Verdict, "\n"), isAdvice), "\n")
 }
 
 // course writes the story of a finding's record, or else the timeline of its cell.
-func (w *textWriter) course(f *sweep.Finding, c *sweep.CellResult) {
+func (w *textWriter) course(f *result.Finding, c *result.CellResult) {
 	if f.Story == nil && len(c.Events) == 0 {
 		return
 	}
@@ -145,7 +145,7 @@ func (w *textWriter) course(f *sweep.Finding, c *sweep.CellResult) {
 }
 
 // log writes the last lines of the process that has met the fault. If the program has not recovered, its last process says more.
-func (w *textWriter) log(f *sweep.Finding, c *sweep.CellResult) {
+func (w *textWriter) log(f *result.Finding, c *result.CellResult) {
 	printed := cmp.Or(c.FirstOutput, c.Output)
 	if f.Outcome == cell.Hung || f.Outcome == cell.ProgramFailed {
 		printed = c.Output
@@ -171,12 +171,12 @@ var (
 const outputLines = 4
 
 // causeUnknown reports whether the reader has to find the cause in the timeline.
-func causeUnknown(f *sweep.Finding) bool {
+func causeUnknown(f *result.Finding) bool {
 	return f.Advice == "" && f.Story == nil && f.Verdict == "" && f.Outcome != cell.CouldNotRun
 }
 
 // toDo returns the label of a finding's advice.
-func toDo(f *sweep.Finding) string {
+func toDo(f *result.Finding) string {
 	if f.Process == "" {
 		return "to do"
 	}

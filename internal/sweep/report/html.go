@@ -6,8 +6,8 @@ import (
 	"io"
 	"sync"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -24,8 +24,8 @@ var (
 // page is parsed on first use, because that would slow down the start of every broker.
 var page = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
-		"result": result, "limits": limits, "background": background, "title": title, "lastLine": lastLine, "cellReport": cellReport,
-		"heading": heading, "bugs": bugs, "advice": advice, "remark": func(c sweep.CellResult) string { return remark(&c) },
+		"result": resultLine, "limits": limits, "background": background, "title": title, "lastLine": lastLine, "cellReport": cellReport,
+		"heading": heading, "bugs": bugs, "advice": advice, "remark": func(c result.CellResult) string { return remark(&c) },
 		"details": details, "grids": grids, "causeUnknown": causeUnknown, "printable": text.PrintableLines,
 		"draw": func(events []trace.Event, wide bool) drawing {
 			if wide {
@@ -34,11 +34,11 @@ var page = sync.OnceValue(func() *template.Template {
 			return draw(events, drawnWindow)
 		},
 		"tone":        func(o cell.Outcome, breaks bool) string { return tones[colorOf(o, breaks)] },
-		"toneOfSweep": func(r *sweep.Result) string { return tones[colorOfSweep(r)] },
+		"toneOfSweep": func(r *result.Result) string { return tones[colorOfSweep(r)] },
 	}).Parse(pageSource))
 })
 
 // tones has the CSS class for each colour of the text.
 var tones = map[string]string{red: "bad", green: "good", yellow: "warn"}
 
-func writeHTML(w io.Writer, r *sweep.Result) error { return page().Execute(w, r) }
+func writeHTML(w io.Writer, r *result.Result) error { return page().Execute(w, r) }

@@ -7,17 +7,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file writes JSON. Programs read it, so its field "result" keeps its own sentences, whatever the other formats say.
 
 // writeJSON writes only ASCII, because a later sweep must find the same names in the report, however a shell has saved it.
-func writeJSON(w io.Writer, r *sweep.Result) error {
+func writeJSON(w io.Writer, r *result.Result) error {
 	encoded, err := json.MarshalIndent(newJSONReport(r), "", "  ")
 	if err != nil {
 		return err
@@ -35,10 +35,10 @@ type jsonReport struct {
 	NotTried   []cell.Untried  `json:"not_tried"`
 	Notes      []baseline.Note `json:"notes"`
 	Overview   string          `json:"overview"` // the conclusion and the rows of the text report
-	*sweep.Result
+	*result.Result
 }
 
-func newJSONReport(r *sweep.Result) jsonReport {
+func newJSONReport(r *result.Result) jsonReport {
 	whole := *r
 	whole.Cells, whole.Findings = orEmpty(r.Cells), orEmpty(r.Findings)
 	for i := range whole.Findings {
@@ -53,14 +53,14 @@ func newJSONReport(r *sweep.Result) jsonReport {
 // orEmpty keeps a list from being null in JSON.
 func orEmpty[T any](list []T) []T { return append([]T{}, list...) }
 
-func conclusion(r *sweep.Result) string {
+func conclusion(r *result.Result) string {
 	if r.Seconds == 0 {
 		return outcomeOfSweep(r)
 	}
 	return outcomeOfSweep(r) + " (" + duration(r) + ")"
 }
 
-func outcomeOfSweep(r *sweep.Result) string {
+func outcomeOfSweep(r *result.Result) string {
 	name, cells, broken := program(r), text.Plural(len(r.Cells), "cell"), r.Broken-r.CouldNotRun
 	switch {
 	case r.Interrupted:
@@ -70,7 +70,7 @@ func outcomeOfSweep(r *sweep.Result) string {
 	case r.Listed != nil && forbidden(r) == "":
 		return listedCells(r, name)
 	case broken > 0 && r.Changes != nil:
-		return name + " has " + text.Plural(r.Changes.Count(sweep.New), "new bug") + otherChanges(r) + also(couldNotRun(r), undecided(r))
+		return name + " has " + text.Plural(r.Changes.Count(result.BugNew), "new bug") + otherChanges(r) + also(couldNotRun(r), undecided(r))
 	case broken > 0:
 		return fmt.Sprintf("%s broke its promise, %s, in %d of %s", name, promise(r), broken, cells) + also(counted(len(bugs(r)), "bug", "bugs"), couldNotRun(r), undecided(r))
 	case r.CouldNotRun > 0:
@@ -81,14 +81,14 @@ func outcomeOfSweep(r *sweep.Result) string {
 		return "the sweep of " + name + " ended" + progress(r)
 	case len(r.Cells) == 0:
 		return "the sweep of " + name + " has no cell to run"
-	case r.Changes != nil && len(r.Changes.Findings) > r.Changes.Count(sweep.NewAllowed):
+	case r.Changes != nil && len(r.Changes.Findings) > r.Changes.Count(result.NewAllowed):
 		return name + " has no new bug" + otherChanges(r) + also(undecided(r), quick(r), untested(r))
 	}
 	return outcomeOfPass(r) + also(quick(r), untested(r))
 }
 
 // untested names the parts that a pass says nothing about, or returns "".
-func untested(r *sweep.Result) string {
+func untested(r *result.Result) string {
 	if len(r.Untested) == 0 {
 		return ""
 	}
@@ -96,7 +96,7 @@ func untested(r *sweep.Result) string {
 }
 
 // outcomeOfPass does not count a cell as kept if its fault never fired, or if it passes although something went wrong.
-func outcomeOfPass(r *sweep.Result) string {
+func outcomeOfPass(r *result.Result) string {
 	var kept, notReached, allowed int
 	var outcomes []string
 	for _, c := range r.Cells {
@@ -122,7 +122,7 @@ func outcomeOfPass(r *sweep.Result) string {
 }
 
 // promise says what the compared outputs are held to.
-func promise(r *sweep.Result) string {
+func promise(r *result.Result) string {
 	outputs := len(slices.DeleteFunc(slices.Clone(r.Compared), func(s compare.Sink) bool { return s.Method == compare.NotAtAll }))
 	switch repeating := len(r.MayRepeat); {
 	case repeating > 0 && repeating < outputs:
@@ -133,4 +133,4 @@ func promise(r *sweep.Result) string {
 	return "exactly once"
 }
 
-func undecided(r *sweep.Result) string { return counted(r.Undecided, "is undecided", "are undecided") }
+func undecided(r *result.Result) string { return counted(r.Undecided, "is undecided", "are undecided") }

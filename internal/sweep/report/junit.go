@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -52,13 +52,13 @@ func message(line, details string) *junitMessage {
 	return &junitMessage{text.Printable(line), text.PrintableLines(details)}
 }
 
-func writeJUnit(w io.Writer, r *sweep.Result) error {
+func writeJUnit(w io.Writer, r *result.Result) error {
 	var output textWriter
 	output.table(allRows(r))
 	output.result(r)
 	suite := junitSuite{
 		Name: "fencepost sweep of " + distinctName(r), Seconds: junitSeconds(r.Seconds),
-		Properties: []junitProperty{{"result", result(r)}}, Output: output.String(),
+		Properties: []junitProperty{{"result", resultLine(r)}}, Output: output.String(),
 	}
 	for _, row := range allRows(r) {
 		suite.Properties = append(suite.Properties, junitProperty{row.Label, strings.Join(row.Items, "; ")})
@@ -96,13 +96,13 @@ func (s *junitSuite) add(c junitCase, program string) {
 }
 
 // casesOfSweep returns the cases for what no cell shows.
-func casesOfSweep(r *sweep.Result) (cases []junitCase) {
+func casesOfSweep(r *result.Result) (cases []junitCase) {
 	switch {
 	case r.Error != "":
 		line, _, _ := strings.Cut(r.Error, "\n")
 		cases = append(cases, junitCase{Name: "sweep", Failure: message(line, r.Error)})
 	case r.Interrupted && (len(r.NotRun) == 0 || r.FailedFast):
-		cases = append(cases, junitCase{Name: "sweep", Error: message(result(r), "")})
+		cases = append(cases, junitCase{Name: "sweep", Error: message(resultLine(r), "")})
 	case len(r.Cells)+len(r.NotRun)+len(r.Listed) == 0: // Jenkins rejects a file without cases
 		cases = append(cases, junitCase{Name: "sweep", Skipped: message("no cell to run", "")})
 	}
@@ -121,7 +121,7 @@ func casesOfSweep(r *sweep.Result) (cases []junitCase) {
 }
 
 // bugNumbers names the bugs of a cell by their numbers in the list of bugs, after a space.
-func bugNumbers(c *sweep.CellResult) string {
+func bugNumbers(c *result.CellResult) string {
 	var names []string
 	for _, p := range c.Problems {
 		if p.IsBug() && p.Number > 0 {
@@ -135,7 +135,7 @@ func bugNumbers(c *sweep.CellResult) string {
 }
 
 // findingsOfCell returns the heading of each finding that a cell has, with advice if the report of the cell has none.
-func findingsOfCell(r *sweep.Result, c *sweep.CellResult) string {
+func findingsOfCell(r *result.Result, c *result.CellResult) string {
 	var lines []string
 	for i := range r.Findings {
 		f := &r.Findings[i]
@@ -150,7 +150,7 @@ func findingsOfCell(r *sweep.Result, c *sweep.CellResult) string {
 	return strings.Join(lines, "\n")
 }
 
-func casesOfCells(r *sweep.Result) (cases []junitCase) {
+func casesOfCells(r *result.Result) (cases []junitCase) {
 	for _, c := range r.Cells {
 		jc := junitCase{Name: c.Name(), Seconds: junitSeconds(c.Seconds), Output: text.PrintableLines(c.Output)}
 		m := message(string(c.Outcome)+": "+cmp.Or(shorten(c.Call), c.Rule, c.Name())+remark(&c)+bugNumbers(&c), strings.Join(nonEmpty(cellReport(c), findingsOfCell(r, &c), c.Note), "\n"))

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -16,8 +16,8 @@ import (
 const maxLeftOut = 20
 
 // listed returns the kinds that a report lists, and how many more there are.
-func listed(r *sweep.Result) (all []sweep.CoveredKind, more int) {
-	first := slices.IndexFunc(r.Kinds, func(k sweep.CoveredKind) bool { return k.LeftOut })
+func listed(r *result.Result) (all []result.CoveredKind, more int) {
+	first := slices.IndexFunc(r.Kinds, func(k result.CoveredKind) bool { return k.LeftOut })
 	if first < 0 || len(r.Kinds) <= first+maxLeftOut {
 		return r.Kinds, 0
 	}
@@ -25,7 +25,7 @@ func listed(r *sweep.Result) (all []sweep.CoveredKind, more int) {
 }
 
 // kinds returns a line for each kind.
-func kinds(r *sweep.Result) (items []string) {
+func kinds(r *result.Result) (items []string) {
 	all, more := listed(r)
 	for _, k := range all {
 		items = append(items, kindLine(r, k))
@@ -37,7 +37,7 @@ func kinds(r *sweep.Result) (items []string) {
 }
 
 // kindLine returns a text such as: events type=refund (5 records): 3 faults at line 9; writes table "ledger".
-func kindLine(r *sweep.Result, k sweep.CoveredKind) string {
+func kindLine(r *result.Result, k result.CoveredKind) string {
 	line, unit := shorten(k.Label), "record"
 	if r.Requests > 0 {
 		unit = "request"
@@ -62,7 +62,7 @@ func kindLine(r *sweep.Result, k sweep.CoveredKind) string {
 // maxKinds is the number of kinds that a finding names.
 const maxKinds = 3
 
-func kindsOf(f *sweep.Finding) string {
+func kindsOf(f *result.Finding) string {
 	return text.Printable(text.JoinSome(f.Kinds, maxKinds, "more kind"))
 }
 
@@ -87,10 +87,10 @@ type gridField struct {
 
 type gridCell struct{ Name, Outcome, Short, Tone string }
 
-func columnOf(c sweep.CoveredCell) string { return c.Fault + " " + c.Phase }
+func columnOf(c result.CoveredCell) string { return c.Fault + " " + c.Phase }
 
 // grids returns one for each kind. All have the same faults.
-func grids(r *sweep.Result) (all []grid) {
+func grids(r *result.Result) (all []grid) {
 	var faults []string
 	isTried := map[[2]string]bool{} // by dependency and fault
 	for _, k := range r.Kinds {
@@ -120,7 +120,7 @@ func grids(r *sweep.Result) (all []grid) {
 }
 
 // gridCells returns the cells of one column, or all for "".
-func gridCells(cells []sweep.CoveredCell, column string) (all []gridCell) {
+func gridCells(cells []result.CoveredCell, column string) (all []gridCell) {
 	for _, c := range cells {
 		shown := gridCell{text.Printable(c.Name), string(c.Outcome), string(c.Outcome), tones[colorOf(c.Outcome, c.Breaks)]}
 		switch c.Outcome {

@@ -5,16 +5,16 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file has the rows directly above the result: all that weakens a pass, or fails a sweep without a bug.
 
 // limits returns those rows, the most important last.
-func limits(r *sweep.Result) []row {
+func limits(r *result.Result) []row {
 	var all rows
 	if passed(r) {
 		all = remarks(r)
@@ -44,7 +44,7 @@ func limits(r *sweep.Result) []row {
 }
 
 // remarks returns the notes that fail nothing, and the faults that have not happened.
-func remarks(r *sweep.Result) (all rows) {
+func remarks(r *result.Result) (all rows) {
 	for _, n := range r.Notes {
 		if !n.Forbidden && !n.IsBypass() {
 			all.add("note", "", noteText(n))
@@ -84,7 +84,7 @@ var consequences = map[cell.Outcome]string{
 }
 
 // allowed counts the cells in which something went wrong that fails no sweep, or that the user accepts.
-func allowed(r *sweep.Result) (items []string) {
+func allowed(r *result.Result) (items []string) {
 	var outcomes []cell.Outcome
 	cells := map[cell.Outcome]int{}
 	for _, c := range r.Cells {
@@ -100,7 +100,7 @@ func allowed(r *sweep.Result) (items []string) {
 	return items
 }
 
-func undecidedFindings(r *sweep.Result) (items []string) {
+func undecidedFindings(r *result.Result) (items []string) {
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.Outcome == cell.Undecided {
 			items = append(items, "the outputs may be wrong "+whenAll(r, f)+"; "+advice(f))
@@ -110,7 +110,7 @@ func undecidedFindings(r *sweep.Result) (items []string) {
 }
 
 // deselected counts the cells that a flag has left out.
-func deselected(r *sweep.Result) (items []string) {
+func deselected(r *result.Result) (items []string) {
 	for _, u := range r.NotTried {
 		if u.LeftOutBy != "" {
 			items = append(items, u.What+", each a run with one fault; to try them, leave out "+u.LeftOutBy)
@@ -119,7 +119,7 @@ func deselected(r *sweep.Result) (items []string) {
 	return items
 }
 
-func untestedParts(r *sweep.Result) (items []string) {
+func untestedParts(r *result.Result) (items []string) {
 	for _, part := range r.Untested {
 		items = append(items, part+after("; ", r.Remedies[part]))
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -58,7 +58,7 @@ func namingArguments(command []string) (words []string) {
 func baseName(path string) string { return path[strings.LastIndexAny(path, `/\`)+1:] }
 
 // distinctName is program, but with the whole command. CI servers tell cases apart by their names, and follow them from one build to the next.
-func distinctName(r *sweep.Result) string {
+func distinctName(r *result.Result) string {
 	if len(r.Processes) > 0 || len(r.Command) == 0 {
 		return program(r)
 	}
@@ -66,7 +66,7 @@ func distinctName(r *sweep.Result) string {
 }
 
 // program returns the name of the program in a report.
-func program(r *sweep.Result) string {
+func program(r *result.Result) string {
 	if len(r.Processes) == 1 {
 		return r.Processes[0]
 	} else if len(r.Processes) > 1 {
@@ -76,7 +76,7 @@ func program(r *sweep.Result) string {
 }
 
 // typedName is program, without the shell that runs the command of a scenario file.
-func typedName(r *sweep.Result) string {
+func typedName(r *result.Result) string {
 	if len(r.Command) != 3 || !slices.Equal(r.Command[:2], []string{"sh", "-c"}) {
 		return program(r)
 	}

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
 
 // A Format is a form of the report.
@@ -37,7 +37,7 @@ func FormatOf(name string) Format {
 }
 
 // Write writes a report. Only text has a style.
-func Write(w io.Writer, r *sweep.Result, format Format, style Style) error {
+func Write(w io.Writer, r *result.Result, format Format, style Style) error {
 	switch format {
 	case JSON:
 		return writeJSON(w, r)
@@ -53,7 +53,7 @@ func Write(w io.Writer, r *sweep.Result, format Format, style Style) error {
 }
 
 // WriteFile writes a report in the format of the file's ending.
-func WriteFile(name string, r *sweep.Result) error {
+func WriteFile(name string, r *result.Result) error {
 	f, err := os.Create(name)
 	if err == nil {
 		err = errors.Join(Write(f, r, FormatOf(name), Style{}), f.Close())
@@ -75,7 +75,7 @@ func CheckBaseline(baseline, name string) error {
 }
 
 // cellReport returns the report of a cell, with what the program did at a dependency.
-func cellReport(c sweep.CellResult) string {
+func cellReport(c result.CellResult) string {
 	s := c.Report
 	for _, p := range c.Problems {
 		if !strings.Contains(s, p.Because) {

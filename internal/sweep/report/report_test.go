@@ -12,14 +12,14 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/google/go-cmp/cmp"
 )
 
-func written(t *testing.T, r *sweep.Result, format Format, color bool) string {
+func written(t *testing.T, r *result.Result, format Format, color bool) string {
 	t.Helper()
 	var s strings.Builder
 	if err := Write(&s, r, format, Style{Color: color}); err != nil {
@@ -54,36 +54,36 @@ func golden(t *testing.T, name, got string) {
 // TestResultInAllFormats changes a sweep that has passed.
 func TestResultInAllFormats(t *testing.T) {
 	for _, c := range []struct {
-		change             func(*sweep.Result)
+		change             func(*result.Result)
 		inJSON, want, tone string
 	}{
-		{func(*sweep.Result) {}, "billing kept its promise, exactly once, in 2 cells",
+		{func(*result.Result) {}, "billing kept its promise, exactly once, in 2 cells",
 			"PASSED in 14 s: no record was lost or duplicated under 2 faults", "good"},
-		{func(r *sweep.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells",
+		{func(r *result.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells",
 			"PASSED in 14 s: no record was lost under 2 faults", "good"},
-		{func(r *sweep.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost",
+		{func(r *result.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost",
 			"PASSED in 14 s: no record was lost or duplicated under 1 of 2 faults", "good"},
-		{func(r *sweep.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached",
+		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached",
 			"PASSED in 14 s: nothing fails the sweep, but no fault has shown that the outputs stay right", "warn"},
-		{func(r *sweep.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided",
+		{func(r *result.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided",
 			"PASSED in 14 s: no record was lost or duplicated under 1 of 2 faults", "warn"},
-		{func(r *sweep.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell",
+		{func(r *result.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell",
 			"PASSED in 14 s, with 2 untested parts: no record was lost or duplicated under 2 faults", "warn"},
-		{func(r *sweep.Result) { r.Cells = nil }, "the sweep of billing has no cell to run",
+		{func(r *result.Result) { r.Cells = nil }, "the sweep of billing has no cell to run",
 			"PASSED in 14 s: there was no fault to try", "warn"},
-		{func(r *sweep.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells",
+		{func(r *result.Result) { r.Broken, r.Cells[0].Breaks = 1, true }, "billing broke its promise, exactly once, in 1 of 2 cells",
 			"FAILED in 14 s: billing has 1 bug", "bad"},
-		{func(r *sweep.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run",
+		{func(r *result.Result) { r.Broken, r.CouldNotRun, r.Cells[0].Breaks = 1, 1, true }, "the sweep of billing failed: 1 of 2 cells could not run",
 			"FAILED in 14 s: 1 cell could not run", "bad"},
-		{func(r *sweep.Result) { r.Notes[0].Forbidden = true }, "billing did not pass: the note blocked is forbidden",
+		{func(r *result.Result) { r.Notes[0].Forbidden = true }, "billing did not pass: the note blocked is forbidden",
 			"FAILED in 14 s: the note blocked is forbidden", "bad"},
-		{func(r *sweep.Result) { r.Interrupted = true }, "the sweep of billing was interrupted after 2 of 2 cells",
+		{func(r *result.Result) { r.Interrupted = true }, "the sweep of billing was interrupted after 2 of 2 cells",
 			"FAILED in 14 s: the sweep was interrupted after 2 of 2 cells", "bad"},
-		{func(r *sweep.Result) { r.Interrupted, r.Cells = true, nil }, "the sweep of billing was interrupted before the first cell",
+		{func(r *result.Result) { r.Interrupted, r.Cells = true, nil }, "the sweep of billing was interrupted before the first cell",
 			"FAILED in 14 s: the sweep was interrupted before the first cell", "bad"},
-		{func(r *sweep.Result) { r.NotRun = []string{"a/b/c/d"} }, "the sweep of billing ended after 2 of 3 cells",
+		{func(r *result.Result) { r.NotRun = []string{"a/b/c/d"} }, "the sweep of billing ended after 2 of 3 cells",
 			"FAILED in 14 s: the sweep ended after 2 of 3 cells", "bad"},
-		{func(r *sweep.Result) { r.Error = "a kill has missed" }, "the sweep of billing failed after 2 of 2 cells",
+		{func(r *result.Result) { r.Error = "a kill has missed" }, "the sweep of billing failed after 2 of 2 cells",
 			"FAILED in 14 s: the sweep stopped with an error after 2 of 2 cells", "bad"},
 	} {
 		t.Run(c.inJSON, func(t *testing.T) {
@@ -120,7 +120,7 @@ func TestJSONIsASCII(t *testing.T) {
 }
 
 func TestJSONHasTheWholeResult(t *testing.T) {
-	want, got := results()["zombie"], new(sweep.Result)
+	want, got := results()["zombie"], new(result.Result)
 	if err := json.Unmarshal([]byte(written(t, want, JSON, false)), got); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func TestJSONHasTheWholeResult(t *testing.T) {
 }
 
 func TestSingleText(t *testing.T) {
-	got := SingleText(&sweep.SingleResult{Problems: []judge.Problem{{Outcome: cell.Lost, Breaks: true, Text: "o-1", Because: "it ran no INSERT"}}})
+	got := SingleText(&result.SingleResult{Problems: []judge.Problem{{Outcome: cell.Lost, Breaks: true, Text: "o-1", Because: "it ran no INSERT"}}})
 	if want := "  lost  o-1\n    it ran no INSERT\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -185,7 +185,7 @@ func TestTerminal(t *testing.T) {
 func TestLimitsOfPass(t *testing.T) {
 	r := results()["green"]
 	r.Cells[0].Outcome, r.NotTried = cell.Lost, append(r.NotTried, cell.Deselected(9, "--quick"))
-	r.Untested, r.Remedies = []string{"relay got no cell"}, sweep.Remedies{"relay got no cell": "add input"}
+	r.Untested, r.Remedies = []string{"relay got no cell"}, result.Remedies{"relay got no cell": "add input"}
 	const want = `
   allowed   1 fault lost records
   left out  9 other cells, each a run with one fault; to try them, leave out --quick

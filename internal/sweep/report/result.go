@@ -5,16 +5,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file has the sentences with which a report begins and ends.
 
 // title says what was swept.
-func title(r *sweep.Result) string {
+func title(r *result.Result) string {
 	name := "Sweep of " + typedName(r)
 	switch {
 	case r.Requests > 0:
@@ -29,8 +29,8 @@ func title(r *sweep.Result) string {
 	return name
 }
 
-// result returns the line with PASSED or FAILED. A list of cells has neither, unless something is wrong without faults.
-func result(r *sweep.Result) string {
+// resultLine returns the line with PASSED or FAILED. A list of cells has neither, unless something is wrong without faults.
+func resultLine(r *result.Result) string {
 	switch {
 	case !passed(r):
 		return "FAILED" + after(" in ", duration(r)) + ": " + whyFailed(r, typedName(r))
@@ -50,7 +50,7 @@ func result(r *sweep.Result) string {
 	return "PASSED" + after(" in ", duration(r)) + after(", with ", text.JoinAnd(limits)) + ": " + whatWasShown(r)
 }
 
-func duration(r *sweep.Result) string {
+func duration(r *result.Result) string {
 	switch {
 	case r.Seconds == 0:
 		return ""
@@ -60,7 +60,7 @@ func duration(r *sweep.Result) string {
 	return fmt.Sprintf("%.0f s", r.Seconds)
 }
 
-func whyFailed(r *sweep.Result, name string) string {
+func whyFailed(r *result.Result, name string) string {
 	isBroken := r.Broken > r.CouldNotRun
 	switch {
 	case r.Interrupted:
@@ -68,7 +68,7 @@ func whyFailed(r *sweep.Result, name string) string {
 	case r.Error != "":
 		return "the sweep stopped with an error" + progress(r)
 	case isBroken && r.Changes != nil:
-		return name + " has " + text.Plural(r.Changes.Count(sweep.New), "new bug") + otherChanges(r) + also(couldNotRun(r), forbidden(r))
+		return name + " has " + text.Plural(r.Changes.Count(result.BugNew), "new bug") + otherChanges(r) + also(couldNotRun(r), forbidden(r))
 	case isBroken:
 		return name + " has " + text.Plural(max(1, len(bugs(r))), "bug") + also(couldNotRun(r), forbidden(r))
 	case r.CouldNotRun > 0:
@@ -80,7 +80,7 @@ func whyFailed(r *sweep.Result, name string) string {
 }
 
 // whatWasShown counts only the cells whose fault has happened, and whose outputs are right.
-func whatWasShown(r *sweep.Result) string {
+func whatWasShown(r *result.Result) string {
 	right, faults := countRight(r), text.Plural(len(r.Cells), "fault")
 	switch {
 	case len(r.Cells) == 0:
@@ -100,7 +100,7 @@ func whatWasShown(r *sweep.Result) string {
 	return text.JoinOr(harms) + " under " + faults
 }
 
-func countRight(r *sweep.Result) (n int) {
+func countRight(r *result.Result) (n int) {
 	for i := range r.Cells {
 		if isRight(r, &r.Cells[i]) {
 			n++
@@ -109,16 +109,16 @@ func countRight(r *sweep.Result) (n int) {
 	return n
 }
 
-func isRight(r *sweep.Result, c *sweep.CellResult) bool {
+func isRight(r *result.Result, c *result.CellResult) bool {
 	return c.Outcome == cell.ExactlyOnce || c.Outcome == cell.Duplicated && repeatsAsAllowed(r, c)
 }
 
-func listedCells(r *sweep.Result, name string) string {
+func listedCells(r *result.Result, name string) string {
 	return fmt.Sprintf("%s runs without faults, and has %s; none was run", name, text.Plural(len(r.Listed), "cell")) + also(estimate(r), quick(r))
 }
 
 // lastLine must keep its words, because scripts match it.
-func lastLine(r *sweep.Result) string {
+func lastLine(r *result.Result) string {
 	return fmt.Sprintf("%d of %d cells break (seed %d)", r.Broken-r.CouldNotRun, len(r.Cells), r.Seed)
 }
 
@@ -135,16 +135,16 @@ func nonEmpty(all ...string) []string {
 }
 
 // passed reports whether a report is green.
-func passed(r *sweep.Result) bool { return r.Passed() && len(r.NotRun) == 0 }
+func passed(r *result.Result) bool { return r.Passed() && len(r.NotRun) == 0 }
 
-func estimate(r *sweep.Result) string {
+func estimate(r *result.Result) string {
 	if r.EstimatedSeconds == 0 {
 		return ""
 	}
 	return "a sweep takes " + text.About(time.Duration(r.EstimatedSeconds)*time.Second)
 }
 
-func quick(r *sweep.Result) string {
+func quick(r *result.Result) string {
 	if !r.Quick {
 		return ""
 	}
@@ -152,12 +152,12 @@ func quick(r *sweep.Result) string {
 }
 
 // repeatsAsAllowed reports whether the problems of a cell are only in outputs that may repeat.
-func repeatsAsAllowed(r *sweep.Result, c *sweep.CellResult) bool {
+func repeatsAsAllowed(r *result.Result, c *result.CellResult) bool {
 	return r.AtLeastOnce || len(c.Problems) > 0 && !slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return !slices.Contains(r.MayRepeat, p.Sink) })
 }
 
 // progress says how far a sweep has come that did not run to its end.
-func progress(r *sweep.Result) string {
+func progress(r *result.Result) string {
 	if len(r.Cells) == 0 {
 		return " before the first cell"
 	}
@@ -183,12 +183,12 @@ func also(clauses ...string) (s string) {
 	return s
 }
 
-func couldNotRun(r *sweep.Result) string {
+func couldNotRun(r *result.Result) string {
 	return counted(r.CouldNotRun, "cell could not run", "cells could not run")
 }
 
 // forbidden names the forbidden notes, or returns "".
-func forbidden(r *sweep.Result) string {
+func forbidden(r *result.Result) string {
 	var names []string
 	for _, n := range r.Notes {
 		if name := text.Printable(n.Name); n.Forbidden && !slices.Contains(names, name) {

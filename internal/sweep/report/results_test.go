@@ -5,32 +5,32 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // results returns the results of the golden files.
-func results() map[string]*sweep.Result {
+func results() map[string]*result.Result {
 	interrupted := passing()
 	interrupted.Interrupted, interrupted.Planned, interrupted.NotRun = true, 4, []string{"produce/after/kill/first", "fetch/after/handover/first"}
-	return map[string]*sweep.Result{
+	return map[string]*result.Result{
 		"green": passing(), "zombie": zombie(), "unknown": unknownCause(), "interrupted": interrupted, "undecided": undecidedCell(), "application": application(),
 		"failed": {Command: []string{"billing"}, Error: "the program fails without faults:\n  no table ledger"},
 		"shard":  {Command: []string{"python3", "a b.py"}, Seed: 42, Seconds: 0.5, Workload: cell.Workload{Produces: 3}},
 	}
 }
 
-func cellResult(name string, outcome cell.Outcome) sweep.CellResult {
+func cellResult(name string, outcome cell.Outcome) result.CellResult {
 	parts := strings.Split(name, "/")
-	return sweep.CellResult{Cell: cell.Cell{API: parts[0], Phase: parts[1], Fault: parts[2], Position: parts[3]}, Outcome: outcome, Seconds: 1.5}
+	return result.CellResult{Cell: cell.Cell{API: parts[0], Phase: parts[1], Fault: parts[2], Position: parts[3]}, Outcome: outcome, Seconds: 1.5}
 }
 
-func passing() *sweep.Result {
-	return &sweep.Result{
+func passing() *result.Result {
+	return &result.Result{
 		Command: []string{"billing"}, Seed: 42, Seconds: 14.2, Service: true, Input: 12, InputTopics: []string{"orders"},
 		Compared: []compare.Sink{
 			{Name: compare.TableSink.Named("ledger"), Method: compare.ByWords, Values: []string{"amount"}},
@@ -40,12 +40,12 @@ func passing() *sweep.Result {
 		Tried:    []string{"kills of the program at 3 of its requests to Kafka", "a second instance", "bad input", "4 calls to DATABASE_URL"},
 		NotTried: []cell.Untried{{What: "brokers that crash", Flag: "--brokers 3"}, {What: "order", Flag: "--ordered"}},
 		Notes:    []baseline.Note{{Name: "blocked", Text: "a record that is not JSON blocks its partition"}},
-		Cells:    []sweep.CellResult{cellResult("fetch/after/kill/first", cell.ExactlyOnce), cellResult("produce/before/kill/first", cell.ExactlyOnce)},
+		Cells:    []result.CellResult{cellResult("fetch/after/kill/first", cell.ExactlyOnce), cellResult("produce/before/kill/first", cell.ExactlyOnce)},
 	}
 }
 
 // breakCell adds a cell with a problem, and its finding.
-func breakCell(r *sweep.Result, name string, p judge.Problem, events ...trace.Event) *sweep.CellResult {
+func breakCell(r *result.Result, name string, p judge.Problem, events ...trace.Event) *result.CellResult {
 	c := cellResult(name, p.Outcome)
 	for i := range events {
 		events[i].Seconds = 0.5 + float64(i)/10
@@ -54,11 +54,11 @@ func breakCell(r *sweep.Result, name string, p judge.Problem, events ...trace.Ev
 	c.Breaks, c.Problems, c.Report, c.Events = true, []judge.Problem{p}, string(p.Outcome)+"  "+p.Text, events
 	r.Broken++
 	r.Cells = append(r.Cells, c)
-	r.Findings = append(r.Findings, sweep.Finding{Problem: p, Cells: []string{name}, Moments: []string{"at " + c.Fault}, Repeat: "fencepost sweep --only " + name})
+	r.Findings = append(r.Findings, result.Finding{Problem: p, Cells: []string{name}, Moments: []string{"at " + c.Fault}, Repeat: "fencepost sweep --only " + name})
 	return &r.Cells[len(r.Cells)-1]
 }
 
-func undecidedCell() *sweep.Result {
+func undecidedCell() *result.Result {
 	r := passing()
 	c := breakCell(r, "produce/before/fatal/first", judge.Problem{
 		Outcome: cell.Undecided, Text: `orders "o-01" (line 1): not in "invoices", but records still wait in table "outbox"`, Advice: "find out why nothing takes them",
@@ -78,7 +78,7 @@ func request(instance int, kind trace.Kind, text string) trace.Event {
 
 const insert = "INSERT INTO ledger VALUES ($1)"
 
-func zombie() *sweep.Result {
+func zombie() *result.Result {
 	r := passing()
 	late, cut := request(1, trace.Called, insert), request(2, trace.Called, "COMMIT")
 	late.Mark, cut.Request, cut.Response = "a second time", trace.NotDelivered, ""
@@ -105,7 +105,7 @@ func zombie() *sweep.Result {
 	return r
 }
 
-func unknownCause() *sweep.Result {
+func unknownCause() *result.Result {
 	r := passing()
 	r.AtLeastOnce, r.FailedFast, r.NotRun, r.NotCompared, r.CouldNotRun = true, true, []string{"produce/after/kill/last"}, []string{"a-changelog", "b-changelog"}, 1
 	r.Compared = []compare.Sink{
@@ -126,8 +126,8 @@ func unknownCause() *sweep.Result {
 }
 
 // everywhere returns a result with a text in all fields that a program or its user can choose.
-func everywhere(s string) *sweep.Result {
-	r := &sweep.Result{
+func everywhere(s string) *result.Result {
+	r := &result.Result{
 		Command: []string{s}, Input: 1, InputTopics: []string{s}, Compared: []compare.Sink{{Name: s}}, NotCompared: []string{s}, Error: s, NotRun: []string{s},
 		Tried: []string{s}, NotTried: []cell.Untried{{What: s, Why: s, Flag: s}}, Notes: []baseline.Note{{Name: s, Text: s, Forbidden: true}},
 	}
@@ -138,8 +138,8 @@ func everywhere(s string) *sweep.Result {
 }
 
 // application has a request that is half done, in a cell without a story.
-func application() *sweep.Result {
-	r := &sweep.Result{Command: []string{"api=./api", "worker=./worker"}, Processes: []string{"api", "worker"}, Seed: 42, Service: true, Requests: 3}
+func application() *result.Result {
+	r := &result.Result{Command: []string{"api=./api", "worker=./worker"}, Processes: []string{"api", "worker"}, Seed: 42, Service: true, Requests: 3}
 	r.Compared = []compare.Sink{{Name: compare.TableSink.Named("orders"), Method: compare.ByRows, Values: []string{"ref"}}, {Name: "orders", Method: compare.ByRows}}
 	in := func(process string, e trace.Event) trace.Event {
 		e.Process = process

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -90,12 +90,12 @@ func colorOf(o cell.Outcome, breaks bool) string {
 }
 
 // colorOfSweep is green only if the sweep has passed, has tested each part, and the program has met a fault in it.
-func colorOfSweep(r *sweep.Result) string {
+func colorOfSweep(r *result.Result) string {
 	switch {
 	case !passed(r):
 		return red
 	case len(bugs(r)) > 0, len(r.Untested) > 0, r.Undecided > 0:
-	case slices.ContainsFunc(r.Cells, func(c sweep.CellResult) bool { return c.Outcome != cell.NotReached }):
+	case slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome != cell.NotReached }):
 		return green
 	}
 	return yellow

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -14,12 +14,12 @@ import (
 const outcomeWidth = len(cell.ProgramFailed)
 
 // CellLine returns the line that tells the user that a cell has ended.
-func CellLine(p sweep.Progress, color bool) string {
-	c, total := p.Cell, strconv.Itoa(p.Planned)
-	return fmt.Sprintf("[%*d/%s] %s  %s (%.1f s)", len(total), p.Done, total, Style{Color: color}.outcome(c, outcomeWidth), c.Name(), c.Seconds)
+func CellLine(c *result.CellResult, done, planned int, color bool) string {
+	total := strconv.Itoa(planned)
+	return fmt.Sprintf("[%*d/%s] %s  %s (%.1f s)", len(total), done, total, Style{Color: color}.outcome(c, outcomeWidth), c.Name(), c.Seconds)
 }
 
-func (p Style) outcome(c *sweep.CellResult, width int) string {
+func (p Style) outcome(c *result.CellResult, width int) string {
 	mark := "  "
 	if c.Breaks {
 		mark = "! "
@@ -28,7 +28,7 @@ func (p Style) outcome(c *sweep.CellResult, width int) string {
 }
 
 // report ends with the result, because a terminal and the log of a CI server show the end.
-func (w *textWriter) report(r *sweep.Result) {
+func (w *textWriter) report(r *result.Result) {
 	if passed(r) {
 		w.prose("", w.paint(bold, title(r)))
 	} else {
@@ -60,16 +60,16 @@ func (w *textWriter) report(r *sweep.Result) {
 }
 
 // hasCoverage is false for a failed sweep, whose reader has a bug to fix first.
-func hasCoverage(r *sweep.Result) bool { return passed(r) || r.Verbose }
+func hasCoverage(r *result.Result) bool { return passed(r) || r.Verbose }
 
-func (w *textWriter) result(r *sweep.Result) {
-	w.prose("", w.paint(bold+";"+colorOfSweep(r), result(r)))
+func (w *textWriter) result(r *result.Result) {
+	w.prose("", w.paint(bold+";"+colorOfSweep(r), resultLine(r)))
 	for i, line := range bugs(r) {
 		w.prose(fmt.Sprintf("  Bug %d: ", i+1), line)
 	}
 }
 
-func (w *textWriter) cells(r *sweep.Result) {
+func (w *textWriter) cells(r *result.Result) {
 	width := outcomeWidth
 	for _, c := range r.Cells {
 		width = max(width, len(c.Outcome))
@@ -86,7 +86,7 @@ func (w *textWriter) cells(r *sweep.Result) {
 }
 
 // listing writes the cells of a sweep that has run none.
-func (w *textWriter) listing(r *sweep.Result) {
+func (w *textWriter) listing(r *result.Result) {
 	width := 0
 	for _, c := range r.Listed {
 		width = max(width, len(c.Name()))
@@ -97,7 +97,7 @@ func (w *textWriter) listing(r *sweep.Result) {
 }
 
 // remark returns what follows the name of a cell.
-func remark(c *sweep.CellResult) string {
+func remark(c *result.CellResult) string {
 	var parts []string
 	if c.BrokenRuns > 0 {
 		parts = append(parts, brokeIn(c))
@@ -111,7 +111,7 @@ func remark(c *sweep.CellResult) string {
 	return "  (" + strings.Join(parts, "; ") + ")"
 }
 
-func brokeIn(c *sweep.CellResult) string {
+func brokeIn(c *result.CellResult) string {
 	return fmt.Sprintf("broke in %d of %d runs", c.BrokenRuns, c.Runs)
 }
 
@@ -121,7 +121,7 @@ const maxLine = 200
 func shorten(line string) string { return text.CutMiddle(line, maxLine) }
 
 // SingleText returns what a single run adds to the report of the verdict.
-func SingleText(r *sweep.SingleResult) string {
+func SingleText(r *result.SingleResult) string {
 	var s strings.Builder
 	if r.Restarts > 0 {
 		fmt.Fprintf(&s, "the program was started again %s\n", text.Plural(r.Restarts, "time"))

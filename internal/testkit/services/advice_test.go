@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -55,7 +55,7 @@ func commitsPastFailure(d *design) bool { return goesOnAfterFailure(d) || d.Comm
 
 func repeatsWork(d *design) bool { return !d.dropsRepeats() && d.Commits != inTransaction }
 
-func (d *design) mistakeIn(f *sweep.Finding) mistake {
+func (d *design) mistakeIn(f *result.Finding) mistake {
 	if f.Advice == "" {
 		return noAdvice
 	}

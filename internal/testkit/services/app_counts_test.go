@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -66,7 +66,7 @@ func (d *appDesign) flawedProcess() string {
 
 func (d *appDesign) hasKeyFlaw() bool { return d.Idempotency != "" && d.Idempotency != keyWithWork }
 
-func (d *appDesign) mistakeIn(f *sweep.Finding) mistake {
+func (d *appDesign) mistakeIn(f *result.Finding) mistake {
 	if f.Advice == "" {
 		return noAdvice
 	}

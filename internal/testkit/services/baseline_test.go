@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -56,7 +57,7 @@ func TestBaseline(t *testing.T) {
 		since := func(name string) *swept {
 			return sweepDesign(t, plain(skips), func(o *sweep.Options) { o.Only, o.Earlier = cells, name })
 		}
-		if r := since(save(t, since(saved))); !r.Passed() || r.Changes.Count(sweep.StillThere) != 1 {
+		if r := since(save(t, since(saved))); !r.Passed() || r.Changes.Count(result.StillThere) != 1 {
 			t.Error(r)
 		}
 	})
@@ -65,7 +66,7 @@ func TestBaseline(t *testing.T) {
 			o.Only, o.Earlier, o.Parallel = cells[:1], saved, 1
 			withBugIn(o, plain(skips), 9) // after three runs without faults and four cells
 		})
-		if r.Changes.Count(sweep.StillThere) != 1 {
+		if r.Changes.Count(result.StillThere) != 1 {
 			t.Error(r)
 		}
 	})

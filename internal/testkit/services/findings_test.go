@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -91,23 +92,23 @@ func TestChangesOfFindings(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after design
 		only          []string
-		status        sweep.Status
+		status        result.Status
 		says          string
 	}{
-		"one mistake with three kinds of trouble": {design{Sink: toTable}, design{Sink: toTable}, nil, sweep.StillThere, "has no new bug; 1 is still there"},
-		"the same, corrected":                     {design{Sink: toTable}, design{Sink: toTable, Key: true}, nil, sweep.BugGone, "has no new bug; 1 is gone"},
+		"one mistake with three kinds of trouble": {design{Sink: toTable}, design{Sink: toTable}, nil, result.StillThere, "has no new bug; 1 is still there"},
+		"the same, corrected":                     {design{Sink: toTable}, design{Sink: toTable, Key: true}, nil, result.BugGone, "has no new bug; 1 is gone"},
 		"a dead letter": {
-			design{Key: true, OnBad: movesBad, SkipsDeadLetter: true}, design{Key: true, OnBad: movesBad}, []string{"dead-letter"}, sweep.BugGone, "1 is gone",
+			design{Key: true, OnBad: movesBad, SkipsDeadLetter: true}, design{Key: true, OnBad: movesBad}, []string{"dead-letter"}, result.BugGone, "1 is gone",
 		},
 		"a part is corrected": {
 			design{Sink: toTable, Commits: timerDone, CommitEvery: 5 * time.Second}, design{Sink: toTable, Commits: timerDone, CommitEvery: 5 * time.Second, Graceful: true}, []string{"kill", "sigterm"},
-			sweep.StillThere, "it no longer shows in fetch/after/sigterm/first",
+			result.StillThere, "it no longer shows in fetch/after/sigterm/first",
 		},
 		"it spreads to SIGTERM": {
 			design{Key: true, Commits: beforeWork, WorkTime: time.Second, Graceful: true}, design{Key: true, Commits: beforeWork, WorkTime: time.Second}, []string{"kill", "sigterm"},
-			sweep.StillThere, "it has spread to fetch/after/sigterm/first",
+			result.StillThere, "it has spread to fetch/after/sigterm/first",
 		},
-		"a note": {design{Sink: toTable, OnBad: stopsAtBad}, design{Sink: toTable}, []string{"STORE/after/kill", "garbage"}, sweep.StillThere, "notes gone"},
+		"a note": {design{Sink: toTable, OnBad: stopsAtBad}, design{Sink: toTable}, []string{"STORE/after/kill", "garbage"}, result.StillThere, "notes gone"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -63,7 +64,7 @@ func TestRareHandler(t *testing.T) {
 			if again := sweepDesign(t, c.design, only(c.cell)); again.Passed() || len(again.Cells) != 1 {
 				t.Errorf("--only %s does not repeat it:\n%s", c.cell, again)
 			}
-			if slices.ContainsFunc(r.Cells, func(c sweep.CellResult) bool { return c.Kind != "" && strings.Contains(c.Call, "outbox") }) {
+			if slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Kind != "" && strings.Contains(c.Call, "outbox") }) {
 				t.Errorf("the relay has cells for a second kind:\n%s", r)
 			}
 		})
@@ -116,7 +117,7 @@ func TestAllowCoversKinds(t *testing.T) {
 	for pattern, passes := range map[string]bool{"STORE/before/cut/1": true, "kill": true, "@orders-6": true, "STORE/before/cut/1@1": false, "@orders-9": false} {
 		r := sweepDesign(t, withHandlers(table, byField, false, 1, skips), func(o *sweep.Options) {
 			allowance, err := sweep.ParseAllowance(&o.Program, pattern)
-			if o.Only, o.Allow = []string{"STORE/before/cut"}, []sweep.Allowance{allowance}; err != nil {
+			if o.Only, o.Allow = []string{"STORE/before/cut"}, []result.Allowance{allowance}; err != nil {
 				t.Fatal(err)
 			}
 		})
@@ -146,11 +147,11 @@ func TestFindingForEachHandler(t *testing.T) {
 	d := withHandlers(skipping, byField, true, 0, "")
 	earlier := sweepDesign(t, d, only(pattern+firstKind))
 	r := sweepDesign(t, d, only(pattern))
-	if len(r.Findings) != 3 || slices.ContainsFunc(r.Findings, func(f sweep.Finding) bool { return f.Story == nil || len(f.Kinds) != 1 }) {
+	if len(r.Findings) != 3 || slices.ContainsFunc(r.Findings, func(f result.Finding) bool { return f.Story == nil || len(f.Kinds) != 1 }) {
 		t.Errorf("want a finding with a story for each handler:\n%s", r)
 	}
 	r.Findings = earlier.Findings // as a report had them that did not tell handlers apart
-	if again := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = []string{pattern}, saved(t, r) }); !again.Passed() || again.Changes.Count(sweep.New) > 0 {
+	if again := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = []string{pattern}, saved(t, r) }); !again.Passed() || again.Changes.Count(result.BugNew) > 0 {
 		t.Errorf("want no new bug:\n%s", again)
 	}
 }
@@ -162,15 +163,15 @@ func TestBaselineGetsItsCells(t *testing.T) {
 	file := design{Sink: toFile, Key: true}
 	earlier := saved(t, sweepDesign(t, withHandlers(file, "", false, 2, repeats), only(kill)))
 	r := sweepDesign(t, withHandlers(file, "", false, 0, ""), func(o *sweep.Options) { o.Earlier = earlier })
-	if r.Changes.Count(sweep.BugGone) != 1 || !slices.Contains(r.names(), kill+"/first@orders-9") {
+	if r.Changes.Count(result.BugGone) != 1 || !slices.Contains(r.names(), kill+"/first@orders-9") {
 		t.Error(r)
 	}
 }
 
 func TestGridOfKinds(t *testing.T) {
 	r := sweepDesign(t, withHandlers(table, byField, false, 1, skips), only("cut", "STORE/after/kill"))
-	refunded := r.Kinds[slices.IndexFunc(r.Kinds, func(k sweep.CoveredKind) bool { return k.Name == "orders-6" })]
-	want := []sweep.CoveredCell{
+	refunded := r.Kinds[slices.IndexFunc(r.Kinds, func(k result.CoveredKind) bool { return k.Name == "orders-6" })]
+	want := []result.CoveredCell{
 		{Name: "STORE/before/cut/1@orders-6", Phase: "before", Fault: "cut", Outcome: cell.Lost, Breaks: true},
 		{Name: "STORE/after/cut/1@orders-6", Phase: "after", Fault: "cut", Outcome: cell.ExactlyOnce},
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/google/go-cmp/cmp"
 )
@@ -95,7 +95,7 @@ func TestMissingLedger(t *testing.T) {
 	runs.Store("closed", &world{ledger: &ledger{}})
 	runs.Store("open", &world{})
 	for output, isFound := range map[string]bool{"run closed: started": true, "run open: started": false, "run other: started": false, "": false} {
-		if _, err := ledgersOf([]sweep.CellResult{{Output: output}}, &runs); (err == nil) != isFound {
+		if _, err := ledgersOf([]result.CellResult{{Output: output}}, &runs); (err == nil) != isFound {
 			t.Errorf("%q: got the error %v", output, err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -116,7 +117,7 @@ func TestExcusedFromKills(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := sweepDesign(t, plain(design{OnFailure: retriesAside, RetryAfter: 3 * time.Second, Key: true}), func(o *sweep.Options) {
-		o.Only, o.Allow = []string{"STORE/before/cut/1"}, []sweep.Allowance{allowance}
+		o.Only, o.Allow = []string{"STORE/before/cut/1"}, []result.Allowance{allowance}
 	})
 	if !r.Passed() || r.Cells[0].Restarts > 0 {
 		t.Error(r)
@@ -167,7 +168,7 @@ func TestSlowSweeps(t *testing.T) {
 func TestFollowUp(t *testing.T) {
 	for onBad, want := range map[onBad]bool{movesBad: true, skipsBad: false} {
 		r := sweepDesign(t, plain(design{OnBad: onBad, Key: true}), only("input"))
-		hasRun := slices.ContainsFunc(r.Cells, func(c sweep.CellResult) bool { return c.Fault == "dead-letter" })
+		hasRun := slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Fault == "dead-letter" })
 		if hasRun != want || r.Planned != len(r.Cells) || !r.Passed() {
 			t.Errorf("want the cell: %v; %d are planned:\n%s", want, r.Planned, r)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -95,14 +96,14 @@ func TestOldNamesOfDamage(t *testing.T) {
 		if err := report.WriteFile(earlier, r.Result); err != nil {
 			t.Fatal(err)
 		}
-		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = pattern, earlier }); !r.Passed() || r.Changes.Count(sweep.StillThere) != 1 {
+		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = pattern, earlier }); !r.Passed() || r.Changes.Count(result.StillThere) != 1 {
 			t.Errorf("want a known bug:\n%s", r)
 		}
 		allowance, err := sweep.ParseAllowance(&spec.Program{}, "*="+string(c.old))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []sweep.Allowance{allowance} }); r.Passed() != c.allows {
+		if r := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = pattern, []result.Allowance{allowance} }); r.Passed() != c.allows {
 			t.Errorf("with %s allowed, want passed=%v:\n%s", c.old, c.allows, r)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -61,7 +62,7 @@ func TestQuickReport(t *testing.T) {
 	if head := r.headline(t); !r.Passed() || r.LeftOutByQuick < len(r.Cells)/2 || !strings.Contains(head, "; --quick has left out ") {
 		t.Errorf("%d cells are left out:\n%s", r.LeftOutByQuick, r)
 	}
-	if len(r.Kinds) < 2 || slices.ContainsFunc(r.Kinds, func(k sweep.CoveredKind) bool { return k.Cells == 0 }) {
+	if len(r.Kinds) < 2 || slices.ContainsFunc(r.Kinds, func(k result.CoveredKind) bool { return k.Cells == 0 }) {
 		t.Errorf("want a cell for each of several kinds:\n%s", r)
 	}
 	r = sweepDesign(t, d, func(o *sweep.Options) { o.Quick, o.Only = true, []string{"gaps"} })

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -169,8 +169,8 @@ func TestRetryTopicRules(t *testing.T) {
 				c.design.OnFailure = retriesByTopic
 			}
 			r := sweepDesign(t, plain(c.design), only("STORE/before/*/1"))
-			var got sweep.CellResult
-			if i := slices.IndexFunc(r.Cells, func(c sweep.CellResult) bool { return c.Fault == "retry-topic" }); i >= 0 {
+			var got result.CellResult
+			if i := slices.IndexFunc(r.Cells, func(c result.CellResult) bool { return c.Fault == "retry-topic" }); i >= 0 {
 				got = r.Cells[i]
 			}
 			if got.Outcome != c.want || got.Breaks != c.design.Retrier.commitsEarly() || !strings.Contains(r.String()+got.Note, c.says) {

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
@@ -26,12 +27,12 @@ type model interface {
 	flaws() []flaw
 	word(own string) string
 	// mistakeIn returns what is wrong with the advice of a finding, or "".
-	mistakeIn(*sweep.Finding) mistake
+	mistakeIn(*result.Finding) mistake
 }
 
 // A swept is a sweep of a model, with the truth about each of its cells.
 type swept struct {
-	*sweep.Result
+	*result.Result
 	model   model
 	ledgers []*ledger
 }
@@ -73,7 +74,7 @@ var toDoLine = regexp.MustCompile(`(?m)^  to do( in \S+)?: \w`)
 var runInOutput = regexp.MustCompile(`run (\w+):`)
 
 // ledgersOf returns the ledger of the run that each cell reports. runs has the worlds by their names.
-func ledgersOf(cells []sweep.CellResult, runs *sync.Map) ([]*ledger, error) {
+func ledgersOf(cells []result.CellResult, runs *sync.Map) ([]*ledger, error) {
 	var all []*ledger
 	for _, c := range cells {
 		m := runInOutput.FindStringSubmatch(c.Output)

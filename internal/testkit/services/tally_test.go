@@ -8,11 +8,11 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
 
@@ -150,7 +150,7 @@ func (s *swept) comparedOf(outputs []string) (all []string) {
 }
 
 // reportsDamage reports whether a cell has a problem in one of some outputs. One that says that the work is moved or given up denies the damage.
-func reportsDamage(c *sweep.CellResult, outputs []string) bool {
+func reportsDamage(c *result.CellResult, outputs []string) bool {
 	return slices.ContainsFunc(c.Problems, func(p judge.Problem) bool {
 		isNamed := func(name string) bool { return p.Sink == name || strings.Contains(p.Text, `"`+name+`"`) }
 		return p.Outcome != cell.Moved && p.Outcome != cell.GivenUp && slices.ContainsFunc(outputs, isNamed)
@@ -158,7 +158,7 @@ func reportsDamage(c *sweep.CellResult, outputs []string) bool {
 }
 
 // mistakeIn returns what is wrong with the result of a cell, or "".
-func (l *ledger) mistakeIn(c *sweep.CellResult) mistake {
+func (l *ledger) mistakeIn(c *result.CellResult) mistake {
 	switch {
 	case c.Breaks && !l.isBroken() && c.Kind != "":
 		return falseKindBreak

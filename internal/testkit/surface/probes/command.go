@@ -55,15 +55,18 @@ func probeExit(err error) {
 func probeReport() error {
 	var text bytes.Buffer
 	var fields map[string]any
-	if err := errors.Join(report.Write(&text, new(sweep.Result), report.JSON, report.Style{}), json.Unmarshal(text.Bytes(), &fields)); err != nil {
+	if err := errors.Join(report.Write(&text, probeResult(sweep.Run), report.JSON, report.Style{}), json.Unmarshal(text.Bytes(), &fields)); err != nil {
 		return err
 	}
 	for name := range fields {
 		fmt.Printf(".%s is always there\n", name)
 	}
-	probeJSON("", reflect.TypeFor[sweep.Result]())
+	probeJSON("", reflect.TypeOf(probeResult(sweep.Run)).Elem())
 	return nil
 }
+
+// probeResult returns an empty result of a sweep. It does not name the type, whose package differs between commits.
+func probeResult[R any](func(context.Context, sweep.Options) (*R, error)) *R { return new(R) }
 
 func probeJSON(path string, t reflect.Type) {
 	switch kind := t.Kind(); {

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"fmt"
@@ -68,30 +68,6 @@ func longerOutage(cells []CellResult) []cell.Untried {
 	return cell.NotTried("a longer outage", "the program was still retrying when the outage ended", "--disturb")
 }
 
-// leftOut returns the trials of a plan that do not run, apart from those at later requests.
-func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (left []cell.Untried) {
-	deselected := 0
-	for _, t := range plan {
-		f := faults.Of(t.Cell)
-		switch {
-		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Program.KeepsRunning() && !t.IsFirst():
-		case f.Follows != nil, t.IsRedundant: // it may not apply
-		case t.Kind != "" && b.Profile.Upstream:
-			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
-		case f.OnRequest != nil && f.OnRequest(&b.Profile):
-			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
-		case b.Program.KeepsRunning() && f.IsLenient(t.Cell) && b.Profile.Upstream:
-			left = text.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
-		default:
-			deselected++
-		}
-	}
-	if deselected > 0 {
-		left = slices.Insert(left, 0, cell.Deselected(deselected, s.flags()))
-	}
-	return left
-}
-
 // unseen returns what needs a flag that the user has not given.
 func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	for _, address := range b.Survey.OtherServers {
@@ -135,8 +111,8 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	return left
 }
 
-// mergeReasons makes one entry of those with the same reason and flag.
-func mergeReasons(all []cell.Untried) (merged []cell.Untried) {
+// MergeReasons makes one entry of those with the same reason and flag.
+func MergeReasons(all []cell.Untried) (merged []cell.Untried) {
 	for _, u := range all {
 		if i := slices.IndexFunc(merged, func(m cell.Untried) bool { return m.Why != "" && m.Why == u.Why && m.Flag == u.Flag }); i >= 0 {
 			merged[i].What += ", " + u.What

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"os"
@@ -12,21 +12,21 @@ import (
 
 // TestReleasedReport reads a report that commit d36e6622 has written.
 func TestReleasedReport(t *testing.T) {
-	r, err := readEarlier("testdata/report-format1.json")
+	r, err := ReadEarlier("../testdata/report-format1.json")
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []Bug{{cell.WrongValue, "too high", "accounts", cell.ClassPause}, {cell.WrongValue, "too high", "accounts", cell.ClassFailure}}
-	if diff := cmp.Diff(want, knownBugs(r)); diff != "" {
+	if diff := cmp.Diff(want, KnownBugs(r)); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
 	}
 	var plan []string
 	for _, c := range r.Cells {
 		plan = append(plan, c.Name())
 	}
-	now, _ := readEarlier("testdata/report-format1.json")
+	now, _ := ReadEarlier("../testdata/report-format1.json")
 	now.Changes = now.changesSince(r, "", plan, true)
-	now.summarize()
+	now.Summarize()
 	if c := now.Changes; c.InputChanged || len(c.Bugs) != 2 || c.Of(want[0]).Status != StillThere || c.Of(want[1]).Status != StillThere || c.Count(StillThere) != len(now.Findings) {
 		t.Errorf("against itself: %+v", c)
 	}
@@ -34,21 +34,21 @@ func TestReleasedReport(t *testing.T) {
 		now.Cells[i] = CellResult{Cell: now.Cells[i].Cell, Outcome: cell.ExactlyOnce}
 	}
 	now.Changes = now.changesSince(r, "", plan, true)
-	now.summarize()
+	now.Summarize()
 	if c := now.Changes; c.Count(BugGone) != len(r.Findings) || len(c.Findings) != len(r.Findings) {
 		t.Errorf("want the %d findings that the report has listed to be gone: %+v", len(r.Findings), c)
 	}
 }
 
 func TestReportAsSaved(t *testing.T) {
-	released, err := os.ReadFile("testdata/report-format1.json")
+	released, err := os.ReadFile("../testdata/report-format1.json")
 	if err != nil {
 		t.Fatal(err)
 	}
 	want := []Bug{{cell.WrongValue, "too high", "größen", cell.ClassPause}, {cell.WrongValue, "too high", "größen", cell.ClassFailure}}
 	for name, content := range kafkatest.AsSaved(strings.ReplaceAll(string(released), "accounts", "größen")) {
 		r, err := parseEarlier(content)
-		if diff := cmp.Diff(want, knownBugs(r)); err != nil || diff != "" {
+		if diff := cmp.Diff(want, KnownBugs(r)); err != nil || diff != "" {
 			t.Errorf("%s: %v (-want +got)\n%s", name, err, diff)
 		}
 	}
@@ -72,7 +72,7 @@ func TestNoReport(t *testing.T) {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := readEarlier(name); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), name) {
+		if _, err := ReadEarlier(name); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: got %v, want %q", content, err, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"slices"
@@ -66,11 +66,11 @@ func untestedOutputs(b *baseline.Baseline) []string {
 	return phrases
 }
 
-// A topicUse collects the topics that the program writes in any cell. It is safe for concurrent use.
-type topicUse struct{ written sync.Map }
+// A TopicUse collects the topics that the program writes in any cell. It is safe for concurrent use.
+type TopicUse struct{ written sync.Map }
 
-// watch returns a function for Options.Recorded that also calls next, which may be nil.
-func (u *topicUse) watch(next func(*recording.Recording)) func(*recording.Recording) {
+// Watch returns a function for sweep.Options.Recorded that also calls next, which may be nil.
+func (u *TopicUse) Watch(next func(*recording.Recording)) func(*recording.Recording) {
 	return func(r *recording.Recording) {
 		for name, topic := range r.Trace.Topics {
 			if topic.Starts != nil && r.Cell.API != "" {
@@ -85,7 +85,7 @@ func (u *topicUse) watch(next func(*recording.Recording)) func(*recording.Record
 
 // untested returns the topics that are read or declared and got no record, not even in a cell. A topic that gets one only with a fault is for
 // failures, whatever its name. Of the others only a name can tell that, and only if records flow somewhere else.
-func (u *topicUse) untested(b *baseline.Baseline, remedies Remedies) (phrases []string, left []cell.Untried) {
+func (u *TopicUse) untested(b *baseline.Baseline, remedies Remedies) (phrases []string, left []cell.Untried) {
 	hasFlow := b.Profile.Records > 0 || len(b.Survey.Written) > 0
 	var empty, spare []string
 	for _, topic := range b.Survey.Unused {

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"slices"
@@ -74,7 +74,7 @@ func (c *Changes) group(r *Result) {
 	past := pastFindings(c.earlier)
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		changed := c.summary(f.bugs(), New, StillThere, Unconfirmed)
+		changed := c.summary(f.bugs(), BugNew, StillThere, Unconfirmed)
 		if !f.IsBug() || changed.Status == "" {
 			continue
 		}
@@ -118,7 +118,7 @@ func pastCells(past []pastFinding, bugs []Bug) (names []string) {
 // fixedCells returns those of some cells that are decided, and have no bug.
 func (r *Result) fixedCells(names []string) (fixed []string) {
 	for _, c := range r.Cells {
-		if slices.Contains(names, c.Name()) && c.isDecided() && c.bugs() == nil {
+		if slices.Contains(names, c.Name()) && c.IsDecided() && c.bugs() == nil {
 			fixed = append(fixed, c.Name())
 		}
 	}
@@ -129,7 +129,7 @@ func (r *Result) fixedCells(names []string) (fixed []string) {
 func spreadOf(f *Finding, showed []string, earlier *Result) (names []string) {
 	for _, s := range f.members {
 		hasShown := func(c CellResult) bool { return c.Fault == s.cell.Fault && slices.Contains(showed, c.Name()) }
-		hasPassed := func(c CellResult) bool { return c.Name() == s.cell.Name() && c.isDecided() && c.bugs() == nil }
+		hasPassed := func(c CellResult) bool { return c.Name() == s.cell.Name() && c.IsDecided() && c.bugs() == nil }
 		if s.Known && !slices.ContainsFunc(earlier.Cells, hasShown) && slices.ContainsFunc(earlier.Cells, hasPassed) {
 			names = text.AppendNew(names, s.cell.Name())
 		}

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ type Finding struct {
 	Sinks   []string `json:"sinks,omitempty"`  // of all its problems
 	Kinds   []string `json:"kinds,omitempty"`  // the same, if the mistake is one of a handler and the input has several kinds
 	Moments []string `json:"moments"`          // what happened in these cells, each once
-	Repeat  string   `json:"repeat,omitempty"` // a command that repeats the first cell; the caller of Run sets it
+	Repeat  string   `json:"repeat,omitempty"` // a command that repeats the first cell; the caller of sweep.Run sets it
 
 	members []cellProblem
 }
@@ -37,8 +37,8 @@ func (r *Result) Cell(f *Finding) *CellResult {
 	return &r.Cells[slices.IndexFunc(r.Cells, func(c CellResult) bool { return c.Name() == f.Cells[0] })]
 }
 
-// findingsOf returns the bugs first. A stall and what is undecided are findings, although they may break nothing.
-func findingsOf(cells []CellResult) []Finding {
+// FindingsOf returns the bugs first. A stall and what is undecided are findings, although they may break nothing.
+func FindingsOf(cells []CellResult) []Finding {
 	all := []Finding{}
 	for _, s := range sightingsOf(cells) {
 		i := slices.IndexFunc(all, func(f Finding) bool { return f.hasCauseOf(s.Problem) && f.mayBeIn(s) })
@@ -143,8 +143,8 @@ func (f *Finding) bugs() (all []Bug) {
 	return all
 }
 
-// summarize counts the broken cells, and groups their problems.
-func (r *Result) summarize() {
+// Summarize counts the broken cells, and groups their problems.
+func (r *Result) Summarize() {
 	for _, c := range r.Cells {
 		if c.Breaks {
 			r.Broken++
@@ -153,7 +153,7 @@ func (r *Result) summarize() {
 			r.CouldNotRun++
 		}
 	}
-	r.Findings = findingsOf(r.Cells)
+	r.Findings = FindingsOf(r.Cells)
 	for i := range r.Findings {
 		r.Findings[i].Number = i + 1
 		for _, s := range r.Findings[i].members {

@@ -1,4 +1,8 @@
-package sweep
+// Package result has the result of a sweep: its cells, the findings that group their problems, what was tested and what was not,
+// and the changes since an earlier report. Its types are those of the JSON report.
+//
+// It runs no program, and does not know how cells are chosen or scheduled.
+package result
 
 import (
 	"slices"
@@ -47,12 +51,12 @@ type Result struct {
 	Untested []string        `json:"untested,omitempty"` // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
 	Remedies Remedies        `json:"-"`
 
-	Changes *Changes     `json:"baseline,omitempty"` // since the report of Options.Earlier
-	Listed  []ListedCell `json:"listed,omitzero"`    // with Options.List
+	Changes *Changes     `json:"baseline,omitempty"` // since the report of sweep.Options.Earlier
+	Listed  []ListedCell `json:"listed,omitzero"`    // with sweep.Options.List
 
 	Quick            bool    `json:"quick,omitempty"`
 	LeftOutByQuick   int     `json:"left_out_by_quick,omitempty"` // cells
-	EstimatedSeconds float64 `json:"estimated_seconds,omitempty"` // of the whole sweep, with Options.List
+	EstimatedSeconds float64 `json:"estimated_seconds,omitempty"` // of the whole sweep, with sweep.Options.List
 
 	Undecided   int      `json:"undecided,omitempty"`     // cells
 	CouldNotRun int      `json:"could_not_run,omitempty"` // cells; Broken counts them, too
@@ -64,9 +68,9 @@ type Result struct {
 	RunName  string `json:"-"` // of the run that Workload is from
 	Attached bool   `json:"-"` // the program is a test, whose package has its own broker outside a sweep
 
-	Verbose  bool `json:"-"` // see Options
+	Verbose  bool `json:"-"` // see sweep.Options
 	secrets  *text.Redactor
-	replayed bool // a run has delivered all input again
+	Replayed bool `json:"-"` // a run has delivered all input again
 
 	Tuned []string `json:"tuned,omitempty"` // what the sweep has set for cheaper starts, each a phrase
 
@@ -75,8 +79,8 @@ type Result struct {
 	BaselineSeconds float64 `json:"seconds_without_faults"` // of one run
 }
 
-// describe sets what the runs without faults have shown.
-func (r *Result) describe(b *baseline.Baseline) {
+// Describe sets what the runs without faults have shown.
+func (r *Result) Describe(b *baseline.Baseline) {
 	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Program.KeepsRunning(), b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
 	r.Input, r.InputTopics = b.Profile.Records, b.Profile.Inputs
@@ -93,8 +97,8 @@ func (r *Result) describe(b *baseline.Baseline) {
 	}
 }
 
-// list sets the cells of a sweep that runs none.
-func (r *Result) list(b *baseline.Baseline, trials []cell.Trial) {
+// List sets the cells of a sweep that runs none.
+func (r *Result) List(b *baseline.Baseline, trials []cell.Trial) {
 	r.Planned, r.Listed = len(trials), []ListedCell{}
 	for _, t := range trials {
 		call := faults.CallOf(&b.Profile, t.Cell)
@@ -102,10 +106,35 @@ func (r *Result) list(b *baseline.Baseline, trials []cell.Trial) {
 	}
 }
 
-// conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
-func (r *Result) conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
-	r.Tried, r.NotTried = tried(r.Cells), mergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, longerOutage(r.Cells), b.LongDowntime()))
-	if r.replayed {
+// A Plan has the trials of a sweep. Only a program that keeps running needs All and ByDefault.
+type Plan struct {
+	All       []cell.Trial // that the program has
+	ByDefault []cell.Trial // that run if no flag selects cells
+	Chosen    []cell.Trial // for this sweep
+}
+
+// SetCoverage sets Kinds, Untested and Remedies. It returns the empty topics that only count as not tried.
+func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) (left []cell.Untried) {
+	if b.Program.KeepsRunning() {
+		r.Remedies = Remedies{}
+		var emptyTopics []string
+		emptyTopics, left = topics.untested(b, r.Remedies)
+		r.Untested = slices.Concat(
+			untestedProcesses(b.Spec, plan.All, r.Remedies),
+			emptyTopics,
+			untestedTables(b, r.Remedies),
+			r.uncovered(b, slices.Concat(plan.ByDefault, plan.Chosen)),
+		)
+		r.cover(b, plan.Chosen)
+	}
+	r.Untested = append(r.Untested, untestedOutputs(b)...)
+	return left
+}
+
+// Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
+func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
+	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, longerOutage(r.Cells), b.LongDowntime()))
+	if r.Replayed {
 		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
 	}
 	var all []baseline.Note
@@ -168,4 +197,15 @@ type ListedCell struct {
 	cell.Cell
 	Call   string `json:"call,omitempty"`
 	Moment string `json:"moment"` // what happens, in words
+}
+
+// A SingleResult is the result of a single run.
+type SingleResult struct {
+	ExitCode int             `json:"exit_code"` // of a program that ended by itself
+	Restarts int             `json:"restarts"`
+	Input    int             `json:"input"` // records
+	Problems []judge.Problem `json:"problems,omitempty"`
+	Note     string          `json:"note,omitempty"`
+	Compared bool            `json:"compared"` // with runs without faults
+	Whole    bool            `json:"whole"`    // every input record has had its effect
 }

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"encoding/json"
@@ -24,8 +24,8 @@ const (
 	maxItems  = 2_000_000 // in all lists
 )
 
-// readEarlier reads the JSON report of a sweep that has run cells.
-func readEarlier(name string) (*Result, error) {
+// ReadEarlier reads the JSON report of a sweep that has run cells.
+func ReadEarlier(name string) (*Result, error) {
 	data, err := text.ReadFile(name, maxReport)
 	if err != nil {
 		return nil, fmt.Errorf("--baseline: %w", err)

@@ -1,11 +1,13 @@
-package sweep
+package result_test
 
 import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -24,20 +26,20 @@ func TestAllow(t *testing.T) {
 		{"an allowed loss does not hide a duplicate", "drop=lost", []cell.Outcome{cell.Lost, cell.Duplicated}, cell.Duplicated},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			a, err := ParseAllowance(new(spec.Program), c.allow)
+			a, err := sweep.ParseAllowance(new(spec.Program), c.allow)
 			if err != nil {
 				t.Fatal(err)
 			}
-			r := CellResult{Cell: cell.New("produce", cell.After, cell.Drop, cell.First, "")}
+			r := result.CellResult{Cell: cell.New("produce", cell.After, cell.Drop, cell.First, "")}
 			for _, o := range c.outcomes {
 				r.Problems = append(r.Problems, judge.Problem{Outcome: o, Breaks: true})
 			}
-			if r.conclude(Excuses{Allowed: []Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
+			if r.Conclude(result.Excuses{Allowed: []result.Allowance{a}}); r.Breaks != (c.want != "") || r.Breaks && r.Outcome != c.want {
 				t.Errorf("the outcome is %q, and breaks is %v; want %q", r.Outcome, r.Breaks, c.want)
 			}
 		})
 	}
-	_, err := ParseAllowance(new(spec.Program), "drop=gone")
+	_, err := sweep.ParseAllowance(new(spec.Program), "drop=gone")
 	if want := `"drop=gone": unknown outcome "gone": want exactly once, falsely acknowledged, missing`; err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got error %v, want %s...", err, want)
 	}

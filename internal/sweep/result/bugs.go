@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"slices"
@@ -49,27 +49,10 @@ func (c *CellResult) bugs() (all []Bug) {
 	return all
 }
 
-// isDecided reports whether a cell has shown if the program keeps its promise.
-func (c *CellResult) isDecided() bool {
-	return c.Outcome != cell.NotReached && c.Outcome != cell.CouldNotRun && c.Outcome != cell.Undecided
-}
+// HasBugs reports whether a problem of the cell is a bug.
+func (c *CellResult) HasBugs() bool { return len(c.bugs()) > 0 }
 
-// join returns the result of a cell after another run. It is that of the run that says most, with the other bugs of both.
-func (c CellResult) join(other CellResult) CellResult {
-	rank := func(r *CellResult) int {
-		return slices.Index([]bool{r.Breaks, len(r.bugs()) > 0, len(r.Problems) > 0, r.isDecided(), true}, true)
-	}
-	if rank(&other) < rank(&c) {
-		c, other = other, c
-	}
-	c.Seconds, c.notes, c.bugsOfRuns = c.Seconds+other.Seconds, slices.Concat(c.notes, other.notes), slices.Concat(c.bugsOfRuns, other.bugsOfRuns)
-	c.Runs, c.BrokenRuns = c.Runs+other.Runs, c.BrokenRuns+other.BrokenRuns
-	c.followUps = slices.Concat(c.followUps, other.followUps)
-	known := c.bugs()
-	for _, p := range other.Problems {
-		if p.IsBug() && !slices.Contains(known, bugOf(p, c.Cell)) {
-			c.Problems, c.Report = append(slices.Clip(c.Problems), p), c.Report+"\n"+p.Lines("")
-		}
-	}
-	return c
+// IsDecided reports whether a cell has shown if the program keeps its promise.
+func (c *CellResult) IsDecided() bool {
+	return c.Outcome != cell.NotReached && c.Outcome != cell.CouldNotRun && c.Outcome != cell.Undecided
 }

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"testing"
@@ -14,7 +14,7 @@ func TestUnknownCauseJoinsOnlyTheSameKindOfFault(t *testing.T) {
 		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []judge.Problem{p}}
 	}
 	for fault, want := range map[string]int{cell.Kill: 2, cell.Disconnect: 1} {
-		if got := findingsOf([]CellResult{lost(cell.Fatal, cause.CommitsPastFailure), lost(fault, "")}); len(got) != want {
+		if got := FindingsOf([]CellResult{lost(cell.Fatal, cause.CommitsPastFailure), lost(fault, "")}); len(got) != want {
 			t.Errorf("%s: %d findings, want %d", fault, len(got), want)
 		}
 	}

@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"slices"
@@ -39,7 +39,7 @@ type Status string
 
 // The statuses, in the order of a report.
 const (
-	New         Status = "new"
+	BugNew      Status = "new"
 	Unconfirmed Status = "not confirmed" // it is new, but only one run has shown it
 	StillThere  Status = "still there"
 	NotTried    Status = "not tried"
@@ -47,7 +47,7 @@ const (
 	NewAllowed  Status = "new, but allowed"
 )
 
-var statuses = []Status{New, Unconfirmed, StillThere, NotTried, BugGone, NewAllowed}
+var statuses = []Status{BugNew, Unconfirmed, StillThere, NotTried, BugGone, NewAllowed}
 
 // Count returns how many findings have a status.
 func (c *Changes) Count(s Status) int {
@@ -75,16 +75,16 @@ func tallyOf(cells []CellResult, matches func(*judge.Problem) bool) tally {
 
 func (t tally) has(b Bug) bool { return len(t.cells[b]) > 0 }
 
-// knownBugs returns the bugs of an earlier report, which may be nil.
-func knownBugs(earlier *Result) []Bug {
+// KnownBugs returns the bugs of an earlier report, which may be nil.
+func KnownBugs(earlier *Result) []Bug {
 	if earlier == nil {
 		return nil
 	}
 	return tallyOf(earlier.Cells, (*judge.Problem).IsBug).order
 }
 
-// cellsWithBugs returns the names of the cells in which an earlier report has a bug.
-func cellsWithBugs(earlier *Result) (names []string) {
+// CellsWithBugs returns the names of the cells in which an earlier report has a bug.
+func CellsWithBugs(earlier *Result) (names []string) {
 	for _, c := range earlier.Cells {
 		if len(c.bugs()) > 0 {
 			names = append(names, c.Name())
@@ -120,8 +120,8 @@ func witnesses(b Bug, showed []string, cells []CellResult, plan []string) (index
 	return indexes
 }
 
-// toRunAgain returns the indexes of the cells that have to run once more before a bug is called gone or new.
-func toRunAgain(earlier *Result, cells []CellResult, plan []string) (indexes []int) {
+// ToRunAgain returns the indexes of the cells that have to run once more before a bug is called gone or new.
+func ToRunAgain(earlier *Result, cells []CellResult, plan []string) (indexes []int) {
 	before, now := tallyOf(earlier.Cells, (*judge.Problem).IsBug), tallyOf(cells, (*judge.Problem).IsBug)
 	for _, b := range before.order {
 		if all := witnesses(b, before.cells[b], cells, plan); !now.has(b) {
@@ -142,16 +142,21 @@ func (r *Result) compares(sink string) bool {
 	return sink == "" || slices.ContainsFunc(r.Compared, func(s compare.Sink) bool { return phrase.UserName(s.Name) == sink && s.Method != compare.NotAtAll })
 }
 
-// changesSince compares a sweep with an earlier one. plan has the names of all cells that the program has now. isEnded says that
-// all chosen ones have run.
+// CompareWith sets Changes to the differences from an earlier sweep. plan has the names of all cells that the program has now.
+// isEnded says that all chosen cells have run.
+func (r *Result) CompareWith(earlier *Result, file string, plan []string, isEnded bool) {
+	r.Changes = r.changesSince(earlier, file, plan, isEnded)
+	excuseUnconfirmed(r.Cells, r.Changes)
+}
+
 func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnded bool) *Changes {
 	c := &Changes{File: file, Bugs: []Change{}, earlier: earlier}
 	c.InputChanged = r.Input != earlier.Input || !slices.Equal(r.InputTopics, earlier.InputTopics) || earlier.InputHash != "" && earlier.InputHash != r.InputHash
 	anyProblem := func(p *judge.Problem) bool { return p.Outcome != cell.CouldNotRun }
 	before, now, seenBefore, seenNow := tallyOf(earlier.Cells, (*judge.Problem).IsBug), tallyOf(r.Cells, (*judge.Problem).IsBug), tallyOf(earlier.Cells, anyProblem), tallyOf(r.Cells, anyProblem)
 	for _, b := range seenNow.order {
-		change := Change{Bug: b, Status: New, Cells: seenNow.cells[b]}
-		wasTried := func(c CellResult) bool { return c.isDecided() && slices.Contains(change.Cells, c.Name()) }
+		change := Change{Bug: b, Status: BugNew, Cells: seenNow.cells[b]}
+		wasTried := func(c CellResult) bool { return c.IsDecided() && slices.Contains(change.Cells, c.Name()) }
 		change.Untried = r.compares(b.Sink) && !earlier.compares(b.Sink) || !slices.ContainsFunc(earlier.Cells, wasTried)
 		switch {
 		case before.has(b):
@@ -168,7 +173,7 @@ func (r *Result) changesSince(earlier *Result, file string, plan []string, isEnd
 	for _, b := range slices.DeleteFunc(before.order, seenNow.has) {
 		change := Change{Bug: b, Status: NotTried, Cells: before.cells[b]}
 		isSeen := r.compares(b.Sink) || !earlier.compares(b.Sink) // neither compares dead letters, which only their own cell judges
-		if isEnded && isSeen && slices.ContainsFunc(witnesses(b, change.Cells, r.Cells, plan), func(i int) bool { return r.Cells[i].isDecided() }) {
+		if isEnded && isSeen && slices.ContainsFunc(witnesses(b, change.Cells, r.Cells, plan), func(i int) bool { return r.Cells[i].IsDecided() }) {
 			change.Status = BugGone
 		}
 		c.Bugs = append(c.Bugs, change)

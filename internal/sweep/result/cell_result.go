@@ -1,4 +1,4 @@
-package sweep
+package result
 
 import (
 	"cmp"
@@ -22,7 +22,7 @@ type CellResult struct {
 	Outcome     cell.Outcome    `json:"outcome"`
 	Breaks      bool            `json:"breaks"`
 	BrokeAgain  *bool           `json:"broke_again,omitempty"` // nil unless the cell ran once more
-	Runs        int             `json:"runs,omitempty"`        // with Options.Repeat
+	Runs        int             `json:"runs,omitempty"`        // with sweep.Options.Repeat
 	BrokenRuns  int             `json:"broken_runs,omitempty"` // the same
 	ExitCode    int             `json:"exit_code"`
 	Restarts    int             `json:"restarts,omitempty"`
@@ -72,8 +72,8 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	return c
 }
 
-// JudgeUnconfirmed excuses the new bugs of a sweep that only one run has shown, because an earlier sweep may have missed them by chance.
-func JudgeUnconfirmed(cells []CellResult, changes *Changes) {
+// excuseUnconfirmed excuses the new bugs of a sweep that only one run has shown, because an earlier sweep may have missed them by chance.
+func excuseUnconfirmed(cells []CellResult, changes *Changes) {
 	for i := range cells {
 		c := &cells[i]
 		for j := range c.Problems {

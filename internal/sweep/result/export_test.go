@@ -1,0 +1,3 @@
+package result
+
+func (c *CellResult) Conclude(excused Excuses) { c.conclude(excused) }
