@@ -23,6 +23,7 @@ func amountsOf(row Fields) map[string]float64 {
 	return all
 }
 
+// amountIn returns the only number in a value. It ignores a name before the number, as in cents=1250.
 func amountIn(value string) (float64, bool) {
 	if n, err := strconv.ParseUint(value, 10, 53); err == nil { // the usual case needs no regular expression
 		return float64(n), true
@@ -41,37 +42,51 @@ const (
 	maxSums = 20_000
 )
 
-// isSumOf reports whether a total is a sum of some amounts, each taken at most some times. It reports false unless all have the sign of the total.
-func isSumOf(total float64, amounts []float64, times int) bool {
+// isSumOf reports whether total is a sum of amounts, of which each is taken at most maxTimes.
+// For example, a balance that is 1267 too low lacks the payments 437 and 830.
+// It reports false if an amount has the opposite sign of the total.
+func isSumOf(total float64, amounts []float64, maxTimes int) bool {
 	if total == 0 || slices.ContainsFunc(amounts, func(a float64) bool { return a*total < 0 }) {
 		return false
 	}
+	total = math.Abs(total)
+	tolerance := total * 1e3 * roundingError
 	var sizes []float64
-	for _, a := range amounts {
-		sizes = append(sizes, math.Abs(a))
+	for _, amount := range amounts {
+		size := math.Abs(amount)
+		if size == 0 || size > total+tolerance {
+			continue
+		}
+		sizes = append(sizes, size)
 	}
-	tolerance, tried := math.Abs(total)*1e3*roundingError, 0
-	var reaches func(rest float64, from int) bool
-	reaches = func(rest float64, from int) bool {
+	slices.SortFunc(sizes, func(a, b float64) int { return cmp.Compare(b, a) })
+
+	// reaches backtracks: it takes the largest size as often as that fits, and then less often.
+	tried := 0
+	var reaches func(rest float64, sizes []float64) bool
+	reaches = func(rest float64, sizes []float64) bool {
 		if math.Abs(rest) <= tolerance {
 			return true
 		}
 		tried++
-		for n := min(times, int(rest/sizes[min(from, len(sizes)-1)]+1e-6)); n >= 0 && from < len(sizes) && tried < maxSums; n-- {
-			if reaches(rest-float64(n)*sizes[from], from+1) {
+		if len(sizes) == 0 {
+			return false
+		}
+		fits := int(rest/sizes[0] + 1e-6)
+		for n := min(maxTimes, fits); n >= 0 && tried < maxSums; n-- {
+			if reaches(rest-float64(n)*sizes[0], sizes[1:]) {
 				return true
 			}
 		}
 		return false
 	}
-	sizes = slices.DeleteFunc(sizes, func(size float64) bool { return size == 0 || size > math.Abs(total)+tolerance })
-	slices.SortFunc(sizes, func(a, b float64) int { return cmp.Compare(b, a) })
-	return len(sizes) > 0 && reaches(math.Abs(total), 0)
+	return len(sizes) > 0 && reaches(total, sizes)
 }
 
 // shares has what each of some input records adds to an amount.
 type shares map[int]float64
 
+// of returns the shares of the selected input records, in the order of the input.
 func (s shares) of(keep func(input int) bool) (amounts []float64) {
 	for _, input := range slices.Sorted(maps.Keys(s)) {
 		if keep(input) {
@@ -90,12 +105,13 @@ func sumOf(amounts []float64) (sum float64) {
 	return sum
 }
 
-// sharesOf returns each way in which some input records may make up the change of an amount: by one of their numbers, as it is or with the
-// factor that gives the change, or all by the same step. A difference that is a sum of shares confirms the way.
+// sharesOf returns guesses at what each record in which has added to an amount that has changed by change without faults.
+// inputs has the numbers of each input record, by field. A guess is confirmed if a wrong amount differs by a sum of its shares.
 func sharesOf(inputs []map[string]float64, which []int, change float64) (ways []shares) {
-	byField := map[string]shares{"": {}}
+	const sameStep = "" // in place of a field: each record adds the same, as to a count of orders
+	byField := map[string]shares{sameStep: {}}
 	for _, input := range which {
-		byField[""][input] = 1
+		byField[sameStep][input] = 1
 		for path, n := range inputs[input] {
 			if byField[path] == nil {
 				byField[path] = shares{}
@@ -103,58 +119,81 @@ func sharesOf(inputs []map[string]float64, which []int, change float64) (ways []
 			byField[path][input] = n
 		}
 	}
-	for _, path := range slices.Backward(slices.Sorted(maps.Keys(byField))) {
-		sum := sumOf(byField[path].of(everyone))
+	for _, path := range slices.Backward(slices.Sorted(maps.Keys(byField))) { // sameStep comes last
+		field := byField[path]
+		sum := sumOf(field.of(everyone))
 		if sum == 0 || change == 0 {
 			continue
 		}
-		factors := []float64{change / sum}
-		if path != "" && math.Abs(change) < math.Abs(sum) { // the program may filter some records out
-			factors = append(factors, math.Copysign(1, change/sum))
-		}
-		for _, factor := range factors {
-			way := shares{}
-			for input, n := range byField[path] {
-				way[input] = n * factor
-			}
-			ways = append(ways, way)
+		// Every record adds its number times one factor, such as a price with tax.
+		ways = append(ways, field.times(change/sum))
+		if path != sameStep && math.Abs(change) < math.Abs(sum) {
+			// The program filters some records out, and adds or subtracts the others as they are.
+			ways = append(ways, field.times(math.Copysign(1, change/sum)))
 		}
 	}
 	return ways
 }
 
-// explainAmount sets what the difference of an amount means, and the record if it is that of one. holderOf says where else a run has a record.
-func (v *values) explainAmount(s *Subject, excess, change *big.Rat, holderOf func(input int) Holder) {
-	more, _ := excess.Float64()
-	grown, _ := change.Float64()
+func (s shares) times(factor float64) shares {
+	scaled := shares{}
+	for input, n := range s {
+		scaled[input] = n * factor
+	}
+	return scaled
+}
+
+// meaningOf returns whether lost or repeated shares explain the excess of an amount. ok is false if neither does.
+// isHeld selects the records that are in a side sink, such as dead letters.
+func (s shares) meaningOf(excess float64, isHeld func(input int) bool) (_ Kind, ok bool) {
+	amounts := s.of(everyone)
+	switch {
+	case isSumOf(-excess, amounts, 1):
+		return Lost, true
+	case isSumOf(excess, amounts, maxRepeats):
+		return Duplicated, true
+	case isSumOf(excess+sumOf(s.of(isHeld)), amounts, maxRepeats):
+		return Duplicated, true // the amount lacks the dead letters, and has other records twice
+	}
+	return "", false
+}
+
+// explainAmount sets Means, Input and Holder of a wrong amount, as far as the numbers of the input explain it.
+// exactExcess is the amount minus its value without faults, and exactChange is what the whole input adds without faults.
+// holderOf returns the side sink that has an input record, such as a topic of dead letters.
+func (v *values) explainAmount(s *Subject, exactExcess, exactChange *big.Rat, holderOf func(input int) Holder) {
+	excess, _ := exactExcess.Float64()
+	change, _ := exactChange.Float64()
 	inputs := v.inputsOf(s.Name)
 	isHeld := func(input int) bool { return holderOf(input).Has > HasNothing }
-	for _, way := range sharesOf(v.numbers(), inputs, grown) {
-		switch {
-		case isSumOf(-more, way.of(isHeld), 1):
+	for _, way := range sharesOf(v.numbers(), inputs, change) {
+		if isSumOf(-excess, way.of(isHeld), 1) { // a balance lacks only payments that are dead letters
 			s.Means, s.Holder = Lost, weakestHolder(inputs, holderOf)
 			return
-		case s.Means != "":
-			continue
-		case isSumOf(-more, way.of(everyone), 1):
-			s.Means = Lost
-		case isSumOf(more, way.of(everyone), maxRepeats), isSumOf(more+sumOf(way.of(isHeld)), way.of(everyone), maxRepeats):
-			s.Means = Duplicated
-		default:
+		}
+		if s.isExplained() {
 			continue
 		}
-		fitting := slices.DeleteFunc(slices.Clone(inputs), func(input int) bool { return !isSumOf(math.Abs(more), []float64{math.Abs(way[input])}, 1) })
-		if len(fitting) == 1 {
+		meaning, ok := way.meaningOf(excess, isHeld)
+		if !ok {
+			continue
+		}
+		s.Means = meaning
+		equalsExcess := func(input int) bool { return isSumOf(math.Abs(excess), []float64{math.Abs(way[input])}, 1) }
+		if fitting := filter(inputs, equalsExcess); len(fitting) == 1 {
 			s.Input = fitting[0]
 		}
 	}
-	if s.Means == Lost && s.Input != NoInput { // its own amount is missing, whatever the others add
+	if s.Means == Lost && s.Input != NoInput { // the amount of this record is missing, so only its holder matters
 		s.Holder = holderOf(s.Input)
 	}
-	if s.Means == "" && more*grown < 0 && slices.ContainsFunc(inputs, isHeld) {
+	fallsShort := excess*change < 0
+	if !s.isExplained() && fallsShort && slices.ContainsFunc(inputs, isHeld) { // no sum fits, but a dead letter may be the reason
 		s.Holder = Holder{Sink: weakestHolder(inputs, holderOf).Sink, Has: HasOther}
 	}
 }
+
+func (s Subject) isExplained() bool { return s.Means != "" }
 
 // inputsOf returns the input records that name a row, or all if none does, as for the shop's own account.
 func (v *values) inputsOf(id string) []int {
@@ -179,12 +218,20 @@ type sample struct {
 
 // hasNamesake reports whether the input has the value in a field with the same name.
 func (s sample) hasNamesake(path string) bool {
+	if strings.HasPrefix(path, "word ") {
+		return false // the words of a line have positions, and no names
+	}
 	for other, value := range s.input {
-		if value == s.values[0] && lastName(other) == lastName(path) && !strings.HasPrefix(path, "word ") {
+		if value == s.values[0] && lastName(other) == lastName(path) {
 			return true
 		}
 	}
 	return false
+}
+
+// isCopy reports whether each value is in some field of the input record.
+func (s sample) isCopy() bool {
+	return every(s.values, func(value string) bool { return mostWith([]Fields{s.input}, value) > 0 })
 }
 
 // minAmount is the least number that is unlikely to be a version, a flag or a count of attempts.
@@ -193,7 +240,8 @@ const minAmount = 100
 // copiesAmount reports whether a sample is an amount that the input has under the same name.
 func (s sample) copiesAmount(path string) bool {
 	n, ok := amountIn(s.values[0])
-	return ok && math.Abs(n) >= minAmount && len(s.values) == 1 && s.hasNamesake(path)
+	isAmount := ok && math.Abs(n) >= minAmount
+	return isAmount && len(s.values) == 1 && s.hasNamesake(path)
 }
 
 // followsInput reports whether each value of a field is a copy from its own input record, or a multiple of one of its numbers.
@@ -204,21 +252,27 @@ func followsInput(path string, samples []sample) bool {
 	}
 	slices.Sort(values)
 	values = slices.Compact(values)
-	if len(values) < minFollowing { // the few outputs of a rare handler
-		return len(samples) > 0 && len(samples) < minFollowing && !slices.ContainsFunc(samples, func(s sample) bool { return !s.copiesAmount(path) })
-	} else if arePositions(values) { // only an equal name tells a copy from a sequence number
-		return !slices.ContainsFunc(samples, func(s sample) bool { return len(s.values) > 1 || !s.hasNamesake(path) })
+	if len(values) < minFollowing {
+		// So few values may match by chance. The exception is a rare handler with one or two outputs, which copies cents=437.
+		isRare := len(samples) > 0 && len(samples) < minFollowing
+		return isRare && every(samples, func(s sample) bool { return s.copiesAmount(path) })
 	}
-	isNoCopy := func(s sample) bool {
-		return slices.ContainsFunc(s.values, func(value string) bool { return mostWith([]Fields{s.input}, value) == 0 })
+	if arePositions(values) {
+		// Invoice numbers 1, 2, 3 may equal the ids of the input. Only an equal name tells a copy from a sequence number.
+		return every(samples, func(s sample) bool { return len(s.values) <= 1 && s.hasNamesake(path) })
 	}
-	if !slices.ContainsFunc(samples, isNoCopy) {
+	if every(samples, sample.isCopy) {
 		return true
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Keys(samples[0].input)), func(path string) bool { return areMultiples(samples, path) })
+	for inputPath := range samples[0].input {
+		if areMultiples(samples, inputPath) {
+			return true
+		}
+	}
+	return false
 }
 
-// arePositions reports whether some different values count from 0 or 1, as a sequence number does that only resembles a number of the input.
+// arePositions reports whether distinct values look like sequence numbers or offsets: they begin at 0 or 1, and are close together.
 func arePositions(values []string) bool {
 	var all []float64
 	for _, value := range values {
@@ -235,7 +289,7 @@ func arePositions(values []string) bool {
 // minUnlikely is the inverse of the probability below which whole multiples are no chance.
 const minUnlikely = 1e6
 
-// areMultiples reports whether the samples are a field of the input times one factor, apart from rounding, or times whole factors.
+// areMultiples reports whether each sample is a multiple of the number that its input record has at path.
 func areMultiples(samples []sample, path string) bool {
 	var from, to []float64
 	for _, s := range samples {
@@ -246,20 +300,41 @@ func areMultiples(samples []sample, path string) bool {
 		}
 		from, to = append(from, a), append(to, b)
 	}
-	largest := slices.Index(from, slices.MaxFunc(from, func(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) }))
-	factor, isScaled, isWhole := to[largest]/from[largest], from[largest] != 0, true
-	unlikely := map[float64]bool{}
+	return haveOneFactor(from, to) || haveWholeFactors(from, to)
+}
+
+// haveOneFactor reports whether each to[i] is from[i] times the same factor, apart from rounding, as a price with tax is.
+func haveOneFactor(from, to []float64) bool {
+	bySize := func(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) }
+	largest := slices.Index(from, slices.MaxFunc(from, bySize)) // rounding changes its factor least
+	if from[largest] == 0 {
+		return false
+	}
+	factor := to[largest] / from[largest]
 	for i := range from {
-		rounding := min(1, math.Abs(to[i])/100) + math.Abs(to[i])*roundingError
-		isScaled = isScaled && math.Abs(to[i]-factor*from[i]) <= rounding
-		isWhole = isWhole && from[i] != 0 && math.Mod(to[i], from[i]) == 0
-		unlikely[math.Abs(from[i])] = true
+		rounding := min(1, math.Abs(to[i])/100) + math.Abs(to[i])*roundingError // 1 %, and at most 1
+		fits := math.Abs(to[i]-factor*from[i]) <= rounding
+		if !fits {
+			return false
+		}
 	}
-	product := 1.0
-	for n := range unlikely {
-		product *= withoutTens(n)
+	return true
+}
+
+// haveWholeFactors reports whether each from[i] divides to[i], as a price divides the price times a quantity, and chance is unlikely.
+func haveWholeFactors(from, to []float64) bool {
+	divisors := map[float64]bool{}
+	for i := range from {
+		if from[i] == 0 || math.Mod(to[i], from[i]) != 0 {
+			return false
+		}
+		divisors[math.Abs(from[i])] = true
 	}
-	return isScaled || isWhole && product >= minUnlikely
+	odds := 1.0 // n divides one of n random numbers
+	for n := range divisors {
+		odds *= withoutTens(n)
+	}
+	return odds >= minUnlikely
 }
 
 // withoutTens removes the zeros at the end of a number, because round numbers divide each other easily.

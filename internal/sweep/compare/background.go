@@ -20,6 +20,7 @@ func (w Words) Add(r *Record) {
 	eachLettered(r, func(word []byte) { w[string(word)] = true })
 }
 
+// eachLettered calls f for each word of a record that has a letter and at least two bytes, in lower case: for o-17, but not for 17.
 func eachLettered(r *Record, f func(folded []byte)) {
 	var folded []byte
 	eachField(r, func(_ int, field []byte) {
@@ -39,13 +40,13 @@ func NewBackground(sinks []string, input, own Words) *Background {
 	return b
 }
 
-// Exists reports whether there is any such sink.
+// Exists reports whether the program writes to any sink without input.
 func (b *Background) Exists() bool { return b != nil && len(b.Sinks) > 0 }
 
 // Has reports whether the program writes to a sink without input.
 func (b *Background) Has(sink string) bool { return b != nil && slices.Contains(b.Sinks, sink) }
 
-// IsOfInput reports whether a word tells a record from the background. Without a background it reports false.
+// IsOfInput reports whether an output has a word that only the input has, which a heartbeat has not. Without a background it reports false.
 func (b *Background) IsOfInput(r *Record) (found bool) {
 	if b.Exists() {
 		eachLettered(r, func(word []byte) { found = found || b.words[string(word)] })
@@ -57,7 +58,7 @@ func (b *Background) IsOfInput(r *Record) (found bool) {
 func (b *Background) RemoveFrom(outputs Run) {
 	for sink, records := range outputs {
 		if b.Has(sink) {
-			outputs[sink] = slices.DeleteFunc(slices.Clone(records), func(r Record) bool { return !b.IsOfInput(&r) })
+			outputs[sink] = filter(records, func(r Record) bool { return b.IsOfInput(&r) })
 		}
 	}
 }

@@ -2,11 +2,12 @@ package compare
 
 import "slices"
 
-// Carried returns the input records of which a record has a word that no other has. numbers are those of which it has only a short number
-// that is not their name, such as an amount. A record may have that by chance.
+// Carried returns the input records that an output refers to.
+// inputs are certain: the output has a word that only this input record has, such as o-01.
+// numbers may be chance: the output has only a short number of the input record, such as its amount.
 func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 	s := scanner{index: x}
-	var named []int // by a number
+	var named []int // the records whose id is a number in the output
 	for _, seen := range s.matches(r) {
 		switch w := &x.words[seen.word]; {
 		case w.tier == distinct:
@@ -19,12 +20,12 @@ func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 	}
 	named = slices.Compact(named)
 	if len(inputs) == 0 && len(named) == 1 {
-		return named, nil
+		return named, nil // a short id such as 7 is certain only if no other record is named
 	}
 	return slices.Compact(inputs), slices.Compact(append(numbers, named...))
 }
 
-// Shared returns the first input record for each word of a record that several input records have in place of a word of their own.
+// Shared finds the shared words in an output, such as the id of an order with two events. It returns the first input record of each.
 func (x *Index) Shared(r *Record) (firsts []int) {
 	s := scanner{index: x}
 	for _, seen := range s.matches(r) {

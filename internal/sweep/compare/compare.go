@@ -161,6 +161,7 @@ func (d differences) add(kind Kind, n int) *Finding {
 	return d[kind]
 }
 
+// name adds one record that can be named.
 func (d differences) name(kind Kind, s Subject) {
 	f := d.add(kind, 1)
 	f.Subjects = append(f.Subjects, s)
@@ -202,27 +203,38 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 			continue
 		}
 		s := Sink{Name: sink, Records: len(a[sink])}
-		e, w, problem := rules.expect(&s, a[sink], b[sink])
-		if rules.OnlyWords && s.Method != ByWords {
-			s.Method, e, problem = NotAtAll, anything{}, ""
+		if err := r.addSink(s, a[sink], b[sink]); err != nil {
+			return nil, err
 		}
-		if problem != "" {
-			return nil, &Disagreement{sink, problem}
-		}
-		e = r.withOrder(&s, e, w, a[sink], b[sink])
-		if w != nil && !rules.OnlyWords {
-			r.fields[sink] = r.rules.expectOwnFields(&s, w, labelsOf(e), a[sink], b[sink])
-		}
-		if r.fields[sink] == nil && s.Method != NotAtAll {
-			s.Skipped = unowned(&s, e, rules.Tables[sink])
-		}
-		if s.PerRecord != nil && w != nil {
-			s.Traced = len(w.records)
-		}
-		s.Twice = s.PerRecord != nil && areAllRepeated(rules.readable(sink, a[sink]))
-		r.sinks, r.expectations[sink] = append(r.sinks, s), e
 	}
 	return r, nil
+}
+
+// addSink learns what to expect of a sink from its outputs in the two runs without faults.
+func (r *Reference) addSink(s Sink, a, b []Record) error {
+	rules := &r.rules
+	expected, traced, problem := rules.expect(&s, a, b)
+	if rules.OnlyWords && s.Method != ByWords {
+		s.Method, expected = NotAtAll, anything{}
+	} else if problem != "" {
+		return &Disagreement{s.Name, problem}
+	}
+	expected = r.withOrder(&s, expected, traced, a, b)
+
+	// Fields are compared only in outputs that words trace to their input records.
+	if traced != nil && !rules.OnlyWords {
+		r.fields[s.Name] = rules.expectOwnFields(&s, traced, labelsOf(expected), a, b)
+	}
+	if r.fields[s.Name] == nil && s.Method != NotAtAll {
+		s.Skipped = unowned(&s, expected, rules.Tables[s.Name])
+	}
+	if s.PerRecord != nil && traced != nil {
+		s.Traced = len(traced.records)
+	}
+	s.Twice = s.PerRecord != nil && areAllRepeated(rules.readable(s.Name, a))
+	r.sinks = append(r.sinks, s)
+	r.expectations[s.Name] = expected
+	return nil
 }
 
 // expect chooses the method for a sink. w is nil unless its outputs have words of the input. If the runs disagree, problem says how.
@@ -247,7 +259,7 @@ func (r *Rules) expect(s *Sink, a, b []Record) (e expectation, w *words, problem
 		e, problem = expectIdentities(part, r.Input, a, b)
 	case w != nil:
 		s.Method, s.PerRecord, e = ByWords, w.perRecord(), w
-	case early >= len(a) && len(a) > 0:
+	case early >= len(a) && len(a) > 0: // the program has written all of them at its start
 		s.Method, e = NotAtAll, anything{}
 	default:
 		s.Method, e, problem = ByCount, count(len(a)), differentCounts(a, b)
@@ -266,6 +278,7 @@ func hasPart(part Part, outputs []Record) bool {
 	return slices.ContainsFunc(outputs, func(r Record) bool { _, ok := part(&r); return ok })
 }
 
+// differentCounts describes how the numbers of outputs of two runs differ. It returns "" if they are equal.
 func differentCounts(a, b []Record) string {
 	if len(a) == len(b) {
 		return ""
@@ -309,7 +322,7 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 		r.relocate(d, dead, moreDead, HasValue, Moved)
 		r.relocate(d, waiting, moreWaiting, HasOther, Waiting)
 		if r.MayTakeDeadLetters(sink.Name) {
-			delete(d, Unexpected)
+			delete(d, Unexpected) // a fault may add dead letters
 		}
 		for _, f := range d {
 			f.Sink = sink.Name
@@ -326,6 +339,7 @@ func (r *Reference) CompareAborted(run Run, input int) []Finding {
 	if findings := r.Compare(run); Has(findings, Lost) || Has(findings, WrongValue) {
 		return nil
 	}
+	// Nothing is missing, so the program has read the aborted record. The finding names the first sink that is compared.
 	sink := r.sinks[max(0, slices.IndexFunc(r.sinks, func(s Sink) bool { return s.Method != NotAtAll }))].Name
 	return []Finding{{Kind: Unexpected, Sink: sink, Records: 1, Subjects: []Subject{{Name: r.rules.Input.Name(input), Input: input}}}}
 }
@@ -333,7 +347,8 @@ func (r *Reference) CompareAborted(run Run, input int) []Finding {
 // Effective returns the input records that have outputs in most sinks, in their order. If no output can be traced to
 // its input, these are all.
 func (r *Reference) Effective() (inputs []int) {
-	sinks := make([]int, r.rules.Input.Len())
+	sinks := make([]int, r.rules.Input.Len()) // in how many each input record has outputs
+	// An empty run has lost every output, so its findings name all records that have one.
 	for _, f := range r.Compare(nil) {
 		if r.isMerged(f.Sink) {
 			continue

@@ -42,7 +42,7 @@ func WrongField(path string, role Role, got, want string) Subject {
 	return s
 }
 
-// IsMultiple reports whether a wrong amount is that without faults plus a whole multiple of another.
+// IsMultiple reports whether a wrong number differs from the right one by amount, added once or several times.
 func (s Subject) IsMultiple(amount float64) bool {
 	got, _ := strconv.ParseFloat(s.Got, 64)
 	want, _ := strconv.ParseFloat(s.Want, 64)

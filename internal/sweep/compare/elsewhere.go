@@ -20,11 +20,20 @@ func (r *Reference) Usual(sink string) int {
 
 func (r *Reference) isTransit(sink string) bool { return slices.Contains(r.rules.TransitTables, sink) }
 
-// MayTakeDeadLetters reports whether a sink is a topic or a table that is unused without faults, or is named like dead letters or by the user.
+// MayTakeDeadLetters reports whether a program may put the records that it cannot handle into a sink.
 func (r *Reference) MayTakeDeadLetters(sink string) bool {
 	kind, name := SplitSink(sink)
-	isNamed := naming.IsForDeadLetters(name) || slices.Contains(r.rules.GivenUp, name)
-	return (kind == TopicSink || kind == TableSink) && !r.isTransit(sink) && (r.Usual(sink) == 0 || isNamed)
+	if kind != TopicSink && kind != TableSink {
+		return false
+	}
+	if r.isTransit(sink) {
+		return false // a record in an outbox is still on its way
+	}
+	if r.Usual(sink) == 0 {
+		return true // only a failure writes there
+	}
+	// The sink is also used without faults, so only its name can tell: orders.dlq, or --given-up orders.failed.
+	return naming.IsForDeadLetters(name) || slices.Contains(r.rules.GivenUp, name)
 }
 
 // sideOutputsIn returns the chosen sinks that have more records than without faults, and how many more they have.
@@ -32,6 +41,7 @@ func (r *Reference) sideOutputsIn(run Run, isChosen func(sink string) bool) (_ *
 	return r.sideOutputsBeyond(r.Usual, run, isChosen)
 }
 
+// sideOutputsBeyond returns the chosen sinks that have more records than usual(sink), and how many more they have together.
 func (r *Reference) sideOutputsBeyond(usual func(sink string) int, run Run, isChosen func(sink string) bool) (_ *SideOutputs, more int) {
 	sinks := Run{}
 	for sink, records := range run {
@@ -64,8 +74,9 @@ func (x *Index) inputsIn(outputs []Record, weakest tier) map[int]bool {
 	return inputs
 }
 
-// relocate gives each missing record of a sink its holder among some side outputs, of which there are so many more than without faults. A record
-// that its holder has at least so much of gets another kind. So does an amount that lacks only such records.
+// relocate looks for the missing records of a sink in sideOutputs, which have more records than without faults.
+// A difference whose holder has enough of its record gets the given kind. For example, a lost invoice becomes Moved if a topic of
+// dead letters has the value of its order. So does a balance that lacks only such orders.
 func (r *Reference) relocate(d differences, sideOutputs *SideOutputs, more int, enough Hold, kind Kind) {
 	if more == 0 {
 		return
@@ -82,11 +93,11 @@ func (r *Reference) relocate(d differences, sideOutputs *SideOutputs, more int, 
 		var h Holder
 		switch {
 		case one.Kind == WrongValue && kind == Moved:
-			h = one.Holder
-		case one.Kind == WrongValue:
+			h = one.Holder // values.explain has found it among the dead letters
+		case one.Kind == WrongValue: // only a dead letter explains a wrong value
 		case one.Name != "":
 			h = sideOutputs.holderOf(one.Subject, r.rules.Identity)
-		case more > 0:
+		case more > 0: // only a count shows the loss, and each side output explains one record
 			h = anyInput()
 		}
 		if h.Has > HasNothing && one.Kind == Lost {
@@ -106,7 +117,10 @@ func (r *Reference) relocate(d differences, sideOutputs *SideOutputs, more int, 
 func (r *Reference) Stored(run Run, except string) map[int]string {
 	stored := make(map[int]string)
 	for _, s := range r.sinks {
-		if kind, _ := SplitSink(s.Name); (kind == TableSink || kind == EffectsSink) && s.Name != except && s.Method != NotAtAll {
+		if s.Name == except || s.Method == NotAtAll {
+			continue
+		}
+		if kind, _ := SplitSink(s.Name); kind == TableSink || kind == EffectsSink {
 			for input := range r.rules.Input.inputsIn(r.rules.readable(s.Name, run[s.Name]), numeric) {
 				stored[input] = s.Name
 			}

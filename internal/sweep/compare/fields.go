@@ -55,7 +55,8 @@ func FieldName(sink, path string) string {
 	return name + "." + path
 }
 
-// addLine adds JSON, words that JSON follows, or words. A run may agree on some words of a line and not on others.
+// addLine adds the fields of a line, which may end with JSON, as in POST /charges {"cents": 437}.
+// Each word before the JSON is a field of its own, because two runs may agree on some words and not on others.
 func (f fieldReader) addLine(line string) {
 	if !utf8.ValidString(line) {
 		f.set("value", line)

@@ -33,10 +33,14 @@ type Holder struct {
 	Has  Hold
 }
 
-// weakestHolder returns the holder that has least of those records that have one.
+// weakestHolder returns the holder with the weakest Hold among those of the input records. It skips the records without a holder.
 func weakestHolder(inputs []int, holderOf func(int) Holder) (weakest Holder) {
 	for _, input := range inputs {
-		if h := holderOf(input); h.Has > HasNothing && (weakest.Has == HasNothing || h.Has < weakest.Has) {
+		h := holderOf(input)
+		if h.Has == HasNothing {
+			continue
+		}
+		if weakest.Has == HasNothing || h.Has < weakest.Has {
 			weakest = h
 		}
 	}
@@ -81,18 +85,27 @@ func NewSideOutputs(x *Index, sinks Run, givenUp []string) *SideOutputs {
 			eachField(&r, func(_ int, field []byte) {
 				s.texts = slices.Concat(s.texts, [][]byte{field}, decoded(field, hasBinary))
 			})
-			for _, t := range s.texts {
-				for _, seen := range scan.matches(&Record{Value: t}) {
-					s.isNamed = s.isNamed || x.words[seen.word].tier == distinct
-					if with := all.byWord[seen.word]; len(with) < maxSuspected && !slices.Contains(with, len(all.records)) {
-						all.byWord[seen.word] = append(with, len(all.records))
-					}
-				}
-			}
-			all.records = append(all.records, s)
+			all.add(s, &scan)
 		}
 	}
 	return all
+}
+
+// add appends a side output, and indexes it by the words of the input that it has.
+func (all *SideOutputs) add(s sideOutput, scan *scanner) {
+	position := len(all.records)
+	for _, t := range s.texts {
+		for _, seen := range scan.matches(&Record{Value: t}) {
+			if all.index.words[seen.word].tier == distinct {
+				s.isNamed = true
+			}
+			withWord := all.byWord[seen.word]
+			if len(withWord) < maxSuspected && !slices.Contains(withWord, position) {
+				all.byWord[seen.word] = append(withWord, position)
+			}
+		}
+	}
+	all.records = append(all.records, s)
 }
 
 var (
@@ -128,13 +141,11 @@ func (all *SideOutputs) Holder(input int) (best Holder) {
 			if !ok || best.Has == HasValue {
 				return
 			}
-			// Only its best word names a record. A side output may have another one, such as its customer, because of another record.
-			names := x.words[id].tier == distinct || id == x.names[input]
-			mayName := all.SharesIDs && x.words[id].tier == shared
 			for _, i := range all.byWord[id] {
-				if s := &all.records[i]; s.hasValue(record, x) {
+				s := &all.records[i]
+				if s.hasValue(record, x) {
 					best = stronger(best, Holder{s.sink, HasValue})
-				} else if names || mayName && !s.isNamed {
+				} else if all.identifies(id, input, s) {
 					best = stronger(best, all.byID(s))
 				}
 			}
@@ -143,7 +154,19 @@ func (all *SideOutputs) Holder(input int) (best Holder) {
 	return best
 }
 
-// byID returns the holder for a side output that names a record.
+// identifies reports whether a word of an input record shows that the side output s is about that record.
+// A word such as its customer does not, because s may have it from another record.
+func (all *SideOutputs) identifies(wordID int32, input int, s *sideOutput) bool {
+	tier := all.index.words[wordID].tier
+	if tier == distinct || wordID == all.index.names[input] {
+		return true
+	}
+	// The requests about one order share its id. That id counts unless s names a single request.
+	return all.SharesIDs && tier == shared && !s.isNamed
+}
+
+// byID returns the holder for a side output that has only the id of a record. An id is enough in orders.dlq, but in a
+// topic such as audit it may be only a log.
 func (all *SideOutputs) byID(s *sideOutput) Holder {
 	_, name := SplitSink(s.sink)
 	isMarked := func(mark string) bool {
@@ -163,7 +186,7 @@ func hasStatus(field []byte, status string) bool {
 	return hasWord(field, status) || strings.Contains(status, " ") && bytes.Contains(field, []byte(status))
 }
 
-// Any returns the best holder for a record that no word names.
+// Any returns the strongest holder of all side outputs. It is for a missing record that no word names, so no id can be matched with it.
 func (all *SideOutputs) Any() (best Holder) {
 	for i := range all.records {
 		h := all.byID(&all.records[i])
@@ -180,9 +203,8 @@ const valueShare = 0.75
 
 // hasValue reports whether a side output has the value of a record, or most of the words in which that differs from others.
 func (s *sideOutput) hasValue(r *Record, x *Index) bool {
-	has := func(found func([]byte) bool) bool { return slices.ContainsFunc(s.texts, found) }
 	if isBinary(r.Value) {
-		return has(func(t []byte) bool { return bytes.Contains(t, r.Value) })
+		return slices.ContainsFunc(s.texts, func(t []byte) bool { return bytes.Contains(t, r.Value) })
 	}
 	own := map[string]bool{}
 	for _, value := range FieldsOf(TopicSink, &Record{Value: r.Value}, Clock{}) {
@@ -196,7 +218,8 @@ func (s *sideOutput) hasValue(r *Record, x *Index) bool {
 	for _, t := range s.texts {
 		eachWord(t, func(word []byte) { delete(own, string(appendFolded(nil, word))) })
 	}
-	return words > 0 && float64(words-len(own)) >= valueShare*float64(words)
+	found := words - len(own)
+	return words > 0 && float64(found) >= valueShare*float64(words)
 }
 
 // holderOf returns the holder of a missing subject. identity may be nil.
@@ -204,15 +227,22 @@ func (all *SideOutputs) holderOf(s Subject, identity func(sink string) Part) (h 
 	if s.Input != NoInput {
 		h = all.Holder(s.Input)
 	}
-	for input := 0; s.Shared && input < min(all.index.Len(), maxSearched) && h.Has < HasValue; input++ {
-		if all.index.Mentions(input, s.Name) {
-			h = stronger(h, all.Holder(input))
+	if s.Shared { // any event of the order may be the missing one
+		for input := 0; input < min(all.index.Len(), maxSearched) && h.Has < HasValue; input++ {
+			if all.index.Mentions(input, s.Name) {
+				h = stronger(h, all.Holder(input))
+			}
 		}
 	}
-	for i := 0; h.Has == HasNothing && i < len(all.records); i++ {
-		if part := partOf(identity, all.records[i].sink); part != nil {
-			if id, ok := part(&all.records[i].record); ok && string(id) == s.Name {
-				h = all.byID(&all.records[i])
+	if h.Has > HasNothing {
+		return h
+	}
+	// With --identity, a side output may have the missing identity, and no word of the input.
+	for i := range all.records {
+		side := &all.records[i]
+		if part := partOf(identity, side.sink); part != nil {
+			if id, ok := part(&side.record); ok && string(id) == s.Name {
+				return all.byID(side)
 			}
 		}
 	}

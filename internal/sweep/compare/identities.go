@@ -21,7 +21,8 @@ func countIdentities(part Part, outputs []Record) *identities {
 			x.anonymous++
 			continue
 		}
-		if x.counts[string(id)]++; x.counts[string(id)] == 1 {
+		x.counts[string(id)]++
+		if x.counts[string(id)] == 1 {
 			x.ids = append(x.ids, string(id))
 		}
 		x.most = max(x.most, x.counts[string(id)])
@@ -29,6 +30,7 @@ func countIdentities(part Part, outputs []Record) *identities {
 	return x
 }
 
+// expectIdentities expects the identities of run a. If run b does not meet that, problem says how.
 func expectIdentities(part Part, index *Index, a, b []Record) (x *identities, problem string) {
 	x = countIdentities(part, a)
 	x.index = index
@@ -60,7 +62,8 @@ func (x *identities) compare(outputs []Record, d differences) {
 	}
 	for _, id := range run.ids {
 		if x.counts[id] == 0 {
-			if fresh = append(fresh, id); run.counts[id] > x.most {
+			fresh = append(fresh, id)
+			if run.counts[id] > x.most {
 				d.name(Duplicated, x.subject(id))
 			}
 		}

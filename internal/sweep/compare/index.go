@@ -27,12 +27,15 @@ type word struct {
 	tier    tier
 }
 
+// noWord is the name of an input record that no word tells from the others.
+const noWord = -1
+
 // An Index has the words by which outputs are traced to input records. It is never changed.
 type Index struct {
 	input []Input
 	words []word           // in the order of the input
 	ids   map[string]int32 // of the words that have a tier, in lower case
-	names []int32          // the best word of each input record, -1 for none
+	names []int32          // the best word of each input record, or noWord
 
 	common map[string]bool // the words that each of several records has, in lower case
 }
@@ -40,8 +43,8 @@ type Index struct {
 // NewIndex finds the words of the input, which may be empty.
 func NewIndex(input []Input) *Index {
 	x := &Index{input: input, ids: make(map[string]int32, len(input)), names: make([]int32, len(input))}
-	var all []int32 // the words of all records
-	ends := make([]int, len(input))
+	var all []int32                 // the words of all records
+	ends := make([]int, len(input)) // where the words of each record end in all
 	var folded []byte
 	for i := range input {
 		eachField(&input[i].Record, func(_ int, field []byte) {
@@ -78,7 +81,7 @@ func (x *Index) add(folded, text []byte, input int32) (id int32, isNew bool) {
 	if !ok {
 		id = int32(len(x.words))
 		x.ids[string(folded)] = id
-		x.words = append(x.words, word{text: string(text), input: input, latest: -1})
+		x.words = append(x.words, word{text: string(text), input: input, latest: NoInput})
 	}
 	w := &x.words[id]
 	if w.latest == input {
@@ -91,13 +94,13 @@ func (x *Index) add(folded, text []byte, input int32) (id int32, isNew bool) {
 
 // rank sets the tiers of the words of one record, and returns its best word.
 func (x *Index) rank(ids []int32) (best int32) {
-	rarest := int32(len(x.input)) // of the shared words
+	rarest := int32(len(x.input)) // the fewest records that share one of its words
 	for _, id := range ids {
 		if w := &x.words[id]; w.records > 1 && !isNumeric(w.text) {
 			rarest = min(rarest, w.records)
 		}
 	}
-	best = -1
+	best = noWord
 	for _, id := range ids {
 		switch w := &x.words[id]; {
 		case w.records == 1 && isNumeric(w.text):
@@ -107,9 +110,9 @@ func (x *Index) rank(ids []int32) (best int32) {
 		case w.records == rarest && int(rarest) < len(x.input) && !isNumeric(w.text):
 			w.tier = shared
 		default:
-			continue
+			continue // such as the name of a JSON field, which all records have
 		}
-		if best < 0 || x.words[id].tier < x.words[best].tier {
+		if best == noWord || x.words[id].tier < x.words[best].tier {
 			best = id
 		}
 	}
@@ -124,14 +127,16 @@ func (x *Index) Input(i int) *Input { return &x.input[i] }
 
 // Name returns the word that names an input record best, or its number.
 func (x *Index) Name(i int) string {
-	if id := x.names[i]; id >= 0 {
+	if id := x.names[i]; id != noWord {
 		return x.words[id].text
 	}
 	return "record " + strconv.Itoa(i+1)
 }
 
 // HasOwnWord reports whether an input record has a word that no other has. Only then can an output or a call name it.
-func (x *Index) HasOwnWord(i int) bool { return x.names[i] >= 0 && x.words[x.names[i]].tier != shared }
+func (x *Index) HasOwnWord(i int) bool {
+	return x.names[i] != noWord && x.words[x.names[i]].tier != shared
+}
 
 // Find returns the input record that an identity belongs to, or NoInput.
 func (x *Index) Find(id string) int {
@@ -150,30 +155,47 @@ type Traces struct {
 
 // Trace follows each input record into the outputs of a run, without a reference.
 func (x *Index) Trace(run Run) (t Traces) {
-	sinks, found, once := 0, make([]bool, len(x.input)), make([]int, len(x.input))
+	usedSinks := 0
+	found := make([]bool, len(x.input))
+	once := make([]int, len(x.input)) // how many sinks have exactly one output of each record
 	for _, outputs := range run {
-		counts := make([]int32, len(x.input))
-		tally := x.tally(outputs)
-		tier := x.bestTier(&tally)
-		x.keepBestFields(&tally)
-		for seen, n := range tally.counts {
-			if w := &x.words[seen.word]; w.tier == tier && (counts[w.input] == 0 || n < counts[w.input]) {
-				counts[w.input] = n
-			}
+		if len(outputs) > 0 {
+			usedSinks++
 		}
-		sinks += min(1, len(outputs))
-		for i, n := range counts {
-			if found[i] = found[i] || n > 0; n == 1 {
-				once[i]++
+		for input, n := range x.countOutputs(outputs) {
+			if n > 0 {
+				found[input] = true
+			}
+			if n == 1 {
+				once[input]++
 			}
 		}
 	}
 	for i := range found {
 		if !found[i] {
 			t.None = append(t.None, Subject{Name: x.Name(i), Input: i})
-		} else if once[i] == sinks {
+		} else if once[i] == usedSinks {
 			t.One++
 		}
 	}
 	return t
+}
+
+// countOutputs returns how many outputs of a sink each input record has. It goes by the record's word that is in the fewest
+// outputs, because a word in many may be a constant of the program.
+func (x *Index) countOutputs(outputs []Record) []int32 {
+	counts := make([]int32, len(x.input))
+	tally := x.tally(outputs)
+	tier := x.bestTier(&tally)
+	x.keepBestFields(&tally)
+	for seen, n := range tally.counts {
+		w := &x.words[seen.word]
+		if w.tier != tier {
+			continue
+		}
+		if counts[w.input] == 0 || n < counts[w.input] {
+			counts[w.input] = n
+		}
+	}
+	return counts
 }

@@ -22,6 +22,11 @@ func (l Label) IsID() bool { return l.Value != "" && l.Field == "" }
 // member matches a member of a JSON object whose value is a string or a number.
 var member = text.Regexp(`"([^"\\]{1,64})"\s*:\s*(?:"([^"\\]*)"|(-?[0-9][0-9.eE+-]*))`)
 
+// nameAndValue takes a match of member apart. Only one of its groups for a string and for a number has matched.
+func nameAndValue(match [][]byte) (name string, value []byte) {
+	return string(match[1]), slices.Concat(match[2], match[3])
+}
+
 // Label returns the label of an input record: its key or its id if no other record has that, and otherwise the field with its best word.
 func (x *Index) Label(i int) Label {
 	in := &x.input[i]
@@ -32,19 +37,19 @@ func (x *Index) Label(i int) Label {
 	}
 	members := member().FindAllSubmatch(in.Value, -1)
 	for _, m := range members {
-		if value := slices.Concat(m[2], m[3]); naming.IsID(string(m[1])) && x.isOnlyIn(value, i) {
+		if name, value := nameAndValue(m); naming.IsID(name) && x.isOnlyIn(value, i) {
 			l.Value = string(value)
 			return l
 		}
 	}
-	if x.names[i] < 0 {
+	if x.names[i] == noWord {
 		return l
 	}
 	l.Value = x.words[x.names[i]].text
 	for _, m := range members {
-		if value := slices.Concat(m[2], m[3]); hasWord(value, l.Value) {
-			if !naming.IsID(string(m[1])) {
-				l.Field, l.Value = string(m[1]), string(value)
+		if name, value := nameAndValue(m); hasWord(value, l.Value) {
+			if !naming.IsID(name) {
+				l.Field, l.Value = name, string(value)
 			}
 			break
 		}

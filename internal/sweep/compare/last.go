@@ -21,34 +21,49 @@ type last struct {
 	swings bool // a value has shrunk, or the input has a negative number
 }
 
+// lastValues returns the last value of each key. lines says that the outputs are lines of --effects, which have their key in the value.
 func lastValues(part Part, lines bool, outputs []Record) *last {
 	l := &last{part: part, lines: lines, values: make(map[string][]byte)}
 	seen := make(map[string]bool)
 	for _, r := range outputs {
-		if i := bytes.IndexAny(r.Value, "|,\t "); lines && i >= 0 && r.Value[0] != '{' {
-			r.Key, r.Value = r.Value[:i], r.Value[i+1:]
-		} else if i := bytes.IndexByte(r.Value, ','); lines && i >= 0 { // JSON: the first member
-			r.Key = r.Value[1:i]
+		if lines {
+			takeKeyFromLine(&r)
 		}
-		if !seen[string(r.Key)] {
-			seen[string(r.Key)], l.keys = true, append(l.keys, string(r.Key))
+		key := string(r.Key)
+		if !seen[key] {
+			seen[key] = true
+			l.keys = append(l.keys, key)
 		}
-		if value, ok := part(&r); ok && r.Value != nil {
-			if old, ok := l.values[string(r.Key)]; ok && !l.swings {
-				l.swings = kindOfValue(old, value) == Lost
-			}
-			l.values[string(r.Key)] = value
-		} else {
-			delete(l.values, string(r.Key))
+		value, hasValue := part(&r)
+		if !hasValue || r.Value == nil { // such as a tombstone
+			delete(l.values, key)
+			continue
 		}
+		if old, ok := l.values[key]; ok && !l.swings {
+			l.swings = kindOfValue(old, value) == Lost // it has shrunk
+		}
+		l.values[key] = value
 	}
 	return l
 }
 
+// takeKeyFromLine splits a line such as cem|1250 into the key cem and the value 1250. The key of a JSON object is its first member.
+func takeKeyFromLine(r *Record) {
+	if bytes.HasPrefix(r.Value, []byte("{")) {
+		if i := bytes.IndexByte(r.Value, ','); i >= 0 {
+			r.Key = r.Value[1:i]
+		}
+	} else if i := bytes.IndexAny(r.Value, "|,\t "); i >= 0 {
+		r.Key, r.Value = r.Value[:i], r.Value[i+1:]
+	}
+}
+
 var negative = text.Regexp(`(^|[\s:,=|"\[(])-[0-9]`)
 
+// expectLast expects the last values of run a. If run b does not meet that, problem says how.
 func expectLast(part Part, lines bool, x *Index, a, b []Record) (l *last, problem string) {
 	l = lastValues(part, lines, a)
+	// With a negative amount in the input, a smaller total need not be a loss.
 	l.swings = l.swings || slices.ContainsFunc(x.input, func(in Input) bool { return negative().Match(in.Value) })
 	if len(l.values) == 0 && slices.ContainsFunc(a, func(r Record) bool { return r.Value != nil }) && !hasPart(part, a) {
 		return l, "no record has the field of --last"
@@ -85,7 +100,8 @@ func (l *last) compare(outputs []Record, d differences) {
 	}
 }
 
-// kindOfValue returns what it means that an aggregate has another value.
+// kindOfValue returns what it means that an aggregate has another value. A total that is closer to 0 lacks input, and one that is
+// further from 0 has input twice. Any other change is Unexpected.
 func kindOfValue(want, got []byte) Kind {
 	a, b := numbers(want), numbers(got)
 	if len(a) != len(b) || slices.Equal(a, b) {
@@ -121,6 +137,7 @@ func numbers(value []byte) (all []float64) {
 // maxShown is the length of the longest value that a finding shows, in bytes.
 const maxShown = 60
 
+// readable formats a value for a finding: a single number as it is, and anything else in quotes and shortened.
 func readable(value []byte) string {
 	if n := numbers(value); len(n) == 1 && (isBinary(value) || len(decimal().Find(value)) == len(value)) {
 		return strconv.FormatFloat(n[0], 'f', -1, 64)

@@ -14,7 +14,8 @@ func (x *Index) findNumberedIDs() {
 	var repeated []int32          // numbers in several records
 	named := make(map[string]int) // how many records of a topic words tell apart
 	for id, w := range x.words {
-		if w.tier == shared || w.tier == distinct && x.names[w.input] == int32(id) {
+		namesOneRecord := w.tier == distinct && x.names[w.input] == int32(id)
+		if w.tier == shared || namesOneRecord {
 			named[x.input[w.input].Topic]++
 		} else if w.records > 1 && isNumeric(w.text) {
 			repeated = append(repeated, int32(id))
@@ -26,7 +27,17 @@ func (x *Index) findNumberedIDs() {
 	for _, id := range repeated {
 		x.words[id].tier = numeric // so that the scanner finds them
 	}
-	idFields, isID := x.idFields(named), make(map[int32]bool)
+	isID := x.nameByFields(x.idFields(named))
+	for _, id := range repeated {
+		if !isID[id] {
+			x.words[id].tier = unused
+		}
+	}
+}
+
+// nameByFields names each record that lacks a distinct word by the number in the id field of its topic. It returns all numbers in those fields.
+func (x *Index) nameByFields(idFields map[string]uint32) (isID map[int32]bool) {
+	isID = make(map[int32]bool)
 	x.eachNumber(func(input int, seen wordMatch) {
 		if field, ok := idFields[x.input[input].Topic]; !ok || field != seen.field {
 			return
@@ -35,19 +46,16 @@ func (x *Index) findNumberedIDs() {
 			x.names[input] = seen.word
 		}
 		if !isID[seen.word] {
-			isID[seen.word], x.words[seen.word].input = true, int32(input)
+			isID[seen.word] = true
+			x.words[seen.word].input = int32(input) // and not an earlier record with that quantity
 		}
 	})
-	for _, id := range repeated {
-		if !isID[id] {
-			x.words[id].tier = unused
-		}
-	}
+	return isID
 }
 
-func (x *Index) isWeakName(id int32) bool { return id < 0 || x.words[id].tier != distinct }
+func (x *Index) isWeakName(id int32) bool { return id == noWord || x.words[id].tier != distinct }
 
-// idFields returns the field of each topic with the most different numbers, if these are more than least and than one.
+// idFields returns the field of each topic with the most different numbers. It must have at least two, and more than least[topic].
 func (x *Index) idFields(least map[string]int) map[string]uint32 {
 	var columns []column // in the order of the input
 	numbers := make(map[column]map[int32]bool)

@@ -64,7 +64,9 @@ func (w *words) sequences(outputs []Record) *order {
 		key   string
 		input int
 	}
-	seen, partitions, spread := make(map[copyOf]bool), make(map[string]int32), make(map[string]bool)
+	seen := make(map[copyOf]bool)        // only the first copy of a duplicate counts
+	partitions := make(map[string]int32) // of the first output of each key
+	spread := make(map[string]bool)      // the keys in several partitions
 	for output, subject := range w.inputsOf(outputs) {
 		input := subject.Input
 		key := string(output.Key)
@@ -77,7 +79,8 @@ func (w *words) sequences(outputs []Record) *order {
 			spread[key] = true
 		}
 		if !seen[copyOf{key, input}] {
-			seen[copyOf{key, input}], o.inputs[key] = true, append(o.inputs[key], input)
+			seen[copyOf{key, input}] = true
+			o.inputs[key] = append(o.inputs[key], input)
 		}
 	}
 	o.keys = slices.DeleteFunc(o.keys, func(key string) bool { return key == "" || spread[key] })
@@ -106,13 +109,16 @@ func (o *order) compare(outputs []Record, d differences) {
 	}
 	x := o.words.index
 	for _, key := range o.keys {
-		rank := make(map[int]int, len(o.inputs[key]))
+		if !comparable[key] {
+			continue // this run has the key in several partitions, or not at all
+		}
+		rank := make(map[int]int, len(o.inputs[key])) // the position of each input record without faults
 		for i, input := range o.inputs[key] {
 			rank[input] = i
 		}
-		latest := -1
+		latest := 0 // the highest rank so far
 		for _, input := range run.inputs[key] {
-			if r, known := rank[input]; known && r < latest && comparable[key] {
+			if r, known := rank[input]; known && r < latest {
 				d.name(Reordered, x.after(input, o.inputs[key][latest]))
 			} else if known {
 				latest = max(latest, r)
@@ -185,8 +191,8 @@ func (t *table) withSerials(rows []Record) []Record {
 	return records
 }
 
-// lateRecords returns, for each input record that a later one has overtaken, the last of those.
-// Records with equal offsets are in order, because the lines of --effects and the rows without a serial column have none.
+// lateRecords maps each input record whose output comes too late to the newest record that has overtaken it.
+// Outputs with equal offsets are in order, because the lines of --effects and the rows without a serial column have no offsets.
 func (r *Rules) lateRecords(w *words, outputs []Record) map[int]int {
 	late := map[int]int{}
 	for _, offsets := range r.firstOffsets(w, outputs) {

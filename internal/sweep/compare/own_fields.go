@@ -15,18 +15,23 @@ type ownFields struct {
 	sink    string
 	rules   *Rules
 	words   *words
-	labels  []Column           // of a table, in which the words are
-	owners  map[wordMatch]int  // an index of words.records
-	want    [][]Fields         // by the same index
-	roles   map[string]Role    // of the compared fields
-	counted map[[2]string]bool // each path and value of the fields that follow the input
-	skipped map[string]bool    // the other fields that the runs without faults have
+	labels  []Column            // of a table, in which the words are
+	owners  map[wordMatch]int   // an index of words.records
+	want    [][]Fields          // by the same index
+	roles   map[string]Role     // of the compared fields
+	counted map[fieldValue]bool // the values of the fields that follow the input
+	known   map[string]bool     // all fields that the runs without faults have
+}
+
+// A fieldValue is one value of one field.
+type fieldValue struct {
+	path, value string
 }
 
 // expectOwnFields sets which fields of a sink are compared. It returns nil if an output belongs to several records, as a batch does.
 func (r *Rules) expectOwnFields(s *Sink, w *words, labels []Column, a, b []Record) *ownFields {
-	o := &ownFields{sink: s.Name, rules: r, words: w, labels: labels, owners: map[wordMatch]int{}, roles: map[string]Role{}, skipped: map[string]bool{}}
-	o.counted = map[[2]string]bool{}
+	o := &ownFields{sink: s.Name, rules: r, words: w, labels: labels, owners: map[wordMatch]int{}, roles: map[string]Role{}, known: map[string]bool{}}
+	o.counted = map[fieldValue]bool{}
 	for i, e := range w.records[:min(len(w.records), maxOwners)] {
 		for _, seen := range e.matches {
 			o.owners[seen] = i
@@ -40,25 +45,38 @@ func (r *Rules) expectOwnFields(s *Sink, w *words, labels []Column, a, b []Recor
 	other, _ := o.byOwner(b)
 	inputs := make([]Fields, len(o.want))
 	for i := range inputs {
-		inputs[i] = FieldsOf(TopicSink, &r.Input.input[w.subjectOf(w.records[i].matches[0]).Input].Record, r.Clock)
+		inputs[i] = FieldsOf(TopicSink, &r.Input.input[o.subjectOf(i).Input].Record, r.Clock)
 	}
 	for _, path := range pathsOf(slices.Concat(slices.Concat(o.want...), slices.Concat(other...))) {
-		o.skipped[path] = true
-		if slices.Contains(s.Values, path) || r.ignores(s.Name, path) {
-			continue
-		}
-		switch role, agree := o.roleOf(path, inputs, other); {
-		case !agree:
-			s.Skipped = append(s.Skipped, Skipped{path, Varies})
-		case role == Time:
-			s.Skipped = append(s.Skipped, Skipped{path, IsTime})
-		case role == Bookkeeping || role == Tally:
-			s.Skipped, o.roles[path] = append(s.Skipped, Skipped{path, IsBookkeeping}), role
-		default:
-			s.Fields, o.roles[path] = append(s.Fields, path), role
+		o.known[path] = true
+		isAmountOrState := slices.Contains(s.Values, path) // the table compares those
+		if !isAmountOrState && !r.ignores(s.Name, path) {
+			o.learnField(s, path, inputs, other)
 		}
 	}
 	return o
+}
+
+// subjectOf returns the input record with an index of words.records.
+func (o *ownFields) subjectOf(owner int) Subject {
+	return o.words.subjectOf(o.words.records[owner].matches[0])
+}
+
+// learnField records the role of a field, and lists the field in s as compared or as skipped.
+func (o *ownFields) learnField(s *Sink, path string, inputs []Fields, other [][]Fields) {
+	role, agree := o.learnRole(path, inputs, other)
+	switch {
+	case !agree:
+		s.Skipped = append(s.Skipped, Skipped{path, Varies})
+	case role == Time:
+		s.Skipped = append(s.Skipped, Skipped{path, IsTime})
+	case role == Bookkeeping || role == Tally: // a difference still gives a note
+		s.Skipped = append(s.Skipped, Skipped{path, IsBookkeeping})
+		o.roles[path] = role
+	default:
+		s.Fields = append(s.Fields, path)
+		o.roles[path] = role
+	}
 }
 
 func pathsOf(rows []Fields) []string {
@@ -105,8 +123,9 @@ func valuesOf(rows []Fields, path string) (values []string) {
 	return slices.Compact(values)
 }
 
-// roleOf also reports whether another run without faults agrees on the field.
-func (o *ownFields) roleOf(path string, inputs []Fields, other [][]Fields) (_ Role, agree bool) {
+// learnRole returns the role of a field, and stores its values if they follow the input. inputs has the fields of each input record, and
+// other has its outputs in the second run without faults. agree is false if that run has other values.
+func (o *ownFields) learnRole(path string, inputs []Fields, other [][]Fields) (_ Role, agree bool) {
 	samples, all := make([]sample, 0, len(o.want)), make([]string, 0, len(o.want))
 	for i, rows := range o.want {
 		values := valuesOf(rows, path)
@@ -123,25 +142,26 @@ func (o *ownFields) roleOf(path string, inputs []Fields, other [][]Fields) (_ Ro
 	all = slices.Compact(all)
 	switch {
 	case role == Time:
-	case o.words.tier != shared && followsInput(path, samples):
+	case o.words.tier != shared && followsInput(path, samples): // such as a price with tax
 		for _, value := range all {
-			o.counted[[2]string{path, value}] = true
+			o.counted[fieldValue{path, value}] = true
 		}
 		return Counted, true
-	case role == Counted && len(all) >= minFollowing && arePositions(all):
+	case role == Counted && len(all) >= minFollowing && arePositions(all): // such as a sequence number
 		return Bookkeeping, true
-	case role == Counted:
+	case role == Counted: // such as a running total, which depends on the order of the records
 		return Loose, true
 	}
 	return role, true
 }
 
+// compare returns the wrong values in the compared fields, and in the fields that no run without faults has.
 func (o *ownFields) compare(outputs []Record) (all []Difference) {
 	run, _ := o.byOwner(outputs)
 	compared := slices.Collect(maps.Keys(o.roles))
 	for i, rows := range run {
-		isNew := func(path string) bool { return !o.skipped[path] && !o.rules.ignores(o.sink, path) }
-		paths := slices.Concat(compared, slices.DeleteFunc(pathsOf(rows), func(path string) bool { return !isNew(path) }))
+		isNew := func(path string) bool { return !o.known[path] && !o.rules.ignores(o.sink, path) }
+		paths := slices.Concat(compared, filter(pathsOf(rows), isNew))
 		for _, path := range slices.Sorted(slices.Values(paths)) {
 			if s, isWrong := o.wrongValue(i, path, rows); isWrong {
 				all = append(all, Difference{WrongValue, o.sink, s})
@@ -151,6 +171,7 @@ func (o *ownFields) compare(outputs []Record) (all []Difference) {
 	return all
 }
 
+// wrongValue returns the first value of a field that the outputs of one input record have now, and do not have without faults.
 func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject, isWrong bool) {
 	want, got := valuesOf(o.want[owner], path), valuesOf(rows, path)
 	wrong := slices.IndexFunc(got, func(value string) bool { return !slices.Contains(want, value) })
@@ -158,29 +179,29 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 		return Subject{}, false
 	}
 	role, isKnown := o.roles[path]
-	switch usual, now := mostWith(o.want[owner], got[wrong]), mostWith(rows, got[wrong]); {
-	case isKnown:
-	case usual == 0 || !MayEcho(got[wrong]):
-		role = Unset
-	case now > usual:
-		role = Echo
-	default: // only its name is new, as in a map with random keys
-		return Subject{}, false
+	if !isKnown {
+		var matters bool
+		role, matters = roleOfNewField(got[wrong], o.want[owner], rows)
+		if !matters {
+			return Subject{}, false
+		}
 	}
 	missing := slices.IndexFunc(want, func(value string) bool { return !slices.Contains(got, value) })
-	if missing < 0 { // only a duplicate differs
+	if missing < 0 { // all right values are there, so only a duplicate differs
 		if role == Loose { // such as a row of an outbox that is not sent yet
 			return Subject{}, false
-		} else if role == Counted { // it may say that the work was done before
+		} else if role == Counted { // the duplicate may say that the work was done before
 			role = Loose
 		}
 		missing = len(want) - 1
 	}
-	s, record := WrongField(path, role, got[wrong], want[missing]), o.words.subjectOf(o.words.records[owner].matches[0])
+	s := WrongField(path, role, got[wrong], want[missing])
+	record := o.subjectOf(owner)
 	s.Name, s.Input, s.Shared, s.IsOwn = record.Name, record.Input, record.Shared, true
-	isAnothers := o.counted[[2]string{path, s.Got}] // a maximum is a copy, too, while the amounts grow
-	if isAnothers || role == Tally && !s.HasGrown() {
-		s.Role = Loose
+	if o.counted[fieldValue{path, s.Got}] {
+		s.Role = Loose // it is the value of another record: a running maximum only looks like a copy while the amounts grow
+	} else if role == Tally && !s.HasGrown() {
+		s.Role = Loose // a counter of attempts would have counted on
 	}
 	if amount, ok := amountIn(s.Want); ok && s.IsMultiple(amount) {
 		s.Means = Duplicated
@@ -188,7 +209,20 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 	return s, true
 }
 
-// mostWith returns the most fields of one row that have a value.
+// roleOfNewField returns the role of a field that no run without faults has. want and got are the outputs of one input record,
+// without faults and now.
+func roleOfNewField(value string, want, got []Fields) (_ Role, matters bool) {
+	usual := mostWith(want, value)
+	if usual == 0 || !MayEcho(value) {
+		return Unset, true // such as the text of an error
+	}
+	if mostWith(got, value) > usual {
+		return Echo, true // such as an item that is appended to a list twice
+	}
+	return Unset, false // only its name is new, as in a map with random keys
+}
+
+// mostWith counts the fields with a value in each row, and returns the highest count.
 func mostWith(rows []Fields, value string) (most int) {
 	for _, row := range rows {
 		n := 0
@@ -218,8 +252,11 @@ func unowned(s *Sink, e expectation, columns []Column) (all []Skipped) {
 	if !isTable && s.Method != ByCount && s.Method != ByLast { // the report names those methods
 		return []Skipped{{"*", HasNoOwner}}
 	}
+	if !isTable || t.values == nil {
+		return nil
+	}
 	for _, c := range columns {
-		if isTable && t.values != nil && !slices.Contains(s.Values, c.Name) && !slices.Contains(t.values.identity, c) {
+		if !slices.Contains(s.Values, c.Name) && !slices.Contains(t.values.identity, c) {
 			all = append(all, Skipped{c.Name, HasNoOwner})
 		}
 	}

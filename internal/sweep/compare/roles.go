@@ -25,6 +25,7 @@ const (
 	Time
 )
 
+// lastName returns the last part of a path: cents for value.order.cents.
 func lastName(path string) string { return path[strings.LastIndexByte(path, '.')+1:] }
 
 // RoleOf returns the role of a field on which the runs without faults agree. values are all that it has there, apart from null.
@@ -37,8 +38,8 @@ func RoleOf(path string, values []string, clock Clock) Role {
 	case slices.Equal(values, []string{AnyTime}), areNumbers && clock.areTimes(all):
 		return Time
 	case naming.IsBookkeeping(path) && (!areNumbers || areDense(all)):
-		return Bookkeeping
-	case areNumbers && len(all) == 1 && (all[0] == 0 || all[0] == 1):
+		return Bookkeeping // such as error or offset; numbers that are far apart overrule the name
+	case slices.Equal(all, []float64{0}), slices.Equal(all, []float64{1}):
 		return Tally
 	}
 	return Counted
@@ -71,10 +72,13 @@ func MayEcho(value string) bool {
 // maxTally is the most attempts that a Tally counts.
 const maxTally = 1000
 
-// HasGrown reports whether a Tally has counted on.
+// HasGrown reports whether a Tally has counted on, as attempts does from 1 to 3.
 func (s Subject) HasGrown() bool {
+	if s.Role != Tally || s.Excess <= 0 {
+		return false
+	}
 	n, err := strconv.Atoi(s.Got)
-	return s.Role == Tally && s.Excess > 0 && err == nil && n <= maxTally
+	return err == nil && n <= maxTally
 }
 
 // statusText matches a value that may be a status. A longer one is a message, which says nothing about the outcome.

@@ -19,7 +19,7 @@ const (
 	joiners = "-_.@"
 )
 
-// eachField calls f for the key, the value and the value of each header.
+// eachField calls f for the key, the value and the value of each header. n is 0 for the key, 1 for the value and 2 for a header.
 func eachField(r *Record, f func(n int, field []byte)) {
 	f(0, r.Key)
 	f(1, r.Value)
@@ -30,8 +30,16 @@ func eachField(r *Record, f func(n int, field []byte)) {
 
 // isBinary reports whether a field is not text. A Protobuf message often begins with a line feed.
 func isBinary(field []byte) bool {
-	return !utf8.Valid(field) || bytes.HasPrefix(field, []byte("\n")) ||
-		slices.ContainsFunc(field, func(c byte) bool { return c < ' ' && c != '\t' && c != '\n' && c != '\r' })
+	return !utf8.Valid(field) || bytes.HasPrefix(field, []byte("\n")) || slices.ContainsFunc(field, isControl)
+}
+
+// isControl reports whether a byte is a control character that text does not have.
+func isControl(c byte) bool {
+	switch c {
+	case '\t', '\n', '\r':
+		return false
+	}
+	return c < ' '
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
@@ -40,7 +48,11 @@ func isJoiner(c byte) bool { return strings.IndexByte(joiners, c) >= 0 }
 
 // isLetter reports whether a byte is a digit or a part of a letter.
 func isLetter(c byte, binary bool) bool {
-	return isDigit(c) || 'a' <= c|0x20 && c|0x20 <= 'z' || c >= utf8.RuneSelf && !binary
+	if c >= utf8.RuneSelf {
+		return !binary // in binary data, only ASCII makes words
+	}
+	lower := c | 0x20
+	return isDigit(c) || 'a' <= lower && lower <= 'z'
 }
 
 // isNumeric reports whether a word is very short, or a short number or hex word.
@@ -62,21 +74,27 @@ func appendFolded(to, text []byte) []byte {
 // wordEnd returns the end of the word that begins at start, or an end beyond start+maxWord if it is longer.
 func wordEnd(field []byte, start int, binary bool) int {
 	end := start
-	for end < len(field) && end-start <= maxWord &&
-		(isLetter(field[end], binary) || isJoiner(field[end]) && end+1 < len(field) && isLetter(field[end+1], binary)) {
+	for end < len(field) && end-start <= maxWord {
+		if !isLetter(field[end], binary) {
+			joinsLetter := isJoiner(field[end]) && end+1 < len(field) && isLetter(field[end+1], binary)
+			if !joinsLetter {
+				break
+			}
+		}
 		end++
 	}
 	return end
 }
 
 // prefixedLengths returns the lengths that a byte announces in Protobuf, in Avro and in MessagePack.
+// A length is 0 if no string begins with that byte in the format.
 func prefixedLengths(c byte) [3]int {
 	lengths := [3]int{int(c)}
 	if c%2 == 0 {
-		lengths[1] = int(c / 2)
+		lengths[1] = int(c / 2) // Avro's zigzag encoding
 	}
 	if c&0xe0 == 0xa0 {
-		lengths[2] = int(c & 0x1f)
+		lengths[2] = int(c & 0x1f) // MessagePack's fixstr
 	}
 	return lengths
 }
@@ -96,10 +114,12 @@ func eachWord(field []byte, f func(text []byte)) {
 				}
 			}
 		}
-		if i < next || i > 0 && isLetter(field[i-1], binary) {
+		followsLetter := i > 0 && isLetter(field[i-1], binary)
+		if i < next || followsLetter {
 			continue
 		}
-		if next = wordEnd(field, i, binary); next-i <= maxWord {
+		next = wordEnd(field, i, binary)
+		if next-i <= maxWord {
 			f(field[i:next])
 		}
 	}
@@ -135,12 +155,14 @@ func (s *scanner) matches(r *Record) []wordMatch {
 	return slices.Compact(s.seen)
 }
 
+// scan adds the matches in a key, a value or a header to s.seen. n is that of eachField.
 func (s *scanner) scan(n int, field []byte) {
 	s.folded = appendFolded(s.folded[:0], field)
-	binary, column := isBinary(field), uint32(n)<<16
+	binary := isBinary(field)
+	column := uint32(n) << 16 // so that the columns of a key differ from those of a value
 	for i := 0; i < len(field); i++ {
 		if c := field[i]; !isLetter(c, binary) {
-			if !binary && (c == '|' || c == ',' || c == '\t') {
+			if !binary && endsColumn(c) {
 				column++
 			}
 			continue
@@ -157,7 +179,8 @@ func (s *scanner) scan(n int, field []byte) {
 		}
 		seen := wordMatch{word: id}
 		if s.index.words[id].tier == numeric {
-			if seen.field = column; !binary {
+			seen.field = column
+			if !binary {
 				seen.field = fieldOf(s.folded[:i], column)
 			}
 		}
@@ -166,10 +189,15 @@ func (s *scanner) scan(n int, field []byte) {
 	}
 }
 
+func endsColumn(c byte) bool { return c == '|' || c == ',' || c == '\t' }
+
 // matchPrefixed returns the word at start whose length the byte before it announces. The length is 0 if there is none.
 func (s *scanner) matchPrefixed(start int, prefix byte) (id int32, length int) {
 	lengths := prefixedLengths(prefix)
-	if start < 2 || s.folded[start-2]&7 != 2 { // no Protobuf tag, so 1 and the next byte are not 12
+	const wireTypeMask, lengthDelimited = 7, 2
+	hasProtobufTag := start >= 2 && s.folded[start-2]&wireTypeMask == lengthDelimited
+	if !hasProtobufTag {
+		// Try Avro's length first. Protobuf's is twice as long, and could read the id 1 and the next byte as the id 12.
 		lengths[0], lengths[1] = lengths[1], lengths[0]
 	}
 	for _, n := range lengths {
@@ -182,7 +210,8 @@ func (s *scanner) matchPrefixed(start int, prefix byte) (id int32, length int) {
 	return 0, 0
 }
 
-// matchDelimited returns the longest word at start that no letter follows. A numeric word must be a whole field.
+// matchDelimited returns the longest word of the input at start that no letter follows, such as o-01 in o-01.pdf.
+// The length is 0 if there is none.
 func (s *scanner) matchDelimited(start int, binary bool) (id int32, length int) {
 	text := s.folded
 	whole := wordEnd(text, start, binary)
@@ -191,7 +220,13 @@ func (s *scanner) matchDelimited(start int, binary bool) (id int32, length int) 
 			continue
 		}
 		id, ok := s.index.ids[string(text[start:end])]
-		if ok && (s.index.words[id].tier != numeric || end == whole && !isJoined(text, start, end)) {
+		if !ok {
+			continue
+		}
+		if s.index.words[id].tier != numeric {
+			return id, end - start
+		}
+		if end == whole && !isJoined(text, start, end) { // the id 7 is not in 7.50 or in 7:15
 			return id, end - start
 		}
 	}
@@ -200,13 +235,20 @@ func (s *scanner) matchDelimited(start int, binary bool) (id int32, length int) 
 
 // isJoined reports whether text[start:end] is a part of a longer word, or of a time of day.
 func isJoined(text []byte, start, end int) bool {
-	if start >= 2 && (isJoiner(text[start-1]) && isLetter(text[start-2], false) || text[start-1] == ':' && isDigit(text[start-2])) {
-		return true
+	if start >= 2 {
+		previous, separator := text[start-2], text[start-1]
+		if isJoiner(separator) && isLetter(previous, false) {
+			return true // 05 in o-05
+		}
+		if separator == ':' && isDigit(previous) {
+			return true // 15 in 10:15
+		}
 	}
-	return end+1 < len(text) && text[end] == ':' && isDigit(text[end+1])
+	return end+1 < len(text) && text[end] == ':' && isDigit(text[end+1]) // 10 in 10:15
 }
 
-// fieldOf identifies the field whose value follows a text: by its name in "name": and name=, otherwise by its column.
+// fieldOf identifies the field of a value by the text before the value. It returns a hash of the name in "name": or name=,
+// or column if there is no name.
 func fieldOf(before []byte, column uint32) uint32 {
 	before = bytes.TrimRight(before[max(0, len(before)-maxWord):], ` "`)
 	if len(before) == 0 || before[len(before)-1] != ':' && before[len(before)-1] != '=' {

@@ -18,18 +18,26 @@ type Effect struct {
 	Overwriter int
 }
 
-// EffectsOf returns the effects of one of the Singles.
+// EffectsOf returns an effect for each sink that an input record changes. The record needs a snapshot before and after it, see Singles.
 func (s *Snapshots) EffectsOf(record int) (all []Effect) {
 	for _, h := range s.histories {
-		e, isChanged := Effect{h.sink, s.ref.rules.Input.Len(), NoInput}, false
+		e := Effect{Sink: h.sink, Until: s.ref.rules.Input.Len(), Overwriter: NoInput}
+		isChanged := false
 		for _, versions := range h.rows {
 			i := slices.IndexFunc(versions, func(v version) bool { return v.isOnly(record) })
-			isChanged = isChanged || i >= 0
-			if i < 0 || h.usage != overwritten {
-				continue
+			if i < 0 {
+				continue // the record does not change this row
+			}
+			isChanged = true
+			if h.usage != overwritten {
+				continue // no later record can hide the loss
 			}
 			e.Until = min(e.Until, s.until(h, versions, i, record+1))
-			if newer := h.overwriterOf(versions, i); newer != NoInput && (e.Overwriter == NoInput || newer < e.Overwriter) {
+			newer := h.overwriterOf(versions, i)
+			if newer == NoInput {
+				continue
+			}
+			if e.Overwriter == NoInput || newer < e.Overwriter {
 				e.Overwriter = newer
 			}
 		}
@@ -40,7 +48,8 @@ func (s *Snapshots) EffectsOf(record int) (all []Effect) {
 	return all
 }
 
-// overwriterOf returns Effect.Overwriter for the version with an index. An update of other members of a document does not overwrite it.
+// overwriterOf returns the first record that deletes the row of versions[i], or replaces a field which that version has written, or NoInput.
+// An update of other members of a document does not overwrite it, nor does an addition to a sum.
 func (h *history) overwriterOf(versions []version, i int) int {
 	own := versions[i]
 	written := h.differingPaths(versions[i-1].rowState, own.rowState)
@@ -62,8 +71,8 @@ func (s *Snapshots) Until(record int) int {
 	return until
 }
 
-// until returns the longest prefix, from n records on, in which no further record writes the row with a version. A record that is about
-// the row counts although no snapshot shows a change, because storing the same values again repairs a loss, too.
+// until returns how many input records a run may get before one writes the row of versions[i] again. It looks from record n on.
+// A record with the key of the row counts although no snapshot shows a change: an upsert of the same price repairs a loss, too.
 func (s *Snapshots) until(h *history, versions []version, i, n int) int {
 	end := s.ref.rules.Input.Len()
 	if i+1 < len(versions) {
@@ -76,18 +85,19 @@ func (s *Snapshots) until(h *history, versions []version, i, n int) int {
 	for later := n; later < min(end, n+maxSampled); later++ {
 		if isAboutRow(later) {
 			after, _ := slices.BinarySearch(s.prefixes, later+1)
-			return s.prefixes[after-1]
+			return s.prefixes[after-1] // the last snapshot before that record
 		}
 	}
 	return end
 }
 
-// testForRow returns a test for the records that have the key of a row in the same fields as the record of a version. For a row
-// without a key, it goes by the keys of the records.
+// testForRow returns a function that reports whether an input record is about the row of v.
+// For example, the row has the key p-7, which the record of v has in its field sku. Then each record with that sku is about the row.
 func (h *history) testForRow(v version) func(record int) bool {
 	own, parts := h.inputFields(v.Record()), strings.Split(v.id, ", ")
 	maps.DeleteFunc(own, func(_, value string) bool { return !slices.Contains(parts, value) })
 	if !h.hasKey() || len(own) < len(parts) {
+		// The fields of the record do not name the row, so compare the Kafka keys.
 		key := h.rules.Input.input[v.Record()].Key
 		return func(record int) bool { return key != nil && bytes.Equal(key, h.rules.Input.input[record].Key) }
 	}

@@ -43,6 +43,7 @@ func (r *Reference) newRowReader(sink string, a, b Run) *rowReader {
 
 func (r *rowReader) hasKey() bool { return r.key != nil || r.last != nil }
 
+// records returns the rows that the sink has in a run. With --last, there is one row for each key, with its last value.
 func (r *rowReader) records(run Run) []Record {
 	records, isRead := run[r.sink]
 	if !isRead { // a large table is read only once it has changed
@@ -61,10 +62,12 @@ func (r *rowReader) records(run Run) []Record {
 	return latest
 }
 
+// keyOf returns the Kafka key of a record, or the key columns of a row.
 func (r *rowReader) keyOf(record *Record) string {
 	return string(record.Key) + joinCells(record, r.key)
 }
 
+// textOf returns the whole content of a record or a row, as a key of r.parsed.
 func (r *rowReader) textOf(record *Record) string {
 	return string(record.Key) + "\x00" + string(record.Value) + joinCells(record, r.rules.Tables[r.sink])
 }
@@ -72,6 +75,7 @@ func (r *rowReader) textOf(record *Record) string {
 // minAge is the age from which a time in a row is data, in seconds. A database writes the time of a measurement in another format than the input.
 const minAge = 2 * 24 * 3600
 
+// allFields returns the fields of a row without its generated columns. It keeps a time that is too old to come from the program's clock.
 func (r *rowReader) allFields(record *Record) Fields {
 	kind, _ := SplitSink(r.sink)
 	fields := FieldsOf(kind, record, r.rules.Clock)
@@ -93,7 +97,8 @@ func (r *rowReader) allFields(record *Record) Fields {
 // agreedPaths returns the fields that have the same values in two runs, apart from times, bookkeeping, and what the user ignores.
 func (r *rowReader) agreedPaths(a, b []Record) (paths []string) {
 	type field struct{ key, path, value string }
-	surplus, values := map[field]int{}, map[string][]string{}
+	surplus := map[field]int{}      // how much more often a has the field than b
+	values := map[string][]string{} // in a, by path
 	for i := range a {
 		for path, value := range r.allFields(&a[i]) {
 			surplus[field{r.keyOf(&a[i]), path, value}]++
@@ -119,6 +124,7 @@ func (r *rowReader) agreedPaths(a, b []Record) (paths []string) {
 	return paths[:min(len(paths), MaxFields)]
 }
 
+// parse reduces a row to its compared fields. Without a key, their values are its id.
 func (r *rowReader) parse(record *Record) rowState {
 	all, row := r.allFields(record), rowState{id: r.keyOf(record), fields: Fields{}}
 	values := make([]string, len(r.paths))

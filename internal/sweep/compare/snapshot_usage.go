@@ -26,13 +26,16 @@ type update struct {
 	version
 }
 
+func (u update) isOfExistingRow() bool { return u.old.count > 0 }
+
+// classify sets which fields of a sink are sums, and how the program uses the sink.
 func (s *Snapshots) classify(h *history) {
 	updates, deletes := h.updates()
 	h.sums = map[string]bool{}
 	replaces := false
 	for _, path := range h.paths {
-		own := slices.DeleteFunc(slices.Clone(updates), func(u update) bool { return u.old.fields[path] == u.fields[path] })
-		if slices.ContainsFunc(own, func(u update) bool { return u.old.count > 0 }) {
+		own := filter(updates, func(u update) bool { return u.old.fields[path] != u.fields[path] })
+		if slices.ContainsFunc(own, update.isOfExistingRow) {
 			h.sums[path] = h.isSum(path, own)
 			replaces = replaces || !h.sums[path]
 		}
@@ -52,7 +55,7 @@ func (s *Snapshots) classify(h *history) {
 // rewrites counts the changes of a row that an earlier record has changed, apart from further copies of it.
 func (h *history) rewrites() (n int) {
 	for _, versions := range h.rows {
-		for i := 2; i < len(versions); i++ {
+		for i := 2; i < len(versions); i++ { // version 0 is from before the input, and version 1 is the first write
 			isCopy := versions[i].count > versions[i-1].count && versions[i-1].count > 0
 			if !isCopy {
 				n++
@@ -67,10 +70,10 @@ const minRewrites = 4
 
 // AreSums reports whether the snapshots so far show that records only add to numbers, so that more of them would be of no use.
 func (s *Snapshots) AreSums() bool {
-	return !slices.ContainsFunc(s.histories, func(h *history) bool { return h.usage == overwritten || h.rewrites() < minRewrites })
+	return every(s.histories, func(h *history) bool { return h.usage != overwritten && h.rewrites() >= minRewrites })
 }
 
-// updates also reports whether any row is deleted.
+// updates returns each insert and update of a row, with the row's previous state. It also reports whether any row is deleted.
 func (h *history) updates() (all []update, deletes bool) {
 	if !h.hasKey() {
 		return h.pairedUpdates()
@@ -87,7 +90,8 @@ func (h *history) updates() (all []update, deletes bool) {
 	return all, deletes
 }
 
-// pairedUpdates is updates for rows without a key. One that goes and one that comes are an update if only their numbers differ, as in ana|100 and ana|300.
+// pairedUpdates is updates for rows without a key. If one row disappears and another appears in the same snapshot, and only their
+// numbers differ, the two are an update: ana|100 becomes ana|300.
 func (h *history) pairedUpdates() (all []update, deletes bool) {
 	type group struct {
 		Span
@@ -113,7 +117,10 @@ func (h *history) pairedUpdates() (all []update, deletes bool) {
 			all = append(all, update{rows[0], come[g][0]})
 		}
 	}
-	return all, deletes || len(gone) > 0 && all == nil
+	if len(gone) > 0 && all == nil {
+		return nil, true // rows disappear, and none has a single successor
+	}
+	return all, deletes
 }
 
 func (h *history) withoutNumbers(row Fields) string {
@@ -144,15 +151,22 @@ func isClose(a, b float64) bool { return math.Abs(a-b) <= 1e-9*math.Abs(a) }
 
 // isSum reports whether the updates of a field add to it.
 func (h *history) isSum(path string, updates []update) bool {
-	sizes, rises, falls := map[float64]bool{}, map[string]bool{}, map[string]bool{}
-	swings := false
+	sizes := map[float64]bool{}                          // of the steps of single records
+	rises, falls := map[string]bool{}, map[string]bool{} // by row
+	swings := false                                      // the number of one row goes both up and down
 	for _, u := range updates {
 		step, isNumber := stepOf(path, u.old, u.rowState)
 		if !isNumber {
 			return false
 		}
-		rises[u.id], falls[u.id] = rises[u.id] || step > 0, falls[u.id] || step < 0
-		swings = swings || rises[u.id] && falls[u.id]
+		if step > 0 {
+			rises[u.id] = true
+		} else if step < 0 {
+			falls[u.id] = true
+		}
+		if rises[u.id] && falls[u.id] {
+			swings = true
+		}
 		if u.Record() != NoInput {
 			sizes[math.Abs(step)] = true
 		}
@@ -173,11 +187,11 @@ func (h *history) isSum(path string, updates []update) bool {
 // maxSampled is the number of updates, and of records in a span, in which a number is looked for.
 const maxSampled = 50
 
-// areInInput reports whether a number of most updates of an existing row is in their own records. A span of several records
-// counts only if there is no other, because it may have any small number.
+// areInInput reports whether, for most updates of an existing row, the input record behind the update has the number numberOf(update).
+// It prefers the updates of single records, because a span of several may have any small number by chance.
 func (h *history) areInInput(updates []update, numberOf func(update) float64) bool {
-	updates = slices.DeleteFunc(slices.Clone(updates), func(u update) bool { return u.old.count == 0 })
-	if singles := slices.DeleteFunc(slices.Clone(updates), func(u update) bool { return u.Record() == NoInput }); len(singles) > 0 {
+	updates = filter(updates, update.isOfExistingRow)
+	if singles := filter(updates, func(u update) bool { return u.Record() != NoInput }); len(singles) > 0 {
 		updates = singles
 	}
 	slices.SortFunc(updates, func(a, b update) int { return cmp.Or(a.From-b.From, cmp.Compare(a.id, b.id)) })
@@ -191,6 +205,7 @@ func (h *history) areInInput(updates []update, numberOf func(update) float64) bo
 	return 2*found > len(updates)
 }
 
+// hasNumber reports whether one of the last records of a span has a number, with either sign.
 func (h *history) hasNumber(span Span, want float64) bool {
 	for record := max(span.From, span.To-maxSampled); record < span.To; record++ {
 		for _, value := range h.inputFields(record) {
@@ -209,9 +224,11 @@ func (h *history) inputFields(record int) Fields {
 // minConfirmations is how often a value of the input has to come again with the same result.
 const minConfirmations = 3
 
-// followsField reports whether one field of the record decides the new value, whatever the old one was.
+// followsField reports whether one field of the input record decides the new value at path, whatever the old value was.
+// For example, each event with the status "paid" sets the column to 1, and each with "shipped" sets it to 2.
 func (h *history) followsField(path string, updates []update) bool {
-	results, confirmed, refuted := map[[2]string]string{}, map[string]int{}, map[string]bool{}
+	results := map[fieldValue]string{}                        // the first new value that each value of the input has led to
+	confirmed, refuted := map[string]int{}, map[string]bool{} // by field of the input
 	values := map[string]bool{}
 	for _, u := range updates {
 		if u.Record() == NoInput {
@@ -219,9 +236,9 @@ func (h *history) followsField(path string, updates []update) bool {
 		}
 		values[u.fields[path]] = true
 		for name, value := range h.inputFields(u.Record()) {
-			switch earlier, isKnown := results[[2]string{name, value}]; {
+			switch earlier, isKnown := results[fieldValue{name, value}]; {
 			case !isKnown:
-				results[[2]string{name, value}] = u.fields[path]
+				results[fieldValue{name, value}] = u.fields[path]
 			case earlier == u.fields[path]:
 				confirmed[name]++
 			default:
@@ -233,15 +250,20 @@ func (h *history) followsField(path string, updates []update) bool {
 	return len(values) > 1 && len(confirmed) > 0
 }
 
-// hasPositions reports whether a sink beside others has at most a row for each partition, and its records do not name these rows.
+// hasPositions reports whether a sink only stores how far the program has read, as a table with one offset for each partition does.
 func (s *Snapshots) hasPositions(h *history) bool {
 	isOther := func(sink Sink) bool { return sink.Name != h.sink && sink.Method != NotAtAll }
-	if !slices.ContainsFunc(s.ref.sinks, isOther) || len(h.records(s.final)) > slices.Max(s.partition)+1 {
+	if !slices.ContainsFunc(s.ref.sinks, isOther) {
+		return false // the only compared sink must have the results
+	}
+	partitions := slices.Max(s.partition) + 1
+	if len(h.records(s.final)) > partitions {
 		return false
 	}
 	if !h.hasKey() {
 		return true
 	}
+	// A record has the key of the result that it changes, such as its account, but not the key of a position.
 	for id, versions := range h.rows {
 		if slices.ContainsFunc(versions[1:], func(v version) bool { return !h.mentions(v.Span, id) }) {
 			return true
@@ -260,15 +282,21 @@ func (h *history) mentions(span Span, text string) bool {
 	return false
 }
 
-// MayOverwrite reports whether the end of a run without faults suggests that several records write one row of a sink, or that no word names a row's record.
+// MayOverwrite reports whether the final outputs without faults suggest that several records write one row of a sink.
 func (r *Reference) MayOverwrite(s Sink) bool {
 	switch e := r.expectations[s.Name].(type) {
 	case *last:
 		return true
 	case *table:
-		return e.merged || e.words != nil && e.words.tier == shared
+		hasSharedWords := e.words != nil && e.words.tier == shared // no word names the single record of a row
+		return e.merged || hasSharedWords
 	}
-	return s.Name == Effects && s.Records-len(r.rules.Early[Effects]) < r.rules.Input.Len()-len(r.rules.LeftOut)
+	if s.Name != Effects {
+		return false
+	}
+	// Fewer new lines than records, as with one line for each account.
+	newLines := s.Records - len(r.rules.Early[Effects])
+	return newLines < r.rules.Input.Len()-len(r.rules.LeftOut)
 }
 
 // OnlyGrows reports whether a sink of --last has numbers that never shrink, as sums do.
@@ -277,13 +305,17 @@ func (r *Reference) OnlyGrows(sink string) bool {
 	if !ok || l.swings {
 		return false
 	}
-	return !slices.ContainsFunc(slices.Collect(maps.Values(l.values)), func(value []byte) bool { return len(numbers(value)) == 0 })
+	return every(slices.Collect(maps.Values(l.values)), func(value []byte) bool { return len(numbers(value)) > 0 })
 }
 
 // HasSharedKeys reports whether a sink is a table whose key is in several input records.
 func (r *Reference) HasSharedKeys(sink string) bool {
 	t, ok := r.expectations[sink].(*table)
-	return ok && t.merged && t.values.identity[0].Key && !t.values.identity[0].Generated
+	if !ok || !t.merged {
+		return false
+	}
+	first := t.values.identity[0]
+	return first.Key && !first.Generated
 }
 
 // HasResults reports whether a sink has snapshots, and the input changes more than a position there.

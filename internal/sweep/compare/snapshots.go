@@ -45,7 +45,7 @@ func (s Span) Record() int {
 
 func (s Span) isOnly(record int) bool { return record != NoInput && s.Record() == record }
 
-// A Doubt is why the snapshots of a sink accuse nobody.
+// A Doubt is why the snapshots of a sink cannot prove a loss.
 type Doubt uint8
 
 // The doubts.
@@ -99,7 +99,7 @@ func (s *Snapshots) HasChanged(run Run) bool {
 
 // IsFinal reports whether a run has the rows with which the runs without faults end.
 func (s *Snapshots) IsFinal(run Run) bool {
-	return !slices.ContainsFunc(s.histories, func(h *history) bool { return !maps.EqualFunc(h.read(run), h.read(s.final), rowState.equal) })
+	return every(s.histories, func(h *history) bool { return maps.EqualFunc(h.read(run), h.read(s.final), rowState.equal) })
 }
 
 // Add takes the snapshot after n records.
@@ -108,13 +108,14 @@ func (s *Snapshots) Add(n int, run Run) {
 	for _, h := range s.histories {
 		for _, row := range h.changes(run) {
 			if h.rows[row.id] == nil {
-				h.rows[row.id] = []version{{}}
+				h.rows[row.id] = []version{{}} // the row does not exist before the input
 			}
 			h.rows[row.id] = append(h.rows[row.id], version{row, span})
 		}
 		s.classify(h)
 	}
-	s.prefixes, s.sizes[n] = append(s.prefixes, n), map[string]int{}
+	s.prefixes = append(s.prefixes, n)
+	s.sizes[n] = map[string]int{}
 	for sink, records := range run {
 		s.sizes[n][sink] = len(records)
 	}
@@ -169,7 +170,7 @@ func (s *Snapshots) Overwritten() map[string]Doubt {
 	return sinks
 }
 
-// judged returns the histories with one of some usages that can accuse a run.
+// judged returns the histories that are in no doubt and have one of the given usages.
 func (s *Snapshots) judged(usages ...usage) (all []*history) {
 	for _, h := range s.histories {
 		if h.doubt == NoDoubt && slices.Contains(usages, h.usage) {

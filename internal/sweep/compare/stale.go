@@ -3,7 +3,6 @@ package compare
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"sort"
 )
@@ -43,20 +42,22 @@ func (s *Snapshots) Compare(run Run, at Prefix) (all []Difference, isKnown bool)
 	return all, true
 }
 
-// LostIn names the records that an appended sink lacks, for when they share their words. It returns none unless it can name all.
+// LostIn names the records whose rows an appended sink lacks. Words cannot do that if records share them, as the events of one order do.
+// It returns nil unless each difference is the loss of a single record.
 func (s *Snapshots) LostIn(sink string, run Run, at Prefix) []Difference {
 	for _, h := range s.judged(appended) {
 		if h.sink != sink {
 			continue
 		}
 		all, _ := s.compare(h, run, at)
-		if !slices.ContainsFunc(all, func(d Difference) bool { return d.Kind != Lost || d.Input == NoInput }) {
+		if every(all, func(d Difference) bool { return d.Kind == Lost && d.Input != NoInput }) {
 			return all
 		}
 	}
 	return nil
 }
 
+// compare compares each row of one sink with its snapshot after the prefix. isKnown is false if a row is as in no snapshot.
 func (s *Snapshots) compare(h *history, run Run, at Prefix) (all []Difference, isKnown bool) {
 	rows := h.read(run)
 	for id := range rows {
@@ -66,7 +67,7 @@ func (s *Snapshots) compare(h *history, run Run, at Prefix) (all []Difference, i
 	}
 	for id, versions := range h.rows {
 		past := versionsIn(versions, at.Records)
-		c := rowComparison{h, id, past, rows[id], at.Aimed}
+		c := rowComparison{history: h, id: id, versions: past, got: rows[id], aimed: at.Aimed}
 		own, isKnown := c.differences()
 		if !isKnown {
 			return nil, false
@@ -84,6 +85,7 @@ func versionsIn(versions []version, records int) []version {
 	return versions[:sort.Search(len(versions), func(i int) bool { return versions[i].To > records })]
 }
 
+// mergeByRecord makes one difference of those with the same records and kind, because a lost record may leave several rows and fields stale.
 func mergeByRecord(all []Difference) (merged []Difference) {
 	slices.SortFunc(all, func(a, b Difference) int {
 		return cmp.Or(a.Stale.From-b.Stale.From, a.Stale.To-b.Stale.To, cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Stale.Row, b.Stale.Row), cmp.Compare(a.Field, b.Field))
@@ -112,6 +114,7 @@ type rowComparison struct {
 
 func (c *rowComparison) want() rowState { return c.versions[len(c.versions)-1].rowState }
 
+// differences blames each stale field on the record that should have replaced its value. isKnown is false if the snapshots cannot explain the row.
 func (c *rowComparison) differences() (all []Difference, isKnown bool) {
 	if c.got.count != c.want().count {
 		return c.ofCount()
@@ -140,14 +143,17 @@ func (c *rowComparison) after(matches func(version) bool) (index int, ok bool) {
 	return 0, false
 }
 
+// aimedVersion returns the version of the record that has met the fault. ok is false if that record does not write the row.
 func (c *rowComparison) aimedVersion() (index int, ok bool) {
 	index = slices.IndexFunc(c.versions, func(v version) bool { return v.isOnly(c.aimed) })
 	return index, index >= 0
 }
 
+// blame returns a difference that names the records which write c.versions[index].
 func (c *rowComparison) blame(kind Kind, index int) Difference {
 	span := c.versions[index].Span
-	d := Difference{kind, c.sink, Subject{Input: span.Record(), Stale: &Stale{Span: span, Last: c.versions[len(c.versions)-1].Span, Older: c.versions[index-1].Record()}}}
+	stale := &Stale{Span: span, Last: c.versions[len(c.versions)-1].Span, Older: c.versions[index-1].Record()}
+	d := Difference{kind, c.sink, Subject{Input: span.Record(), Stale: stale}}
 	if c.hasKey() {
 		d.Stale.Row = c.id
 	}
@@ -158,6 +164,7 @@ func (c *rowComparison) blame(kind Kind, index int) Difference {
 	return d
 }
 
+// blameField is blame for one field. After a loss, the field lacks the new value and keeps the old one.
 func (c *rowComparison) blameField(kind Kind, index int, path string) Difference {
 	d := c.blame(kind, index)
 	d.Field, d.Got, d.Want = path, c.got.fields[path], c.want().fields[path]
@@ -169,15 +176,19 @@ func (c *rowComparison) blameField(kind Kind, index int, path string) Difference
 func (c *rowComparison) ofCount() (all []Difference, isKnown bool) {
 	surplus := c.got.count - c.want().count
 	lost, ok := c.after(func(v version) bool { return v.count == c.got.count })
-	if aimed, isAimed := c.aimedVersion(); isAimed && c.got.count > 0 && c.want().count > 0 { // equal rows do not show whose they are
-		switch step := c.versions[aimed].count - c.versions[aimed-1].count; {
-		case surplus == -step:
+	if c.got.count > 0 && c.want().count > 0 {
+		// Only the number of equal rows differs. They do not show whose they are, so suspect the record that has met the fault.
+		aimed, isAimed := c.aimedVersion()
+		if !isAimed {
+			return nil, false
+		}
+		added := c.versions[aimed].count - c.versions[aimed-1].count
+		switch {
+		case surplus == -added:
 			lost, ok = aimed, true
-		case surplus == step && !ok:
+		case surplus == added && !ok: // no earlier version has that many rows
 			return []Difference{c.blame(Duplicated, aimed)}, true
 		}
-	} else if c.got.count > 0 && c.want().count > 0 {
-		return nil, false
 	}
 	if !ok {
 		return nil, false
@@ -213,8 +224,10 @@ func (c *rowComparison) ofSum(path string) []Difference {
 	if !ok {
 		return nil
 	}
-	if slices.Contains(slices.Collect(maps.Values(c.sums)), false) { // beside a field that is replaced, it may only count writes, as a version does
-		return nil
+	for _, isSum := range c.sums {
+		if !isSum {
+			return nil // beside a field that is replaced, a sum may only count writes, as a version column does
+		}
 	}
 	step, _ := stepOf(path, c.versions[aimed-1].rowState, c.versions[aimed].rowState)
 	switch surplus, _ := stepOf(path, c.want(), c.got); {
@@ -227,15 +240,20 @@ func (c *rowComparison) ofSum(path string) []Difference {
 	return nil
 }
 
-// mayFollowFromRepeat reports whether the row has a part of a version, and lacks only a value that is not in the record. A second
-// write of the same price may leave such an old value in the column price_has_changed.
+// mayFollowFromRepeat reports whether a repeat of c.versions[index], and not its loss, may have left the old value at path.
+// For example, a second write of the same price sets the column price_has_changed back to false.
 func (c *rowComparison) mayFollowFromRepeat(path string, index int) bool {
 	v := c.versions[index]
 	isApplied := func(other string) bool { return !c.sums[other] && c.got.fields[other] == v.fields[other] }
-	return slices.ContainsFunc(c.differingPaths(c.versions[index-1].rowState, v.rowState), isApplied) && !c.mentions(v.Span, v.fields[path])
+	written := c.differingPaths(c.versions[index-1].rowState, v.rowState)
+	if !slices.ContainsFunc(written, isApplied) {
+		return false // the row has nothing of the version
+	}
+	return !c.mentions(v.Span, v.fields[path]) // a repeat would copy a value of the record again
 }
 
-// Confirms reports whether a control has the rows of the snapshot after n records, wherever a run differs from that.
+// Confirms reports whether control agrees with the snapshot after n records, wherever run differs from that snapshot.
+// control is a run without faults that got only those records. If it differs, too, the fault is not the cause.
 func (s *Snapshots) Confirms(run, control Run, n int) bool {
 	for _, h := range s.judged(overwritten) {
 		got, other := h.read(run), h.read(control)

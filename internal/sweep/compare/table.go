@@ -37,7 +37,10 @@ func asText(rows []Record, columns []Column) []Record {
 			case isBinary(value): // has other rules for its words
 				r.Headers = append(r.Headers, readback.Header{Key: c.Name, Value: value})
 			default:
-				r.Value = append(append(append(append(r.Value, ", "...), c.Name...), '='), value...)
+				r.Value = append(r.Value, ", "...)
+				r.Value = append(r.Value, c.Name...)
+				r.Value = append(r.Value, '=')
+				r.Value = append(r.Value, value...)
 			}
 		}
 	}
@@ -55,7 +58,8 @@ func sameCells(a, b []Record, columns []Column) bool {
 	}
 	for i := range b {
 		key := joinCells(&b[i], columns)
-		if counts[key]--; counts[key] < 0 {
+		counts[key]--
+		if counts[key] < 0 {
 			return false
 		}
 	}
@@ -109,13 +113,14 @@ func (r *Reference) isMerged(sink string) bool {
 // may be a number of the input by chance.
 func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expectation, problem string) {
 	early := r.Early[s.Name]
-	if s.Method = NotAtAll; sameCells(early, a, columns) {
+	s.Method = NotAtAll
+	if sameCells(early, a, columns) { // the input does not change the table
 		return anything{}, ""
 	}
 	v := expectValues(r.Input, r.Clock, columns, early, a, b)
-	t := &table{labels: where(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
+	t := &table{labels: filter(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
 	t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
-	if t.words == nil && len(v.identity) == 0 {
+	if t.words == nil && len(v.identity) == 0 { // the id may be in a numeric column
 		t.labels = columns
 		t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	}
@@ -128,15 +133,12 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 		return t, problem
 	case len(s.Values) > 0:
 		s.Method = ByValues
-	case len(a) <= len(early) || len(early) > 0 && len(a) != len(b): // such as a lock with a time, or a row for each start
+	case len(a) <= len(early): // the input adds no row, as to a lock with a time
+		return anything{}, ""
+	case len(early) > 0 && len(a) != len(b): // such as a row for each start
 		return anything{}, ""
 	default:
 		s.Method = ByCount
 	}
 	return t, differentCounts(a, b)
-}
-
-// where returns the columns that keep selects.
-func where(columns []Column, keep func(Column) bool) []Column {
-	return slices.DeleteFunc(slices.Clone(columns), func(c Column) bool { return !keep(c) })
 }

@@ -46,6 +46,7 @@ const (
 // timeUnits has the ticks per second of the usual timestamps.
 var timeUnits = []float64{1, 1e3, 1e6, 1e9}
 
+// isNear reports whether a number is a Unix timestamp, in any usual unit, within nearClock of the runs without faults.
 func (c Clock) isNear(n float64) bool {
 	return slices.ContainsFunc(timeUnits, func(unit float64) bool { return n/unit > firstTime && math.Abs(n/unit-c.Began) <= nearClock })
 }
@@ -73,6 +74,7 @@ var (
 	packedDate = text.Regexp(`(^|\D)(\d{4})[01]\d[0-3]\d(?:[-_T]?\d{4,})?`)
 )
 
+// withoutTimes replaces the dates, times of day and timestamps in a text by AnyTime.
 func (c Clock) withoutTimes(s string) string {
 	if len(s) < len("1:00") || !strings.ContainsAny(s, "0123456789") {
 		return s
@@ -80,10 +82,11 @@ func (c Clock) withoutTimes(s string) string {
 	if !timeText().MatchString(s) && !timeNumber().MatchString(s) && !packedDate().MatchString(s) { // each replacement would copy the text
 		return s
 	}
-	if c.IsInput != nil && len(s) >= len(time.DateOnly) && timeText().FindString(s) == s && c.IsInput(s) {
+	if c.isDateOfInput(s) {
 		return s
 	}
-	s = timeNumber().ReplaceAllStringFunc(timeText().ReplaceAllLiteralString(s, AnyTime), func(number string) string {
+	s = timeText().ReplaceAllLiteralString(s, AnyTime)
+	s = timeNumber().ReplaceAllStringFunc(s, func(number string) string {
 		if n, _ := strconv.ParseFloat(number, 64); c.isNear(n) {
 			return AnyTime
 		}
@@ -91,14 +94,25 @@ func (c Clock) withoutTimes(s string) string {
 	})
 	return packedDate().ReplaceAllStringFunc(s, func(date string) string {
 		parts := packedDate().FindStringSubmatch(date)
-		if year, _ := strconv.ParseFloat(parts[2], 64); c.isNear((year - 1970 + 0.5) * secondsPerYear) {
+		year, _ := strconv.ParseFloat(parts[2], 64)
+		midYear := (year - 1970 + 0.5) * secondsPerYear
+		if c.isNear(midYear) {
 			return parts[1] + AnyTime
 		}
 		return date
 	})
 }
 
+// isDateOfInput reports whether a whole text is a date that the input has. Such a date is data, and is compared.
+func (c Clock) isDateOfInput(s string) bool {
+	if c.IsInput == nil || len(s) < len(time.DateOnly) {
+		return false
+	}
+	return timeText().FindString(s) == s && c.IsInput(s)
+}
+
 // dateTime matches a value that is a date with a time. The zone may be missing.
+// Its groups are the date, the time, and the hours and minutes of the zone.
 var dateTime = text.Regexp(`^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d(?:\.\d+)?)(?:Z|([+-]\d\d):?(\d\d)?)?$`)
 
 // LacksZone reports whether a value is a date with a time, and without a zone.
@@ -115,8 +129,11 @@ func (c Clock) DayBefore(value string) (seconds float64, before string, isTime b
 		hours, _ := strconv.Atoi(parts[3])
 		minutes, _ := strconv.Atoi(parts[4])
 		zone := float64(hours*3600) + math.Copysign(float64(minutes*60), float64(hours))
-		return float64(t.UnixMicro())/1e6 - zone, t.AddDate(0, 0, -1).Format(time.DateOnly) + value[len(time.DateOnly):], err == nil
+		seconds = float64(t.UnixMicro())/1e6 - zone
+		before = t.AddDate(0, 0, -1).Format(time.DateOnly) + value[len(time.DateOnly):]
+		return seconds, before, err == nil
 	}
+	// A Unix timestamp keeps its unit and its fraction.
 	whole, _, _ := strings.Cut(value, ".")
 	n, err := strconv.ParseInt(whole, 10, 64)
 	for _, unit := range timeUnits {
@@ -134,5 +151,7 @@ func isTimeArray(items []any) bool {
 	}
 	year, _ := items[0].(json.Number)
 	month, _ := items[1].(json.Number)
-	return len(year) == 4 && strings.HasPrefix(string(year), "20") && 0 < len(month) && len(month) <= 2
+	isYear := len(year) == 4 && strings.HasPrefix(string(year), "20")
+	isMonth := len(month) == 1 || len(month) == 2
+	return isYear && isMonth
 }

@@ -90,24 +90,33 @@ func expectValues(x *Index, clock Clock, columns []Column, early, a, b []Record)
 	})
 	v.early, v.want = groupRows(early, v.identity), groupRows(a, v.identity)
 	other := groupRows(b, v.identity)
-	v.changed = slices.DeleteFunc(slices.Clone(v.want.ids), func(id string) bool { return sameRows(v.early.rows[id], v.want.rows[id]) })
+	v.changed = filter(v.want.ids, func(id string) bool { return !sameRows(v.early.rows[id], v.want.rows[id]) })
 	for _, c := range columns {
-		disagree := func(id string) bool {
-			return !sameRows(v.want.rows[id], other.rows[id]) && differ(v.want.sum(id, c), other.sum(id, c), c)
-		}
 		switch {
 		case c.Generated || slices.Contains(v.identity, c):
-		case !c.Numeric && v.isState(c, other):
-			v.states = append(v.states, c)
-		case c.Numeric && !isConstantCounter(c, early, a, v.isOfRareRecords()) && !clock.areTimes(v.changesOf(c)) && !slices.ContainsFunc(v.want.ids, disagree):
+		case !c.Numeric:
+			if v.isState(c, other) {
+				v.states = append(v.states, c)
+			}
+		case isConstantCounter(c, early, a, v.isOfRareRecords()): // such as a count of deliveries, which a fault may raise
+		case clock.areTimes(v.changesOf(c)): // Unix timestamps
+		case v.sumsDiffer(c, other): // such as a running total, which depends on the order of the records
+		default:
 			v.amounts = append(v.amounts, c)
 		}
 	}
 	return v
 }
 
-// isState reports whether the input decides a column's text, as that of a status. Both runs have to agree on it. Each new value is a word
-// of the input, or replaces that of an old row and has no digit, as a time or an id would.
+// sumsDiffer reports whether the other run without faults has another sum of a column in any group.
+func (v *values) sumsDiffer(c Column, other groups) bool {
+	return slices.ContainsFunc(v.want.ids, func(id string) bool {
+		return !sameRows(v.want.rows[id], other.rows[id]) && differ(v.want.sum(id, c), other.sum(id, c), c)
+	})
+}
+
+// isState reports whether the input decides a column's text, as that of a status. other has the rows of the second run without faults,
+// which must agree. Each new text must be a word of the input, or be an update without digits, such as paid.
 func (v *values) isState(c Column, other groups) (changes bool) {
 	for _, id := range v.changed {
 		want, isOne := v.want.text(id, c)
@@ -119,7 +128,8 @@ func (v *values) isState(c Column, other groups) (changes bool) {
 			continue
 		}
 		isWord := len(v.records[strings.ToLower(string(want))]) > 0
-		if !isWord && (!isOld || bytes.ContainsAny(want, "0123456789")) {
+		isPlainUpdate := isOld && !bytes.ContainsAny(want, "0123456789") // a text with digits may be a time or an id
+		if !isWord && !isPlainUpdate {
 			return false
 		}
 		changes = true
@@ -127,20 +137,23 @@ func (v *values) isState(c Column, other groups) (changes bool) {
 	return changes
 }
 
-// isMerged reports whether the identity of a row is in several input records.
+// isMerged reports whether the identity of a changed row is in several input records, as an account is in each of its payments.
 func (v *values) isMerged() bool {
 	return len(v.identity) > 0 && slices.ContainsFunc(v.changed, func(id string) bool { return len(v.records.having(strings.Split(id, ", "))) > 1 })
 }
 
-// keyOf returns the key of a table if both runs have the same keys, or nil. A generated key counts only if the input adds no row, because
-// a statement that fails uses up an id.
+// keyOf returns the key columns of a table if they identify the same rows in every run, or nil.
+// early has the rows before the input, and a and b those after the two runs without faults.
 func keyOf(columns []Column, early, a, b []Record) []Column {
-	key := where(columns, func(c Column) bool { return c.Key })
-	isGenerated := slices.ContainsFunc(key, func(c Column) bool { return c.Generated })
-	if len(key) > 0 && sameCells(a, b, key) && (!isGenerated || sameCells(early, a, key)) {
-		return key
+	key := filter(columns, func(c Column) bool { return c.Key })
+	if len(key) == 0 || !sameCells(a, b, key) {
+		return nil
 	}
-	return nil
+	isGenerated := slices.ContainsFunc(key, func(c Column) bool { return c.Generated })
+	if isGenerated && !sameCells(early, a, key) {
+		return nil // the input adds rows, and an INSERT that fails uses up an id
+	}
+	return key
 }
 
 // identityOf returns the key of a table, or else the columns whose values are words of the input.
@@ -148,7 +161,7 @@ func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
 	if key := keyOf(columns, early, a, b); key != nil {
 		return key
 	}
-	return where(columns, func(c Column) bool {
+	return filter(columns, func(c Column) bool {
 		hasWord := func(row Record) bool { return x.HasWord(string(cell(&row, c.Name))) }
 		return !c.Numeric && slices.ContainsFunc(a, hasWord) && sameCells(a, b, []Column{c})
 	})
@@ -156,7 +169,14 @@ func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
 
 // isOfRareRecords reports whether a table has few rows only because few input records add one.
 func (v *values) isOfRareRecords() bool {
-	return len(v.early.ids) == 0 && len(v.identity) > 0 && len(v.want.ids) > 0 && !v.isMerged() && v.index.Len() >= minConstantRows+len(v.want.ids)
+	if len(v.early.ids) > 0 || len(v.want.ids) == 0 {
+		return false // the rows do not all come from the input, or there are none
+	}
+	if len(v.identity) == 0 || v.isMerged() {
+		return false // many records may write one row, such as that of an account
+	}
+	recordsWithoutRow := v.index.Len() - len(v.want.ids)
+	return recordsWithoutRow >= minConstantRows
 }
 
 // minConstantRows is the number of rows from which equal integers are no amounts, unless the rows are those of a rare handler.
@@ -165,8 +185,14 @@ const minConstantRows = 3
 // isConstantCounter reports whether a column has one integer in all rows, which the input has raised by at most 1. A counter of deliveries
 // has that without faults. A greater change is an amount, also if it is the same in all rows.
 func isConstantCounter(c Column, early, rows []Record, isRare bool) bool {
+	if !c.Integer {
+		return false
+	}
+	if len(rows) < minConstantRows && !isRare {
+		return false // so few amounts may be equal by chance
+	}
 	differs := func(row Record) bool { return string(cell(&row, c.Name)) != string(cell(&rows[0], c.Name)) }
-	if !c.Integer || len(rows) < minConstantRows && !isRare || slices.ContainsFunc(rows, differs) {
+	if slices.ContainsFunc(rows, differs) {
 		return false
 	}
 	value := func(row *Record) int64 {
@@ -193,6 +219,7 @@ func (v *values) changesOf(c Column) (all []float64) {
 // roundingError is the relative difference up to which two sums of fractions are equal, because the order of additions changes a float.
 const roundingError = 1e-12
 
+// differ reports whether two sums of a column differ: integers at all, and fractions by more than roundingError.
 func differ(a, b *big.Rat, c Column) bool {
 	if c.Integer || a.Sign() == 0 {
 		return a.Cmp(b) != 0
@@ -236,6 +263,7 @@ func (v *values) wrongValue(id string, run groups) (Subject, bool) {
 	return Subject{}, false
 }
 
+// subject describes a wrong value. Its Detail follows the name of the column, as in: of "cem" is 900, and 1250 without faults.
 func (v *values) subject(id string, c Column, want, got string) Subject {
 	of := " of " + readable([]byte(id))
 	if len(v.identity) == 0 && len(v.want.rows[id]) > 1 {
@@ -246,7 +274,7 @@ func (v *values) subject(id string, c Column, want, got string) Subject {
 	return Subject{Name: id, Input: NoInput, Field: c.Name, Got: got, Want: want, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, got, want)}
 }
 
-// namesOf returns the parts of a row's identity that the input has. It may not name the row, such as the shop's account.
+// namesOf returns the parts of a row's identity that are words of the input. There may be none, as for the shop's own account.
 func (v *values) namesOf(id string) []string {
 	return slices.DeleteFunc(strings.Split(id, ", "), func(word string) bool { return len(v.records.having([]string{word})) == 0 })
 }
@@ -280,13 +308,15 @@ func (v *values) explain(f *Finding, dead *SideOutputs) {
 	}
 	for i := range f.Subjects[:min(len(f.Subjects), maxExplained)] {
 		s := &f.Subjects[i]
-		if s.Excess == 0 {
+		if s.Excess == 0 { // a state, and no amount
 			s.Holder = weakestHolder(v.records.having(v.namesOf(s.Name)), holderOf)
 			continue
 		}
 		got, _ := parseNumber(s.Got)
 		want, _ := parseNumber(s.Want)
-		excess, change := got.Sub(got, want), new(big.Rat).Sub(want, v.early.sum(s.Name, Column{Name: s.Field}))
+		excess := got.Sub(got, want)
+		change := new(big.Rat).Sub(want, v.early.sum(s.Name, Column{Name: s.Field})) // by the whole input, without faults
+		// If the balance of cem is off by 437, look for the only record with both cem and 437.
 		s.Input = v.inputWith(s.Name, format(new(big.Rat).Abs(excess)))
 		switch {
 		case s.Input == NoInput || change.Sign() == 0:
@@ -299,6 +329,7 @@ func (v *values) explain(f *Finding, dead *SideOutputs) {
 	}
 }
 
+// wrongState describes a wrong text. If the row still has its text from before the input, and only one record names the row, that record is lost.
 func (v *values) wrongState(id string, c Column, want, got []byte) Subject {
 	show := func(value []byte) string {
 		if value == nil {
@@ -309,7 +340,8 @@ func (v *values) wrongState(id string, c Column, want, got []byte) Subject {
 	s := v.subject(id, c, show(want), show(got))
 	s.Got, s.Want = string(got), string(want)
 	if before, isOld := v.early.text(id, c); isOld && bytes.Equal(before, got) {
-		if s.Input = v.inputWith(id); s.Input != NoInput {
+		s.Input = v.inputWith(id)
+		if s.Input != NoInput {
 			s.Means = Lost
 		}
 	}

@@ -45,7 +45,7 @@ const (
 // bestTier returns the tier that tells most outputs apart, or unused. One word in all outputs is a constant of the
 // program, and numbers that are only in some outputs are there by chance.
 func (x *Index) bestTier(t *tally) tier {
-	var score [tiers]int
+	var score [tiers]int // how many outputs the words of each tier can tell apart
 	seen := make([]bool, len(x.words))
 	for s := range t.counts {
 		if !seen[s.word] {
@@ -60,16 +60,18 @@ func (x *Index) bestTier(t *tally) tier {
 	if score[distinct] > 0 {
 		best = distinct
 	}
-	if float64(t.traced[numeric]) > numericCoverage*float64(t.outputs) && float64(score[numeric])/float64(score[distinct]) > numericLead {
+	mostHaveNumbers := float64(t.traced[numeric]) > numericCoverage*float64(t.outputs)
+	if mostHaveNumbers && float64(score[numeric])/float64(score[distinct]) > numericLead { // the ids are 1, 2, 3
 		best = numeric
 	}
-	if score[shared] > sharedLead*score[best] {
+	if score[shared] > sharedLead*score[best] { // the outputs have the id of the order, and not that of its event
 		best = shared
 	}
 	return best
 }
 
-// keepBestFields removes the numbers of all fields but those that have most of them. The others have them by chance.
+// keepBestFields keeps the numeric matches only in the fields that have the most of them.
+// For example, order_id has all ids of the input, and quantity has 1 and 2 by chance.
 func (x *Index) keepBestFields(t *tally) {
 	numbers, most := make(map[uint32]int), 0
 	for s := range t.counts {
@@ -98,7 +100,8 @@ type words struct {
 	counted  bool // the two numbers above are the same in every run
 }
 
-// subject returns what a word is evidence for. Shared words are independent of each other.
+// subject returns what a word is evidence for: the index of its input record. A shared word has several records, so it stands
+// for itself, and subject returns its id. The two cannot be confused, because a sink uses the words of only one tier.
 func (x *Index) subject(id int32) int32 {
 	if x.words[id].tier == shared {
 		return id
@@ -106,11 +109,10 @@ func (x *Index) subject(id int32) int32 {
 	return x.words[id].input
 }
 
-// expectWords returns nil if the outputs do not have words of the input. steady means that the program writes
-// nothing here only because it starts.
+// expectWords learns from two runs without faults how many outputs have the words of each input record. It returns nil if the outputs
+// have no such words. If the runs disagree, problem says how. steady means that the program writes nothing to the sink at its start.
 func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem string) {
 	x := r.Input
-	isLeftOut := func(s wordMatch) bool { return x.words[s.word].tier != shared && r.LeftOut[int(x.words[s.word].input)] }
 	ta, tb := x.tally(a), x.tally(b)
 	tier := x.bestTier(&ta)
 	if tier == unused {
@@ -118,12 +120,42 @@ func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem strin
 	}
 	x.keepBestFields(&ta)
 	w = &words{index: x, tier: tier, known: make(map[int32]bool, len(a)), outputs: len(a), untraced: len(a) - ta.traced[tier]}
-	w.counted = steady && len(r.LeftOut) == 0 && len(a) == len(b) && ta.traced[tier] == tb.traced[tier]
-	position := make(map[int32]int, len(a)) // in w.records, by subject
-	for _, seen := range w.sorted(ta) {
-		subject, n := x.subject(seen.word), ta.counts[seen]
+	countsAgree := len(a) == len(b) && ta.traced[tier] == tb.traced[tier]
+	w.counted = steady && len(r.LeftOut) == 0 && countsAgree
+	position := w.findEvidence(ta, tb, r.isLeftOut)
+	switch tier {
+	case distinct:
+		for input := range r.LeftOut {
+			w.known[int32(input)] = true // so that its output is not Unexpected
+		}
+	case numeric: // one run may have a number by chance, so only the counts have to agree
+		if len(r.LeftOut) > 0 {
+			return w, ""
+		}
+		return w, differentCounts(a, b)
+	}
+	for _, seen := range slices.Concat(w.sorted(ta), w.sorted(tb)) {
+		if _, hasEvidence := position[x.subject(seen.word)]; !hasEvidence && !r.isLeftOut(seen) {
+			return w, fmt.Sprintf("%q is in %d records in one run and in %d in the other", x.words[seen.word].text, ta.counts[seen], tb.counts[seen])
+		}
+	}
+	return w, ""
+}
+
+// isLeftOut reports whether a word belongs only to a record of Rules.LeftOut.
+func (r *Rules) isLeftOut(seen wordMatch) bool {
+	w := &r.Input.words[seen.word]
+	return w.tier != shared && r.LeftOut[int(w.input)]
+}
+
+// findEvidence sets w.known, and fills w.records with the words that both runs have equally often.
+// It returns the position of each subject in w.records.
+func (w *words) findEvidence(a, b tally, isLeftOut func(wordMatch) bool) map[int32]int {
+	position := make(map[int32]int, a.outputs)
+	for _, seen := range w.sorted(a) {
+		subject, n := w.index.subject(seen.word), a.counts[seen]
 		w.known[subject] = true
-		if n != tb.counts[seen] || isLeftOut(seen) {
+		if n != b.counts[seen] || isLeftOut(seen) {
 			continue
 		}
 		// A word in many outputs is weaker evidence than one in few: it may be a constant of the program.
@@ -137,25 +169,10 @@ func (r *Rules) expectWords(a, b []Record, steady bool) (w *words, problem strin
 			w.records[i].matches = append(w.records[i].matches, seen)
 		}
 	}
-	if tier == distinct {
-		for input := range r.LeftOut {
-			w.known[int32(input)] = true
-		}
-	}
-	if tier == numeric && len(r.LeftOut) > 0 {
-		return w, ""
-	} else if tier == numeric {
-		return w, differentCounts(a, b)
-	}
-	for _, seen := range slices.Concat(w.sorted(ta), w.sorted(tb)) {
-		if _, ok := position[x.subject(seen.word)]; !ok && !isLeftOut(seen) {
-			return w, fmt.Sprintf("%q is in %d records in one run and in %d in the other", x.words[seen.word].text, ta.counts[seen], tb.counts[seen])
-		}
-	}
-	return w, ""
+	return position
 }
 
-// perRecord returns Sink.PerRecord.
+// perRecord returns the least and the most outputs of an input record that has any, or nil if the words do not name single records.
 func (w *words) perRecord() []int {
 	if w.tier == shared || len(w.records) == 0 {
 		return nil
@@ -171,6 +188,8 @@ func (w *words) sorted(t tally) []wordMatch {
 	return all
 }
 
+// compare calls a record lost if all its words are in fewer outputs than without faults, and duplicated if all are in more.
+// The outputs without a word are only counted.
 func (w *words) compare(outputs []Record, d differences) {
 	t := w.index.tally(outputs)
 	for _, e := range w.records {
@@ -199,7 +218,7 @@ func (w *words) compare(outputs []Record, d differences) {
 // addUnexpected adds the input records that have no output without faults, and have one in the tally.
 func (w *words) addUnexpected(t tally, d differences) {
 	maps.DeleteFunc(t.counts, func(s wordMatch, _ int32) bool { return w.known[w.index.subject(s.word)] })
-	last := int32(-1)
+	last := int32(NoInput)
 	for _, seen := range w.sorted(t) {
 		if subject := w.index.subject(seen.word); subject != last {
 			d.name(Unexpected, w.subjectOf(seen))
