@@ -193,18 +193,20 @@ func TestDemo(t *testing.T) {
 		t.Fatal(err)
 	}
 	var picture struct {
-		Lines []string `xml:"text"`
+		Lines []struct {
+			Rows []string `xml:"tspan"`
+		} `xml:"text"`
 	}
 	if err := xml.Unmarshal(source, &picture); err != nil || len(picture.Lines) == 0 {
 		t.Fatalf("demo.svg has no text: %v", err)
 	}
 	want := string(start)
-	batch := regexp.MustCompile(`fetched with`)                                                     // its size differs from run to run
-	duration, silence := regexp.MustCompile(`\([\d.]+ s\)$`), regexp.MustCompile(`silence of \d+s`) // both are measured
-	for _, line := range slices.DeleteFunc(picture.Lines, batch.MatchString) {
-		line = silence.ReplaceAllString(line, "silence of ...s")
-		want += "...\n" + duration.ReplaceAllString(line, "(... s)") + "\n"
+	wrap, measured := regexp.MustCompile(`\n *`), regexp.MustCompile(`(FAILED in|silence of) [\d.]+`)
+	for _, line := range picture.Lines {
+		unwrapped := wrap.ReplaceAllString(strings.Join(line.Rows, "\n"), " ")
+		want += "...\n" + measured.ReplaceAllString(unwrapped, "$1 ...") + "\n"
 	}
+	want += "\nThe demo has this bug on purpose.\nTo sweep your own program: fencepost docs ...\n"
 	got, code := newTranscript(t).bash(t, "fencepost demo")
 	if diff := mismatch(want, got); diff != "" || code != 0 {
 		t.Errorf("the demo ended with exit code %d (-want +got); to draw it again: go run ./docs/picture >docs/demo.svg\n%s", code, diff)

@@ -12,7 +12,8 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Sizes in pixels. A character of the usual monospace fonts is 0.6 of the font size wide.
@@ -22,6 +23,12 @@ const (
 	lineHeight = 17
 	margin     = 16
 )
+
+// columns is the width of the picture in characters. GitHub shrinks a much wider one.
+const columns = 100
+
+// label matches the beginning of a line, below which a terminal leaves space when the line wraps.
+var label = regexp.MustCompile(`^ *(- |to do: )?`)
 
 // colors has the color of the lines that match, because the demo prints colors only to a terminal.
 var colors = []struct {
@@ -41,23 +48,29 @@ func main() {
 	if err != nil {
 		log.Fatalf("the demo failed: %v", err)
 	}
-	start := strings.Index(string(out), "A billing service")
-	if start < 0 {
+	report := regexp.MustCompile(`(?s)A billing service.*cells break \(seed \d+\)`).Find(out)
+	if report == nil {
 		log.Fatalf("the demo has no sweep:\n%s", out)
 	}
-	fmt.Print(draw(strings.Split(strings.TrimSpace(string(out[start:])), "\n")))
+	fmt.Print(draw(strings.Split(string(report), "\n")))
 }
 
+// draw returns an SVG with a text element for each line, and in it a tspan for each row of the wrapped line.
 func draw(lines []string) string {
 	var texts strings.Builder
-	columns, y := 0, margin
+	y := margin
 	for _, line := range lines {
 		if line == "" {
 			y += lineHeight / 2
 			continue
 		}
-		columns, y = max(columns, utf8.RuneCountInString(line)), y+lineHeight
-		fmt.Fprintf(&texts, `<text x="%d" y="%d" fill="%s" xml:space="preserve">%s</text>`+"\n", margin, y-4, color(line), html.EscapeString(line))
+		fmt.Fprintf(&texts, `<text fill="%s" xml:space="preserve">`, color(line))
+		head := label.FindString(line)
+		for _, row := range text.Wrap(head, line[len(head):], columns) {
+			y += lineHeight
+			fmt.Fprintf(&texts, `<tspan x="%d" y="%d">%s</tspan>`, margin, y-4, html.EscapeString(row))
+		}
+		texts.WriteString("</text>\n")
 	}
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%[1]d" height="%[2]d" viewBox="0 0 %[1]d %[2]d" font-size="%d" font-family="%s">
 <rect width="100%%" height="100%%" rx="8" fill="#0d1117"/>

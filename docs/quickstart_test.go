@@ -1,0 +1,63 @@
+package docs_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+)
+
+// TestQuickstart runs the commands of quickstart.md with its scenario, and looks for its excerpts in their output.
+func TestQuickstart(t *testing.T) {
+	t.Parallel()
+	const shownURL = "postgres://billing:secret@localhost/billing"
+	s := newTranscript(t)
+	database := servertest.StartPostgres(t).NewDatabase(t, "")
+	var commands, excerpts []string
+	for _, b := range readPage("quickstart.md", readText(t, "quickstart.md")).blocks {
+		if name, isFile := b.marker("file"); isFile {
+			s.write(t, name, strings.ReplaceAll(b.text(), shownURL, database))
+		}
+		switch b.kind {
+		case "sh":
+			commands = append(commands, b.lines...)
+		case "text":
+			excerpts = append(excerpts, b.text())
+		}
+	}
+	if !strings.Contains(s.files["billing.yaml"], database) {
+		t.Fatal("the scenario has another database than the test replaces")
+	}
+	if len(commands) != 2 || len(excerpts) != 2 {
+		t.Fatalf("got the commands %q and %d excerpts, want one of each for the list and for the sweep", commands, len(excerpts))
+	}
+	addWrongConsumer(t, s)
+
+	for _, run := range []struct {
+		command, excerpt string
+		code             int
+	}{
+		{commands[0], excerpts[0], 0},
+		{commands[1] + " --only DATABASE_URL/after/kill", excerpts[1], 1},
+	} {
+		output, code := s.bash(t, run.command)
+		if diff := mismatch("...\n"+run.excerpt+"...\n", output); diff != "" || code != run.code {
+			t.Errorf("$ %s\ngot exit code %d, want %d (-want +got):\n%s", run.command, code, run.code, diff)
+		}
+	}
+}
+
+// addWrongConsumer writes the two files that the reader brings: ./billing and its input.
+func addWrongConsumer(t *testing.T, s *transcript) {
+	t.Helper()
+	s.write(t, "orders.jsonl", readText(t, "../examples/billing/tutorial/orders.jsonl"))
+	if output, code := s.bash(t, "go build -C examples/billing/go"); code != 0 {
+		t.Fatal(output)
+	}
+	const script = "#!/bin/sh\nexec examples/billing/go/billing -wrong\n"
+	if err := os.WriteFile(filepath.Join(s.dir, "billing"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+}
