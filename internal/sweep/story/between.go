@@ -2,46 +2,76 @@ package story
 
 import "github.com/fencepostmq/fencepost/internal/sweep/trace"
 
-// Between returns the path of an HTTP request: the acts that began between two times, since the application had nothing else to do.
-// If usual is not nil, it leaves out the calls that are not on that path and that go well, such as those of a process that starts.
+// Between returns the path of an HTTP request. The application handles nothing else meanwhile,
+// so every act that began in [from, to) belongs to the request.
+// usual is the request's path without faults, or nil.
 func (r *Run) Between(from, to float64, isSink func(*trace.Act) bool, usual *Path) *Path {
-	p := &Path{state: r.state}
+	path := &Path{state: r.state}
 	for i := range r.acts {
-		a := &r.acts[i]
-		s := Step{Act: a}
-		isUsual := usual == nil || usual.Find(func(other *Step) bool { return other.Text == a.Text }) != nil
-		switch isPlain := a.Fault == "" && !s.Failed(); {
-		case a.Seconds < from || a.Seconds >= to || isChatter(a):
-			continue
-		case a.Kind == trace.Requested || a.Kind == trace.Responded:
-			s.Role = Exchange
-		case a.Kind == trace.Fetched:
-			s.Role = Delivery
-		case a.Kind == trace.Committed && isPlain && a.Txn != trace.Inside && a.Txn != trace.Aborts:
-			s.Role = Commit
-		case a.Kind == trace.Committed && a.Txn != trace.Inside:
-			s.Role = Attempt
-		case a.Kind == trace.Written, a.Kind == trace.Called && (!isPlain || isUsual && a.Txn != trace.Begins):
-			s.Role, s.ToSink, s.Took, s.Settled = Request, a.Writes && isSink(a), a.Writes && r.facts[i].applied, r.facts[i].settled
-		case r.isOfProcess(a):
-			s.Role = Process
-		default:
+		act := &r.acts[i]
+		if act.Seconds < from || act.Seconds >= to || isChatter(act) {
 			continue
 		}
-		p.Steps = append(p.Steps, s)
+		step := Step{Act: act}
+		role, ok := r.roleInRequest(&step, usual)
+		if !ok {
+			continue
+		}
+		step.Role = role
+		if role == Request {
+			step.setEffect(&r.facts[i], isSink)
+		}
+		path.Steps = append(path.Steps, step)
 	}
-	return p
+	return path
 }
 
-// SetAsideMeanwhile marks the steps that began while a call was held, so that they are not taken for those of its request. The same holds for
-// the rest of a transaction that has begun then.
+// roleInRequest returns the role of a step in an HTTP request. ok is false if the path omits the step.
+func (r *Run) roleInRequest(step *Step, usual *Path) (role Role, ok bool) {
+	switch step.Kind {
+	case trace.Requested, trace.Responded:
+		return Exchange, true
+	case trace.Fetched:
+		return Delivery, true
+	case trace.Written:
+		return Request, true
+	case trace.Committed:
+		if step.Txn == trace.Inside {
+			return 0, false // the path shows the end of the transaction instead
+		}
+		if step.isDisturbed() || step.Txn == trace.Aborts {
+			return Attempt, true
+		}
+		return Commit, true
+	case trace.Called:
+		if step.isDisturbed() {
+			return Request, true
+		}
+		// Omit BEGIN, and calls such as the migrations of a restarted process.
+		isUsual := usual == nil || usual.Has(func(other *Step) bool { return other.Text == step.Text })
+		return Request, isUsual && step.Txn != trace.Begins
+	}
+	return Process, r.isOfProcess(step.Act)
+}
+
+// SetAsideMeanwhile marks the steps of the second of two overlapping HTTP requests, so that they do not count for the first.
+// The sweep holds a call of the first request, and sends the second meanwhile.
 func (p *Path) SetAsideMeanwhile() {
-	held, isOpen := p.Find(func(s *Step) bool { return s.Fault != "" }), map[string]bool{}
+	held := p.Find(func(s *Step) bool { return s.Fault != "" })
+	if held == nil {
+		return
+	}
+	inTransaction := map[string]bool{} // by connection; a transaction of the second request may outlast the hold
 	for i := range p.Steps {
 		s := &p.Steps[i]
-		if held != nil && s != held && s.Role != Exchange && (held.Seconds <= s.Seconds && s.Seconds < held.Ended || isOpen[s.Dependency+s.Conn]) {
+		if s == held || s.Role == Exchange {
+			continue
+		}
+		conn := s.Dependency + s.Conn
+		beganDuringHold := held.Seconds <= s.Seconds && s.Seconds < held.Ended
+		if beganDuringHold || inTransaction[conn] {
 			s.isMeanwhile, s.ToSink = true, false
-			isOpen[s.Dependency+s.Conn] = s.Kind == trace.Called && s.Txn == trace.Inside
+			inTransaction[conn] = s.Kind == trace.Called && s.Txn == trace.Inside
 		}
 	}
 }

@@ -13,35 +13,45 @@ const (
 	minFolded = 3
 )
 
-// fold counts the calls and writes that are equal in both runs, unless they are near a fault or a mark.
+// fold replaces consecutive rows that are equal in both runs by one row, such as "... 12 equal steps". Rows near a fault or a mark stay.
 func fold(rows []Row) (short []Row) {
-	isFar := func(i int) bool {
-		return !slices.ContainsFunc(rows[max(0, i-nearby):min(len(rows), i+nearby+1)], func(r Row) bool {
-			return r.Faulty.Fault || r.Faulty.Mark != "" || r.Usual.Mark != ""
-		})
+	isNotable := func(r Row) bool { return r.Faulty.Fault || r.Faulty.Mark != "" || r.Usual.Mark != "" }
+	canFold := func(i int) bool {
+		neighbours := rows[max(0, i-nearby):min(len(rows), i+nearby+1)]
+		return rows[i].isRoutine() && !slices.ContainsFunc(neighbours, isNotable)
 	}
 	for i := 0; i < len(rows); {
 		n := 0
-		for i+n < len(rows) && rows[i+n].isRoutine() && isFar(i+n) {
+		for i+n < len(rows) && canFold(i+n) {
 			n++
 		}
 		if n < minFolded {
-			short, i = append(short, rows[i]), i+1
+			short = append(short, rows[i])
+			i++
 			continue
 		}
 		l := Line{Text: "... " + text.Plural(n, "equal step")}
-		short, i = append(short, Row{l, l}), i+n
+		short = append(short, Row{l, l})
+		i += n
 	}
 	return short
 }
 
 // isRoutine reports whether a row has a call or a write with the same result in both runs, which does not go to the output of the story.
 func (r *Row) isRoutine() bool {
-	a, b := r.Usual.step, r.Faulty.step
-	if a == nil || b == nil || b.Role != Request || b.ToSink {
+	usual, faulty := r.Usual.step, r.Faulty.step
+	if usual == nil || faulty == nil {
+		return false // only one run has the step
+	}
+	if faulty.Role != Request || faulty.ToSink {
 		return false
 	}
-	return a.Fate() == b.Fate() && isSame(a.Rows, b.Rows) && isSame(a.Answer, b.Answer)
+	return usual.Fate() == faulty.Fate() && isSame(usual.Rows, faulty.Rows) && isSame(usual.Answer, faulty.Answer)
 }
 
-func isSame[T comparable](a, b *T) bool { return a == b || a != nil && b != nil && *a == *b }
+func isSame[T comparable](a, b *T) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
+}

@@ -13,7 +13,7 @@ type Role uint8
 const (
 	Delivery   Role = iota + 1
 	Request         // a call or a write that belongs to the record
-	Commit          // the first one past the record
+	Commit          // the first commit past the record
 	Attempt         // a commit past the record that has failed, or the end of its transaction
 	Process         // a start, a stop or a pause
 	OtherFault      // a fault at something that is not the record's
@@ -39,6 +39,24 @@ type Step struct {
 // Failed reports whether the program has got an error for a step, or no response.
 func (s *Step) Failed() bool { return s.Error != "" || s.Response == trace.NotDelivered }
 
+// IsFailedRequest reports whether the step is a call or a Produce for the record, and has failed.
+func (s *Step) IsFailedRequest() bool { return s.Role == Request && s.Failed() }
+
+// FailedAtSink reports whether the step is a write to the sink that has failed.
+func (s *Step) FailedAtSink() bool { return s.ToSink && s.Failed() }
+
+// ChangedSink reports whether the step is a write to the sink that has taken effect.
+func (s *Step) ChangedSink() bool { return s.ToSink && s.Took }
+
+func (s *Step) isDisturbed() bool { return s.Fault != "" || s.Failed() }
+
+// setEffect fills in where a call or a Produce writes, whether it took effect, and when the program knew.
+func (s *Step) setEffect(f *facts, isSink func(*trace.Act) bool) {
+	s.ToSink = s.Writes && isSink(s.Act)
+	s.Took = s.Writes && f.applied
+	s.Settled = f.settled
+}
+
 // A Path is the steps of one record, in the order in which they have ended.
 type Path struct {
 	Steps []Step
@@ -49,44 +67,97 @@ type Path struct {
 
 // Follow returns the path of a record. isSink reports whether a write goes to the output that the story is about.
 func (r *Run) Follow(record Record, isSink func(*trace.Act) bool) *Path {
-	p := &Path{record: record, state: r.state}
-	commit, hasCommit := r.state.CommitPast(record.Partition, record.Offset)
-	holders, isCommitted := make(map[int]bool), false
-	hasOnlyIt := make(map[int]bool) // by life
+	f := follower{Run: r, record: record, isSink: isSink, hasRecord: map[int]bool{}, hasOnlyRecord: map[int]bool{}}
+	f.commit, f.hasCommit = r.state.CommitPast(record.Partition, record.Offset)
+	path := &Path{record: record, state: r.state}
 	for i := range r.acts {
-		a := &r.acts[i]
-		s := Step{Act: a}
-		got, isPast := a.Ranges[record.Partition], a.Offsets[record.Partition] > record.Offset
-		o, others := r.ownerOf(i, record, holders[a.Life])
-		if a.Kind == trace.Fetched {
-			hasOnlyIt[a.Life] = record.CameAlone && recordsIn(a) == 1 && got == trace.Range{First: record.Offset, End: record.Offset + 1}
-		} else if isRequest(a) && hasOnlyIt[a.Life] {
-			o, others = thisRecord, 0
+		act := &r.acts[i]
+		if act.Kind == trace.Fetched {
+			f.hasOnlyRecord[act.Life] = record.CameAlone && recordsIn(act) == 1 && delivers(act, record)
 		}
-		switch {
-		case isChatter(a):
-			continue
-		case a.Kind == trace.Fetched && got.First <= record.Offset && record.Offset < got.End:
-			s.Role, s.Others, holders[a.Life] = Delivery, recordsIn(a)-1, true
-		case a.Kind == trace.Committed && isPast && hasCommit && !isCommitted && a.Seconds == commit.Seconds && a.Txn != trace.Inside:
-			s.Role, isCommitted = Commit, true
-		case a.Kind == trace.Committed && (isPast && !isCommitted && (s.Failed() || a.Fault != "") || o == thisRecord && a.Txn != trace.Inside):
-			s.Role = Attempt
-		case isRequest(a) && o == thisRecord:
-			s.Role, s.Others = Request, others
-			s.ToSink, s.Took, s.Settled = a.Writes && isSink(a), a.Writes && r.facts[i].applied, r.facts[i].settled
-		case r.isOfProcess(a):
-			s.Role = Process
-		case a.Fault != "":
-			s.Role, s.isOfAnother = OtherFault, isRequest(a) && o == anotherRecord
-		case isRequest(a) && o == unknown && holders[a.Life] && !isCommitted:
-			s.Role, s.mayBeToSink = Unknown, a.Writes && r.facts[i].applied && isSink(a)
-		default:
+		step, ok := f.stepAt(i)
+		if !ok {
 			continue
 		}
-		p.Steps = append(p.Steps, s)
+		switch step.Role {
+		case Delivery:
+			f.hasRecord[act.Life] = true
+		case Commit:
+			f.isCommitted = true
+		}
+		path.Steps = append(path.Steps, step)
 	}
-	return p
+	return path
+}
+
+// A follower is the state of Follow while it goes through the acts of a run.
+type follower struct {
+	*Run
+	record    Record
+	isSink    func(*trace.Act) bool
+	commit    trace.Commit // the first commit past the record, if hasCommit
+	hasCommit bool
+
+	isCommitted   bool         // the path has reached that commit
+	hasRecord     map[int]bool // by life: it has fetched the record
+	hasOnlyRecord map[int]bool // by life: its latest fetch had only the record, and it had no other work
+}
+
+// stepAt returns act i as a step of the record. ok is false if the path omits the act.
+func (f *follower) stepAt(i int) (step Step, ok bool) {
+	act := &f.acts[i]
+	if isChatter(act) {
+		return Step{}, false
+	}
+	owner, others := f.ownerOf(i, f.record, f.hasRecord[act.Life])
+	if isRequest(act) && f.hasOnlyRecord[act.Life] {
+		owner, others = thisRecord, 0
+	}
+	step = Step{Act: act}
+	isInFlight := f.hasRecord[act.Life] && !f.isCommitted
+	switch {
+	case delivers(act, f.record):
+		step.Role, step.Others = Delivery, recordsIn(act)-1
+	case f.isFirstCommit(act):
+		step.Role = Commit
+	case f.triesToCommit(act) && step.isDisturbed():
+		step.Role = Attempt
+	case act.Kind == trace.Committed && owner == thisRecord && act.Txn != trace.Inside: // such as the abort of the record's transaction
+		step.Role = Attempt
+	case isRequest(act) && owner == thisRecord:
+		step.Role, step.Others = Request, others
+		step.setEffect(&f.facts[i], f.isSink)
+	case f.isOfProcess(act):
+		step.Role = Process
+	case act.Fault != "":
+		step.Role = OtherFault
+		step.isOfAnother = isRequest(act) && owner == anotherRecord
+	case isRequest(act) && owner == unknown && isInFlight:
+		step.Role = Unknown
+		step.mayBeToSink = act.Writes && f.facts[i].applied && f.isSink(act)
+	default:
+		return Step{}, false
+	}
+	return step, true
+}
+
+// triesToCommit reports whether an act commits an offset past the record, while the record is still uncommitted.
+func (f *follower) triesToCommit(act *trace.Act) bool {
+	return act.Kind == trace.Committed && !f.isCommitted && act.Offsets[f.record.Partition] > f.record.Offset
+}
+
+// isFirstCommit reports whether an act is the first successful commit past the record.
+func (f *follower) isFirstCommit(act *trace.Act) bool {
+	if act.Txn == trace.Inside {
+		return false // the offset counts only at the end of the transaction
+	}
+	return f.hasCommit && f.triesToCommit(act) && act.Seconds == f.commit.Seconds
+}
+
+// delivers reports whether an act is a fetch that has returned the record.
+func delivers(act *trace.Act, record Record) bool {
+	got := act.Ranges[record.Partition]
+	return act.Kind == trace.Fetched && got.First <= record.Offset && record.Offset < got.End
 }
 
 func recordsIn(fetch *trace.Act) (n int) {
@@ -96,17 +167,28 @@ func recordsIn(fetch *trace.Act) (n int) {
 	return n
 }
 
-// isOfProcess reports whether an act is a stop, a pause or a start, apart from those with which a run begins.
+// isOfProcess reports whether an act stops, pauses or starts a process. The starts with which every run begins do not count.
 func (r *Run) isOfProcess(a *trace.Act) bool {
-	if a.Kind == trace.Started {
-		return a.Instance == 2 || a.Life > 0 && slices.ContainsFunc(r.state.Lives[:a.Life], func(l trace.Life) bool { return l.Instance == a.Instance })
+	switch a.Kind {
+	case trace.Started:
+		return a.Instance == trace.SecondInstance || hasRunBefore(r.state, a)
+	case trace.Killed, trace.Stopped, trace.Exited, trace.Paused, trace.Resumed, trace.Disturbed:
+		return true
 	}
-	return slices.Contains([]trace.Kind{trace.Killed, trace.Stopped, trace.Exited, trace.Paused, trace.Resumed, trace.Disturbed}, a.Kind)
+	return false
+}
+
+// hasRunBefore reports whether the instance of an act has had an earlier life, that is, whether it was restarted.
+func hasRunBefore(state *trace.State, a *trace.Act) bool {
+	return a.Life > 0 && slices.ContainsFunc(state.Lives[:a.Life], func(l trace.Life) bool { return l.Instance == a.Instance })
 }
 
 // Find returns the first step that matches, or nil. A nil path has no steps.
 func (p *Path) Find(matches func(*Step) bool) *Step {
-	for i := 0; p != nil && i < len(p.Steps); i++ {
+	if p == nil {
+		return nil
+	}
+	for i := range p.Steps {
 		if matches(&p.Steps[i]) {
 			return &p.Steps[i]
 		}
@@ -114,49 +196,65 @@ func (p *Path) Find(matches func(*Step) bool) *Step {
 	return nil
 }
 
+// Has reports whether any step matches. A nil path has no steps.
+func (p *Path) Has(matches func(*Step) bool) bool { return p.Find(matches) != nil }
+
 // Written returns how many writes to the sink have had their effect.
 func (p *Path) Written() (n int) {
 	for _, s := range p.Steps {
-		if s.ToSink && s.Took {
+		if s.ChangedSink() {
 			n++
 		}
 	}
 	return n
 }
 
-// MayHaveWritten reports whether a write to the sink may be that of the record. A call that lacks its id is no proof that it made no call.
+// MayHaveWritten reports whether the sink has got a write that may be for the record, although the write lacks the record's id.
 func (p *Path) MayHaveWritten() bool {
-	return p.Find(func(s *Step) bool { return s.mayBeToSink }) != nil
+	return p.Has(func(s *Step) bool { return s.mayBeToSink })
 }
 
 // Commit returns the first commit past the record, or nil.
 func (p *Path) Commit() *Step { return p.Find(func(s *Step) bool { return s.Role == Commit }) }
 
-// CommitsEarly reports whether the process that has committed the record had not finished its write to the sink by then. A write that has
-// failed before the commit is another mistake. One that a call for the record follows is that of a relay, which an outbox has made safe.
+// CommitsEarly reports whether a process has committed the record's offset before its write to the sink was acknowledged.
 func (p *Path) CommitsEarly() bool {
 	commit := p.Commit()
-	if commit == nil || p.Find(func(s *Step) bool { return s.Role == Request && s.Failed() && s.Ended <= commit.Seconds }) != nil {
+	if commit == nil {
 		return false
 	}
-	late := p.Find(func(s *Step) bool {
-		return s.ToSink && s.Life == commit.Life && s.Settled > commit.Seconds && s.Settled != commit.Ended
-	})
-	if late == nil || p.Find(func(s *Step) bool {
-		return s.ToSink && s.Took && (s.Settled <= commit.Seconds || s.Settled == commit.Ended)
-	}) != nil {
+	if p.Has(func(s *Step) bool { return s.IsFailedRequest() && s.Ended <= commit.Seconds }) {
+		return false // to commit past a failure is another mistake
+	}
+	isInTime := func(write *Step) bool {
+		inSameTransaction := write.Settled == commit.Ended
+		return write.Settled <= commit.Seconds || inSameTransaction
+	}
+	if p.Has(func(s *Step) bool { return s.ChangedSink() && isInTime(s) }) {
 		return false
 	}
-	isCall := func(s *Step) bool { return s.Role == Request && s.Kind == trace.Called && s.Writes }
-	isStored := p.Find(func(s *Step) bool { return isCall(s) && s.Took && s.Settled <= commit.Seconds }) != nil
-	return !isStored || p.Find(func(s *Step) bool { return isCall(s) && s.Seconds >= late.Ended }) == nil
+	late := p.Find(func(s *Step) bool { return s.ToSink && s.Life == commit.Life && !isInTime(s) })
+	return late != nil && !p.isSentFromOutbox(late, commit)
+}
+
+// isSentFromOutbox reports whether a send after the commit looks like the work of a relay, which is safe:
+// the program inserts a row into an outbox, commits the offset, sends the row, and marks it as sent.
+func (p *Path) isSentFromOutbox(send, commit *Step) bool {
+	isWritingCall := func(s *Step) bool { return s.Role == Request && s.Kind == trace.Called && s.Writes }
+	isStoredBefore := p.Has(func(s *Step) bool { return isWritingCall(s) && s.Took && s.Settled <= commit.Seconds })
+	isMarkedAfter := p.Has(func(s *Step) bool { return isWritingCall(s) && s.Seconds >= send.Ended })
+	return isStoredBefore && isMarkedAfter
 }
 
 // ByResumed returns the last write to the sink of an instance that has gone on after a pause, or nil.
 func (p *Path) ByResumed() (last *Step) {
 	resumed := p.Find(func(s *Step) bool { return s.Kind == trace.Resumed })
-	for i := 0; resumed != nil && i < len(p.Steps); i++ {
-		if s := &p.Steps[i]; s.ToSink && s.Took && s.Life == resumed.Life && s.Settled >= resumed.Ended {
+	if resumed == nil {
+		return nil
+	}
+	for i := range p.Steps {
+		s := &p.Steps[i]
+		if s.ChangedSink() && s.Life == resumed.Life && s.Settled >= resumed.Ended {
 			last = s
 		}
 	}

@@ -2,48 +2,61 @@ package story
 
 import (
 	"slices"
-
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file tells the records apart that share an id, as the events of one order do. A call has only that id.
 
-// ownerAmongSiblings returns whose an act with a shared id is. The run shows that if the records with the id are committed one by one, or
-// if the act follows a fetch of one record alone.
+// ownerAmongSiblings returns whether act i belongs to a record, if the act has only an id that several records share.
 func (r *Run) ownerAmongSiblings(i int, record Record) owner {
-	a, ownerIf := &r.acts[i], map[bool]owner{true: thisRecord, false: anotherRecord}
-	if !slices.Contains(r.facts[i].ids, record.Siblings[0].Input) {
+	sharedID := record.Siblings[0].Input // an id is known by its first record
+	if !slices.Contains(r.facts[i].ids, sharedID) {
 		return anotherRecord
 	}
-	commitOf := func(s Record) float64 {
-		if c, ok := r.state.CommitPast(s.Partition, s.Offset); ok {
-			return c.Seconds
-		}
-		return r.acts[len(r.acts)-1].Ended + 1
-	}
-	var open []Record // delivered to the process, and not committed
-	var alone *Record // that the last fetch of any of them has delivered without another record
-	for n := range r.acts[:i] {
-		fetch := &r.acts[n]
-		for _, s := range record.Siblings {
-			if got := fetch.Ranges[s.Partition]; fetch.Kind != trace.Fetched || fetch.Life != a.Life || s.Offset < got.First || got.End <= s.Offset {
-				continue
-			}
-			alone = nil
-			if recordsIn(fetch) == 1 {
-				alone = &s
-			}
-			if commitOf(s) > a.Seconds && !slices.ContainsFunc(open, func(other Record) bool { return other.Input == s.Input }) {
-				open = append(open, s)
-			}
-		}
-	}
-	slices.SortFunc(open, func(x, y Record) int { return x.Input - y.Input })
+	inFlight, fetchedAlone := r.siblingsBefore(i, record.Siblings)
 	switch {
-	case len(open) == 1 || len(open) > 1 && open[0].Partition == open[1].Partition && commitOf(open[0]) < commitOf(open[1]):
-		return ownerIf[open[0].Input == record.Input]
-	case alone != nil:
-		return ownerIf[alone.Input == record.Input]
+	case len(inFlight) == 1:
+		return thisRecordIf(inFlight[0].Input == record.Input)
+	case len(inFlight) > 1 && r.areCommittedInTurn(inFlight[0], inFlight[1]): // so the program is at work on the oldest
+		return thisRecordIf(inFlight[0].Input == record.Input)
+	case fetchedAlone != nil:
+		return thisRecordIf(fetchedAlone.Input == record.Input)
 	}
 	return unknown
+}
+
+// siblingsBefore returns the siblings that the process of act i has fetched and not committed when the act begins, oldest first.
+// fetchedAlone is the sibling that was fetched last, or nil if that fetch had other records, too.
+func (r *Run) siblingsBefore(i int, siblings []Record) (inFlight []Record, fetchedAlone *Record) {
+	act := &r.acts[i]
+	for n := range r.acts[:i] {
+		fetch := &r.acts[n]
+		for _, s := range siblings {
+			if fetch.Life != act.Life || !delivers(fetch, s) {
+				continue
+			}
+			fetchedAlone = nil
+			if recordsIn(fetch) == 1 {
+				fetchedAlone = &s
+			}
+			isListed := slices.ContainsFunc(inFlight, func(other Record) bool { return other.Input == s.Input })
+			if !isListed && r.commitTime(s) > act.Seconds {
+				inFlight = append(inFlight, s)
+			}
+		}
+	}
+	slices.SortFunc(inFlight, func(x, y Record) int { return x.Input - y.Input })
+	return inFlight, fetchedAlone
+}
+
+// areCommittedInTurn reports whether two records of one partition are committed one after the other, and not together.
+func (r *Run) areCommittedInTurn(first, second Record) bool {
+	return first.Partition == second.Partition && r.commitTime(first) < r.commitTime(second)
+}
+
+// commitTime returns when a record was committed. If it never was, that is a time after the end of the run.
+func (r *Run) commitTime(record Record) float64 {
+	if c, ok := r.state.CommitPast(record.Partition, record.Offset); ok {
+		return c.Seconds
+	}
+	return r.acts[len(r.acts)-1].Ended + 1
 }

@@ -52,14 +52,25 @@ const (
 // maxRows is the number of rows of a story. A longer one, as of a crash loop, loses its middle.
 const maxRows = 40
 
-// Tell returns the story of a record. output names its output, for a write that no step shows.
+// Tell sets the steps of a record with a fault beside its usual steps, and marks what went wrong.
+// output names the record's output, for a write that no step shows.
 func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
-	left, right := withoutEnd(usual.lines(), false), withoutEnd(faulty.lines(), harm == Missing)
-	markCommit(left, usual.CommitsEarly())
-	markCommit(right, faulty.CommitsEarly() || usual.CommitsEarly() && harm == Missing)
+	isLost := harm == Missing
+	left, right := withoutEnd(usual.lines(), false), withoutEnd(faulty.lines(), isLost)
+	if usual.CommitsEarly() {
+		markEarlyCommit(left)
+	}
+	// A lost record may have no write at all. Then only the usual path shows that the commit comes first.
+	if faulty.CommitsEarly() || isLost && usual.CommitsEarly() {
+		markEarlyCommit(right)
+	}
 	rows := align(left, right)
-	if !markHarm(rows, usual, faulty, harm) && harm != Other {
-		mark := map[Harm]string{Missing: markMissing, Repeated: markAgain}[harm]
+	isMarked := markHarm(rows, usual, faulty, harm)
+	if !isMarked && harm != Other {
+		mark := markAgain
+		if isLost {
+			mark = markMissing
+		}
 		rows = append(rows, Row{Line{Text: output}, Line{Mark: mark}})
 	}
 	rows = fold(rows)
@@ -69,45 +80,79 @@ func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
 	return &Story{Record: record, Rows: rows}
 }
 
-// withoutEnd removes the stops and starts after the last step of the record. They may explain a loss, up to where the sweep ends a second instance.
+// withoutEnd removes the stops and starts of processes that follow the last step of the record.
+// For a lost record they may be the explanation, so they stay until the sweep stops the second instance.
 func withoutEnd(lines []Line, isLost bool) []Line {
 	end := len(lines)
 	for end > 0 && lines[end-1].step.Role == Process {
 		end--
 	}
-	for ; isLost && end < len(lines) && (lines[end].step.Kind != trace.Stopped || lines[end].step.Instance != 2); end++ {
+	if !isLost {
+		return lines[:end]
 	}
-	return lines[:end]
+	for i := end; i < len(lines); i++ {
+		if s := lines[i].step; s.Kind == trace.Stopped && s.Instance == trace.SecondInstance {
+			return lines[:i]
+		}
+	}
+	return lines
 }
 
-func markCommit(lines []Line, isEarly bool) {
+func markEarlyCommit(lines []Line) {
 	for i := range lines {
-		if isEarly && lines[i].step.Role == Commit {
+		if lines[i].step.Role == Commit {
 			lines[i].Mark = markEarly
 		}
 	}
 }
 
-// markHarm marks the write that is missing, repeated or stale, and reports whether there is one.
-func markHarm(rows []Row, usual, faulty *Path, harm Harm) (marked bool) {
-	isWrite := func(l *Line) bool { return l.step != nil && l.step.ToSink && l.step.Took }
-	lacking, written := usual.Written()-faulty.Written(), 0
-	if faulty.MayHaveWritten() {
-		lacking = 0
-	}
-	for i := range rows {
-		left, right := &rows[i].Usual, &rows[i].Faulty
-		if isWrite(right) {
-			written++
+// markHarm marks the writes that are missing, repeated or stale, and reports whether it has marked any.
+func markHarm(rows []Row, usual, faulty *Path, harm Harm) bool {
+	switch harm {
+	case Missing:
+		if faulty.MayHaveWritten() {
+			return false // the steps do not prove that a write is missing
 		}
-		switch {
-		case harm == Missing && lacking > 0 && isWrite(left) && !isWrite(right):
-			right.Mark, marked = markMissing, true
-			lacking--
-		case harm == Repeated && isWrite(right) && written > max(1, usual.Written()):
-			right.Mark, marked = markAgain, true
-		case harm == Other && isWrite(right) && right.step == faulty.ByResumed():
-			right.Mark, marked = markOverwrites, true
+		return markMissingWrites(rows, usual.Written()-faulty.Written())
+	case Repeated:
+		return markExtraWrites(rows, max(1, usual.Written()))
+	}
+	return markOverwrite(rows, faulty.ByResumed())
+}
+
+func (l *Line) changedSink() bool { return l.step != nil && l.step.ChangedSink() }
+
+// markMissingWrites marks the first n rows in which only the run without faults writes to the sink.
+func markMissingWrites(rows []Row, n int) (marked bool) {
+	for i := range rows {
+		if n > 0 && rows[i].Usual.changedSink() && !rows[i].Faulty.changedSink() {
+			rows[i].Faulty.Mark, marked = markMissing, true
+			n--
+		}
+	}
+	return marked
+}
+
+// markExtraWrites marks the writes to the sink beyond the expected number.
+func markExtraWrites(rows []Row, expected int) (marked bool) {
+	written := 0
+	for i := range rows {
+		if !rows[i].Faulty.changedSink() {
+			continue
+		}
+		written++
+		if written > expected {
+			rows[i].Faulty.Mark, marked = markAgain, true
+		}
+	}
+	return marked
+}
+
+// markOverwrite marks the row of a write that an instance has made after its pause. write may be nil.
+func markOverwrite(rows []Row, write *Step) (marked bool) {
+	for i := range rows {
+		if write != nil && rows[i].Faulty.step == write {
+			rows[i].Faulty.Mark, marked = markOverwrites, true
 		}
 	}
 	return marked
@@ -116,78 +161,118 @@ func markHarm(rows []Row, usual, faulty *Path, harm Harm) (marked bool) {
 // maxAligned is the number of steps of each run that are looked for in the other.
 const maxAligned = 500
 
-// align sets equal steps side by side, as many as keep their order. Between them, the steps with the fault come first.
+// align sets equal steps side by side, as a diff does. Between equal steps, those of the run with the fault (right) come first.
 func align(left, right []Line) (rows []Row) {
 	n, m := min(len(left), maxAligned), min(len(right), maxAligned)
-	common := make([][]int, n+1) // how many steps the rests from two positions have in common
-	for i := n; i >= 0; i-- {
-		common[i] = make([]int, m+1)
-		for j := m - 1; j >= 0 && i < n; j-- {
-			common[i][j] = max(common[i+1][j], common[i][j+1])
-			if left[i].key == right[j].key {
-				common[i][j] = common[i+1][j+1] + 1
-			}
-		}
-	}
+	common := commonLengths(left[:n], right[:m])
 	for i, j := 0, 0; i < len(left) || j < len(right); {
-		switch isInside := i < n && j < m; {
-		case isInside && left[i].key == right[j].key:
-			rows, i, j = append(rows, Row{left[i], right[j]}), i+1, j+1
-		case i == len(left) || isInside && common[i][j+1] >= common[i+1][j]:
-			rows, j = append(rows, Row{Faulty: right[j]}), j+1
+		isInTable := i < n && j < m
+		canSkipRight := isInTable && common[i][j+1] >= common[i+1][j]
+		switch {
+		case isInTable && left[i].key == right[j].key:
+			rows = append(rows, Row{left[i], right[j]})
+			i++
+			j++
+		case canSkipRight || i == len(left):
+			rows = append(rows, Row{Faulty: right[j]})
+			j++
 		default:
-			rows, i = append(rows, Row{Usual: left[i]}), i+1
+			rows = append(rows, Row{Usual: left[i]})
+			i++
 		}
 	}
 	return rows
 }
 
-// lines returns the steps in words. It joins an end with the start that follows, and counts what repeats.
+// commonLengths returns a table that has at [i][j] the length of the longest common subsequence of left[i:] and right[j:].
+func commonLengths(left, right []Line) [][]int {
+	common := make([][]int, len(left)+1)
+	for i := range common {
+		common[i] = make([]int, len(right)+1)
+	}
+	for i := range slices.Backward(left) {
+		for j := range slices.Backward(right) {
+			if left[i].key == right[j].key {
+				common[i][j] = common[i+1][j+1] + 1
+			} else {
+				common[i][j] = max(common[i+1][j], common[i][j+1])
+			}
+		}
+	}
+	return common
+}
+
+// lines returns the steps in words.
 func (p *Path) lines() (lines []Line) {
-	second := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Instance == trace.SecondInstance })
+	isEndOfRun := func(s Step) bool { return s.Kind == trace.Stopped && s.Fault == "" }
 	steps := p.Steps
-	for len(steps) > 0 && steps[len(steps)-1].Kind == trace.Stopped && steps[len(steps)-1].Fault == "" { // the run is over
+	for len(steps) > 0 && isEndOfRun(steps[len(steps)-1]) {
 		steps = steps[:len(steps)-1]
 	}
+	second := p.Find(func(s *Step) bool { return s.Instance == trace.SecondInstance })
 	deliveries := map[string]int{} // by process
-	for i := 0; i < len(steps); {
-		s, n := &steps[i], 1
-		l := p.line(s, deliveries[s.Process])
-		for ; i+n < len(steps) && s.Role == Unknown && steps[i+n].Role == Unknown; n++ {
-		}
-		for ; i+n < len(steps) && s.Failed() && steps[i+n].Life == s.Life && p.line(&steps[i+n], deliveries[s.Process]).Text == l.Text; n++ {
-		}
-		switch {
-		case s.Role == Unknown:
-			l.Text = text.Plural(n, "call") + ", record unknown"
-		case n > 1:
-			l.Text += fmt.Sprintf(", %d times", n)
-		case s.Role == Delivery && !s.isMeanwhile:
-			deliveries[s.Process]++
-		case s.Role == Process && i+1 < len(steps) && steps[i+1].Kind == trace.Started && steps[i+1].Instance == s.Instance:
-			l.Text, n = l.Text+", and "+p.line(&steps[i+1], 0).Text, 2
-		}
-		who := s.Process
-		if s.Instance == trace.SecondInstance {
-			who = strings.TrimSpace(who + " 2")
-		} else if second >= 0 && s.Instance > 0 && s.Process == p.Steps[second].Process {
-			who = strings.TrimSpace(who + " 1")
-		}
-		if who != "" {
+	for len(steps) > 0 {
+		s := &steps[0]
+		l, used := p.nextLine(steps, deliveries)
+		if who := processLabel(s, second); who != "" {
 			l.Text, l.key = who+": "+l.Text, s.Process+l.key
 		}
 		if s.isMeanwhile {
 			l.Text, l.key = "meanwhile: "+l.Text, "meanwhile"
 		}
-		lines, i = append(lines, l), i+n
+		lines = append(lines, l)
+		steps = steps[used:]
 	}
 	return lines
 }
 
+// nextLine returns the line for the first of the steps, and how many steps the line covers. It counts a fetch in deliveries.
+func (p *Path) nextLine(steps []Step, deliveries map[string]int) (l Line, used int) {
+	s := &steps[0]
+	l, used = p.line(s, deliveries[s.Process]), 1
+	isAlsoUnknown := func(next *Step) bool { return s.Role == Unknown && next.Role == Unknown }
+	failsAlike := func(next *Step) bool {
+		return s.Failed() && next.Life == s.Life && p.line(next, deliveries[s.Process]).Text == l.Text
+	}
+	for used < len(steps) && isAlsoUnknown(&steps[used]) {
+		used++
+	}
+	for used < len(steps) && failsAlike(&steps[used]) {
+		used++
+	}
+	startsNext := len(steps) > 1 && steps[1].Kind == trace.Started && steps[1].Instance == s.Instance
+	switch {
+	case s.Role == Unknown:
+		l.Text = text.Plural(used, "call") + ", record unknown"
+	case used > 1:
+		l.Text += fmt.Sprintf(", %d times", used)
+	case s.Role == Delivery && !s.isMeanwhile:
+		deliveries[s.Process]++
+	case s.Role == Process && startsNext: // such as: killed, and started again
+		l.Text += ", and " + p.line(&steps[1], 0).Text
+		used = 2
+	}
+	return l, used
+}
+
+// processLabel names the process of a step, such as "worker". If the process has two instances, they are "worker 1" and "worker 2".
+// second is any step of the second instance, or nil.
+func processLabel(s, second *Step) string {
+	if s.Instance == trace.SecondInstance {
+		return strings.TrimSpace(s.Process + " 2")
+	}
+	hasInstance := s.Instance > 0
+	if hasInstance && second != nil && s.Process == second.Process {
+		return strings.TrimSpace(s.Process + " 1")
+	}
+	return s.Process
+}
+
 // line returns a step in words. deliveries is how often the record was delivered before.
 func (p *Path) line(s *Step, deliveries int) Line {
-	l := Line{Text: p.name(s), Fault: s.Fault != "", step: s}
-	if l.key = l.Text; s.Role == Delivery && deliveries > 0 && !s.isMeanwhile {
+	name := p.name(s)
+	l := Line{Text: name, Fault: s.Fault != "", key: name, step: s}
+	if s.Role == Delivery && deliveries > 0 && !s.isMeanwhile {
 		l.Text += " again"
 	}
 	if s.Answer != nil && s.Role == Request {
@@ -201,21 +286,43 @@ func (p *Path) line(s *Step, deliveries int) Line {
 	if s.isOfAnother {
 		l.Text += " of another record"
 	}
-	switch fate := s.Fate(); {
-	case fate != "":
+	isSentByProgram := s.Role == Request || s.Role == OtherFault && s.Request != ""
+	if fate := s.Fate(); fate != "" {
 		l.Text += ": " + fate
-	case s.Fault != "" && (s.Role == Request || s.Role == OtherFault && s.Request != ""):
+	} else if s.Fault != "" && isSentByProgram { // the fault has only delayed it
 		l.Text += ", which was held"
 	}
-	if s.Role == Request && s.Writes && s.Applied && !s.Took && s.Txn == trace.Inside && (s.Rows == nil || *s.Rows > 0) {
+	if s.isRolledBack() {
 		l.Text += ", not committed"
 	}
-	if s.Role == OtherFault || s.Role == Process || s.Role == Request && (s.Writes && !s.Took || s.Request == trace.NotDelivered) {
+	if !s.alignsByName() {
 		l.key = l.Text
 	}
 	return l
 }
 
+// isRolledBack reports whether a write has succeeded inside a transaction that was never committed.
+func (s *Step) isRolledBack() bool {
+	if s.Role != Request || !s.Writes {
+		return false
+	}
+	return s.Txn == trace.Inside && HasEffect(s.Act) && !s.Took
+}
+
+// alignsByName reports whether a step may share a row with a step of the other run that has the same name, but another result.
+// A failed INSERT may not, so that its successful retry comes beside the usual INSERT.
+func (s *Step) alignsByName() bool {
+	switch s.Role {
+	case OtherFault, Process:
+		return false
+	case Request:
+		wroteNothing := s.Writes && !s.Took
+		return !wroteNothing && s.Request != trace.NotDelivered
+	}
+	return true
+}
+
+// name returns what a step does, without its result, such as "Produce to invoices".
 func (p *Path) name(s *Step) string {
 	switch {
 	case s.Role == Delivery:
@@ -243,19 +350,20 @@ func (p *Path) name(s *Step) string {
 	return strings.TrimPrefix(strings.TrimPrefix(s.Text, "the program "), "is ")
 }
 
+// start describes the start of a process, with the offset at which it began to read the record's partition.
 func (p *Path) start(s *Step) string {
-	started := "started again"
-	if !slices.ContainsFunc(p.state.Lives[:s.Life], func(l trace.Life) bool { return l.Instance == s.Instance }) {
-		started = "started"
+	started := "started"
+	if hasRunBefore(p.state, s.Act) {
+		started = "started again"
 	}
-	switch at, isRead := p.state.Lives[s.Life].Positions[p.record.Partition]; {
-	case !isRead:
+	at, isRead := p.state.Lives[s.Life].Positions[p.record.Partition]
+	if !isRead {
 		return started
-	case at.First > p.record.Offset:
-		return fmt.Sprintf("%s at offset %d, past this record", started, at.First)
-	default:
-		return fmt.Sprintf("%s at offset %d", started, at.First)
 	}
+	if at.First > p.record.Offset {
+		return fmt.Sprintf("%s at offset %d, past this record", started, at.First)
+	}
+	return fmt.Sprintf("%s at offset %d", started, at.First)
 }
 
 // maxCall is the length of the text of a call, in characters.
