@@ -24,69 +24,108 @@ type Cause struct {
 	Text    string
 	Because string  // what the program did at a dependency
 	Advice  string  // "" if the cause is unknown
-	Mistake Mistake // the same
+	Mistake Mistake // "" if the cause is unknown
 	Process string  // that has to change
 	Reach   Reach
 	Mark    string         // of the commit in the timeline
 	Note    *baseline.Note // that the finding becomes
 }
 
-// Find returns only what the recording shows. special finds the causes that the fault of the cell knows, and may be nil. moment is that of the cell.
+// Find returns the cause of the finding. If the recording shows no mistake, the cause only describes the difference.
+// special finds the causes that are special to the cell's fault, and may be nil. moment describes that fault in words.
 func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 	e.moment = moment
-	if c := Seen(e.Rec, e.Finding.Sink, e.Path == nil || e.Path.Written() > 0); c != nil && (e.IsLoss() || c.Mistake == WipesTables && e.Finding.Kind == compare.WrongValue) {
-		c.Text = e.Missing() + ", because " + c.Text
+	if c := e.seenDirectly(); c != nil {
 		return c
 	}
-	if e.IsRetriedLate {
-		return e.withContext(e.retriedLate())
-	}
-	if e.isGuess() && !e.Reread && len(e.Rec.FailedCalls) == 0 && !e.IsLoss() { // nothing was done twice
-		return e.withContext(e.CauseOfDifference())
-	}
-	if c := e.passedInRetryTopic(); c != nil {
+	if c := e.specificCause(special); c != nil {
 		return e.withContext(c)
 	}
-	if e.IsLoss() && e.hasSeveralGroups() {
-		return e.withContext(cmp.Or(e.partialTransaction(), e.afterFailure(), e.ofAllGroups(special), &Cause{Text: e.Missing()}))
-	}
-	c := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled())
-	if c == nil && special != nil && e.Finding.Kind != compare.Moved {
-		c = special(e)
-	}
 	switch {
-	case c != nil:
 	case e.Finding.Kind == compare.Moved:
 		return &Cause{Text: fmt.Sprintf("in %s instead of %s", phrase.SinkName(e.Finding.Holder.Sink), phrase.SinkName(e.Finding.Sink))}
 	case e.IsLoss():
-		c = e.causeOfLoss()
+		return e.withContext(e.causeOfLoss())
 	case e.IsRepeat():
-		c = e.causeOfRepeat()
-	default:
-		c = e.CauseOfDifference()
+		return e.withContext(e.causeOfRepeat())
 	}
-	return e.withContext(c)
+	return e.withContext(e.CauseOfDifference())
 }
 
+// seenDirectly returns the cause if one request or statement explains the finding, such as a Produce with acks=0, or nil.
+func (e *Evidence) seenDirectly() *Cause {
+	mayBeStored := e.Path == nil || e.Path.Written() > 0
+	c := Seen(e.Rec, e.Finding.Sink, mayBeStored)
+	if c == nil {
+		return nil
+	}
+	isWipedValue := c.Mistake == WipesTables && e.Finding.Kind == compare.WrongValue // such as a balance after DROP TABLE
+	if !e.IsLoss() && !isWipedValue {
+		return nil
+	}
+	c.Text = e.Missing() + ", because " + c.Text
+	return c
+}
+
+// specificCause returns a cause that takes precedence over the general causes of a loss or a duplicate, or nil.
+func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
+	if e.IsRetriedLate {
+		return e.retriedLate()
+	}
+	mayHaveRepeated := e.Reread || len(e.Rec.FailedCalls) > 0
+	if e.isGuess() && !e.IsLoss() && !mayHaveRepeated {
+		return e.CauseOfDifference() // a wrong amount may look like a duplicate, but nothing was done twice
+	}
+	if c := e.passedInRetryTopic(); c != nil {
+		return c
+	}
+	if e.IsLoss() && e.hasSeveralGroups() {
+		// A commit before the write proves nothing here, because it may be the other group's.
+		return cmp.Or(e.partialTransaction(), e.afterFailure(), e.ofAllGroups(special), &Cause{Text: e.Missing()})
+	}
+	if c := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled()); c != nil {
+		return c
+	}
+	if special == nil || e.Finding.Kind == compare.Moved {
+		return nil
+	}
+	return special(e)
+}
+
+// withContext completes a cause with the details for its report, and with the process that has to change.
 func (e *Evidence) withContext(c *Cause) *Cause {
 	c.Because = phrase.JoinClauses(e.atDependency(), e.staleRow())
-	isExplained := e.Finding.Kind == compare.WrongValue && e.Finding.Subjects[0].Means != ""
-	if !isExplained && (c.Advice != "" || !e.isDecidedByInput()) { // otherwise the flag would hide a bug
+	if !e.wouldIgnoreHideBug(c) {
 		c.Because = phrase.JoinClauses(c.Because, e.offerIgnore())
 	}
-	if fetch := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Delivery }); fetch != nil && c.Mistake != "" {
+	fetch := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Delivery })
+	if fetch != nil && c.Mistake != "" {
 		c.Process = cmp.Or(c.Process, fetch.Process)
 	}
 	return c
 }
 
-// isDecidedByInput reports whether the input has the right value, or the writes of a record explain the wrong one.
+// wouldIgnoreHideBug reports whether the report must not suggest --ignore for the finding.
+func (e *Evidence) wouldIgnoreHideBug(c *Cause) bool {
+	if e.Finding.Kind == compare.WrongValue && e.Finding.Subjects[0].Means != "" {
+		return true // the input explains the difference, as when a balance is off by exactly one payment
+	}
+	return c.Advice == "" && e.isDecidedByInput() // the flag would be the only advice for a value that must not differ
+}
+
+// isDecidedByInput reports whether the finding is a wrong value in a field that follows from the input.
 func (e *Evidence) isDecidedByInput() bool {
 	if e.Finding.Kind != compare.WrongValue {
 		return false
 	}
-	s := e.Finding.Subjects[0]
-	return e.Shown != "" || e.record != compare.NoInput && s.Want != "" && e.Base.Spec.Input.Index.Mentions(e.record, s.Want)
+	if e.isShownByWrites() {
+		return true
+	}
+	want := e.Finding.Subjects[0].Want
+	if e.record == compare.NoInput || want == "" {
+		return false
+	}
+	return e.Base.Spec.Input.Index.Mentions(e.record, want) // the right value is copied from the record
 }
 
 // writer returns the process that writes to the sink without faults, or "".
@@ -97,6 +136,7 @@ func (e *Evidence) writer() string {
 	return ""
 }
 
+// Missing returns the words with which the cause of a loss begins. A lost update or delete is "not applied", because the old row is still there.
 func (e *Evidence) Missing() string {
 	if s := e.Stale(); s != nil && s.Stale.Keeps {
 		return "not applied to " + phrase.SinkName(e.Finding.Sink)
@@ -104,6 +144,7 @@ func (e *Evidence) Missing() string {
 	return phrase.MissingIn(e.Finding.Sink)
 }
 
+// Again returns the words with which the cause of a duplicate begins.
 func (e *Evidence) Again() string {
 	switch e.sink {
 	case compare.EffectsSink:
@@ -133,46 +174,62 @@ func (e *Evidence) unlessAllowed(advice string) string {
 	return advice
 }
 
+// causeOfRepeat returns why an output is duplicated: the record was read again, or the program has repeated a write by itself.
 func (e *Evidence) causeOfRepeat() *Cause {
-	r, reread := e.Rec, e.Again()+", because the input was read again"
-	idempotent := "make the effect idempotent, for example with a unique key, or store the offset in the same database transaction"
-	if e.sink == compare.CallsSink {
-		idempotent = "send an Idempotency-Key that is the same in each attempt, such as the id of the record"
-	}
-	c := &Cause{Text: reread, Mistake: RepeatsWork}
-	if e.sink == compare.TopicSink {
+	r := e.Rec
+	c := &Cause{Mistake: RepeatsWork}
+	if e.IsInTopic() {
 		c.Reach = InTopics
 	}
 	if !e.Reread {
 		c.Process = e.writer()
 	}
+	wasCallCut := e.Path.Has(func(s *story.Step) bool { return s.Role == story.Request && s.Fault == string(dependency.Cut) })
 	switch {
-	case e.Reread && r.Trace.IsShareConsumer():
-		c.Advice = "a share group cannot acknowledge in a transaction, so make the output idempotent"
-	case e.Reread && e.sink != compare.TopicSink:
-		c.Advice = idempotent
-	case e.Reread && slices.ContainsFunc(e.Base.Survey.Skipped, naming.IsStreamsChangelog):
-		c.Advice = "commit the offsets in the transaction that writes the output: in Kafka Streams, processing.guarantee=exactly_once_v2"
 	case e.Reread:
-		c.Advice = "commit the offsets in the transaction that writes the output"
-	case r.Restarts > 0 && e.Path.Find(func(s *story.Step) bool {
-		return s.Role == story.Request && s.Fault == string(dependency.Cut)
-	}) == nil:
-		c.Text, c.Advice = e.Again()+" after a restart", "after a start, look at what is already written, or let readers drop repeated ids"
+		c.Text = e.Again() + ", because the input was read again"
+		c.Advice = e.adviceForReread()
+	case r.Restarts > 0 && !wasCallCut:
+		c.Text = e.Again() + " after a restart"
+		c.Advice = "after a start, look at what is already written, or let readers drop repeated ids"
 	case len(r.FailedCalls) > 0:
-		c.Text, c.Advice, c.Reach = e.Again()+" after a call had failed", "a call that fails may have had its effect: "+idempotent, AtThisFault
-	case len(r.Trace.Failures) > 0 && e.sink == compare.TopicSink:
+		c.Text = e.Again() + " after a call had failed"
+		c.Advice = "a call that fails may have had its effect: " + e.adviceForIdempotence()
+		c.Reach = AtThisFault
+	case len(r.Trace.Failures) > 0 && e.IsInTopic():
 		writer := r.Trace.Topics[stage.InRun(e.Finding.Sink, r.Name)]
-		c.Text, c.Advice = e.Again()+" after an error or a lost response", verdict.IdempotenceAdvice(writer.Software, writer.Client)+", and leave retries to the producer"
+		c.Text = e.Again() + " after an error or a lost response"
+		c.Advice = verdict.IdempotenceAdvice(writer.Software, writer.Client) + ", and leave retries to the producer"
 		c.Mistake = Resends
 	case slices.ContainsFunc(r.Events, hasFailed):
-		c.Text, c.Advice = e.Again()+" after an error", "make the effect idempotent, and do not repeat the work because a later step failed"
+		c.Text = e.Again() + " after an error"
+		c.Advice = "make the effect idempotent, and do not repeat the work because a later step failed"
 		c.Reach = AtThisFault
 	default:
 		return &Cause{Text: e.Again()}
 	}
 	c.Advice += e.OrAllow()
 	return c
+}
+
+// adviceForReread says how to avoid a duplicate when a record is delivered twice.
+func (e *Evidence) adviceForReread() string {
+	switch {
+	case e.Rec.Trace.IsShareConsumer():
+		return "a share group cannot acknowledge in a transaction, so make the output idempotent"
+	case !e.IsInTopic():
+		return e.adviceForIdempotence()
+	case slices.ContainsFunc(e.Base.Survey.Skipped, naming.IsStreamsChangelog):
+		return "commit the offsets in the transaction that writes the output: in Kafka Streams, processing.guarantee=exactly_once_v2"
+	}
+	return "commit the offsets in the transaction that writes the output"
+}
+
+func (e *Evidence) adviceForIdempotence() string {
+	if e.sink == compare.CallsSink {
+		return "send an Idempotency-Key that is the same in each attempt, such as the id of the record"
+	}
+	return "make the effect idempotent, for example with a unique key, or store the offset in the same database transaction"
 }
 
 // OneShort returns the cause of a repeat after an orderly stop, if the program commits the offset of a record instead of the next one.
@@ -188,9 +245,10 @@ func (e *Evidence) OneShort() *Cause {
 
 func hasFailed(e trace.Event) bool { return e.Error != "" || e.Response == trace.NotDelivered }
 
+// CauseOfDifference returns the cause of a finding that is neither a loss nor a duplicate.
 func (e *Evidence) CauseOfDifference() *Cause {
 	r, sink := e.Rec, phrase.SinkName(e.Finding.Sink)
-	hasFailed := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Request && s.Failed() }) != nil
+	wentOnAfterFailure := e.Path.Has((*story.Step).IsFailedRequest) && !e.Reread
 	switch {
 	case e.Finding.Kind == compare.Reordered && len(r.Trace.Failures) > 0:
 		return &Cause{
@@ -199,7 +257,7 @@ func (e *Evidence) CauseOfDifference() *Cause {
 		}
 	case e.Finding.Kind == compare.Reordered:
 		return &Cause{Text: "out of order in " + sink}
-	case e.Finding.Kind == compare.WrongValue && (isWrittenAfterFailure(e.Path, e.Usual) || hasFailed && !e.Reread):
+	case e.Finding.Kind == compare.WrongValue && (isWrittenAfterFailure(e.Path, e.Usual) || wentOnAfterFailure):
 		return &Cause{
 			Text: "another value in " + sink + ", after a call or a write had failed", Mistake: GoesOnWrongly,
 			Advice: "after a failure, work the record out again from its input, or exit: do not go on with a default, or with what the failed attempt has left",
@@ -214,11 +272,16 @@ func (e *Evidence) CauseOfDifference() *Cause {
 	return &Cause{Text: "in " + sink + " only with the fault"}
 }
 
-// atDependency says what has happened at a dependency, or returns "".
+// atDependency describes the fault of the cell if it has hit a call to a dependency, or returns "".
+// For a duplicate, it also names the call that the program has repeated.
 func (e *Evidence) atDependency() string {
-	points, n := e.Base.Profile.PointsOf(e.Rec.Cell)
-	if n == 0 {
-		return ""
+	points, number := e.Base.Profile.PointsOf(e.Rec.Cell)
+	if number == 0 {
+		return "" // the fault is at no call
+	}
+	isWrittenAgain := e.IsRepeat() && e.Path != nil && e.Path.Written() > e.Usual.Written()
+	if !isWrittenAgain {
+		return e.moment
 	}
 	_, name := compare.SplitSink(e.Finding.Sink)
 	isSink := func(p dependency.Point) bool {
@@ -227,25 +290,35 @@ func (e *Evidence) atDependency() string {
 		}
 		return strings.Contains(cmp.Or(p.Uncut, p.Text), name) // such as POST /charges
 	}
-	i := slices.IndexFunc(points, func(p dependency.Point) bool { return p.Writes && isSink(p) })
-	if i >= 0 && e.IsRepeat() && e.Path != nil && e.Path.Written() > e.Usual.Written() {
-		return e.moment + ", and the program ran " + phrase.Quote(points[i].Text) + " again"
+	for _, p := range points {
+		if p.Writes && isSink(p) {
+			return e.moment + ", and the program ran " + phrase.Quote(p.Text) + " again"
+		}
 	}
 	return e.moment
 }
 
-// offerIgnore names the flag for a table that may differ on purpose. Only the user knows that.
+// offerIgnore suggests --ignore for a field or a table that may differ on purpose, which only the user knows. It returns "" if the flag is no remedy.
 func (e *Evidence) offerIgnore() string {
-	switch _, name := compare.SplitSink(e.Finding.Sink); {
-	case e.IsOverwritten(), e.IsRetriedLate:
-	case e.isOwn():
+	if e.IsOverwritten() || e.IsRetriedLate {
+		return "" // an old value has replaced a newer one
+	}
+	if e.isOwn() {
 		return "if that field may differ, use " + phrase.IgnoreFlag(compare.FieldName(e.Finding.Sink, e.Finding.Subjects[0].Field))
-	case e.Finding.Kind == compare.WrongValue && e.IsLoss():
-	case e.Finding.Kind == compare.WrongValue && (e.Reread || e.Shown != "") && e.Finding.Subjects[0].Excess != 0:
-		return "if that column only counts writes, use " + phrase.IgnoreFlag(name+"."+e.Finding.Subjects[0].Field)
-	case e.Finding.Kind == compare.WrongValue:
-		return "if that column may differ, use " + phrase.IgnoreFlag(name+"."+e.Finding.Subjects[0].Field)
-	case e.sink == compare.TableSink && !e.IsLoss() && len(e.Base.Reference.Sinks()) > 1:
+	}
+	if e.IsLoss() {
+		return ""
+	}
+	_, name := compare.SplitSink(e.Finding.Sink)
+	if e.Finding.Kind == compare.WrongValue {
+		s := e.Finding.Subjects[0]
+		flag, isAmount := phrase.IgnoreFlag(name+"."+s.Field), s.Excess != 0
+		if isAmount && (e.Reread || e.isShownByWrites()) { // such as accounts.revision
+			return "if that column only counts writes, use " + flag
+		}
+		return "if that column may differ, use " + flag
+	}
+	if e.sink == compare.TableSink && len(e.Base.Reference.Sinks()) > 1 { // such as audit_log; another output must be left to compare
 		return "if that table may differ, use " + phrase.IgnoreFlag(name)
 	}
 	return ""

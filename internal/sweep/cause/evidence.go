@@ -38,48 +38,79 @@ type Evidence struct {
 	IsRetriedLate bool
 }
 
-// NewEvidence returns the evidence about a finding. run has the acts of the recording, and may be nil.
+// NewEvidence chooses one input record of a finding, and gathers what has happened to it. run has the acts of the recording, and may be nil.
 func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding) *Evidence {
 	kind, name := compare.SplitSink(f.Sink)
-	e := &Evidence{Rec: r, Base: b, Finding: f, sink: kind, IsAggregate: b.Spec.Aggregates[name] != nil, AllowsDuplicates: b.AllowsDuplicates(f.Sink), record: compare.NoInput}
-	for _, at := range r.Fed {
-		e.Reread = e.Reread || len(r.Trace.Inputs[at.Partition].Repeated) > 0
+	e := &Evidence{
+		Rec: r, Base: b, Finding: f, sink: kind, record: firstFedRecord(r, f),
+		IsAggregate: b.Spec.Aggregates[name] != nil, AllowsDuplicates: b.AllowsDuplicates(f.Sink),
 	}
-	if i := slices.IndexFunc(f.Subjects, func(s compare.Subject) bool { return baseline.IsNamed(s) && r.Fed[s.Input].Offset >= 0 }); i >= 0 {
-		e.record = f.Subjects[i].Input
-	}
+	e.Reread = slices.ContainsFunc(r.Fed, func(at stage.Location) bool { return len(r.Trace.Inputs[at.Partition].Repeated) > 0 })
 	e.findLateRetry()
-	unnamed := *e
-	if e.record == compare.NoInput && r.Aimed > 0 {
-		e.findSibling(r.Aimed - 1)
+	beforeGuess := *e
+
+	// The finding may not name its record: events of one order share their id, and a balance has none.
+	if aimed, ok := e.aimedRecord(); ok && e.record == compare.NoInput {
+		e.findSibling(aimed)
 	}
-	if run != nil && b.Usual != nil && f.Kind == compare.WrongValue && !e.isOwn() {
+	hasActs := run != nil && b.Usual != nil
+	if hasActs && f.Kind == compare.WrongValue && !e.isOwn() {
 		e.findWriter(run)
 	}
 	if e.record == compare.NoInput {
 		return e
 	}
-	e.Input = &r.Fed[e.record]
-	in := r.Trace.Inputs[e.Input.Partition]
-	e.Reread = in.WasRepeated(e.Input.Offset)
-	if commit, ok := r.Trace.CommitPast(e.Input.Partition, e.Input.Offset); ok {
-		e.Commit = &commit
-	}
-	for life := range r.Trace.Lives {
-		if r.Trace.Lives[life].Got(e.Input.Partition, e.Input.Offset) {
-			e.GotBy = append(e.GotBy, life)
-		}
-	}
-	if run != nil && b.Usual != nil {
+
+	e.findDeliveriesAndCommit()
+	if hasActs {
 		e.Path, e.Usual = e.follow(run, e.record)
 	}
-	if len(f.Subjects) == 0 && e.siblings != nil && !e.explainsCount() {
-		return &unnamed
+	isGuessedFromCount := len(f.Subjects) == 0 && e.siblings != nil
+	if isGuessedFromCount && !e.explainsCount() {
+		return &beforeGuess
 	}
 	return e
 }
 
-// explainsCount reports whether the path of the record shows why there are fewer or more outputs.
+// firstFedRecord returns the first input record that a finding names and that the run was fed, or compare.NoInput.
+func firstFedRecord(r *recording.Recording, f *compare.Finding) int {
+	for _, s := range f.Subjects {
+		if baseline.IsNamed(s) && wasFed(r.Fed[s.Input]) {
+			return s.Input
+		}
+	}
+	return compare.NoInput
+}
+
+// wasFed reports whether the sweep has written an input record to its topic. Until then, the record has a negative offset.
+func wasFed(at stage.Location) bool { return at.Offset >= 0 }
+
+// aimedRecord returns the input record that the fault was aimed at. ok is false if there is none, which a recording stores as 0.
+func (e *Evidence) aimedRecord() (input int, ok bool) { return e.Rec.Aimed - 1, e.Rec.Aimed > 0 }
+
+func (e *Evidence) isAimedAt(input int) bool {
+	aimed, ok := e.aimedRecord()
+	return ok && input == aimed
+}
+
+// findDeliveriesAndCommit fills in what the broker has seen of the chosen record.
+func (e *Evidence) findDeliveriesAndCommit() {
+	e.Input = &e.Rec.Fed[e.record]
+	t, partition, offset := &e.Rec.Trace, e.Input.Partition, e.Input.Offset
+	in := t.Inputs[partition]
+	e.Reread = in.WasRepeated(offset)
+	if commit, ok := t.CommitPast(partition, offset); ok {
+		e.Commit = &commit
+	}
+	for life := range t.Lives {
+		if t.Lives[life].Got(partition, offset) {
+			e.GotBy = append(e.GotBy, life)
+		}
+	}
+}
+
+// explainsCount reports whether the chosen record can explain a wrong number of outputs.
+// Too many outputs need a second delivery. Too few need a step that has failed, and no second delivery.
 func (e *Evidence) explainsCount() bool {
 	if e.Path == nil || e.Finding.Kind == compare.Duplicated {
 		return e.Reread
@@ -87,7 +118,7 @@ func (e *Evidence) explainsCount() bool {
 	return !e.Reread && e.Path.Find((*story.Step).Failed) != nil
 }
 
-// Record returns the index of the input record that the evidence is about, or compare.NoInput. An amount alone does not name one.
+// Record returns the index of the input record that the evidence is about. It returns compare.NoInput if the record is unknown or only guessed.
 func (e *Evidence) Record() int {
 	if e.isGuess() {
 		return compare.NoInput
@@ -95,92 +126,94 @@ func (e *Evidence) Record() int {
 	return e.record
 }
 
-// findSibling takes the record that the fault was aimed at, if the finding names an id that it shares with others, or could only count it.
+// findSibling chooses the record that the fault was aimed at, if the finding is about an id that this record shares with others.
+// For example, order o-1 has three events, and one output with o-1 is missing. The three events become e.siblings.
 func (e *Evidence) findSibling(aimed int) {
-	x := e.Base.Spec.Input.Index
-	subjects := e.Finding.Subjects
-	if len(subjects) == 0 && !x.HasOwnWord(aimed) {
-		subjects = []compare.Subject{{Name: x.Name(aimed), Shared: true}}
+	if e.Finding.Kind == compare.WrongValue || e.IsAggregate {
+		return
 	}
-	i := slices.IndexFunc(subjects, func(s compare.Subject) bool { return s.Shared && x.Mentions(aimed, s.Name) })
-	if i < 0 || e.Finding.Kind == compare.WrongValue || e.IsAggregate {
+	index, subjects := e.Base.Spec.Input.Index, e.Finding.Subjects
+	if len(subjects) == 0 && !index.HasOwnWord(aimed) { // the outputs could only be counted, so assume the record's id
+		subjects = []compare.Subject{{Name: index.Name(aimed), Shared: true}}
+	}
+	i := slices.IndexFunc(subjects, func(s compare.Subject) bool { return s.Shared && index.Mentions(aimed, s.Name) })
+	if i < 0 {
 		return
 	}
 	e.record = aimed
-	for input := subjects[i].Input; input < x.Len() && len(e.siblings) < MaxSuspects; input++ {
-		if x.Mentions(input, subjects[i].Name) {
+	id, first := subjects[i].Name, subjects[i].Input
+	for input := first; input < index.Len() && len(e.siblings) < MaxSuspects; input++ {
+		if index.Mentions(input, id) {
 			e.siblings = append(e.siblings, input)
 		}
 	}
 }
 
+// follow returns the steps of an input record in the run with the fault, and in the run without faults that shows them best.
 func (e *Evidence) follow(run *story.Run, input int) (path, usual *story.Path) {
-	in := func(fed []stage.Location) story.Record {
-		at := func(i int) story.Record {
-			return story.Record{Input: i, Partition: fed[i].Partition, Offset: fed[i].Offset}
-		}
-		record := at(input)
-		for _, sibling := range e.siblings {
-			record.Siblings = append(record.Siblings, at(sibling))
-		}
-		return record
-	}
 	b := e.Base
+	sinkIn := func(runName string) func(*trace.Act) bool { return recording.WritesTo(e.Finding.Sink, runName) }
+	record := e.locate(input, e.Rec.Fed)
 	if e.goesBySnapshots(input) {
-		faulty, plain := in(e.Rec.Fed), in(b.Stepwise.Fed)
-		faulty.CameAlone, plain.CameAlone = input == e.Rec.Aimed-1, true
-		return run.Follow(faulty, recording.WritesTo(e.Finding.Sink, e.Rec.Name)), b.Stepwise.Acts.Follow(plain, recording.WritesTo(e.Finding.Sink, b.Stepwise.Name))
+		record.CameAlone = e.isAimedAt(input)
+		usualRecord := e.locate(input, b.Stepwise.Fed)
+		usualRecord.CameAlone = true
+		return run.Follow(record, sinkIn(e.Rec.Name)), b.Stepwise.Acts.Follow(usualRecord, sinkIn(b.Stepwise.Name))
 	}
-	path = run.Follow(in(e.Rec.Fed), recording.WritesTo(e.Finding.Sink, e.Rec.Name))
-	if (e.siblings != nil || e.Rec.Cell.Kind != "") && b.Alone != nil && slices.Contains(b.Probed(), input) {
-		return path, b.Alone.Follow(in(b.AloneFed), recording.WritesTo(e.Finding.Sink, b.AloneRun))
+	path = run.Follow(record, sinkIn(e.Rec.Name))
+
+	// If the record shares its id, or the cell is for one kind of record, prefer the run that was fed the record alone.
+	prefersAlone := e.siblings != nil || e.Rec.Cell.Kind != ""
+	if prefersAlone && b.Alone != nil && slices.Contains(b.Probed(), input) {
+		return path, b.Alone.Follow(e.locate(input, b.AloneFed), sinkIn(b.AloneRun))
 	}
-	return path, b.Usual.Follow(in(b.UsualFed), recording.WritesTo(e.Finding.Sink, b.Run))
+	return path, b.Usual.Follow(e.locate(input, b.UsualFed), sinkIn(b.Run))
+}
+
+// locate returns an input record and its siblings with the partitions and offsets that they have in one run.
+func (e *Evidence) locate(input int, fed []stage.Location) story.Record {
+	at := func(i int) story.Record {
+		return story.Record{Input: i, Partition: fed[i].Partition, Offset: fed[i].Offset}
+	}
+	record := at(input)
+	for _, sibling := range e.siblings {
+		record.Siblings = append(record.Siblings, at(sibling))
+	}
+	return record
 }
 
 // MaxSuspects is the number of input records among which the cause of a wrong value is looked for. Faults hit the first ones.
 const MaxSuspects = 200
 
-// findWriter looks for the record whose writes to a table explain a wrong value. It tries the one that the amount suggests first, and then
-// those that name the row.
+// findWriter looks for the record whose writes explain a wrong value, and sets e.record and e.Shown.
+// For example, a balance is too high, and the UPDATE for one payment has run twice.
 func (e *Evidence) findWriter(run *story.Run) {
-	if e.lacksAimedWrite(run) {
-		e.record, e.Shown = e.Rec.Aimed-1, compare.Lost
+	aimed, isAimed := e.aimedRecord()
+	if isAimed && e.lacksAimedWrite(run, aimed) {
+		e.record, e.Shown = aimed, compare.Lost
 		return
 	}
-	x, row := e.Base.Spec.Input.Index, e.Finding.Subjects[0].Name
-	var naming, others []int
-	for input := range min(len(e.Rec.Fed), MaxSuspects) {
-		switch {
-		case e.Rec.Fed[input].Offset < 0:
-		case input == e.record:
-			naming = slices.Insert(naming, 0, input)
-		case x.Mentions(input, row):
-			naming = append(naming, input)
-		default:
-			others = append(others, input)
-		}
-	}
-	if len(naming) == 0 || len(naming) == 1 && naming[0] == e.record && !x.Mentions(e.record, row) {
-		naming = append(naming, others...)
-	}
-	if aimed := e.Rec.Aimed - 1; slices.Contains(naming, aimed) && isWrittenAfterFailure(e.follow(run, aimed)) { // a key may have dropped the repeats of others
+	suspects := e.suspects()
+	// Try this before counting writes, because a key may have made the repeats of other records harmless.
+	if isAimed && slices.Contains(suspects, aimed) && isWrittenAfterFailure(e.follow(run, aimed)) {
 		e.record, e.Shown = aimed, compare.WrongValue
 		return
 	}
-	for _, input := range naming {
+	for _, input := range suspects {
 		path, usual := e.follow(run, input)
-		hasFailed := path.Find(func(s *story.Step) bool { return s.ToSink && s.Failed() }) != nil
-		switch written, usually := path.Written(), usual.Written(); {
-		case written > usually && usually > 0:
+		written, usually := path.Written(), usual.Written()
+		if written > usually && usually > 0 {
 			e.record, e.Shown = input, compare.Duplicated
 			return
-		case written < usually && (hasFailed || input == e.record):
+		}
+		// A path may lack a write only because the write has no id, so a loss needs a second sign.
+		fitsAmount := input == e.record
+		if written < usually && (fitsAmount || path.Has((*story.Step).FailedAtSink)) {
 			e.record, e.Shown = input, compare.Lost
 			return
 		}
 	}
-	for _, input := range naming {
+	for _, input := range suspects {
 		if isWrittenAfterFailure(e.follow(run, input)) {
 			e.record, e.Shown = input, compare.WrongValue
 			return
@@ -188,33 +221,72 @@ func (e *Evidence) findWriter(run *story.Run) {
 	}
 }
 
-// isWrittenAfterFailure reports whether a record is written as often as without faults, by a process that has had a failure since it got the record.
+// suspects returns the input records that may have caused a wrong value. The record whose amount fits the difference comes first.
+// The records that name the row follow, such as all payments to the account. If no record names the row, all others follow.
+func (e *Evidence) suspects() []int {
+	index, row := e.Base.Spec.Input.Index, e.Finding.Subjects[0].Name
+	var likely, others []int
+	isRowNamed := false
+	for input := range min(len(e.Rec.Fed), MaxSuspects) {
+		if !wasFed(e.Rec.Fed[input]) {
+			continue
+		}
+		namesRow := index.Mentions(input, row)
+		isRowNamed = isRowNamed || namesRow
+		switch {
+		case input == e.record:
+			likely = slices.Insert(likely, 0, input)
+		case namesRow:
+			likely = append(likely, input)
+		default:
+			others = append(others, input)
+		}
+	}
+	if isRowNamed {
+		return likely
+	}
+	return append(likely, others...)
+}
+
+// isWrittenAfterFailure reports whether a record is written as often as without faults, but a step has failed between its fetch and its write.
+// For example, the lookup of a price fails, and the program writes a default.
 func isWrittenAfterFailure(path, usual *story.Path) bool {
-	write := path.Find(func(s *story.Step) bool { return s.ToSink && s.Took })
+	write := path.Find((*story.Step).ChangedSink)
 	if write == nil || path.Written() != usual.Written() {
 		return false
 	}
 	fetch := path.Find(func(s *story.Step) bool { return s.Role == story.Delivery && s.Life == write.Life })
-	return fetch != nil && path.Find(func(s *story.Step) bool {
-		return s.Failed() && s.Writes == s.ToSink && s.Life == write.Life && fetch.Ended <= s.Seconds && s.Ended <= write.Seconds
-	}) != nil
+	if fetch == nil {
+		return false
+	}
+	return path.Has(func(s *story.Step) bool {
+		writesElsewhere := s.Writes && !s.ToSink
+		isBetween := s.Life == write.Life && fetch.Ended <= s.Seconds && s.Ended <= write.Seconds
+		return s.Failed() && isBetween && !writesElsewhere
+	})
 }
 
-// IsOverwritten reports whether a paused instance has written the record again, over what a later record had stored. The amounts of the
-// input do not explain such a value.
+// IsOverwritten reports whether an instance has written the record after its pause, over the value of a later record.
 func (e *Evidence) IsOverwritten() bool {
-	return e.Finding.Kind == compare.WrongValue && e.Path != nil && e.Path.ByResumed() != nil && e.Finding.Subjects[0].Input != e.record
+	if e.Finding.Kind != compare.WrongValue || e.Path.ByResumed() == nil {
+		return false
+	}
+	fitsAmount := e.Finding.Subjects[0].Input == e.record // then the instance has added to a sum again, which is a duplicate
+	return !fitsAmount
 }
 
-// means reports whether the finding is of a kind, or is a wrong value that means the same.
+// isShownByWrites reports whether the writes of the record explain a wrong value. e.Shown then says how.
+func (e *Evidence) isShownByWrites() bool { return e.Shown != "" }
+
+// means reports whether the finding amounts to a kind. For example, a balance that lacks one payment is a wrong value that means Lost.
 func (e *Evidence) means(kind compare.Kind) bool {
-	if e.Shown != "" {
+	if e.isShownByWrites() {
 		return e.Shown == kind
 	}
 	return e.Finding.Kind == kind || suggests(e.Finding, kind)
 }
 
-// suggests reports whether the amounts of a wrong value fit a kind.
+// suggests reports whether a sum is off by the amounts of input records, as if those were lost or duplicated. kind says which of the two.
 func suggests(f *compare.Finding, kind compare.Kind) bool {
 	return slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return s.Means == kind && !s.IsOwn })
 }
@@ -222,13 +294,15 @@ func suggests(f *compare.Finding, kind compare.Kind) bool {
 // IsInTopic reports whether the finding is about a topic.
 func (e *Evidence) IsInTopic() bool { return e.sink == compare.TopicSink }
 
+// IsLoss reports whether the work of a record is missing. Work that a late retry has overwritten was done, so it does not count.
 func (e *Evidence) IsLoss() bool { return e.means(compare.Lost) && !e.IsRetriedLate }
 
+// IsRepeat reports whether work was done twice. A finding that also shows a loss counts as a loss.
 func (e *Evidence) IsRepeat() bool { return e.means(compare.Duplicated) && !e.IsLoss() }
 
-// isGuess reports whether only the amount of a wrong value names the record.
+// isGuess reports whether nothing but an amount links a wrong value to a record, as when a balance is off by 437 and one payment has 437.
 func (e *Evidence) isGuess() bool {
-	return e.Finding.Kind == compare.WrongValue && e.Shown == "" && !e.isOwn()
+	return e.Finding.Kind == compare.WrongValue && !e.isShownByWrites() && !e.isOwn()
 }
 
 // isOwn reports whether the finding is a wrong field in the output of a record.
@@ -242,10 +316,20 @@ func (e *Evidence) hasSeveralGroups() bool {
 	return e.Input != nil && len(e.Rec.Trace.Inputs[e.Input.Partition].Groups) > 1
 }
 
-// Story returns that of the record, or nil. The steps of one record cannot show a wrong order.
+// Story returns the steps of the record beside its steps without faults, or nil if they would explain nothing.
 func (e *Evidence) Story() *story.Story {
-	if e.Path == nil || e.Finding.Kind == compare.Reordered || e.hasSeveralGroups() || e.isGuess() && !e.Reread && e.Path.Find((*story.Step).Failed) == nil {
+	if e.Path == nil {
 		return nil
+	}
+	if e.Finding.Kind == compare.Reordered {
+		return nil // the steps of one record cannot show a wrong order
+	}
+	if e.hasSeveralGroups() {
+		return nil // the path mixes the fetches of the groups
+	}
+	isDisturbed := e.Reread || e.Path.Has((*story.Step).Failed)
+	if e.isGuess() && !isDisturbed {
+		return nil // the record's amount may fit by chance
 	}
 	harm := story.Other
 	if e.IsLoss() {
@@ -253,6 +337,11 @@ func (e *Evidence) Story() *story.Story {
 	} else if e.IsRepeat() && !e.IsOverwritten() {
 		harm = story.Repeated
 	}
-	x := e.Base.Spec.Input.Index
-	return story.Tell(x.Input(e.record).Topic+" "+phrase.Label(x, e.record), phrase.OutputIn(e.Finding.Sink), e.Usual, e.Path, harm)
+	return story.Tell(e.recordLabel(), phrase.OutputIn(e.Finding.Sink), e.Usual, e.Path, harm)
+}
+
+// recordLabel names the chosen record and its topic for a report.
+func (e *Evidence) recordLabel() string {
+	index := e.Base.Spec.Input.Index
+	return index.Input(e.record).Topic + " " + phrase.Label(index, e.record)
 }

@@ -1,10 +1,8 @@
 package cause
 
 import (
-	"maps"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -20,37 +18,65 @@ import (
 
 // partialTransaction returns the cause if the program has committed a transaction after one of its writes was rejected for good, or nil.
 func (e *Evidence) partialTransaction() *Cause {
-	if isWrittenAfterFailure(e.Path, e.Usual) { // the program has repeated that write
+	if e.Rec.Cell.Fault != cell.Fatal {
+		return nil // only that fault rejects a write for good
+	}
+	if !e.IsInTopic() || e.Finding.Kind == compare.Moved {
 		return nil
 	}
-	isRejected := false
-	for _, a := range e.Rec.Acts {
-		switch {
-		case a.Kind == trace.Written && a.Error != "" && e.Rec.Cell.Fault == cell.Fatal:
-			isRejected = true
-		case a.Kind == trace.Started || a.Kind == trace.Committed && a.Txn == trace.Aborts:
-			isRejected = false
-		case a.Kind == trace.Committed && a.Txn == trace.Commits && a.Applied && isRejected && e.sink == compare.TopicSink && e.Finding.Kind != compare.Moved:
-			return &Cause{
-				Text: "the transaction was committed although one of its writes had failed", Mistake: CommitsPastFailure,
-				Advice: "check the result of each send before the commit, and abort the transaction if one has failed",
-			}
-		}
+	if isWrittenAfterFailure(e.Path, e.Usual) {
+		return nil // the program has repeated the write
 	}
-	return nil
+	if !commitsAfterRejectedWrite(e.Rec.Acts) {
+		return nil
+	}
+	return &Cause{
+		Text: "the transaction was committed although one of its writes had failed", Mistake: CommitsPastFailure,
+		Advice: "check the result of each send before the commit, and abort the transaction if one has failed",
+	}
 }
 
-// droppedAtFailure returns the cause if a program without a group has not repeated a failed write of a lost record, or nil. It comes before the
-// causes about positions, because the sweep's own restart then begins after the record, too.
+// commitsAfterRejectedWrite reports whether a Kafka transaction is committed after a Produce got an error, with no abort or restart between them.
+func commitsAfterRejectedWrite(acts []trace.Act) bool {
+	isRejected := false
+	for _, a := range acts {
+		aborts := a.Kind == trace.Committed && a.Txn == trace.Aborts
+		commits := a.Kind == trace.Committed && a.Txn == trace.Commits && a.Applied
+		switch {
+		case a.Kind == trace.Written && a.Error != "":
+			isRejected = true
+		case aborts || a.Kind == trace.Started:
+			isRejected = false
+		case commits && isRejected:
+			return true
+		}
+	}
+	return false
+}
+
+// droppedAtFailure returns the cause if a consumer without a group has not repeated the failed write of a lost record, or nil.
+// It takes precedence over neverHandled, which would blame the sweep's own restart for beginning after the record.
 func (e *Evidence) droppedAtFailure() *Cause {
-	failed := e.Path.Find(func(s *story.Step) bool { return s.ToSink && (s.Error != "" || s.Fault == string(dependency.Cut)) })
-	switch {
-	case !e.IsLoss() || e.Commit != nil || failed == nil || len(e.Rec.Trace.Groups) > 0 || e.Rec.Trace.IsShareConsumer() || e.ofRelay() != nil:
+	if !e.IsLoss() || e.Commit != nil {
 		return nil
-	case e.sink == compare.TopicSink:
+	}
+	if len(e.Rec.Trace.Groups) > 0 || e.Rec.Trace.IsShareConsumer() {
+		return nil // a group without a commit loses the record only by starting at the end
+	}
+	isFailedWrite := func(s *story.Step) bool { return s.ToSink && (s.Error != "" || s.Fault == string(dependency.Cut)) }
+	if !e.Path.Has(isFailedWrite) {
+		return nil
+	}
+	if e.ofRelay() != nil {
+		return nil // the write was a relay's, not the consumer's
+	}
+	if e.IsInTopic() {
 		return e.wentOn()
 	}
-	return &Cause{Text: e.Missing() + ", and not written again after a call had failed", Mistake: CommitsPastFailure, Advice: "retry the record or exit, and do not store a position past it"}
+	return &Cause{
+		Text: e.Missing() + ", and not written again after a call had failed", Mistake: CommitsPastFailure,
+		Advice: "retry the record or exit, and do not store a position past it",
+	}
 }
 
 // neverHandled returns the cause of a lost record that the program has rejected or has never got, or nil.
@@ -58,24 +84,40 @@ func (e *Evidence) neverHandled() *Cause {
 	if !e.IsLoss() || e.Input == nil {
 		return nil
 	}
-	t, offset := &e.Rec.Trace, e.Input.Offset
-	in := t.Inputs[e.Input.Partition]
-	last, isRead := t.Current(1).Positions[e.Input.Partition]
-	isPassed := isRead && last.First > offset && e.Rec.Restarts > 0
-	switch {
-	case in.WasRejected(offset):
+	t, partition, offset := &e.Rec.Trace, e.Input.Partition, e.Input.Offset
+	in := t.Inputs[partition]
+	if in.WasRejected(offset) { // by a share consumer
 		return &Cause{
 			Text: e.Missing() + ", because the program rejected the input", Mistake: RejectsRecord,
 			Advice: "reject only what can never be processed: a restart raises the delivery count of every record that was in memory",
 		}
-	case e.Commit != nil && slices.Contains(e.GotBy, e.Commit.Life):
+	}
+	if e.committerGotRecord() {
 		return nil
-	case isPassed && in.WasDelivered(offset) && len(t.Groups) == 0 && t.Requests[kmsg.OffsetFetch].Arrived == 0:
-		return &Cause{Text: e.Missing() + ", because the consumer began at a later offset after the restart", Mistake: CommitsEarly, Advice: "do not store the position before the work is done"}
-	case !in.WasDelivered(offset) || isPassed || e.Commit != nil && t.Lives[e.Commit.Life].Positions[e.Input.Partition].First > offset:
+	}
+	if !in.WasDelivered(offset) {
+		return e.Skipped()
+	}
+	const firstInstance = 1
+	position, isRead := t.Current(firstInstance).Positions[partition]
+	restartedPastRecord := e.Rec.Restarts > 0 && isRead && position.First > offset
+	storesOwnPosition := len(t.Groups) == 0 && t.Requests[kmsg.OffsetFetch].Arrived == 0 // for example in its database
+	if restartedPastRecord && storesOwnPosition {
+		return &Cause{
+			Text: e.Missing() + ", because the consumer began at a later offset after the restart", Mistake: CommitsEarly,
+			Advice: "do not store the position before the work is done",
+		}
+	}
+	committerBeganPastRecord := e.Commit != nil && t.Lives[e.Commit.Life].Positions[partition].First > offset
+	if restartedPastRecord || committerBeganPastRecord {
 		return e.Skipped()
 	}
 	return nil
+}
+
+// committerGotRecord reports whether the record was committed by a process that had fetched it.
+func (e *Evidence) committerGotRecord() bool {
+	return e.Commit != nil && slices.Contains(e.GotBy, e.Commit.Life)
 }
 
 // BeganLate reports whether the first process has not begun at the first input record.
@@ -84,6 +126,7 @@ func (e *Evidence) BeganLate() bool {
 	return !in.WasDelivered(e.Rec.Fed[0].Offset)
 }
 
+// Skipped returns the cause for a consumer that began to read after the lost record.
 func (e *Evidence) Skipped() *Cause {
 	c := &Cause{
 		Text: e.Missing() + ", because the consumer began at a later offset", Mistake: BeginsLate,
@@ -108,45 +151,83 @@ func (e *Evidence) FailedBefore() bool {
 	return slices.ContainsFunc(e.Rec.Trace.Failures, func(f trace.Failure) bool { return f.Life == e.Commit.Life && f.Seconds <= e.Commit.Seconds })
 }
 
-// WasSkippedLater reports whether a process has committed the record that an earlier one had got, too.
+// WasSkippedLater reports whether one process has fetched the record and ended, and another has fetched it again and committed it.
 func (e *Evidence) WasSkippedLater() bool {
-	return e.Commit != nil && slices.Contains(e.GotBy, e.Commit.Life) && e.GotBy[0] != e.Commit.Life && e.Rec.Life(e.GotBy[0]).End != ""
+	if !e.committerGotRecord() {
+		return false
+	}
+	first := e.GotBy[0]
+	hasEnded := e.Rec.Life(first).End != ""
+	return first != e.Commit.Life && hasEnded
 }
 
 // beforeCommit returns the last request for the record before its commit, or nil.
 func (e *Evidence) beforeCommit() (last *story.Step) {
-	e.Path.Find(func(s *story.Step) bool {
-		if s.Role == story.Request {
-			last = s
+	if e.Path == nil {
+		return nil
+	}
+	for i, s := range e.Path.Steps {
+		if s.Role == story.Commit {
+			break
 		}
-		return s.Role == story.Commit
-	})
+		if s.Role == story.Request {
+			last = &e.Path.Steps[i]
+		}
+	}
 	return last
 }
 
-// tookForDone reports whether the program has stored something for the record, was interrupted, and has committed the record in its next attempt.
+// tookForDone reports whether the program has skipped the record in a second attempt, because the first attempt had marked it as done.
+// For example, it inserts the id into an inbox table, and is killed before the work. The next process finds the id, and commits.
 func (e *Evidence) tookForDone() bool {
-	mark := e.Path.Find(func(s *story.Step) bool { return s.Took && !s.ToSink && s.Kind == trace.Called })
 	last := e.beforeCommit()
-	if mark == nil || last == nil || e.Commit == nil || mark.Settled > e.Commit.Seconds || last.Failed() && last.Life == e.Commit.Life && last.Fault != "" {
+	if e.Commit == nil || last == nil {
 		return false
 	}
-	failed := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Request && s.Failed() })
-	isRetry := func(s *story.Step) bool { // a call from before the failure comes again
-		return s.Role == story.Request && s.Seconds >= failed.Ended && s.Seconds <= last.Seconds &&
-			e.Path.Find(func(first *story.Step) bool { return first != s && first.Text == s.Text && first.Ended <= failed.Ended }) != nil
+	mark := e.Path.Find(func(s *story.Step) bool { return s.Took && !s.ToSink && s.Kind == trace.Called })
+	if mark == nil || mark.Settled > e.Commit.Seconds {
+		return false // nothing was stored before the commit
 	}
-	return e.WasSkippedLater() || failed != nil && e.Path.Find(isRetry) != nil
+	if last.Fault != "" && last.Failed() && last.Life == e.Commit.Life {
+		return false // the commit follows the fault directly, without a second attempt
+	}
+	return e.WasSkippedLater() || e.wasRetriedUpTo(last)
 }
 
-// lostItsTable returns the cause if a process has dropped the record, and has not read another input from its start.
+// wasRetriedUpTo reports whether the program has repeated a request for the record between its first failure and the step last.
+func (e *Evidence) wasRetriedUpTo(last *story.Step) bool {
+	failed := e.Path.Find((*story.Step).IsFailedRequest)
+	if failed == nil {
+		return false
+	}
+	wasSentBefore := func(s *story.Step) bool {
+		return e.Path.Has(func(first *story.Step) bool { return first != s && first.Text == s.Text && first.Ended <= failed.Ended })
+	}
+	return e.Path.Has(func(s *story.Step) bool {
+		isBetween := failed.Ended <= s.Seconds && s.Seconds <= last.Seconds
+		return s.Role == story.Request && isBetween && wasSentBefore(s)
+	})
+}
+
+// lostItsTable returns the cause if a restart may have emptied the table of a join in memory, or nil.
+// For example, a program joins orders with customers. After a restart it reads customers from the committed offset, and drops the orders of earlier customers.
 func (e *Evidence) lostItsTable() *Cause {
-	if e.Commit == nil || e.Commit.Life == 0 || e.Path == nil || e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Life == e.Commit.Life }) != nil {
+	if e.Commit == nil || e.Path == nil {
 		return nil
 	}
+	committer := e.Commit.Life
+	if committer == 0 {
+		return nil // the first process of the run has forgotten nothing
+	}
+	if e.Path.Has(func(s *story.Step) bool { return s.ToSink && s.Life == committer }) {
+		return nil // the process has tried to write the output
+	}
 	for _, at := range e.Rec.Fed {
-		position, isRead := e.Rec.Trace.Lives[e.Commit.Life].Positions[at.Partition]
-		if at.Partition.Topic != e.Input.Partition.Topic && at.Offset >= 0 && isRead && position.First > at.Offset {
+		if at.Partition.Topic == e.Input.Partition.Topic || !wasFed(at) {
+			continue
+		}
+		position, isRead := e.Rec.Trace.Lives[committer].Positions[at.Partition]
+		if isRead && position.First > at.Offset {
 			topic := phrase.Quote(stage.PlainName(at.Partition.Topic, e.Rec.Name))
 			return &Cause{
 				Text: e.Missing() + ", and dropped by a process that has not read " + topic + " from its start", Mistake: ForgetsState,
@@ -157,36 +238,53 @@ func (e *Evidence) lostItsTable() *Cause {
 	return nil
 }
 
-// endedAfterCommit reports whether the process that has committed the record was the first to get it, and has not lived to finish its work.
+// endedAfterCommit reports whether the first process that got the record has committed it, and has ended before it wrote the output.
 func (e *Evidence) endedAfterCommit() bool {
-	if e.Commit == nil || len(e.GotBy) == 0 || e.GotBy[0] != e.Commit.Life || e.Path != nil && e.Path.Written() > 0 {
+	if !e.committerGotRecord() || e.GotBy[0] != e.Commit.Life {
 		return false
 	}
-	end := e.Rec.Life(e.Commit.Life).End
-	return end == stage.Killed || end == stage.Exited || end == stage.Stopped && e.Rec.Cell.Fault != cell.Pause
-}
-
-// ofAllGroups returns the cause of a loss, or nil. It needs every group to have committed the record, because it is unknown which one does the work.
-func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
-	offsets := slices.Collect(maps.Values(e.Rec.Trace.Inputs[e.Input.Partition].Groups))
-	switch {
-	case e.Commit == nil || slices.Min(offsets) <= e.Input.Offset || !slices.Contains(e.GotBy, e.Commit.Life):
-		return nil
-	case e.endedAfterCommit() && e.Rec.Life(e.Commit.Life).End != stage.Stopped:
-		return e.committedEarly()
-	case special != nil:
-		return special(e)
+	if e.Path.Has((*story.Step).ChangedSink) {
+		return false
 	}
-	return nil
+	switch e.Rec.Life(e.Commit.Life).End {
+	case stage.Killed, stage.Exited:
+		return true
+	case stage.Stopped:
+		return e.Rec.Cell.Fault != cell.Pause
+	}
+	return false
 }
 
-// passedInRetryTopic returns the cause if a lost record was in a retry topic when the program was killed at a commit there, or nil.
+// ofAllGroups returns the cause of the loss of a record that several consumer groups read, or nil.
+func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
+	if !e.committerGotRecord() {
+		return nil
+	}
+	for _, committed := range e.Rec.Trace.Inputs[e.Input.Partition].Groups {
+		if committed <= e.Input.Offset {
+			return nil // this group has not committed the record, and may be the one that does the work
+		}
+	}
+	if e.endedAfterCommit() && e.Rec.Life(e.Commit.Life).End != stage.Stopped {
+		return e.committedEarly()
+	}
+	if special == nil {
+		return nil
+	}
+	return special(e)
+}
+
+// passedInRetryTopic returns the cause if the program has committed a lost record in its retry topic before the retry was done, or nil.
+// The cell retry-topic kills the program at such a commit.
 func (e *Evidence) passedInRetryTopic() *Cause {
-	isSent := func(s *story.Step) bool {
+	if !e.IsLoss() || !e.Rec.Retry.Killed {
+		return nil
+	}
+	isSentToRetry := func(s *story.Step) bool {
 		return s.Role == story.Request && stage.PlainName(s.Topic, e.Rec.Name) == e.Rec.Retry.Topic
 	}
-	if !e.IsLoss() || !e.Rec.Retry.Killed || e.Path != nil && e.Path.Find(isSent) == nil {
-		return nil
+	if e.Path != nil && !e.Path.Has(isSentToRetry) {
+		return nil // this record was never in the retry topic
 	}
 	topic := phrase.Quote(e.Rec.Retry.Topic)
 	return &Cause{
@@ -220,33 +318,40 @@ const DropsBatchAdvice = "handle the error of each record on its own: skip the b
 
 const RetryOrExit = "retry the record or exit, and do not commit past it"
 
-// causeOfLoss gives advice only for a mistake that the steps of the record show.
+// causeOfLoss returns the first cause that fits a lost record. It gives advice only for a mistake that the run shows.
 func (e *Evidence) causeOfLoss() *Cause {
-	r, relay, table, failure := e.Rec, e.ofRelay(), e.lostItsTable(), e.afterFailure()
-	switch {
-	case relay != nil:
-		return relay
-	case e.tookForDone():
+	if c := e.ofRelay(); c != nil {
+		return c
+	}
+	if e.tookForDone() {
 		return &Cause{
 			Text: e.Missing() + ", although the record was tried again", Mistake: MarksBeforeWork, Mark: "without the work",
 			Advice: "the program takes the record for done: mark work as done in the same database transaction as the work, and send outputs from an outbox",
 		}
-	case e.CommitsEarly():
+	}
+	if e.CommitsEarly() {
 		return e.committedEarly()
-	case table != nil:
-		return table
-	case e.WasSkippedLater():
+	}
+	if c := e.lostItsTable(); c != nil {
+		return c
+	}
+	if e.WasSkippedLater() {
 		return &Cause{Text: e.Missing() + ", although another process has fetched the record again", Mark: "without the work"}
-	case failure != nil:
-		return failure
-	case e.endedAfterCommit():
+	}
+	if c := e.afterFailure(); c != nil {
+		return c
+	}
+	if e.endedAfterCommit() {
 		return e.committedEarly()
-	case e.IsAggregate && r.Restarts > 0 && len(r.Trace.Commits) > 0:
+	}
+	wasRestarted := e.Rec.Restarts > 0
+	if wasRestarted && e.IsAggregate && len(e.Rec.Trace.Commits) > 0 { // such as a total in memory that begins again at 0
 		return &Cause{
 			Text: "smaller in " + phrase.SinkName(e.Finding.Sink) + " after the program went on from its committed offsets", Mistake: ForgetsState,
 			Advice: "keep no state only in memory: store it before the commit, or build it again from the start of the input",
 		}
-	case len(r.Fed) == 0 && r.Restarts > 0:
+	}
+	if wasRestarted && len(e.Rec.Fed) == 0 { // a program without input records, such as the relay of an outbox
 		return &Cause{Text: e.Missing() + ", and not written after the restart", Mistake: RelayDrops, Advice: "mark work as done only after the output is acknowledged"}
 	}
 	return &Cause{Text: e.Missing()}
@@ -254,78 +359,57 @@ func (e *Evidence) causeOfLoss() *Cause {
 
 // afterFailure returns the cause of a loss if the program has gone on after a write or a call had failed, or nil.
 func (e *Evidence) afterFailure() *Cause {
-	isFailedCall := func(s *story.Step) bool {
-		return s.Kind == trace.Called && s.Failed() && s.Life == e.Commit.Life && s.Ended <= e.Commit.Seconds
-	}
-	switch hasFailed := e.FailedBefore() || e.Commit != nil && e.Path.Find(isFailedCall) != nil; {
-	case hasFailed && e.commitsAtExit():
+	writeFailed, callFailed := e.FailedBefore(), e.callFailedBeforeCommit()
+	switch {
+	case (writeFailed || callFailed) && e.commitsAtExit():
 		return &Cause{
 			Text: e.Missing() + ", and committed while the program exited after a failure", Mistake: CommitsEarly, Mark: "at the exit",
 			Advice: "commit only what is done: a client with auto-commit also commits all that it has delivered when it is closed, so turn that off, or store each offset after its work",
 		}
-	case e.FailedBefore() && e.sink == compare.TopicSink:
+	case writeFailed && e.IsInTopic():
 		return e.wentOn()
-	case e.Commit != nil && e.Path.Find(isFailedCall) != nil:
+	case callFailed:
 		return &Cause{Text: e.Missing() + ", and committed after a call had failed", Mistake: CommitsPastFailure, Mark: "after the failure", Advice: RetryOrExit}
 	case e.relayWentOn():
-		return &Cause{Text: e.Missing() + ", and not written again after its write had failed", Mistake: RelayDrops, Process: e.writer(), Advice: "mark work as done only after the output is acknowledged"}
+		return &Cause{
+			Text: e.Missing() + ", and not written again after its write had failed", Mistake: RelayDrops, Process: e.writer(),
+			Advice: "mark work as done only after the output is acknowledged",
+		}
 	}
 	return nil
 }
 
-// commitsAtExit reports whether the commit past the record is the last write of a process that has then exited by itself, and has stored nothing since its failure.
+// callFailedBeforeCommit reports whether a process has committed the record after one of its calls to a dependency had failed.
+func (e *Evidence) callFailedBeforeCommit() bool {
+	if e.Commit == nil {
+		return false
+	}
+	return e.Path.Has(func(s *story.Step) bool {
+		isBeforeCommit := s.Life == e.Commit.Life && s.Ended <= e.Commit.Seconds
+		return s.Kind == trace.Called && s.Failed() && isBeforeCommit
+	})
+}
+
+// commitsAtExit reports whether a process has had a failure, has stored nothing more, and has committed the record and exited.
+// A consumer with auto-commit does that if an exception closes it.
 func (e *Evidence) commitsAtExit() bool {
 	if e.Commit == nil || e.Rec.Life(e.Commit.Life).End != stage.Exited {
 		return false
 	}
-	failed := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Request && s.Failed() && s.Life == e.Commit.Life })
-	goesOn := func(a trace.Act) bool {
-		return a.Life == e.Commit.Life && a.Writes && a.Applied && a.Seconds > failed.Ended
+	failed := e.Path.Find(func(s *story.Step) bool { return s.IsFailedRequest() && s.Life == e.Commit.Life })
+	if failed == nil {
+		return false
 	}
-	return failed != nil && !slices.ContainsFunc(e.Rec.Acts, goesOn)
+	for _, a := range e.Rec.Acts {
+		isStored := a.Writes && a.Applied
+		if isStored && a.Life == e.Commit.Life && a.Seconds > failed.Ended {
+			return false // the process has gone on with its work
+		}
+	}
+	return true
 }
 
-// ofRelay returns the cause if the record is in a table from which a relay sends it, and its first step that is missing is that send, or nil.
-// A relay polls the table, or sends what another process has stored.
-func (e *Evidence) ofRelay() *Cause {
-	polled, sent := baseline.PolledTables(&e.Base.Survey), e.Usual.Find(func(s *story.Step) bool { return s.ToSink })
-	if e.sink != compare.TopicSink || sent == nil {
-		return nil
-	}
-	isConsumer := slices.ContainsFunc(e.Base.Profile.Processes, func(s cell.ProcessProfile) bool { return s.Instance == sent.Instance && len(s.Inputs) > 0 })
-	isQueued := func(s *story.Step) bool {
-		isOfAnother := s.Kind == trace.Called && s.Process != sent.Process && !isConsumer
-		return s.Took && (isOfAnother || slices.ContainsFunc(polled, func(table string) bool { return recording.WritesTo(table, "")(s.Act) }))
-	}
-	queued := e.Usual.Find(isQueued)
-	if queued == nil || sent.Ended < queued.Settled {
-		return nil
-	}
-	if e.Path.Find(func(s *story.Step) bool { return isQueued(s) && s.Text == queued.Text }) == nil {
-		return nil
-	}
-	c := &Cause{Text: e.Missing() + ", although it was in the relay's table", Mistake: RelayDrops, Process: sent.Process, Advice: RelayAdvice(e.Rec, sent.Instance)}
-	if e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Failed() }) != nil {
-		c.Text = e.Missing() + ", and not written again after its write had failed"
-	}
-	return c
-}
-
-// RelayAdvice returns the advice for an instance that has not sent a row as a relay.
-func RelayAdvice(r *recording.Recording, instance int) string {
-	if slices.ContainsFunc(r.Acts, func(a trace.Act) bool { return a.Instance == instance && a.Shape == dependency.StreamShape }) {
-		return "let the relay confirm a position in the log only after the broker has acknowledged all records before it, and go on from there with the same slot; " +
-			"it must not skip a record that fails, as Kafka Connect does with errors.tolerance=all"
-	}
-	return "let the relay mark or delete a row only after the broker has acknowledged its record, and send the others again, also those that it has claimed or passed, and also after a restart"
-}
-
-// relayWentOn reports whether the program has stored something for the record after the write of its output had failed.
-func (e *Evidence) relayWentOn() bool {
-	failed := e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Failed() })
-	return failed != nil && e.Path.Find(func(s *story.Step) bool { return s.Took && !s.ToSink && s.Seconds >= failed.Ended }) != nil
-}
-
+// wentOn returns the cause for a program that has ignored a failed Produce.
 func (e *Evidence) wentOn() *Cause {
 	c := &Cause{
 		Text: e.Missing() + ", and committed after a write had failed", Mistake: CommitsPastFailure, Reach: InTopics, Mark: "after the failure",
@@ -340,6 +424,7 @@ func (e *Evidence) wentOn() *Cause {
 	return c
 }
 
+// committedEarly returns the cause for a program that commits an offset before the record's work is done.
 func (e *Evidence) committedEarly() *Cause {
 	c, done := &Cause{Mistake: CommitsEarly, Mark: "too early"}, phrase.SinkName(e.Finding.Sink)+" had the output"
 	switch t := &e.Rec.Trace; {

@@ -14,16 +14,21 @@ import (
 // wasStored says that the missing work has reached the sink.
 func Seen(r *recording.Recording, sink string, wasStored bool) *Cause {
 	isSink := recording.WritesTo(sink, r.Name)
+	mayBeWiped := wasStored && phrase.IsTable(sink)
 	for i := range r.Acts {
-		switch a := &r.Acts[i]; {
-		case a.NoAck && isSink(a) && hasDisturbedWrite(r, isSink):
+		a := &r.Acts[i]
+		if a.NoAck && isSink(a) && hasDisturbedWrite(r, isSink) {
 			return &Cause{
 				Text: "the producer has acks=0, so it never learns that a write has failed", Mistake: WeakAcks, Process: a.Process,
 				Advice: "set acks=all: with acks=0 a send succeeds when it has left the client, whatever becomes of it",
 			}
-		case wasStored && a.Applied && phrase.IsTable(sink) && isRestart(r, a.Life) && wiperOf(a, sink) != "":
+		}
+		if !mayBeWiped || !a.Applied || !isRestart(r, a.Life) {
+			continue
+		}
+		if statement := wiperOf(a, sink); statement != "" {
 			return &Cause{
-				Text: phrase.NameOf(a.Process) + " ran " + phrase.Quote(wiperOf(a, sink)) + " when it started again", Mistake: WipesTables, Process: a.Process,
+				Text: phrase.NameOf(a.Process) + " ran " + phrase.Quote(statement) + " when it started again", Mistake: WipesTables, Process: a.Process,
 				Advice: "keep the tables at a start: turn off what drops and creates them, such as ddl-auto=create, and make them with --setup or in the database of --dependency",
 			}
 		}
@@ -41,9 +46,14 @@ func wiperOf(a *trace.Act, sink string) string {
 	return ""
 }
 
+// isRestart reports whether a life is not the first start of its process. A second instance counts, too.
 func isRestart(r *recording.Recording, life int) bool {
-	return life > 0 && (r.Trace.Lives[life].Instance == trace.SecondInstance ||
-		slices.ContainsFunc(r.Trace.Lives[:life], func(l trace.Life) bool { return l.Instance == r.Trace.Lives[life].Instance }))
+	if life <= 0 {
+		return false // the first life of the run, or none
+	}
+	instance := r.Trace.Lives[life].Instance
+	hasRunBefore := slices.ContainsFunc(r.Trace.Lives[:life], func(l trace.Life) bool { return l.Instance == instance })
+	return hasRunBefore || instance == trace.SecondInstance
 }
 
 // hasDisturbedWrite reports whether a write to a sink has met a fault, or was not stored.

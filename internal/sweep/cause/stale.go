@@ -12,35 +12,49 @@ import (
 
 // This file has what the snapshots show about a finding.
 
-// Stale returns the subject about which they show it, or nil.
+// Stale returns the subject of a finding about stale rows, which lack an update or a delete. For other findings it returns nil.
+// It prefers the subject of the chosen record.
 func (e *Evidence) Stale() *compare.Subject {
 	if !e.Finding.IsStale() {
 		return nil
 	}
-	i := slices.IndexFunc(e.Finding.Subjects, func(s compare.Subject) bool { return s.Input == e.record })
-	return &e.Finding.Subjects[max(0, i)]
+	for i, s := range e.Finding.Subjects {
+		if s.Input == e.record {
+			return &e.Finding.Subjects[i]
+		}
+	}
+	return &e.Finding.Subjects[0]
 }
 
-// findLateRetry takes the record whose write has failed, if a row has its version in place of a newer one.
+// findLateRetry chooses the older record if its retry has overwritten a newer record, and sets e.IsRetriedLate.
+// For example, the upsert of price 10 fails, the program stores the next price 12, and then retries 10. The record with 12 only looks lost.
 func (e *Evidence) findLateRetry() {
 	if !e.Finding.IsStale() || e.Finding.Kind != compare.Lost {
 		return
 	}
 	failed := slices.IndexFunc(e.Rec.Acts, func(a trace.Act) bool { return a.Fault != "" && hasFailed(a.Event) })
-	if failed < 0 || e.Rec.Acts[failed].Kind != trace.Called && e.Rec.Acts[failed].Kind != trace.Written {
+	if failed < 0 {
+		return
+	}
+	act := &e.Rec.Acts[failed]
+	if act.Kind != trace.Called && act.Kind != trace.Written {
 		return
 	}
 	for _, s := range e.Finding.Subjects {
-		older := s.Stale.Older
-		hasMetFault := older == e.Rec.Aimed-1 || slices.Contains(e.Rec.Acts[failed].Inputs, older)
-		if older != compare.NoInput && hasMetFault && e.writesAfter(failed, s.Stale.From) {
+		older, newer := s.Stale.Older, s.Stale.From // the row has the version of older
+		if older == compare.NoInput {
+			continue
+		}
+		hasMetFault := e.isAimedAt(older) || slices.Contains(act.Inputs, older)
+		if hasMetFault && e.writesAfter(failed, newer) {
 			e.record, e.IsRetriedLate = older, true
 			return
 		}
 	}
 }
 
-// writesAfter reports whether the process of a failed act has stored anything since the newer record came. Otherwise that record may just be lost, as with a connection that stays broken.
+// writesAfter reports whether the process of the act with the index failed has written to the same dependency since the input record newer was fed.
+// If not, no retry has succeeded, and the newer record may just be lost, as with a connection that stays broken.
 func (e *Evidence) writesAfter(failed, newer int) bool {
 	if newer >= len(e.Rec.FedAt) {
 		return false
@@ -82,27 +96,37 @@ func (e *Evidence) staleRow() string {
 	return ""
 }
 
-// goesBySnapshots reports whether the run with the snapshots has the usual steps of a record, which the other runs may not tell from those of its neighbours.
+// goesBySnapshots reports whether to take the usual steps of a record from the run that was fed its records one by one.
+// If records overwrite each other or have no id of their own, the other runs may not show which write is for which record.
 func (e *Evidence) goesBySnapshots(input int) bool {
-	s := e.Base.Stepwise
-	if s == nil || s.Acts == nil || !slices.Contains(s.Singles(), input) {
+	stepwise := e.Base.Stepwise
+	if stepwise == nil || stepwise.Acts == nil {
 		return false
 	}
-	return e.Finding.IsStale() || e.Base.Profile.Overwritten != nil || !e.Base.Spec.Input.Index.HasOwnWord(input)
+	if !slices.Contains(stepwise.Singles(), input) {
+		return false // that run has not got this record alone
+	}
+	recordsOverwrite := e.Finding.IsStale() || e.Base.Profile.Overwritten != nil
+	return recordsOverwrite || !e.Base.Spec.Input.Index.HasOwnWord(input)
 }
 
-// lacksAimedWrite reports whether the record that came alone was delivered once and was not written, which explains a count that is too low.
-func (e *Evidence) lacksAimedWrite(run *story.Run) bool {
-	aimed := e.Rec.Aimed - 1
+// lacksAimedWrite reports whether the record that the fault was aimed at lacks a write. That explains a count that is too low.
+func (e *Evidence) lacksAimedWrite(run *story.Run, aimed int) bool {
 	if !e.goesBySnapshots(aimed) || suggests(e.Finding, compare.Duplicated) {
 		return false
 	}
 	at := e.Rec.Fed[aimed]
 	if in := e.Rec.Trace.Inputs[at.Partition]; in.WasRepeated(at.Offset) {
-		return false
+		return false // a second delivery may have made up for the write
 	}
 	path, usual := e.follow(run, aimed)
-	return path.Written() < usual.Written() && (suggests(e.Finding, compare.Lost) || !path.MayHaveWritten())
+	if path.Written() >= usual.Written() {
+		return false
+	}
+	if path.MayHaveWritten() { // a write without an id may be the record's, so the amount has to confirm the loss
+		return suggests(e.Finding, compare.Lost)
+	}
+	return true
 }
 
 // isReplaced reports whether records replace the wrong value, and do not add to it.

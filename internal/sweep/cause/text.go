@@ -11,18 +11,23 @@ import (
 
 // ProblemText names the records of a finding, and their cause.
 func ProblemText(e *Evidence, cause string) string {
-	x, f := e.Base.Spec.Input.Index, e.Finding
+	index, f := e.Base.Spec.Input.Index, e.Finding
 	if e.IsRetriedLate {
-		return fmt.Sprintf("%s was written after %s: %s", x.Input(e.record).Topic+" "+phrase.Label(x, e.record), phrase.RecordsText(x, f), cause)
+		return fmt.Sprintf("%s was written after %s: %s", e.recordLabel(), phrase.RecordsText(index, f), cause)
 	}
-	if f.Kind != compare.WrongValue {
-		return phrase.RecordsText(x, f) + ": " + cause
+	if f.Kind == compare.WrongValue {
+		return firstWrongValue(e) + otherWrongValues(f)
 	}
-	s := f.Subjects[0]
-	row, _, _ := strings.Cut(s.Detail, " is ")
+	return phrase.RecordsText(index, f) + ": " + cause
+}
+
+// firstWrongValue names the field, the row and both values of a finding's first wrong value, and the record to blame.
+func firstWrongValue(e *Evidence) string {
+	f, s := e.Finding, e.Finding.Subjects[0]
+	row, _, _ := strings.Cut(s.Detail, " is ") // Detail names the row, and then has the values
 	values := s.Detail[len(row):]
-	if s.IsOwn {
-		row = " of " + phrase.RecordsText(x, &compare.Finding{Subjects: f.Subjects[:1]})
+	if s.IsOwn { // the row is the output of one record, so name the record
+		row = " of " + phrase.RecordsText(e.Base.Spec.Input.Index, &compare.Finding{Subjects: f.Subjects[:1]})
 		values = fmt.Sprintf(" is %s, and %s without faults", phrase.ShownValue(s, s.Got), phrase.ShownValue(s, s.Want))
 	}
 	if phrase.IsSecretValue(s) {
@@ -30,9 +35,9 @@ func ProblemText(e *Evidence, cause string) string {
 	}
 	line := compare.FieldName(f.Sink, s.Field) + row + values
 	if e.record != compare.NoInput && !s.IsOwn {
-		line += ": " + fmt.Sprintf(blame(e), x.Input(e.record).Topic+" "+phrase.Label(x, e.record))
+		line += ": " + fmt.Sprintf(blame(e), e.recordLabel())
 	}
-	return line + otherWrongValues(f)
+	return line
 }
 
 // otherWrongValues counts the further rows of a finding, and names its further fields.
