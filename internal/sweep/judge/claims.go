@@ -7,7 +7,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 )
 
-// adviseOnClaim gives its own advice to the problems that a row explains which a dead relay has claimed.
+// adviseOnClaim replaces the advice of a relay's problems if the relay has died while it had claimed a row of its outbox.
+// For example, the relay sets the status SENDING, is killed, and after its restart polls only for NEW.
 func adviseOnClaim(problems []Problem, r *recording.Recording, b *baseline.Baseline) {
 	if len(problems) == 0 || stillLeased(r) != nil { // the claim has a time, and may still run out
 		return

@@ -53,11 +53,13 @@ func (c *classified) addByFate(shortfall *baseline.Shortfall, f compare.Finding,
 		d := doubtAbout(shortfall, fate, f, r, goal)
 		switch {
 		case fate == baseline.InBatch && usuallyLeavesBatch: // the last records wait for a full batch without faults, too
+			continue
 		case f.Kind == compare.Waiting && isBlocked: // the blocked process may also be the relay that would send the record
 			c.waitsIn = f.Holder.Sink
 		case d != nil:
 			if inDoubt[*d] == nil {
-				doubts, inDoubt[*d] = append(doubts, *d), &compare.Finding{Sink: f.Sink}
+				doubts = append(doubts, *d)
+				inDoubt[*d] = &compare.Finding{Sink: f.Sink}
 			}
 			inDoubt[*d].Add(differences[i])
 		case fate.IsUncommitted() && hasStoppedEarly:
@@ -85,30 +87,41 @@ var (
 	storedElsewhere = doubt{"but stored elsewhere, and the program did not run to its end", "let the program get past what has stopped it, so that it can finish its work"}
 )
 
-// doubtAbout returns why a run cannot tell whether a record is lost, or nil.
+// doubtAbout returns why a run cannot tell whether a missing record is lost, or nil.
 func doubtAbout(shortfall *baseline.Shortfall, fate baseline.Fate, f compare.Finding, r *recording.Recording, goal pace.Goal) *doubt {
-	isCompleted, lease := r.Ending == recording.Completed, stillLeased(r)
-	switch {
-	case lease != nil && !fate.IsGone():
+	if lease := stillLeased(r); lease != nil && !fate.IsGone() {
 		return &doubt{"but " + lease.why, lease.advice}
-	case fate == baseline.InTransit && f.Kind == compare.Waiting:
-		return waitsIn(f.Holder.Sink)
-	case fate == baseline.InTransit:
+	}
+	isCompleted := r.Ending == recording.Completed
+	switch fate {
+	case baseline.InTransit: // such as a row in an outbox, whose relay may only be slow
+		if f.Kind == compare.Waiting {
+			return waitsIn(f.Holder.Sink)
+		}
 		return waitsIn(shortfall.BehindIn)
-	case fate == baseline.InBatch && isCompleted:
-		return &unfilledBatch
-	case fate == baseline.Unproven && (!isCompleted || goal == pace.PastBadRecord):
-		return &SilentGroup
-	case isCompleted || fate.IsUncommitted():
+	case baseline.InBatch: // such as the last 2 of 12 records, if the program writes batches of 5
+		if isCompleted {
+			return &unfilledBatch
+		}
+	case baseline.Unproven: // a second group never commits, so nothing shows how far it has come
+		if !isCompleted || goal == pace.PastBadRecord {
+			return &SilentGroup
+		}
+	}
+	if isCompleted || fate.IsUncommitted() {
 		return nil
-	case r.Hidden:
+	}
+	// The program has passed the record, but the run has ended early.
+	if r.Hidden {
 		return &openTransaction
-	case fate == baseline.Stored:
+	}
+	if fate == baseline.Stored {
 		return &storedElsewhere
 	}
 	return nil
 }
 
+// waitsIn returns the doubt about records that are still in an outbox or a retry topic when the run ends.
 func waitsIn(sink string) *doubt {
 	return &doubt{
 		"but records still wait in " + phrase.SinkName(sink) + ", through which they only pass without faults",

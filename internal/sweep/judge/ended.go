@@ -30,85 +30,109 @@ var harmlessOutcomes = []cell.Outcome{
 
 // JudgeVerdict returns the outcome of a cell of a program that ends, and reports whether it breaks the cell.
 func JudgeVerdict(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) (o cell.Outcome, breaks bool) {
-	counted := func(kinds []verdict.Kind) []verdict.Kind {
-		return slices.DeleteFunc(slices.Clone(kinds), promise.Allows)
-	}
-	switch unnoticed := worstOf(counted(unnoticedKinds), v); {
-	case end.failed() && unnoticed != cell.ExactlyOnce && (!end.Hung || cell.IsLenient(c)):
-		o = unnoticed
-	case end.Hung:
-		o = cell.Hung
-	case end.Code != 0:
-		o = cell.ProgramFailed
-	case v.State == verdict.Pending:
-		o = cell.CouldNotRun // there were too many records to decide; the report says so
-	case !end.Reached && v.State == verdict.ExactlyOnce:
-		return cell.NotReached, false
-	case v.State.Passed():
-		return worstOf(verdict.Kinds, v), false
-	default:
-		if o = worstOf(counted(verdict.Kinds), v); o == cell.ExactlyOnce {
-			o = cell.InDoubt
+	if !end.failed() && v.State != verdict.Pending {
+		if !end.Reached && v.State == verdict.ExactlyOnce {
+			return cell.NotReached, false
+		}
+		if v.State.Passed() {
+			return worstOf(verdict.Kinds, v), false
 		}
 	}
-	if !cell.IsLenient(c) || !slices.Contains(harmlessOutcomes, o) {
-		return o, o != cell.ProgramFailed || c.Fault != cell.Fatal
+	o = outcomeOfFailure(c, end, v, promise)
+	if cell.IsLenient(c) && slices.Contains(harmlessOutcomes, o) {
+		if !end.failed() && hasKind(v, verdict.Reordered) { // an unconfirmed send must not hide a wrong order
+			return cell.Reordered, true
+		}
+		return o, false
 	}
-	if !end.failed() && worstOf([]verdict.Kind{verdict.Reordered}, v) != cell.ExactlyOnce { // an unconfirmed send must not hide that
-		return cell.Reordered, true
+	if o == cell.ProgramFailed && c.Fault == cell.Fatal {
+		return o, false // a program may exit after an error that no retry cures
 	}
-	return o, false
+	return o, true
 }
 
-// worstOf returns the first of kinds that the verdict has.
+// outcomeOfFailure returns the outcome if the program has failed, or if its verdict has not passed.
+func outcomeOfFailure(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) cell.Outcome {
+	isForbidden := func(k verdict.Kind) bool { return !promise.Allows(k) }
+	unnoticed := worstOf(filter(unnoticedKinds, isForbidden), v)
+	switch {
+	case end.Hung && !cell.IsLenient(c):
+		return cell.Hung
+	case end.failed() && unnoticed != cell.ExactlyOnce:
+		return unnoticed
+	case end.Hung:
+		return cell.Hung
+	case end.Code != 0:
+		return cell.ProgramFailed
+	case v.State == verdict.Pending:
+		return cell.CouldNotRun // there were too many records to decide; the report says so
+	}
+	if worst := worstOf(filter(verdict.Kinds, isForbidden), v); worst != cell.ExactlyOnce {
+		return worst
+	}
+	return cell.InDoubt
+}
+
+// worstOf returns the outcome for the first of kinds that the verdict has found, or ExactlyOnce.
 func worstOf(kinds []verdict.Kind, v *verdict.Report) cell.Outcome {
 	for _, k := range kinds {
-		if slices.ContainsFunc(v.Topics, func(t verdict.Topic) bool { return t.Totals[k] > 0 }) {
+		if hasKind(v, k) {
 			return cell.OutcomeOfKind(k)
 		}
 	}
 	return cell.ExactlyOnce
 }
 
-// judgeEnded sets the outcome of a cell of a program that ends.
+func hasKind(v *verdict.Report, k verdict.Kind) bool {
+	return slices.ContainsFunc(v.Topics, func(t verdict.Topic) bool { return t.Totals[k] > 0 })
+}
+
+// judgeEnded judges a cell of a program that ends, such as a producer that writes some records and exits.
+// It has two sources: the verdict about the Kafka requests, and the comparison of the outputs with those without faults.
 func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
-	end, v := End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached}, r.Verdict
-	var problems []Problem
+	end := End{Code: r.ExitCode, Hung: r.Ending == recording.TimedOut, Reached: r.Reached}
+	var ofOutputs []Problem
 	if b.Reference != nil {
-		problems = Explain(decision, r, b, rules, b.Reference.Compare(r.Outputs), nil)
+		ofOutputs = Explain(decision, r, b, rules, b.Reference.Compare(r.Outputs), nil)
 	}
-	if end.failed() { // the user knows that records may be missing
-		problems = slices.DeleteFunc(problems, func(p Problem) bool { return p.Outcome != cell.Duplicated })
+	if end.failed() { // the user knows that records may be missing, so only duplicates count
+		ofOutputs = slices.DeleteFunc(ofOutputs, func(p Problem) bool { return p.Outcome != cell.Duplicated })
 	}
+
+	v := r.Verdict
 	decision.Report = strings.TrimSuffix(v.String(), "\n")
-	if b.Compares() {
+	if b.Compares() { // the comparison replaces the verdict, so JudgeVerdict has to judge only the exit
 		v = &verdict.Report{State: verdict.ExactlyOnce}
 	}
-	p := Problem{Verdict: decision.Report}
-	p.Outcome, p.Breaks = JudgeVerdict(r.Cell, end, v, b.Survey.Criteria.Expect)
-	p.Advice = adviceFor(p.Outcome, v, b)
-	switch isClean := p.Outcome == cell.ExactlyOnce || p.Outcome == cell.NotReached; {
-	case p.Outcome == cell.Hung: // the verdict would call the records missing that were in flight when the sweep ended the program
-		decision.Report, p.Verdict, p.Text = "", "", "the sweep ended the program, so the records that it had not written yet are not judged"
+	outcome, breaks := JudgeVerdict(r.Cell, end, v, b.Survey.Criteria.Expect)
+	decision.Outcome = outcome
+	decision.Compared = len(ofOutputs) > 0 && (b.Compares() || outcome == cell.ExactlyOnce)
+
+	p := Problem{Outcome: outcome, Breaks: breaks, Advice: adviceFor(outcome, v, b)}
+	switch {
+	case outcome == cell.ExactlyOnce:
+		decision.Problems = ofOutputs
+	case outcome == cell.NotReached:
+		decision.Report = strings.Join(append([]string{decision.Report}, r.Unfired...), "\n")
+		decision.Problems = ofOutputs
+	case outcome == cell.Hung:
+		decision.Report = "" // the verdict would call the records missing that were in flight when the sweep ended the program
+		p.Text = "the sweep ended the program, so the records that it had not written yet are not judged"
 		if r.Failing != nil {
 			atError := hungAtError(r)
-			p.Text, p.Cause, p.Key, p.Advice = atError.Text+"; "+p.Text, atError.Cause, atError.Key, ""
+			p.Text = atError.Text + "; " + p.Text
+			p.Cause, p.Key, p.Advice = atError.Cause, atError.Key, ""
 		}
-		decision.Problems = append(problems, p)
-	case !isClean && b.Compares():
-		p.Verdict, p.Text = "", fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
-		decision.Problems = append(problems, p)
-	case !isClean:
+		decision.Problems = append(ofOutputs, p)
+	case b.Compares():
+		p.Text = fmt.Sprintf("the program ended with exit code %d", r.ExitCode)
+		decision.Problems = append(ofOutputs, p)
+	default: // the verdict has found the problem, and the comparison adds the names of the records
+		p.Verdict = decision.Report
+		for _, named := range ofOutputs {
+			p.Verdict += fmt.Sprintf("\n%s  %s", named.Outcome, named.Text)
+		}
 		decision.Problems = []Problem{p}
-		for _, named := range problems {
-			decision.Problems[0].Verdict += fmt.Sprintf("\n%s  %s", named.Outcome, named.Text)
-		}
-	default:
-		decision.Problems = problems
-	}
-	decision.Outcome, decision.Compared = p.Outcome, len(problems) > 0 && (b.Compares() || p.Outcome == cell.ExactlyOnce)
-	if p.Outcome == cell.NotReached {
-		decision.Report = strings.Join(append([]string{decision.Report}, r.Unfired...), "\n")
 	}
 }
 

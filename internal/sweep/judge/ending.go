@@ -75,7 +75,8 @@ func hungAtError(r *recording.Recording) Problem {
 	}
 }
 
-// stuckAtGap is the problem of a program that does not get past a gap.
+// stuckAtGap is the problem of a program that does not get past a gap in the offsets.
+// For example, the records have the offsets 4 and 6, and 5 is a transaction marker. The program commits 5, and waits for a record there.
 func stuckAtGap(r *recording.Recording) Problem {
 	p := Problem{Outcome: cell.Stalled, Breaks: true, Text: "the program stopped before the end of its input: cause unknown"}
 	for _, at := range r.Fed {

@@ -36,19 +36,29 @@ type excuse struct {
 
 var allowedRepeat = &excuse{outcome: cell.Duplicated, why: "duplicates are allowed, and repeated work explains it"}
 
-// excuse returns nil if the difference breaks a promise. Only the user's flag excuses a duplicate.
+// excuse returns why the difference does not break its cell, or nil if it does.
 func (x *evidence) excuse() *excuse {
-	switch {
-	case x.Kind == compare.Duplicated && x.mayRepeat:
-		return allowedRepeat
-	case x.Kind == compare.Duplicated, x.Kind == compare.Reordered:
+	switch x.Kind {
+	case compare.Duplicated:
+		if x.mayRepeat {
+			return allowedRepeat
+		}
+		return nil // only the user's flag excuses a duplicate
+	case compare.Reordered:
 		return nil
-	case x.Kind != compare.WrongValue:
-		return x.undone
+	case compare.WrongValue:
+		return cmp.Or(x.asBookkeeping(), x.undone, x.asRepeat(), x.asChance())
 	}
-	return cmp.Or(x.asBookkeeping(), x.undone, x.asRepeat(), x.asChance())
+	return x.undone
 }
 
+// isOnlyNote reports whether the difference gives a note, and no problem.
+func (e *excuse) isOnlyNote() bool { return e.outcome == "" }
+
+// isWrongAmount reports whether a wrong value is a number that is too high or too low.
+func isWrongAmount(s compare.Subject) bool { return s.Excess != 0 }
+
+// asBookkeeping excuses a field that a fault changes in a correct program, too, such as attempts or last_error.
 func (x *evidence) asBookkeeping() *excuse {
 	switch {
 	case x.Role == compare.Bookkeeping:
@@ -61,15 +71,19 @@ func (x *evidence) asBookkeeping() *excuse {
 	return nil
 }
 
-// asRepeat explains a wrong value by a duplicate that the user allows.
+// asRepeat excuses a wrong value by a duplicate that the user allows, such as a balance to which one payment was added twice.
 func (x *evidence) asRepeat() *excuse {
-	switch {
-	case !x.mayRepeat || !x.couldRepeat || x.Means == compare.Lost:
+	if !x.mayRepeat || !x.couldRepeat {
 		return nil
-	case x.Means == compare.Duplicated:
+	}
+	switch x.Means {
+	case compare.Lost: // the sum lacks the amount of a record
+		return nil
+	case compare.Duplicated:
 		return allowedRepeat
-	case x.IsOwn: // a repeat would have the same value
-		return nil
+	}
+	if x.IsOwn {
+		return nil // the field is in the record's own output, where a repeat would write the same value
 	}
 	return &excuse{
 		outcome: cell.Undecided, why: "work may have been repeated, as is allowed, although no amounts of the input add up to the difference",
@@ -77,12 +91,15 @@ func (x *evidence) asRepeat() *excuse {
 	}
 }
 
+// asChance leaves a wrong value undecided if the input alone may not decide the field.
 func (x *evidence) asChance() *excuse {
-	why, ok := map[compare.Role]string{
-		compare.Loose: "nothing shows that the input alone decides that field",
-		compare.Echo:  "that is a new field with a value that the row has already, as if an entry were added twice",
-	}[x.Role]
-	if !ok {
+	var why string
+	switch x.Role {
+	case compare.Loose: // such as a running total, which depends on the order of the records
+		why = "nothing shows that the input alone decides that field"
+	case compare.Echo:
+		why = "that is a new field with a value that the row has already, as if an entry were added twice"
+	default:
 		return nil
 	}
 	return &excuse{outcome: cell.Undecided, why: why, advice: "check that value; if it may differ after a fault, use " + x.ignoreFlag()}
@@ -90,7 +107,8 @@ func (x *evidence) asChance() *excuse {
 
 func (x *evidence) ignoreFlag() string { return phrase.IgnoreFlag(compare.FieldName(x.Sink, x.Field)) }
 
-// heldIn returns the excuse for a unit that a sink outside the usual flow has, or nil.
+// heldIn returns the excuse for a missing record or request that turns up outside the usual flow, as in a dead letter topic, or nil.
+// An id without its value leaves the cell undecided, because that may be only an entry in an error log.
 func heldIn(h compare.Holder) *excuse {
 	if h.Has == compare.HasNothing {
 		return nil
@@ -113,7 +131,8 @@ func heldIn(h compare.Holder) *excuse {
 	return e
 }
 
-// stillLeased returns the excuse for missing work if the sweep could not let a lease run out, or nil.
+// stillLeased returns the excuse for missing work if a dead relay may still have a lease on its row, or nil.
+// The sweep ends a lease by setting its time back. That fails if, for example, a trigger overwrites the time.
 func stillLeased(r *recording.Recording) *excuse {
 	i := slices.IndexFunc(r.Expiries, func(e recording.Expiry) bool { return e.Error != "" })
 	if i < 0 {
@@ -130,8 +149,8 @@ func mayBeStatus(s compare.Subject) bool {
 	return compare.IsStatus(s.Field, s.Got) && !phrase.IsSecretValue(compare.Subject{Got: s.Got})
 }
 
-// withStatus returns the excuse for a unit that has got a status which it never has without faults. isFailure says that the user or a word
-// in the status calls it a failure.
+// withStatus returns the excuse for a record or request whose output has a status that it never has without faults.
+// isFailure says that the status means a failure, as FAILED does, or VOID with --given-up VOID. Any other status leaves the cell undecided.
 func withStatus(sink string, s compare.Subject, isFailure bool) *excuse {
 	e := &excuse{outcome: cell.GivenUp, sink: sink, why: phrase.PlaceName(sink) + " has the status " + phrase.Quote(s.Got)}
 	status := text.ShellWord(s.Got)

@@ -12,9 +12,12 @@ import (
 
 // This file puts differences and their excuses into words.
 
-// needsNote reports whether only a note shows a difference, because a report lists no problem for it. e may be nil.
+// needsNote reports whether an excused difference needs a note, because a report lists no problem for it. e may be nil.
 func (e *excuse) needsNote(d compare.Difference) bool {
-	return e != nil && (e.outcome == "" || e == allowedRepeat && d.Kind == compare.WrongValue)
+	if e == allowedRepeat {
+		return d.Kind == compare.WrongValue // such as a balance that an allowed duplicate has raised
+	}
+	return e != nil && e.isOnlyNote()
 }
 
 // note returns the note about a difference that does not count.
@@ -22,15 +25,21 @@ func (e *excuse) note(d compare.Difference) baseline.Note {
 	return baseline.Note{Name: baseline.NoteDiffers, Text: fmt.Sprintf("%s differs after a fault, which does not count, because %s", compare.FieldName(d.Sink, d.Field), e.why)}
 }
 
-// undoneNotes returns the note about a unit that is given up or moved, and differs in some sinks. e may be nil.
+// undoneNotes returns the note that a record or request is given up or moved, and therefore differs in the sinks. e may be nil.
 func (e *excuse) undoneNotes(unit string, sinks ...string) []baseline.Note {
-	if e == nil || e.outcome != cell.GivenUp && e.outcome != cell.Moved {
+	if e == nil {
 		return nil
 	}
-	n := baseline.Note{Name: baseline.NoteDiffers, Text: fmt.Sprintf("after a fault %s differs in %s, which counts as %s, because %s", unit, phrase.PlaceList(sinks), e.outcome, e.why)}
-	if e.outcome == cell.GivenUp {
+	var n baseline.Note
+	switch e.outcome {
+	case cell.GivenUp:
 		n.Name = baseline.NoteGivenUp
+	case cell.Moved:
+		n.Name = baseline.NoteDiffers
+	default:
+		return nil
 	}
+	n.Text = fmt.Sprintf("after a fault %s differs in %s, which counts as %s, because %s", unit, phrase.PlaceList(sinks), e.outcome, e.why)
 	return []baseline.Note{n}
 }
 

@@ -26,45 +26,59 @@ type differenceGroup struct {
 	hint   string  // names a flag that would excuse one of them, or ""
 }
 
-// groupByExcuse looks for an excuse for each difference of some findings, and for some wrong fields. run has the acts of the recording, and may be nil.
-func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []differenceGroup, notes []baseline.Note) {
+// groupByExcuse looks for an excuse for each difference in findings and fields, and groups the differences by kind, sink and excuse.
+// run has the acts of the recording, and may be nil.
+func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (groups []differenceGroup, notes []baseline.Note) {
 	var differences []compare.Difference
 	for i := range findings {
 		differences = append(differences, findings[i].Differences()...)
 	}
 	differences = append(differences, fields...)
-	statuses, own := statusesOf(b.Spec, differences), ownTables(r, run, b, findings)
-	if compare.Has(findings, compare.Lost) { // a row that waits for its relay is not given up
+
+	statuses := statusesOf(b.Spec, differences)
+	if compare.Has(findings, compare.Lost) { // a status such as PENDING in an outbox does not give a lost record up
 		maps.DeleteFunc(statuses, func(_ int, s status) bool { return s.outcome == cell.Undecided && b.IsPolled(s.sink) })
 	}
-	failed := hintsForFailures(differences)
+	ownTableExcuses, hints := ownTables(r, run, b, findings), hintsForFailures(differences)
 	for n, d := range differences {
 		x := evidence{Difference: d, mayRepeat: b.AllowsDuplicates(d.Sink), isRecounted: d.HasGrown()}
 		x.undone = cmp.Or(statuses[b.Spec.UnitOf(d)].covering(d, fault.MayGiveUp), heldIn(d.Holder))
-		x.couldRepeat = x.mayRepeat && d.Kind == compare.WrongValue && (n >= cause.MaxSuspects || couldRepeat(r, run, b, d))
+		if x.mayRepeat && d.Kind == compare.WrongValue {
+			x.couldRepeat = n >= cause.MaxSuspects || couldRepeat(r, run, b, d) // only the first differences are examined
+		}
 		e := x.excuse()
 		if e == nil && d.Kind != compare.WrongValue {
-			e = cmp.Or(own[d.Sink], asRetried(r, b, d, findings))
+			e = cmp.Or(ownTableExcuses[d.Sink], asRetried(r, b, d, findings))
 		}
+
 		if e.needsNote(d) {
 			notes = text.AppendNew(notes, e.note(d))
 		}
-		if e != nil && e.outcome == "" {
+		if e != nil && e.isOnlyNote() {
 			continue
 		}
-		i := slices.IndexFunc(all, func(g differenceGroup) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
+
+		i := slices.IndexFunc(groups, func(g differenceGroup) bool { return g.Kind == d.Kind && g.Sink == d.Sink && isSameExcuse(g.excuse, e) })
 		if i < 0 {
-			i, all = len(all), append(all, differenceGroup{excuse: e})
+			i = len(groups)
+			groups = append(groups, differenceGroup{excuse: e})
 			notes = append(notes, e.undoneNotes("a record", d.Sink)...)
 		}
-		all[i].Add(d)
-		if s := statuses[d.Input]; e == nil && d.Kind == compare.Lost && s.excuse != nil {
-			all[i].hint = "if the status in its other output gives the record up, use " + s.flag
-		} else if e == nil && d.Kind == compare.Lost {
-			all[i].hint = cmp.Or(all[i].hint, failed[d.Input])
+		groups[i].Add(d)
+		if e == nil && d.Kind == compare.Lost {
+			groups[i].suggestGivenUp(statuses[d.Input], hints[d.Input])
 		}
 	}
-	return all, notes
+	return groups, notes
+}
+
+// suggestGivenUp sets the hint for a lost record. A status of the record takes precedence over the hint about a sink, which may be "".
+func (g *differenceGroup) suggestGivenUp(s status, sinkHint string) {
+	if s.excuse != nil {
+		g.hint = "if the status in its other output gives the record up, use " + s.flag
+	} else if g.hint == "" {
+		g.hint = sinkHint
+	}
 }
 
 // hintsForFailures suggests --given-up for each record that is not expected in a sink such as orders.failed.
@@ -80,25 +94,37 @@ func hintsForFailures(differences []compare.Difference) map[int]string {
 	return hints
 }
 
-// asRetried explains a record that has passed through a topic of the program only after an error, as through a retry topic. No output may be missing.
+// asRetried excuses an extra record in a topic that the program both writes and reads, such as a retry topic.
 func asRetried(r *recording.Recording, b *baseline.Baseline, d compare.Difference, findings []compare.Finding) *excuse {
-	isTransit := d.Kind == compare.Unexpected && baseline.IsNamed(d.Subject) && slices.Contains(b.TransitTopics, d.Sink)
-	if !isTransit || !r.GotError() || compare.Has(findings, compare.Lost) {
+	isExtraRecord := d.Kind == compare.Unexpected && baseline.IsNamed(d.Subject)
+	if !isExtraRecord || !slices.Contains(b.TransitTopics, d.Sink) {
 		return nil
+	}
+	if !r.GotError() {
+		return nil // there was no reason for a retry
+	}
+	if compare.Has(findings, compare.Lost) {
+		return nil // the retry may not have done the work
 	}
 	return &excuse{why: "the program reads that topic itself, as a retry topic, and no output is missing"}
 }
 
-func isSameExcuse(a, b *excuse) bool { return a == b || a != nil && b != nil && *a == *b }
-
-// A status is what an output of a record has in place of a text that is the same without faults.
-type status struct {
-	*excuse
-	isNamed bool // by the user
+func isSameExcuse(a, b *excuse) bool {
+	if a == nil || b == nil {
+		return a == b
+	}
+	return *a == *b
 }
 
-// covering returns the excuse for a difference of the record, or nil. A status excuses more than the fields beside it only
-// if the user has named it, or if the fault may make a correct program give up.
+// A status is an unusual text in a record's output that may report a failure, such as FAILED in place of PAID.
+type status struct {
+	*excuse
+	isNamed bool // in --given-up
+}
+
+// covering returns the excuse that a record's status gives for one of its differences, or nil.
+// A status such as FAILED excuses the other fields of the same output. It excuses other outputs only if --given-up names it,
+// or if the fault may make a correct program give up, as an outage does. It never excuses an amount that was added twice.
 func (s status) covering(d compare.Difference, mayGiveUp bool) *excuse {
 	if s.excuse == nil || d.Means == compare.Duplicated {
 		return nil
@@ -110,66 +136,111 @@ func (s status) covering(d compare.Difference, mayGiveUp bool) *excuse {
 	return nil
 }
 
-// statusesOf returns the records whose outputs report something else than without faults, as an event about a failure does.
+// statusesOf returns the status of each input record whose output may report a failure, such as FAILED in place of PAID.
+// If a record has several, a status from --given-up wins, then one with a word for a failure, and then the first.
 func statusesOf(spec *spec.Spec, differences []compare.Difference) map[int]status {
-	all, lacksField := map[int]status{}, map[int]bool{}
+	lacksField := map[int]bool{}
 	for _, d := range differences {
-		lacksField[d.Input] = lacksField[d.Input] || d.IsOwn && d.Got == ""
+		if d.IsOwn && d.Got == "" {
+			lacksField[d.Input] = true
+		}
 	}
+	all := map[int]status{}
 	for _, d := range differences {
-		unit, isStatus := spec.UnitOf(d), mayBeStatus(d.Subject)
-		isFailure := isStatus && len(naming.FailureWords(d.Got)) > 0
-		switch {
-		case d.Kind != compare.WrongValue || unit == compare.NoInput || all[unit].isNamed:
-		case spec.NamesStatus(d.Got):
-			all[unit] = status{withStatus(d.Sink, d.Subject, true), true}
-		case !mayReportFailure(d):
-		case isFailure:
-			all[unit] = status{excuse: withStatus(d.Sink, d.Subject, true)}
-		case all[unit].excuse != nil:
-		case isStatus && d.Role == compare.Loose:
-			all[unit] = status{excuse: withStatus(d.Sink, d.Subject, false)}
-		case lacksField[unit]:
-			all[unit] = status{excuse: &excuse{
-				outcome: cell.Undecided, sink: d.Sink, why: "the output has other fields than without faults, as a report of a failure would",
-				advice: "if the program gives a record up with such an output, name a status in it with --given-up",
-			}}
+		record := spec.UnitOf(d)
+		if d.Kind != compare.WrongValue || record == compare.NoInput || all[record].isNamed {
+			continue
+		}
+		if spec.NamesStatus(d.Got) {
+			all[record] = status{excuse: withStatus(d.Sink, d.Subject, true), isNamed: true}
+			continue
+		}
+		if !mayReportFailure(d) {
+			continue
+		}
+		if mayBeStatus(d.Subject) && len(naming.FailureWords(d.Got)) > 0 {
+			all[record] = status{excuse: withStatus(d.Sink, d.Subject, true)}
+		} else if e := possibleFailure(d, lacksField[record]); e != nil && all[record].excuse == nil {
+			all[record] = status{excuse: e}
 		}
 	}
 	return all
 }
 
-// mayReportFailure reports whether a wrong value may say that its record has failed. A missing value and a wrong amount do not.
-func mayReportFailure(d compare.Difference) bool {
-	hasOtherMeaning := d.Role == compare.Counted || d.Role == compare.Bookkeeping || d.Role == compare.Echo
-	return d.IsOwn && !hasOtherMeaning && d.Got != "" && d.Excess == 0
+// possibleFailure returns an undecided excuse for a wrong value that may report a failure without a known word, or nil.
+// lacksField says that the record's output lacks one of its usual fields.
+func possibleFailure(d compare.Difference, lacksField bool) *excuse {
+	if mayBeStatus(d.Subject) && d.Role == compare.Loose { // such as VOID
+		return withStatus(d.Sink, d.Subject, false)
+	}
+	if lacksField { // such as an event with a reason in place of an amount
+		return &excuse{
+			outcome: cell.Undecided, sink: d.Sink, why: "the output has other fields than without faults, as a report of a failure would",
+			advice: "if the program gives a record up with such an output, name a status in it with --given-up",
+		}
+	}
+	return nil
 }
 
-// couldRepeat reports whether a repeat may explain a wrong value. After an error, a program may repeat all writes of its handler.
-func couldRepeat(r *recording.Recording, run *story.Run, b *baseline.Baseline, d compare.Difference) bool {
-	var f compare.Finding
-	f.Add(d)
-	e := cause.NewEvidence(r, run, b, &f)
-	areWritesSeen := run != nil && b.Usual != nil && !b.PollsWriteTo(d.Sink)
-	if areWritesSeen && e.Shown == compare.Lost && d.Means == "" && e.Path.Written() == 0 {
-		return false
+// mayReportFailure reports whether a wrong value may say that its record has failed.
+func mayReportFailure(d compare.Difference) bool {
+	if !d.IsOwn {
+		return false // the field is not in an output of the record
 	}
-	isAsUsual := areWritesSeen && isWrittenAsUsual(r, run, b, d.Sink)
-	if isAsUsual && e.Path != nil && e.Usual.Written() > 0 {
+	switch d.Role {
+	case compare.Counted, compare.Bookkeeping, compare.Echo:
+		return false // the field has another meaning, such as a price or a number of attempts
+	}
+	isNull := d.Got == ""
+	return !isNull && !isWrongAmount(d.Subject)
+}
+
+// couldRepeat reports whether repeated work may explain a wrong value, such as a balance that is too high.
+func couldRepeat(r *recording.Recording, run *story.Run, b *baseline.Baseline, d compare.Difference) bool {
+	e := evidenceAbout(r, run, b, d)
+	mayHaveReadAgain := e.Reread || r.Restarts > 0 || len(r.Trace.Lives) > 1
+	mayHaveRetried := r.GotError() // after an error, a program may repeat all writes of its handler
+
+	areWritesSeen := run != nil && b.Usual != nil && !b.PollsWriteTo(d.Sink) // the trace omits writes on a timer
+	if !areWritesSeen {
+		return mayHaveReadAgain || mayHaveRetried
+	}
+	fitsAmounts := d.Means != ""
+	if !fitsAmounts && e.Shown == compare.Lost && e.Path.Written() == 0 {
+		return false // a record that was never written explains the value
+	}
+	if !isWrittenAsUsual(r, run, b, d.Sink) {
+		return mayHaveReadAgain || mayHaveRetried
+	}
+	// The sink has no extra write in total. If the record's own writes are known, they decide.
+	if e.Path != nil && e.Usual.Written() > 0 {
 		return e.Path.Written() > e.Usual.Written()
 	}
-	mayHaveReadAgain := e.Reread || r.Restarts > 0 || len(r.Trace.Lives) > 1
-	mayHaveRetried := r.GotError() && !isAsUsual
-	return mayHaveReadAgain || mayHaveRetried
+	return mayHaveReadAgain
+}
+
+// evidenceAbout returns what the recording shows about a single difference.
+func evidenceAbout(r *recording.Recording, run *story.Run, b *baseline.Baseline, d compare.Difference) *cause.Evidence {
+	var f compare.Finding
+	f.Add(d)
+	return cause.NewEvidence(r, run, b, &f)
 }
 
 // isWrittenAsUsual reports whether the acts show that a sink has got no more writes than without faults.
 func isWrittenAsUsual(r *recording.Recording, run *story.Run, b *baseline.Baseline, sink string) bool {
-	usual := b.Usual.Between(0, b.Length.Seconds()+1, recording.WritesTo(sink, b.Run), nil).Written()
-	return usual > 0 && run.Between(0, r.Seconds+1, recording.WritesTo(sink, r.Name), nil).Written() <= usual
+	countWrites := func(run *story.Run, name string, seconds float64) int {
+		afterEnd := seconds + 1
+		return run.Between(0, afterEnd, recording.WritesTo(sink, name), nil).Written()
+	}
+	usual := countWrites(b.Usual, b.Run, b.Length.Seconds())
+	if usual == 0 {
+		return false // the acts do not show the writes to this sink
+	}
+	return countWrites(run, r.Name, r.Seconds) <= usual
 }
 
-// unjudgedNotes names the amounts that differ in a run and that its cell does not judge, because other records than usual have had their effect.
+// unjudgedNotes returns a note for each sink with a wrong amount that the cell does not judge.
+// For example, a cell with a bad record changes the input, so a balance may rightly differ. Without the note, it could lack records unseen.
 func unjudgedNotes(r *recording.Recording, b *baseline.Baseline, judged []compare.Finding) (notes []baseline.Note) {
 	why := &excuse{why: "records may wait for a full batch, or this cell changes the input"}
 	for _, f := range b.Reference.Compare(r.Outputs) {

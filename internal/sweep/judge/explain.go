@@ -26,22 +26,24 @@ func NamesOf(f *compare.Finding) (names []string) {
 	return names
 }
 
-// Explain judges the findings of the comparison and some wrong fields. It returns their problems, and marks their causes in the timeline.
+// Explain turns the findings of the comparison and the wrong fields into problems, each with its cause or its excuse.
+// It also adds notes to the decision, and marks the commits that are to blame in its timeline.
 func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (all []Problem) {
 	if len(findings)+len(fields) == 0 {
 		return nil
 	}
 	run := story.NewRun(r.Acts, &r.Trace)
 	groups, notes := groupByExcuse(r, run, b, fault, findings, fields)
-	decision.Notes, decision.SideSinks = append(decision.Notes, notes...), b.Reference.NewSinks(r.Outputs)
+	decision.Notes = append(decision.Notes, notes...)
+	decision.SideSinks = b.Reference.NewSinks(r.Outputs)
 	for _, g := range groups {
-		if g.Kind == compare.Waiting {
+		if g.Kind == compare.Waiting { // such as a row that is still in an outbox
 			all = append(all, undecided(b, &g.Finding, *waitsIn(g.Holder.Sink)))
 			continue
 		}
 		e := cause.NewEvidence(r, run, b, &g.Finding)
 		why := e.Find(fault.Cause, fault.Moment)
-		if why.Note != nil {
+		if why.Note != nil { // the fault asks for a note instead, as for work that is repeated at a rebalance
 			decision.Notes = text.AppendNew(decision.Notes, *why.Note)
 			g.excuse = allowedRepeat
 		}
@@ -63,20 +65,22 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 	return all
 }
 
+// problemOf returns the problem for a finding and its cause. The caller decides whether it breaks the cell.
 func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 	f := e.Finding
 	p := Problem{
-		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f), Cause: why.Text, Because: why.Because, Advice: why.Advice,
-		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Record: e.Record() + 1,
-		Text: cause.ProblemText(e, why.Text), Aliases: aliasesOf(e),
+		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f),
+		Text: cause.ProblemText(e, why.Text), Cause: why.Text, Because: why.Because, Advice: why.Advice,
+		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Aliases: aliasesOf(e),
+		Record: e.Record() + 1, // the field counts from 1, so compare.NoInput becomes 0
 	}
 	if f.Kind != compare.Moved {
 		p.Story = e.Story()
 	}
-	if f.Kind == compare.WrongValue && f.Subjects[0].Excess != 0 {
+	if f.Kind == compare.WrongValue && isWrongAmount(f.Subjects[0]) {
 		p.Direction = phrase.Direction(f.Subjects[0].Excess > 0)
 	}
-	if e.IsRetriedLate {
+	if e.IsRetriedLate { // the newer record looks lost, but it was written and then overwritten
 		p.Outcome = cell.WrongValue
 	}
 	if p.Outcome == cell.Lost && e.Base.Program.KeepsRunning() {

@@ -28,6 +28,7 @@ func judgeError(decision *Decision, r *recording.Recording, isLenient bool) {
 	}
 }
 
+// judgeService judges a cell of a program that consumes records: first its outputs, and then how the run has ended.
 func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
 	decision.Compared = true
 	if r.Ending == recording.Abandoned {
@@ -56,14 +57,17 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 		return classified{}, nil
 	}
 	shortfall := baseline.NewShortfall(baseline.ProgressOf(r), b, rules.Aim)
-	if r.InputEnd > 0 {
+	if hasShorterInput(r) {
 		shortfall.KeepPassed()
 	}
 	differences = classify(shortfall, r, rules.Goal)
 
-	isCompleted, comparesAll := r.Ending == recording.Completed, rules.Compare == nil
-	hasFinalAmounts := isCompleted && !differences.isBehind && !rules.EndsAtCommit && r.InputEnd == 0
-	mayLeaveAmountsOut := !comparesAll || len(b.Tail) > 0
+	isCompleted := r.Ending == recording.Completed
+	comparesAll := rules.Compare == nil // otherwise the fault has its own comparison
+	endsEarlyOnPurpose := rules.EndsAtCommit || hasShorterInput(r)
+	hasFinalAmounts := isCompleted && !differences.isBehind && !endsEarlyOnPurpose
+	usuallyLeavesBatch := len(b.Tail) > 0
+	mayLeaveAmountsOut := !comparesAll || usuallyLeavesBatch
 	if hasFinalAmounts && mayLeaveAmountsOut {
 		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, shortfall.Findings)...)
 	}
@@ -78,7 +82,8 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 func (f *Rules) applyLeniency(problems []Problem) {
 	for i, p := range problems {
 		isAllowed := f.Breaks != nil && !slices.Contains(f.Breaks, p.Outcome)
-		mayCountBadRecord := f.Goal == pace.PastBadRecord && p.Direction == phrase.Direction(true) // a count is too high
+		isTooHigh := p.Direction == phrase.Direction(true)
+		mayCountBadRecord := f.Goal == pace.PastBadRecord && isTooHigh // a count of records may include the bad record that the cell adds
 		if isAllowed || mayCountBadRecord {
 			problems[i].Breaks = false
 		}

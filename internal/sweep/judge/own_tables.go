@@ -28,89 +28,105 @@ const (
 	deletesRows   = "the program has stored the rows, and deletes from that table"
 )
 
-// ownTables returns the excuse for each table that a service may keep for itself. It returns none unless these are all the findings.
+// ownTables returns an excuse for each table that differs, and that a service may keep only for itself.
+// It returns nil if anything else differs, because then work may really be lost.
 func ownTables(r *recording.Recording, run *story.Run, b *baseline.Baseline, findings []compare.Finding) map[string]*excuse {
-	all, others := map[string]*excuse{}, compare.Run{}
+	excuses := map[string]*excuse{}
 	for _, f := range findings {
-		switch {
-		case f.Kind == compare.Duplicated && b.AllowsDuplicates(f.Sink):
-		case !phrase.IsTable(f.Sink) || f.Kind != compare.Lost && f.Kind != compare.Duplicated:
+		if f.Kind == compare.Duplicated && b.AllowsDuplicates(f.Sink) {
+			continue
+		}
+		differsInRows := f.Kind == compare.Lost || f.Kind == compare.Duplicated
+		if !phrase.IsTable(f.Sink) || !differsInRows {
 			return nil
-		case isOnlyCounted(b, f.Sink):
-			all[f.Sink] = asOwnTable(f.Sink, namesNoRecord)
-		case f.Kind == compare.Lost && deletesFrom(r, b, f.Sink) && hasOnlyMarks(b.Reference.Sinks(), f.Sink) && wasStored(r, run, b, f):
-			all[f.Sink] = asOwnTable(f.Sink, deletesRows)
+		}
+		switch {
+		case isOnlyCounted(b, f.Sink): // such as a table with one row for each batch that was loaded
+			excuses[f.Sink] = asOwnTable(f.Sink, namesNoRecord)
+		case f.Kind == compare.Lost && isPrunedInbox(r, run, b, f):
+			excuses[f.Sink] = asOwnTable(f.Sink, deletesRows)
 		default:
 			return nil
 		}
 	}
-	if len(all) == 0 {
+	if len(excuses) == 0 || b.Spec.Input.Len() == 0 {
 		return nil
 	}
+	otherOutputs := compare.Run{}
 	for sink, records := range r.Outputs {
-		if all[sink] == nil {
-			others[sink] = records
+		if excuses[sink] == nil {
+			otherOutputs[sink] = records
 		}
 	}
-	if len(b.Spec.Input.Index.Trace(others).None) > 0 || b.Spec.Input.Len() == 0 { // that table may be the only output of a record
-		return nil
+	if withoutOutput := b.Spec.Input.Index.Trace(otherOutputs).None; len(withoutOutput) > 0 {
+		return nil // the table may be the only output of those records
 	}
-	return all
+	return excuses
 }
 
+// isPrunedInbox reports whether the rows of a finding may be missing because the program deletes old rows, as from a table of handled ids.
+func isPrunedInbox(r *recording.Recording, run *story.Run, b *baseline.Baseline, f compare.Finding) bool {
+	return deletesFrom(r, b, f.Sink) && hasOnlyMarks(b.Reference.Sinks(), f.Sink) && wasStored(r, run, b, f)
+}
+
+// isOnlyCounted reports whether the rows of a sink name no input record, so that only their number is compared.
 func isOnlyCounted(b *baseline.Baseline, sink string) bool {
 	return slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.Method == compare.ByCount })
 }
 
-// hasOnlyMarks reports whether another output has more compared values than a table. Otherwise the table may be the result, and the other the marks.
+// hasOnlyMarks guesses whether a table only marks records as handled: another output has more compared fields.
+// For example, an inbox has only ids, and the ledger beside it has ids and amounts. Rows that are deleted from the ledger must count as lost.
 func hasOnlyMarks(all []compare.Sink, table string) bool {
 	values := func(s compare.Sink) int { return len(s.Values) + len(s.Fields) }
 	own := slices.IndexFunc(all, func(s compare.Sink) bool { return s.Name == table })
 	return own >= 0 && slices.ContainsFunc(all, func(s compare.Sink) bool { return values(s) > values(all[own]) })
 }
 
-// wasStored reports whether each missing row of a finding was committed.
+// wasStored reports whether the program has written and committed each row that a finding misses.
 func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f compare.Finding) bool {
-	all := f.Differences()
-	return !slices.ContainsFunc(all[:min(len(all), cause.MaxSuspects)], func(d compare.Difference) bool {
-		var one compare.Finding
-		one.Add(d)
-		e := cause.NewEvidence(r, run, b, &one)
-		return e.Path == nil || e.Path.Written() < max(1, e.Usual.Written())
+	missing := f.Differences()
+	return every(missing[:min(len(missing), cause.MaxSuspects)], func(d compare.Difference) bool {
+		e := evidenceAbout(r, run, b, d)
+		return e.Path != nil && e.Path.Written() > 0 && e.Path.Written() >= e.Usual.Written()
 	})
 }
 
-// deletesFrom reports whether a run has deleted rows of a table without naming a record, or a poll may have.
+// deletesFrom reports whether the program deletes rows of a table without the id of an input record, as a cleanup of old rows does.
 func deletesFrom(r *recording.Recording, b *baseline.Baseline, sink string) bool {
 	table := phrase.UserName(sink)
-	hasDeleted := func(a trace.Act) bool {
-		return a.Applied && (a.Rows == nil || *a.Rows > 0) && len(a.Inputs) == 0 && a.Access().DeletesFrom(table)
-	}
 	for _, c := range b.Profile.Calls {
-		for _, poll := range c.Idle {
+		for _, poll := range c.Idle { // a DELETE on a timer, which the acts of a cell omit
 			if poll.Access().DeletesFrom(table) {
 				return true
 			}
 		}
 	}
-	return slices.ContainsFunc(r.Acts, hasDeleted)
+	return slices.ContainsFunc(r.Acts, func(a trace.Act) bool {
+		return story.HasEffect(&a) && len(a.Inputs) == 0 && a.Access().DeletesFrom(table)
+	})
 }
 
-// asDeleted explains a missing row of an application that was stored, if its request is whole in all other outputs.
+// asDeleted excuses a missing row that an application may have deleted on purpose, such as an old id in an inbox.
 func (diff *stateDiff) asDeleted(d state.Difference) *excuse {
-	isOther := func(other state.Difference) bool {
-		return (other.Sink != d.Sink || other.Kind != compare.Lost) && !diff.Tolerates(other)
-	}
 	owners := diff.ownersOf(d)
-	hasOtherOutput := !slices.ContainsFunc(owners, func(request int) bool { return len(diff.Effects[request]) < 2 })
-	if d.Kind != compare.Lost || !phrase.IsTable(d.Sink) || !hasOtherOutput || slices.ContainsFunc(diff.Differences, isOther) {
+	if d.Kind != compare.Lost || !phrase.IsTable(d.Sink) {
 		return nil
+	}
+	hasOtherOutput := func(request int) bool { return len(diff.Effects[request]) > 1 }
+	if !every(owners, hasOtherOutput) {
+		return nil // the row is the request's only result
+	}
+	for _, other := range diff.Differences {
+		isMissingHere := other.Sink == d.Sink && other.Kind == compare.Lost
+		if !isMissingHere && !diff.Tolerates(other) {
+			return nil // something else is wrong, too
+		}
 	}
 	if !deletesFrom(diff.rec, diff.base, d.Sink) || !hasOnlyMarks(diff.Lens.Sinks(), d.Sink) {
 		return nil
 	}
 	if w := diff.compareWrites(owners, d.Sink); !w.areKnown || w.fewer {
-		return nil
+		return nil // the row may never have been stored
 	}
 	return asOwnTable(d.Sink, deletesRows)
 }

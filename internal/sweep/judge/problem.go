@@ -91,7 +91,10 @@ func (p *Problem) CauseKey() string {
 	return fmt.Sprint(p.Outcome, "\n", p.Breaks, p.Known, p.Unconfirmed, "\n", cmp.Or(p.Key, p.Cause+"\n"+p.Advice))
 }
 
-// IsBug reports whether a problem is one of the program's that breaks its cell, or would without an earlier report.
+// IsBug reports whether a problem is a bug of the program: it breaks its cell, or would without --baseline.
 func (p *Problem) IsBug() bool {
-	return (p.Breaks || p.Known || p.Unconfirmed) && p.Outcome != cell.CouldNotRun
+	if p.Outcome == cell.CouldNotRun {
+		return false
+	}
+	return p.Breaks || p.Known || p.Unconfirmed
 }

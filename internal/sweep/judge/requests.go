@@ -32,6 +32,8 @@ type endState struct {
 	best      assessment
 }
 
+// judgeRequests judges a cell of an application. Its tables and topics must end in a state that its HTTP responses allow:
+// a confirmed request has all its effects, and a failed request has all or none.
 func judgeRequests(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
 	decision.Compared = true
 	if r.Ending == recording.Abandoned {
@@ -42,20 +44,44 @@ func judgeRequests(decision *Decision, r *recording.Recording, b *baseline.Basel
 		decision.Problems = problemsOfEnding(decision, r, b, rules, &classified{})
 		return
 	}
-	a := b.App.Through(len(r.Requests.Exchanges))
-	end := &endState{Application: a, rec: r, base: b, rules: rules, faulty: story.NewRun(r.Acts, &r.Trace), got: a.Lens.View(r.Outputs)}
-	end.allowed = a.Known(r.Requests.Exchanges)
-	end.hit = slices.IndexFunc(a.Requests, func(request httpfile.Request) bool { return request.String() == r.Cell.Request })
-	if r.Requests.Restarted != nil {
-		end.restarted = a.Lens.View(r.Requests.Restarted)
-	}
+	end := newEndState(r, b, rules)
 	if len(end.allowed) == 0 {
 		decision.Problems = []Problem{end.excusedProblem(excused{excuse: untriedStates, request: end.hit})}
 		return
 	}
 	end.best = end.bestAssessment(end.allowed)
-	decision.Problems, decision.SideSinks = end.problems(), (&stateDiff{endState: end, Match: end.best.Match}).sideSinks(nil)
-	decision.Notes = slices.Concat(decision.Notes, end.notes(), a.ResponseNotes(r.Requests.Exchanges))
+	decision.Problems = end.problems()
+	diff := &stateDiff{endState: end, Match: end.best.Match}
+	decision.SideSinks = diff.sideSinks(nil)
+	decision.Notes = slices.Concat(decision.Notes, end.notes(), end.ResponseNotes(r.Requests.Exchanges))
+}
+
+func newEndState(r *recording.Recording, b *baseline.Baseline, rules *Rules) *endState {
+	app := b.App.Through(len(r.Requests.Exchanges)) // the run may have sent only the first requests
+	end := &endState{
+		Application: app, rec: r, base: b, rules: rules,
+		faulty:  story.NewRun(r.Acts, &r.Trace),
+		got:     app.Lens.View(r.Outputs),
+		allowed: app.Known(r.Requests.Exchanges),
+		hit:     slices.IndexFunc(app.Requests, func(request httpfile.Request) bool { return request.String() == r.Cell.Request }),
+	}
+	if r.Requests.Restarted != nil {
+		end.restarted = app.Lens.View(r.Requests.Restarted)
+	}
+	return end
+}
+
+// statusLeftOut is the status that an expected state has for a request which its run has not sent.
+const statusLeftOut = 0
+
+// leavesOut reports whether an expected state comes from a run without the request.
+func leavesOut(e *baseline.Expected, request int) bool { return e.Statuses[request] == statusLeftOut }
+
+func isLost(d state.Difference) bool { return d.Kind == compare.Lost }
+
+// isToleratedRepeat reports whether a topic has the same record again, and may have. Even a correct relay resends after a crash.
+func (end *endState) isToleratedRepeat(d state.Difference) bool {
+	return d.Kind == state.Repeated && end.Tolerates(d)
 }
 
 // bestAssessment returns the assessment against the expected state that leaves least unexplained.
@@ -77,37 +103,44 @@ func (end *endState) bestAssessment(all []*baseline.Expected) assessment {
 		return rows
 	}
 	undecided := func(p assessment) int {
-		return len(slices.DeleteFunc(slices.Clone(p.excused), func(g excused) bool { return g.outcome != cell.Undecided }))
+		return len(filter(p.excused, func(g excused) bool { return g.outcome == cell.Undecided }))
 	}
 	return slices.MinFunc(assessments, func(a, b assessment) int {
 		return cmp.Or(breakingRows(a)-breakingRows(b), undecided(a)-undecided(b), a.Wrong-b.Wrong)
 	})
 }
 
+// closestOf compares got with each expected state after the last request, and returns the closest match.
 func (end *endState) closestOf(all []*baseline.Expected, got state.View) baseline.Match {
 	return end.Closest(all, len(end.Requests)-1, got)
 }
 
-// wrong returns the differences of some kinds that break a promise, one for each kind and sink.
+// wrong returns the differences of the given kinds that have no excuse, merged into one for each kind and sink.
 func (end *endState) wrong(a assessment, kinds ...compare.Kind) []state.Difference {
-	return state.Merge(slices.DeleteFunc(slices.Clone(a.breaking), func(d state.Difference) bool { return !slices.Contains(kinds, d.Kind) }))
+	return state.Merge(filter(a.breaking, func(d state.Difference) bool { return slices.Contains(kinds, d.Kind) }))
 }
 
+// problems returns the problems that break the cell, and then those with an excuse.
 func (end *endState) problems() []Problem {
 	all := end.broken()
 	for _, g := range end.best.excused {
-		switch merged := state.Merge(g.differences); {
-		case g.outcome == "", g.outcome == cell.Undecided && end.second() > 0 && len(end.best.breaking) > 0: // the finding explains it
-		case g.excuse == allowedRepeat:
-			p := end.duplicated(merged)
-			if merged[0].Kind == compare.WrongValue {
-				p = end.wrongValue(merged)
-			}
-			p.Breaks = false
-			all = append(all, p)
-		default:
-			all = append(all, end.excusedProblem(g))
+		if g.isOnlyNote() {
+			continue
 		}
+		if g.outcome == cell.Undecided && end.overlaps() && len(end.best.breaking) > 0 {
+			continue // the problem of the two overlapping requests explains this difference, too
+		}
+		if g.excuse != allowedRepeat {
+			all = append(all, end.excusedProblem(g))
+			continue
+		}
+		merged := state.Merge(g.differences)
+		p := end.duplicated(merged)
+		if merged[0].Kind == compare.WrongValue {
+			p = end.wrongValue(merged)
+		}
+		p.Breaks = false
+		all = append(all, p)
 	}
 	return all
 }
@@ -120,7 +153,7 @@ func (end *endState) broken() (all []Problem) {
 	if p := end.halfDone(); p != nil {
 		return []Problem{*p}
 	}
-	if end.second() > 0 {
+	if end.overlaps() {
 		return []Problem{end.overlapProblem()}
 	}
 	if lost := end.wrong(end.best, compare.Lost); len(lost) > 0 {
@@ -132,7 +165,7 @@ func (end *endState) broken() (all []Problem) {
 	if unexpected := end.wrong(end.best, compare.Unexpected); len(unexpected) > 0 && all == nil {
 		all = append(all, end.unexpected(unexpected))
 	}
-	if all == nil { // otherwise a wrong value follows from those
+	if all == nil { // beside a missing or an extra row, a wrong value is only a consequence
 		all = append(all, end.wrongValue(end.wrong(end.best, compare.WrongValue)))
 	}
 	return all
@@ -141,33 +174,40 @@ func (end *endState) broken() (all []Problem) {
 // excusedProblem says what differs for a request, and why that breaks nothing.
 func (end *endState) excusedProblem(g excused) Problem {
 	p := Problem{
-		Outcome: g.outcome, Breaks: g.outcome == cell.Stalled && end.base.Survey.Criteria.Strict, Sink: phrase.UserName(g.sink), Advice: g.advice, MayBeOnlyLogged: g.mayBeOnlyLogged,
+		Outcome: g.outcome, Sink: phrase.UserName(g.sink), Advice: g.advice, MayBeOnlyLogged: g.mayBeOnlyLogged,
 		Text: end.subject(g.request) + ", and " + g.why, Key: string(g.outcome) + g.advice,
 	}
+	p.Breaks = g.outcome == cell.Stalled && end.base.Survey.Criteria.Strict // --strict does not excuse a stall
 	if len(g.differences) > 0 {
 		p.Text += ": " + end.differenceText(g.request, state.Merge(g.differences))
 	}
-	if end.second() == 0 {
+	if !end.overlaps() {
 		return p
 	}
-	if g.outcome == cell.Stalled { // no error has come
-		p.Advice = end.cureForOverlap(end.sorted(g.request, state.Merge(g.differences))[0]).Advice
+	if g.outcome == cell.Stalled { // the usual advice is about an error, but this cell only lets two requests overlap
+		first := end.sorted(g.request, state.Merge(g.differences))[0]
+		p.Advice = end.cureForOverlap(first).Advice
 	}
 	return end.withSecond(p)
 }
 
-// halfDone returns the problem of a request without a good response that has some of its effects and lacks others, or nil.
+// halfDone returns the problem of a failed request that has some of its effects and lacks others, or nil.
+// For example, POST /orders gets status 500, and the order is in its table but not in the topic.
 func (end *endState) halfDone() *Problem {
-	all := end.allowed
 	_, failed := end.Choices(end.rec.Requests.Exchanges)
-	for _, i := range failed {
-		with := end.bestAssessment(slices.DeleteFunc(slices.Clone(all), func(e *baseline.Expected) bool { return e.Statuses[i] == 0 }))
-		without := end.bestAssessment(slices.DeleteFunc(slices.Clone(all), func(e *baseline.Expected) bool { return e.Statuses[i] != 0 }))
-		lacks := slices.DeleteFunc(end.wrong(with, compare.Lost, compare.WrongValue), func(d state.Difference) bool { return !slices.Contains(end.Effects[i], d.Sink) })
-		has := end.wrong(without, compare.Unexpected, compare.Duplicated, compare.WrongValue)
-		has = slices.DeleteFunc(has, func(d state.Difference) bool { return d.Kind == compare.WrongValue && !d.IsRightIn(with.Want) }) // another request may cause it
+	for _, request := range failed {
+		ifDone := end.bestAssessment(filter(end.allowed, func(e *baseline.Expected) bool { return !leavesOut(e, request) }))
+		ifLeftOut := end.bestAssessment(filter(end.allowed, func(e *baseline.Expected) bool { return leavesOut(e, request) }))
+
+		lacks := filter(end.wrong(ifDone, compare.Lost, compare.WrongValue), func(d state.Difference) bool {
+			return slices.Contains(end.Effects[request], d.Sink)
+		})
+		has := filter(end.wrong(ifLeftOut, compare.Unexpected, compare.Duplicated, compare.WrongValue), func(d state.Difference) bool {
+			// A value that is wrong in both states may come from another request.
+			return d.Kind != compare.WrongValue || d.IsRightIn(ifDone.Want)
+		})
 		if len(lacks) > 0 && len(has) > 0 {
-			return new(end.describeHalf(i, has, lacks))
+			return new(end.describeHalf(request, has, lacks))
 		}
 	}
 	return nil
@@ -175,14 +215,13 @@ func (end *endState) halfDone() *Problem {
 
 // notes returns what the user should know about a cell, although it may be on purpose.
 func (end *endState) notes() (all []baseline.Note) {
-	for _, d := range state.Merge(end.best.Differences) {
-		if d.Kind == state.Repeated && end.Tolerates(d) {
-			all = append(all, baseline.Note{Name: baseline.NoteRepeated, Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), end.whyRepeated())})
-		}
+	for _, d := range filter(state.Merge(end.best.Differences), end.isToleratedRepeat) {
+		all = append(all, baseline.Note{
+			Name: baseline.NoteRepeated,
+			Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), end.whyRepeated()),
+		})
 	}
-	sideSinks := end.Lens.SideSinks(end.best.Want, end.got)
 	for _, g := range end.best.excused {
-		sideSinks = slices.DeleteFunc(sideSinks, func(sink string) bool { return sink == g.sink })
 		all = append(all, g.undoneNotes(end.Requests[g.request].Route, sinksOf(g.differences)...)...)
 		for _, d := range g.differences {
 			if g.needsNote(d.Difference) {
@@ -190,21 +229,31 @@ func (end *endState) notes() (all []baseline.Note) {
 			}
 		}
 	}
-	for _, sink := range sideSinks {
-		if !slices.Contains(end.base.Survey.WrittenTables, sink) {
+	for _, sink := range end.Lens.SideSinks(end.best.Want, end.got) {
+		isNamedByExcuse := slices.ContainsFunc(end.best.excused, func(g excused) bool { return g.sink == sink })
+		if !isNamedByExcuse && !slices.Contains(end.base.Survey.WrittenTables, sink) {
 			all = append(all, baseline.SideSinkNote(sink))
 		}
 	}
-	exchanges := end.rec.Requests.Exchanges
-	hasFailed := func(i int) bool {
-		x := exchanges[i]
-		isFailure := x.Status == 0 || x.Status >= 500 || x.Denial != ""
-		return x.Sends > 0 && isFailure && recording.IsGood(end.Whole.Statuses[i])
-	}
-	if last := len(exchanges) - 1; last > end.hit && last != end.second() && hasFailed(last) {
+	if last := len(end.rec.Requests.Exchanges) - 1; end.failsAfterFault(last) {
 		all = append(all, baseline.Note{Name: baseline.NoteStillFailing, Text: fmt.Sprintf("%s still fails some time after %s", end.Requests[last], end.rules.Class)})
 	}
 	return all
+}
+
+// failsAfterFault reports whether a request has failed although it came after the fault, and succeeds without faults.
+func (end *endState) failsAfterFault(request int) bool {
+	if request <= end.hit || request == end.second() {
+		return false
+	}
+	x := end.rec.Requests.Exchanges[request]
+	if x.Sends == 0 {
+		return false
+	}
+	hasNoResponse := x.Status == 0
+	isDenied := x.Denial != "" // such as status 200 with "ok": false
+	hasFailed := hasNoResponse || x.Status >= 500 || isDenied
+	return hasFailed && recording.IsGood(end.Whole.Statuses[request])
 }
 
 func (end *endState) whyRepeated() string {

@@ -24,52 +24,71 @@ func (w writer) cure(m cause.Mistake, advice string) cause.Cause {
 	return cause.Cause{Mistake: m, Process: w.process, Advice: advice}
 }
 
-// cureForMissing returns what to do about a sink that lacks a write of a request. has are the sinks that have the request.
+// cureForMissing returns what to do about a sink that lacks a write of a request. w makes that write without faults.
+// has are the sinks that the request has reached.
 func (end *endState) cureForMissing(request int, sink string, w writer, has []string) cause.Cause {
-	x, hasKey := end.rec.Requests.Exchanges[request], end.Requests[request].HasKey
-	isHandlersTable := func(other string) bool { return phrase.IsTable(other) && !end.writerOf(request, other).isConsumer }
-	switch seen, hasTable := cause.Seen(end.rec, sink, !end.compareWrites([]int{request}, sink).fewer), slices.ContainsFunc(has, isHandlersTable); {
-	case seen != nil:
+	wasStored := !end.compareWrites([]int{request}, sink).fewer
+	if seen := cause.Seen(end.rec, sink, wasStored); seen != nil {
 		return *seen
+	}
+	switch {
 	case !w.isKnown:
+		return cause.Cause{}
 	case end.rec.Cell.Fault == cell.Lose && phrase.IsTopic(sink):
 		return w.cure(cause.WeakAcks, "use acks=all: the leader had acknowledged the record before a follower had it")
 	case w.isConsumer:
 		return end.cureForConsumer(request, w)
-	case phrase.IsTopic(sink) && w.isRelay:
+	case w.isRelay && phrase.IsTopic(sink):
 		return w.cure(cause.RelayDrops, cause.RelayAdvice(end.rec, w.instance))
-	case hasKey && x.Sends > 1 && hasTable && phrase.IsTable(sink):
-		return w.cure(cause.WeakKey, keyWithTheWork)
-	case phrase.IsTopic(sink) && hasTable, phrase.IsTable(sink) && slices.ContainsFunc(has, phrase.IsTopic):
-		return w.cure(cause.WritesApart, useOutbox)
-	case phrase.IsTopic(sink) && slices.ContainsFunc(has, phrase.IsEffects): // the rows are in a store that only --effects reads
-		return w.cure(cause.WritesApart, useOutbox)
-	case phrase.IsTable(sink) && hasTable:
-		return w.cure(cause.LacksTransaction, "write all rows of a request in one transaction")
-	case phrase.IsTopic(sink) && len(has) == 0:
-		return w.cure(cause.RespondsEarly, "respond only after the broker has acknowledged the record, and with an error if the send has failed")
-	case len(has) == 0:
+	}
+	return end.cureForHandler(request, sink, w, has)
+}
+
+// cureForHandler returns what to do if the HTTP handler has written a request to the sinks in has, but not to sink.
+func (end *endState) cureForHandler(request int, sink string, w writer, has []string) cause.Cause {
+	lacksEvent, lacksRow := phrase.IsTopic(sink), phrase.IsTable(sink)
+	if len(has) == 0 {
+		if lacksEvent {
+			return w.cure(cause.RespondsEarly, "respond only after the broker has acknowledged the record, and with an error if the send has failed")
+		}
 		return w.cure(cause.RespondsEarly, "respond only after the work is stored: what waits in memory dies with the process, and a failed write has to fail the request")
+	}
+	hasRow := slices.ContainsFunc(has, func(other string) bool { return phrase.IsTable(other) && !end.writerOf(request, other).isConsumer })
+	hasEvent := slices.ContainsFunc(has, phrase.IsTopic)
+	hasEffect := slices.ContainsFunc(has, phrase.IsEffects) // a row in a store that only --effects reads
+	isRetriedWithKey := end.Requests[request].HasKey && end.rec.Requests.Exchanges[request].Sends > 1
+	switch {
+	case lacksEvent && (hasRow || hasEffect):
+		return w.cure(cause.WritesApart, useOutbox)
+	case lacksRow && hasRow && isRetriedWithKey: // the first attempt has stored the key, so the retry has skipped the work
+		return w.cure(cause.WeakKey, keyWithTheWork)
+	case lacksRow && hasEvent:
+		return w.cure(cause.WritesApart, useOutbox)
+	case lacksRow && hasRow:
+		return w.cure(cause.LacksTransaction, "write all rows of a request in one transaction")
 	}
 	return cause.Cause{}
 }
 
+// cureForConsumer returns what to do about a consumer that has not done its part of a request.
 func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	hasExited := slices.ContainsFunc(end.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Exited && a.Instance == w.instance })
-	goesOn := end.rules.Class == cell.ClassFailure && end.rec.Cell.Process == w.process && !hasExited
+	survivedFault := end.rec.Cell.Process == w.process && !hasExited
+	skippedFailure := survivedFault && end.rules.Class == cell.ClassFailure
 	givesUp := cause.GivesUp(end.rec)
-	switch hasGroup := end.base.First.Trace.UsesGroup(); {
-	case givesUp != nil && goesOn:
+	hasGroup := end.base.First.Trace.UsesGroup()
+	switch {
+	case skippedFailure && givesUp != nil:
 		c := w.cure(cause.CommitsEarly, givesUp.Advice)
 		c.Reach = givesUp.Reach
 		return c
-	case end.rec.Cell.Fault == cell.Deadlock && goesOn:
+	case skippedFailure && end.rec.Cell.Fault == cell.Deadlock:
 		c := w.cure(cause.CommitsEarly, cause.DeadlockAdvice)
 		c.Reach = cause.AtThisFault
 		return c
-	case end.rules.Class == cell.ClassBadInput && end.rec.Cell.Process == w.process && !hasExited:
+	case survivedFault && end.rules.Class == cell.ClassBadInput:
 		return w.cure(cause.DropsBatch, cause.DropsBatchAdvice)
-	case !hasGroup && goesOn:
+	case skippedFailure && !hasGroup:
 		return w.cure(cause.CommitsPastFailure, "do not skip a record whose work has failed: retry it before the next one")
 	case !hasGroup:
 		return w.cure(cause.BeginsLate, cause.JoinGroup)
@@ -83,24 +102,19 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 
 // cureForRepeat returns what to do about a sink that has the work of a request twice.
 func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause {
-	w, x, name := end.writerOf(request, d.Sink), end.rec.Requests.Exchanges[request], phrase.UserName(d.Sink)
-	allow := "; if duplicates are allowed, use --expect " + text.ShellWord(name+"=at-least-once")
+	w := end.writerOf(request, d.Sink)
+	allow := "; if duplicates are allowed, use --expect " + text.ShellWord(phrase.UserName(d.Sink)+"=at-least-once")
 	if end.base.AllowsDuplicates(d.Sink) {
 		allow = ""
 	}
+	wasSentTwice := end.rec.Cell.Fault == cell.Twice || end.rec.Requests.Exchanges[request].Sends > 1
 	switch {
 	case d.Kind == state.Repeated:
 		return w.cure(cause.Resends, "a record can only be written exactly once by an idempotent producer in a process that lives on; otherwise let its readers drop repeats")
 	case end.sendsFirst(request, d.Sink):
 		return w.cure(cause.WritesApart, useOutbox)
-	case end.rec.Cell.Fault == cell.Twice && !w.isConsumer:
-		c := end.writerOf(request, end.Effects[request][0]).cure(cause.WeakKey, "give the idempotency key a unique constraint, and insert it before the work: two requests can both pass a check")
-		c.Reach = cause.AtThisFault
-		return c
-	case x.Sends > 1 && !w.isConsumer && end.Requests[request].HasKey:
-		return end.writerOf(request, end.Effects[request][0]).cure(cause.WeakKey, keyWithTheWork)
-	case x.Sends > 1 && !w.isConsumer:
-		return end.writerOf(request, end.Effects[request][0]).cure(cause.WeakKey, "let callers send an Idempotency-Key, and store it in the same transaction as the work")
+	case wasSentTwice && !w.isConsumer:
+		return end.cureForResentRequest(request)
 	case phrase.IsTopic(d.Sink):
 		return w.cure(cause.Resends, "send the same key and value in each attempt, with an id that is stored before the first, so that readers can drop a repeat"+allow)
 	case w.isConsumer:
@@ -109,4 +123,18 @@ func (end *endState) cureForRepeat(request int, d state.Difference) cause.Cause 
 		return w.cure(cause.RepeatsWork, "a call that fails may have had its effect: make it idempotent before you repeat it"+allow)
 	}
 	return cause.Cause{}
+}
+
+// cureForResentRequest returns what to do about an HTTP handler that has got a request twice, and has done its work twice.
+func (end *endState) cureForResentRequest(request int) cause.Cause {
+	handler := end.writerOf(request, end.Effects[request][0]) // the handler makes the first write
+	if end.rec.Cell.Fault == cell.Twice {                     // both copies came at once
+		c := handler.cure(cause.WeakKey, "give the idempotency key a unique constraint, and insert it before the work: two requests can both pass a check")
+		c.Reach = cause.AtThisFault
+		return c
+	}
+	if end.Requests[request].HasKey {
+		return handler.cure(cause.WeakKey, keyWithTheWork)
+	}
+	return handler.cure(cause.WeakKey, "let callers send an Idempotency-Key, and store it in the same transaction as the work")
 }

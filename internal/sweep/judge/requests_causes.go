@@ -26,33 +26,45 @@ func (end *endState) subject(request int) string {
 	return end.Requests[request].String() + " " + end.rec.Requests.Exchanges[request].String()
 }
 
-// ownerOf returns the request that a difference is about. If several have such rows, that is the one with the fault.
+// ownerOf returns the request that a difference is about. In doubt, that is the request that the fault has hit.
 func (end *endState) ownerOf(d state.Difference) int {
 	e := end.best.Expected
-	isOwner := func(i int) bool { return d.IsMadeBy(end.Before(e, i), e.Steps[i]) }
-	if isOwner(end.hit) || d.Kind != compare.Lost && d.Kind != compare.Duplicated && slices.Contains(end.Effects[end.hit], d.Sink) {
+	addsRow := func(request int) bool { return d.IsMadeBy(end.Before(e, request), e.Steps[request]) }
+	if addsRow(end.hit) {
 		return end.hit
 	}
-	for i := range end.Requests {
-		if isOwner(i) {
-			return i
+	isLostOrDuplicated := d.Kind == compare.Lost || d.Kind == compare.Duplicated
+	if !isLostOrDuplicated && slices.Contains(end.Effects[end.hit], d.Sink) {
+		return end.hit // for example, it has spoiled a balance that a later request updates, too
+	}
+	for request := range end.Requests {
+		if addsRow(request) {
+			return request
 		}
 	}
 	return end.hit
 }
 
-// inFlowOrder returns the request that some differences are about, and those of them that it has, in the order of its writes.
+// inFlowOrder chooses the request to report for a list of differences, and prefers the request that the fault has hit.
+// It also returns the differences of that request, in the order of its writes.
 func (end *endState) inFlowOrder(all []state.Difference) (request int, own []state.Difference) {
 	request = end.ownerOf(all[0])
 	if slices.ContainsFunc(all, func(d state.Difference) bool { return end.ownerOf(d) == end.hit }) {
 		request = end.hit
 	}
-	own = slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool { return end.ownerOf(d) != request })
+	own = filter(all, func(d state.Difference) bool { return end.ownerOf(d) == request })
 	return request, end.sorted(request, own)
 }
 
+// sorted sorts differences in place, in the order in which a request writes to their sinks. Other sinks come last.
 func (end *endState) sorted(request int, all []state.Difference) []state.Difference {
-	position := func(d state.Difference) uint { return uint(slices.Index(end.Effects[request], d.Sink)) }
+	sinks := end.Effects[request]
+	position := func(d state.Difference) int {
+		if i := slices.Index(sinks, d.Sink); i >= 0 {
+			return i
+		}
+		return len(sinks)
+	}
 	slices.SortStableFunc(all, func(a, b state.Difference) int { return cmp.Compare(position(a), position(b)) })
 	return all
 }
@@ -64,15 +76,16 @@ func sinksOf(all []state.Difference) (sinks []string) {
 	return sinks
 }
 
-// problem returns a problem that breaks its cell. what follows the request and its response.
+// problem returns a problem that breaks its cell. Its text is the request, the response, and the clause in what, such as ", but it is not in ...".
 func (end *endState) problem(o cell.Outcome, request int, d state.Difference, what string, c cause.Cause) Problem {
-	r, harm := end.Requests[request], map[cell.Outcome]story.Harm{cell.Lost: story.Missing, cell.HalfDone: story.Missing, cell.Duplicated: story.Repeated}[o]
+	r, harm := end.Requests[request], harmOf(o)
 	p := Problem{
-		Outcome: o, Breaks: true, Sink: phrase.UserName(d.Sink), Records: d.Rows, Names: []string{r.String()}, Advice: c.Advice,
-		Mistake: c.Mistake, Process: c.Process, Reach: c.Reach,
-		Text:  end.subject(request) + what + ": " + end.rules.Moment,
-		Cause: r.Route + " " + end.rec.Requests.Exchanges[request].String() + what, Because: phrase.JoinClauses(c.Text, end.context(request, d)),
-		Key: fmt.Sprint(r.Route, "\n", d.Sink, "\n", c.Advice),
+		Outcome: o, Breaks: true, Sink: phrase.UserName(d.Sink), Records: d.Rows, Names: []string{r.String()},
+		Advice: c.Advice, Mistake: c.Mistake, Process: c.Process, Reach: c.Reach,
+		Text:    end.subject(request) + what + ": " + end.rules.Moment,
+		Cause:   r.Route + " " + end.rec.Requests.Exchanges[request].String() + what,
+		Because: phrase.JoinClauses(c.Text, end.context(request, d)),
+		Key:     fmt.Sprint(r.Route, "\n", d.Sink, "\n", c.Advice),
 	}
 	if request == end.hit {
 		p.Story = end.story(request, d.Sink, harm)
@@ -84,6 +97,16 @@ func (end *endState) problem(o cell.Outcome, request int, d state.Difference, wh
 		p.Because = phrase.JoinClauses(p.Because, "the sweep then killed "+phrase.NameOf(end.rec.Cell.Process)+", because only its memory could have the request")
 	}
 	return p
+}
+
+func harmOf(o cell.Outcome) story.Harm {
+	switch o {
+	case cell.Lost, cell.HalfDone:
+		return story.Missing
+	case cell.Duplicated:
+		return story.Repeated
+	}
+	return story.Other
 }
 
 // context names the usual writer of a sink, and the processes that have exited by themselves.
@@ -100,32 +123,43 @@ func (end *endState) context(request int, d state.Difference) string {
 	return strings.Join(facts, "; ")
 }
 
+// story returns the steps of a request beside its steps without faults, or nil if a trace is incomplete.
 func (end *endState) story(request int, sink string, harm story.Harm) *story.Story {
 	if end.faulty == nil || end.base.Usual == nil {
 		return nil
 	}
-	x, y := end.Usual.Requests.Exchanges[request], end.rec.Requests.Exchanges[request]
+	x := end.Usual.Requests.Exchanges[request]
 	usual := end.base.Usual.Between(x.Began, x.Ended, recording.WritesTo(sink, end.Usual.Name), nil)
-	if end.second() == request+1 { // the sweep has waited for the work of both after the second
-		y.Ended = end.rec.Requests.Exchanges[end.second()].Ended
+
+	exchanges := end.rec.Requests.Exchanges
+	began, ended := exchanges[request].Began, exchanges[request].Ended
+	if next := request + 1; next == end.second() { // the two overlap, and the sweep has waited for the work of both after the second
+		ended = exchanges[next].Ended
 	}
-	faulty := end.faulty.Between(y.Began, y.Ended, recording.WritesTo(sink, end.rec.Name), usual)
-	if end.second() > 0 {
+	faulty := end.faulty.Between(began, ended, recording.WritesTo(sink, end.rec.Name), usual)
+	if end.overlaps() {
 		faulty.SetAsideMeanwhile()
 	}
 	return story.Tell(end.Requests[request].String(), phrase.OutputIn(sink), usual, faulty, harm)
 }
 
+// lost returns the problem for missing rows. The advice is about the first write that the request lacks.
 func (end *endState) lost(all []state.Difference) Problem {
 	request, own := end.inFlowOrder(all)
-	has := slices.DeleteFunc(slices.Clone(end.Effects[request]), func(sink string) bool {
-		return slices.ContainsFunc(end.best.Differences, func(d state.Difference) bool { return d.Sink == sink && d.Kind != state.Repeated })
-	})
-	p := end.problem(cell.Lost, request, own[0], ", but it "+end.lackText(request, own), end.cureForMissing(request, own[0].Sink, end.writerOfRows(request, own[0]), has))
+	first := own[0]
+	damage := filter(end.best.Differences, func(d state.Difference) bool { return d.Kind != state.Repeated })
+	cure := end.cureForMissing(request, first.Sink, end.writerOfRows(request, first), end.intactSinks(request, damage))
+	p := end.problem(cell.Lost, request, first, ", but it "+end.lackText(request, own), cure)
 	if values := end.wrong(end.best, compare.WrongValue); len(values) > 0 {
 		p.Because = strings.TrimSuffix(end.valueText(values[0])+"; "+p.Because, "; ")
 	}
 	return p
+}
+
+// intactSinks returns the sinks that a request writes to, and that have none of the differences.
+func (end *endState) intactSinks(request int, differences []state.Difference) []string {
+	damaged := sinksOf(differences)
+	return filter(end.Effects[request], func(sink string) bool { return !slices.Contains(damaged, sink) })
 }
 
 // isPartial reports whether a sink has some of the rows that a request adds.
@@ -133,6 +167,7 @@ func (end *endState) isPartial(request int, d state.Difference) bool {
 	return d.Kind == compare.Lost && d.Rows < end.added(request, d.Sink)
 }
 
+// added returns how many rows a request adds to a sink without faults.
 func (end *endState) added(request int, sink string) int {
 	return end.Whole.Steps[request].Count(sink) - end.Before(end.Whole, request).Count(sink)
 }
@@ -153,27 +188,34 @@ func (end *endState) lackText(request int, lost []state.Difference) string {
 	return strings.Join(parts[:min(len(parts), phrase.MaxListed)], ", and ")
 }
 
+// describeHalf returns the problem of a request that is half done, from the effects that it has and those that it lacks.
 func (end *endState) describeHalf(request int, has, lacks []state.Difference) Problem {
 	lacks = end.sorted(request, lacks)
-	missing := slices.DeleteFunc(slices.Clone(lacks), func(d state.Difference) bool { return d.Kind != compare.Lost })
 	present := sinksOf(end.sorted(request, has))
-	what := ". It is in " + phrase.PlaceList(present)
-	if len(missing) == 0 {
-		return end.problem(cell.HalfDone, request, lacks[0], what+", but "+end.valueText(lacks[0]), end.cureForMissing(request, lacks[0].Sink, end.writerOfRows(request, lacks[0]), present))
+	problemAt := func(d state.Difference, what string) Problem {
+		cure := end.cureForMissing(request, d.Sink, end.writerOfRows(request, d), present)
+		return end.problem(cell.HalfDone, request, d, what, cure)
+	}
+	isIn := ". It is in " + phrase.PlaceList(present)
+	missing := filter(lacks, isLost)
+	if len(missing) == 0 { // only an update is missing
+		return problemAt(lacks[0], isIn+", but "+end.valueText(lacks[0]))
 	}
 	lack := end.lackText(request, missing)
-	what += ", and " + strings.TrimPrefix(lack, "is ")
-	if slices.ContainsFunc(missing, func(d state.Difference) bool { return slices.Contains(present, d.Sink) }) {
-		what = ". It has some of its effects, but " + lack
+	isPartlyInSink := slices.ContainsFunc(missing, func(d state.Difference) bool { return slices.Contains(present, d.Sink) })
+	if isPartlyInSink {
+		return problemAt(missing[0], ". It has some of its effects, but "+lack)
 	}
-	return end.problem(cell.HalfDone, request, missing[0], what, end.cureForMissing(request, missing[0].Sink, end.writerOfRows(request, missing[0]), present))
+	return problemAt(missing[0], isIn+", and "+strings.TrimPrefix(lack, "is "))
 }
 
+// duplicated returns the problem for rows or records that are there more than once.
 func (end *endState) duplicated(all []state.Difference) Problem {
 	request, own := end.inFlowOrder(all)
 	return end.problem(cell.Duplicated, request, own[0], ", and it is more than once in "+phrase.PlaceList(sinksOf(own)), end.cureForRepeat(request, own[0]))
 }
 
+// unexpected returns the problem for rows that no run without faults has. If a write has run twice, the advice is that for a duplicate.
 func (end *endState) unexpected(all []state.Difference) Problem {
 	request, own := end.inFlowOrder(all)
 	var c cause.Cause
@@ -202,7 +244,7 @@ func (end *endState) wasRepeatedLater(request int, sink string) bool {
 // differenceText says how the state differs for a request.
 func (end *endState) differenceText(request int, all []state.Difference) string {
 	var parts []string
-	if lost := slices.DeleteFunc(slices.Clone(all), func(d state.Difference) bool { return d.Kind != compare.Lost }); len(lost) > 0 {
+	if lost := filter(all, isLost); len(lost) > 0 {
 		parts = append(parts, "it "+end.lackText(request, end.sorted(request, lost)))
 	}
 	for _, d := range all {
@@ -220,24 +262,26 @@ func unexpectedText(d state.Difference) string {
 	return fmt.Sprintf("%s has %s that no run without faults has", phrase.PlaceName(d.Sink), text.Plural(d.Rows, "row"))
 }
 
+// wrongValue returns the problem for wrong fields. The advice depends on whether a write was repeated or left out.
 func (end *endState) wrongValue(all []state.Difference) Problem {
 	request, own := end.inFlowOrder(all)
 	d := own[0]
-	missing, w := end.firstMissing(request)
+	isAmount := isWrongAmount(d.Subject)
+	missingWrite, w := end.firstMissing(request)
 	var c cause.Cause
 	switch {
 	case end.wasRepeated(request, d.Sink), end.wasRepeatedLater(request, d.Sink):
 		c = end.cureForRepeat(request, d)
-	case missing != "":
-		c = end.cureForMissing(request, d.Sink, w, slices.DeleteFunc(slices.Clone(end.Effects[request]), func(sink string) bool { return slices.Contains(sinksOf(all), sink) }))
-		c.Text = cmp.Or(c.Text, phrase.NameOf(w.process)+" has left out "+phrase.Quote(missing))
-	case phrase.IsTable(d.Sink) && d.Excess == 0 && !end.isOwnWord(d.Want): // otherwise the input decides the value
+	case missingWrite != "":
+		c = end.cureForMissing(request, d.Sink, w, end.intactSinks(request, all))
+		c.Text = cmp.Or(c.Text, phrase.NameOf(w.process)+" has left out "+phrase.Quote(missingWrite))
+	case phrase.IsTable(d.Sink) && !isAmount && !end.isOwnWord(d.Want): // for an amount or a word of the input, the flag would hide a bug
 		c.Advice = "if that column may differ, use " + phrase.IgnoreFlag(compare.FieldName(d.Sink, d.Field))
-	case phrase.IsEffects(d.Sink) && d.Excess != 0:
+	case phrase.IsEffects(d.Sink) && isAmount:
 		c.Advice = "probably a counter was changed twice, or not at all: change it in one atomic step with a mark that the event is handled"
 	}
 	p := end.problem(cell.WrongValue, request, d, ", but "+end.valueText(d), c)
-	if d.Excess != 0 {
+	if isAmount {
 		p.Direction = phrase.Direction(d.Excess > 0)
 	}
 	return p
@@ -249,21 +293,26 @@ func (end *endState) isOwnWord(word string) bool {
 	return strings.Contains(s.Effects, word) || s.RequestFile.Mentions(word)
 }
 
-// valueText describes a wrong value. It leaves out those of a field such as a token.
+// valueText describes a wrong value. It omits the values if they may be secret, such as a token.
 func (end *endState) valueText(d state.Difference) string {
+	isSecret := phrase.IsSecretValue(d.Subject)
+	if phrase.IsEffects(d.Sink) {
+		isUsersWord := func(value string) bool { return value == "" || end.isOwnWord(value) }
+		if isSecret && isUsersWord(d.Got) && isUsersWord(d.Want) {
+			isSecret = false
+		}
+		if i := slices.IndexFunc(d.Beside, end.isOwnWord); i >= 0 { // a line of --effects has no names of fields
+			d.Field += " of the line with " + phrase.Quote(d.Beside[i])
+		}
+	}
+	if isSecret {
+		return fmt.Sprintf("%s in %s is not as without faults", d.Field, phrase.PlaceName(d.Sink))
+	}
 	show := func(value string) string {
 		if value == state.IsSet {
 			return value
 		}
 		return phrase.ShownValue(d.Subject, value)
-	}
-	isOwn := func(value string) bool { return value == "" || end.isOwnWord(value) }
-	isSecret := phrase.IsSecretValue(d.Subject) && !(phrase.IsEffects(d.Sink) && isOwn(d.Got) && isOwn(d.Want))
-	if i := slices.IndexFunc(d.Beside, end.isOwnWord); i >= 0 && phrase.IsEffects(d.Sink) { // a line has no names of fields
-		d.Field += " of the line with " + phrase.Quote(d.Beside[i])
-	}
-	if isSecret {
-		return fmt.Sprintf("%s in %s is not as without faults", d.Field, phrase.PlaceName(d.Sink))
 	}
 	return fmt.Sprintf("%s in %s is %s, and %s without faults", d.Field, phrase.PlaceName(d.Sink), show(d.Got), show(d.Want))
 }

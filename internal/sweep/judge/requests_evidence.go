@@ -41,27 +41,36 @@ type stateDiff struct {
 // assess looks for an excuse for each difference from an expected state.
 func (end *endState) assess(e *baseline.Expected) assessment {
 	a := assessment{Match: end.closestOf([]*baseline.Expected{e}, end.got)}
-	all := slices.DeleteFunc(slices.Concat(a.Differences, end.Lens.CompareExtraFields(a.Want, end.got)), func(d state.Difference) bool { return d.Kind == state.Repeated && end.Tolerates(d) })
+	all := slices.Concat(a.Differences, end.Lens.CompareExtraFields(a.Want, end.got))
+	all = slices.DeleteFunc(all, end.isToleratedRepeat)
+
 	diff := &stateDiff{endState: end, Match: a.Match, owners: map[string][]int{}, fates: map[int]*excuse{}, covered: map[string]int{}}
 	diff.findFates(all[:min(len(all), baseline.MaxExamined)])
 	for n, d := range all {
-		x, request := evidence{Difference: d.Difference}, end.hit
+		x := evidence{Difference: d.Difference}
 		x.mayRepeat, _ = end.Promise(d.Sink)
+		request := end.hit
 		if n < baseline.MaxExamined {
 			request = diff.complete(&x, d)
 		}
-		why := x.excuse()
-		if why == nil {
+		if why := x.excuse(); why != nil {
+			a.addExcused(request, why, d)
+		} else {
 			a.breaking = append(a.breaking, d)
-			continue
 		}
-		i := slices.IndexFunc(a.excused, func(g excused) bool { return g.request == request && *g.excuse == *why })
-		if i < 0 {
-			i, a.excused = len(a.excused), append(a.excused, excused{excuse: why, request: request})
-		}
-		a.excused[i].differences = append(a.excused[i].differences, d)
 	}
 	return a
+}
+
+// addExcused adds a difference to the group with the same request and excuse, or begins that group.
+func (a *assessment) addExcused(request int, why *excuse, d state.Difference) {
+	for i, g := range a.excused {
+		if g.request == request && *g.excuse == *why {
+			a.excused[i].differences = append(g.differences, d)
+			return
+		}
+	}
+	a.excused = append(a.excused, excused{excuse: why, request: request, differences: []state.Difference{d}})
 }
 
 // complete fills in the evidence for a difference, and returns the request that it is about.
@@ -71,70 +80,88 @@ func (diff *stateDiff) complete(x *evidence, d state.Difference) (request int) {
 	}
 	if d.Kind == compare.WrongValue {
 		w := diff.compareWrites(diff.ownersOf(d), d.Sink)
-		x.couldRepeat, x.Means = w.more || !w.areKnown, diff.meaningOf(d)
-		hasUsualWrites := w.areComplete() && !w.more
-		x.isRecounted = d.HasGrown() && (phrase.IsTopic(d.Sink) || slices.Contains(diff.Polled, d.Sink) || hasUsualWrites)
+		x.couldRepeat = w.more || !w.areKnown
+		x.Means = diff.meaningOf(d)
+		x.isRecounted = d.HasGrown() && diff.mayCountAttempts(d.Sink, w)
 	}
 	request, fate := diff.fateBehind(d)
-	if fate != nil && fate.outcome != cell.Undecided {
+	if fate != nil && fate.outcome != cell.Undecided { // the request is given up or moved for certain
 		x.undone = fate
 		return request
 	}
 	x.undone = cmp.Or(diff.asHealed(d), fate, stillLeased(diff.rec), diff.asDeleted(d), diff.asUntried(), diff.asOtherOrder(d), diff.asOvertaken(d))
-	if x.undone != fate {
-		request = diff.hit
+	if x.undone == fate {
+		return request
 	}
-	return request
+	return diff.hit // the other excuses are about the whole run
 }
 
-// ownersOf returns the requests that write the row of a difference without faults, or else the one with the fault.
+// mayCountAttempts reports whether a counter that has grown in a sink may count attempts, and not repeated work. w are the writes to the sink.
+func (diff *stateDiff) mayCountAttempts(sink string, w writes) bool {
+	if phrase.IsTopic(sink) || slices.Contains(diff.Polled, sink) { // such as an event, or its row in an outbox
+		return true
+	}
+	return w.areComplete() && !w.more
+}
+
+// ownersOf returns the requests that write the row of a difference without faults. If none does, it returns the request that the fault has hit.
 func (diff *stateDiff) ownersOf(d state.Difference) []int {
-	row, steps := d.Row(), diff.Expected.Steps
-	if d.Kind == compare.Unexpected { // it may be that of a request which the state leaves out
-		steps = diff.Whole.Steps
+	row := d.Row()
+	owners, isCached := diff.owners[row]
+	if !isCached {
+		steps := diff.Expected.Steps
+		if d.Kind == compare.Unexpected { // the expected state may leave the row's request out, so search the run with all requests
+			steps = diff.Whole.Steps
+		}
+		owners = diff.Lens.Owners(steps, &d)
+		diff.owners[row] = owners
 	}
-	if _, ok := diff.owners[row]; !ok {
-		diff.owners[row] = diff.Lens.Owners(steps, &d)
-	}
-	if len(diff.owners[row]) == 0 {
+	if len(owners) == 0 {
 		return []int{diff.hit}
 	}
-	return diff.owners[row]
+	return owners
 }
 
-// meaningOf returns Duplicated if a wrong amount has that of the request with the fault more than once, and Lost if it lacks it.
+// meaningOf returns whether a wrong amount shows that the request with the fault is Lost or Duplicated, or "" if it shows neither.
+// For example, the request raises a balance from 100 to 130. Then 100 means Lost, and 160 means Duplicated.
 func (diff *stateDiff) meaningOf(d state.Difference) compare.Kind {
-	if d.Excess == 0 {
+	if !isWrongAmount(d.Subject) {
 		return ""
 	}
 	for _, without := range diff.StatesWithout(diff.hit) {
 		if d.IsRightIn(without) {
 			return compare.Lost
 		}
-		amount, _ := strconv.ParseFloat(d.Want, 64)
-		for _, other := range diff.Lens.Compare(without, diff.Want) {
-			if before, err := strconv.ParseFloat(other.Want, 64); err == nil && other.Field == d.Field && other.IsAsWanted(&d) {
-				amount -= before
-			}
-		}
-		if d.IsMultiple(amount) {
+		if d.IsMultiple(diff.amountAdded(d, without)) {
 			return compare.Duplicated
 		}
 	}
 	return ""
 }
 
-// asHealed explains what the restart at the end has corrected, if nothing is missing then. What that has repeated does not count, because it is a second fault.
+// amountAdded returns how much a request adds to the field of d: the expected value, minus the value in the state without the request.
+func (diff *stateDiff) amountAdded(d state.Difference, without state.View) float64 {
+	amount, _ := strconv.ParseFloat(d.Want, 64)
+	for _, change := range diff.Lens.Compare(without, diff.Want) {
+		isSameRowAndField := change.Field == d.Field && change.IsAsWanted(&d)
+		if !isSameRowAndField {
+			continue
+		}
+		if valueWithout, err := strconv.ParseFloat(change.Want, 64); err == nil {
+			amount -= valueWithout
+		}
+	}
+	return amount
+}
+
+// asHealed excuses a difference that is gone after the sweep has restarted all processes at the end of the run.
+// For example, a relay stops working after an error, but stays alive, and sends its rows after the restart.
 func (diff *stateDiff) asHealed(d state.Difference) *excuse {
 	if diff.restarted == nil {
 		return nil
 	}
-	isLost := func(d state.Difference) bool { return d.Kind == compare.Lost }
-	after := diff.closestOf([]*baseline.Expected{diff.Expected}, diff.restarted)
-	remains := func(other state.Difference) bool { return other.Kind == d.Kind && other.Row() == d.Row() }
-	hasCaughtUp := after.IsRight() || slices.ContainsFunc(diff.Differences, isLost) && !slices.ContainsFunc(after.Differences, isLost)
-	isCorrected := hasCaughtUp && !slices.ContainsFunc(after.Differences, remains)
-	if !isCorrected && !diff.closestOf(diff.allowed, diff.restarted).IsRight() {
+	isHealed := diff.isCorrectedByRestart(d) || diff.closestOf(diff.allowed, diff.restarted).IsRight()
+	if !isHealed {
 		return nil
 	}
 	return &excuse{
@@ -143,10 +170,23 @@ func (diff *stateDiff) asHealed(d state.Difference) *excuse {
 	}
 }
 
+// isCorrectedByRestart reports whether a difference is gone after the final restart, and nothing is missing then.
+func (diff *stateDiff) isCorrectedByRestart(d state.Difference) bool {
+	after := diff.closestOf([]*baseline.Expected{diff.Expected}, diff.restarted)
+	remains := slices.ContainsFunc(after.Differences, func(other state.Difference) bool { return other.Kind == d.Kind && other.Row() == d.Row() })
+	if remains {
+		return false
+	}
+	// Work that the restart has repeated does not count, because the restart is a second fault.
+	hasCaughtUp := slices.ContainsFunc(diff.Differences, isLost) && !slices.ContainsFunc(after.Differences, isLost)
+	return after.IsRight() || hasCaughtUp
+}
+
 var untriedStates = &excuse{
 	outcome: cell.Undecided, why: "so many requests have failed that not all states were tried which they allow", advice: "find out why the later requests fail, or send fewer",
 }
 
+// asUntried leaves a difference undecided if so many requests have failed that the sweep has not tried each combination of leaving them out.
 func (diff *stateDiff) asUntried() *excuse {
 	_, isAll := diff.Combinations(diff.rec.Requests.Exchanges)
 	if !isAll {
@@ -155,16 +195,26 @@ func (diff *stateDiff) asUntried() *excuse {
 	return nil
 }
 
-// isOfLeftOut reports whether a wrong value is a part of a request that the state leaves out: the run with all requests ends with it.
+// isOfLeftOut reports whether a wrong value is the work of a request that the expected state leaves out.
+// For example, a cancellation that is half done has written CANCELLED. That status is its usual work, and must not pass for a recorded failure.
 func (diff *stateDiff) isOfLeftOut(d state.Difference) bool {
-	return d.Kind == compare.WrongValue && diff.Expected != diff.Whole && d.IsRightIn(diff.Whole.Steps[len(diff.Whole.Steps)-1])
+	if d.Kind != compare.WrongValue || diff.Expected == diff.Whole {
+		return false
+	}
+	afterAllRequests := diff.Whole.Steps[len(diff.Whole.Steps)-1]
+	return d.IsRightIn(afterAllRequests)
 }
 
-// asOvertaken explains a wrong value by the order of the work, if only values differ.
+// asOvertaken leaves a wrong value undecided if the sweep has sent the next request before the work of an earlier one was done.
+// The work may then be done in another order, which changes values such as a running total.
 func (diff *stateDiff) asOvertaken(d state.Difference) *excuse {
-	isRow := func(other state.Difference) bool { return other.Kind != compare.WrongValue && !diff.Tolerates(other) }
-	if !diff.rec.Requests.Overtaken || slices.ContainsFunc(diff.Differences, isRow) {
+	if !diff.rec.Requests.Overtaken {
 		return nil
+	}
+	for _, other := range diff.Differences {
+		if other.Kind != compare.WrongValue && !diff.Tolerates(other) {
+			return nil // another order does not explain a missing or an extra row
+		}
 	}
 	hasOtherCause := diff.isOfLeftOut(d) || d.Role == compare.Unset || diff.meaningOf(d) == compare.Duplicated
 	if hasOtherCause {

@@ -17,16 +17,20 @@ import (
 
 // This file has what is special to a cell in which two requests overlap. Either order of the two is right.
 
-// second returns the request that has overlapped with the one of the fault, or 0.
+// overlaps reports whether the cell has sent two requests at once.
+func (end *endState) overlaps() bool { return end.second() > 0 }
+
+// second returns the request that was sent while the sweep held the request end.hit. It is a later request, so 0 means that there is none.
 func (end *endState) second() int { return end.rec.Requests.Exchanges[end.hit].Second }
 
-// withPartner adds the other request of the pair to one of them, because their writes are mixed.
+// withPartner completes a list that has one of the two overlapping requests with the other, because their writes are mixed in the trace.
 func (end *endState) withPartner(requests []int) []int {
 	isOfPair := func(i int) bool { return i == end.hit || i == end.second() }
-	if end.second() == 0 || !slices.ContainsFunc(requests, isOfPair) {
+	if !end.overlaps() || !slices.ContainsFunc(requests, isOfPair) {
 		return requests
 	}
-	return append(slices.DeleteFunc(slices.Clone(requests), isOfPair), end.hit, end.second())
+	others := filter(requests, func(i int) bool { return !isOfPair(i) })
+	return append(others, end.hit, end.second())
 }
 
 var mixedOrders = &excuse{
@@ -34,31 +38,46 @@ var mixedOrders = &excuse{
 	advice: "check whether these values may go together; if not, lock what a request reads before it writes",
 }
 
-// asOtherOrder explains a wrong value that is right if the two requests come in another order. It does not if each order refuses one of
-// those that the cell has confirmed.
+// asOtherOrder leaves a wrong value undecided if it is right when the two overlapping requests come in the other order.
 func (diff *stateDiff) asOtherOrder(d state.Difference) *excuse {
-	confirmsAsMuch := func(e *baseline.Expected) bool {
-		isRefused := func(i int) bool {
-			return recording.IsGood(diff.rec.Requests.Exchanges[i].Status) && !recording.IsGood(e.Statuses[i])
-		}
-		return !isRefused(diff.hit) && !isRefused(diff.second())
-	}
-	if diff.second() == 0 || d.Kind != compare.WrongValue || !slices.ContainsFunc(diff.allowed, confirmsAsMuch) {
+	if !diff.overlaps() || d.Kind != compare.WrongValue {
 		return nil
+	}
+	if !slices.ContainsFunc(diff.allowed, diff.confirmsPair) {
+		return nil // for example, both requests have bought the last item, and each order rejects one of them
 	}
 	isWrongToo := func(other state.Difference) bool {
 		return other.Row() == d.Row() && (other.Kind != compare.WrongValue || other.Field == d.Field)
 	}
 	for _, e := range diff.allowed {
-		sendsSame := slices.EqualFunc(e.Statuses, diff.Expected.Statuses, func(a, b int) bool { return (a == 0) == (b == 0) })
-		if e != diff.Expected && sendsSame && !slices.ContainsFunc(diff.closestOf([]*baseline.Expected{e}, diff.got).Differences, isWrongToo) {
+		isOtherOrder := e != diff.Expected && sendSameRequests(e, diff.Expected)
+		if !isOtherOrder {
+			continue
+		}
+		match := diff.closestOf([]*baseline.Expected{e}, diff.got)
+		if !slices.ContainsFunc(match.Differences, isWrongToo) {
 			return mixedOrders
 		}
 	}
 	return nil
 }
 
-// overlapProblem describes a loss, or else the first write that is wrong. The other differences follow from that.
+// confirmsPair reports whether each of the two overlapping requests that has succeeded in the cell also succeeds in an expected state.
+func (end *endState) confirmsPair(e *baseline.Expected) bool {
+	for _, request := range []int{end.hit, end.second()} {
+		if recording.IsGood(end.rec.Requests.Exchanges[request].Status) && !recording.IsGood(e.Statuses[request]) {
+			return false
+		}
+	}
+	return true
+}
+
+// sendSameRequests reports whether two expected states leave out the same requests.
+func sendSameRequests(a, b *baseline.Expected) bool {
+	return slices.EqualFunc(a.Statuses, b.Statuses, func(x, y int) bool { return (x == statusLeftOut) == (y == statusLeftOut) })
+}
+
+// overlapProblem returns the one problem of two overlapping requests: a loss, or else the first write that is wrong. The other differences follow from it.
 func (end *endState) overlapProblem() Problem {
 	lost := end.wrong(end.best, compare.Lost)
 	if len(lost) > 0 {
@@ -77,6 +96,7 @@ func (end *endState) overlapProblem() Problem {
 	return end.withSecond(end.problem(outcome, end.hit, d, what, end.cureForOverlap(d)))
 }
 
+// withSecond adds the second of two overlapping requests and its response to the text of a problem.
 func (end *endState) withSecond(p Problem) Problem {
 	x, usual := end.rec.Requests.Exchanges[end.second()], end.Whole.Statuses[end.second()]
 	other := fmt.Sprintf("the other request, %s, %s", end.Requests[end.second()], x)
@@ -87,7 +107,8 @@ func (end *endState) withSecond(p Problem) Problem {
 	return p
 }
 
-// sendsBeforeCommit reports whether the process of the held write has sent a record for the request before.
+// sendsBeforeCommit reports whether a process has produced a record before the database write that the sweep has held.
+// A consumer can then get the event before its row is committed.
 func (end *endState) sendsBeforeCommit() bool {
 	acts := recording.ActsOf(end.rec, end.hit)
 	held := slices.IndexFunc(acts, func(a trace.Act) bool { return a.Fault != "" })
@@ -96,19 +117,35 @@ func (end *endState) sendsBeforeCommit() bool {
 	})
 }
 
+// cureForOverlap returns what to do about a difference that two overlapping requests have caused.
 func (end *endState) cureForOverlap(d state.Difference) cause.Cause {
-	acts, isSink, hasConsumer := recording.ActsOf(end.Usual, end.hit), recording.WritesTo(d.Sink, end.Usual.Name), false
-	for i := range acts {
-		hasConsumer = hasConsumer || acts[i].Writes && isSink(&acts[i]) && baseline.IsByConsumer(acts, i)
-	}
-	switch w := end.writerOfRows(end.hit, d); {
-	case hasConsumer && end.sendsBeforeCommit():
+	hasConsumer := end.consumerWritesTo(d.Sink)
+	if hasConsumer && end.sendsBeforeCommit() {
 		return cause.Cause{Mistake: cause.WritesApart, Process: end.rec.Cell.Process, Advice: useOutbox + ". Now a consumer can get the event before its row is committed"}
-	case !w.isKnown || w.isConsumer || hasConsumer && end.rec.Cell.Fault != cell.LostUpdate:
+	}
+	w := end.writerOfRows(end.hit, d)
+	if !w.isKnown || w.isConsumer {
+		return cause.Cause{} // the advice below is for a handler or a relay
+	}
+	if hasConsumer && end.rec.Cell.Fault != cell.LostUpdate {
+		return cause.Cause{} // the consumer's write may be the wrong one
+	}
+	switch {
 	case w.isRelay && d.Kind == compare.Lost && phrase.IsTopic(d.Sink):
 		return w.cure(cause.RelayPasses, "let the relay mark or delete each row that it has sent, and not read from its last id or time on: a row with a lower id or an earlier time can be committed later")
 	case phrase.IsTable(d.Sink):
 		return w.cure(cause.LosesUpdate, "lock the row when you read it (SELECT ... FOR UPDATE), check and change it in one statement, or compare a version: two requests can both act on the same old value")
 	}
 	return cause.Cause{}
+}
+
+// consumerWritesTo reports whether a consumer usually writes to a sink for the request that the fault has hit.
+func (end *endState) consumerWritesTo(sink string) bool {
+	acts, isSink := recording.ActsOf(end.Usual, end.hit), recording.WritesTo(sink, end.Usual.Name)
+	for i := range acts {
+		if acts[i].Writes && isSink(&acts[i]) && baseline.IsByConsumer(acts, i) {
+			return true
+		}
+	}
+	return false
 }

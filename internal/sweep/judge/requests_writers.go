@@ -24,17 +24,22 @@ type writer struct {
 	isRelay    bool // it sends what was stored before, see isRelayAt
 }
 
+// writerOf returns who writes to a sink for a request in the run without faults.
 func (end *endState) writerOf(request int, sink string) writer {
 	acts := recording.ActsOf(end.Usual, request)
 	return end.writerAt(acts, baseline.IndexOfWrite(acts, sink, end.Usual.Name))
 }
 
-// writerOfRows returns the writer of the rows that differ. If a sink has some rows of the request, those of its last insert are missing.
+// writerOfRows returns who usually writes the rows that differ.
 func (end *endState) writerOfRows(request int, d state.Difference) writer {
+	if !end.isPartial(request, d) {
+		return end.writerOf(request, d.Sink)
+	}
+	// The sink has some rows of the request, so assume that those of the last INSERT or Produce are missing.
 	acts, isSink := recording.ActsOf(end.Usual, request), recording.WritesTo(d.Sink, end.Usual.Name)
 	for i, a := range slices.Backward(acts) {
 		adds := a.Kind == trace.Written || a.Access().Inserts()
-		if end.isPartial(request, d) && adds && isSink(&a) {
+		if adds && isSink(&a) {
 			return end.writerAt(acts, i)
 		}
 	}
@@ -59,7 +64,7 @@ func (end *endState) wasFetchedAgain(request int, w writer) bool {
 	return false
 }
 
-// beganLate reports whether a process of a writer began to read after records, although no earlier one had committed there.
+// beganLate reports whether a consumer has begun a partition after offset 0 although nothing was committed there, as with auto.offset.reset=latest.
 func (end *endState) beganLate(w writer) bool {
 	t := &end.rec.Trace
 	for i, life := range t.Lives {
@@ -73,6 +78,7 @@ func (end *endState) beganLate(w writer) bool {
 	return false
 }
 
+// writerAt returns who has made the write acts[i]. A negative i, from a search that found no write, gives an unknown writer.
 func (end *endState) writerAt(acts []trace.Act, i int) writer {
 	if i < 0 {
 		return writer{}
@@ -83,51 +89,69 @@ func (end *endState) writerAt(acts []trace.Act, i int) writer {
 	return w
 }
 
-// isRelayAt reports whether an act sends what was stored before. Then a table is polled, or another process has written it. Or the request
-// has written several tables, and the sender's next write marks the event as sent in one of them.
+// isRelayAt guesses whether acts[i] is the send of a relay, which takes its records from an outbox table. acts are those of one request.
 func (end *endState) isRelayAt(acts []trace.Act, i int, isConsumer bool) bool {
-	later := acts[i+1:]
-	next := slices.IndexFunc(later, func(a trace.Act) bool { return a.Instance == acts[i].Instance && a.Kind == trace.Called && a.Writes })
-	stored, marked := 0, 0
+	sender := acts[i].Instance
+	var stored []string // the tables that are written before the send
 	for table := range end.base.Survey.Tables {
 		at := baseline.IndexOfWrite(acts[:i], table, end.Usual.Name)
 		if at < 0 {
 			continue
 		}
-		if slices.Contains(end.Polled, table) || acts[at].Instance != acts[i].Instance && !isConsumer {
-			return true
+		if slices.Contains(end.Polled, table) {
+			return true // a relay polls its outbox
 		}
-		stored++
-		if next >= 0 && recording.WritesTo(table, end.Usual.Name)(&later[next]) {
-			marked++
+		if acts[at].Instance != sender && !isConsumer {
+			return true // the sender has fetched nothing, and another process has stored the row, as with Debezium
+		}
+		stored = append(stored, table)
+	}
+	return end.marksAsSent(acts, i, stored)
+}
+
+// marksAsSent reports whether the sender of acts[i] next writes to some of the stored tables, but not to all.
+// For example, a process inserts into orders and outbox, sends the event, and then updates only outbox.
+func (end *endState) marksAsSent(acts []trace.Act, i int, stored []string) bool {
+	sender := acts[i].Instance
+	if slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == sender }) {
+		return false // the next write may be the work of a consumer in the same process
+	}
+	for _, next := range acts[i+1:] {
+		if next.Instance == sender && next.Kind == trace.Called && next.Writes {
+			marked := filter(stored, func(table string) bool { return recording.WritesTo(table, end.Usual.Name)(&next) })
+			return 0 < len(marked) && len(marked) < len(stored)
 		}
 	}
-	// If the sender also fetches, its next write may be that of a consumer.
-	fetches := slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == acts[i].Instance })
-	return 0 < marked && marked < stored && !fetches
+	return false
 }
 
 // sendsFirst reports whether the handler of a request writes to a topic, and after that to a table.
 func (end *endState) sendsFirst(request int, topic string) bool {
-	sinks, w := end.Effects[request], end.writerOf(request, topic)
-	isOwnTable := func(sink string) bool {
-		other := end.writerOf(request, sink)
-		return phrase.IsTable(sink) && other.isKnown && !other.isConsumer
+	if !phrase.IsTopic(topic) {
+		return false
 	}
-	return phrase.IsTopic(topic) && !w.isConsumer && !w.isRelay && slices.ContainsFunc(sinks[slices.Index(sinks, topic)+1:], isOwnTable)
+	if sender := end.writerOf(request, topic); sender.isConsumer || sender.isRelay {
+		return false
+	}
+	sinks := end.Effects[request] // in the order of the writes
+	later := sinks[slices.Index(sinks, topic)+1:]
+	return slices.ContainsFunc(later, func(sink string) bool {
+		w := end.writerOf(request, sink)
+		return phrase.IsTable(sink) && w.isKnown && !w.isConsumer
+	})
 }
 
 // writes says how the statements that have changed a sink compare with those without faults.
 type writes struct {
-	areKnown    bool
-	more, fewer bool // of some statement
-	unusual     bool // one has changed the sink that never does without faults
+	areKnown    bool // the trace shows the statements without faults
+	more, fewer bool // a statement has run more often, or less often, than without faults
+	unusual     bool // a statement has changed the sink that never does without faults
 }
 
-// areComplete reports whether the application has made all its usual writes, or another one.
+// areComplete reports whether the application has run all its usual statements, or an unusual one instead, such as an UPDATE that records a failure.
 func (w writes) areComplete() bool { return w.areKnown && (!w.fewer || w.unusual) }
 
-// compareWrites compares the statements with which some requests have changed a sink with those that they run without faults.
+// compareWrites compares the statements with which the requests have changed a sink with those that they run without faults.
 func (end *endState) compareWrites(requests []int, sink string) (w writes) {
 	if end.faulty == nil || end.base.Usual == nil {
 		return w
@@ -137,15 +161,14 @@ func (end *endState) compareWrites(requests []int, sink string) (w writes) {
 		for _, i := range end.withPartner(requests) {
 			x := r.Requests.Exchanges[i]
 			for _, s := range run.Between(x.Began, x.Ended, recording.WritesTo(sink, r.Name), nil).Steps {
-				if s.ToSink && s.Took {
+				if s.ChangedSink() {
 					n[s.WholeText()]++
 				}
 			}
 		}
 		return n
 	}
-	usualRecording, usualStory := end.Usual, end.base.Usual
-	usual, got := countStatements(usualRecording, usualStory), countStatements(end.rec, end.faulty)
+	usual, got := countStatements(end.Usual, end.base.Usual), countStatements(end.rec, end.faulty)
 	w.areKnown = len(usual) > 0
 	for statement, n := range usual {
 		w.more = w.more || got[statement] > n
@@ -156,7 +179,7 @@ func (end *endState) compareWrites(requests []int, sink string) (w writes) {
 	return w
 }
 
-// firstMissing returns the first write at which a request leaves its run without faults, because that write has not had its effect, and its writer.
+// firstMissing returns the text and the writer of the first write that a request makes without faults, and that has had no effect in the cell.
 // The text is "" if there is none.
 func (end *endState) firstMissing(request int) (string, writer) {
 	if end.faulty == nil {
@@ -169,7 +192,8 @@ func (end *endState) firstMissing(request int) (string, writer) {
 		return a.Text
 	}
 	x, took := end.rec.Requests.Exchanges[request], map[string]int{}
-	for _, s := range end.faulty.Between(x.Began, x.Ended, func(*trace.Act) bool { return false }, nil).Steps {
+	noSink := func(*trace.Act) bool { return false }
+	for _, s := range end.faulty.Between(x.Began, x.Ended, noSink, nil).Steps {
 		if s.Took {
 			took[nameOf(s.Act, end.rec.Name)]++
 		}
@@ -177,7 +201,9 @@ func (end *endState) firstMissing(request int) (string, writer) {
 	acts := recording.ActsOf(end.Usual, request)
 	for i := range acts {
 		a := &acts[i]
-		if !a.Writes || !a.Applied || a.Txn == trace.Commits || a.Rows != nil && *a.Rows == 0 {
+		changesNoRow := a.Rows != nil && *a.Rows == 0
+		hasWritten := a.Writes && a.Applied && !changesNoRow
+		if !hasWritten || a.Txn == trace.Commits {
 			continue
 		}
 		name := nameOf(a, end.Usual.Name)

@@ -21,47 +21,69 @@ type Alias struct {
 	Allows    bool // an --allow with it covers the problem
 }
 
+// aliasesOf returns the outcomes that a stale row would have if only the final rows were compared.
+// For example, a lost update is then a wrong value, and a user may have allowed it under that name.
 func aliasesOf(e *cause.Evidence) []Alias {
 	s := e.Stale()
-	switch {
-	case s == nil:
-		return nil
-	case s.Stale.IsLostDelete() && !e.IsRetriedLate: // whoever allows duplicates does not mean this
-		return []Alias{{Outcome: cell.Duplicated}, {Outcome: cell.Unexpected}}
-	case s.Field == "" && !s.Stale.Keeps && !e.IsRetriedLate: // a row is missing
+	if s == nil {
 		return nil
 	}
+	if !e.IsRetriedLate {
+		if s.Stale.IsLostDelete() { // it looks like an extra row, but a user who allows duplicates does not mean this
+			return []Alias{{Outcome: cell.Duplicated}, {Outcome: cell.Unexpected}}
+		}
+		isRowMissing := s.Field == "" && !s.Stale.Keeps
+		if isRowMissing {
+			return nil // that is called lost either way
+		}
+	}
+	tooHigh, tooLow := phrase.Direction(true), phrase.Direction(false)
 	return []Alias{
-		{cell.WrongValue, "", true}, {cell.WrongValue, phrase.Direction(true), true}, {cell.WrongValue, phrase.Direction(false), true},
-		{cell.Unexpected, "", true}, {cell.Outcome(e.Finding.Kind), "", true},
-		{cell.Duplicated, "", e.IsAggregate || e.IsRetriedLate}, // an old last value that is greater
+		{Outcome: cell.WrongValue, Allows: true},
+		{Outcome: cell.WrongValue, Direction: tooHigh, Allows: true},
+		{Outcome: cell.WrongValue, Direction: tooLow, Allows: true},
+		{Outcome: cell.Unexpected, Allows: true},
+		{Outcome: cell.Outcome(e.Finding.Kind), Allows: true},
+		{Outcome: cell.Duplicated, Allows: e.IsAggregate || e.IsRetriedLate}, // an old last value that is greater
 	}
 }
 
-// fieldsBesideStale leaves out the wrong fields that the snapshots explain. A shorter input changes other fields, too, so
-// only a status is left there, which may excuse a loss.
+// fieldsBesideStale returns the wrong fields that neither a stale row nor a shorter input explains.
 func fieldsBesideStale(fields []compare.Difference, findings []compare.Finding, r *recording.Recording, b *baseline.Baseline) []compare.Difference {
-	return slices.DeleteFunc(fields, func(d compare.Difference) bool {
-		if r.InputEnd == 0 {
-			return slices.ContainsFunc(findings, func(f compare.Finding) bool { return f.IsStale() && f.Sink == d.Sink })
+	if !hasShorterInput(r) {
+		return filter(fields, func(d compare.Difference) bool {
+			hasStaleRows := slices.ContainsFunc(findings, func(f compare.Finding) bool { return f.IsStale() && f.Sink == d.Sink })
+			return !hasStaleRows
+		})
+	}
+	// A shorter input changes fields in a correct program, too. Keep only a status such as FAILED, which may excuse a finding.
+	if len(findings) == 0 {
+		return nil
+	}
+	return filter(fields, func(d compare.Difference) bool {
+		if slices.Contains(b.Profile.Overwritten, d.Sink) {
+			return false
 		}
-		if slices.Contains(b.Profile.Overwritten, d.Sink) || len(findings) == 0 {
-			return true
-		}
-		return !b.Spec.NamesStatus(d.Got) && (d.Shared || !mayReportFailure(d))
+		mayBeOwnStatus := !d.Shared && mayReportFailure(d)
+		return b.Spec.NamesStatus(d.Got) || mayBeOwnStatus
 	})
 }
 
+// hasShorterInput reports whether the run got only its first r.InputEnd records or requests, so that no later one repairs a stale row.
+func hasShorterInput(r *recording.Recording) bool { return r.InputEnd > 0 }
+
 // shorterInput says where the input of a run has ended, or returns "" if it was whole.
 func shorterInput(r *recording.Recording, b *baseline.Baseline) string {
-	switch last := r.InputEnd - 1; {
-	case r.InputEnd == 0:
+	if !hasShorterInput(r) {
 		return ""
-	case b.App != nil:
-		return fmt.Sprintf("the requests ended with %s, because a later one hides the damage", b.App.Requests[last])
-	case r.InputEnd < b.Spec.Input.Len():
-		in := b.Spec.Input.Index.Input(last)
-		return fmt.Sprintf("the input ended with %s line %d, so that no later record hides the damage", in.Topic, in.Line)
 	}
-	return ""
+	last := r.InputEnd - 1
+	if b.App != nil {
+		return fmt.Sprintf("the requests ended with %s, because a later one hides the damage", b.App.Requests[last])
+	}
+	if r.InputEnd >= b.Spec.Input.Len() {
+		return ""
+	}
+	in := b.Spec.Input.Index.Input(last)
+	return fmt.Sprintf("the input ended with %s line %d, so that no later record hides the damage", in.Topic, in.Line)
 }
