@@ -47,18 +47,28 @@ func LearnedFrom(s *spec.Spec, first *recording.Recording) *Baseline {
 	return &Baseline{Spec: s, Program: spec.Application, Survey: *first.Survey, Pace: first.Survey.Pace, Profile: cell.Profile{Calls: first.Survey.Calls}, First: first}
 }
 
-// Confirms reports whether the end of a first run has shown nothing that changes how later runs wait. guess is what that run had shown before.
+// Confirms reports whether the end of the first run has shown nothing that changes how later runs wait.
+// guess is the baseline that was learned before that run had ended.
 func (b *Baseline) Confirms(guess *Baseline) bool {
-	last := func(b *Baseline) state.Change {
-		return b.First.Requests.Exchanges[len(b.First.Requests.Exchanges)-1].Change
+	if !b.Pace.WaitsAsLongAs(guess.Pace, b.Spec.Timers) {
+		return false
 	}
-	set := func(shapes []string) []string { return slices.Compact(slices.Sorted(slices.Values(shapes))) }
-	return b.Pace.WaitsAsLongAs(guess.Pace, b.Spec.Timers) && slices.Equal(set(b.Spec.Topics), set(guess.Spec.Topics)) &&
-		maps.EqualFunc(b.Polls(), guess.Polls(), func(x, y []string) bool { return slices.Equal(set(x), set(y)) }) &&
-		reflect.DeepEqual(last(b), last(guess))
+	if !isSameSet(b.Spec.Topics, guess.Spec.Topics) || !maps.EqualFunc(b.Polls(), guess.Polls(), isSameSet) {
+		return false
+	}
+	lastChange := func(r *recording.Recording) state.Change {
+		return r.Requests.Exchanges[len(r.Requests.Exchanges)-1].Change
+	}
+	return reflect.DeepEqual(lastChange(b.First), lastChange(guess.First))
 }
 
-// addLateTopics lets a process be ready only with the topics that it has found while the first run went on.
+func isSameSet(x, y []string) bool {
+	distinct := func(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
+	return slices.Equal(distinct(x), distinct(y))
+}
+
+// addLateTopics adds to s.Topics, which each later run creates, the topics that the program writes and that a process began to read only
+// after its start. For example, a worker finds its topic only when the first request has created it.
 func addLateTopics(s *spec.Spec, first *recording.Recording) {
 	for i, name := range s.InstanceNames() {
 		h := s.Habits[name]
@@ -112,7 +122,8 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		Spec: s, Program: spec.Application, Survey: *x.Survey, Run: x.Name, Length: time.Duration(x.Seconds * float64(time.Second)), Cost: x.Survey.Usage,
 		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: notesOf(spec.Application, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
 	}
-	b.Profile.Calls, b.Survey.OtherServers = first.Survey.Calls, slices.DeleteFunc(first.Survey.OtherServers, func(a string) bool { return strings.Contains(a, "{port") })
+	b.Profile.Calls = first.Survey.Calls
+	b.Survey.OtherServers = slices.DeleteFunc(first.Survey.OtherServers, func(a string) bool { return strings.Contains(a, "{port") })
 	if err := errors.Join(CheckResponses(s, x), checkStatuses(s, x, y)); err != nil {
 		return nil, err
 	}
@@ -125,7 +136,9 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		return nil, withEvidence(applicationDisagreement(d), x, y)
 	}
 	a := &Application{Requests: s.RequestFile.Requests, Lens: lens, Usual: x, Promise: b.promiseOf, others: &expectedRuns{runs: map[string]*expectedRun{}}}
-	a.Whole, a.Polled, b.App = a.newExpected(x), PolledTables(first.Survey), a
+	a.Whole = a.newExpected(x)
+	a.Polled = PolledTables(first.Survey)
+	b.App = a
 	for _, table := range a.Polled {
 		a.Marks = append(a.Marks, state.FindMarks(table, a.Whole.Steps))
 	}
@@ -136,18 +149,21 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if err := b.checkSinks(lens.Sinks(), x); err != nil {
 		return nil, err
 	}
-	b.Profile.MaxOperations, b.Profile.Writes = cmp.Or(s.MaxKinds, cell.MaxOperations), b.commonWrites(x, y)
+	b.Profile.MaxOperations = cmp.Or(s.MaxKinds, cell.MaxOperations)
+	b.Profile.Writes = b.commonWrites(x, y)
 	b.Profile.Requests, b.Profile.LeftOut = a.profiles(b, b.withBranches(a.operations(b.Profile.Calls, x, y)))
 	if b.Profile.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
 	b.findOverlaps()
-	b.Outputs, b.Notes = a.describe(b.Profile.Requests), slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
+	b.Outputs = a.describe(b.Profile.Requests)
+	b.Notes = slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
 	return b, nil
 }
 
 const sharedState = "if runs share state, give each its own with --dependency, {dir} and --setup"
 
+// checkStatuses returns an error if a request gets different statuses in the two runs without faults.
 func checkStatuses(s *spec.Spec, x, y *recording.Recording) error {
 	help := []string{
 		"if the request names a row by its id, take that from a response, as in {{order.response.body.$.id}}: the two runs have different ids",
@@ -171,7 +187,8 @@ func applicationDisagreement(d *compare.Disagreement) error {
 	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", phrase.PlaceName(d.Sink), d.Detail, stage.Indent(strings.Join(append(help, phrase.See("two-runs-disagree")), "\n")))
 }
 
-// promiseOf reports whether a sink may have the effect of a request twice, and whether it must not even have one record twice.
+// promiseOf returns what --expect says about a sink. With mayDuplicate, the sink may have the effect of a request twice.
+// isStrict is set by --expect TOPIC=exactly-once, which forbids even a second record with the same key and value.
 func (b *Baseline) promiseOf(sink string) (mayDuplicate, isStrict bool) {
 	allowed, isNamed := b.Spec.Duplicates[phrase.UserName(sink)]
 	return b.AllowsDuplicates(sink), isNamed && !allowed
@@ -182,7 +199,7 @@ func (a *Application) Tolerates(d state.Difference) bool {
 	mayDuplicate, isStrict := a.Promise(d.Sink)
 	switch d.Kind {
 	case state.Repeated:
-		return !isStrict
+		return !isStrict // even a correct relay sends a record again if it dies before it marks the row as sent
 	case compare.Duplicated:
 		return mayDuplicate
 	}
@@ -200,10 +217,17 @@ func PolledTables(s *recording.Survey) (sinks []string) {
 	return sinks
 }
 
+// findEffects sets Effects: the sinks that each request changes, in the order of its writes.
 func (a *Application) findEffects() {
 	for i := range a.Requests {
-		acts, sinks := recording.ActsOf(a.Usual, i), a.Lens.Changed(a.Before(a.Whole, i), a.Whole.Steps[i])
-		position := func(sink string) uint { return uint(IndexOfWrite(acts, sink, a.Usual.Name)) } // those without a write come last
+		acts := recording.ActsOf(a.Usual, i)
+		position := func(sink string) int {
+			if at := IndexOfWrite(acts, sink, a.Usual.Name); at >= 0 {
+				return at
+			}
+			return len(acts) // no act shows the write, so the sink comes last
+		}
+		sinks := a.Lens.Changed(a.Before(a.Whole, i), a.Whole.Steps[i])
 		slices.SortStableFunc(sinks, func(x, y string) int { return cmp.Compare(position(x), position(y)) })
 		a.Effects = append(a.Effects, sinks)
 	}
@@ -223,7 +247,7 @@ func IndexOfWrite(acts []trace.Act, sink, run string) int {
 	return slices.IndexFunc(acts, func(a trace.Act) bool { return a.Writes && isSink(&a) })
 }
 
-// describe says what the requests with faults do without them, and names those that fail.
+// describe returns phrases about the run without faults: the status and the effects of each profile's request, and then the failed requests.
 func (a *Application) describe(profiles []cell.RequestProfile) (phrases []string) {
 	for _, request := range profiles {
 		if request.IsBranch {

@@ -58,10 +58,14 @@ func unwrittenNotes(s *spec.Spec, r *recording.Recording) (notes []Note) {
 // failingNotes names the writes that never succeed.
 func failingNotes(acts []trace.Act) (notes []Note) {
 	for _, a := range acts {
+		if len(notes) >= phrase.MaxListed {
+			break
+		}
+		isFailedWrite := a.Kind == trace.Called && a.Writes && a.Error != ""
 		succeeds := func(other trace.Act) bool {
 			return other.Text == a.Text && other.Instance == a.Instance && other.Error == ""
 		}
-		if a.Kind == trace.Called && a.Writes && a.Error != "" && len(notes) < phrase.MaxListed && !slices.ContainsFunc(acts, succeeds) {
+		if isFailedWrite && !slices.ContainsFunc(acts, succeeds) {
 			notes = text.AppendNew(notes, Note{Name: noteFailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(a.Text), phrase.NameOf(a.Process), a.Error)})
 		}
 	}

@@ -29,7 +29,8 @@ func BackgroundText(sinks []string) string {
 		"and nothing else that the input causes; turn its timer off to judge all"
 }
 
-// describeBackground sets Unjudged, and says what the background hides. r is a run without faults.
+// describeBackground returns notes about the sinks to which the program writes without input, as with a heartbeat.
+// It sets Unjudged to those of them in which the run without faults r has no output for the input.
 func (b *Baseline) describeBackground(r *recording.Recording) (notes []Note) {
 	if !b.Spec.Background.Exists() {
 		return nil

@@ -106,12 +106,19 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	return base, nil
 }
 
-// findWaiting sets where records may wait, and which calls are polls.
+// findWaiting learns from the two runs without faults where a record may wait without being lost.
 func (b *Baseline) findWaiting(x, y *recording.Recording) {
-	b.TransitTopics, b.transitTables = transitTopics(x, y), transitTables(x, y)
-	b.Tail, b.leftOut = ProgressOf(x).batchTail(b.Spec.Input.Index), make(map[int]bool)
+	// In a topic or table through which records only pass.
+	b.TransitTopics = transitTopics(x, y)
+	b.transitTables = transitTables(x, y)
+
+	// In the last batch, which the input does not fill.
+	b.Tail = ProgressOf(x).batchTail(b.Spec.Input.Index)
+	b.leftOut = make(map[int]bool)
 	maps.Copy(b.leftOut, b.Tail)
 	maps.Copy(b.leftOut, ProgressOf(y).batchTail(b.Spec.Input.Index))
+
+	// In a table that the program polls in either run, such as an outbox.
 	for i := range min(len(b.Profile.Calls), len(y.Survey.Calls)) {
 		b.Profile.Calls[i].Idle = slices.Concat(b.Profile.Calls[i].Idle, y.Survey.Calls[i].Idle)
 	}
@@ -138,6 +145,7 @@ func (b *Baseline) Polls() map[string][]string {
 	return all
 }
 
+// rules returns how outputs are compared, from the user's flags and a run without faults.
 func (b *Baseline) rules(a *recording.Recording) compare.Rules {
 	rules := compare.Rules{
 		Input: b.Spec.Input.Index, Early: a.Survey.Early, Tables: a.Survey.Tables, TransitTables: b.transitTables, LeftOut: b.leftOut,
@@ -157,7 +165,7 @@ func (b *Baseline) rules(a *recording.Recording) compare.Rules {
 	return rules
 }
 
-// setReference compares the outputs of the two runs without faults.
+// setReference compares the outputs of the two runs without faults, and sets Reference, Words and the fields that follow from them.
 func (b *Baseline) setReference(x, y *recording.Recording) error {
 	rules := b.rules(x)
 	reference, err := compare.NewReference(rules, x.Outputs, y.Outputs)
@@ -171,12 +179,15 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 	if i, _ := slices.BinarySearch(b.Effective, b.Spec.Input.Lead); i < len(b.Effective) { // faults come after the lead
 		b.Effective = b.Effective[i:]
 	}
-	b.Outputs, b.Notes = b.describeOutputs(x), append(b.Notes, twiceNotes(reference.Sinks())...)
+	b.Outputs = b.describeOutputs(x)
+	b.Notes = append(b.Notes, twiceNotes(reference.Sinks())...)
 	if len(b.Effective) > 0 {
 		b.Profile.Leading = b.Effective[0]
 	}
 	b.Profile.HasTotals = hasMethod(reference, compare.ByLast) || hasMethod(reference, compare.ByCount)
 	b.describeOrder()
+
+	// A cell that adds a record changes the offsets of the input, so it needs a second reference that goes only by words.
 	rules.OnlyWords, rules.Partition = true, nil
 	if words, err := compare.NewReference(rules, x.Outputs, y.Outputs); err == nil {
 		b.Words, b.Profile.HasWords = words, hasMethod(words, compare.ByWords)
@@ -218,6 +229,7 @@ func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) erro
 // A DisagreementError says that the two runs without faults have different outputs.
 type DisagreementError struct{ error }
 
+// disagreement returns the error for two runs without faults that differ in a sink, with the flags that may help.
 func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recording) error {
 	if dropped := b.droppedInOneRun(x, y); len(dropped) > 0 {
 		return fmt.Errorf("two runs without faults disagree about %s: %s: committed in both, but with an output in only one. The program either loses records "+
@@ -242,13 +254,16 @@ func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recordi
 	help = append(help, dependsOnBatch)
 	detail := d.Detail
 	for _, runs := range [][2]*recording.Recording{{x, y}, {y, x}} {
-		if topic, ok := runs[0].Trace.Topics[stage.InRun(name, runs[0].Name)]; ok && kind == compare.TopicSink && len(runs[1].Outputs[d.Sink]) == 0 {
+		run, other := runs[0], runs[1]
+		topic, isWritten := run.Trace.Topics[stage.InRun(name, run.Name)]
+		if kind == compare.TopicSink && isWritten && len(other.Outputs[d.Sink]) == 0 {
 			detail = fmt.Sprintf("only one run has it, from the client %s; is that a part of the program?", phrase.Quote(topic.Client))
 		}
 	}
 	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", phrase.SinkName(d.Sink), detail, stage.Indent(strings.Join(append(help, phrase.See("two-runs-disagree")), "\n")))
 }
 
+// noEffect returns the error for a program that has no output to compare, with the most likely reason.
 func (b *Baseline) noEffect(r *recording.Recording) error {
 	hint := "if it writes to a database or a file, let --effects print one line for each effect, or name its database with --dependency"
 	switch {
@@ -301,7 +316,7 @@ func CountOutputs(outputs compare.Run) (n int) {
 	return n
 }
 
-// PollsWriteTo reports whether a write to a sink is taken for a poll, as one on a timer may be. The acts of a cell lack those.
+// PollsWriteTo reports whether a poll writes to a sink. A write on a timer may be taken for a poll, and the acts of a cell omit polls.
 func (b *Baseline) PollsWriteTo(sink string) bool {
 	isSink := recording.WritesTo(sink, b.Run)
 	return slices.ContainsFunc(b.Profile.Calls, func(c cell.Calls) bool {

@@ -14,48 +14,65 @@ import (
 // This file decides which states are right. A request that its response confirms must have all its effects. Any other must have all or none, and
 // only a run without faults that leaves it out shows what "none" means for a balance or a stock.
 
+const (
+	notSent  = 0 // the status of a request that a run leaves out
+	noSecond = 0 // the Second of an exchange or a cell.Pair, if no later request is sent along
+)
+
 // An Expected is a run without faults that leaves some requests out, or sends one early.
 type Expected struct {
 	Pair     cell.Pair    // the step of its first request has the work of both
-	Statuses []int        // of each request; 0 if it was left out
+	Statuses []int        // of each request, or notSent
 	Steps    []state.View // after each request
 }
 
+// newExpected reduces a run without faults to the status of each request and the state after it.
 func (a *Application) newExpected(r *recording.Recording) *Expected {
 	e := &Expected{Steps: a.Lens.Views(r.Requests.Changes())}
 	for i, x := range r.Requests.Exchanges {
 		e.Statuses = append(e.Statuses, x.Status)
-		if x.Second > 0 {
+		if x.Second != noSecond {
 			e.Pair = cell.Pair{First: i, Second: x.Second}
 		}
 	}
 	return e
 }
 
-// Choices returns the requests that a right state must leave out, and those that it may. Requests without any effect are in neither.
+// Choices returns the requests that were not sent, which must have no effect, and the failed ones, which may have all their effects or none.
 func (a *Application) Choices(exchanges []recording.Exchange) (unsent, failed []int) {
 	for i, x := range exchanges {
-		switch usual := a.Whole.Statuses[i]; {
-		case len(a.Effects[i]) == 0:
-		case x.Sends == 0:
+		if len(a.Effects[i]) == 0 {
+			continue // the state is the same with and without the request
+		}
+		hasNewError := !recording.IsGood(x.Status) && x.Status != a.Whole.Statuses[i]
+		isDenied := x.Denial != "" // as by "ok": false in a response with status 200
+		if x.Sends == 0 {
 			unsent = append(unsent, i)
-		case !recording.IsGood(x.Status) && x.Status != usual, x.Denial != "":
+		} else if hasNewError || isDenied {
 			failed = append(failed, i)
 		}
 	}
 	return unsent, failed
 }
 
-// allows reports whether the responses so far allow the state of a run without faults.
+// allows reports whether a cell with these exchanges may have the state of e, a run without faults.
 func (a *Application) allows(e *Expected, exchanges []recording.Exchange) bool {
-	if p := e.Pair; p.Second > 0 && (p.First >= len(exchanges) || exchanges[p.First].Second != p.Second) {
-		return false
+	if pair := e.Pair; pair.Second != noSecond {
+		hasSentPair := pair.First < len(exchanges) && exchanges[pair.First].Second == pair.Second
+		if !hasSentPair {
+			return false // e has changed the order of the requests, and the cell has not
+		}
 	}
 	unsent, failed := a.Choices(exchanges)
 	for i := range exchanges {
-		isLeftOut := e.Statuses[i] == 0 && len(a.Effects[i]) > 0
-		if slices.Contains(unsent, i) && recording.IsGood(e.Statuses[i]) || isLeftOut && !slices.Contains(unsent, i) && !slices.Contains(failed, i) {
-			return false
+		mustLeaveOut := slices.Contains(unsent, i)
+		if mustLeaveOut && recording.IsGood(e.Statuses[i]) {
+			return false // e has the effects of a request that the cell has never sent
+		}
+		mayLeaveOut := mustLeaveOut || slices.Contains(failed, i)
+		isLeftOut := e.Statuses[i] == notSent && len(a.Effects[i]) > 0
+		if isLeftOut && !mayLeaveOut {
+			return false // e lacks the effects of a request that has not failed in the cell
 		}
 	}
 	return true
@@ -68,34 +85,40 @@ const maxExpected = 8
 // Combinations returns the sets of requests that a right state may leave out, the most likely first, and reports whether those are all.
 func (a *Application) Combinations(exchanges []recording.Exchange) (sets [][]int, isAll bool) {
 	unsent, failed := a.Choices(exchanges)
-	add := func(more ...int) {
-		set := slices.Sorted(slices.Values(slices.Concat(unsent, more)))
-		if len(sets) < maxExpected && !slices.ContainsFunc(sets, func(other []int) bool { return slices.Equal(set, other) }) {
+	leaveOut := func(requests []int) {
+		set := slices.Sorted(slices.Values(slices.Concat(unsent, requests)))
+		isKnown := slices.ContainsFunc(sets, func(other []int) bool { return slices.Equal(set, other) })
+		if !isKnown && len(sets) < maxExpected {
 			sets = append(sets, set)
 		}
 	}
-	add(failed...)
-	add(failed[min(1, len(failed)):]...)
-	add()
-	add(slices.DeleteFunc(slices.Clone(failed), func(i int) bool { return exchanges[i].Denial != "" })...)
-	for bits := 1; bits < 1<<min(len(failed), maxExpected); bits++ {
-		var chosen []int
-		for n, i := range failed {
+	lacksGoodStatus := func(i int) bool { return exchanges[i].Denial == "" }
+	leaveOut(failed)                          // no failed request has taken effect
+	leaveOut(failed[min(1, len(failed)):])    // only the first has
+	leaveOut(nil)                             // all have
+	leaveOut(filter(failed, lacksGoodStatus)) // only those with a status below 400 have
+
+	// Then come all other subsets. Bit n stands for failed[n].
+	subsets := 1 << min(len(failed), maxExpected)
+	for bits := 1; bits < subsets; bits++ {
+		var subset []int
+		for n, request := range failed {
 			if bits>>n&1 == 1 {
-				chosen = append(chosen, i)
+				subset = append(subset, request)
 			}
 		}
-		add(chosen...)
+		leaveOut(subset)
 	}
-	return sets, len(sets) == 1<<min(len(failed), maxExpected)
+	return sets, len(sets) == subsets
 }
 
-// Plans returns the runs without faults whose state a cell may have, the most likely first. pair is that of the cell.
+// Plans returns the runs without faults whose state a cell may have, the most likely first. Each combination is a set of requests to leave out.
+// If the cell sends a pair of requests at once, either order of the two is right, so each order gets a run.
 func Plans(combinations [][]int, pair cell.Pair) (all []cell.Trial) {
 	for _, leftOut := range combinations {
 		inTurn := cell.Trial{LeftOut: leftOut}
-		hasSecond := pair.Second > 0 && !slices.Contains(leftOut, pair.Second)
-		if hasSecond && !pair.IsAdjacent() {
+		hasSecond := pair.Second != noSecond && !slices.Contains(leftOut, pair.Second)
+		if hasSecond && !pair.IsAdjacent() { // the second request comes ahead of those between the two
 			inTurn.Pair = cell.Pair{First: pair.First, Second: pair.Second}
 		}
 		all = append(all, inTurn)
@@ -122,14 +145,16 @@ type expectedRun struct {
 	expected *Expected // once it has been played; the lock of expectedRuns guards it
 }
 
-// Known returns the runs so far that some responses allow.
+// Known returns the finished runs without faults whose state is right for a cell with these exchanges.
 func (a *Application) Known(exchanges []recording.Exchange) []*Expected {
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
-	return slices.DeleteFunc(append([]*Expected{a.Whole}, a.others.done...), func(e *Expected) bool { return !a.allows(e, exchanges) })
+	finished := append([]*Expected{a.Whole}, a.others.done...)
+	return filter(finished, func(e *Expected) bool { return a.allows(e, exchanges) })
 }
 
-// StatesWithout returns the end of the run that leaves a request out, and otherwise only what depends on it. There may be none.
+// StatesWithout returns the final state of the run that leaves out just one request and the requests that depend on it.
+// It returns nil if that run has not been played.
 func (a *Application) StatesWithout(request int) []state.View {
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
@@ -140,16 +165,16 @@ func (a *Application) StatesWithout(request int) []state.View {
 	return run.expected.Steps[len(run.expected.Steps)-1:]
 }
 
-// Need adds a run of Plans. It calls play, unless another cell has.
+// Need makes sure that a run of Plans has been played. The first cell that needs the run calls play, and the others wait for its result.
 func (a *Application) Need(plan cell.Trial, play func() (*recording.Recording, error)) error {
 	var what string
 	switch {
 	case len(plan.LeftOut) > 0:
 		what = "leaves out " + a.Requests[plan.LeftOut[0]].String()
-	case plan.Pair.Second > 0:
+	case plan.Pair.Second != noSecond:
 		what = "sends " + a.Requests[plan.Pair.Second].String() + " early"
 	default:
-		return nil
+		return nil // the plan is that of Whole
 	}
 	o, key := a.others, keyOf(plan)
 	o.mu.Lock()
@@ -191,7 +216,8 @@ func (a *Application) Through(n int) *Application {
 	for _, key := range slices.Sorted(maps.Keys(a.others.runs)) {
 		if e := a.others.runs[key].expected; e != nil {
 			e = shorten(e)
-			shorter.others.runs[key], shorter.others.done = &expectedRun{expected: e}, append(shorter.others.done, e)
+			shorter.others.runs[key] = &expectedRun{expected: e}
+			shorter.others.done = append(shorter.others.done, e)
 		}
 	}
 	return &shorter

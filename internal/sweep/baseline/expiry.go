@@ -15,7 +15,7 @@ import (
 // This file finds the tables from which a program deletes rows by their age, as an inbox does. A record that comes again after a long
 // downtime finds its mark gone, and every restart of a sweep comes at once.
 
-// findExpiring sets Expiring from a run without faults.
+// findExpiring sets Expiring to the tables that have rows after a run without faults, and from which a write or a poll deletes by age.
 func (b *Baseline) findExpiring(r *recording.Recording) {
 	var statements []access.Statement
 	for _, w := range r.Writes {
@@ -34,7 +34,7 @@ func (b *Baseline) findExpiring(r *recording.Recording) {
 	}
 }
 
-// deletesByAge reports whether a statement deletes the rows of a table that lie below or above a time.
+// deletesByAge reports whether a statement deletes the rows of a table by a range of times, as in DELETE FROM inbox WHERE created_at < $1.
 func deletesByAge(statement access.Statement, sink string, r *recording.Recording) bool {
 	isTime := func(column string) bool {
 		return mayBeTime(r.Outputs[sink][0], column, compare.Clock{Began: float64(r.Began)})
@@ -42,7 +42,7 @@ func deletesByAge(statement access.Statement, sink string, r *recording.Recordin
 	return statement.DeletesFrom(phrase.UserName(sink)) && slices.ContainsFunc(statement.Ranges, isTime)
 }
 
-// mayBeTime also holds for a column that the row lacks, because a time that the database generates is not read.
+// mayBeTime reports whether a column of a row has a time, or no value. The sweep does not read a time that the database generates.
 func mayBeTime(row compare.Record, column string, clock compare.Clock) bool {
 	for _, c := range row.Headers {
 		if strings.EqualFold(c.Key, column) && c.Value != nil {

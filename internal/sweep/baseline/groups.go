@@ -10,8 +10,9 @@ import (
 
 // This file finds the groups whose commits count.
 
-// commonGroups returns the groups that commit each partition in both of two runs, with {run} in all names. A group whose name is new in each
-// run is not among them. It also reports whether another group reads such a partition of the input in both runs, and commits nothing.
+// commonGroups returns, for each partition, the groups that commit it in both runs. In the names of topics and groups, {run} replaces the
+// name of the run. A group with a random name is therefore left out.
+// hasSilent reports whether a committed partition of the input also has a group that reads it in both runs, but does not commit it in both.
 func commonGroups(a, b *recording.Recording) (groups map[trace.Partition][]string, hasSilent bool) {
 	groups = make(map[trace.Partition][]string)
 	for p, in := range a.Trace.Inputs {
@@ -28,7 +29,9 @@ func commonGroups(a, b *recording.Recording) (groups map[trace.Partition][]strin
 			}
 		}
 		isInput := slices.ContainsFunc(a.Fed, func(at stage.Location) bool { return at.Partition == p })
-		hasSilent = hasSilent || isSilent && isInput && in.Committed > 0
+		if isSilent && isInput && in.Committed > 0 {
+			hasSilent = true
+		}
 	}
 	return groups, hasSilent
 }
@@ -43,7 +46,8 @@ func (b *Baseline) GroupsIn(run string) func(trace.Partition) []string {
 	}
 }
 
-// endsOneShort reports whether the last commit of each partition of the input that has one is the offset of its last record.
+// endsOneShort reports whether the program commits the offset of its last record, where Kafka expects the next offset.
+// Every input partition with a commit must show that.
 func endsOneShort(r *recording.Recording) (isShort bool) {
 	last := make(map[trace.Partition]int64)
 	for _, at := range r.Fed {
@@ -51,10 +55,13 @@ func endsOneShort(r *recording.Recording) (isShort bool) {
 	}
 	for p, offset := range last {
 		committed := r.Trace.Inputs[p].Committed
-		if committed > 0 && committed != offset {
+		if committed <= 0 {
+			continue // the partition has no commit
+		}
+		if committed != offset {
 			return false
 		}
-		isShort = isShort || committed > 0
+		isShort = true
 	}
 	return isShort
 }

@@ -43,30 +43,16 @@ func (b *Baseline) HiddenLosses() (phrases []string) {
 // maxHiddenKinds is the number of kinds that one phrase names.
 const maxHiddenKinds = 3
 
-// hiddenKinds returns one phrase for all kinds with the same reason in the same sinks. It names a kind by its line, because a label may have a whole statement.
+// hiddenKinds returns phrases about the kinds whose loss may not show. Kinds with the same reason in the same sinks share a phrase.
+// A phrase names a kind by its line, because a label may have a whole statement.
 func (b *Baseline) hiddenKinds() (phrases []string) {
 	lines := map[string][]string{} // by the end of the phrase
 	for _, k := range b.Profile.Kinds {
 		if k.IsLeftOut || k.Record == cell.AnyRecord {
-			continue // see Result.uncovered
+			continue // the kind has no record that a fault hits
 		}
-		sinks, shows := map[string][]string{}, false
-		written := k.Sinks
-		if len(written) == 0 && b.Stepwise != nil && !slices.Contains(b.Stepwise.Singles(), k.Record) { // it has waited for a full batch
-			written = b.Profile.Overwritten
-		}
-		for _, sink := range written {
-			if why := b.whyHidden(k.Record, sink); why != "" {
-				sinks[why] = append(sinks[why], sink)
-			} else if b.App != nil || b.Stepwise != nil && b.Stepwise.HasResults(sink) {
-				shows = true
-			}
-		}
-		if shows && cell.CountDurableWrites(k.Steps) == 1 { // one transaction is lost as a whole
-			continue
-		}
-		for why := range sinks {
-			end := fmt.Sprintf(" may not show in %s (%s)", phrase.PlaceList(sinks[why]), why)
+		for why, sinks := range b.sinksThatHide(k) {
+			end := fmt.Sprintf(" may not show in %s (%s)", phrase.PlaceList(sinks), why)
 			lines[end] = append(lines[end], fmt.Sprint(k.Source, " line ", k.Line))
 		}
 	}
@@ -76,7 +62,30 @@ func (b *Baseline) hiddenKinds() (phrases []string) {
 	return phrases
 }
 
-// whyHidden returns "" if the loss of a record or request would show in a sink that it writes to.
+// sinksThatHide returns the sinks in which the loss of a kind's record may not show, by the reason.
+func (b *Baseline) sinksThatHide(k cell.Kind) map[string][]string {
+	written := k.Sinks
+	if len(written) == 0 && b.Stepwise != nil && !slices.Contains(b.Stepwise.Singles(), k.Record) {
+		written = b.Profile.Overwritten // the record has waited for a full batch, so its sinks are not known
+	}
+	byReason, showsSomewhere := map[string][]string{}, false
+	for _, sink := range written {
+		if why := b.whyHidden(k.Record, sink); why != "" {
+			byReason[why] = append(byReason[why], sink)
+			continue
+		}
+		hasSnapshots := b.Stepwise != nil && b.Stepwise.HasResults(sink)
+		if b.App != nil || hasSnapshots {
+			showsSomewhere = true
+		}
+	}
+	if showsSomewhere && cell.CountDurableWrites(k.Steps) == 1 {
+		return nil // a transaction is lost as a whole, so one sink that shows the loss is enough
+	}
+	return byReason
+}
+
+// whyHidden returns why the loss of a record or request may not show in a sink that it writes to, or "" if the loss would show.
 func (b *Baseline) whyHidden(unit int, sink string) string {
 	if b.App != nil {
 		isResult := !slices.Contains(b.App.Polled, sink) && slices.Contains(slices.Concat(b.App.Effects...), sink)
@@ -90,7 +99,7 @@ func (b *Baseline) whyHidden(unit int, sink string) string {
 		return ""
 	}
 	isOverwritten := slices.Contains(b.Profile.Overwritten, sink)
-	if !slices.Contains(s.Singles(), unit) {
+	if !slices.Contains(s.Singles(), unit) { // the record lacks a snapshot before or after it
 		if isOverwritten {
 			return "the program did not write the record when it came alone; set its batch size to 1"
 		}
@@ -98,11 +107,15 @@ func (b *Baseline) whyHidden(unit int, sink string) string {
 	}
 	effects := s.EffectsOf(unit)
 	i := slices.IndexFunc(effects, func(e compare.Effect) bool { return e.Sink == sink })
-	switch {
-	case i < 0 && s.HasResults(sink):
-		return "the record changes no row there; put one that does before it"
-	case i < 0, !isOverwritten, effects[i].Until == len(s.Fed):
+	if i < 0 {
+		if s.HasResults(sink) {
+			return "the record changes no row there; put one that does before it"
+		}
 		return ""
+	}
+	switch {
+	case !isOverwritten, effects[i].Until == len(s.Fed):
+		return "" // no later record writes the same rows
 	case s.isUnordered:
 		return "its rows depend on several partitions; use --input-key and one input topic"
 	case !s.outlivesNext(unit, effects[i]):
@@ -111,7 +124,7 @@ func (b *Baseline) whyHidden(unit int, sink string) string {
 	return ""
 }
 
-// HasOnlyDeadLetters reports whether the runs without faults have no other output, as when the program cannot read the format of the input.
+// HasOnlyDeadLetters reports whether dead letters are the only output without faults, as when the program cannot read the format of the input.
 func (b *Baseline) HasOnlyDeadLetters() bool {
 	var sinks []compare.Sink
 	if b.App != nil {

@@ -18,41 +18,54 @@ import (
 
 // This file sorts the input records of a service into kinds, by what both runs without faults show.
 
-// FindKinds sets Profile.Kinds, but not their steps. The first kind is that of the record whose calls have the cells without a record.
+// FindKinds sets Profile.Kinds, but not their steps. The first kind is that of the record which the usual cells hit.
 func (b *Baseline) FindKinds(x, y *recording.Recording) {
-	index := b.Spec.Input.Index
 	if len(b.Effective) == 0 {
 		return
 	}
 	first := b.Effective[0]
 	if len(b.Spec.DependencySpecs) > 0 {
-		first = b.Effective[min(1, len(b.Effective)-1)]
+		first = second(b.Effective) // the very first record also fills pools and caches
 	}
-	b.usualActs, b.Profile.Writes = x.Acts, b.commonWrites(x, y)
+	b.usualActs = x.Acts
+	b.Profile.Writes = b.commonWrites(x, y)
 	b.actsOf = agreed(b.actsByRecord(x), b.actsByRecord(y))
-	sinks, units := b.sinksByRecord(), make([]kinds.Unit, index.Len())
-	results, otherResults := b.resultsOf(x), b.resultsOf(y)
-	for i := range units {
-		if b.leftOut[i] && i != first {
-			continue
-		}
-		maps.DeleteFunc(results[i], func(field, value string) bool { return otherResults[i][field] != value })
-		units[i] = kinds.Unit{Source: index.Input(i).Topic, Path: slices.Clone(b.actsOf[i]), Fields: fieldsOf(&index.Input(i).Record), Results: results[i]}
-		units[i].IsUntraced = !index.HasOwnWord(i)
-		for _, sink := range sinks[i] {
-			units[i].Path = append(units[i].Path, writeTo(sink))
-		}
-		units[i].Path = slices.Compact(slices.Sorted(slices.Values(units[i].Path)))
-	}
-	choice := kinds.Choose(units, []int{first}, b.Spec.MaxKinds)
+	sinks := b.sinksByRecord()
+	choice := kinds.Choose(b.unitsOf(x, y, sinks, first), []int{first}, b.Spec.MaxKinds)
 	b.kindOf, b.Profile.Data = choice.Of, choice.Data
 	for n, k := range choice.Kinds {
-		in := index.Input(k.Unit)
+		in := b.Spec.Input.Index.Input(k.Unit)
 		b.Profile.Kinds = append(b.Profile.Kinds, cell.Kind{
 			Name: b.NameOf(k.Unit), Label: strings.TrimSpace(in.Topic + " " + k.Label), Source: in.Topic, Record: k.Unit, Line: in.Line, Count: len(k.Members),
 			Sinks: sinks[k.Unit], IsLeftOut: n >= cmp.Or(b.Spec.MaxKinds, cell.DefaultMaxKinds),
 		})
 	}
+}
+
+// unitsOf describes each input record for kinds.Choose. sinks has the sinks of each record, and first is the record of the first kind.
+func (b *Baseline) unitsOf(x, y *recording.Recording, sinks [][]string, first int) []kinds.Unit {
+	index := b.Spec.Input.Index
+	units := make([]kinds.Unit, index.Len())
+	results, otherResults := b.resultsOf(x), b.resultsOf(y)
+	for i := range units {
+		if b.leftOut[i] && i != first {
+			continue // the record may wait for a full batch, so it gets no kind
+		}
+		// A result counts only if both runs have it, so that chance makes no kind.
+		maps.DeleteFunc(results[i], func(field, value string) bool { return otherResults[i][field] != value })
+		path := slices.Clone(b.actsOf[i])
+		for _, sink := range sinks[i] {
+			path = append(path, writeTo(sink))
+		}
+		units[i] = kinds.Unit{
+			Source:     index.Input(i).Topic,
+			Path:       slices.Compact(slices.Sorted(slices.Values(path))),
+			Fields:     fieldsOf(&index.Input(i).Record),
+			Results:    results[i],
+			IsUntraced: !index.HasOwnWord(i),
+		}
+	}
+	return units
 }
 
 // KindOf returns the index of the kind of an input record or a request, or kinds.None.
@@ -63,7 +76,7 @@ func (b *Baseline) KindOf(unit int) int {
 	return b.kindOf[unit]
 }
 
-// NameOf returns the name of an input record in the name of a cell: its topic, and its number there.
+// NameOf returns the name of an input record in the name of a cell, such as events-9 for the ninth record of the topic events.
 func (b *Baseline) NameOf(record int) string {
 	x, n := b.Spec.Input.Index, 0
 	for i := range record + 1 {
@@ -78,7 +91,10 @@ func (b *Baseline) NameOf(record int) string {
 func (b *Baseline) RecordNamed(name string) (record int, ok bool) {
 	dash := strings.LastIndexByte(name, '-')
 	n, _ := strconv.Atoi(name[dash+1:])
-	for i := 0; dash > 0 && n > 0 && i < b.Spec.Input.Len(); i++ {
+	if dash <= 0 || n <= 0 {
+		return 0, false
+	}
+	for i := range b.Spec.Input.Len() {
 		if b.Spec.Input.Index.Input(i).Topic != name[:dash] {
 			continue
 		}
@@ -106,7 +122,7 @@ func writeTo(sink string) string { return "a write to " + phrase.PlaceName(sink)
 
 func callTo(name, shape string) string { return fmt.Sprintf("the call %q to %s", shape, name) }
 
-// phraseOf returns a call or a write as a part of a path, or "".
+// phraseOf describes a call or a write for kinds.Unit.Path. It returns "" if the act is no work for the input, such as a poll.
 func (b *Baseline) phraseOf(a *trace.Act, run string) string {
 	switch s, ok := b.stepOf(a, run); {
 	case !ok:
@@ -120,10 +136,10 @@ func (b *Baseline) phraseOf(a *trace.Act, run string) string {
 	}
 }
 
-// A recordSet has some phrases for each input record.
+// A recordSet has the calls and writes of each input record, as phraseOf describes them.
 type recordSet []map[string]bool
 
-// actsByRecord returns the calls and writes that have a word of each record. It returns none if the run has more acts than it keeps.
+// actsByRecord returns the calls and writes that have a word of each record. It returns none if the trace of the run is truncated.
 func (b *Baseline) actsByRecord(r *recording.Recording) recordSet {
 	if len(r.Acts) >= trace.MaxActs {
 		return b.carried(nil, r.Name)
@@ -131,6 +147,7 @@ func (b *Baseline) actsByRecord(r *recording.Recording) recordSet {
 	return b.carried(r.Acts, r.Name)
 }
 
+// carried returns, for each input record, the calls and writes that carry one of its words, such as its id.
 func (b *Baseline) carried(acts []trace.Act, run string) recordSet {
 	all := make(recordSet, b.Spec.Input.Len())
 	for n := range acts {
@@ -138,38 +155,49 @@ func (b *Baseline) carried(acts []trace.Act, run string) recordSet {
 			continue
 		}
 		what := b.phraseOf(&acts[n], run)
+		if what == "" {
+			continue
+		}
 		for _, i := range acts[n].Inputs {
 			if all[i] == nil {
 				all[i] = map[string]bool{}
 			}
-			all[i][what] = what != ""
+			all[i][what] = true
 		}
 	}
 	return all
 }
 
-// agreed returns what each record has in both runs. It leaves out a call about which the runs mostly disagree, such as one for the last record of each batch.
+// agreed returns the calls and writes that each record has in both runs.
+// It leaves out a call about which the runs mostly disagree, such as a call for the last record of each batch.
 func agreed(x, y recordSet) [][]string {
-	all, lead := make([][]string, len(x)), map[string]int{}
-	for i := range x {
-		for _, pair := range [][2]map[string]bool{{x[i], y[i]}, {y[i], x[i]}} {
-			for what := range pair[0] {
-				lead[what] += map[bool]int{true: 1, false: -1}[pair[1][what]]
+	matches, mismatches := map[string]int{}, map[string]int{} // by call, over all records
+	count := func(own, other map[string]bool) {
+		for call := range own {
+			if other[call] {
+				matches[call]++
+			} else {
+				mismatches[call]++
 			}
 		}
 	}
-	for i := range x {
-		for what := range x[i] {
-			if y[i][what] && lead[what] > 0 {
-				all[i] = append(all[i], what)
+	for record := range x {
+		count(x[record], y[record])
+		count(y[record], x[record])
+	}
+	all := make([][]string, len(x))
+	for record := range x {
+		for call := range x[record] {
+			if y[record][call] && matches[call] > mismatches[call] {
+				all[record] = append(all[record], call)
 			}
 		}
 	}
 	return all
 }
 
-// HasWorkedOn reports whether a run has made the calls and writes that the first n records have without faults. isKnown is false if no
-// record has any, because none has a word of the input.
+// HasWorkedOn reports whether a run has made all the calls and writes that the first n records cause without faults.
+// isKnown is false if no call or write has a word of the input, so that none can be traced to a record.
 func (b *Baseline) HasWorkedOn(n int, acts []trace.Act, run string) (hasWorked, isKnown bool) {
 	seen := b.carried(acts, run)
 	hasWorked = true
@@ -188,6 +216,7 @@ func (b *Baseline) sinksByRecord() [][]string {
 	if b.Words == nil {
 		return all
 	}
+	// A run without any output has lost each record in each of its sinks.
 	for _, f := range b.Words.Compare(nil) {
 		for _, s := range f.Subjects {
 			if f.Kind == compare.Lost && IsNamed(s) {
@@ -215,7 +244,13 @@ func (b *Baseline) resultsOf(r *recording.Recording) []map[string]string {
 			i := owners[0]
 			for path, value := range compare.FieldsOf(kind, &outputs[n], rules.Clock) {
 				name := compare.FieldName(sink, path)
-				if value == "" || strings.ContainsAny(value, "0123456789") || x.SharesWord(i, value) || rules.Ignores(name) {
+				if value == "" || strings.ContainsAny(value, "0123456789") {
+					continue // a value with a digit may be an id, an amount or a time
+				}
+				if x.SharesWord(i, value) {
+					continue // the value is a copy of the input
+				}
+				if rules.Ignores(name) {
 					continue
 				}
 				if all[i] == nil {

@@ -13,7 +13,15 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file finds the leases of a relay: times that keep others from its rows, also after it has died.
+// This file finds the leases of a relay. A lease is a time in a row that keeps other instances from that row, also after the relay has died.
+// A lease usually holds for minutes, so the sweep sets the time back. It knows three forms:
+//
+//   - The relay writes the time into a waiting row: UPDATE outbox SET claimed_at = now() WHERE id = $1.
+//   - The database writes the time into a waiting row. The relay sets only a status, the database sets updated_at, and the poll has
+//     WHERE updated_at < $1.
+//   - The lease is a lock in any other row, as with ShedLock: UPDATE shedlock SET lock_until = $1 WHERE name = $2 AND lock_until <= $3.
+//
+// A row of a polled table waits if it lacks something that all rows have at the end of a run without faults, such as the status SENT.
 
 // keepFinished keeps the rows that the polled tables have at the end of a run without faults.
 func (b *Baseline) keepFinished(polled []string, outputs compare.Run) {
@@ -32,7 +40,7 @@ func (b *Baseline) IsPolled(sink string) bool {
 	return isPolled
 }
 
-// An Update has columns of one table, in lower case.
+// An Update says how a process uses the columns of one table. Their names are in lower case.
 type Update struct {
 	assigned  []string // by an UPDATE
 	locks     []string // that one statement both assigns and tests
@@ -41,7 +49,7 @@ type Update struct {
 	opaque    string   // the text of a call that may assign others
 }
 
-// UpdatesBy returns the tables that an instance may update, in its polls or in some acts.
+// UpdatesBy returns the tables in which an instance may have taken a lease, in its polls or in the given acts.
 func (b *Baseline) UpdatesBy(instance int, acts []trace.Act) map[string]*Update {
 	var writes, polls []access.Statement
 	opaque := ""
@@ -69,13 +77,15 @@ func (b *Baseline) UpdatesBy(instance int, acts []trace.Act) map[string]*Update 
 		u := updateOf(phrase.UserName(sink), writes, polls)
 		u.opaque = opaque
 		mayAssign := u.assigned != nil || opaque != ""
-		if u.locks != nil || mayAssign && b.IsPolled(sink) {
+		mayClaimRows := mayAssign && b.IsPolled(sink)
+		if u.locks != nil || mayClaimRows {
 			all[sink] = u
 		}
 	}
 	return all
 }
 
+// updateOf collects the columns of a table that the writes assign, and those that the polls test.
 func updateOf(table string, writes, polls []access.Statement) *Update {
 	u := &Update{}
 	for _, statement := range writes {
@@ -104,7 +114,9 @@ func (b *Baseline) LeasesIn(sink string, rows []compare.Record, u *Update, run P
 	for _, row := range rows {
 		stamps := run.stampsOf(sink, row)
 		leases := u.locksAmong(stamps, run)
-		if isFinished := len(b.finished[sink]) > 0 && usual.has(row); b.IsPolled(sink) && !isFinished {
+		// If the relay deletes the rows that it has sent, there are no finished rows, and every row waits.
+		isFinished := len(b.finished[sink]) > 0 && usual.has(row)
+		if b.IsPolled(sink) && !isFinished {
 			leases = append(leases, u.claimsAmong(stamps, run)...)
 		}
 		for _, s := range leases {
@@ -114,12 +126,17 @@ func (b *Baseline) LeasesIn(sink string, rows []compare.Record, u *Update, run P
 	return all
 }
 
-// locksAmong returns the times of a row until which a lock may still hold.
+// locksAmong returns the times of a row until which a lock may still hold, such as ShedLock's lock_until.
 func (u *Update) locksAmong(stamps []stamp, run Period) (locks []stamp) {
 	for _, s := range stampsIn(stamps, u.locks) {
-		isDeadline := slices.Contains(u.deadlines, strings.ToLower(s.Column)) // and no version, as in WHERE updated_at = ?
-		isAhead := s.asUTC > run.Now                                          // whatever the likely zone: in Berlin, a lock for one hour in UTC looks like the local clock
-		if isAhead || isDeadline && run.isAheadSomewhere(s) {
+		// Try UTC whatever the likely zone is. In Berlin, a lock for one hour in UTC looks like the local clock.
+		if s.asUTC > run.Now {
+			locks = append(locks, s)
+			continue
+		}
+		// Try all zones only for a deadline, as in WHERE lock_until <= ?, and not for a version, as in WHERE updated_at = ?.
+		isDeadline := slices.Contains(u.deadlines, strings.ToLower(s.Column))
+		if isDeadline && run.isAheadSomewhere(s) {
 			locks = append(locks, s)
 		}
 	}
@@ -127,20 +144,24 @@ func (u *Update) locksAmong(stamps []stamp, run Period) (locks []stamp) {
 }
 
 func stampsIn(all []stamp, columns []string) []stamp {
-	return slices.DeleteFunc(slices.Clone(all), func(s stamp) bool { return !slices.Contains(columns, strings.ToLower(s.Column)) })
+	return filter(all, func(s stamp) bool { return slices.Contains(columns, strings.ToLower(s.Column)) })
 }
 
-// claimsAmong returns the times that a claim has written to a waiting row. The row's earliest time may be that of its insert.
+// claimsAmong returns the times that were written when a relay claimed a waiting row. stamps has the row's times, the earliest first.
 func (u *Update) claimsAmong(stamps []stamp, run Period) []stamp {
-	later := slices.DeleteFunc(slices.Clone(stamps), func(s stamp) bool { return s.seconds == stamps[0].seconds })
-	switch assigned := stampsIn(stamps, u.assigned); {
-	case len(stampsIn(later, u.assigned)) > 0: // an ORM assigns all columns
-		return stampsIn(later, u.assigned)
-	case len(assigned) > 0:
-		return assigned
-	case u.assigned != nil && len(stampsIn(later, u.tested)) > 0: // the database may set the time at each update
-		return stampsIn(later, u.tested)
-	case u.opaque != "":
+	// The earliest time may be that of the insert. An ORM assigns all columns, also created_at, so prefer the later times.
+	later := filter(stamps, func(s stamp) bool { return s.seconds != stamps[0].seconds })
+	if claims := stampsIn(later, u.assigned); len(claims) > 0 {
+		return claims
+	}
+	if claims := stampsIn(stamps, u.assigned); len(claims) > 0 {
+		return claims
+	}
+	// The relay sets only a status, the database sets updated_at, and the poll has WHERE updated_at < $1.
+	if claims := stampsIn(later, u.tested); u.assigned != nil && len(claims) > 0 {
+		return claims
+	}
+	if u.opaque != "" {
 		return u.opaqueClaimsAmong(stamps, run)
 	}
 	return nil
@@ -166,6 +187,7 @@ type usualCell struct {
 	values              map[string]bool // nil unless they repeat, as a status does
 }
 
+// usualCellsOf learns what the finished rows of a table have in common, such as the status SENT, or any value in sent_at.
 func usualCellsOf(finished []compare.Record, clock compare.Clock) usualCells {
 	all := usualCells{}
 	for _, row := range finished {
@@ -175,10 +197,14 @@ func usualCellsOf(finished []compare.Record, clock compare.Clock) usualCells {
 				c = &usualCell{values: map[string]bool{}}
 				all[cell.Key] = c
 			}
-			c.mayBeNull, c.mayBeSet = c.mayBeNull || cell.Value == nil, c.mayBeSet || cell.Value != nil
+			if cell.Value == nil {
+				c.mayBeNull = true
+			} else {
+				c.mayBeSet = true
+			}
 			_, _, isTime := clock.DayBefore(string(cell.Value))
 			if isTime {
-				c.values = nil
+				c.values = nil // each run has other times
 			} else if c.values != nil {
 				c.values[string(cell.Value)] = true
 			}
@@ -186,7 +212,7 @@ func usualCellsOf(finished []compare.Record, clock compare.Clock) usualCells {
 	}
 	for _, c := range all {
 		if 2*len(c.values) > len(finished) {
-			c.values = nil
+			c.values = nil // the values hardly repeat, as with ids
 		}
 	}
 	return all
@@ -195,10 +221,18 @@ func usualCellsOf(finished []compare.Record, clock compare.Clock) usualCells {
 // has reports whether a row looks finished.
 func (u usualCells) has(row compare.Record) bool {
 	for _, cell := range row.Headers {
-		switch c := u[cell.Key]; {
-		case c == nil:
-		case cell.Value == nil && !c.mayBeNull, cell.Value != nil && !c.mayBeSet, c.values != nil && !c.values[string(cell.Value)]:
-			return false
+		usual := u[cell.Key]
+		if usual == nil {
+			continue
+		}
+		if cell.Value == nil && !usual.mayBeNull {
+			return false // such as a row without sent_at
+		}
+		if cell.Value != nil && !usual.mayBeSet {
+			return false // the column is NULL in all finished rows
+		}
+		if usual.values != nil && !usual.values[string(cell.Value)] {
+			return false // such as the status SENDING, where all finished rows have SENT
 		}
 	}
 	return true

@@ -24,7 +24,7 @@ func (m Match) MayHeal() bool {
 	return slices.ContainsFunc(m.Differences, func(d state.Difference) bool { return d.Kind != compare.Duplicated && d.Kind != state.Repeated })
 }
 
-// Closest compares a state with those of some runs after one request, and returns the best match.
+// Closest compares got with the state that each run has after a request, and returns the match with the fewest wrong rows.
 func (a *Application) Closest(all []*Expected, request int, got state.View) (best Match) {
 	for _, e := range all {
 		m := Match{Expected: e, Want: e.Steps[request], Differences: a.Lens.Compare(e.Steps[request], got)}
@@ -40,7 +40,7 @@ func (a *Application) Closest(all []*Expected, request int, got state.View) (bes
 	return best
 }
 
-// IsUsual reports whether a run has the responses and the state of those without faults, and no more.
+// IsUsual reports whether a run has the same responses and the same final state as without faults, with no retry and no further output.
 func (a *Application) IsUsual(r *recording.Recording) bool {
 	for i, x := range r.Requests.Exchanges {
 		if x.Status != a.Whole.Statuses[i] || x.Sends > 1 || a.DenialOf(i, x) != "" {

@@ -50,6 +50,7 @@ func (s Progress) IsCommitted(input int) bool {
 	return at.Offset >= 0 && s.Trace.Inputs[at.Partition].Committed > at.Offset
 }
 
+// IsSettled reports whether every input record is committed or skipped.
 func (s Progress) IsSettled() bool {
 	for input := range s.Fed {
 		if !s.IsCommitted(input) && !s.IsSkipped(input) {
@@ -59,7 +60,7 @@ func (s Progress) IsSettled() bool {
 	return true
 }
 
-// IsSkipped reports whether the last process that has read the partition of a record began after that record.
+// IsSkipped reports whether the last process to read a record's partition began after the record, as with auto.offset.reset=latest.
 func (s Progress) IsSkipped(input int) bool {
 	at := s.Fed[input]
 	for _, l := range slices.Backward(s.Trace.Lives) {
@@ -70,14 +71,24 @@ func (s Progress) IsSkipped(input int) bool {
 	return false
 }
 
-// ignoresCommit reports whether the last process that has read the partition of a record began at or before it, although an earlier process had committed it.
+// ignoresCommit reports whether a restarted process reads a record again although its group had committed the record.
+// For example, a program stores its offset together with its rows and seeks to it at each start, while its client still commits.
 func (s Progress) ignoresCommit(input int) bool {
 	at := s.Fed[input]
-	for life, l := range slices.Backward(s.Trace.Lives) {
-		if position, ok := l.Positions[at.Partition]; ok {
-			commit, isCommitted := s.Trace.CommitPast(at.Partition, at.Offset)
-			return position.First <= at.Offset && isCommitted && commit.Life < life && s.Trace.Lives[commit.Life].Instance == l.Instance
+	for n, life := range slices.Backward(s.Trace.Lives) {
+		position, readsPartition := life.Positions[at.Partition]
+		if !readsPartition {
+			continue
 		}
+		if position.First > at.Offset {
+			return false // the last reader began after the record
+		}
+		commit, isCommitted := s.Trace.CommitPast(at.Partition, at.Offset)
+		if !isCommitted {
+			return false
+		}
+		// The commit must come from an earlier life of the same instance.
+		return commit.Life < n && s.Trace.Lives[commit.Life].Instance == life.Instance
 	}
 	return false
 }
@@ -102,30 +113,38 @@ func (s Progress) unnamed(x *compare.Index) map[int]bool {
 	return none
 }
 
-// withoutOutput is unnamed without the topics of which no record is named, such as the table of a join. It also counts the named records.
+// withoutOutput returns the input records that no output names, sorted, and the number of records that an output does name.
+// It skips a topic none of whose records is named, such as the table of a join.
 func (s Progress) withoutOutput(x *compare.Index) (inputs []int, named int) {
-	none, isTraced := s.unnamed(x), make(map[string]bool)
+	unnamed := s.unnamed(x)
+	hasNamedRecord := make(map[string]bool) // by topic
 	for i := range x.Len() {
-		isTraced[x.Input(i).Topic] = isTraced[x.Input(i).Topic] || !none[i]
+		if !unnamed[i] {
+			hasNamedRecord[x.Input(i).Topic] = true
+		}
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(none)), func(i int) bool { return !isTraced[x.Input(i).Topic] }), x.Len() - len(none)
+	inputs = filter(slices.Sorted(maps.Keys(unnamed)), func(i int) bool { return hasNamedRecord[x.Input(i).Topic] })
+	return inputs, x.Len() - len(unnamed)
 }
 
 // batchTail returns the records that may wait for a full batch: the last ones of their partitions, without an output and without a commit.
-// If they are more than those with an output, it returns none, because no batch is larger than all that the program has written.
+// For example, a consumer that writes batches of 5 never writes the last 2 of 12 records.
 func (s Progress) batchTail(x *compare.Index) map[int]bool {
-	none, named := s.withoutOutput(x)
+	missing, named := s.withoutOutput(x)
 	tail, isPast := make(map[int]bool), make(map[trace.Partition]bool)
 	for input, at := range slices.Backward(s.Fed) {
-		_, isMissing := slices.BinarySearch(none, input)
-		if isPast[at.Partition] || !isMissing || s.IsCommitted(input) || s.IsSkipped(input) {
-			isPast[at.Partition] = true
-		} else {
+		if isPast[at.Partition] {
+			continue // the program has passed a later record of the partition
+		}
+		_, isMissing := slices.BinarySearch(missing, input)
+		if isMissing && !s.IsCommitted(input) && !s.IsSkipped(input) {
 			tail[input] = true
+		} else {
+			isPast[at.Partition] = true
 		}
 	}
 	if len(tail) > named {
-		return nil
+		return nil // no batch is larger than all that the program has written
 	}
 	return tail
 }
@@ -149,22 +168,26 @@ type Shortfall struct {
 	ahead    map[int]bool // see stillAhead
 }
 
+// NewShortfall compares the outputs of a run with the baseline, and finds where the missing records may still wait.
 func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 	transitTopics := b.TransitTopics
 	if s.RetryTopic != "" {
-		transitTopics, s.Outputs = append(slices.Clip(transitTopics), s.RetryTopic), maps.Clone(s.Outputs)
+		transitTopics = append(slices.Clip(transitTopics), s.RetryTopic)
+		s.Outputs = maps.Clone(s.Outputs)
 		delete(s.Outputs, s.RetryTopic)
 	}
 	m := &Shortfall{Progress: s, Base: b}
+	hasShorterInput := s.InputEnd > 0
 	switch {
-	case s.InputEnd > 0:
-		m.Fed, m.Findings = s.Fed[:s.InputEnd], b.findingsAfter(s, s.InputEnd, aim)
+	case hasShorterInput:
+		m.Fed = s.Fed[:s.InputEnd]
+		m.Findings = b.findingsAfter(s, s.InputEnd, aim)
 	case aim.Compare != nil:
 		m.Findings = aim.Compare(b, s.Outputs)
 	default:
 		m.Findings = b.Reference.Compare(s.Outputs)
 	}
-	if s.InputEnd == 0 && b.Stepwise != nil {
+	if !hasShorterInput && b.Stepwise != nil {
 		m.Findings = b.withStale(m.Findings, s, aim)
 	}
 	if len(m.Findings) == 0 {
@@ -175,8 +198,8 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 	if i := slices.IndexFunc(transitTopics, func(topic string) bool { return isBehind[topic] }); i >= 0 {
 		m.BehindIn = transitTopics[i]
 	}
-	if s.InputEnd > 0 { // see KeepPassed
-		return m
+	if hasShorterInput {
+		return m // KeepPassed removes the records that may wait for a full batch
 	}
 	if len(s.Trace.Commits) > 0 || len(b.Tail) > 0 { // otherwise nothing shows that the program waits for more
 		m.tail = s.batchTail(b.Spec.Input.Index)
@@ -187,8 +210,7 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 	return m
 }
 
-// stillAhead returns the missing records that a program with a position of its own has committed, and has yet to pass. Any output of a record
-// shows that the program has passed it, and the earlier records of its partition.
+// stillAhead returns the missing records that are committed, but that the program is going to read again because it stores its own offsets.
 func (m *Shortfall) stillAhead() map[int]bool {
 	missingIn, ahead := make(map[int][]string), make(map[int]bool)
 	for _, f := range m.Findings {
@@ -206,6 +228,7 @@ func (m *Shortfall) stillAhead() map[int]bool {
 	if len(ahead) == 0 {
 		return nil
 	}
+	// Any output of a record shows that the program has passed the record, and the earlier records of its partition.
 	usual, isPassed := m.Base.sinksByRecord(), make(map[trace.Partition]bool)
 	for input, at := range slices.Backward(m.Fed) {
 		hasOutput := slices.ContainsFunc(usual[input], func(sink string) bool { return !slices.Contains(missingIn[input], sink) })
@@ -217,20 +240,22 @@ func (m *Shortfall) stillAhead() map[int]bool {
 	return ahead
 }
 
-// IsSettled is that of a Progress, but a commit that the program does not go by settles nothing.
+// IsSettled reports whether every input record is committed or skipped, and no missing record is going to be read again in spite of its commit.
 func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Progress.IsSettled() }
 
-// namedOnly keeps the differences in the outputs of named records.
+// namedOnly keeps the differences that belong to exactly one input record, apart from wrong values.
 func namedOnly(findings []compare.Finding) (named []compare.Finding) {
 	for _, f := range findings {
-		f.Subjects = slices.DeleteFunc(f.Subjects, func(s compare.Subject) bool { return !IsNamed(s) })
-		if f.Records = len(f.Subjects); f.Records > 0 && f.Kind != compare.WrongValue {
+		f.Subjects = filter(f.Subjects, IsNamed)
+		f.Records = len(f.Subjects)
+		if f.Records > 0 && f.Kind != compare.WrongValue {
 			named = append(named, f)
 		}
 	}
 	return named
 }
 
+// IsNamed reports whether a difference belongs to exactly one input record.
 func IsNamed(s compare.Subject) bool { return s.Input != compare.NoInput && !s.Shared }
 
 // MayHeal reports whether more work of the program can make a finding go away.
@@ -240,14 +265,15 @@ func (m *Shortfall) MayHeal(f compare.Finding) bool {
 	}
 	switch f.Kind {
 	case compare.Unexpected:
-		return len(m.Base.Spec.Aggregates) > 0
-	case compare.WrongValue:
+		return len(m.Base.Spec.Aggregates) > 0 // with --last, a later output may replace this one
+	case compare.WrongValue: // more work does not undo an amount that was added twice
 		return slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return s.Means != compare.Duplicated })
 	}
 	return f.Kind == compare.Lost || f.Kind == compare.Waiting
 }
 
-// FatesOf returns the fate of each subject of a finding that may heal, and then that of each record without a name.
+// FatesOf returns the fate of each record of a finding that may heal. The first fates are those of f.Subjects.
+// The rest are for the records that the finding only counts.
 func (m *Shortfall) FatesOf(f compare.Finding) []Fate {
 	records := max(f.Records, len(f.Subjects))
 	switch {
@@ -256,15 +282,18 @@ func (m *Shortfall) FatesOf(f compare.Finding) []Fate {
 	case f.Kind != compare.Lost:
 		return slices.Repeat([]Fate{open}, records)
 	}
-	fates, holders := slices.Repeat([]Fate{m.fateOfUnnamed()}, records), m.Base.Reference.Stored(m.Outputs, f.Sink)
+	fates := slices.Repeat([]Fate{m.fateOfUnnamed()}, records)
+	holders := m.Base.Reference.Stored(m.Outputs, f.Sink)
 	for i, s := range f.Subjects {
 		if IsNamed(s) {
-			fates[i] = m.fateOf(s.Input, holders[s.Input] != "")
+			isStored := holders[s.Input] != ""
+			fates[i] = m.fateOf(s.Input, isStored)
 		}
 	}
 	return fates
 }
 
+// fateOfUnnamed returns the fate of a missing output that may belong to any input record. It is gone only if each record would be.
 func (m *Shortfall) fateOfUnnamed() Fate {
 	for input := range m.Fed {
 		if m.fateOf(input, false) != gone {
@@ -277,6 +306,7 @@ func (m *Shortfall) fateOfUnnamed() Fate {
 	return gone
 }
 
+// fateOf returns the fate of an input record that lacks an output. isStored says that a table or the effects still have the record.
 func (m *Shortfall) fateOf(input int, isStored bool) Fate {
 	isCommitted := m.IsCommitted(input) && !m.ahead[input]
 	switch {
@@ -302,16 +332,18 @@ func (m *Shortfall) Outlook() pace.Outputs {
 			fates = append(fates, m.FatesOf(f)...)
 		}
 	}
+	// A program that leaves its last batch unwritten without faults is not going to write it now.
 	isTail := func(f Fate) bool { return f == InBatch && len(m.Base.Tail) > 0 }
 	hadTail := slices.ContainsFunc(fates, isTail)
-	switch fates = slices.DeleteFunc(fates, isTail); {
+	fates = slices.DeleteFunc(fates, isTail)
+	switch {
 	case len(fates) == 0 && hadTail:
 		return pace.Batched
 	case len(fates) == 0:
 		return pace.Whole
 	case slices.Contains(fates, InTransit) || slices.Contains(fates, Unproven):
 		return pace.Underway
-	case slices.Max(fates) > Stored || slices.Contains(fates, skipped):
+	case slices.ContainsFunc(fates, Fate.IsUncommitted) || slices.Contains(fates, skipped):
 		return pace.Some
 	case slices.Contains(fates, Stored):
 		return pace.Stored

@@ -150,11 +150,13 @@ func uncommitted(r *recording.Recording) string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(ends)) {
 		at := r.Fed[ends[name]]
-		switch committed := r.Trace.Inputs[at.Partition].Committed; {
-		case ProgressOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup():
-		case committed == 0:
+		if ProgressOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup() {
+			continue
+		}
+		switch committed := r.Trace.Inputs[at.Partition].Committed; committed {
+		case 0:
 			return stage.PlainName(name, r.Name) + " has no commit"
-		case committed == at.Offset:
+		case at.Offset:
 			return fmt.Sprintf("%s is committed at %d, the offset of its last record and not the next one", stage.PlainName(name, r.Name), committed)
 		default:
 			return fmt.Sprintf("%s is committed at %d of %d", stage.PlainName(name, r.Name), committed, at.Offset+1)

@@ -1,6 +1,7 @@
 package baseline
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -13,23 +14,27 @@ import (
 
 // This file sorts the requests of an application into kinds: its operations, and the branches that only a body selects.
 
-// withBranches returns the operations, and then one more for each kind that only a body sets apart. It sets their labels.
+// withBranches sets the kind of each operation, and appends an operation for each kind that only the body of a request sets apart.
+// For example, orders with "method": "card" and with "method": "invoice" make the same writes, but may take different branches.
 func (b *Baseline) withBranches(operations []operation) []operation {
-	a := b.App
-	units, hits, last := make([]kinds.Unit, len(a.Requests)), []int{}, map[string]int{}
+	units := make([]kinds.Unit, len(b.App.Requests))
+	var hits []int
+	lastNumber := map[string]int{} // of the operations, by route
 	for _, o := range operations {
-		route := a.Requests[o.hit].Route
-		hits, last[route] = append(hits, o.hit), o.number
+		route := b.App.Requests[o.hit].Route
+		hits = append(hits, o.hit)
+		lastNumber[route] = o.number
 		for _, i := range o.requests {
 			units[i] = kinds.Unit{Source: route, Path: o.path, Fields: b.bodyOf(i)}
 		}
 	}
-	choice := kinds.Choose(units, hits, len(last)+b.Spec.MaxKinds)
+	choice := kinds.Choose(units, hits, len(lastNumber)+b.Spec.MaxKinds) // the first kind of each route does not count for --max-kinds
 	b.kindOf, b.Profile.Data = choice.Of, choice.Data
 	for n, k := range choice.Kinds {
-		if route := units[k.Unit].Source; n == len(operations) {
-			last[route]++
-			operations = append(operations, operation{number: last[route], hit: k.Unit, opener: k.Unit, isBranch: true})
+		if n >= len(hits) { // Choose returns the kinds of the given requests first
+			route := units[k.Unit].Source
+			lastNumber[route]++
+			operations = append(operations, operation{number: lastNumber[route], hit: k.Unit, opener: k.Unit, isBranch: true})
 		}
 		operations[n].kind = k
 	}
@@ -39,7 +44,8 @@ func (b *Baseline) withBranches(operations []operation) []operation {
 // bodyOf returns the members of a request's body, which may be JSON or a form.
 func (b *Baseline) bodyOf(request int) map[string]string {
 	body := b.Spec.RequestFile.Body(request)
-	if strings.ContainsAny(body, "{[ \n") || !strings.Contains(body, "=") {
+	isForm := strings.Contains(body, "=") && !strings.ContainsAny(body, "{[ \n")
+	if !isForm {
 		return fieldsOf(&compare.Record{Value: []byte(body)})
 	}
 	fields := map[string]string{}
@@ -51,7 +57,7 @@ func (b *Baseline) bodyOf(request int) map[string]string {
 	return fields
 }
 
-// kindOfOperation returns the kind of an operation. l is nil if that gets no faults.
+// kindOfOperation returns the kind of an operation, with its calls and Produce requests. request is nil if the operation gets no faults.
 func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) cell.Kind {
 	r := b.App.Requests[o.hit]
 	k := cell.Kind{
@@ -69,15 +75,22 @@ func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) ce
 	}
 	for _, s := range request.Processes {
 		if b.Spec.ProcessCount() == 1 {
-			s.Instance = 0
+			s.Instance = anyInstance
 		}
 		for _, topic := range s.Outputs {
 			k.Steps = append(k.Steps, cell.ProduceStep(topic, s.Instance))
 		}
 	}
-	acts, positions := recording.ActsOf(b.App.Usual, o.hit), map[cell.Step]int{}
-	for _, s := range k.Steps {
-		seen := 0
+	b.sortSteps(k.Steps, recording.ActsOf(b.App.Usual, o.hit))
+	b.completeKind(&k)
+	return k
+}
+
+// sortSteps sorts the steps of a request by their process, and then by their position in the request's acts.
+func (b *Baseline) sortSteps(steps []cell.Step, acts []trace.Act) {
+	positions := map[cell.Step]int{}
+	for _, s := range steps {
+		seen := 0 // a loop repeats a call, so look for the Nth act with the step's key
 		positions[s] = slices.IndexFunc(acts, func(a trace.Act) bool {
 			if own, ok := b.stepOf(&a, b.Run); ok && own.Key() == s.Key() {
 				seen++
@@ -85,9 +98,7 @@ func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) ce
 			return seen == s.Nth
 		})
 	}
-	slices.SortStableFunc(k.Steps, func(x, y cell.Step) int {
-		return slices.Compare([]int{x.Instance, positions[x]}, []int{y.Instance, positions[y]})
+	slices.SortStableFunc(steps, func(x, y cell.Step) int {
+		return cmp.Or(cmp.Compare(x.Instance, y.Instance), cmp.Compare(positions[x], positions[y]))
 	})
-	b.completeKind(&k)
-	return k
 }

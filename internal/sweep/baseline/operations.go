@@ -41,6 +41,7 @@ func (w writeSet) differs(other writeSet) bool {
 
 func (w writeSet) path() []string { return slices.Sorted(maps.Keys(w.always)) }
 
+// writesOf returns the writes that a request makes in all of the runs, and those that it makes in any.
 func (a *Application) writesOf(request int, dependencies []cell.Calls, runs []*recording.Recording) writeSet {
 	w, count := writeSet{map[string]bool{}, map[string]bool{}}, map[string]int{}
 	for _, r := range runs {
@@ -66,35 +67,48 @@ func (a *Application) writesOf(request int, dependencies []cell.Calls, runs []*r
 	return w
 }
 
-// second returns the request that gets faults, among equal ones. The first fills pools and caches.
-func second(requests []int) int { return requests[min(1, len(requests)-1)] }
+// second returns the second of several equal requests or records, or the only one. Faults avoid the first, because it also fills pools and caches.
+func second(units []int) int { return units[min(1, len(units)-1)] }
 
-// operations returns the first operation of each route, and then the further ones. The first is that of the route's second request, so the
-// names of its cells do not depend on the others.
+// operations returns the first operation of each route, and then the further ones. Only requests that succeed and have an effect count.
 func (a *Application) operations(dependencies []cell.Calls, runs ...*recording.Recording) []operation {
 	var routes []string
 	byRoute := map[string][]int{}
 	for i, r := range a.Requests {
 		if len(a.Effects[i]) > 0 && recording.IsGood(a.Whole.Statuses[i]) {
-			routes, byRoute[r.Route] = text.AppendNew(routes, r.Route), append(byRoute[r.Route], i)
+			routes = text.AppendNew(routes, r.Route)
+			byRoute[r.Route] = append(byRoute[r.Route], i)
 		}
 	}
 	var first, further []operation
 	for _, route := range routes {
-		requests := byRoute[route]
-		groups, writes := [][]int{nil}, []writeSet{a.writesOf(second(requests), dependencies, runs)}
-		for _, i := range requests {
-			w := a.writesOf(i, dependencies, runs)
-			n := slices.IndexFunc(writes, func(other writeSet) bool { return !w.differs(other) })
-			if n < 0 {
-				n, groups, writes = len(groups), append(groups, nil), append(writes, w)
-			}
-			groups[n] = append(groups[n], i)
-		}
-		first = append(first, operation{requests: groups[0], number: 1, hit: second(requests), opener: requests[0], path: writes[0].path()})
-		for n, group := range groups[1:] {
-			further = append(further, operation{requests: group, number: n + 2, hit: second(group), opener: group[0], path: writes[n+1].path()})
-		}
+		all := a.splitByWrites(byRoute[route], dependencies, runs)
+		first = append(first, all[0])
+		further = append(further, all[1:]...)
 	}
 	return append(first, further...)
+}
+
+// splitByWrites splits the requests of one route into operations, such as two mutations at POST /graphql.
+// The first operation is always that of the route's second request, so the names of its cells do not depend on the other operations.
+func (a *Application) splitByWrites(requests []int, dependencies []cell.Calls, runs []*recording.Recording) (all []operation) {
+	writes := []writeSet{a.writesOf(second(requests), dependencies, runs)} // of each operation
+	members := map[int][]int{}                                             // the requests of each operation
+	for _, request := range requests {
+		own := a.writesOf(request, dependencies, runs)
+		n := slices.IndexFunc(writes, func(other writeSet) bool { return !own.differs(other) })
+		if n < 0 {
+			n = len(writes)
+			writes = append(writes, own)
+		}
+		members[n] = append(members[n], request)
+	}
+	for n, w := range writes {
+		candidates := members[n]
+		if n == 0 {
+			candidates = requests
+		}
+		all = append(all, operation{requests: members[n], number: n + 1, hit: second(candidates), opener: candidates[0], path: w.path()})
+	}
+	return all
 }

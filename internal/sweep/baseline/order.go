@@ -8,7 +8,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 )
 
-// describeOrder turns each disorder of the runs without faults into a cell or a note.
+// describeOrder handles the outputs that are out of order even without faults. An order that differs between the runs, as with a pool of
+// workers, sets HasDisorder and so breaks a cell. Any other disorder gets a note.
 func (b *Baseline) describeOrder() {
 	hasOrder := slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })
 	for _, d := range b.Reference.Disorders() {
@@ -23,7 +24,8 @@ func (b *Baseline) describeOrder() {
 		records := phrase.RecordsText(b.Spec.Input.Index, &d.Finding)
 		b.Notes = append(b.Notes, Note{Name: noteOrder, Text: "even without faults, the records of a key are out of order " + where + ": " + records})
 	}
-	b.Profile.IsOrdered, b.Profile.ChecksOrder = b.Survey.Ordered, hasOrder || b.Profile.HasDisorder
+	b.Profile.IsOrdered = b.Survey.Ordered
+	b.Profile.ChecksOrder = hasOrder || b.Profile.HasDisorder
 }
 
 // WhyNoOrder returns why --ordered checks nothing in the cells of a service, or nil.

@@ -20,9 +20,10 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 		if s.PerRecord == nil {
 			continue
 		}
-		outputs := text.Plural(s.PerRecord[1], "output")
-		if s.PerRecord[0] < s.PerRecord[1] {
-			outputs = fmt.Sprint(s.PerRecord[0], " to ", outputs)
+		fewest, most := s.PerRecord[0], s.PerRecord[1]
+		outputs := text.Plural(most, "output")
+		if fewest < most {
+			outputs = fmt.Sprint(fewest, " to ", outputs)
 		}
 		records := "each record"
 		if all := b.Spec.Input.Len() - len(b.leftOut); s.Traced < all {
@@ -78,21 +79,25 @@ func (b *Baseline) droppedInOneRun(x, y *recording.Recording) (inputs []int) {
 	noneX, noneY := ProgressOf(x).unnamed(b.Spec.Input.Index), ProgressOf(y).unnamed(b.Spec.Input.Index)
 	for input := range x.Fed {
 		if noneX[input] != noneY[input] && ProgressOf(x).IsCommitted(input) && ProgressOf(y).IsCommitted(input) {
-			inputs, rules.LeftOut[input] = append(inputs, input), true
+			inputs = append(inputs, input)
+			rules.LeftOut[input] = true
 		}
 	}
 	if _, err := compare.NewReference(rules, x.Outputs, y.Outputs); err != nil {
-		return nil
+		return nil // the runs disagree even without these records
 	}
 	return inputs
 }
 
 // transitTables returns the tables that the program writes to, and that have no more rows in the end than before the input.
+// An example is an outbox whose relay deletes the rows that it has sent.
 func transitTables(a, b *recording.Recording) (sinks []string) {
 	for _, sink := range slices.Sorted(maps.Keys(a.Survey.Tables)) {
-		name := phrase.UserName(sink)
+		if !slices.Contains(a.Survey.WrittenTables, sink) || naming.IsForDeadLetters(phrase.UserName(sink)) {
+			continue
+		}
 		isEmptied := func(r *recording.Recording) bool { return len(r.Outputs[sink]) <= len(r.Survey.Early[sink]) }
-		if isEmptied(a) && isEmptied(b) && slices.Contains(a.Survey.WrittenTables, sink) && !naming.IsForDeadLetters(name) {
+		if isEmptied(a) && isEmptied(b) {
 			sinks = append(sinks, sink)
 		}
 	}
@@ -101,9 +106,9 @@ func transitTables(a, b *recording.Recording) (sinks []string) {
 
 // transitTopics returns the topics that the program writes, and reads and commits to their end.
 func transitTopics(a, b *recording.Recording) (topics []string) {
-	x, y := ProgressOf(a).ownTopics(), ProgressOf(b).ownTopics()
-	for _, topic := range slices.Sorted(maps.Keys(x)) {
-		if !x[topic] && !y[topic] {
+	isBehindInA, isBehindInB := ProgressOf(a).ownTopics(), ProgressOf(b).ownTopics()
+	for _, topic := range slices.Sorted(maps.Keys(isBehindInA)) {
+		if !isBehindInA[topic] && !isBehindInB[topic] {
 			topics = append(topics, topic)
 		}
 	}

@@ -1,7 +1,6 @@
 package baseline
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -37,28 +36,33 @@ type overlapSearch struct {
 	handlings map[int]*handling
 }
 
-// findOverlaps sets RequestProfile.Overlaps.
+// findOverlaps sets RequestProfile.Overlaps: the pairs in which a write of the first request is held while the second is sent.
 func (b *Baseline) findOverlaps() {
 	s := overlapSearch{Application: b.App, base: b, tables: slices.Sorted(maps.Keys(b.Survey.Tables)), handlings: map[int]*handling{}}
 	for i := range b.Profile.Requests {
 		request := &b.Profile.Requests[i]
-		firsts := slices.Clone(request.Peers[:min(len(request.Peers), maxFirsts)])
-		slices.SortStableFunc(firsts, func(x, y int) int { return cmp.Compare(uint(x-request.Index), uint(y-request.Index)) }) // the very first fills pools and caches
+		peers := request.Peers[:min(len(request.Peers), maxFirsts)]
+		// Begin with the request that gets the other faults. Earlier ones come last, because the very first fills pools and caches.
+		start, _ := slices.BinarySearch(peers, request.Index)
+		firsts := slices.Concat(peers[start:], peers[:start])
 		request.Overlaps = slices.Concat(s.slowCommit(firsts), s.lostUpdates(firsts))
 	}
 }
 
+// handlingOf returns the calls of a request's HTTP handler. It caches the result.
 func (s *overlapSearch) handlingOf(request int) *handling {
 	if h := s.handlings[request]; h != nil {
 		return h
 	}
 	h := &handling{request: request, acts: recording.ActsOf(s.Usual, request)}
 	for n, act := range h.acts {
-		isLate := slices.ContainsFunc(h.acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < act.Seconds })
-		isOthers := len(h.calls) > 0 && h.acts[h.calls[0]].Instance != act.Instance
-		if act.Kind == trace.Called && !isLate && !isOthers && !IsByConsumer(h.acts, n) {
-			h.calls = append(h.calls, n)
+		if act.Kind != trace.Called || isAfterResponse(h.acts, n) || IsByConsumer(h.acts, n) {
+			continue
 		}
+		if len(h.calls) > 0 && h.acts[h.calls[0]].Instance != act.Instance {
+			continue // the handler is in the process that has made the first call
+		}
+		h.calls = append(h.calls, n)
 	}
 	s.handlings[request] = h
 	return h
@@ -78,22 +82,42 @@ func writesTo(act *trace.Act, tables []string) bool {
 	return slices.ContainsFunc(tables, func(table string) bool { return act.Access().WritesTo(phrase.UserName(table)) })
 }
 
-// firstChange returns the index of the handler's first write from an index on that has changed one of some tables, or -1.
+// firstChange returns the index of the handler's first call, at or after from, that has changed a row in any of the tables, or -1.
 func (h *handling) firstChange(from int, tables ...string) int {
-	return h.first(from, func(a *trace.Act) bool { return a.Writes && (a.Rows == nil || *a.Rows > 0) && writesTo(a, tables) })
+	return h.first(from, func(a *trace.Act) bool {
+		mayHaveRows := a.Rows == nil || *a.Rows > 0 // nil if the count is not known
+		return a.Writes && mayHaveRows && writesTo(a, tables)
+	})
 }
 
-// seconds returns the requests that can be sent before a request has its response, the nearest first.
+// changes reports whether the handler changes a row in any of the tables.
+func (h *handling) changes(tables ...string) bool { return h.firstChange(0, tables...) >= 0 }
+
+// uses reports whether any call of the handler names a table.
+func (h *handling) uses(table string) bool {
+	return h.first(0, func(a *trace.Act) bool { return a.Access().Uses(phrase.UserName(table)) }) >= 0
+}
+
+// commitOf returns the index of the call that makes a write durable: its COMMIT, or the write itself outside a transaction. It returns -1 if there is none.
+func (h *handling) commitOf(write int) int {
+	return h.first(write, func(a *trace.Act) bool { return isLasting(*a) })
+}
+
+// seconds returns the later requests that can be sent while the request first has no response yet, the nearest first.
 func (s *overlapSearch) seconds(first int) (all []int) {
-	for i := first + 1; i < len(s.Requests) && i <= first+maxSeconds && !s.Usual.Requests.Exchanges[i-1].LogsIn; i++ {
-		if s.base.Spec.RequestFile.LastNeeded(i) < first {
+	for i := first + 1; i < len(s.Requests) && i <= first+maxSeconds; i++ {
+		if s.Usual.Requests.Exchanges[i-1].LogsIn {
+			break // all further requests may need that login
+		}
+		if s.base.Spec.RequestFile.LastNeeded(i) < first { // it takes values only from responses that have come
 			all = append(all, i)
 		}
 	}
 	return all
 }
 
-// overlap returns the overlap at one act of the first request, or nil if no other run can find that act.
+// overlap returns the overlap that holds the write h.acts[at] and meanwhile sends the request second.
+// It returns nil if another run could not find that write again.
 func (s *overlapSearch) overlap(fault string, h *handling, at, second int) []cell.Overlap {
 	request := s.profileOf(s.base, h.request)
 	point := request.FirstWrite(h.acts, s.Usual.Name, func(n int) bool { return n == at })
@@ -103,61 +127,99 @@ func (s *overlapSearch) overlap(fault string, h *handling, at, second int) []cel
 	return []cell.Overlap{{Pair: cell.Pair{First: h.request, Second: second, Order: cell.AtOnce}, Fault: fault, Label: request.Label, Point: *point, Instance: h.acts[at].Instance}}
 }
 
-// slowCommit holds the commit of a row that a relay polls for, or else the first. The best second request writes to the same tables, but not
-// to the same row, whose lock would let it wait.
+// slowCommit returns the best overlap in which the COMMIT of one of firsts is held, or nil.
+//
+// For example, a relay polls an outbox with WHERE id > last_sent. While the COMMIT of row 7 is held, row 8 is committed and sent.
+// The relay then never sees row 7.
 func (s *overlapSearch) slowCommit(firsts []int) (best []cell.Overlap) {
-	const worst = 4
-	rankOfBest := worst
+	bestFit := unfit
 	for _, first := range firsts {
-		h, tables := s.handlingOf(first), s.Polled
-		if h.firstChange(0, tables...) < 0 {
-			tables = slices.DeleteFunc(slices.Clone(s.tables), func(table string) bool { return h.firstChange(0, table) < 0 })
+		h := s.handlingOf(first)
+		tables := s.Polled // prefer the commit of a row that a relay polls for
+		if !h.changes(tables...) {
+			tables = filter(s.tables, func(table string) bool { return h.changes(table) })
 		}
-		commit := h.first(h.firstChange(0, tables...), func(a *trace.Act) bool { return isLasting(*a) })
+		commit := h.commitOf(h.firstChange(0, tables...))
 		if len(tables) == 0 || commit < 0 {
 			continue
 		}
 		for _, second := range s.seconds(first) {
-			sharesRow := slices.ContainsFunc(s.tables, func(table string) bool { return s.Lens.Rewrites(s.Whole.Steps, first, second, table) })
-			sharesTable := s.handlingOf(second).firstChange(0, tables...) >= 0
-			rank := slices.Index([]bool{sharesTable && !sharesRow, sharesTable, true}, true)
-			if len(s.Effects[second]) == 0 || rank >= rankOfBest {
+			fit := s.fitOf(first, second, tables)
+			if fit <= bestFit {
 				continue
 			}
 			if found := s.overlap(cell.SlowCommit, h, commit, second); found != nil {
-				best, rankOfBest = found, rank
+				best, bestFit = found, fit
 			}
 		}
 	}
 	return best
 }
 
-// lostUpdates has, for each table, two requests that change the same row, and two of which the second decides by what the first has written.
+// A pairFit says how well a second request can overtake a held commit. Higher is better.
+type pairFit int
+
+const (
+	unfit pairFit = iota // it has no effect
+	otherTable
+	sameRow // it may wait for the lock of the held row
+	sameTableOtherRow
+)
+
+// fitOf rates the request second for a cell that holds the commit of first. tables are the tables of that commit.
+func (s *overlapSearch) fitOf(first, second int, tables []string) pairFit {
+	sharesRow := func(table string) bool { return s.Lens.Rewrites(s.Whole.Steps, first, second, table) }
+	switch {
+	case len(s.Effects[second]) == 0:
+		return unfit
+	case !s.handlingOf(second).changes(tables...):
+		return otherTable
+	case slices.ContainsFunc(s.tables, sharesRow):
+		return sameRow
+	}
+	return sameTableOtherRow
+}
+
+// lostUpdates returns the overlaps of up to two pairs for each table: two requests that change the same row, and two of which the second
+// decides by what the first has written.
 func (s *overlapSearch) lostUpdates(firsts []int) (all []cell.Overlap) {
-	steps := s.Whole.Steps
 	for _, table := range s.tables {
-		isSameRoute := func(first, second int) bool { return s.Requests[second].Route == s.Requests[first].Route }
-		bothUpdate := func(first, second int) bool {
-			return s.Lens.Updates(steps, first, table) && s.Lens.Rewrites(steps, first, second, table)
-		}
-		firstCreates := func(first, second int) bool {
-			return isSameRoute(first, second) && s.Lens.Rewrites(steps, first, second, table)
-		}
-		decides := func(first, second int) bool {
-			isRival := !recording.IsGood(s.Whole.Statuses[second]) || isSameRoute(first, second) && s.handlingOf(first).firstRead(table) >= 0
-			onlyLooks := !slices.Contains(s.Effects[second], table) && s.handlingOf(second).first(0, func(a *trace.Act) bool { return a.Access().Uses(phrase.UserName(table)) }) >= 0
-			return isRival && onlyLooks && s.writerBefore(second, table) == first
-		}
-		shared := s.lostUpdate(firsts, table, bothUpdate)
+		shared := s.lostUpdate(firsts, table, s.bothUpdate)
 		if shared == nil {
-			shared = s.lostUpdate(firsts, table, firstCreates)
+			shared = s.lostUpdate(firsts, table, s.firstCreates)
 		}
-		all = slices.Concat(all, shared, s.lostUpdate(firsts, table, decides))
+		all = slices.Concat(all, shared, s.lostUpdate(firsts, table, s.secondDecides))
 	}
 	return all[:min(len(all), maxLostUpdates)]
 }
 
-// writerBefore returns the last earlier request whose row in a table has a word that a request has too, or else the last that changes the table, or -1.
+// bothUpdate reports whether two requests change the same existing row, as two payments into one account do.
+func (s *overlapSearch) bothUpdate(first, second int, table string) bool {
+	return s.Lens.Updates(s.Whole.Steps, first, table) && s.Lens.Rewrites(s.Whole.Steps, first, second, table)
+}
+
+// firstCreates reports whether two requests of one route write the same row, which the first may have inserted.
+func (s *overlapSearch) firstCreates(first, second int, table string) bool {
+	return s.Requests[second].Route == s.Requests[first].Route && s.Lens.Rewrites(s.Whole.Steps, first, second, table)
+}
+
+// secondDecides reports whether the second request seems to leave a table unchanged because of what the first has written there.
+// For example, the first order takes the last item in stock, and the second is rejected.
+func (s *overlapSearch) secondDecides(first, second int, table string) bool {
+	onlyLooks := !slices.Contains(s.Effects[second], table) && s.handlingOf(second).uses(table)
+	if !onlyLooks {
+		return false
+	}
+	isRejected := !recording.IsGood(s.Whole.Statuses[second])
+	makesSameCheck := s.Requests[second].Route == s.Requests[first].Route && s.handlingOf(first).firstRead(table) >= 0
+	if !isRejected && !makesSameCheck {
+		return false
+	}
+	return s.writerBefore(second, table) == first
+}
+
+// writerBefore guesses which earlier request has written the row of a table that a request reads. It prefers the nearest one whose row has
+// a word of the request, such as the name of an item. Otherwise it returns the nearest one that changes the table, or -1.
 func (s *overlapSearch) writerBefore(request int, table string) int {
 	isShared := func(value string) bool {
 		return strings.ContainsFunc(value, unicode.IsLetter) && s.base.Spec.RequestFile.MentionsIn(request, value)
@@ -174,13 +236,13 @@ func (s *overlapSearch) writerBefore(request int, table string) int {
 	return last
 }
 
-// lostUpdate returns the overlaps of the first two requests that are a pair.
-func (s *overlapSearch) lostUpdate(firsts []int, table string, isPair func(first, second int) bool) (all []cell.Overlap) {
+// lostUpdate finds the first two requests that isPair accepts, and returns an overlap for each risky write of the earlier one.
+func (s *overlapSearch) lostUpdate(firsts []int, table string, isPair func(first, second int, table string) bool) (all []cell.Overlap) {
 	for _, first := range firsts {
 		h := s.handlingOf(first)
 		writes := h.riskyWrites(table)
 		for _, second := range s.seconds(first) {
-			if writes == nil || !isPair(first, second) {
+			if writes == nil || !isPair(first, second, table) {
 				continue
 			}
 			for _, at := range writes {
@@ -196,16 +258,17 @@ func (h *handling) firstRead(table string) int {
 	return h.first(0, func(a *trace.Act) bool { return !a.Writes && a.Access().Uses(phrase.UserName(table)) })
 }
 
-// riskyWrites returns the last change of a table in each transaction, from the first read on if a change follows that. Nothing shows which
-// statement has the shared row, but before that change another request still reads the old values of all.
+// riskyWrites returns the writes to hold for a lost update: the last change of a table in each transaction.
+// Nothing shows which statement has the shared row, but before the last change another request still reads the old values of all rows.
 func (h *handling) riskyWrites(table string) (all []int) {
-	at := h.firstChange(h.firstRead(table), table)
+	at := h.firstChange(h.firstRead(table), table) // prefer the writes after a read, which may use its value
 	if at < 0 {
 		at = h.firstChange(0, table)
 	}
 	for at >= 0 {
-		next, end := h.firstChange(at+1, table), h.first(at, func(a *trace.Act) bool { return isLasting(*a) })
-		if next < 0 || next > end {
+		next := h.firstChange(at+1, table)
+		isLastOfTransaction := next < 0 || next > h.commitOf(at)
+		if isLastOfTransaction {
 			all = append(all, at)
 		}
 		at = next

@@ -48,7 +48,7 @@ func (b *Baseline) NewSnapshots(x, y *recording.Recording) *compare.Snapshots {
 	}
 	b.watched = slices.Sorted(maps.Keys(sinks))
 	var partitions []trace.Partition
-	numbers := make([]int, len(x.Fed))
+	numbers := make([]int, len(x.Fed)) // the partition of each record, numbered across all topics
 	for i, at := range x.Fed {
 		partitions = text.AppendNew(partitions, at.Partition)
 		numbers[i] = slices.Index(partitions, at.Partition)
@@ -56,6 +56,8 @@ func (b *Baseline) NewSnapshots(x, y *recording.Recording) *compare.Snapshots {
 	return b.Reference.NewSnapshots(sinks, numbers, x.Outputs, y.Outputs)
 }
 
+// mayBeOverwritten returns the sinks in which a later record may repair the loss of an earlier one, as with the upsert of a price.
+// It goes by the outputs without faults, and then by the statements that update or delete rows.
 func (b *Baseline) mayBeOverwritten() (sinks []string) {
 	for _, s := range b.Reference.Sinks() {
 		isOutbox := b.IsPolled(s.Name) && !b.Reference.HasSharedKeys(s.Name)
@@ -73,8 +75,8 @@ func (b *Baseline) mayBeOverwritten() (sinks []string) {
 	return slices.DeleteFunc(sinks, func(sink string) bool { return slices.Contains(b.Expiring, sink) }) // the clock decides their rows
 }
 
-// LearnDelay reports whether a record that came alone has waited longer than the other runs without faults suggest. Then all runs wait longer,
-// because a shorter input does not fill the last batch.
+// LearnDelay raises Pace.Silence, and reports true, if a record that came alone in r has waited longer for its write than runs would wait.
+// For example, a consumer writes a partial batch only on a timer. A cell with a shorter input has to wait for that timer, too.
 func (b *Baseline) LearnDelay(snapshots *compare.Snapshots, r *recording.Recording) bool {
 	if len(snapshots.Overwritten()) == 0 || r.Survey.Pace.Silence <= b.Pace.Patience(b.Spec.Timers.Quiet) {
 		return false
@@ -83,9 +85,10 @@ func (b *Baseline) LearnDelay(snapshots *compare.Snapshots, r *recording.Recordi
 	return true
 }
 
-// UseSnapshots completes the kinds with the run that has taken the snapshots.
+// UseSnapshots sets Stepwise and Profile.Overwritten from r, the run that has taken the snapshots.
+// If records overwrite each other, it aims the faults of each kind at a record whose loss would show.
 func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r *recording.Recording) {
-	if !snapshots.Has(b.Spec.Input.Len()) {
+	if !snapshots.Has(b.Spec.Input.Len()) { // there is no snapshot after the last record
 		for _, sink := range b.watched {
 			if !b.Reference.OnlyGrows(sink) {
 				b.unseen = append(b.unseen, unseenSink{sink, "the program did not write it for records that came one by one; let it write sooner"})
@@ -114,21 +117,25 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r *recording.Recor
 	}
 }
 
-// recordsLike returns the records with snapshots that can stand for the record of a kind, beginning with that one.
+// recordsLike returns the records to which the faults of a kind can move: the kind's own record, and the later records of the kind that
+// have snapshots and cause the same calls. r is the run that has fed them one by one.
 func (b *Baseline) recordsLike(kind int, r *recording.Recording) (alike []int) {
 	k, singles := &b.Profile.Kinds[kind], b.Stepwise.Singles()
 	if k.IsLeftOut || !slices.Contains(singles, k.Record) {
 		return nil
 	}
-	// A trap that waits for a word of its record needs that in the call of the other record, too.
-	callsOf := func(record int) (keys []string) {
+	type call struct {
+		key        string
+		evadesTrap bool // the kind's trap waits for a word of the record, and the call has none
+	}
+	callsOf := func(record int) (calls []call) {
 		for _, a := range r.Survey.Alone[record] {
 			if s, ok := b.stepOf(&a, r.Name); ok {
-				needsWord := slices.ContainsFunc(k.Steps, func(own cell.Step) bool { return own.Of > 0 && own.Key() == s.Key() })
-				keys = append(keys, fmt.Sprint(s.Key(), needsWord && !slices.Contains(a.Inputs, record)))
+				needsWord := slices.ContainsFunc(k.Steps, func(own cell.Step) bool { return isAimed(own) && own.Key() == s.Key() })
+				calls = append(calls, call{key: s.Key(), evadesTrap: needsWord && !slices.Contains(a.Inputs, record)})
 			}
 		}
-		return keys
+		return calls
 	}
 	for _, record := range singles {
 		if record >= k.Record && b.KindOf(record) == kind && slices.Equal(callsOf(record), callsOf(k.Record)) {
@@ -145,47 +152,54 @@ func (s *Stepwise) outlivesNext(record int, e compare.Effect) bool {
 	return slices.ContainsFunc(s.Fed[record+1:e.Until], isNext)
 }
 
-// aim moves the faults of a kind to the first of some records whose loss shows in most sinks. The cells keep their names.
-func (b *Baseline) aim(kind int, records []int) {
-	if records == nil {
+// mostVisible returns the record whose loss would show best: it changes the most sinks, and then has the most effects that outlive the next
+// record. Of equal records it returns the first.
+func (s *Stepwise) mostVisible(records []int) int {
+	rank := func(record int) []int {
+		effects := s.EffectsOf(record)
+		lasting := filter(effects, func(e compare.Effect) bool { return s.outlivesNext(record, e) })
+		return []int{len(effects), len(lasting)}
+	}
+	return slices.MaxFunc(records, func(x, y int) int { return slices.Compare(rank(x), rank(y)) })
+}
+
+// aim moves the faults of a kind to the candidate record whose loss would show best. The cells keep their names.
+func (b *Baseline) aim(kind int, candidates []int) {
+	if candidates == nil {
 		return
 	}
-	rank := func(record int) []int {
-		effects, lasting := b.Stepwise.EffectsOf(record), 0
-		for _, e := range effects {
-			if b.Stepwise.outlivesNext(record, e) {
-				lasting++
-			}
-		}
-		return []int{len(effects), lasting}
-	}
-	k, best := &b.Profile.Kinds[kind], slices.MaxFunc(records, func(x, y int) int { return slices.Compare(rank(x), rank(y)) })
+	k := &b.Profile.Kinds[kind]
+	best := b.Stepwise.mostVisible(candidates)
 	for i, c := range b.Profile.Calls {
 		if c.Record == k.Record {
 			b.Profile.Calls[i].Record = best
 		}
 	}
 	for i, s := range k.Steps {
-		if s.Of > 0 {
-			k.Steps[i].Of = best + 1
+		if isAimed(s) {
+			aimAt(&k.Steps[i], best)
 		}
-		if slices.Contains(b.Profile.Overwritten, s.Topic) { // the usual cells at a Produce feed a third of the input at once
+		if slices.Contains(b.Profile.Overwritten, s.Topic) {
+			// The step needs cells of its own, because the usual cells at a Produce feed a third of the input at once.
 			k.Steps[i].HasCells = false
 		}
 	}
-	k.Record, k.MovedBy, k.Line = best, best-k.Record, b.Spec.Input.Index.Input(best).Line
+	k.MovedBy = best - k.Record
+	k.Record = best
+	k.Line = b.Spec.Input.Index.Input(best).Line
 	for _, e := range b.Stepwise.EffectsOf(best) {
 		k.Sinks = text.AppendNew(k.Sinks, e.Sink)
 	}
 	slices.Sort(k.Sinks)
 }
 
-// findLateRetry keeps the closest two records so far of which the later overwrites the earlier. The closer they are, the more likely a retry comes after both.
+// findLateRetry looks among the records of a kind for one that a newer record overwrites, as with two prices of one item.
+// Profile.Overwrite keeps the closest such pair of all kinds, because there a retry of the older record most likely comes after the newer one.
 func (b *Baseline) findLateRetry(kind int, records []int) {
 	if b.Stepwise.isUnordered {
 		return
 	}
-	if len(b.Profile.Kinds[kind].Steps) == 0 && b.Profile.Overwrite != nil { // it has no write that could fail
+	if len(b.Profile.Kinds[kind].Steps) == 0 && b.Profile.Overwrite != nil { // the kind has no write that could fail
 		return
 	}
 	for _, older := range records {

@@ -21,28 +21,35 @@ import (
 
 // profiles returns the requests that get faults, one for each operation, and the labels of those beyond the limit. It sets Profile.Kinds.
 func (a *Application) profiles(b *Baseline, operations []operation) (all []cell.RequestProfile, leftOut []string) {
-	names := map[string]string{} // by route
+	names := map[string]string{} // the name of each route in the names of cells, such as POST-orders
 	for _, o := range operations {
 		r := a.Requests[o.hit]
-		if o.number > 1 && len(all) == len(names)+b.Profile.MaxOperations {
-			leftOut, b.Profile.Kinds = append(leftOut, r.String()), append(b.Profile.Kinds, b.kindOfOperation(o, nil))
+		isFurther := o.number > 1
+		furtherSoFar := len(all) - len(names) // the first operation of a route does not count for the limit
+		if isFurther && furtherSoFar == b.Profile.MaxOperations {
+			leftOut = append(leftOut, r.String())
+			b.Profile.Kinds = append(b.Profile.Kinds, b.kindOfOperation(o, nil))
 			continue
 		}
 		request := a.profileOf(b, o.hit)
-		if o.number > 1 {
+		hasSameName := func(other cell.RequestProfile) bool { return other.Route == request.Route }
+		if isFurther {
 			request.Route = cell.OperationName(names[r.Route], o.number)
-		} else if slices.ContainsFunc(all, func(other cell.RequestProfile) bool { return other.Route == request.Route }) {
+		} else if slices.ContainsFunc(all, hasSameName) {
 			request.Route += "-" + strconv.Itoa(r.Line)
 		}
 		names[r.Route] = cmp.Or(names[r.Route], request.Route)
-		request.Peers, request.Kind, request.IsBranch = o.requests, len(b.Profile.Kinds), o.isBranch
-		all, b.Profile.Kinds = append(all, request), append(b.Profile.Kinds, b.kindOfOperation(o, &request))
+		request.Peers, request.IsBranch = o.requests, o.isBranch
+		request.Kind = len(b.Profile.Kinds)
+		all = append(all, request)
+		b.Profile.Kinds = append(b.Profile.Kinds, b.kindOfOperation(o, &request))
 	}
 	a.findNewReaders(b, all, operations)
 	return all, leftOut
 }
 
-// findNewReaders sets ProcessProfile.IsNew and RequestProfile.Openers.
+// findNewReaders marks where a consumer gets the cells that it needs only once. It sets ProcessProfile.IsNew at the first operation for which
+// a process reads a given set of topics. It sets RequestProfile.Openers at the first operation that gives the process any record.
 func (a *Application) findNewReaders(b *Baseline, all []cell.RequestProfile, operations []operation) {
 	read, isOpened := map[string]bool{}, map[int]bool{}
 	for i := range all {
@@ -51,9 +58,11 @@ func (a *Application) findNewReaders(b *Baseline, all []cell.RequestProfile, ope
 		request.Openers = map[int]*cell.RequestProfile{}
 		for n, s := range request.Processes {
 			topics := fmt.Sprint(s.Instance, s.Inputs)
-			request.Processes[n].IsNew, read[topics] = !read[topics], true
+			request.Processes[n].IsNew = !read[topics]
+			read[topics] = true
 			if len(s.Inputs) > 0 && !isOpened[s.Instance] {
-				isOpened[s.Instance], request.Openers[s.Instance] = true, &opener
+				request.Openers[s.Instance] = &opener
+				isOpened[s.Instance] = true
 			}
 		}
 	}
@@ -64,12 +73,17 @@ var notInName = text.Regexp(`[^A-Za-z0-9_]+`)
 // maxRouteName is the length of a route in the name of a cell.
 const maxRouteName = 60
 
+// profileOf returns what each process does for the request i without faults.
 func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
 	r := a.Requests[i]
 	route := strings.Trim(notInName().ReplaceAllString(r.Route, "-"), "-")
-	request := cell.RequestProfile{Index: i, Label: r.String(), Route: route[:min(len(route), maxRouteName)], HasKey: r.HasKey, Processes: processProfilesOf(b.Spec, a.Usual, recording.ActsOf(a.Usual, i))}
-	request.LikeKey = r.LikeKey
-	for n, overall := range processProfilesOf(b.Spec, b.First, b.First.Acts) { // a commit on a timer comes after the request is done
+	acts := recording.ActsOf(a.Usual, i)
+	request := cell.RequestProfile{
+		Index: i, Label: r.String(), Route: route[:min(len(route), maxRouteName)], HasKey: r.HasKey, LikeKey: r.LikeKey,
+		Processes: processProfilesOf(b.Spec, a.Usual, acts),
+	}
+	// Take a consumer's commits from a whole run, because a commit on a timer comes after the request is done.
+	for n, overall := range processProfilesOf(b.Spec, b.First, b.First.Acts) {
 		if process := &request.Processes[n]; len(process.Inputs) > 0 {
 			process.Commits, process.Acknowledges = overall.Commits, overall.Acknowledges
 			process.Group = membershipOf(b.First.Trace.Current(process.Instance))
@@ -82,7 +96,6 @@ func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
 			request.Calls = append(request.Calls, c)
 		}
 	}
-	acts := recording.ActsOf(a.Usual, i)
 	for n, act := range acts {
 		if act.Kind == trace.Called && IsByConsumer(acts, n) {
 			request.Consuming = text.AppendNew(request.Consuming, act.Text)
@@ -90,6 +103,7 @@ func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
 	}
 	request.First = request.FirstWrite(acts, a.Usual.Name, func(int) bool { return true })
 	for n, s := range request.Processes {
+		// Find the first write of the process as a consumer. Prefer one that cannot be that of a relay in the same process.
 		isWork := func(i int) bool { return acts[i].Instance == s.Instance && IsByConsumer(acts, i) }
 		request.Processes[n].FirstWork = cmp.Or(
 			request.FirstWrite(acts, a.Usual.Name, func(i int) bool { return isWork(i) && !a.mayBeRelays(acts[i]) }),
@@ -118,6 +132,7 @@ func processProfilesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (
 	return all
 }
 
+// addAct adds the topics and the commit of an act to the profile of its process. produces counts the process's Produce requests by topic.
 func addAct(s *cell.ProcessProfile, a *trace.Act, r *recording.Recording, produces map[string]int) {
 	for p := range a.Ranges {
 		s.Inputs = text.AppendNew(s.Inputs, stage.PlainName(p.Topic, r.Name))
@@ -125,30 +140,47 @@ func addAct(s *cell.ProcessProfile, a *trace.Act, r *recording.Recording, produc
 	slices.Sort(s.Inputs)
 	if topic := stage.PlainName(a.Topic, r.Name); a.Kind == trace.Written && slices.Contains(r.Survey.Written, topic) {
 		produces[topic]++
-		s.Outputs, s.Produces = text.AppendNew(s.Outputs, topic), max(s.Produces, produces[topic])
+		s.Outputs = text.AppendNew(s.Outputs, topic)
+		s.Produces = max(s.Produces, produces[topic])
 	}
-	switch api, _, _ := strings.Cut(a.Text, " "); {
-	case a.Kind != trace.Committed:
-	case api == kmsg.OffsetCommit.Name():
+	if a.Kind != trace.Committed {
+		return
+	}
+	api, _, _ := strings.Cut(a.Text, " ")
+	switch api {
+	case kmsg.OffsetCommit.Name():
 		s.Commits++
-	case api == kmsg.TxnOffsetCommit.Name():
+	case kmsg.TxnOffsetCommit.Name():
 		s.TxnCommits++
-	case api == kmsg.EndTxn.Name():
+	case kmsg.EndTxn.Name():
 		s.TxnEnds++
 	default:
 		s.Acknowledges++
 	}
 }
 
-// IsByConsumer reports whether the process of one act of a request has fetched a record before. What the process of the first write does before
-// the response is the work of its handler, also if it has a consumer, too.
+// IsByConsumer reports whether acts[i] is the work of a consumer, and not of the HTTP handler. acts are those of one request.
 func IsByConsumer(acts []trace.Act, i int) bool {
-	own, first := acts[i].Instance, slices.IndexFunc(acts, func(a trace.Act) bool { return a.Writes })
+	own := acts[i].Instance
 	hasFetched := slices.ContainsFunc(acts[:i], func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Instance == own })
-	hasResponded := slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < acts[i].Seconds })
-	return hasFetched && (hasResponded || first < 0 || acts[first].Instance != own)
+	if !hasFetched {
+		return false
+	}
+	if isAfterResponse(acts, i) {
+		return true
+	}
+	// One process may have both the handler and a consumer. Until the response, the process of the first write counts as the handler.
+	firstWrite := slices.IndexFunc(acts, func(a trace.Act) bool { return a.Writes })
+	isHandler := firstWrite >= 0 && acts[firstWrite].Instance == own
+	return !isHandler
 }
 
+// isAfterResponse reports whether acts[i] began after the HTTP response. acts are those of one request.
+func isAfterResponse(acts []trace.Act, i int) bool {
+	return slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < acts[i].Seconds })
+}
+
+// profileOf collects, from a run without faults, the facts that decide which cells a program gets.
 func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) cell.Profile {
 	profile := cell.Profile{
 		Workload: r.Survey.Workload, TxnCommits: r.Trace.Requests[kmsg.TxnOffsetCommit].Arrived, Acknowledges: r.Trace.Requests[kmsg.ShareAcknowledge].Arrived,
@@ -158,7 +190,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 	}
 	for _, life := range r.Trace.Lives {
 		if life.Instance > stage.SecondNumber {
-			continue
+			continue // only the first process reads the input
 		}
 		profile.Group = max(profile.Group, membershipOf(&life))
 		for p := range life.Positions {
@@ -176,7 +208,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 	switch names := s.InstanceNames(); {
 	case len(names) > 1:
 		profile.Processes = processProfilesOf(s, r, r.Acts)
-	case names[0] != "":
+	case names[0] != "": // a single process that --process has named
 		profile.Processes = []cell.ProcessProfile{{
 			Name: names[0], Instance: stage.ReaderNumber, Inputs: profile.Inputs, Outputs: profile.Outputs,
 			Produces: profile.Produces, Commits: profile.Commits, TxnCommits: profile.TxnCommits, TxnEnds: profile.TxnEnds, Acknowledges: profile.Acknowledges,
@@ -195,7 +227,8 @@ func membershipOf(life *trace.Life) cell.Membership {
 	return cell.NoGroup
 }
 
-// sentTogether returns Profile.SentTogether. It takes the highest partition, because a program may look only at the first result.
+// sentTogether returns one partition of each topic in which a single Produce has written to several.
+// It takes the highest partition, because a program may look only at the first result.
 func sentTogether(r *recording.Recording) map[string]int32 {
 	all := map[string]int32{}
 	for name, topic := range r.Trace.Topics {

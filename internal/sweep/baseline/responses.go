@@ -41,7 +41,7 @@ const (
 	denying         // the request is not confirmed
 )
 
-// learnResponses looks at the requests that have a good status and an effect. It needs the effects.
+// learnResponses stores the usual response of each request that has a good status and an effect. findEffects must have run.
 func (a *Application) learnResponses(runs ...*recording.Recording) {
 	byRoute := map[string][]int{}
 	for i, r := range a.Requests {
@@ -87,17 +87,16 @@ func (r routeValues) add(runs []httpfile.Outline) {
 	}
 }
 
+// usual returns what the responses to one request have in common. runs has the response of each run without faults.
 func (r routeValues) usual(runs []httpfile.Outline) *usualResponse {
-	always := func(holds func(httpfile.Outline) bool) bool {
-		return !slices.ContainsFunc(runs, func(o httpfile.Outline) bool { return !holds(o) })
-	}
 	u := &usualResponse{location: runs[0].Location, seen: r.seen}
-	u.hasLocation = always(func(o httpfile.Outline) bool { return o.Location == u.location })
-	u.isCut = !always(func(o httpfile.Outline) bool { return !o.IsCut })
+	u.hasLocation = every(runs, func(o httpfile.Outline) bool { return o.Location == u.location })
+	u.isCut = slices.ContainsFunc(runs, func(o httpfile.Outline) bool { return o.IsCut })
 	for _, name := range outerFirst(runs[0]) {
-		m := usualMember{name: name, value: runs[0].Members[name]}
-		m.isFilled = always(func(o httpfile.Outline) bool { return o.Members[name] != httpfile.Empty })
-		if m.value != httpfile.Data && always(func(o httpfile.Outline) bool { return o.Members[name] == m.value }) {
+		m := usualMember{name: name, value: runs[0].Members[name], change: harmless}
+		m.isFilled = every(runs, func(o httpfile.Outline) bool { return o.Members[name] != httpfile.Empty })
+		isConstant := every(runs, func(o httpfile.Outline) bool { return o.Members[name] == m.value })
+		if isConstant && m.value != httpfile.Data {
 			m.change = r.weightOfChange(name, m.value)
 		}
 		u.members = append(u.members, m)
@@ -105,30 +104,35 @@ func (r routeValues) usual(runs []httpfile.Outline) *usualResponse {
 	return u
 }
 
-// weightOfChange weighs another value of a member on which the runs agree. A number denies nothing, because a count of retries changes as the
-// code of an error does.
+// weightOfChange says how much it means if a member of a response has another value after a fault.
 func (r routeValues) weightOfChange(name string, usual httpfile.Value) Weight {
 	switch {
 	case usual.IsCode() && r.varies[name]:
-		return harmless
-	case usual.IsCode(), r.varies[name]:
-		return doubtful
+		return harmless // a number that differs between the requests of the route anyway
+	case usual.IsCode():
+		return doubtful // the number may be the code of an error, or only a count of retries
+	case r.varies[name]:
+		return doubtful // good responses of the route have other values, too
 	}
-	return denying
+	return denying // such as "ok": false, where all responses of the route have "ok": true
 }
 
+// outerFirst returns the names of a response's members, sorted by their depth and then by the alphabet.
 func outerFirst(o httpfile.Outline) []string {
 	return slices.SortedFunc(maps.Keys(o.Members), func(a, b string) int {
 		return cmp.Or(strings.Count(a, ".")-strings.Count(b, "."), strings.Compare(a, b))
 	})
 }
 
-// Weigh returns the difference from the usual response that means most, as a phrase.
+// Weigh compares a response that has a status below 400 with the usual one. It returns the weightiest difference, and a phrase for it.
+// Some applications report a failure with status 200, or with a redirect to an error page.
 func (a *Application) Weigh(request int, x recording.Exchange) (most Weight, phrase string) {
 	u := a.responses[request]
-	isChosen := x.Status != a.Whole.Statuses[request] && (x.Status == 201 || x.Status == 202) // no application reports a failure by changing to these
-	if u == nil || !recording.IsGood(x.Status) || isChosen {
+	if u == nil || !recording.IsGood(x.Status) {
 		return harmless, ""
+	}
+	if x.Status != a.Whole.Statuses[request] && (x.Status == 201 || x.Status == 202) {
+		return harmless, "" // no application reports a failure by changing its status to Created or Accepted
 	}
 	// The response to a retry may say that the work is done already, in other words or with fewer of them.
 	changed, lacking := denying, denying
@@ -151,8 +155,10 @@ func (a *Application) Weigh(request int, x recording.Exchange) (most Weight, phr
 		found(changed, "has the Location %s, and %s without faults", got.Location, cmp.Or(u.location, "none"))
 	}
 	for _, m := range u.members {
-		switch value, has := got.Members[m.name]; {
-		case value == httpfile.Empty && m.isFilled && (has || !got.IsCut):
+		value, has := got.Members[m.name]
+		mayBeCutOff := !has && got.IsCut
+		switch {
+		case value == httpfile.Empty && m.isFilled && !mayBeCutOff:
 			found(lacking, "lacks %s, which it has without faults", memberName(m.name))
 		case value == httpfile.Empty, value == m.value:
 		case value.IsWord() && m.value.IsWord():
@@ -207,8 +213,8 @@ func (a *Application) ResponseNotes(exchanges []recording.Exchange) (notes []Not
 	return notes
 }
 
-// noEffectNotes names the routes that write by their method and get a good status, although none of their requests has an effect. A login needs
-// none, and the report lists rejected requests anyway.
+// noEffectNotes names the routes with a method such as POST whose requests succeed, but have no effect.
+// It skips a login, which needs no effect, and rejected requests, which the report lists anyway.
 func (a *Application) noEffectNotes() (notes []Note) {
 	isCovered := map[string]bool{}
 	for i := range a.responses {
@@ -221,9 +227,11 @@ func (a *Application) noEffectNotes() (notes []Note) {
 			continue
 		}
 		if httpfile.AsksAgain(x.Status) {
-			isCovered[r.Route], redirected = true, append(redirected, r.String())
+			redirected = append(redirected, r.String())
+			isCovered[r.Route] = true
 		} else if !x.LogsIn {
-			isCovered[r.Route], idle = true, append(idle, r.String())
+			idle = append(idle, r.String())
+			isCovered[r.Route] = true
 		}
 	}
 	add := func(requests []string, why string) {

@@ -1,8 +1,6 @@
 package baseline
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -12,7 +10,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// This file holds a run to the snapshots.
+// This file compares a run with the snapshots, which have the rows after each early record of a run without faults.
+// A row is stale if it is as in an earlier snapshot. For example, it has an old price because the update was lost.
 
 // staleAfter returns how a run differs from the snapshot after n records, as far as no order of partitions explains that.
 func (b *Baseline) staleAfter(at Progress, n int) []compare.Difference {
@@ -20,40 +19,53 @@ func (b *Baseline) staleAfter(at Progress, n int) []compare.Difference {
 	return slices.DeleteFunc(all, func(d compare.Difference) bool { return b.mayBeOrder(at, n, d) })
 }
 
-func (s Progress) prefix(n int) compare.Prefix { return compare.Prefix{Records: n, Aimed: s.Aimed - 1} }
+// aimedRecord returns the record that was fed alone to meet the fault, or compare.NoInput. Aimed counts from 1.
+func (s Progress) aimedRecord() int { return s.Aimed - 1 }
 
+// prefix describes the first n records of the run for a comparison with the snapshots.
+func (s Progress) prefix(n int) compare.Prefix {
+	return compare.Prefix{Records: n, Aimed: s.aimedRecord()}
+}
+
+// mayBeOrder reports whether the order in which the program has read its partitions may explain a stale row after n records.
+// Kafka keeps no order between partitions, so if two of them write one row, either value is right.
 func (b *Baseline) mayBeOrder(at Progress, n int, d compare.Difference) bool {
-	if d.Input == compare.NoInput {
+	if d.Input == compare.NoInput { // the snapshots show only a span of records
 		return b.Stepwise.isUnordered || !b.isKeyed(d.Stale.Span)
 	}
 	if !b.Stepwise.isUnordered {
-		return false
+		return false // each row depends on one partition
 	}
-	if d.Input != at.Aimed-1 || at.Aimed != n { // it did not come alone, or not last
-		return true
+	if d.Input != at.aimedRecord() {
+		return true // the record came together with others
+	}
+	if d.Input != n-1 {
+		return true // other records came after it
 	}
 	for partition, in := range at.Trace.Inputs {
-		if partition != at.Fed[d.Input].Partition && len(in.Repeated) > 0 { // an older record may have come again after it
-			return true
+		if partition != at.Fed[d.Input].Partition && len(in.Repeated) > 0 {
+			return true // an older record may have been delivered again after it
 		}
 	}
 	return false
 }
 
-// isKeyed reports whether some records have keys, or the input up to them is in one partition. No snapshot shows which rows each of them writes.
+// isKeyed guesses whether the records of a span reach each row in a fixed order. No snapshot shows which rows each of them writes.
+// So they must all have keys, or the input up to the span's end must be in one partition.
 func (b *Baseline) isKeyed(span compare.Span) bool {
 	fed := b.Stepwise.Fed[:span.To]
-	isElsewhere := func(at stage.Location) bool { return at.Partition != fed[0].Partition }
-	lacksKey := func(r compare.Record) bool { return r.Key == nil }
-	return !slices.ContainsFunc(fed, isElsewhere) || !slices.ContainsFunc(b.Spec.Input.Records[span.From:span.To], lacksKey)
+	inSamePartition := func(at stage.Location) bool { return at.Partition == fed[0].Partition }
+	hasKey := func(r compare.Record) bool { return r.Key != nil }
+	return every(fed, inSamePartition) || every(b.Spec.Input.Records[span.From:span.To], hasKey)
 }
 
-// hasPassed reports whether no restart would bring the records of a difference again. A consumer that merges a batch may commit a
-// record without a write, as long as a newer one for its row is not committed.
+// hasPassed reports whether no restart would repair a stale row. The program must be past the lost record, and also past the last records
+// that write the row. A consumer that merges a batch may commit a record without a write, while a newer one for its row is not committed.
 func (b *Baseline) hasPassed(at Progress, s *compare.Stale) bool {
 	return b.isPast(at, s.Span) && b.isPast(at, s.Last)
 }
 
+// isPast reports whether each record of a span is committed or skipped. A commit proves nothing if another group reads without commits.
 func (b *Baseline) isPast(at Progress, s compare.Span) bool {
 	for input := s.From; input < s.To; input++ {
 		isCommitted := at.IsCommitted(input) && !b.HasSilentGroup
@@ -64,14 +76,17 @@ func (b *Baseline) isPast(at Progress, s compare.Span) bool {
 	return true
 }
 
-// findingsAfter compares a run with the snapshot after n records. A bad record may have a dead letter, which excuses no other.
+// findingsAfter compares a run with the snapshot after n records.
 func (b *Baseline) findingsAfter(at Progress, n int, aim Aim) []compare.Finding {
-	return b.Stepwise.Findings(b.staleAfter(at, n), at.Outputs, n, aim.Goal != pace.PastBadRecord)
+	trustsAnyDeadLetter := aim.Goal != pace.PastBadRecord // the dead letter of a bad record excuses no other record
+	return b.Stepwise.Findings(b.staleAfter(at, n), at.Outputs, n, trustsAnyDeadLetter)
 }
 
-// EndThatShows returns after how many records the input has to end, so that the damage shows which a run has after n. ok is false without damage.
+// EndThatShows looks at a run after n records. If a row is damaged, it returns how many records a second run of the cell should get,
+// so that no later record repairs the row. ok is false if there is no damage.
 func (b *Baseline) EndThatShows(at Progress, n int, aim Aim) (end int, ok bool) {
-	ends := map[compare.Span]int{} // a record that writes one row of a lost one may write them all
+	ends := map[compare.Span]int{} // for each lost record, the longest input that repairs none of its rows
+	hasLoss := false
 	for _, f := range b.findingsAfter(at, n, aim) {
 		if f.Kind == compare.Duplicated && !b.AllowsDuplicates(f.Sink) {
 			return n, true
@@ -79,20 +94,31 @@ func (b *Baseline) EndThatShows(at Progress, n int, aim Aim) (end int, ok bool) 
 		if f.Kind != compare.Lost {
 			continue
 		}
-		ok = true
+		hasLoss = true
 		for _, s := range f.Subjects {
-			if b.Stepwise.isUnordered || b.hasPassed(at, s.Stale) {
-				return n, true
+			if b.Stepwise.isUnordered {
+				return n, true // only the last record can be blamed, see mayBeOrder
 			}
-			if until := s.Stale.Until; until > n { // the commit of a later record may still pass it
-				ends[s.Stale.Span] = min(until, cmp.Or(ends[s.Stale.Span], until))
+			if b.hasPassed(at, s.Stale) {
+				return n, true // the loss is final already
+			}
+			// The commit of a later record may still pass the lost one, so the input goes on as far as it can.
+			// The earliest end counts, because a record that writes one of the rows may write them all.
+			if until := s.Stale.Until; until > n {
+				if earliest, isSet := ends[s.Stale.Span]; !isSet || until < earliest {
+					ends[s.Stale.Span] = until
+				}
 			}
 		}
 	}
-	if !ok {
+	if !hasLoss {
 		return 0, false
 	}
-	return slices.Max(slices.AppendSeq([]int{n}, maps.Values(ends))), true
+	end = n
+	for _, until := range ends {
+		end = max(end, until)
+	}
+	return end, true
 }
 
 // IsAhead reports whether a run has committed a record whose row is stale, and none of the first n records overwrites that row.
@@ -106,7 +132,8 @@ func (b *Baseline) IsAhead(at Progress, n int) bool {
 	})
 }
 
-// CanJudge reports whether the snapshots explain each row of a run with a shorter input, and the program is past some of its damage, if there is any.
+// CanJudge reports whether a run with a shorter input proves anything. Each row must be as in one of the snapshots.
+// If rows are stale, at least one of them must be beyond repair by a restart.
 func (b *Baseline) CanJudge(r *recording.Recording) bool {
 	at := ProgressOf(r)
 	if _, isKnown := b.Stepwise.Compare(r.Outputs, at.prefix(r.InputEnd)); !isKnown || r.Outputs == nil {
@@ -126,41 +153,54 @@ func (m *Shortfall) KeepPassed() {
 	m.Findings = slices.DeleteFunc(m.Findings, func(f compare.Finding) bool { return f.Records == 0 })
 }
 
-// withStale replaces the findings of a whole run in each sink whose damage the snapshots explain. Words take a row that was not deleted
-// for a duplicate, and an old status for a wrong value.
+// withStale corrects the findings of a whole run in each sink whose damage the snapshots explain as a loss.
+// The comparison by words takes a row that was not deleted for a duplicate, and an old status for a wrong value.
 func (b *Baseline) withStale(findings []compare.Finding, at Progress, aim Aim) []compare.Finding {
-	if aim.Compare != nil && aim.Goal != pace.PastBadRecord { // the cell changes the input
+	if aim.Compare != nil && aim.Goal != pace.PastBadRecord {
+		return findings // the cell changes the input, so the snapshots do not apply
+	}
+	if slices.ContainsFunc(at.Trace.Lives, func(l trace.Life) bool { return l.Instance == trace.SecondInstance }) {
+		return findings // a paused instance writes old values, which is no loss
+	}
+	lost := b.lostBySnapshots(findings, at)
+	isFinal := func(d compare.Difference) bool { return b.hasPassed(at, d.Stale) }
+	if len(lost) == 0 || !every(lost, isFinal) {
 		return findings
 	}
-	if slices.ContainsFunc(at.Trace.Lives, func(l trace.Life) bool { return l.Instance == trace.SecondInstance }) { // a paused one writes old values
-		return findings
-	}
-	n := len(at.Fed)
-	var stale []compare.Difference
-	if !b.Stepwise.isUnordered {
-		stale = b.staleAfter(at, n)
-	} else {
-		stale = b.lostAlone(at)
-	}
-	stale = slices.DeleteFunc(stale, func(d compare.Difference) bool { return d.Kind != compare.Lost || b.Stepwise.IsSum(d.Sink, d.Field) })
-	for _, f := range findings {
-		if f.Kind != compare.Moved && !slices.ContainsFunc(f.Subjects, IsNamed) && !hasSink(stale, f.Sink) {
-			stale = append(stale, b.Stepwise.LostIn(f.Sink, at.Outputs, at.prefix(n))...)
-		}
-	}
-	if len(stale) == 0 || slices.ContainsFunc(stale, func(d compare.Difference) bool { return !b.hasPassed(at, d.Stale) }) {
-		return findings
-	}
-	// What the words call lost stays so, unless a dead letter has that very record.
-	trustsAny := aim.Goal != pace.PastBadRecord && !compare.Has(findings, compare.Lost)
-	others := slices.DeleteFunc(findings, func(f compare.Finding) bool { return hasSink(stale, f.Sink) && !b.hasDoubledSum(f) })
-	return append(b.Stepwise.Findings(stale, at.Outputs, n, trustsAny), others...)
+	// A record that is lost by its words stays lost, unless a dead letter has that very record.
+	trustsAnyDeadLetter := aim.Goal != pace.PastBadRecord && !compare.Has(findings, compare.Lost)
+	isExplained := func(f compare.Finding) bool { return hasSink(lost, f.Sink) && !b.hasDoubledSum(f) }
+	others := slices.DeleteFunc(findings, isExplained)
+	return append(b.Stepwise.Findings(lost, at.Outputs, len(at.Fed), trustsAnyDeadLetter), others...)
 }
 
-// lostAlone returns the differences of a whole run if they are all those of the record that came alone.
+// lostBySnapshots returns the records that a whole run has lost according to the snapshots. findings come from the comparison by words.
+func (b *Baseline) lostBySnapshots(findings []compare.Finding, at Progress) []compare.Difference {
+	var stale []compare.Difference
+	if b.Stepwise.isUnordered {
+		stale = b.lostAlone(at)
+	} else {
+		stale = b.staleAfter(at, len(at.Fed))
+	}
+	// A sum is compared only by its final value.
+	lost := filter(stale, func(d compare.Difference) bool { return d.Kind == compare.Lost && !b.Stepwise.IsSum(d.Sink, d.Field) })
+	for _, f := range findings {
+		if f.Kind == compare.Moved || hasSink(lost, f.Sink) {
+			continue
+		}
+		if !slices.ContainsFunc(f.Subjects, IsNamed) { // as when records share an id; the snapshots may still name them
+			lost = append(lost, b.Stepwise.LostIn(f.Sink, at.Outputs, at.prefix(len(at.Fed)))...)
+		}
+	}
+	return lost
+}
+
+// lostAlone returns the stale rows of a whole run if they all belong to the record that was fed alone, and otherwise nil.
+// Where rows depend on several partitions, no other record can be blamed.
 func (b *Baseline) lostAlone(at Progress) []compare.Difference {
 	all, _ := b.Stepwise.Compare(at.Outputs, at.prefix(len(at.Fed)))
-	if slices.ContainsFunc(all, func(d compare.Difference) bool { return b.mayBeOrder(at, at.Aimed, d) }) {
+	fedAtFault := at.aimedRecord() + 1
+	if slices.ContainsFunc(all, func(d compare.Difference) bool { return b.mayBeOrder(at, fedAtFault, d) }) {
 		return nil
 	}
 	return all
@@ -170,7 +210,7 @@ func hasSink(all []compare.Difference, sink string) bool {
 	return slices.ContainsFunc(all, func(d compare.Difference) bool { return d.Sink == sink })
 }
 
-// hasDoubledSum reports whether a finding has damage that no lost record explains.
+// hasDoubledSum reports whether a finding has a sum, such as a balance, to which an amount was added twice. No lost record explains that.
 func (b *Baseline) hasDoubledSum(f compare.Finding) bool {
 	return slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool {
 		return s.Means == compare.Duplicated && b.Stepwise.IsSum(f.Sink, s.Field)

@@ -39,7 +39,9 @@ func (p Period) stampsOf(sink string, row compare.Record) (all []stamp) {
 	}
 	if slices.ContainsFunc(all, p.isLocal) {
 		for i, s := range all {
-			if p.isLocal(s) || s.lacksZone && !p.isRecent(s.asUTC) { // an old or a distant time has the zone of its row
+			// An old or a distant time does not show its zone, so it gets the zone of the row's other times.
+			hasUnknownZone := s.lacksZone && !p.isRecent(s.asUTC)
+			if p.isLocal(s) || hasUnknownZone {
 				all[i].seconds -= p.Zone
 			}
 		}

@@ -20,22 +20,25 @@ func (a *Application) StatusCandidates(d state.Difference, want state.View) []co
 	return nil
 }
 
-// IsFailure reports whether the user or a word calls a status a failure. A word does not count if the request also writes it without faults:
-// to write CANCELLED is the job of a request that cancels an order.
+// IsFailure reports whether a value is a status that records a failure: --given-up names it, or it has a word such as "fail" or "cancel".
 func (b *Baseline) IsFailure(request int, s compare.Subject) bool {
+	if b.Spec.NamesStatus(s.Got) {
+		return true
+	}
 	words := naming.FailureWords(s.Got)
 	if !compare.IsStatus(s.Field, s.Got) || words == nil {
-		return b.Spec.NamesStatus(s.Got)
+		return false
 	}
+	// A word does not count if the request also writes it without faults. To write CANCELLED is the job of a request that cancels an order.
 	for _, value := range b.App.Lens.Written(b.App.Whole.Steps, request) {
 		if compare.IsStatus("", value) {
 			words = slices.DeleteFunc(words, func(word string) bool { return slices.Contains(naming.FailureWords(value), word) })
 		}
 	}
-	return len(words) > 0 || b.Spec.NamesStatus(s.Got)
+	return len(words) > 0
 }
 
-// HasGivenUp reports whether a state has a status that says so, and waiting does not help.
+// HasGivenUp reports whether a state differs by a status such as FAILED. Then it does not help to wait for the request's effects.
 func (b *Baseline) HasGivenUp(request int, m Match) bool {
 	return slices.ContainsFunc(m.Differences[:min(len(m.Differences), MaxExamined)], func(d state.Difference) bool {
 		return slices.ContainsFunc(b.App.StatusCandidates(d, m.Want), func(s compare.Subject) bool { return b.IsFailure(request, s) })

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -15,18 +16,32 @@ import (
 
 // This file finds the calls and writes of each kind of record.
 
-// Probed returns the records that have to be fed alone, in their order. In an input with a lead, no fault can hit the records of that.
+// anyInstance is the Instance of each step in a program with one process.
+const anyInstance = 0
+
+// isAimed reports whether a fault at a step waits for a call with a word of one particular record.
+func isAimed(s cell.Step) bool { return s.Of > 0 }
+
+// aimAt lets a fault at a step wait for a call with a word of a record. Point.Of counts records from 1.
+func aimAt(s *cell.Step, record int) { s.Of = record + 1 }
+
+// isProduce reports whether a step is a Produce. Any other step is a call to a dependency.
+func isProduce(s cell.Step) bool { return s.Topic != "" }
+
+// Probed returns the record of each kind that the probe run has to feed alone, in the order of the input.
 func (b *Baseline) Probed() (records []int) {
 	for _, k := range b.Profile.Kinds {
-		if !k.IsLeftOut && k.Record >= b.Spec.Input.Lead {
-			records = append(records, k.Record-k.MovedBy)
+		isBeforeFaults := k.Record < b.Spec.Input.Lead // as in an input file that has to be fed before another
+		if !k.IsLeftOut && !isBeforeFaults {
+			records = append(records, k.Record-k.MovedBy) // the kind's record before aim has moved it
 		}
 	}
 	slices.Sort(records)
 	return records
 }
 
-// FindSteps completes the kinds. probe is the run that has fed their records alone. It may be nil if there is one kind and no dependency.
+// FindSteps sets the calls and Produce requests of each kind. probe is the run that has fed the record of each kind alone.
+// probe may be nil if there is one kind and no dependency.
 func (b *Baseline) FindSteps(probe *recording.Recording) {
 	profile := &b.Profile
 	if len(profile.Kinds) == 0 {
@@ -41,7 +56,7 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 			b.Alone, b.AloneFed, b.AloneRun = story.NewRun(probe.Acts, &probe.Trace), probe.Fed, probe.Name
 		}
 		for n, k := range profile.Kinds {
-			if acts, ok := probe.Survey.Alone[k.Record]; ok && !b.isOnlyWorkedIn(acts, k) {
+			if acts, ok := probe.Survey.Alone[k.Record]; ok && !b.isWrittenOnlyInProbe(acts, k) {
 				profile.Kinds[n].Steps = b.stepsOfRecord(k.Record, acts, probe)
 			}
 		}
@@ -57,17 +72,25 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 	}
 }
 
-// isOnlyWorkedIn reports whether some acts write the record of a kind, although the runs that cells are compared with do nothing for it. It may
-// have waited for a full batch there, so its output would count as not expected.
-func (b *Baseline) isOnlyWorkedIn(acts []trace.Act, k cell.Kind) bool {
-	writes := func(a trace.Act) bool { return a.Writes && slices.Contains(a.Inputs, k.Record) }
-	return len(k.Sinks) == 0 && len(b.usualActs) < trace.MaxActs && slices.ContainsFunc(acts, writes) && !slices.ContainsFunc(b.usualActs, writes)
+// isWrittenOnlyInProbe reports whether the probe run wrote the kind's record, but the reference run did not.
+//
+// For example, a consumer writes batches of 5, and the record is the last of 12. The reference run never writes it.
+// A cell that made the consumer write it would report an unexpected output.
+func (b *Baseline) isWrittenOnlyInProbe(probeActs []trace.Act, kind cell.Kind) bool {
+	if len(kind.Sinks) > 0 {
+		return false // the reference run has an output for the record
+	}
+	if len(b.usualActs) >= trace.MaxActs {
+		return false // the reference trace is truncated, so a missing write proves nothing
+	}
+	writesRecord := func(a trace.Act) bool { return a.Writes && slices.Contains(a.Inputs, kind.Record) }
+	return slices.ContainsFunc(probeActs, writesRecord) && !slices.ContainsFunc(b.usualActs, writesRecord)
 }
 
 // producesTo returns the step of each process that writes to a topic.
 func (b *Baseline) producesTo(topic string) (steps []cell.Step) {
 	if b.Spec.ProcessCount() == 1 {
-		return []cell.Step{cell.ProduceStep(topic, 0)}
+		return []cell.Step{cell.ProduceStep(topic, anyInstance)}
 	}
 	for _, s := range b.Profile.Processes {
 		if slices.Contains(s.Outputs, topic) {
@@ -77,126 +100,211 @@ func (b *Baseline) producesTo(topic string) (steps []cell.Step) {
 	return steps
 }
 
-// stepOf reports whether an act is work for the input, and no poll or the like.
+// stepOf converts an act to a step. ok reports whether the act is work for the input: a Produce to an output topic, or a call to a dependency.
 func (b *Baseline) stepOf(a *trace.Act, run string) (s cell.Step, ok bool) {
 	instance := a.Instance
 	if b.Spec.ProcessCount() == 1 {
-		instance = 0
+		instance = anyInstance
 	}
-	if topic := stage.PlainName(a.Topic, run); a.Kind == trace.Written {
+	if a.Kind == trace.Written {
+		topic := stage.PlainName(a.Topic, run)
 		return cell.ProduceStep(topic, instance), slices.Contains(b.Profile.Outputs, topic)
-	}
-	isPoll := func(c cell.Calls) bool {
-		return c.Dependency == a.Dependency && slices.ContainsFunc(c.Idle, func(poll dependency.Call) bool { return poll.Shape == a.Shape })
 	}
 	s = cell.Step{Dependency: a.Dependency, Point: dependency.Point{
 		Shape: a.Shape, Nth: 1, Text: a.Text, Uncut: a.Uncut, SQL: a.SQL, Writes: a.Writes, Instance: instance, InTxn: a.Txn == trace.Begins || a.Txn == trace.Inside,
 	}}
-	return s, a.Kind == trace.Called && a.Shape != "" && !a.Chatter && a.Dependency != stage.RegistryVariable && !slices.ContainsFunc(b.Profile.Calls, isPoll)
+	return s, a.Kind == trace.Called && b.isCallForInput(a)
 }
 
-// stepsOfRecord returns the steps of a record that was fed alone. If other records were in its batch, only the acts with its words count. If it
-// stayed in a buffer, those of the run without faults do. A record that was written before is not in its batch: a refund has words of its payment.
-func (b *Baseline) stepsOfRecord(record int, acts []trace.Act, probe *recording.Recording) []cell.Step {
-	run, isDone := probe.Name, map[int]bool{record: true}
-	for n := 0; len(acts) > 0 && n < len(probe.Acts) && probe.Acts[n].Seconds < acts[0].Seconds; n++ {
-		for _, i := range probe.Acts[n].Inputs {
-			isDone[i] = isDone[i] || probe.Acts[n].Writes
+// isCallForInput reports whether the input has caused a call, so that a fault can be aimed at it.
+func (b *Baseline) isCallForInput(call *trace.Act) bool {
+	if call.Shape == "" {
+		return false // another run could not find the call again
+	}
+	if call.Chatter {
+		return false // a driver's own call, such as PING
+	}
+	if call.Dependency == stage.RegistryVariable {
+		return false // a client asks the schema registry only once
+	}
+	hasSameShape := func(poll dependency.Call) bool { return poll.Shape == call.Shape }
+	for _, c := range b.Profile.Calls {
+		if c.Dependency == call.Dependency && slices.ContainsFunc(c.Idle, hasSameShape) {
+			return false // the program also makes the call without input, as with the poll of an outbox
 		}
 	}
+	return true
+}
+
+// stepsOfRecord returns the steps of a record. acts are what the program did in the probe run when the record was fed alone.
+func (b *Baseline) stepsOfRecord(record int, acts []trace.Act, probe *recording.Recording) []cell.Step {
+	// A record that was written earlier is not in this batch, although its words may be: a refund has the id of its payment.
+	var isDone map[int]bool
+	if len(acts) > 0 {
+		isDone = writtenBefore(probe.Acts, acts[0].Seconds)
+	}
+	isOther := func(input int) bool { return input != record && !isDone[input] }
 	hasOwn, hasOthers := false, false
 	for n := range acts {
-		if _, ok := b.stepOf(&acts[n], run); ok {
+		if _, ok := b.stepOf(&acts[n], probe.Name); ok {
 			hasOwn = hasOwn || slices.Contains(acts[n].Inputs, record)
-			hasOthers = hasOthers || slices.ContainsFunc(acts[n].Inputs, func(i int) bool { return !isDone[i] })
+			hasOthers = hasOthers || slices.ContainsFunc(acts[n].Inputs, isOther)
 		}
 	}
-	switch {
-	case !hasOwn && len(b.actsOf[record]) > 0:
+	if !hasOwn && len(b.actsOf[record]) > 0 {
+		// The record has stayed in a buffer, so take its acts from the reference run.
 		return b.stepsIn(b.usualActs, b.Run, record, ownAmong(b.usualActs, record))
-	case hasOthers:
-		return b.stepsIn(acts, run, record, ownAmong(acts, record))
 	}
-	return b.stepsIn(acts, run, record, func(*trace.Act) bool { return true })
+	if hasOthers {
+		// Other records were in its batch, so only its own acts count.
+		return b.stepsIn(acts, probe.Name, record, ownAmong(acts, record))
+	}
+	return b.stepsIn(acts, probe.Name, record, func(*trace.Act) bool { return true })
 }
 
-// ownAmong returns a test for the acts that have a word of a record, and for the reads without any such word right before them, such as that of a rate.
+// writtenBefore returns the input records that a run has written before a time.
+func writtenBefore(acts []trace.Act, seconds float64) map[int]bool {
+	written := map[int]bool{}
+	for n := 0; n < len(acts) && acts[n].Seconds < seconds; n++ {
+		if acts[n].Writes {
+			for _, input := range acts[n].Inputs {
+				written[input] = true
+			}
+		}
+	}
+	return written
+}
+
+// ownAmong returns a test for the acts that belong to a record. A call or a Produce belongs to the record whose word it has.
+// A read without a word of any record, such as that of a rate, belongs to the same record as the next act of its process.
 func ownAmong(acts []trace.Act, record int) func(*trace.Act) bool {
-	isOwn, isBeforeOwn := map[*trace.Act]bool{}, map[int]bool{}
+	isOwn := map[*trace.Act]bool{}
+	isNextOwn := map[int]bool{} // by instance
 	for n := range slices.Backward(acts) {
-		if a := &acts[n]; a.Kind == trace.Called && !a.Writes && len(a.Inputs)+len(a.Shared) == 0 {
-			isOwn[a] = isBeforeOwn[a.Instance]
+		a := &acts[n]
+		isRead := a.Kind == trace.Called && !a.Writes
+		hasWord := len(a.Inputs) > 0 || len(a.Shared) > 0
+		if isRead && !hasWord {
+			isOwn[a] = isNextOwn[a.Instance]
 		} else if a.Kind == trace.Called || a.Kind == trace.Written {
 			isOwn[a] = slices.Contains(a.Inputs, record)
-			isBeforeOwn[a.Instance] = isOwn[a]
+			isNextOwn[a.Instance] = isOwn[a]
 		}
 	}
 	return func(a *trace.Act) bool { return isOwn[a] }
 }
 
-// stepsIn returns the steps of the chosen acts, and the commits of their transactions, one process after the other. A step is aimed at the
-// record if all chosen acts of its shape have a word of that.
-func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen func(*trace.Act) bool) (steps []cell.Step) {
-	seen, lacksWord, open := map[string]int{}, map[string]bool{}, map[[2]string]cell.Step{}
+// stepsIn returns the numbered steps of the chosen acts and of their commits, one process after the other.
+// A step is aimed at the record if every chosen act of its shape has a word of the record.
+func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen func(*trace.Act) bool) []cell.Step {
+	steps, lacksWord := b.chosenSteps(acts, run, record, isChosen)
+	steps = limitRepeats(steps)
+	slices.SortStableFunc(steps, func(x, y cell.Step) int { return x.Instance - y.Instance })
+	numbers := map[string]int{} // by dependency
+	for i, s := range steps {
+		numbers[s.Dependency]++
+		steps[i].Number = numbers[s.Dependency]
+		if !lacksWord[s.Key()] {
+			aimAt(&steps[i], record)
+		}
+	}
+	return slices.DeleteFunc(steps, func(s cell.Step) bool { return s.Number > dependency.MaxPoints })
+}
+
+// chosenSteps returns a step for each chosen act, and for the COMMIT of each transaction that has a chosen act.
+// lacksWord has the keys of the steps that occur without a word of the record.
+func (b *Baseline) chosenSteps(acts []trace.Act, run string, record int, isChosen func(*trace.Act) bool) (steps []cell.Step, lacksWord map[string]bool) {
+	type connection struct{ dependency, id string }
+	lastInTxn := map[connection]cell.Step{} // the last chosen step of each open transaction
+	lacksWord = map[string]bool{}
 	for n := range acts {
-		a, conn := &acts[n], [2]string{acts[n].Dependency, acts[n].Conn}
-		s, ok := b.stepOf(a, run)
-		last, isOpen := open[conn]
+		a := &acts[n]
+		conn := connection{a.Dependency, a.Conn}
+		s, isWork := b.stepOf(a, run)
+		last, isOpen := lastInTxn[conn]
 		if !s.InTxn {
-			delete(open, conn)
+			delete(lastInTxn, conn)
+		}
+		if !isWork {
+			continue
 		}
 		switch {
-		case ok && isChosen(a):
-			lacksWord[s.Key()] = lacksWord[s.Key()] || !slices.Contains(a.Inputs, record)
-		case ok && isOpen && a.Txn == trace.Commits:
+		case isChosen(a):
+			if !slices.Contains(a.Inputs, record) {
+				lacksWord[s.Key()] = true
+			}
+		case isOpen && a.Txn == trace.Commits:
+			// A COMMIT names no record, so it is found by the statement before it.
 			s.EndOf = last.Shape
 			lacksWord[s.Key()] = lacksWord[last.Key()]
 		default:
 			continue
 		}
 		if s.InTxn {
-			open[conn] = s
+			lastInTxn[conn] = s
 		}
+		steps = append(steps, s)
+	}
+	return steps, lacksWord
+}
+
+// limitRepeats sets Nth of each step, and keeps only the first few of equal steps, as in a loop.
+func limitRepeats(steps []cell.Step) (kept []cell.Step) {
+	seen := map[string]int{}
+	for _, s := range steps {
 		seen[s.Key()]++
 		s.Nth = seen[s.Key()]
-		if s.Nth == 1 || s.Topic == "" && s.EndOf == "" && s.Nth <= dependency.MaxPointsOfShape {
-			steps = append(steps, s)
+		limit := dependency.MaxPointsOfShape
+		isCommit := s.EndOf != ""
+		if isProduce(s) || isCommit {
+			limit = 1
+		}
+		if s.Nth <= limit {
+			kept = append(kept, s)
 		}
 	}
-	slices.SortStableFunc(steps, func(x, y cell.Step) int { return x.Instance - y.Instance })
-	numbers := map[string]int{}
-	for i, s := range steps {
-		numbers[s.Dependency]++
-		steps[i].Number = numbers[s.Dependency]
-		if !lacksWord[s.Key()] {
-			steps[i].Of = record + 1
-		}
-	}
-	return slices.DeleteFunc(steps, func(s cell.Step) bool { return s.Number > dependency.MaxPoints })
+	return kept
 }
 
 // markSteps marks the steps of a kind that the usual cells already hit, so that the kind gets no second cell there.
 func (b *Baseline) markSteps(kind int) {
 	steps := b.Profile.Kinds[kind].Steps
 	for i, s := range steps {
-		if s.Topic != "" {
+		if isProduce(s) {
 			steps[i].HasCells = b.isFirstIn(s.Topic, kind)
 			continue
 		}
-		c := b.Profile.CallsTo(s.Dependency)
-		steps[i].HasCells = b.KindOf(c.Record) == kind && slices.ContainsFunc(c.Points, func(p dependency.Point) bool {
-			isSameCall, areBothCommits := p.Shape == s.Shape, s.EndOf != "" && p.Writes && !p.InTxn
-			return p.Instance == s.Instance && (isSameCall || areBothCommits)
-		})
+		usual := b.Profile.CallsTo(s.Dependency) // the usual cells are at the calls of one record
+		isAtStep := func(p dependency.Point) bool { return isSameCall(p, s) }
+		steps[i].HasCells = b.KindOf(usual.Record) == kind && slices.ContainsFunc(usual.Points, isAtStep)
 	}
 }
 
-// isFirstIn reports whether the first Produce to a topic is for a kind, whichever partition the program reads first.
+// isSameCall reports whether a point and a step are the same call of the same process.
+func isSameCall(p dependency.Point, s cell.Step) bool {
+	if p.Instance != s.Instance {
+		return false
+	}
+	if p.Shape == s.Shape {
+		return true
+	}
+	// Any two commits match, because the shape of a commit has the last statement, which may be that of any record in a batch.
+	stepCommits := s.EndOf != ""
+	pointCommits := p.Writes && !p.InTxn
+	return stepCommits && pointCommits
+}
+
+// isFirstIn reports whether the usual cells at the first Produce to a topic hit a record of a kind. The program may read any partition first.
+// So in each input partition, the first record that causes such a Produce must be of that kind.
 func (b *Baseline) isFirstIn(topic string, kind int) bool {
+	isToTopic := func(s cell.Step) bool { return s.Topic == topic }
 	seen := map[trace.Partition]bool{}
-	for i, at := range b.UsualFed {
-		own := b.KindOf(i)
-		if own < 0 || seen[at.Partition] || !slices.ContainsFunc(b.Profile.Kinds[own].Steps, func(s cell.Step) bool { return s.Topic == topic }) {
+	for record, at := range b.UsualFed {
+		own := b.KindOf(record)
+		if own == kinds.None || seen[at.Partition] {
+			continue
+		}
+		if !slices.ContainsFunc(b.Profile.Kinds[own].Steps, isToTopic) {
 			continue
 		}
 		if own != kind {
@@ -204,7 +312,7 @@ func (b *Baseline) isFirstIn(topic string, kind int) bool {
 		}
 		seen[at.Partition] = true
 	}
-	return slices.Index(b.Profile.Outputs, topic) < cell.MaxOwnCells
+	return slices.Index(b.Profile.Outputs, topic) < cell.MaxOwnCells // further topics get no usual cells of their own
 }
 
 // commonWrites returns each write that both runs make between their first input and their first stop, apart from commits.
@@ -212,15 +320,20 @@ func (b *Baseline) commonWrites(x, y *recording.Recording) []cell.Step {
 	writesIn := func(r *recording.Recording) (all []cell.Step, keys map[string]bool) {
 		keys = map[string]bool{}
 		for _, a := range atWork(r.Acts) {
-			if s, ok := b.stepOf(&a, r.Name); ok && a.Writes && a.Txn != trace.Commits && a.Txn != trace.Aborts && !keys[s.Key()] {
-				all, keys[s.Key()] = append(all, s), true
+			endsTxn := a.Txn == trace.Commits || a.Txn == trace.Aborts
+			if !a.Writes || endsTxn {
+				continue
+			}
+			if s, ok := b.stepOf(&a, r.Name); ok && !keys[s.Key()] {
+				all = append(all, s)
+				keys[s.Key()] = true
 			}
 		}
 		return all, keys
 	}
 	all, _ := writesIn(x)
 	_, inOther := writesIn(y)
-	return slices.DeleteFunc(all, func(s cell.Step) bool { return !inOther[s.Key()] })
+	return filter(all, func(s cell.Step) bool { return inOther[s.Key()] })
 }
 
 // atWork returns the acts from the first input or request until the first stop.
@@ -236,55 +349,68 @@ func atWork(acts []trace.Act) []trace.Act {
 	return acts
 }
 
-// otherWrites returns the steps of the calls that write without faults, and that no chosen record has made. If some kinds are left out, those may be theirs.
+// otherWrites returns the calls that write without faults, and that belong to no kind, such as a write of collected rows on a timer.
 func (b *Baseline) otherWrites() []cell.Step {
-	open := map[string]bool{}
+	lacksCells := map[string]bool{} // by the key of a step
 	for _, s := range b.Profile.Writes {
-		isPoint := func(p dependency.Point) bool { return p.Shape == s.Shape && p.Instance == s.Instance }
-		open[s.Key()] = s.Topic == "" && !slices.ContainsFunc(b.Profile.CallsTo(s.Dependency).Points, isPoint)
+		isAtStep := func(p dependency.Point) bool { return p.Shape == s.Shape && p.Instance == s.Instance }
+		lacksCells[s.Key()] = !isProduce(s) && !slices.ContainsFunc(b.Profile.CallsTo(s.Dependency).Points, isAtStep)
 	}
 	for _, k := range b.Profile.Kinds {
 		if k.IsLeftOut {
-			return nil
+			return nil // the remaining writes may belong to this kind, whose steps are not known
 		}
 		for _, s := range k.Steps {
-			delete(open, s.Key())
+			delete(lacksCells, s.Key())
 		}
 	}
 	return b.stepsIn(atWork(b.usualActs), b.Run, cell.AnyRecord, func(a *trace.Act) bool {
 		s, _ := b.stepOf(a, b.Run)
-		isOpen := open[s.Key()]
-		delete(open, s.Key())
-		return isOpen
+		isChosen := lacksCells[s.Key()]
+		delete(lacksCells, s.Key()) // choose each write only once
+		return isChosen
 	})
 }
 
-// completeKind marks the steps of a relay, and adds the sinks that the steps name.
+// completeKind marks the steps of a relay, and adds the topics and tables that the kind's steps write to its sinks.
 func (b *Baseline) completeKind(k *cell.Kind) {
-	polled := PolledTables(&recording.Survey{Tables: b.Survey.Tables, Calls: b.Profile.Calls})
-	marksRow := func(s cell.Step) bool {
-		return s.Writes && slices.ContainsFunc(polled, func(table string) bool { return s.Access().Uses(phrase.UserName(table)) })
-	}
-	stored := slices.IndexFunc(k.Steps, func(s cell.Step) bool { return s.Topic == "" && s.Writes })
-	for i := stored + 1; stored >= 0 && i+1 < len(k.Steps); i++ {
-		if k.Steps[i].Topic == "" || k.Steps[i+1].Topic != "" || !marksRow(k.Steps[i+1]) {
-			continue
-		}
-		k.Steps[i].IsRelays, k.Steps[i+1].IsRelays = true, true
-		for i++; k.Steps[i].InTxn && i+1 < len(k.Steps); i++ {
-			k.Steps[i+1].IsRelays = true
-		}
-	}
+	markRelay(k.Steps, PolledTables(&recording.Survey{Tables: b.Survey.Tables, Calls: b.Profile.Calls}))
 	k.Sinks = slices.Clone(k.Sinks)
 	for _, s := range k.Steps {
-		if s.Topic != "" {
+		if isProduce(s) {
 			k.Sinks = text.AppendNew(k.Sinks, s.Topic)
+			continue
 		}
 		for _, sink := range b.Survey.WrittenTables {
-			if s.Topic == "" && s.Writes && s.Access().WritesTo(phrase.UserName(sink)) {
+			if s.Writes && s.Access().WritesTo(phrase.UserName(sink)) {
 				k.Sinks = text.AppendNew(k.Sinks, sink)
 			}
 		}
 	}
 	slices.Sort(k.Sinks)
+}
+
+// markRelay sets IsRelays for the steps that send a stored row: a Produce, directly followed by a write to a polled table.
+// For example, in INSERT INTO outbox, Produce, UPDATE outbox, COMMIT, the last three steps are the relay's.
+func markRelay(steps []cell.Step, polled []string) {
+	isWritingCall := func(s cell.Step) bool { return !isProduce(s) && s.Writes }
+	marksRow := func(s cell.Step) bool {
+		return isWritingCall(s) && slices.ContainsFunc(polled, func(table string) bool { return s.Access().Uses(phrase.UserName(table)) })
+	}
+	stored := slices.IndexFunc(steps, isWritingCall)
+	if stored < 0 {
+		return
+	}
+	for i := stored + 1; i+1 < len(steps); i++ {
+		if !isProduce(steps[i]) || !marksRow(steps[i+1]) {
+			continue
+		}
+		steps[i].IsRelays = true
+		for i++; i < len(steps); i++ { // the write, and the rest of its transaction
+			steps[i].IsRelays = true
+			if !steps[i].InTxn {
+				break
+			}
+		}
+	}
 }

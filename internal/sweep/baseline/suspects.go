@@ -16,41 +16,75 @@ import (
 // Suspects reports whether a trial kills a process between a promise and the write that keeps it. A promise is a commit of offsets, a
 // response, or an earlier write outside a transaction.
 func (b *Baseline) Suspects(t cell.Trial) bool {
-	switch {
-	case t.Fault != cell.Kill || b.Program == spec.Ends:
-		return false
-	case b.Program == spec.Application:
-		return b.App.suspects(t, stage.NumberOf(max(0, slices.Index(b.Spec.InstanceNames(), t.Process))))
-	case b.Usual == nil || b.Profile.Leading >= len(b.UsualFed) || !t.IsFirst():
+	if t.Fault != cell.Kill || b.Program == spec.Ends {
 		return false
 	}
-	at := b.UsualFed[b.Profile.Leading]
-	path := b.Usual.Follow(story.Record{Input: b.Profile.Leading, Partition: at.Partition, Offset: at.Offset}, func(*trace.Act) bool { return true })
-	writes := len(slices.DeleteFunc(slices.Clone(path.Steps), func(s story.Step) bool { return s.Role != story.Request || !isLasting(*s.Act) }))
-	isBeforeWrite, isAfterCall := t.API == "produce" && t.Phase == cell.Before, t.Point.Dependency != ""
-	return path.CommitsEarly() && (isBeforeWrite || t.IsAtCommit() && t.Phase == cell.After) || writes > 1 && isAfterCall
+	if b.Program == spec.Application {
+		process := max(0, slices.Index(b.Spec.InstanceNames(), t.Process)) // the first, if the cell names none
+		return b.App.suspects(t, stage.NumberOf(process))
+	}
+	return t.IsFirst() && b.suspectsInService(t)
 }
 
-// isLasting reports whether a write survives a kill just after it.
+// suspectsInService guesses whether a kill breaks a service, from the path of its first record with an effect.
+func (b *Baseline) suspectsInService(t cell.Trial) bool {
+	record := b.Profile.Leading
+	if b.Usual == nil || record >= len(b.UsualFed) {
+		return false
+	}
+	at := b.UsualFed[record]
+	path := b.Usual.Follow(story.Record{Input: record, Partition: at.Partition, Offset: at.Offset}, func(*trace.Act) bool { return true })
+
+	// If the service commits before its write, a kill between the two loses the record.
+	isBeforeProduce := t.API == "produce" && t.Phase == cell.Before
+	isAfterCommit := t.IsAtCommit() && t.Phase == cell.After
+	if path.CommitsEarly() && (isBeforeProduce || isAfterCommit) {
+		return true
+	}
+	// If it makes two writes that are not in one transaction, a kill at a call may part them.
+	writes := filter(path.Steps, func(s story.Step) bool { return s.Role == story.Request && isLasting(*s.Act) })
+	isAtCall := t.Point.Dependency != ""
+	return len(writes) > 1 && isAtCall
+}
+
+// isLasting reports whether an act is a write that survives a kill just after it. A commit of offsets does not count.
 func isLasting(a trace.Act) bool {
-	return a.Kind != trace.Committed && a.Writes && (a.Txn == "" || a.Txn == trace.Commits)
+	if !a.Writes || a.Kind == trace.Committed {
+		return false
+	}
+	isOutsideTxn := a.Txn == ""
+	return isOutsideTxn || a.Txn == trace.Commits
 }
 
+// suspects reports whether a trial kills an instance just before a write that the application has promised already.
 func (a *Application) suspects(t cell.Trial, instance int) bool {
 	acts := recording.ActsOf(a.Usual, t.RequestIndex)
 	isOwnWrite := func(act trace.Act) bool { return act.Instance == instance && isLasting(act) }
-	at := slices.IndexFunc(acts, func(act trace.Act) bool {
-		return isOwnWrite(act) && (t.API == "produce" && act.Kind == trace.Written || act.Kind == trace.Called && act.Text == t.CallText())
-	})
+	at := slices.IndexFunc(acts, func(act trace.Act) bool { return isOwnWrite(act) && isHitBy(act, t) })
 	if at < 0 || t.Phase != cell.Before {
 		return false
 	}
-	isQueued := func(act trace.Act) bool { return act.Writes && a.mayBeRelays(act) }
-	isPromise := func(act trace.Act) bool {
-		return isOwnWrite(act) || act.Kind == trace.Responded && !IsByConsumer(acts, at)
-	}
-	isCommit := func(act trace.Act) bool {
+	earlier := acts[:at]
+	isPlainCommit := func(act trace.Act) bool {
 		return act.Kind == trace.Committed && act.Instance == instance && act.Txn == ""
 	}
-	return slices.ContainsFunc(acts[:at], isCommit) || slices.ContainsFunc(acts[:at], isPromise) && !slices.ContainsFunc(acts[:at], isQueued)
+	if slices.ContainsFunc(earlier, isPlainCommit) {
+		return true // a consumer commits its offset before its write
+	}
+	if slices.ContainsFunc(earlier, func(act trace.Act) bool { return act.Writes && a.mayBeRelays(act) }) {
+		return false // an outbox has the work, so a relay can finish it
+	}
+	if slices.ContainsFunc(earlier, isOwnWrite) {
+		return true // the kill parts two writes, such as an INSERT and its Produce
+	}
+	hasResponded := slices.ContainsFunc(earlier, func(act trace.Act) bool { return act.Kind == trace.Responded })
+	return hasResponded && !IsByConsumer(acts, at) // a handler responds before its write
+}
+
+// isHitBy reports whether a trial's fault is at a Produce or a call like an act.
+func isHitBy(act trace.Act, t cell.Trial) bool {
+	if act.Kind == trace.Written {
+		return t.API == "produce"
+	}
+	return act.Kind == trace.Called && act.Text == t.CallText()
 }
