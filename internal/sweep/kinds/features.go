@@ -12,6 +12,19 @@ import (
 )
 
 // This file finds what may select a handler: a path, a shape, or the value of a field with few values.
+//
+// A field either selects a handler, seems to be data, or is ignored. Each value of a field that selects a handler gets a kind.
+// The values of data get none by default, but the guess may be wrong, so the report names the field. The first rule that applies decides:
+//
+//  1. A field inside an array, or with more than maxNames values, is ignored: items[0].color, an email address.
+//  2. A field that is named like a type and has the numbers of an enum selects a handler. With more than maxValues numbers it is data.
+//  3. A field with three or more values that differ in digits is ignored: o-01, o-02 and o-03, or amounts.
+//  4. A field that is named like a type selects a handler: eventType.
+//  5. A field with more than half as many values as records is ignored: 30 names in 50 records.
+//  6. A field with more than maxValues values is data: 12 countries in 50 records.
+//  7. A header, a result, or a field that is named like a status or a method selects a handler: payment_method.
+//  8. The record's key is data. So is a field with three or more values of which none is rare: 5 customers with 10 records each.
+//  9. Any other field selects a handler: express, with true and false.
 
 const (
 	// maxValues is the number of values up to which a field may select a handler. Shapes have the same limit.
@@ -38,35 +51,28 @@ type field struct {
 	features []*feature
 }
 
-// findFeatures returns the fields that it takes for data.
+// findFeatures gives each unit its features: its path, the values that may select a handler, and its shape.
+// It returns the fields that seem to be data.
 func (c *chooser) findFeatures() (data []*field) {
-	bySource, paths := map[string][]int{}, map[string]*feature{}
-	for i, u := range c.units {
-		if u.Source == "" {
-			continue
-		}
-		key := u.Source + "\n" + strings.Join(u.Path, "\n")
-		if paths[key] == nil {
-			paths[key] = &feature{}
-		}
-		paths[key].units, c.features[i] = append(paths[key].units, i), []*feature{paths[key]}
-		bySource[u.Source] = append(bySource[u.Source], i)
-	}
-	isData := map[string]bool{} // in all sources together, because one may have only a few of the customers
-	for _, f := range c.fieldsOf(slices.Concat(slices.Collect(maps.Values(bySource))...)) {
-		isData[f.name] = f.isData()
+	bySource := c.findPaths()
+	// Also judge each field in all sources together, because one topic may have only a few of the customers.
+	isDataOverall := map[string]bool{}
+	allUnits := slices.Concat(slices.Collect(maps.Values(bySource))...)
+	for _, f := range c.fieldsOf(allUnits) {
+		isDataOverall[f.name] = f.isData()
 	}
 	for _, source := range slices.Sorted(maps.Keys(bySource)) {
 		for _, f := range c.fieldsOf(bySource[source]) {
-			seemsData := isData[f.name] || f.isData()
+			seemsData := isDataOverall[f.name] || f.isData()
 			if !seemsData {
 				c.addNames(f)
 			}
-			switch {
-			case !f.maySelect():
-			case seemsData || f.hasManyValues():
+			if !f.maySelect() {
+				continue
+			}
+			if seemsData || f.hasManyValues() {
 				data = append(data, f)
-			default:
+			} else {
 				c.add(f.features)
 			}
 		}
@@ -75,21 +81,48 @@ func (c *chooser) findFeatures() (data []*field) {
 	return data
 }
 
-// add lets some features count. A unit without any write or call covers only those that no other unit has, because the program may filter it out.
+// findPaths gives each unit its first feature, which it shares with the units that have the same source and path.
+// It returns the units of each source.
+func (c *chooser) findPaths() map[string][]int {
+	bySource, paths := map[string][]int{}, map[string]*feature{}
+	for i, u := range c.units {
+		if u.Source == "" {
+			continue // the unit belongs to no kind
+		}
+		key := u.Source + "\n" + strings.Join(u.Path, "\n")
+		if paths[key] == nil {
+			paths[key] = &feature{}
+		}
+		paths[key].units = append(paths[key].units, i)
+		c.features[i] = []*feature{paths[key]}
+		bySource[u.Source] = append(bySource[u.Source], i)
+	}
+	return bySource
+}
+
+// add gives each feature to its units, so that one of them is chosen to cover it.
+// It prefers the units that cause a write or a call, because the program may filter the others out.
 func (c *chooser) add(features []*feature) {
-	isAtWork := func(i int) bool { return len(c.units[i].Path) > 0 }
 	for _, f := range features {
-		needsWork := slices.ContainsFunc(f.units, isAtWork)
-		for _, i := range f.units {
-			if isAtWork(i) || !needsWork {
-				c.features[i] = append(c.features[i], f)
-			}
+		units := filter(f.units, c.causesWork)
+		if len(units) == 0 {
+			units = f.units
+		}
+		for _, i := range units {
+			c.features[i] = append(c.features[i], f)
 		}
 	}
 }
 
+func (c *chooser) causesWork(unit int) bool { return len(c.units[unit].Path) > 0 }
+
+// addNames lets the values of a field serve as labels of kinds, as in type=refund.
 func (c *chooser) addNames(f *field) {
-	if f.hasIDs() || 2*len(f.values) > f.count && !f.isType() && !naming.IsSelector(f.name) {
+	if f.hasIDs() {
+		return
+	}
+	isNamedLikeSelector := f.isType() || naming.IsSelector(f.name)
+	if !f.valuesRepeat() && !isNamedLikeSelector {
 		return
 	}
 	for _, v := range f.features {
@@ -99,33 +132,46 @@ func (c *chooser) addNames(f *field) {
 	}
 }
 
-// fieldsOf returns the fields with several values, those of the input first. It leaves out the items of lists.
+// fieldsOf returns the fields that have several values among the units: first those of the input, and then those of the results.
 func (c *chooser) fieldsOf(units []int) (all []*field) {
 	for _, isResult := range []bool{false, true} {
-		byName := map[string]*field{}
-		for _, i := range units {
-			own := c.units[i].Fields
-			if isResult {
-				own = c.units[i].Results
-			}
-			for name, value := range own {
-				if byName[name] == nil {
-					byName[name] = &field{name: name, isResult: isResult, values: map[string][]int{}, isKey: true}
-				}
-				byName[name].add(i, value, strings.HasPrefix(name, Key+".") || value == own[Key])
-			}
-		}
+		byName := c.collectFields(units, isResult)
 		for _, name := range slices.Sorted(maps.Keys(byName)) {
-			if f := byName[name]; len(f.values) > 1 && !strings.Contains(name, "[") {
-				f.isCommon = f.count == len(units)
-				f.findFeatures()
-				all = append(all, f)
+			f := byName[name]
+			if len(f.values) <= 1 {
+				continue // the field is constant, or has more than maxNames values
 			}
+			if strings.Contains(name, "[") {
+				continue // the field is inside an array, such as items[0].color
+			}
+			f.isCommon = f.count == len(units)
+			f.findFeatures()
+			all = append(all, f)
 		}
 	}
 	return all
 }
 
+// collectFields groups the Fields of the units, or else their Results, by name.
+func (c *chooser) collectFields(units []int, isResult bool) map[string]*field {
+	byName := map[string]*field{}
+	for _, i := range units {
+		own := c.units[i].Fields
+		if isResult {
+			own = c.units[i].Results
+		}
+		for name, value := range own {
+			if byName[name] == nil {
+				byName[name] = &field{name: name, isResult: isResult, values: map[string][]int{}, isKey: true}
+			}
+			isKey := strings.HasPrefix(name, Key+".") || value == own[Key] // a part of the key, or a copy
+			byName[name].add(i, value, isKey)
+		}
+	}
+	return byName
+}
+
+// add records the value that a unit has in the field. Beyond maxNames different values, the field drops them all.
 func (f *field) add(unit int, value string, isKey bool) {
 	f.count++
 	f.isKey = f.isKey && isKey
@@ -140,10 +186,11 @@ func (f *field) add(unit int, value string, isKey bool) {
 // plainWord matches a value that needs no quotes.
 var plainWord = text.Regexp(`^[\pL\pN_.:/-]{1,80}$`)
 
+// findFeatures makes a feature of each value of the field, with a label such as type=refund.
 func (f *field) findFeatures() {
 	for _, value := range slices.Sorted(maps.Keys(f.values)) {
 		label := f.name + "=" + value
-		if phrase.IsSecretValue(compare.Subject{Field: f.name}) || text.IsToken(value) && (!f.isType() || hasDigit(version().ReplaceAllString(value, ""))) {
+		if f.mayBeSecret(value) {
 			label = "one value of " + f.name
 		} else if !plainWord().MatchString(value) {
 			label = f.name + "=" + phrase.Quote(value)
@@ -152,10 +199,27 @@ func (f *field) findFeatures() {
 	}
 }
 
-// maySelect reports whether a field may select a handler.
-func (f *field) maySelect() bool {
-	return (2*len(f.values) <= f.count || f.isType()) && !f.hasIDs()
+// mayBeSecret reports whether a label must hide a value of the field.
+func (f *field) mayBeSecret(value string) bool {
+	if phrase.IsSecretValue(compare.Subject{Field: f.name}) {
+		return true // by the name of the field
+	}
+	if f.isType() && !hasDigit(version().ReplaceAllString(value, "")) {
+		return false // the long name of a type may look like a token, but has no digit outside its version
+	}
+	return text.IsToken(value)
 }
+
+// maySelect reports whether a field may select a handler. Any other field is ignored.
+func (f *field) maySelect() bool {
+	if f.hasIDs() {
+		return false
+	}
+	return f.isType() || f.valuesRepeat()
+}
+
+// valuesRepeat reports whether a field has at most half as many values as units. 30 names in 50 records do not repeat.
+func (f *field) valuesRepeat() bool { return 2*len(f.values) <= f.count }
 
 // hasManyValues reports whether a field has too many values to give each a kind.
 func (f *field) hasManyValues() bool {
@@ -183,7 +247,7 @@ func (f *field) isNumericType() bool {
 	return true
 }
 
-// isType goes by the name, which only ever adds kinds.
+// isType reports whether a field of the input is named like the type of an event, such as eventType. A wrong guess only adds kinds.
 func (f *field) isType() bool { return !f.isResult && naming.IsType(f.name) }
 
 // version matches the v1 of order.paid.v1.
@@ -191,84 +255,122 @@ var version = text.Regexp(`(\b|_)v\d{1,2}\b|\BV\d{1,2}$`)
 
 func hasDigit(s string) bool { return strings.ContainsAny(s, "0123456789") }
 
-// hasIDs reports whether a field has more than two values that differ in digits, as ids and amounts do. A version does not count.
+// hasIDs reports whether a field has more than two values that differ in digits, as o-01, o-02 and o-03 or amounts do.
+// A version such as .v2 does not count.
 func (f *field) hasIDs() bool {
-	if f.isNumericType() {
+	if len(f.values) <= 2 || f.isNumericType() {
 		return false
 	}
 	var values []string
 	for v := range f.values {
 		values = append(values, version().ReplaceAllString(v, ""))
 	}
-	head, tail := values[0], values[0]
-	for _, v := range values {
-		for !strings.HasPrefix(v, head) {
-			head = head[:len(head)-1]
-		}
-		for !strings.HasSuffix(v, tail) {
-			tail = tail[1:]
-		}
-	}
-	return len(values) > 2 && slices.ContainsFunc(values, func(v string) bool { return hasDigit(strings.TrimSuffix(v[len(head):], tail)) })
+	prefix, suffix := commonEnds(values)
+	return slices.ContainsFunc(values, func(v string) bool {
+		ownPart := strings.TrimSuffix(strings.TrimPrefix(v, prefix), suffix)
+		return hasDigit(ownPart)
+	})
 }
 
-// isData reports whether a field with few values is probably a customer or the like: it is the record's key, or has more than two values of
-// which none is rare. Nothing proves that, so a report names such a field.
+// commonEnds returns the longest prefix and the longest suffix that all values share.
+func commonEnds(values []string) (prefix, suffix string) {
+	prefix, suffix = values[0], values[0]
+	for _, v := range values {
+		for !strings.HasPrefix(v, prefix) {
+			prefix = prefix[:len(prefix)-1]
+		}
+		for !strings.HasSuffix(v, suffix) {
+			suffix = suffix[1:]
+		}
+	}
+	return prefix, suffix
+}
+
+// isData reports whether a field with few values is probably a customer or the like. Nothing proves that, so a report names such a field.
 func (f *field) isData() bool {
 	if f.isResult || f.isType() || naming.IsSelector(f.name) {
-		return false
+		return false // such as payments.status, eventType and payment_method
+	}
+	if f.isKey {
+		return true
+	}
+	if len(f.values) <= 2 {
+		return false // such as express, with true and false
 	}
 	least, most := f.count, 0
 	for _, units := range f.values {
 		least, most = min(least, len(units)), max(most, len(units))
 	}
-	return f.isKey || len(f.values) > 2 && most <= 2*least
+	return most <= 2*least // no value is rare, as with 5 customers that have 10 records each
 }
 
 // numbered matches the index of an item, and a member whose name has a digit, as in a map by ids.
 var numbered = text.Regexp(`\[\d+\]|[^.\[ ]*\d[^.\[]*`)
 
-// shapesOf returns a feature for each set of members. If there are many sets, each optional member counts on its own.
-func (c *chooser) shapesOf(units []int) (all []*feature) {
-	having, general := map[string][]int{}, map[string]string{}
+// withoutNumbers turns items[3].sku into items[].sku, and prices.sku-17 into prices.*.
+func withoutNumbers(name string) string {
+	return numbered().ReplaceAllStringFunc(name, func(part string) string {
+		if part[0] == '[' {
+			return "[]"
+		}
+		return "*"
+	})
+}
+
+// optionalMembers returns the members that not all of the units have, each with the units that do have it.
+func (c *chooser) optionalMembers(units []int) map[string][]int {
+	having := map[string][]int{}
+	cache := map[string]string{} // of withoutNumbers
 	for _, i := range units {
 		for name := range c.units[i].Fields {
-			if general[name] == "" {
-				general[name] = numbered().ReplaceAllStringFunc(name, func(part string) string { return map[bool]string{true: "[]", false: "*"}[part[0] == '['] })
+			if _, ok := cache[name]; !ok {
+				cache[name] = withoutNumbers(name)
 			}
-			if own := having[general[name]]; own == nil || own[len(own)-1] != i {
-				having[general[name]] = append(own, i)
+			member := cache[name]
+			owners := having[member]
+			isListed := len(owners) > 0 && owners[len(owners)-1] == i // as by another item of the same array
+			if !isListed {
+				having[member] = append(owners, i)
 			}
 		}
 	}
-	maps.DeleteFunc(having, func(_ string, own []int) bool { return len(own) == len(units) })
-	optional, members := slices.Sorted(maps.Keys(having)), map[int][]string{}
+	maps.DeleteFunc(having, func(_ string, owners []int) bool { return len(owners) == len(units) })
+	return having
+}
+
+// shapesOf returns a feature for each set of optional members among the units, such as the orders "with coupon" and "without coupon".
+func (c *chooser) shapesOf(units []int) (all []*feature) {
+	having := c.optionalMembers(units)
+	optional := slices.Sorted(maps.Keys(having))
+	members := map[int][]string{} // the optional members of each unit
 	for _, name := range optional {
 		for _, i := range having[name] {
 			members[i] = append(members[i], name)
 		}
 	}
-	shape, shapes := &field{}, map[string][]int{}
+	shapes := map[string][]int{} // the units, by their optional members
 	for _, i := range units {
 		key := strings.Join(members[i], "\n")
 		shapes[key] = append(shapes[key], i)
 	}
-	if len(shapes) > maxValues {
+	if len(shapes) <= 1 {
+		return nil
+	}
+	if len(shapes) > maxValues { // there are too many sets, so each member counts on its own
 		for _, name := range optional[:min(len(optional), Max)] {
-			lacking := slices.DeleteFunc(slices.Clone(units), func(i int) bool { return slices.Contains(members[i], name) })
+			lacking := filter(units, func(i int) bool { return !slices.Contains(members[i], name) })
 			member := &field{}
 			all = append(all, &feature{member, "with " + name, having[name]}, &feature{member, "without " + name, lacking})
 		}
 		return all
 	}
+	shape := &field{} // the shapes are alternatives, like the values of one field
 	for _, key := range slices.Sorted(maps.Keys(shapes)) {
-		label := "with " + some(members[shapes[key][0]])
-		if key == "" {
-			label = "without " + some(optional)
+		label := "with " + listMembers(members[shapes[key][0]])
+		if key == "" { // these units have no optional member
+			label = "without " + listMembers(optional)
 		}
-		if len(shapes) > 1 {
-			all = append(all, &feature{shape, label, shapes[key]})
-		}
+		all = append(all, &feature{shape, label, shapes[key]})
 	}
 	return all
 }
@@ -276,4 +378,4 @@ func (c *chooser) shapesOf(units []int) (all []*feature) {
 // maxMembers is the number of members that a label names.
 const maxMembers = 3
 
-func some(names []string) string { return text.JoinSome(names, maxMembers, "other member") }
+func listMembers(names []string) string { return text.JoinSome(names, maxMembers, "other member") }

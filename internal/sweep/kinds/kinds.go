@@ -53,8 +53,10 @@ type chooser struct {
 	covered  map[*feature]bool
 }
 
-// Choose returns the kinds of the given units, and then as few as cover each path, shape and value once. New paths come first.
-// While they are fewer than wanted, the values of the fields that seem to be data get kinds, too.
+// Choose returns a kind for each given unit, and then a few more, until each path, shape and value is covered once. New paths come first.
+// While there are fewer kinds than wanted, the values of the fields that seem to be data get kinds, too.
+//
+// It does not try combinations. Payments, refunds and payments with a coupon are three kinds, and a refund with a coupon is no fourth.
 func Choose(units []Unit, given []int, wanted int) Choice {
 	c := &chooser{units: units, features: make([][]*feature, len(units)), names: make([][]*feature, len(units)), covered: map[*feature]bool{}}
 	data := c.findFeatures()
@@ -73,21 +75,27 @@ func Choose(units []Unit, given []int, wanted int) Choice {
 			c.add(f.features)
 		}
 		for _, p := range chosen {
-			c.take(p.unit)
+			c.take(p.unit) // the chosen units already cover some of the new features
 		}
 		takeUpTo(wanted)
 	}
 	choice := Choice{Kinds: c.describe(chosen)}
 	choice.Of = c.assign(choice.Kinds)
-	for _, f := range data {
-		isOpen := func(v *feature) bool {
-			return !slices.ContainsFunc(chosen, func(p pick) bool { return slices.Contains(v.units, p.unit) })
-		}
-		if slices.ContainsFunc(f.features, isOpen) && !slices.Contains(choice.Data, f.name) {
-			choice.Data = append(choice.Data, f.name)
+	choice.Data = uncoveredFields(data, chosen)
+	return choice
+}
+
+// uncoveredFields returns the names of the fields with a value that no chosen unit has.
+func uncoveredFields(fields []*field, chosen []pick) (names []string) {
+	isCovered := func(value *feature) bool {
+		return slices.ContainsFunc(chosen, func(p pick) bool { return slices.Contains(value.units, p.unit) })
+	}
+	for _, f := range fields {
+		if !every(f.features, isCovered) && !slices.Contains(names, f.name) {
+			names = append(names, f.name)
 		}
 	}
-	return choice
+	return names
 }
 
 // A pick is a chosen unit with the features that it is the first to cover.
@@ -96,63 +104,85 @@ type pick struct {
 	fresh []*feature
 }
 
+// take chooses the unit i, and marks its features as covered.
 func (c *chooser) take(i int) pick {
 	p := pick{unit: i}
 	for _, f := range c.features[i] {
 		if !c.covered[f] {
-			c.covered[f], p.fresh = true, append(p.fresh, f)
+			c.covered[f] = true
+			p.fresh = append(p.fresh, f)
 		}
 	}
 	return p
 }
 
-// best returns the unit that covers most, or None. Of equal ones it is the earliest, but not the very first, which meets cold pools and caches.
+// A gain is what the choice of a unit would add. The most important field comes first.
+type gain struct {
+	hasNewPath  bool
+	causesWork  bool
+	newFeatures int
+}
+
+func (g gain) exceeds(other gain) bool {
+	if g.hasNewPath != other.hasNewPath {
+		return g.hasNewPath
+	}
+	if g.causesWork != other.causesWork {
+		return g.causesWork
+	}
+	return g.newFeatures > other.newFeatures
+}
+
+// best returns the earliest unit with the highest gain, or None if all features are covered.
 func (c *chooser) best() int {
-	best, most := None, []int{0, 0, 0}
+	best, most := None, gain{}
 	for n := range c.units {
-		i, fresh := (n+1)%len(c.units), 0
+		i := (n + 1) % len(c.units) // the very first unit comes last, because it meets cold pools and caches
+		newFeatures := 0
 		for _, f := range c.features[i] {
 			if !c.covered[f] {
-				fresh++
+				newFeatures++
 			}
 		}
-		if fresh == 0 {
+		if newFeatures == 0 {
 			continue
 		}
-		gain := []int{0, min(1, len(c.units[i].Path)), fresh}
-		if !c.covered[c.path(i)] {
-			gain[0] = 1
-		}
-		if slices.Compare(gain, most) > 0 {
-			best, most = i, gain
+		own := gain{hasNewPath: !c.covered[c.path(i)], causesWork: c.causesWork(i), newFeatures: newFeatures}
+		if own.exceeds(most) {
+			best, most = i, own
 		}
 	}
 	return best
 }
 
+// path returns the feature for the writes and calls of a unit, which is always its first.
 func (c *chooser) path(i int) *feature { return c.features[i][0] }
 
-// assign gives each unit the smallest kind that has it, or else the first with its path. A chosen unit has its own.
+// assign returns the index of each unit's kind, or None.
 func (c *chooser) assign(kinds []Kind) []int {
-	of, first := slices.Repeat([]int{None}, len(c.units)), map[*feature]int{}
+	kindOf := slices.Repeat([]int{None}, len(c.units))
+	firstWithPath := map[*feature]int{}
+	// A member of several kinds gets the smallest, and of equal ones the first.
 	for n, k := range slices.Backward(kinds) {
-		first[c.path(k.Unit)] = n
+		firstWithPath[c.path(k.Unit)] = n
 		for _, i := range k.Members {
-			if of[i] == None || len(k.Members) <= len(kinds[of[i]].Members) {
-				of[i] = n
+			if kindOf[i] == None || len(k.Members) <= len(kinds[kindOf[i]].Members) {
+				kindOf[i] = n
 			}
 		}
 	}
+	// A member of no kind gets the first kind with its path.
 	for i := range c.units {
-		if of[i] != None || c.units[i].Source == "" {
+		if kindOf[i] != None || c.units[i].Source == "" {
 			continue
 		}
-		if n, ok := first[c.path(i)]; ok {
-			of[i] = n
+		if n, ok := firstWithPath[c.path(i)]; ok {
+			kindOf[i] = n
 		}
 	}
+	// A chosen unit always has its own kind.
 	for n, k := range kinds {
-		of[k.Unit] = n
+		kindOf[k.Unit] = n
 	}
-	return of
+	return kindOf
 }

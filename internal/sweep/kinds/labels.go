@@ -8,17 +8,20 @@ import (
 
 // This file says what sets each kind apart.
 
+// describe returns the kind of each chosen unit. Its label has up to two parts: what sets its path apart from other paths, and what sets
+// the kind apart from others with the same path, as in "type=payment, with coupon".
 func (c *chooser) describe(chosen []pick) (kinds []Kind) {
 	for n, p := range chosen {
 		path := c.path(p.unit)
 		k := Kind{Unit: p.unit}
 		k.Label, k.Members = c.labelOfPath(p.unit)
-		if f := c.markOf(chosen, n); f != nil && f.label != k.Label {
-			k.Members = slices.DeleteFunc(slices.Clone(f.units), func(i int) bool { return c.path(i) != path && !c.units[i].IsUntraced })
-			if len(k.Members) == len(f.units) {
-				k.Label = ""
+		if mark := c.markOf(chosen, n); mark != nil && mark.label != k.Label {
+			mayHavePath := func(i int) bool { return c.path(i) == path || c.units[i].IsUntraced }
+			k.Members = filter(mark.units, mayHavePath)
+			if len(k.Members) == len(mark.units) {
+				k.Label = "" // no other path has the mark, so the mark alone is enough
 			}
-			k.Label = strings.TrimPrefix(k.Label+", "+f.label, ", ")
+			k.Label = strings.TrimPrefix(k.Label+", "+mark.label, ", ")
 		}
 		for _, f := range p.fresh {
 			if f.field != nil && f.field.isCommon {
@@ -30,17 +33,17 @@ func (c *chooser) describe(chosen []pick) (kinds []Kind) {
 	return kinds
 }
 
-// markOf returns the feature that tells a kind from the others with its path, or nil if it is the only one. That is its rarest new one. The
-// first kind of a path takes its own value in the field that marks the second.
+// markOf returns the feature that tells the kind chosen[n] from the other kinds with its path, or nil if there is none.
 func (c *chooser) markOf(chosen []pick, n int) *feature {
 	p := chosen[n]
 	path := c.path(p.unit)
 	if !slices.Contains(p.fresh, path) {
-		return rarest(p.fresh)
+		return rarest(p.fresh) // an earlier kind has the same path, so this one was chosen for a value or a shape
 	}
 	if c.units[p.unit].IsUntraced && len(p.fresh) > 1 {
-		return rarest(p.fresh[1:])
+		return rarest(p.fresh[1:]) // skip the path, which says nothing about a unit without an id of its own
 	}
+	// The first kind of a path uses the same field as the second. If that is marked by type=refund, this one gets type=payment.
 	second := slices.IndexFunc(chosen[n+1:], func(other pick) bool { return c.path(other.unit) == path && other.fresh != nil })
 	if second < 0 {
 		return nil
@@ -59,23 +62,34 @@ func rarest(all []*feature) *feature {
 	return slices.MinFunc(all, func(a, b *feature) int { return len(a.units) - len(b.units) })
 }
 
-// labelOfPath returns a value or a shape that the units with the path of one have, and no unit that is known to have another. members have it.
+// labelOfPath returns a label for the units that have the same path as unit, and the units that the label stands for.
+// It prefers a value or a shape, such as type=refund, to a step of the path. The label is "" if the source has only one path.
 func (c *chooser) labelOfPath(unit int) (label string, members []int) {
 	path := c.path(unit)
-	isOnOtherPath := func(i int) bool { return c.units[i].IsUntraced && c.path(i) != path }
-	label = c.stepOfPath(unit)
-	for _, f := range slices.Concat(c.names[unit], c.features[unit][1:]) {
-		if label != "" && slices.Equal(slices.DeleteFunc(slices.Clone(f.units), isOnOtherPath), path.units) {
+	step := c.stepOfPath(unit)
+	if step == "" {
+		return "", path.units
+	}
+	// Look for a feature that exactly the units of the path have. Other units may have it only if their path is not known.
+	counts := func(i int) bool { return !c.units[i].IsUntraced || c.path(i) == path }
+	valuesAndShapes := c.features[unit][1:]
+	for _, f := range slices.Concat(c.names[unit], valuesAndShapes) {
+		if slices.Equal(filter(f.units, counts), path.units) {
 			return f.label, f.units
 		}
 	}
-	for _, f := range c.names[unit] { // the rest of a type, beside its rare paths
-		isLacking := func(i int) bool { return !slices.Contains(f.units, i) }
-		if label != "" && (f.field.isType() || strings.HasPrefix(f.field.name, Header)) && 2*len(path.units) > len(f.units) && !slices.ContainsFunc(path.units, isLacking) {
+	// A type also names the path that most of its units take, as when only a few large orders take another.
+	for _, f := range c.names[unit] {
+		if !f.field.isType() && !strings.HasPrefix(f.field.name, Header) {
+			continue
+		}
+		isMainPath := 2*len(path.units) > len(f.units)
+		hasValue := func(i int) bool { return slices.Contains(f.units, i) }
+		if isMainPath && every(path.units, hasValue) {
 			return f.label, path.units
 		}
 	}
-	return label, path.units
+	return step, path.units
 }
 
 // stepOfPath returns the label that best tells a unit from those with another path: "with" one of its steps, or "without" one of theirs.
