@@ -36,4 +36,5 @@ var abortedFault = &Fault{
 	},
 }
 
+// abortedRecord returns the record for the aborted transaction: the middle one of those that have effects.
 func abortedRecord(b *baseline.Baseline) int { return b.Effective[len(b.Effective)/2] }

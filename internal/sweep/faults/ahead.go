@@ -28,7 +28,8 @@ var aheadFault = &Fault{
 
 const commitsAhead = "a kill at a commit that is ahead of the outputs"
 
-// readsInBatches is false in an application. There each record comes alone, and the kill after its commit finds the same.
+// readsInBatches reports whether a process is a consumer in a service. In an application each record comes alone, so the plain kill
+// after its commit finds the same bugs.
 func readsInBatches(profile *cell.Profile) bool { return profile.Reads() && profile.Request == nil }
 
 // whyNotAhead returns why no cell looks for commits that are ahead of the outputs, or nil.
@@ -45,6 +46,7 @@ func whyNotAhead(profile *cell.Profile) []cell.Untried {
 // maxLooks is the number of commits at which the program is paused.
 const maxLooks = 20
 
+// playAhead holds the response to one commit after the other. At each, it pauses the program and looks at the outputs.
 func playAhead(p *play.Player) {
 	s := p.Stage
 	p.Begin()
@@ -69,7 +71,8 @@ func playAhead(p *play.Player) {
 		p.Arm()
 		s.Target.Resume()
 	}
-	if s.Target.Resume(); !p.Failed() {
+	s.Target.Resume()
+	if !p.Failed() {
 		p.Trap.Release()
 	}
 	p.Finish()
@@ -83,7 +86,11 @@ func isAhead(p *play.Player) bool {
 		return false
 	}
 	at := baseline.Progress{Fed: s.Input.Locations(), Trace: &v.State, Outputs: s.Outputs.Look()}
-	return p.Base.IsAhead(at, s.Input.Fed()) || slices.ContainsFunc(lostByWords(p.Base, at.Outputs), func(f compare.Finding) bool {
-		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, func(s compare.Subject) bool { return baseline.IsNamed(s) && at.IsCommitted(s.Input) })
+	if p.Base.IsAhead(at, s.Input.Fed()) {
+		return true // the row of a committed record still has its old value
+	}
+	isCommitted := func(record compare.Subject) bool { return baseline.IsNamed(record) && at.IsCommitted(record.Input) }
+	return slices.ContainsFunc(lostByWords(p.Base, at.Outputs), func(f compare.Finding) bool {
+		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, isCommitted)
 	})
 }

@@ -14,7 +14,7 @@ var backlogFault = &Fault{
 	Name: FaultBacklog, Class: cell.ClassStop, Moment: "input was waiting before the first start", Tried: "a backlog",
 	// Where a share group begins is a config of the user's cluster, which the service cannot set.
 	OnRequest: (*cell.Profile).IsShareConsumer,
-	Lenient:   func(c cell.Cell) bool { return c.Request != "" }, Breaks: damage,
+	Lenient:   isInApplication, Breaks: damage,
 	AtRequest: &AtRequest{Moment: "a record was waiting for " + cell.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.Requester).KeepDown},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if profile.Records == 0 {

@@ -9,20 +9,32 @@ import (
 
 // This file gives the consumers of an application the fault of backlog.go, at the first request that gives them a record.
 
+// backlogAtRequest returns the cell that keeps a consumer down until its first record is written.
 func backlogAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	r := profile.Request.Openers[profile.Process.Instance]
 	if r == nil {
-		return nil, nil
+		return nil, nil // the consumer gets its first record from another operation
 	}
 	own := r.Processes[slices.IndexFunc(r.Processes, func(s cell.ProcessProfile) bool { return s.Instance == profile.Process.Instance })]
-	writesInput := slices.ContainsFunc(own.Outputs, func(topic string) bool { return slices.Contains(own.Inputs, topic) })
-	switch what := "a backlog" + profile.OfProcess(); {
-	case len(r.Processes) < 2 || profile.FixedAddress || writesInput || r.First != nil && r.FirstWriter().Instance == own.Instance:
+	what := "a backlog" + profile.OfProcess()
+	if profile.FixedAddress || feedsItself(r, own) {
 		return nil, cell.NotTried(what, "the same process writes those records, or takes the request", "")
-	case profile.Commits+profile.TxnCommits == 0:
+	}
+	if profile.Commits+profile.TxnCommits == 0 {
 		return nil, cell.NotTried(what, whyNoCommit(profile), "")
 	}
 	t := r.Trial(cell.First, cell.NewHit(cell.Before, FaultBacklog, "", ""), stage.Point{}).Named("start", cell.Before)
 	t.Topics = own.Inputs
 	return []cell.Trial{t}, nil
+}
+
+// feedsItself reports whether nothing would write the record of a request while its consumer is down.
+func feedsItself(r *cell.RequestProfile, consumer cell.ProcessProfile) bool {
+	if len(r.Processes) < 2 {
+		return true
+	}
+	if slices.ContainsFunc(consumer.Outputs, func(topic string) bool { return slices.Contains(consumer.Inputs, topic) }) {
+		return true // the process produces to a topic that it reads
+	}
+	return r.First != nil && r.FirstWriter().Instance == consumer.Instance // the process also serves the HTTP request
 }

@@ -11,7 +11,7 @@ func badRecordCells(name string) func(*cell.Profile) ([]cell.Trial, []cell.Untri
 	return func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
 		case !profile.Process.IsNew:
-			return nil, nil
+			return nil, nil // an earlier request has the cell for the same topics
 		case profile.Commits+profile.TxnCommits == 0:
 			return nil, cell.NotTried("bad input"+profile.OfProcess(), "it commits no offsets, so nothing shows whether it gets past a record", "")
 		}

@@ -22,6 +22,7 @@ var (
 // No format reads garbage: it is not UTF-8, has no magic byte of a schema registry, and begins with an invalid tag or length.
 var garbage = append(bytes.Repeat([]byte{0xff}, 11), 0, 0xc1)
 
+// badInputFault returns the fault that adds a record with a bad value. It finds a consumer that drops a whole batch for one bad record.
 func badInputFault(name string, value []byte) *Fault {
 	what := cell.BadRecords[name]
 	return &Fault{
@@ -51,8 +52,11 @@ func badInputFault(name string, value []byte) *Fault {
 			p.Finish()
 		},
 		Cause: func(e *cause.Evidence) *cause.Cause {
-			if e.Commit == nil || e.CommitsEarly() || slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Life(life).End == stage.Exited }) {
+			if e.Commit == nil || e.CommitsEarly() {
 				return nil
+			}
+			if slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Life(life).End == stage.Exited }) {
+				return nil // a process that had the lost record has exited, so the exit may have caused the loss
 			}
 			return &cause.Cause{
 				Text: e.Missing() + ", and committed together with a bad record", Mistake: cause.DropsBatch, Advice: cause.DropsBatchAdvice,
@@ -64,22 +68,27 @@ func badInputFault(name string, value []byte) *Fault {
 // maxBehindBad is the number of records that come behind a bad one, if later ones could repair their loss.
 const maxBehindBad = 4
 
-// placeOfBadRecord returns the record that follows a bad one, and up to which record the input comes together with them.
+// placeOfBadRecord returns where a bad record goes: just before the input record next. The input up to end is fed together with it.
 func placeOfBadRecord(b *baseline.Baseline) (next, end int) {
-	if b.Profile.Overwritten == nil { // the second record with an effect, in the same batch as the first if they share their partition
+	if b.Profile.Overwritten == nil {
+		// Take the second record with an effect. It is in one batch with the first, if they share their partition.
 		return b.Effective[min(1, len(b.Effective)-1)], b.Spec.Input.Len()
 	}
+	// Records overwrite each other. So stop before a later record could repair the loss of next, at a record with a snapshot.
 	next = b.Profile.Kinds[0].Record
-	return next, b.Stepwise.Next(min(b.Stepwise.Until(next), next+maxBehindBad))
+	end = min(b.Stepwise.Until(next), next+maxBehindBad)
+	return next, b.Stepwise.Next(end)
 }
 
-// lostByWords returns the named records that are missing. The bad record may have outputs of its own.
+// lostByWords returns the input records whose outputs are missing. It ignores extra outputs, because a bad record may have its own.
 func lostByWords(b *baseline.Baseline, outputs compare.Run) (lost []compare.Finding) {
 	if b.Words == nil {
 		return nil
 	}
 	for _, f := range b.Words.Compare(outputs) {
-		if f.Records = len(f.Subjects); (f.Kind == compare.Lost || f.Kind == compare.Waiting) && f.Records > 0 {
+		isMissing := f.Kind == compare.Lost || f.Kind == compare.Waiting
+		if isMissing && len(f.Subjects) > 0 {
+			f.Records = len(f.Subjects)
 			lost = append(lost, f)
 		}
 	}

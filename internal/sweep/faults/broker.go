@@ -103,41 +103,46 @@ var moveFault = &Fault{
 // atCluster returns the cells of a fault that needs several brokers.
 func atCluster(profile *cell.Profile, name string) (all []cell.Trial) {
 	for _, f := range cell.ClusterFaults(profile.Workload) {
+		if f.Name != name {
+			continue
+		}
 		for _, t := range append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
-			// A share group has no coordinator for its acknowledgements, and their rules name no partitions.
-			if f.Name == name && (t.Api != "share_acknowledge" || name != cell.Move) {
-				all = append(all, profile.Trials(t, cell.After, name, stage.Action(f.Produce))...)
+			if name == cell.Move && t.Api == "share_acknowledge" {
+				continue // a share group has no coordinator for its acknowledgements, and their rules name no partitions
 			}
+			all = append(all, profile.Trials(t, cell.After, name, stage.Action(f.Produce))...)
 		}
 	}
 	return all
 }
 
+// playRule plays a cell whose whole fault is a fault rule at the broker.
 func playRule(p *play.Player) {
 	p.Begin()
 	awaitRule(p, func(*stage.Snapshot) bool { return false })
 	p.Finish()
 }
 
-// awaitRule feeds two thirds of the input, and waits until the rule of the cell has fired, or does not seem to, or until enough reports true.
-// For a later request than the first it feeds everything.
+// awaitRule feeds input so that the cell's fault rule can fire. A usual cell then waits until the rule has fired, or no longer seems to,
+// or until enough reports true. The other cells return an empty snapshot.
 func awaitRule(p *play.Player, enough func(*stage.Snapshot) bool) *stage.Snapshot {
-	if !p.Trial.IsFirst() {
+	if !p.Trial.IsFirst() { // a later request, such as the last, needs all three thirds of the input
 		p.FeedWaves(3)
 		return &stage.Snapshot{}
 	}
-	if p.Trial.Kind != "" {
+	if p.Trial.Kind != "" { // the cell is aimed at one record
 		p.Spring()
 		p.Await(func(v *stage.Snapshot) bool { return v.InFlight == 0 })
 		return &stage.Snapshot{}
 	}
-	if !p.Trial.AtLaunch {
+	if !p.Trial.AtLaunch { // arm the rule just before the first record with an effect
 		p.FeedLeading()
 		p.Arm()
 		p.Stage.Input.Feed(p.Base.Profile.Leading + 1)
 	}
-	p.FeedWaves(2)
+	p.FeedWaves(2) // the last third comes after the fault, to show that the program goes on
 	return p.Await(func(v *stage.Snapshot) bool {
-		return p.Reached() && v.InFlight == 0 || p.Has(pace.PastTrap, v) || enough(v)
+		hasFired := p.Reached() && v.InFlight == 0
+		return hasFired || p.Has(pace.PastTrap, v) || enough(v)
 	})
 }

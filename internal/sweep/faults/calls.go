@@ -55,11 +55,19 @@ var unavailableFault = &Fault{
 	},
 }
 
+// playCall feeds input until the cell's call has met its fault, lets the program react, and then feeds the rest.
 func playCall(p *play.Player) {
 	p.Begin()
 	p.Spring()
 	p.AwaitGoal(pace.NextWave)
 	p.Finish()
+}
+
+// hasCall reports whether the process of a profile makes a matching call that can get a fault in a phase.
+// The phase matters only for the schema registry, which gets no fault after a call.
+func hasCall(profile *cell.Profile, phase string, matches func(*cell.Calls, dependency.Point) bool) bool {
+	const noFault, noAction = "", ""
+	return profile.AtCalls(phase, noFault, noAction, matches) != nil
 }
 
 // isCommittedPastFailure reports whether a record is lost because the program has gone on after its failed call.

@@ -37,6 +37,7 @@ type marker string
 
 const firstMarker, secondMarker marker = "fencepost-bad-value-1", "fencepost-bad-value-2"
 
+// value returns an unreadable value that ends with the marker. Spaces align the marker to three bytes, so that it can be found in base64.
 func (m marker) value() []byte {
 	return slices.Concat(garbage, bytes.Repeat([]byte(" "), 3-len(garbage)%3), []byte(m))
 }
@@ -52,7 +53,7 @@ func (m marker) isIn(r compare.Record) bool {
 
 // sinksIn returns the sinks that have the marker.
 func (m marker) sinksIn(outputs compare.Run) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(outputs)), func(sink string) bool { return !slices.ContainsFunc(outputs[sink], m.isIn) })
+	return filter(slices.Sorted(maps.Keys(outputs)), func(sink string) bool { return slices.ContainsFunc(outputs[sink], m.isIn) })
 }
 
 // hasNewDeadLetters reports whether an unreadable record has added to a sink that may take dead letters.
@@ -63,8 +64,11 @@ func hasNewDeadLetters(r *recording.Recording, b *baseline.Baseline) bool {
 }
 
 func playDeadLetter(p *play.Player) {
-	s, like := p.Stage, p.Base.Profile.Leading
+	s := p.Stage
+	like := p.Base.Profile.Leading // the input record that the bad records resemble
 	p.Begin()
+
+	// The first bad record shows where the program writes its dead letters, and with which call or Produce.
 	marks := s.Marks()
 	probe := s.Input.FeedExtra(play.BadRecord(p.Spec, like, firstMarker.value()), like, "", cell.BadRecords[cell.Garbage])
 	s.Input.Feed(max(like+1, p.Spec.Input.Thirds(1)))
@@ -82,6 +86,8 @@ func playDeadLetter(p *play.Player) {
 		p.Abandon("no statement names " + phrase.SinkName(sinks[i]))
 		return
 	}
+
+	// That write fails for the second bad record. A correct program does not commit the record without its dead letter.
 	p.Trap = p.FailAt(write)
 	at := s.Input.FeedExtra(play.BadRecord(p.Spec, like, secondMarker.value()), like, cell.DeadLetter, cell.BadRecords[cell.Garbage])
 	p.Rec.DeadLetter = &recording.DeadLetter{Location: at, Sink: sinks[i]}
@@ -94,8 +100,11 @@ func playDeadLetter(p *play.Player) {
 // judgeDeadLetter decides only about the record whose write has failed. The cell garbage decides about the others.
 func judgeDeadLetter(r *recording.Recording, b *baseline.Baseline) []judge.Problem {
 	d := r.DeadLetter
-	if !r.Reached || r.Outputs == nil || r.Hidden || len(secondMarker.sinksIn(r.Outputs)) > 0 {
-		return nil
+	if !r.Reached || r.Outputs == nil || r.Hidden {
+		return nil // the write has not failed, or the outputs are not known
+	}
+	if len(secondMarker.sinksIn(r.Outputs)) > 0 {
+		return nil // the dead letter was stored after all
 	}
 	const subject = "a record that cannot be read: "
 	isCommitted := r.Trace.Inputs[d.Partition].Committed > d.Offset
@@ -106,7 +115,7 @@ func judgeDeadLetter(r *recording.Recording, b *baseline.Baseline) []judge.Probl
 			Advice: "retry the write of a dead letter, unless each start reads the input from its beginning",
 		}}
 	case !isCommitted && r.Ending == recording.Completed:
-		return nil
+		return nil // the next start reads the record again
 	case !isCommitted:
 		return []judge.Problem{{Outcome: cell.Blocked, Text: subject + "not committed after the write of its dead letter had failed"}}
 	case b.HasSilentGroup:

@@ -21,7 +21,7 @@ var deadlockFault = &Fault{
 }
 
 func writesToDatabase(profile *cell.Profile) bool {
-	return profile.AtCalls(cell.Before, "", "", func(_ *cell.Calls, at dependency.Point) bool { return at.SQL != nil && at.Writes }) != nil
+	return hasCall(profile, cell.Before, func(_ *cell.Calls, at dependency.Point) bool { return at.SQL != nil && at.Writes })
 }
 
 // locksRows reports whether a call is a single statement that changes rows. The proxy can only fail a call as a whole, and a procedure
@@ -44,14 +44,15 @@ func isVictim(c *cell.Calls, at dependency.Point) bool {
 	return !slices.ContainsFunc(restOfTransaction(c.Points, at), locksRows)
 }
 
+// deadlockCells returns the one deadlock cell of a process in a service. The candidates are the usual calls, and those of each further kind.
 func deadlockCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	const action = stage.Action(dependency.Deadlock)
 	all := profile.AtCalls(cell.Before, cell.Deadlock, action, isVictim)
 	for n := range profile.Kinds {
 		steps := ownSteps(profile, n)
 		for _, s := range steps {
-			if s.Topic != "" || s.HasCells {
-				continue
+			if isProduce(s) || s.HasCells {
+				continue // a call with the usual cells is a candidate already
 			}
 			calls := profile.CallsTo(s.Dependency)
 			calls.Points = cell.PointsAt(steps, s.Dependency)
@@ -66,7 +67,8 @@ func deadlockCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	return bestVictim(profile, all), nil
 }
 
-// deadlockAtRequest returns the cell of a process if that is at the profile's request.
+// deadlockAtRequest chooses the one deadlock cell of a process among its writes for all requests.
+// It is called for each request, and returns the cell only for the request that makes the chosen write.
 func deadlockAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	hit := cell.NewHit(cell.Before, cell.Deadlock, stage.Action(dependency.Deadlock), "")
 	var all []cell.Trial
@@ -87,12 +89,13 @@ func deadlockAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	return best, nil
 }
 
-// bestVictim returns one of some cells. It prefers a transaction, because that holds locks while it waits for more.
-func bestVictim(profile *cell.Profile, all []cell.Trial) []cell.Trial {
-	if slices.ContainsFunc(all, func(t cell.Trial) bool { return t.Point.Call.InTxn }) {
-		all = slices.DeleteFunc(all, func(t cell.Trial) bool { return !t.Point.Call.InTxn })
+// bestVictim returns the best of the candidate cells. It prefers a write in a transaction, because that holds locks while it waits for more.
+func bestVictim(profile *cell.Profile, candidates []cell.Trial) []cell.Trial {
+	inTxn := filter(candidates, func(t cell.Trial) bool { return t.Point.Call.InTxn })
+	if len(inTxn) > 0 {
+		candidates = inTxn
 	}
-	return firstOfEachDependency(profile, all)[:1]
+	return firstOfEachDependency(profile, candidates)[:1]
 }
 
 func whyNoDeadlock(profile *cell.Profile) []cell.Untried {

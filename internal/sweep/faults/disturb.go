@@ -27,13 +27,17 @@ var disturbFault = &Fault{
 		return append(cell.Scripted("input", cell.Before, faultDisturb), cell.Scripted("start", cell.Before, faultDisturb)...), nil
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
-		if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() || e.WasSkippedLater() || e.Rec.Life(e.Commit.Life).End != "" {
+		if !isCommittedPastFailure(e) {
 			return nil
+		}
+		if e.Rec.Life(e.Commit.Life).End != "" {
+			return nil // the process of the commit has ended, so its end may have caused the loss
 		}
 		return &cause.Cause{Text: e.Missing() + ", and committed although a dependency was broken", Mistake: cause.CommitsPastFailure, Advice: cause.RetryOrExit}
 	},
 }
 
+// playDisturb starts the command of --disturb, gives it a moment to break the dependency, and feeds input while it runs.
 func playDisturb(p *play.Player) {
 	s := p.Stage
 	p.Begin()

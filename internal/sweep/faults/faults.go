@@ -117,6 +117,7 @@ type AtRequest struct {
 func (f *Fault) cells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	switch {
 	case !profile.Has(f.Needs):
+		return nil, nil
 	case profile.Request == nil && f.Cells != nil:
 		return f.Cells(profile)
 	case profile.Request != nil && f.AtRequest != nil:
@@ -137,15 +138,17 @@ var endedFaults = []*Fault{
 	{Name: cell.Delay, Class: cell.ClassFailure, Verb: "met", Moment: "a delay {}", Tried: "slow responses"},
 }
 
-// Of returns the fault of a cell. An earlier report may have one that is not known, which counts as a failure.
+// Of returns the fault of a cell. Two faults may share a name, such as the outage of a partition and of a dependency. Then Owns decides.
+// An earlier report may have an unknown fault, which counts as a failure.
 func Of(c cell.Cell) *Fault {
 	var general *Fault
 	for _, f := range slices.Concat(table, endedFaults) {
-		switch {
-		case f.Name != c.Fault:
-		case f.Owns == nil:
+		if f.Name != c.Fault {
+			continue
+		}
+		if f.Owns == nil {
 			general = f
-		case f.Owns(c):
+		} else if f.Owns(c) {
 			return f
 		}
 	}
@@ -159,7 +162,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 	}
 	f := Of(c)
 	script := &play.Script{Aim: f.Aim, Play: f.Script, TwoInstances: f.TwoInstances}
-	if c.Request != "" {
+	if isInApplication(c) {
 		script.Play = play.Requests(f.AtRequest.Before, f.AtRequest.AtTrap)
 	}
 	return script
@@ -170,9 +173,10 @@ func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
 	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
 	if b.Program.KeepsRunning() {
-		rules.Aim, rules.Cause, rules.Judge, rules.IsLenient, rules.Breaks = f.Aim, f.Cause, f.Judge, f.IsLenient(c), f.Breaks
+		rules.Aim, rules.Cause, rules.Judge = f.Aim, f.Cause, f.Judge
+		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks
 	}
-	if c.Kind != "" {
+	if isOfFurtherKind(c) {
 		rules.Breaks = damage
 	}
 	return rules
@@ -181,14 +185,25 @@ func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 // TextsOf returns Fault.Moment and Fault.Tried for a cell.
 func TextsOf(c cell.Cell) (moment, tried string) {
 	f := Of(c)
-	if c.Request != "" {
+	if isInApplication(c) {
 		return cmp.Or(f.AtRequest.Moment, f.Moment), cmp.Or(f.AtRequest.Tried, f.Tried)
 	}
 	return f.Moment, f.Tried
 }
 
-// IsLenient also holds for each cell of a further kind.
-func (f *Fault) IsLenient(c cell.Cell) bool { return c.Kind != "" || f.Lenient != nil && f.Lenient(c) }
+// IsLenient reports whether a cell of the fault is lenient, see Fault.Lenient.
+func (f *Fault) IsLenient(c cell.Cell) bool {
+	if isOfFurtherKind(c) {
+		return true
+	}
+	return f.Lenient != nil && f.Lenient(c)
+}
+
+// isOfFurtherKind reports whether a cell was added for one kind of record or request, as DATABASE_URL/before/cut/2@events-9 is.
+func isOfFurtherKind(c cell.Cell) bool { return c.Kind != "" }
+
+// isInApplication reports whether a cell is at an HTTP request.
+func isInApplication(c cell.Cell) bool { return c.Request != "" }
 
 // requestNames are the APIs of cells in words.
 var requestNames = map[string]string{
@@ -202,7 +217,7 @@ func MomentOf(c cell.Cell, call string) string {
 	return fillIn(moment, c, call)
 }
 
-// ClauseOf is MomentOf as a clause that can follow "when".
+// ClauseOf returns the text of MomentOf as a clause that can follow "when", such as "the program was killed after a Produce".
 func ClauseOf(c cell.Cell, call string) string {
 	moment, _ := TextsOf(c)
 	if f := Of(c); f.Verb != "" && moment == f.Moment {
@@ -214,6 +229,7 @@ func ClauseOf(c cell.Cell, call string) string {
 	return fillIn(moment, c, call)
 }
 
+// fillIn puts the name of a cell's process into the text of a moment, and replaces {} with words such as "after a Produce".
 func fillIn(moment string, c cell.Cell, call string) string {
 	if strings.Contains(moment, cell.TheProcess) {
 		moment = strings.ReplaceAll(moment, cell.TheProcess, phrase.NameOf(c.Process))

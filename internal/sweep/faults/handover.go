@@ -53,16 +53,24 @@ func playHandover(p *play.Player) {
 	s, records := p.Stage, p.Spec.Input.Len()
 	limit := p.Base.Pace.MoveTime(p.Spec.Timers)
 	p.Begin()
+
+	// Partitions move to the second instance, and the two handle a quarter of the input.
 	p.StartSecond()
 	awaitSecondReads(p)
 	s.Input.Feed(records / 4)
 	v := p.Await(func(v *stage.Snapshot) bool {
 		return p.Has(pace.Handled, v) || !s.Second.IsAlive() || !s.Target.IsAlive()
 	})
+
+	// The partitions come back to the first instance.
 	p.EndSecond()
 	p.AwaitFor(limit, func(now *stage.Snapshot) bool {
-		return (now.Current(s.Target.Number).Assigned > v.Current(s.Target.Number).Assigned || p.Rec.Restarts > 0) && now.Ready && now.Idle >= p.Spec.Timers.Wave
+		hasNewAssignment := now.Current(s.Target.Number).Assigned > v.Current(s.Target.Number).Assigned
+		isCalm := now.Ready && now.Idle >= p.Spec.Timers.Wave
+		return isCalm && (hasNewAssignment || p.Rec.Restarts > 0)
 	})
+
+	// The group rebalances while records of those partitions are in memory.
 	rebalance(p, max(1, records*3/4))
 	p.AwaitGoal(pace.Handled)
 	p.Finish()

@@ -29,8 +29,8 @@ var joinFault = &Fault{
 	},
 }
 
-// playJoin lets the second instance start before any input, because a JVM takes longer for that than the first for its work. The first
-// learns of the join from a heartbeat, which waits until the records are fetched.
+// playJoin starts the second instance early and holds its join, because a JVM takes longer to start than the first instance takes for its work.
+// The first instance learns of the join from a heartbeat, so that is held until the records are fetched.
 func playJoin(p *play.Player) {
 	s, t := p.Stage, p.Spec.Timers
 	p.Begin()
@@ -54,8 +54,8 @@ func playJoin(p *play.Player) {
 	p.Finish()
 }
 
-// joinRequest returns the request before which the group does not know a new member. With the newer protocols a member joins with
-// a heartbeat, so the request before that is taken.
+// joinRequest returns the request to hold so that a new member stays out of its group. With the newer protocols a member joins with
+// a heartbeat, so the request before the heartbeat is held.
 func joinRequest(v *stage.Snapshot) string {
 	if heartbeatRequest(v) == classicHeartbeat {
 		return "join_group"

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -25,27 +24,32 @@ var killFault = &Fault{
 // acknowledgement has the time to commit.
 const killInFlight = "delay 500ms, kill"
 
+// killCells returns the kills of a process in a service: around its Produce requests and commits, after a Fetch, and after each call that writes.
 func killCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	all = slices.Concat(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Kill, killInFlight), profile.Trials(profile.ProduceTarget(), cell.After, cell.Kill, "kill"))
 	for _, t := range profile.CommitTargets() {
 		all = slices.Concat(all, profile.Trials(t, cell.Before, cell.Kill, "kill"), profile.Trials(t, cell.After, cell.Kill, "kill"))
 	}
-	if profile.Records > 0 && len(profile.Inputs) > 0 && !profile.IsShareConsumer() { // not the first fetches, which are empty: the program has got records when it reads from a later offset
+	if profile.Records > 0 && len(profile.Inputs) > 0 && !profile.IsShareConsumer() {
+		// The first fetches are empty. The program has got records once it fetches from an offset above 0.
 		fetches := cell.NewTarget("fetch", fmt.Sprintf("%s offset=1..%d", cell.TopicCondition(profile.Inputs), profile.Records), 1)
 		all = append(all, profile.Trials(fetches, cell.After, cell.Kill, "kill")...)
 	}
-	atWrites := profile.AtCalls(cell.After, cell.Kill, stage.Hold, func(_ *cell.Calls, at dependency.Point) bool { return at.Writes })
+	atWrites := profile.AtCalls(cell.After, cell.Kill, stage.Hold, isWrite)
 	return slices.Concat(all, profile.InEachTopic(cell.Kill, killInFlight), atWrites), nil
 }
 
 func playKill(p *play.Player) {
 	p.Begin()
 	if p.Trial.Point.Dependency != "" {
-		if p.Spring(); !p.Failed() {
+		// At a call, the proxy holds the response while the script kills the process.
+		p.Spring()
+		if !p.Failed() {
 			p.Stage.Target.Kill()
 			p.Trap.Drop()
 		}
 	} else {
+		// At a Kafka request, the broker's fault rule does the kill.
 		// A program that holds its outputs back comes to the request sooner when it is stopped.
 		v := awaitRule(p, func(v *stage.Snapshot) bool { return p.Has(pace.HeldBack, v) })
 		if !p.Reached() && p.Has(pace.HeldBack, v) {
@@ -56,6 +60,7 @@ func playKill(p *play.Player) {
 	p.Finish()
 }
 
+// killsAtRequest returns the kills of a process for one HTTP request: before and after its calls, its Produce requests and its commits.
 func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	all := slices.Concat(
 		profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, cell.Kill, stage.Hold, ""), cell.NewHit(cell.After, cell.Kill, stage.Hold, "")),
@@ -84,8 +89,9 @@ func killBeforeFirstCommit(profile *cell.Profile) []cell.Trial {
 	return []cell.Trial{r.Trial(cell.First, cell.NewHit(cell.Before, cell.Kill, stage.Withhold, ""), *r.Processes[i].FirstWork).Named("fetch", cell.After)}
 }
 
+// isBeforeFirstCommit reports whether a cell comes from killBeforeFirstCommit, the only kill of an application that is named after a Fetch.
 func isBeforeFirstCommit(c cell.Cell) bool {
-	return c.Request != "" && c.Fault == cell.Kill && c.API == "fetch"
+	return isInApplication(c) && c.Fault == cell.Kill && c.API == "fetch"
 }
 
 // killHeld kills the process whose request or call is held.

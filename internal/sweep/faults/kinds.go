@@ -11,24 +11,45 @@ import (
 // This file chooses the cells of each kind of record or request. A kind with steps of its own gets the kills and the failed calls. One with
 // the steps of an earlier kind gets only the errors, because those are what two handlers with the same calls may treat differently.
 
-// kindCells returns the cells of one process of a service, at the steps that the cells without a record do not hit.
+// kindCells returns the additional cells for each kind of record in one process of a service. For an application, see thinOperation.
 func kindCells(profile *cell.Profile) (all []cell.Trial) {
-	for n := 0; n < len(profile.Kinds) && profile.Request == nil; n++ {
-		k := &profile.Kinds[n]
-		steps, isNew := ownSteps(profile, n), !slices.ContainsFunc(profile.Kinds[:n], func(earlier cell.Kind) bool { return k.HasStepsOf(&earlier, profile.Process.Instance) })
-		for i, s := range steps {
-			for _, t := range cellsAtStep(profile, k, s) {
-				if !s.HasCells && !isRedundant(profile, cell.PointsAt(steps, s.Dependency), t) && (isNew || repeatedKindGetsCell(steps, i, t)) {
-					all = append(all, t)
-				}
-			}
-		}
-		if needsKillAfterCommit(profile, n) && profile.Has(cell.NeedsInput) && profile.Commits > 0 {
+	if profile.Request != nil {
+		return nil
+	}
+	commitsInput := profile.Has(cell.NeedsInput) && profile.Commits > 0
+	for n, k := range profile.Kinds {
+		all = append(all, cellsOfKind(profile, n)...)
+		if commitsInput && needsKillAfterCommit(profile, n) {
 			all = append(all, KillAtCommit(cell.After, k.Name, k.Record))
 		}
 	}
 	return all
 }
+
+// cellsOfKind returns the cells at the calls and Produce requests of one kind.
+func cellsOfKind(profile *cell.Profile, kind int) (all []cell.Trial) {
+	k, steps := &profile.Kinds[kind], ownSteps(profile, kind)
+	// For example, refunds cause the same statements as payments.
+	repeatsEarlier := slices.ContainsFunc(profile.Kinds[:kind], func(earlier cell.Kind) bool { return k.HasStepsOf(&earlier, profile.Process.Instance) })
+	for i, s := range steps {
+		if s.HasCells {
+			continue // the usual cells hit the step
+		}
+		for _, t := range cellsAtStep(profile, k, s) {
+			if isRedundant(profile, cell.PointsAt(steps, s.Dependency), t) {
+				continue
+			}
+			if repeatsEarlier && !repeatedKindGetsCell(steps, i, t) {
+				continue
+			}
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// isProduce reports whether a step is a Produce. Any other step is a call to a dependency.
+func isProduce(s cell.Step) bool { return s.Topic != "" }
 
 // needsKillAfterCommit reports whether the usual kill after the first commit can miss the loss of a kind.
 func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
@@ -36,28 +57,38 @@ func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
 	if k.IsLeftOut || len(k.Sinks) == 0 {
 		return false
 	}
-	isUnseen := len(k.Steps) == 0   // only --effects shows its work
-	if profile.Overwritten != nil { // the usual kill feeds many records at once, which overwrite each other
+	// If only --effects shows the work of a kind, its commit is the only moment at which a fault can be aimed.
+	isUnseen := len(k.Steps) == 0
+	if profile.Overwritten != nil {
+		// The usual kill feeds many records at once, which overwrite each other. So even the first kind needs a kill of its own.
 		return kind == 0 || isUnseen
 	}
-	return isUnseen && k.Record > profile.Leading && len(profile.Kinds) > 1
+	hasUsualKill := k.Record <= profile.Leading || len(profile.Kinds) == 1
+	return isUnseen && !hasUsualKill
 }
 
 // KillAtCommit returns the cell that kills the program at the first commit past a record.
 func KillAtCommit(phase, name string, record int) cell.Trial {
 	t := cell.NewTarget("offset_commit", "", 1).Trial(phase, cell.Kill, "kill", cell.FirstRequest)
-	t.Point.Of = record + 1
+	t.Point.Of = record + 1 // Of counts records from 1
 	return t.At(name, record)
 }
 
-// ownSteps returns the steps of the profile's process for a kind. A relay does the same for every kind, so only its first one has its steps.
+// ownSteps returns the steps that the profile's process takes for a kind.
+// The relay of an outbox treats all kinds alike, so each of its steps counts only for the first kind that has it.
 func ownSteps(profile *cell.Profile, kind int) []cell.Step {
+	// In a service, a further process that reads no topic counts as a relay.
+	isFurtherProcess := profile.Request == nil && !profile.Has(cell.NeedsInput)
+	isRelay := isFurtherProcess && len(profile.Process.Inputs) == 0
 	return slices.DeleteFunc(profile.Kinds[kind].StepsOf(profile.Process.Instance), func(s cell.Step) bool {
-		isRelays := s.IsRelays || len(profile.Process.Inputs) == 0 && profile.Request == nil && !profile.Has(cell.NeedsInput)
-		return isRelays && slices.ContainsFunc(profile.Kinds[:kind], func(earlier cell.Kind) bool {
-			return slices.ContainsFunc(earlier.Steps, func(other cell.Step) bool { return other.Key() == s.Key() })
-		})
+		isSame := func(other cell.Step) bool { return other.Key() == s.Key() }
+		return (isRelay || s.IsRelays) && hasStep(profile.Kinds[:kind], isSame)
 	})
+}
+
+// hasStep reports whether any of the kinds has a matching step.
+func hasStep(kinds []cell.Kind, matches func(cell.Step) bool) bool {
+	return slices.ContainsFunc(kinds, func(k cell.Kind) bool { return slices.ContainsFunc(k.Steps, matches) })
 }
 
 // cellsAtStep returns all cells that a step may get.
@@ -65,7 +96,7 @@ func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.T
 	add := func(phase, fault string, action stage.Action) {
 		all = append(all, profile.AtStep(k, s, phase, fault, action))
 	}
-	if s.Topic != "" {
+	if isProduce(s) {
 		add(cell.Before, cell.Kill, killInFlight)
 		add(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce))
 		return all
@@ -87,46 +118,78 @@ func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.T
 	return all
 }
 
-// repeatedKindGetsCell reports whether a kind with the same steps as an earlier one gets a cell at the step with an index. It gets mainly
-// errors, because two handlers with the same steps can still treat an error differently.
+// repeatedKindGetsCell reports whether a kind with the same steps as an earlier kind gets the cell t at steps[i]. It gets mainly errors.
+// For example, payments and refunds cause the same statements, but only the handler of refunds may ignore an error.
 func repeatedKindGetsCell(steps []cell.Step, i int, t cell.Trial) bool {
 	s := steps[i]
-	isProduce, isBefore := s.Topic != "", t.Phase == cell.Before
-	failsCall := slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse}, t.Fault)
-	switch {
-	case t.Fault == cell.Kill: // it can only split the work between two writes that a rollback does not undo
-		isBetweenWrites := isProduce && isBefore || !isProduce && !isBefore
-		return cell.CountDurableWrites(steps) >= 2 && !s.InTxn && isBetweenWrites
-	case isProduce:
+	isBefore := t.Phase == cell.Before
+	if t.Fault == cell.Kill {
+		if s.InTxn || cell.CountDurableWrites(steps) < 2 {
+			return false // a kill can only split the work between two writes that a rollback does not undo
+		}
+		// Each write gets one kill: before a Produce, and after a call.
+		if isProduce(s) {
+			return isBefore
+		}
+		return !isBefore
+	}
+	if isProduce(s) {
 		return t.Fault == cell.Fatal
-	case !failsCall:
+	}
+	failsCall := slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse}, t.Fault)
+	if !failsCall {
 		return false
-	case !s.Writes: // before each read outside a transaction
+	}
+	// A call fails before each read outside a transaction, before the first write, and after the last write.
+	if !s.Writes {
 		return isBefore && !s.InTxn
-	case isBefore: // before the first write
+	}
+	if isBefore {
 		return !cell.HasWrite(cell.PointsAt(steps[:i], s.Dependency))
 	}
-	return !cell.HasWrite(cell.PointsAt(steps[i+1:], s.Dependency)) // after the last write
+	return !cell.HasWrite(cell.PointsAt(steps[i+1:], s.Dependency))
 }
 
-// isRedundant reports whether another cell in the same transaction finds what a cell at a call would. points are the calls to its dependency.
+// isRedundant reports whether another cell in the same database transaction finds the same bugs as t. points are the calls to t's dependency.
 func isRedundant(profile *cell.Profile, points []dependency.Point, t cell.Trial) bool {
 	at := t.Point.Call
-	if !at.InTxn || profile.CallsTo(t.Point.Dependency).LacksTransactions {
-		return false
+	if !at.InTxn {
+		return false // the call is a COMMIT, or outside a transaction
 	}
-	i := slices.Index(points, at)
-	isOutside := func(p dependency.Point) bool { return !p.InTxn || p.Instance != at.Instance }
+	if profile.CallsTo(t.Point.Dependency).LacksTransactions {
+		return false // a rollback does not restore a MyISAM table
+	}
 	switch t.Fault {
-	case cell.Kill: // the server rolls all of it back, so the last write stands for the others
+	case cell.Kill: // the server rolls the whole transaction back, so the last write stands for the others
 		return cell.HasWrite(restOfTransaction(points, at))
 	case string(dependency.Cut): // the program gets the same error as before the call, and nothing lasts
 		return t.Phase == cell.After
-	case cell.Pause: // the first statement holds no lock yet, and a write after a read may use an old value
-		isFirst := i == 0 || isOutside(points[i-1]) || onlyBegins(points[i-1])
-		return onlyBegins(at) || !isFirst && !(at.Writes && !points[i-1].Writes)
+	case cell.Pause:
+		return !needsPause(points, at)
 	}
 	return false
+}
+
+// needsPause reports whether a call inside a transaction gets a pause before it, during which a second instance takes over.
+func needsPause(points []dependency.Point, at dependency.Point) bool {
+	if onlyBegins(at) {
+		return false
+	}
+	i := slices.Index(points, at)
+	if isFirstStatement(points, i) {
+		return true // the transaction holds no lock yet
+	}
+	return at.Writes && !points[i-1].Writes // a write after a read may use an old value
+}
+
+// isFirstStatement reports whether points[i] is the first statement of its transaction, apart from BEGIN.
+func isFirstStatement(points []dependency.Point, i int) bool {
+	if i == 0 {
+		return true
+	}
+	previous := points[i-1]
+	inSameTxn := previous.InTxn && previous.Instance == points[i].Instance
+	return !inSameTxn || onlyBegins(previous)
 }
 
 // restOfTransaction returns the points that follow one in its transaction, without the commit.
@@ -147,23 +210,37 @@ func onlyBegins(p dependency.Point) bool {
 	return !p.Writes && p.Access().OnlyBegins()
 }
 
-// thinOperation decides about a cell at a further operation of a route, and reports whether it exists. A process that takes the steps of an
-// earlier operation gets the errors if a body may select a branch there: one new value may only be what selects the other process's steps.
+// thinOperation spares an application the cells that would test the same code twice, when a route such as POST /graphql has several operations.
+// It reports whether the cell t exists. It may set t.IsRedundant, so that only --only selects the cell, and it sets t.Kind for a branch.
 func thinOperation(profile *cell.Profile, t *cell.Trial) (exists bool) {
 	if t.Fault == cell.Deadlock {
 		return true // a process has only one
 	}
-	r := profile.Request
-	if len(profile.Kinds) == 0 || !r.IsBranch && (profile.Like(r.Kind, profile.Process.Instance) == r.Kind || t.Pair != cell.Pair{} || isBeforeFirstCommit(t.Cell)) {
+	if len(profile.Kinds) == 0 {
 		return true
 	}
-	steps := slices.DeleteFunc(ownSteps(profile, r.Kind), func(s cell.Step) bool { return s.InTxn })
-	i := slices.IndexFunc(steps, func(s cell.Step) bool { return s.IsHitBy(*t) })
-	isNeeded := i >= 0 && repeatedKindGetsCell(steps, i, *t)
-	if r.IsBranch {
+	r := profile.Request
+	if r.IsBranch { // only the body sets the request apart, as with "method": "invoice" beside "method": "card"
+		exists = repeatedOperationGetsCell(profile, *t)
 		t.Kind = r.Route
-		return isNeeded
+		return exists
 	}
-	t.IsRedundant = !isNeeded || profile.Kinds[r.Kind].NewValues < 2
+	if profile.Like(r.Kind, profile.Process.Instance) == r.Kind {
+		return true // the process takes these steps for no earlier operation
+	}
+	sendsPair := t.Pair != cell.Pair{}
+	if sendsPair || isBeforeFirstCommit(t.Cell) {
+		return true // an earlier operation does not have the same cell
+	}
+	// One new value in the body can explain why another process writes differently. A second may select a branch in this process.
+	mayBranch := profile.Kinds[r.Kind].NewValues >= 2
+	t.IsRedundant = !mayBranch || !repeatedOperationGetsCell(profile, *t)
 	return true
+}
+
+// repeatedOperationGetsCell applies repeatedKindGetsCell to the step of an HTTP request that t hits. Steps inside a transaction do not count.
+func repeatedOperationGetsCell(profile *cell.Profile, t cell.Trial) bool {
+	steps := slices.DeleteFunc(ownSteps(profile, profile.Request.Kind), func(s cell.Step) bool { return s.InTxn })
+	i := slices.IndexFunc(steps, func(s cell.Step) bool { return s.IsHitBy(t) })
+	return i >= 0 && repeatedKindGetsCell(steps, i, t)
 }

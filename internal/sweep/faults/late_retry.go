@@ -31,6 +31,7 @@ var lateRetryFault = &Fault{
 	},
 }
 
+// lateRetryCells returns one cell for the two records of Profile.Overwrite. It fails the last step with which the older one writes to their sink.
 func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	pair := profile.Overwrite
 	if pair == nil && profile.Overwritten != nil {
@@ -44,7 +45,7 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			continue
 		}
 		action := stage.Action(dependency.Cut)
-		if s.Topic != "" {
+		if isProduce(s) {
 			action = stage.Action(cell.FatalError.Produce)
 		}
 		t := profile.AtStep(&profile.Kinds[pair.Kind], s, cell.Before, faultLateRetry, action).For(pair.Older)
@@ -54,10 +55,14 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	return nil, cell.NotTried(lateRetryTried, "the sweep has not seen the call that writes the row", "")
 }
 
+// mayWriteTo reports whether a step may be the write to a sink.
 func mayWriteTo(s cell.Step, sink string) bool {
 	kind, name := compare.SplitSink(sink)
-	if kind == compare.TopicSink || s.Topic != "" {
+	if kind == compare.TopicSink || isProduce(s) {
 		return s.Topic == sink
 	}
-	return s.Writes && (kind == compare.EffectsSink || s.Access().WritesTo(name))
+	if kind == compare.EffectsSink {
+		return s.Writes // nothing shows which write the lines of --effects come from
+	}
+	return s.Writes && s.Access().WritesTo(name)
 }

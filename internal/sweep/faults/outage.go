@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -32,7 +33,7 @@ var callOutageFault = &Fault{
 }
 
 func writesToDependency(profile *cell.Profile) bool {
-	return profile.AtCalls(cell.After, "", "", isWrite) != nil
+	return hasCall(profile, cell.After, isWrite)
 }
 
 func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
@@ -40,10 +41,13 @@ func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
 // outageCells returns a cell for each dependency, at a write of the first kind of record that has one.
 func outageCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	all = profile.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(profile))
-	all = slices.DeleteFunc(all, func(t cell.Trial) bool { return !t.Point.Call.Writes || t.API == stage.RegistryVariable })
+	all = filter(all, func(t cell.Trial) bool { return t.Point.Call.Writes && t.API != stage.RegistryVariable })
 	for n := range profile.Kinds {
 		for _, s := range ownSteps(profile, n) {
-			if s.Topic == "" && s.Writes && !s.HasCells && s.Dependency != stage.RegistryVariable {
+			if isProduce(s) || s.HasCells {
+				continue // the calls with the usual cells were handled above
+			}
+			if s.Writes && s.Dependency != stage.RegistryVariable {
 				all = append(all, profile.AtStep(&profile.Kinds[n], s, cell.Before, cell.Outage, stage.Outage))
 			}
 		}
@@ -51,18 +55,33 @@ func outageCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	return firstOfEachDependency(profile, all), nil
 }
 
-// firstOfEachDependency chooses one write for each dependency. It prefers one that contains a word of the record, and avoids a DELETE.
-// Other writes may be housekeeping, whose failure the program ignores.
-// The write of a consumer comes before that of a handler, which can pass a failure on to its caller.
-func firstOfEachDependency(profile *cell.Profile, all []cell.Trial) (first []cell.Trial) {
-	rank := func(t cell.Trial) int {
-		hasWord := slices.ContainsFunc(profile.Kinds, func(k cell.Kind) bool {
-			return slices.ContainsFunc(k.Steps, func(s cell.Step) bool { return s.Of > 0 && s.IsHitBy(t) })
-		})
-		isStored := t.Point.Call.Access().First().Verb != "delete"
-		return slices.Index([]bool{t.IsAfterFetch && isStored, hasWord, isStored, true}, true)
+// A writeRank says how likely the failure of a write is to show a bug. The best comes first.
+type writeRank int
+
+const (
+	consumerWrite writeRank = iota // an HTTP handler can pass a failure on to its caller, and a consumer cannot
+	recordWrite                    // it has a word of the record, such as its id
+	otherWrite                     // it may be housekeeping, whose failure the program ignores
+	otherDelete
+)
+
+func rankOfWrite(profile *cell.Profile, t cell.Trial) writeRank {
+	isDelete := t.Point.Call.Access().First().Verb == "delete"
+	isHitAndHasWord := func(s cell.Step) bool { return s.Of > 0 && s.IsHitBy(t) } // Of is set if the call has a word of its record
+	switch {
+	case t.IsAfterFetch && !isDelete:
+		return consumerWrite
+	case hasStep(profile.Kinds, isHitAndHasWord):
+		return recordWrite
+	case !isDelete:
+		return otherWrite
 	}
-	slices.SortStableFunc(all, func(a, b cell.Trial) int { return rank(a) - rank(b) })
+	return otherDelete
+}
+
+// firstOfEachDependency sorts cells by the rank of their write, and returns the first cell at each dependency.
+func firstOfEachDependency(profile *cell.Profile, all []cell.Trial) (first []cell.Trial) {
+	slices.SortStableFunc(all, func(a, b cell.Trial) int { return cmp.Compare(rankOfWrite(profile, a), rankOfWrite(profile, b)) })
 	for _, t := range all {
 		if !slices.ContainsFunc(first, func(other cell.Trial) bool { return other.API == t.API }) {
 			first = append(first, t)
@@ -71,7 +90,8 @@ func firstOfEachDependency(profile *cell.Profile, all []cell.Trial) (first []cel
 	return first
 }
 
-// outagesAtRequest returns those of a process's cells that are at the profile's request.
+// outagesAtRequest chooses one outage for each dependency of a process, among its writes for all requests.
+// It is called for each request, and returns only the cells at the writes of that request.
 func outagesAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	var all []cell.Trial
 	for _, part := range profile.AtEachRequest() {

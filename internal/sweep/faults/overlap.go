@@ -16,7 +16,8 @@ var slowCommitFault = overlapFault(cell.SlowCommit, "a slow commit", "a commit o
 var lostUpdateFault = overlapFault(cell.LostUpdate, "two requests for one row", "another request came just before "+cell.TheProcess+" wrote to a row that both use",
 	"add two requests that change the same row, such as two orders of one item; the second must need nothing from the response to the first")
 
-// overlapFault returns a fault whose cells are the overlaps with its name. whyNot is for an application that has a database, and none of them.
+// overlapFault returns a fault with one cell for each pair of requests that the baseline has chosen for it.
+// whyNot is what the report says if an application has a database, but no such pair.
 func overlapFault(name, tried, moment, whyNot string) *Fault {
 	isOwn := func(o cell.Overlap) bool { return o.Fault == name }
 	cells := func(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
@@ -24,10 +25,10 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 		if !hasAny && slices.ContainsFunc(profile.Calls, func(c cell.Calls) bool { return c.Kind.IsDatabase() }) {
 			return nil, cell.NotTried(tried, whyNot, "")
 		}
-		own := slices.DeleteFunc(slices.Clone(profile.Request.Overlaps), func(o cell.Overlap) bool { return !isOwn(o) })
+		own := filter(profile.Request.Overlaps, isOwn)
 		for n, o := range own {
 			position := profile.Request.Route
-			if name == cell.LostUpdate {
+			if name == cell.LostUpdate { // a route may have several, such as POST-orders.1 and POST-orders.2
 				position += fmt.Sprint(".", n+1)
 			}
 			t := profile.Request.Trial(position, cell.NewHit(cell.Before, name, stage.Hold, ""), o.Point).Named("request", cell.Before)

@@ -20,13 +20,17 @@ var overtakenFault = &Fault{
 	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Breaks: losses,
 	// In an application, the kill before a consumer's call waits for such a commit.
 	Applies: func(profile *cell.Profile) bool {
-		return profile.Reads() && (profile.Request == nil || produces(profile) && profile.Commits > 0)
+		if profile.Request == nil {
+			return profile.Reads()
+		}
+		return profile.Reads() && produces(profile) && profile.Commits > 0
 	},
 }
 
 // losses are the outcomes in which work is missing.
 var losses = []cell.Outcome{cell.Lost, cell.WrongValue}
 
+// overtakenCells returns a cell at the first Produce, and one at the first write to each dependency.
 func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	if profile.Records == 0 || profile.Commits+profile.Acknowledges == 0 {
 		return nil, cell.NotTried(overtakenWrite, whyNoCommit(profile), "")
@@ -34,9 +38,10 @@ func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) 
 	if profile.Produces > 0 {
 		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, stage.Withhold, cell.FirstRequest))
 	}
-	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, stage.Withhold, func(c *cell.Calls, at dependency.Point) bool {
+	isFirstWrite := func(c *cell.Calls, at dependency.Point) bool {
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
-	})...)
+	}
+	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, stage.Withhold, isFirstWrite)...)
 	if hidden := profile.HiddenCalls(); all == nil && hidden != nil {
 		return nil, cell.NotTried(overtakenWrite, hidden[0].Why, "")
 	}
@@ -58,6 +63,7 @@ func whyNoCommit(profile *cell.Profile) string {
 	return "it commits no offsets"
 }
 
+// playOvertaken holds the write of a record, and kills the program if it commits the record meanwhile, as with enable.auto.commit=true.
 func playOvertaken(p *play.Player) {
 	s := p.Stage
 	p.Begin()

@@ -50,9 +50,10 @@ func pauseCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 func playPause(p *play.Player) {
 	s, t := p.Stage, p.Spec.Timers
 	p.Begin()
-	if p.Trial.Action != "" {
+	if p.Trial.Action != "" { // the cell holds a request or a call
 		p.Spring()
 	} else {
+		// The cell fetch/after/pause holds no request. Wait until records are fetched, and the client has passed them to the program.
 		p.FeedLeading()
 		fed := time.Now()
 		s.Input.Feed(max(p.Base.Profile.Leading+1, p.Spec.Input.Thirds(1)))
@@ -91,20 +92,20 @@ func pauseForSecond(p *play.Player) {
 		p.Rec.BeforeResume = s.Outputs.Look()
 	}
 	s.Target.Note(trace.Resumed, "", "the program goes on")
-	if s.Target.Resume(); p.Trap != nil {
+	s.Target.Resume()
+	if p.Trap != nil {
 		p.Trap.Release()
 	}
 	p.AwaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Idle >= 2*t.Wave })
 	p.EndSecond()
 }
 
+// causeOfZombie explains a finding by what the paused instance has written after it had lost its partitions.
 func causeOfZombie(e *cause.Evidence) *cause.Cause {
 	const advice = "an instance that was paused does not know that its partitions have moved, so let the store reject its writes: " +
 		"with a unique constraint, with a version in the update, or with the group's generation in the transaction (sendOffsetsToTransaction with the group metadata)"
-	bothGot := e.Input == nil || slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Trace.Lives[life].Instance == 2 }) && len(e.GotBy) > 1
-	isOtherValue := e.IsAggregate && e.Finding.Kind != compare.Duplicated || e.Finding.Kind == compare.WrongValue && e.Input == nil
 	switch {
-	case e.IsOverwritten() || e.Reread && isOtherValue:
+	case e.IsOverwritten(), e.Reread && isSharedValueWrong(e):
 		c := &cause.Cause{Text: "another value in " + phrase.SinkName(e.Finding.Sink) + ", after both instances had handled the input", Mistake: cause.Overwrites, Advice: advice}
 		if isAddedAgain(e) {
 			c.Mistake, c.Reach = cause.RepeatsWork, cause.AtThisFault
@@ -113,7 +114,7 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 			c.Note = &baseline.Note{Name: baseline.NoteStale, Text: "an instance that was paused can overwrite a newer value in " + phrase.SinkName(e.Finding.Sink)}
 		}
 		return c
-	case e.IsRepeat() && e.Reread && bothGot:
+	case e.IsRepeat() && e.Reread && mayHaveReachedBoth(e):
 		return &cause.Cause{Text: e.Again() + ", because both instances handled the input", Mistake: cause.RepeatsWork, Reach: cause.AtThisFault, Advice: advice + e.OrAllow()}
 	case e.IsLoss() && wasWrittenBeforeResume(e):
 		return &cause.Cause{Text: e.Missing() + ", although it was written there before the paused instance went on", Mistake: cause.Overwrites, Advice: advice}
@@ -121,6 +122,23 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 		return &cause.Cause{Text: phrase.SinkName(e.Finding.Sink) + " was right until the paused instance went on, and overwrote it", Mistake: cause.Overwrites, Advice: advice}
 	}
 	return nil
+}
+
+// isSharedValueWrong reports whether a finding is about a value that belongs to no single record, such as the balance of an account.
+func isSharedValueWrong(e *cause.Evidence) bool {
+	if e.IsAggregate {
+		return e.Finding.Kind != compare.Duplicated
+	}
+	return e.Finding.Kind == compare.WrongValue && e.Input == nil
+}
+
+// mayHaveReachedBoth reports whether both instances may have fetched the record of a finding.
+func mayHaveReachedBoth(e *cause.Evidence) bool {
+	if e.Input == nil {
+		return true // the record is not known
+	}
+	isOfSecond := func(life int) bool { return e.Rec.Trace.Lives[life].Instance == stage.SecondNumber }
+	return len(e.GotBy) > 1 && slices.ContainsFunc(e.GotBy, isOfSecond)
 }
 
 // isAddedAgain reports whether an amount was added twice: it has grown, and no input record has the new value.
@@ -135,10 +153,16 @@ func isAddedAgain(e *cause.Evidence) bool {
 
 // wasWrittenBeforeResume reports whether the second instance has written the record, and the first has written to the same output afterwards.
 func wasWrittenBeforeResume(e *cause.Evidence) bool {
-	written := e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Took && s.Instance == 2 })
+	bySecond := e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Took && s.Instance == stage.SecondNumber })
+	if bySecond == nil {
+		return false
+	}
 	isSink := recording.WritesTo(e.Finding.Sink, e.Rec.Name)
-	return written != nil && slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool {
-		return a.Instance == 1 && a.Ended > written.Ended && a.Writes && a.Applied && isSink(&a)
+	return slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool {
+		if a.Instance != stage.ReaderNumber || a.Ended <= bySecond.Ended {
+			return false
+		}
+		return a.Writes && a.Applied && isSink(&a)
 	})
 }
 
@@ -147,6 +171,9 @@ func wasThereBeforeResume(e *cause.Evidence) bool {
 	isLacking := func(f compare.Finding) bool { return f.Sink == e.Finding.Sink && f.Kind != compare.Duplicated }
 	return e.Rec.BeforeResume != nil && !slices.ContainsFunc(e.Base.Reference.Compare(e.Rec.BeforeResume), isLacking)
 }
+
+// instancesNotSet is Profile.Instances without the flag --instances.
+const instancesNotSet = 0
 
 // whyOneInstance returns why no second instance runs, or nil.
 func whyOneInstance(profile *cell.Profile) []cell.Untried {
@@ -159,7 +186,7 @@ func whyOneInstance(profile *cell.Profile) []cell.Untried {
 		return cell.NotTried(play.SecondInstance, cell.NoMember, "")
 	case profile.Group == cell.StaticGroup && profile.Request != nil:
 		return cell.NotTried(play.SecondInstance, "it is a static member", "")
-	case profile.Group == cell.StaticGroup && profile.Instances == 0:
+	case profile.Group == cell.StaticGroup && profile.Instances == instancesNotSet:
 		return cell.NotTried(play.SecondInstance, "it is a static member, so each instance needs its own group.instance.id, with {instance}", "--instances 2")
 	case profile.FixedAddress:
 		return cell.NotTried(play.SecondInstance, play.OneAddress, "")

@@ -31,7 +31,7 @@ var (
 func MarkQuick(plan []cell.Trial) {
 	type group struct{ process, kind string }
 	groupOf := func(t cell.Trial) group {
-		if t.Request != "" && t.Position != cell.First {
+		if isInApplication(t.Cell) && t.Position != cell.First { // the position of the cell is its route
 			return group{t.Process, t.Route()}
 		}
 		return group{t.Process, t.Kind}
@@ -39,8 +39,11 @@ func MarkQuick(plan []cell.Trial) {
 	hasQuick := map[group]bool{}
 	for i, t := range plan {
 		plan[i].IsQuick = findsMost(t, plan)
-		hasQuick[groupOf(t)] = hasQuick[groupOf(t)] || plan[i].IsQuick && runsByDefault(t)
+		if plan[i].IsQuick && runsByDefault(t) {
+			hasQuick[groupOf(t)] = true
+		}
 	}
+	// A group without a quick cell gets its first one.
 	for i, t := range plan {
 		if !hasQuick[groupOf(t)] && runsByDefault(t) {
 			plan[i].IsQuick, hasQuick[groupOf(t)] = true, true
@@ -48,8 +51,15 @@ func MarkQuick(plan []cell.Trial) {
 	}
 }
 
+// runsByDefault reports whether a cell runs without a pattern that names it.
 func runsByDefault(t cell.Trial) bool {
-	return t.IsFirst() && !t.IsRedundant && Of(t.Cell).Follows == nil && t.Fault != faultAborted
+	if !t.IsFirst() {
+		return false // the positions middle and last have not been seen to find more bugs
+	}
+	if Of(t.Cell).Follows != nil {
+		return false // such as dead-letter, which runs only if another cell has shown a dead letter
+	}
+	return !t.IsRedundant && t.Fault != faultAborted
 }
 
 // MarkQuickEnded is MarkQuick for a program that ends.
@@ -59,29 +69,45 @@ func MarkQuickEnded(plan []cell.Trial) {
 	}
 }
 
+// findsMost reports whether a cell of a plan is among those that find the most bugs.
 func findsMost(t cell.Trial, plan []cell.Trial) bool {
-	isAtCall := t.API == t.Point.Dependency
-	lacks := func(pattern string) bool {
-		return !slices.ContainsFunc(plan, func(other cell.Trial) bool { return other.Process == t.Process && other.Matches(pattern) })
+	if slices.ContainsFunc(quickWithFlag, t.Matches) || isAtStream(t.Cell) {
+		return true
+	}
+	if isInApplication(t.Cell) {
+		return findsMostInApplication(t, plan)
+	}
+	return findsMostInService(t, plan)
+}
+
+func findsMostInService(t cell.Trial, plan []cell.Trial) bool {
+	processHasCell := func(pattern string) bool {
+		return slices.ContainsFunc(plan, func(other cell.Trial) bool { return other.Process == t.Process && other.Matches(pattern) })
 	}
 	switch {
-	case slices.ContainsFunc(quickWithFlag, t.Matches), isAtStream(t.Cell):
-		return true
-	case t.Request == "" && isAtCall:
+	case isNamedAfterDependency(t):
 		return isQuickAtCall(t)
-	case t.Request == "" && t.Matches("offset_commit/after/kill"): // a held write finds the same, if the sweep sees one
-		return lacks(faultOvertaken)
-	case t.Request == "" && t.Matches("fetch/after/kill"): // for a program with a position of its own
-		return lacks("offset_commit") && lacks("end_txn")
-	case t.Request == "":
-		return slices.ContainsFunc(quickInService, t.Matches)
-	case isAtCall:
+	case t.Matches("offset_commit/after/kill"): // a held write finds the same, if the sweep sees one
+		return !processHasCell(faultOvertaken)
+	case t.Matches("fetch/after/kill"): // only for a program that stores its own offsets, and so has no kill at a commit
+		return !processHasCell("offset_commit") && !processHasCell("end_txn")
+	}
+	return slices.ContainsFunc(quickInService, t.Matches)
+}
+
+func findsMostInApplication(t cell.Trial, plan []cell.Trial) bool {
+	if isNamedAfterDependency(t) {
 		return isQuickAtRequest(t)
-	case t.IsAtCommit(): // otherwise the kills at the consumer's writes find the same
-		return !slices.ContainsFunc(plan, func(other cell.Trial) bool { return other.IsAfterFetch && other.Process == t.Process })
+	}
+	if t.IsAtCommit() { // the kills at the consumer's writes find the same, if it has any
+		isAtConsumerWrite := func(other cell.Trial) bool { return other.IsAfterFetch && other.Process == t.Process }
+		return !slices.ContainsFunc(plan, isAtConsumerWrite)
 	}
 	return slices.ContainsFunc(quickInApplication, t.Matches)
 }
+
+// isNamedAfterDependency holds for DATABASE_URL/after/cut/2, but not for request/before/twice, which may also hold a call.
+func isNamedAfterDependency(t cell.Trial) bool { return t.API == t.Point.Dependency }
 
 // isQuickAtCall chooses an error at each call outside a transaction, and a lost response at each write that lasts.
 func isQuickAtCall(t cell.Trial) bool {
@@ -95,14 +121,16 @@ func isQuickAtCall(t cell.Trial) bool {
 	return false
 }
 
-// isQuickAtRequest chooses a kill after each write, and an error before it. A consumer is also killed before it, because a timer may have
-// committed by then. Its error is the outage.
+// isQuickAtRequest chooses the quick cells at a write of an application: a kill after it, and an error before it.
 func isQuickAtRequest(t cell.Trial) bool {
+	isConsumer := t.IsAfterFetch
 	switch t.Fault {
-	case cell.Kill:
-		return t.Phase == cell.After || t.IsAfterFetch
-	case string(dependency.Cut):
-		return t.Phase == cell.Before && !t.IsAfterFetch
+	case cell.Kill: // a consumer is also killed before its write, because a timer may have committed by then
+		return t.Phase == cell.After || isConsumer
+	case string(dependency.Cut): // the error for an HTTP handler or a relay
+		return t.Phase == cell.Before && !isConsumer
+	case cell.Outage: // the error for a consumer
+		return isConsumer
 	}
-	return t.Fault == cell.Outage && t.IsAfterFetch
+	return false
 }

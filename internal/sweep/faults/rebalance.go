@@ -30,7 +30,7 @@ var rebalanceFault = &Fault{
 		rebalance(p, p.Spec.Input.Thirds(2))
 		p.Finish()
 	},
-	Lenient: func(c cell.Cell) bool { return c.Request != "" }, Breaks: damage,
+	Lenient: isInApplication, Breaks: damage,
 	AtRequest: &AtRequest{
 		Moment: "the group of " + cell.TheProcess + " rebalanced while it worked on the record",
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
@@ -88,6 +88,7 @@ func rebalance(p *play.Player, records int) {
 		p.Note(trace.Disturbed, "group %s rebalances", group)
 	}
 	hold.Release()
+	// Wait until the program has joined again, and is idle.
 	joins := func(v *stage.Snapshot) int {
 		return v.Requests[kmsg.SyncGroup].Handled + v.Requests[kmsg.OffsetFetch].Handled
 	}
@@ -134,9 +135,20 @@ func causeOfOrderlyRebalance(e *cause.Evidence) *cause.Cause {
 	return c
 }
 
+// isDroppedAtRebalance reports whether a record is lost and committed, and only the rebalance explains that.
+func isDroppedAtRebalance(e *cause.Evidence) bool {
+	if !e.IsLoss() || e.Commit == nil {
+		return false
+	}
+	if e.Rec.Restarts > 0 {
+		return false // the restart may have lost the record
+	}
+	return !e.CommitsEarly() // an early commit loses the record at any fault
+}
+
 func causeOfRebalance(e *cause.Evidence) *cause.Cause {
 	switch {
-	case e.IsLoss() && e.Commit != nil && e.Rec.Restarts == 0 && !e.CommitsEarly():
+	case isDroppedAtRebalance(e):
 		return &cause.Cause{
 			Text: e.Missing() + ", and committed after a rebalance", Mistake: cause.CommitsEarly, Reach: cause.AtThisFault,
 			Advice: "before partitions are revoked, finish their records or leave their offsets uncommitted; drop only the records of partitions that are revoked now",

@@ -19,17 +19,25 @@ var replayFault = &Fault{
 	Judge: func(*recording.Recording, *baseline.Baseline) []judge.Problem { return nil },
 }
 
-// Replay returns the trial of that run, and reports whether it can show anything.
+// Replay returns the trial that delivers all input a second time, and reports whether that can show anything.
 func Replay(b *baseline.Baseline) (t cell.Trial, applies bool) {
 	profile := &b.Profile
-	if b.Program == spec.Application || len(profile.Kinds) == 0 || profile.Commits == 0 || profile.TxnCommits > 0 || profile.Upstream {
-		return t, false
+	if b.Program == spec.Application || len(profile.Kinds) == 0 {
+		return t, false // there is no input record with an effect
+	}
+	if profile.Commits == 0 || profile.TxnCommits > 0 {
+		return t, false // the kill that confirms a doubled record needs a plain OffsetCommit
+	}
+	if profile.Upstream {
+		return t, false // the sweep does not set a group back in a real cluster
 	}
 	t = cell.Scripted("input", cell.After, cell.Replay)[0]
 	if len(profile.Processes) > 0 {
 		t.Process = profile.Processes[0].Name
 	}
-	return t, slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Method != compare.NotAtAll && !b.AllowsDuplicates(s.Name) })
+	// If all outputs may have duplicates, there is nothing to find.
+	forbidsDuplicates := func(s compare.Sink) bool { return s.Method != compare.NotAtAll && !b.AllowsDuplicates(s.Name) }
+	return t, slices.ContainsFunc(b.Reference.Sinks(), forbidsDuplicates)
 }
 
 // DoubledIn returns the differences that the second delivery has made, in outputs that must not repeat. A difference that belongs to
@@ -39,7 +47,8 @@ func DoubledIn(r *recording.Recording, b *baseline.Baseline) (all []compare.Diff
 		return []compare.Difference{{Subject: compare.Subject{Input: compare.NoInput}}}
 	}
 	for _, f := range b.Reference.Compare(r.Outputs) {
-		if f.Kind != compare.Duplicated && f.Kind != compare.WrongValue || b.AllowsDuplicates(f.Sink) {
+		mayBeRepeat := f.Kind == compare.Duplicated || f.Kind == compare.WrongValue // such as a balance with one payment added twice
+		if !mayBeRepeat || b.AllowsDuplicates(f.Sink) {
 			continue
 		}
 		for _, d := range f.Differences() {

@@ -38,12 +38,13 @@ var responseFault = &Fault{
 
 // whyNoResponse names the flag if the process calls an API, and the user has given no response at all.
 func whyNoResponse(profile *cell.Profile) []cell.Untried {
-	if len(profile.Responses) > 0 || profile.AtCalls(cell.After, "", "", cell.IsHTTP) == nil {
+	if len(profile.Responses) > 0 || !hasCall(profile, cell.After, cell.IsHTTP) {
 		return nil
 	}
 	return cell.NotTried("an error inside status 200", "", "--response")
 }
 
+// getsResponse returns a test for the calls that get the user's response: the effects at a dependency that --response names.
 func getsResponse(profile *cell.Profile) func(*cell.Calls, dependency.Point) bool {
 	return func(c *cell.Calls, at dependency.Point) bool {
 		return slices.Contains(profile.Responses, c.Dependency) && isEffect(profile)(c, at)
@@ -65,7 +66,9 @@ func isEffect(profile *cell.Profile) func(*cell.Calls, dependency.Point) bool {
 
 func playResponse(p *play.Player) {
 	p.Begin()
-	if input := p.Base.Profile.RecordOf(p.Trial.Point.Dependency); p.Trial.Kind == "" {
+	if !isOfFurtherKind(p.Trial.Cell) {
+		// Feed the record alone, because the response is about one record.
+		input := p.Base.Profile.RecordOf(p.Trial.Point.Dependency)
 		p.WarmUp(input)
 		p.Arm()
 		p.Stage.Input.Feed(input + 1)

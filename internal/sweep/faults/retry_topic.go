@@ -28,6 +28,7 @@ var retryTopicFault = &Fault{
 	Aim: baseline.Aim{Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding { return b.Reference.Compare(outputs) }},
 }
 
+// retryTopicCells returns a cell at each call, with the failure that fits its dependency: a cut connection, or status 503.
 func retryTopicCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	for _, failure := range []dependency.Action{dependency.Cut, dependency.Unavailable} {
 		all = append(all, profile.AtCalls(cell.Before, faultRetryTopic, stage.Action(failure), func(c *cell.Calls, _ dependency.Point) bool {
@@ -37,7 +38,7 @@ func retryTopicCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried)
 	return all, nil
 }
 
-// showsRetryTopic reports whether the failure with which a cell of this fault begins has sent a record to a retry topic.
+// showsRetryTopic reports whether r is a cell with one failed call, a cut or a 503, after which the program wrote a record to a retry topic.
 func showsRetryTopic(r *recording.Recording, b *baseline.Baseline) bool {
 	hasFailed := func(c cell.Calls) bool { return c.Dependency == r.Cell.API && string(c.Kind.Failure()) == r.Cell.Fault }
 	return r.Cell.Phase == cell.Before && slices.ContainsFunc(b.Profile.Calls, hasFailed) && len(retryWrites(r.Acts, &r.Trace, r.Name, b)) > 0
@@ -52,10 +53,14 @@ func retryWrites(acts []trace.Act, state *trace.State, run string, b *baseline.B
 	usual := slices.Concat(b.Survey.Written, b.Survey.Skipped)
 	for _, a := range acts {
 		hasRecord := a.Kind == trace.Written && a.Applied && len(a.Inputs)+len(a.Numbers) > 0
-		if !hasRecord || a.Seconds < acts[failed].Seconds || slices.Contains(usual, stage.PlainName(a.Topic, run)) {
+		if !hasRecord || a.Seconds < acts[failed].Seconds {
 			continue
 		}
-		if slices.ContainsFunc(slices.Collect(maps.Keys(endsIn(a.Topic, state))), state.Reads) {
+		if slices.Contains(usual, stage.PlainName(a.Topic, run)) {
+			continue // the program also writes the topic without faults
+		}
+		partitions := slices.Collect(maps.Keys(endsIn(a.Topic, state)))
+		if slices.ContainsFunc(partitions, state.Reads) {
 			all = append(all, a)
 		}
 	}
@@ -78,10 +83,13 @@ type heldRetry struct {
 	delay  time.Duration             // from the write of the record to the call
 }
 
+// playRetryTopic checks that a record is not lost on its way through a retry topic.
 func playRetryTopic(p *play.Player) {
 	s := p.Stage
 	p.Begin()
 	p.WarmUp(p.Base.Profile.RecordOf(p.Trial.Point.Dependency))
+
+	// The call fails, and the program sends the record to the retry topic. When it makes the call again from there, that call is held.
 	r := &heldRetry{Player: p}
 	for range maxCallsAtOnce {
 		r.arm(p.Trial.Point.Call.Nth + 1)
@@ -95,10 +103,14 @@ func playRetryTopic(p *play.Player) {
 		return
 	}
 	p.Reach()
+
+	// The call of a later record fails, too, so that this record follows the held one into the retry topic.
 	// The consumer of the retry topic may commit on a timer, which no run without faults has shown.
 	patience := min(max(p.Base.Pace.CommitTime(), p.Spec.Timers.LongestPause()), p.Spec.Timers.Silent)
 	r.failFollowers(patience)
 	p.Reach()
+
+	// If the program commits past the held record in the retry topic, it is killed.
 	isPassed := r.isPassed(p.AwaitFor(r.delay+patience, r.isDecided))
 	if isPassed {
 		r.awaitInputCommit(s.Input.Locations()[input], patience)
@@ -125,7 +137,8 @@ const maxCallsAtOnce = 16
 // arm adds a spare trap for the nth call like that of the cell, in any process. A call springs only the oldest trap.
 func (r *heldRetry) arm(nth int) {
 	at := r.Trial.Point
-	at.Call.Nth, at.Call.Instance = nth, 0
+	const anyInstance = 0
+	at.Call.Nth, at.Call.Instance = nth, anyInstance
 	trap, ok := r.Stage.Arm(at, stage.Hold).(stage.CallTrap)
 	if ok { // nil after an error
 		r.spares = append(r.spares, trap)
@@ -134,33 +147,52 @@ func (r *heldRetry) arm(nth int) {
 
 // await lets calls pass until one is for a record that the program has fetched from a retry topic. Without one, it abandons the cell.
 func (r *heldRetry) await() {
-	s, t := r.Stage, r.Spec.Timers
-	writes := func(v *stage.Snapshot) []trace.Act {
-		return retryWrites(s.Kafka.Trace.Acts(), &v.State, r.Rec.Name, r.Base)
-	}
-	for end := time.Now().Add(t.Silent); !r.Failed(); {
+	deadline := time.Now().Add(r.Spec.Timers.Silent)
+	for !r.Failed() {
 		r.trap, r.spares = r.spares[0], r.spares[1:]
-		r.AwaitFor(time.Until(end), func(v *stage.Snapshot) bool {
-			isWaiting := func(a trace.Act) bool { return len(uncommitted(endsIn(a.Topic, &v.State), v)) > 0 }
-			return r.trap.Fired() > 0 || v.Idle >= r.Base.Pace.Patience(t.LongestPause()) && !slices.ContainsFunc(writes(v), isWaiting)
-		})
-		if r.trap.Fired() == 0 || time.Now().After(end) {
+		r.AwaitFor(time.Until(deadline), func(v *stage.Snapshot) bool { return r.trap.Fired() > 0 || r.expectsNoRetry(v) })
+		if r.trap.Fired() == 0 || time.Now().After(deadline) {
 			r.trap.Release()
 			r.Abandon("no call has come again by way of a retry topic")
 			return
 		}
-		call, v := r.trap.Call(), s.Snapshot()
-		for _, a := range slices.Backward(writes(v)) {
-			isOfRecord := len(call.Inputs) == 0 || slices.ContainsFunc(call.Inputs, func(n int) bool { return slices.Contains(a.Inputs, n) })
-			if isOfRecord && wasFetched(a.Topic, v) {
-				r.Rec.Retry, r.ends = recording.Retry{Topic: stage.PlainName(a.Topic, r.Rec.Name)}, endsIn(a.Topic, &v.State)
-				r.delay = max(0, time.Duration((s.Kafka.Trace.Seconds(call.Began)-a.Ended)*float64(time.Second)))
-				return
-			}
+		call, v := r.trap.Call(), r.Stage.Snapshot()
+		if write, ok := r.fetchedWriteOf(call.Inputs, v); ok {
+			r.Rec.Retry = recording.Retry{Topic: stage.PlainName(write.Topic, r.Rec.Name)}
+			r.ends = endsIn(write.Topic, &v.State)
+			seconds := r.Stage.Kafka.Trace.Seconds(call.Began) - write.Ended
+			r.delay = max(0, time.Duration(seconds*float64(time.Second)))
+			return
 		}
+		// The call is not the retry. Replace its trap, and let it pass.
 		r.arm(1)
 		r.trap.Release()
 	}
+}
+
+// writes returns the writes to retry topics so far.
+func (r *heldRetry) writes(v *stage.Snapshot) []trace.Act {
+	return retryWrites(r.Stage.Kafka.Trace.Acts(), &v.State, r.Rec.Name, r.Base)
+}
+
+// expectsNoRetry reports whether the program has been idle for long, and has committed all that it has written to retry topics.
+func (r *heldRetry) expectsNoRetry(v *stage.Snapshot) bool {
+	if v.Idle < r.Base.Pace.Patience(r.Spec.Timers.LongestPause()) {
+		return false
+	}
+	return every(r.writes(v), func(a trace.Act) bool { return len(uncommitted(endsIn(a.Topic, &v.State), v)) == 0 })
+}
+
+// fetchedWriteOf returns the last write of one of a call's input records to a retry topic from which the program has fetched.
+// If the call names no record, the write of any record will do.
+func (r *heldRetry) fetchedWriteOf(inputs []int, v *stage.Snapshot) (write trace.Act, ok bool) {
+	for _, a := range slices.Backward(r.writes(v)) {
+		isOfRecord := len(inputs) == 0 || slices.ContainsFunc(inputs, func(n int) bool { return slices.Contains(a.Inputs, n) })
+		if isOfRecord && wasFetched(a.Topic, v) {
+			return a, true
+		}
+	}
+	return trace.Act{}, false
 }
 
 // wasFetched reports whether the program has got a record that it has written to a topic.
@@ -181,8 +213,9 @@ const maxFollowers = 4
 func (r *heldRetry) failFollowers(patience time.Duration) {
 	s := r.Stage
 	isFollowed := func(v *stage.Snapshot) bool {
-		isLast := func(p trace.Partition) bool { return v.Written[p] == r.ends[p] }
-		return r.hasEnded() || !slices.ContainsFunc(uncommitted(r.ends, v), isLast)
+		// The held record is in one of the uncommitted partitions of the retry topic, so each of them needs a later record.
+		hasGrown := func(p trace.Partition) bool { return v.Written[p] != r.ends[p] }
+		return r.hasEnded() || every(uncommitted(r.ends, v), hasGrown)
 	}
 	next, _ := slices.BinarySearch(r.Base.Effective, s.Input.Fed())
 	for _, input := range r.Base.Effective[next:min(next+maxFollowers, len(r.Base.Effective))] {
@@ -196,12 +229,13 @@ func (r *heldRetry) failFollowers(patience time.Duration) {
 		s.Input.Feed(input + 1)
 		at := s.Input.Locations()[input]
 		isTried := func(v *stage.Snapshot) bool {
-			return failure.Fired() > 0 || v.Inputs[at.Partition].Committed > at.Offset
-		} // or filtered out
+			isCommitted := v.Inputs[at.Partition].Committed > at.Offset // as when the program filters the record out
+			return failure.Fired() > 0 || isCommitted
+		}
 		v := r.AwaitFor(patience, isTried)
 		failure.Release()
-		if !isTried(v) { // one thread reads both topics
-			return
+		if !isTried(v) {
+			return // one thread reads both topics, and waits for the held call
 		}
 		r.AwaitFor(r.delay+r.Spec.Timers.Quiet, isFollowed) // the next failure must not hit its retry
 	}
@@ -219,15 +253,21 @@ func (r *heldRetry) awaitInputCommit(at stage.Location, patience time.Duration) 
 func uncommitted(ends map[trace.Partition]int64, v *stage.Snapshot) (behind []trace.Partition) {
 	for p, end := range ends {
 		in := v.Inputs[p]
-		if slices.Min(append(slices.Collect(maps.Values(in.Groups)), in.Committed)) < end {
+		lowest := in.Committed
+		for _, offset := range in.Groups {
+			lowest = min(lowest, offset)
+		}
+		if lowest < end {
 			behind = append(behind, p)
 		}
 	}
 	return behind
 }
 
+// hasEnded reports whether the program has stopped waiting for the held call.
 func (r *heldRetry) hasEnded() bool { return !r.trap.Call().Ended.IsZero() }
 
+// isPassed reports whether the program has committed past the held record in the retry topic.
 func (r *heldRetry) isPassed(v *stage.Snapshot) bool { return len(uncommitted(r.ends, v)) == 0 }
 
 func (r *heldRetry) isDecided(v *stage.Snapshot) bool { return r.isPassed(v) || r.hasEnded() }

@@ -25,7 +25,7 @@ var sideBySideFault = &Fault{
 	Applies: mayRunTwice,
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
-		case profile.Instances == 0:
+		case profile.Instances == instancesNotSet:
 			return nil, cell.NotTried(sideBySide, "", "--instances 2")
 		case profile.Instances != 2:
 			return nil, nil
@@ -64,25 +64,35 @@ func playSideBySide(p *play.Player) {
 // awaitBoth waits until both instances have their assignment. Otherwise it abandons the cell.
 func awaitBoth(p *play.Player) {
 	s, profile := p.Stage, &p.Base.Profile
-	isIn := func(life *trace.Life) bool {
-		isAssigned, mayIdle := life.Assigned > 0 || profile.Group == cell.NoGroup, profile.Group != cell.NoGroup && profile.Partitions < 2
-		return isAssigned && (len(life.Positions) > 0 || mayIdle)
+	areReady := func(v *stage.Snapshot) bool {
+		if !v.Ready || p.IsStarting {
+			return false
+		}
+		return hasPartitions(profile, v.Current(s.Target.Number)) && hasPartitions(profile, v.Current(stage.SecondNumber))
 	}
-	areIn := func(v *stage.Snapshot) bool {
-		return isIn(v.Current(s.Target.Number)) && isIn(v.Current(stage.SecondNumber)) && v.Ready && !p.IsStarting
-	}
-	limit := p.Base.Pace.MoveTime(p.Spec.Timers)
-	v := p.AwaitFor(limit, func(v *stage.Snapshot) bool {
-		return areIn(v) && v.Idle >= p.Spec.Timers.Wave || !s.Target.IsAlive() || !s.Second.IsAlive()
+	v := p.AwaitFor(p.Base.Pace.MoveTime(p.Spec.Timers), func(v *stage.Snapshot) bool {
+		isCalm := areReady(v) && v.Idle >= p.Spec.Timers.Wave
+		return isCalm || !s.Target.IsAlive() || !s.Second.IsAlive()
 	})
 	switch {
 	case !s.Target.IsAlive():
 		p.Abandon("the first instance exits next to a second one" + p.HelpWithSecond())
-	case !areIn(v) || !s.Second.IsAlive():
+	case !areReady(v) || !s.Second.IsAlive():
 		p.AbandonSecond(v)
 	}
 }
 
+// hasPartitions reports whether one of two instances has got its share of the partitions.
+func hasPartitions(profile *cell.Profile, life *trace.Life) bool {
+	isReading := len(life.Positions) > 0
+	if profile.Group == cell.NoGroup {
+		return isReading
+	}
+	mayIdle := profile.Partitions < 2 // one of the two members gets no partition
+	return life.Assigned > 0 && (isReading || mayIdle)
+}
+
+// causeOfTwoInstances explains a duplicate in a run in which no process has ended. For example, two relays send the same rows of an outbox.
 func causeOfTwoInstances(e *cause.Evidence) *cause.Cause {
 	if !e.IsRepeat() || slices.ContainsFunc(e.Rec.Lives, func(l stage.Life) bool { return l.End != "" }) {
 		return nil

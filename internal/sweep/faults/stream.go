@@ -15,21 +15,24 @@ const streamPosition = "stream"
 // anyStream is for a program that does everything.
 var anyStream = []dependency.Point{{Instance: stage.ReaderNumber}}
 
+// isAtStream reports whether a cell is at a replication stream. Its position is then "stream", or in an application like "POST-orders.stream".
 func isAtStream(c cell.Cell) bool {
-	return c.Position == streamPosition || c.Request != "" && strings.HasSuffix(c.Position, "."+streamPosition)
+	return c.Position == streamPosition || isInApplication(c) && strings.HasSuffix(c.Position, "."+streamPosition)
 }
 
 // streamCells returns a cell for each database whose log the process reads.
 func streamCells(profile *cell.Profile) (all []cell.Trial) {
 	const cut = dependency.Cut
+	instance := max(profile.Process.Instance, stage.ReaderNumber) // the profile of an only process may have no number
 	for _, c := range profile.Calls {
 		for _, p := range c.Streams {
 			at := stage.Point{Dependency: c.Dependency, Phase: cell.After, Call: p}
-			switch {
-			case p.Instance != max(profile.Process.Instance, stage.ReaderNumber):
-			case profile.Request != nil:
+			if p.Instance != instance {
+				continue
+			}
+			if profile.Request != nil {
 				all = append(all, profile.Request.Trial(profile.Request.Route+"."+streamPosition, cell.NewHit(cell.After, string(cut), stage.Action(cut), ""), at))
-			default:
+			} else {
 				all = append(all, cell.Trial{Cell: cell.New(c.Dependency, cell.After, string(cut), streamPosition, ""), Point: at, Action: stage.Action(cut)})
 			}
 		}

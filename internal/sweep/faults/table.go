@@ -14,22 +14,14 @@ import (
 
 // Plan returns all trials of a service or an application, also those that run only on request, and what does not apply to it.
 func Plan(profile *cell.Profile) (all []cell.Trial, left []cell.Untried) {
-	isAnswered := map[processFault]bool{}
+	isAnswered := map[processFault]bool{} // the fault has given the process a cell, or a reason for none
 	for _, part := range profile.Parts() {
 		for _, f := range table {
 			trials, untried := f.cells(part)
 			if len(trials)+len(untried) > 0 {
 				isAnswered[processFault{f, part.Process.Name}] = true
 			}
-			for _, t := range trials {
-				t.Process = part.Process.Name
-				if part.Request == nil && t.Point.Dependency != "" && !isAtStream(t.Cell) {
-					t.IsRedundant = isRedundant(profile, profile.CallsTo(t.Point.Dependency).Points, t)
-				}
-				if part.Request == nil || thinOperation(part, &t) {
-					all = append(all, t)
-				}
-			}
+			all = append(all, thinOut(profile, part, trials)...)
 			for _, u := range untried {
 				left = text.AppendNew(left, u)
 			}
@@ -44,22 +36,43 @@ func Plan(profile *cell.Profile) (all []cell.Trial, left []cell.Untried) {
 	return all, slices.Concat(left, profile.OperationsLeftOut(), leftForAll(profile), omitted(profile, isAnswered))
 }
 
+// thinOut names the process in its trials, and drops or marks the trials that would find the same bugs as others.
+// profile is that of the whole program, and part that of the process.
+func thinOut(profile, part *cell.Profile, trials []cell.Trial) (kept []cell.Trial) {
+	for _, t := range trials {
+		t.Process = part.Process.Name
+		isAtCall := t.Point.Dependency != "" && !isAtStream(t.Cell)
+		exists := true
+		if part.Request != nil {
+			exists = thinOperation(part, &t)
+		} else if isAtCall {
+			t.IsRedundant = isRedundant(profile, profile.CallsTo(t.Point.Dependency).Points, t)
+		}
+		if exists {
+			kept = append(kept, t)
+		}
+	}
+	return kept
+}
+
 const noReader = "it does not read the input"
 
-// leftForAll returns what no process has the needs for.
+// leftForAll returns the entries for "not tried" that no single fault reports, because they are about the program as a whole.
 func leftForAll(profile *cell.Profile) (left []cell.Untried) {
 	if profile.Requests != nil {
 		return append(whyNotTwice(profile), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults"})
 	}
+	// Only the first process gets a second instance. For a further process that reads a topic, the function omitted says so.
 	for _, s := range profile.Processes[min(1, len(profile.Processes)):] {
-		if len(s.Inputs) == 0 { // omitted has those of a consumer
+		if len(s.Inputs) == 0 {
 			left = append(left, cell.Untried{What: "a second instance of " + s.Name, Why: noReader})
 		}
 	}
 	return left
 }
 
-// PossibleServiceTrials returns the trials of all services that send everything several times.
+// PossibleServiceTrials returns the trials that a service can have, without running one. It plans three imaginary services that make every
+// kind of request and call: an ordinary consumer, a share consumer, and a service without input.
 func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []cell.Trial) {
 	profile := cell.Profile{
 		Workload: cell.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
@@ -76,7 +89,8 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 		trials, _ := Plan(profile)
 		for _, t := range trials {
 			if !names[t.Name()] {
-				names[t.Name()], all = true, append(all, t)
+				names[t.Name()] = true
+				all = append(all, t)
 			}
 		}
 	}
@@ -94,7 +108,8 @@ func atAnyCall(fault string, dependencies []string) (all []cell.Trial) {
 	return all
 }
 
-// PossibleRequestTrials returns the trials of a request that does everything.
+// PossibleRequestTrials returns the trials that an application can have, without running one. It plans an imaginary HTTP request that
+// causes every kind of write, and has a consumer.
 func PossibleRequestTrials(dependencies []string) []cell.Trial {
 	r := cell.RequestProfile{
 		Label: "POST /", Route: "POST", HasKey: true, First: &stage.Point{Requests: "produce"},
@@ -113,23 +128,29 @@ func PossibleRequestTrials(dependencies []string) []cell.Trial {
 	return all
 }
 
-// MatchesKill reports whether a pattern matches a kill that covers a cell. In a service that is any kill at a request to the broker. In an
-// application it is one of the same process, at the same route.
+// MatchesKill reports whether a pattern matches a kill that stands for the lenient cell c.
+// For example, --allow kill=duplicated also allows duplicates after a pause.
 func MatchesKill(profile *cell.Profile, c cell.Cell, pattern string) bool {
 	if profile.Requests == nil {
+		// In a service, any kill at a Kafka request counts. Only those kills have a fault rule.
 		kills, _ := killCells(profile)
 		return slices.ContainsFunc(kills, func(t cell.Trial) bool { return t.Rule != "" && t.Matches(pattern) })
 	}
+	// In an application, the kill must be in the same process and at the same route.
+	hasNoRoute := isBeforeFirstCommit(c) || c.Fault == FaultBacklog // their position is "first"
 	all, _ := Plan(profile)
 	return slices.ContainsFunc(all, func(t cell.Trial) bool {
-		isBeside := t.Process == c.Process && (t.Route() == c.Route() || isBeforeFirstCommit(c) || c.Fault == FaultBacklog)
-		return t.Fault == cell.Kill && !isBeforeFirstCommit(t.Cell) && isBeside && t.Matches(pattern)
+		isStrictKill := t.Fault == cell.Kill && !isBeforeFirstCommit(t.Cell)
+		if !isStrictKill || t.Process != c.Process {
+			return false
+		}
+		return (hasNoRoute || t.Route() == c.Route()) && t.Matches(pattern)
 	})
 }
 
 // CallOf returns the statement or request at which a cell is, or "".
 func CallOf(profile *cell.Profile, c cell.Cell) string {
-	if c.Request != "" {
+	if isInApplication(c) {
 		trials, _ := Plan(profile)
 		return trials[slices.IndexFunc(trials, func(t cell.Trial) bool { return t.Name() == c.Name() })].CallText()
 	}
@@ -137,13 +158,13 @@ func CallOf(profile *cell.Profile, c cell.Cell) string {
 		return profile.CallsTo(c.API).Streams[0].Text
 	}
 	points, n := profile.PointsOf(c)
-	if n == 0 {
+	if n == 0 { // calls are numbered from 1, so the cell is at no call
 		return ""
 	}
 	return points[n-1].Text
 }
 
-// FollowUpsOf returns the names of the faults that a run calls for.
+// FollowUpsOf returns the names of the faults that a run makes worth trying. For example, dead-letter follows a run that has written a dead letter.
 func FollowUpsOf(r *recording.Recording, b *baseline.Baseline) (names []string) {
 	if b.Reference == nil || r.Error != "" || r.Ending == recording.Abandoned {
 		return nil

@@ -1,8 +1,6 @@
 package faults
 
 import (
-	"slices"
-
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -32,7 +30,7 @@ var twiceFault = &Fault{
 }
 
 func whyNotTwice(profile *cell.Profile) []cell.Untried {
-	if !slices.ContainsFunc(profile.Requests, func(r cell.RequestProfile) bool { return !r.HasKey }) {
+	if every(profile.Requests, func(r cell.RequestProfile) bool { return r.HasKey }) {
 		return nil
 	}
 	if profile.Retries {

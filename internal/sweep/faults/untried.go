@@ -17,7 +17,8 @@ type processFault struct {
 	process string
 }
 
-// omitted returns an entry for each fault that applies and is not answered. Those of one process have one reason, so a report joins them.
+// omitted returns an entry for each fault that applies to a process, but has given it neither a cell nor a reason.
+// The entries are sorted by their reason, so that a report can join them.
 func omitted(profile *cell.Profile, isAnswered map[processFault]bool) (left []cell.Untried) {
 	for _, part := range profile.Parts() {
 		for _, f := range table {
@@ -39,7 +40,8 @@ func (f *Fault) appliesTo(profile *cell.Profile) bool {
 
 func whyOmitted(f *Fault, profile *cell.Profile) cell.Untried {
 	u := cell.Untried{What: cmp.Or(f.Untried, f.Tried), Process: profile.Process.Name, Why: "the sweep has no such cell for " + phrase.NameOf(profile.Process.Name)}
-	if isReader := profile.Request == nil && profile.Has(cell.NeedsInput); !isReader && profile.Reads() {
+	readsInput := profile.Request == nil && profile.Has(cell.NeedsInput)
+	if profile.Reads() && !readsInput { // such as the worker of an application
 		u.Why, u.Flag = phrase.NameOf(profile.Process.Name)+" gets such faults only if it reads the input of a sweep", "--input"
 	}
 	return u
@@ -57,6 +59,7 @@ func writesToBroker(profile *cell.Profile) bool {
 func whyOneBroker(profile *cell.Profile, what string, needsOwnBrokers bool) []cell.Untried {
 	switch {
 	case !writesToBroker(profile):
+		return nil
 	case profile.Upstream && (needsOwnBrokers || profile.Brokers <= 1):
 		return cell.NotTried(what, "the cluster is a real one", "")
 	case profile.Brokers <= 1:
