@@ -206,7 +206,7 @@ func TestRightServices(t *testing.T) {
 		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 16, blocked},
 		{"a position in a file", "position", nil, 6, blocked},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
-		{"transactions", "txn", []string{"--topic", "orders:3"}, 23, blocked},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 24, blocked},
 		{"a share group", "queue", nil, 10, blocked},
 		{"an aggregate", "totals", nil, 8, nil},
 		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 7,

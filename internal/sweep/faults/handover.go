@@ -78,9 +78,10 @@ func playHandover(p *play.Player) {
 
 // awaitSecondReads waits until a partition has moved to the second instance. Otherwise it abandons the cell.
 func awaitSecondReads(p *play.Player) {
-	reads := func(v *stage.Snapshot) bool { return len(v.Current(stage.SecondNumber).Positions) > 0 }
-	v := p.AwaitFor(p.Base.Pace.MoveTime(p.Spec.Timers), func(v *stage.Snapshot) bool { return reads(v) || !p.Stage.Second.IsAlive() })
-	if !reads(v) {
+	v := p.AwaitFor(p.Base.Pace.MoveTime(p.Spec.Timers), func(v *stage.Snapshot) bool { return secondReads(v) || !p.Stage.Second.IsAlive() })
+	if !secondReads(v) {
 		p.Abandon(play.NoPartition)
 	}
 }
+
+func secondReads(v *stage.Snapshot) bool { return len(v.Current(stage.SecondNumber).Positions) > 0 }

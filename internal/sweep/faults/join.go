@@ -45,13 +45,24 @@ func playJoin(p *play.Player) {
 	feedIntoMemory(p, max(s.Input.Fed()+1, p.Spec.Input.Thirds(2)))
 	p.Note(trace.Disturbed, "a second instance joins the group")
 	heartbeat.Release()
-	awaitSecondReads(p)
-	p.Reach()
-	p.AwaitGoal(pace.Handled)
-	// Otherwise the stop of the second instance could repeat work, and the join would be blamed.
-	p.AwaitFor(p.Base.Pace.CommitTime(), func(v *stage.Snapshot) bool { return v.Settled })
+	awaitMove(p)
 	p.EndSecond()
 	p.Finish()
+}
+
+// awaitMove waits until the second instance has got a partition, and the input so far is committed. It ends early if an instance exits,
+// as the first does when both have one transactional id.
+func awaitMove(p *play.Player) {
+	s := p.Stage
+	hasExited := func() bool { return !s.Target.IsAlive() || !s.Second.IsAlive() }
+	v := p.AwaitFor(p.Base.Pace.MoveTime(p.Spec.Timers), func(v *stage.Snapshot) bool { return secondReads(v) || hasExited() })
+	if !secondReads(v) && s.Target.IsAlive() {
+		p.Abandon(play.NoPartition)
+	}
+	p.Reach()
+	p.Await(func(v *stage.Snapshot) bool { return p.Has(pace.Handled, v) || hasExited() })
+	// Otherwise the stop of the second instance could repeat work, and the join would be blamed.
+	p.AwaitFor(p.Base.Pace.CommitTime(), func(v *stage.Snapshot) bool { return v.Settled || hasExited() })
 }
 
 // joinRequest returns the request to hold so that a new member stays out of its group. With the newer protocols a member joins with
