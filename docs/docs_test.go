@@ -208,6 +208,11 @@ func TestDemo(t *testing.T) {
 	}
 	want += "\nThe demo has this bug on purpose.\nTo sweep your own program: fencepost docs ...\n"
 	got, code := newTranscript(t).bash(t, "fencepost demo")
+	// On a busy machine, franz-go may split one of the 100 batches.
+	counts := regexp.MustCompile(`in (10\d) batches, (\d+) responses lost, (\d+) retries`).FindStringSubmatch(got)
+	if counts == nil || counts[2] != counts[1] || counts[3] != counts[1] {
+		t.Errorf("want a lost response and a retry for each batch:\n%s", got)
+	}
 	if diff := mismatch(want, got); diff != "" || code != 0 {
 		t.Errorf("the demo ended with exit code %d (-want +got); to draw it again: go run ./docs/picture >docs/demo.svg\n%s", code, diff)
 	}

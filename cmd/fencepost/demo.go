@@ -205,7 +205,7 @@ func (d *demo) showLostAcks() error {
 }
 
 // produceBatch produces orders first to first+demoBatchSize-1 as one batch. It flushes
-// by hand, so that the batch is never split.
+// by hand, which splits a batch only if franz-go's sender is still running from the flush before.
 func (d *demo) produceBatch(cl *kgo.Client, first int) error {
 	var failed kgo.FirstErrPromise
 	for i := first; i < first+demoBatchSize; i++ {

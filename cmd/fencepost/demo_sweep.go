@@ -59,13 +59,14 @@ func showSweep(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	result.Command = []string{"billing"}
+	result.NotTried = nil // it names --only, which the user has not given
 	if err := report.Write(out, result, report.Text, styleOf(out)); err != nil {
 		return err
 	}
 	if result.Broken == 0 {
 		return errors.New("the sweep has not found the lost order")
 	}
-	fmt.Fprint(out, "\nThe demo has this bug on purpose.\nTo sweep your own program: fencepost docs tutorial\n")
+	fmt.Fprint(out, "\nThe demo has this bug on purpose.\nTo sweep your own program: fencepost docs quickstart\n")
 	return nil
 }
 

@@ -65,7 +65,7 @@ func printShortHelp(cmd *cobra.Command, _ []string) {
 		h.wrap("Commands: ", strings.Join(commands, ", "))
 	}
 	h.firstFlags(cmd)
-	h.WriteString("\nThe whole help: " + cmd.CommandPath() + " --help\nTo begin: fencepost docs tutorial\n")
+	h.WriteString("\nThe whole help: " + cmd.CommandPath() + " --help\nTo begin: fencepost docs quickstart\n")
 	fmt.Fprint(out, h.String())
 }
 

@@ -50,7 +50,7 @@ Each run has its own broker, at KAFKA_BOOTSTRAP_SERVERS. With any flag that
 describes the program, {brokers}, a free {port:NAME}, a new directory {dir} and a
 unique name {run} are replaced in all commands.
 
-Start with fencepost docs tutorial.
+Start with fencepost docs quickstart.
 
 Exit codes:
   0  no cell breaks

@@ -44,11 +44,11 @@ func TestSweepNotes(t *testing.T) {
 		t.Errorf("exit code %d, want 1 for the forbidden note", code)
 	}
 	wanted := []string{
-		"FAILED", "tried      bad input\n", "other cells: left out by --only", "CreateTopics v0 is not served", `asks for topic "refunds", which does not exist`,
+		"FAILED", "tried      bad input\n", "to try them, leave out --only", "CreateTopics v0 is not served", `asks for topic "refunds", which does not exist`,
 		`topic "audit" stays empty`, "a record without a value blocks its partition", "--teardown ended with exit code 7: no server", "\n0 of 1 cells break (seed 42)\n",
 	}
 	if runtime.GOOS == "linux" {
-		wanted = append(wanted, cache.Addr().String()+", to which it connects (--dependency)")
+		wanted = append(wanted, cache.Addr().String()+", to which it connects (use --dependency)")
 	}
 	for _, want := range wanted {
 		if !strings.Contains(p.Stdout.String(), want) {

@@ -52,8 +52,10 @@ const (
 	noteNoConfirmation = "no-confirmation"
 )
 
-// IsBypass reports whether a note says that the program reaches something outside the sweep.
-func (n Note) IsBypass() bool { return n.Name == NoteBypass }
+// IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
+func (n Note) IsAboutRealData() bool {
+	return n.Name == NoteBypass || n.Name == NoteOutside || n.Name == NoteNoCopy
+}
 
 // NoteNames lists the notes that can be forbidden.
 var NoteNames = []string{

@@ -81,7 +81,7 @@ func isKind(kind compare.SinkKind) func(sink string) bool {
 // OutputIn names one output of a sink.
 func OutputIn(sink string) string {
 	if IsEffects(sink) {
-		return "--effects prints its line"
+		return "its output (in --effects)"
 	}
 	return "its output is in " + PlaceName(sink)
 }

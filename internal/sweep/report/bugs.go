@@ -71,7 +71,7 @@ func changes(r *result.Result) (rows []row) {
 	if r.Changes == nil {
 		return nil
 	}
-	head := row{Label: "since", Items: []string{"the report " + text.Printable(r.Changes.File)}}
+	head := row{Label: "baseline", Items: []string{"the bugs in " + text.Printable(r.Changes.File) + " are known, and break no cell"}}
 	if r.Changes.InputChanged {
 		rows = append(rows, row{Label: "input", Items: []string{"it has changed, so a bug may come or go without a change of the program"}})
 	}
@@ -112,6 +112,9 @@ func changeLines(all *result.Changes, f result.ChangedFinding) (lines []string) 
 		line += "; only one run has shown it, so try --repeat 10 --only " + all.Of(f.Bugs[0]).Cells[0]
 	} else if isUntried {
 		line += "; this was not tried before"
+	}
+	if f.Status == result.NotTried {
+		line += "; this sweep has not checked whether that known bug is gone"
 	}
 	if f.Number > 0 {
 		line += fmt.Sprintf(" (bug %d)", f.Number)

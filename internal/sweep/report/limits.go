@@ -21,14 +21,16 @@ func limits(r *result.Result) []row {
 		all.add("allowed", "", allowed(r)...)
 		all.add("only counted", yellow, onlyCounted(r)...)
 		all.add("undecided", yellow, undecidedFindings(r)...)
-		all.add("left out", yellow, deselected(r)...)
+	}
+	all.add("left out", yellow, deselected(r)...)
+	if passed(r) {
 		all.add("UNTESTED", bold+";"+yellow, untestedParts(r)...)
 	}
 	all = append(all, changes(r)...)
 	for _, n := range r.Notes {
 		if n.Forbidden {
 			all.add("forbidden", red, n.Text+" (this fails because of --forbid "+n.Name+")")
-		} else if n.IsBypass() { // the program may have reached real data
+		} else if n.IsAboutRealData() {
 			all.add("WARNING", bold+";"+yellow, noteText(n))
 		}
 	}
@@ -46,7 +48,7 @@ func limits(r *result.Result) []row {
 // remarks returns the notes that fail nothing, and the faults that have not happened.
 func remarks(r *result.Result) (all rows) {
 	for _, n := range r.Notes {
-		if !n.Forbidden && !n.IsBypass() {
+		if !n.Forbidden && !n.IsAboutRealData() {
 			all.add("note", "", noteText(n))
 		}
 	}

@@ -99,7 +99,7 @@ func TestStories(t *testing.T) {
 			                         | the program is not running yet
 			fetched                  |
 			offset committed         | offset committed
-			--effects prints its line | <- missing`},
+			its output (in --effects) | <- missing`},
 		{"a relay that goes on", "fatal", design{Sink: toOutbox, RelayEvery: fetchWait, OnFailure: skipsFailure, Key: true}, `
 			offset committed    | offset committed
 			                    | Produce to invoices: INVALID_RECORD

@@ -8,7 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// fullAppRun is the number of applications of docs/reliability.md.
+// fullAppRun is the number of applications in ../README.md.
 const fullAppRun = 300
 
 var appCeilings = []ceiling{

@@ -13,7 +13,7 @@ import (
 
 func TestMain(m *testing.M) { simtest.Main(m) }
 
-// fullRun is the number of services of docs/reliability.md.
+// fullRun is the number of services in ../README.md.
 const fullRun = 1000
 
 var ceilings = []ceiling{
