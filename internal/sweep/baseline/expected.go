@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 )
@@ -93,10 +94,10 @@ func (a *Application) Combinations(exchanges []recording.Exchange) (sets [][]int
 		}
 	}
 	lacksGoodStatus := func(i int) bool { return exchanges[i].Denial == "" }
-	leaveOut(failed)                          // no failed request has taken effect
-	leaveOut(failed[min(1, len(failed)):])    // only the first has
-	leaveOut(nil)                             // all have
-	leaveOut(filter(failed, lacksGoodStatus)) // only those with a status below 400 have
+	leaveOut(failed)                                // no failed request has taken effect
+	leaveOut(failed[min(1, len(failed)):])          // only the first has
+	leaveOut(nil)                                   // all have
+	leaveOut(lists.Filter(failed, lacksGoodStatus)) // only those with a status below 400 have
 
 	// Then come all other subsets. Bit n stands for failed[n].
 	subsets := 1 << min(len(failed), maxExpected)
@@ -150,7 +151,7 @@ func (a *Application) Known(exchanges []recording.Exchange) []*Expected {
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
 	finished := append([]*Expected{a.Whole}, a.others.done...)
-	return filter(finished, func(e *Expected) bool { return a.allows(e, exchanges) })
+	return lists.Filter(finished, func(e *Expected) bool { return a.allows(e, exchanges) })
 }
 
 // StatesWithout returns the final state of the run that leaves out just one request and the requests that depend on it.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -144,13 +145,13 @@ func (u *Update) locksAmong(stamps []stamp, run Period) (locks []stamp) {
 }
 
 func stampsIn(all []stamp, columns []string) []stamp {
-	return filter(all, func(s stamp) bool { return slices.Contains(columns, strings.ToLower(s.Column)) })
+	return lists.Filter(all, func(s stamp) bool { return slices.Contains(columns, strings.ToLower(s.Column)) })
 }
 
 // claimsAmong returns the times that were written when a relay claimed a waiting row. stamps has the row's times, the earliest first.
 func (u *Update) claimsAmong(stamps []stamp, run Period) []stamp {
 	// The earliest time may be that of the insert. An ORM assigns all columns, also created_at, so prefer the later times.
-	later := filter(stamps, func(s stamp) bool { return s.seconds != stamps[0].seconds })
+	later := lists.Filter(stamps, func(s stamp) bool { return s.seconds != stamps[0].seconds })
 	if claims := stampsIn(later, u.assigned); len(claims) > 0 {
 		return claims
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -123,7 +124,7 @@ func (s Progress) withoutOutput(x *compare.Index) (inputs []int, named int) {
 			hasNamedRecord[x.Input(i).Topic] = true
 		}
 	}
-	inputs = filter(slices.Sorted(maps.Keys(unnamed)), func(i int) bool { return hasNamedRecord[x.Input(i).Topic] })
+	inputs = lists.Filter(slices.Sorted(maps.Keys(unnamed)), func(i int) bool { return hasNamedRecord[x.Input(i).Topic] })
 	return inputs, x.Len() - len(unnamed)
 }
 
@@ -246,7 +247,7 @@ func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Progress.Is
 // namedOnly keeps the differences that belong to exactly one input record, apart from wrong values.
 func namedOnly(findings []compare.Finding) (named []compare.Finding) {
 	for _, f := range findings {
-		f.Subjects = filter(f.Subjects, IsNamed)
+		f.Subjects = lists.Filter(f.Subjects, IsNamed)
 		f.Records = len(f.Subjects)
 		if f.Records > 0 && f.Kind != compare.WrongValue {
 			named = append(named, f)

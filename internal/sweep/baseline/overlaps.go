@@ -7,6 +7,7 @@ import (
 	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -137,7 +138,7 @@ func (s *overlapSearch) slowCommit(firsts []int) (best []cell.Overlap) {
 		h := s.handlingOf(first)
 		tables := s.Polled // prefer the commit of a row that a relay polls for
 		if !h.changes(tables...) {
-			tables = filter(s.tables, func(table string) bool { return h.changes(table) })
+			tables = lists.Filter(s.tables, func(table string) bool { return h.changes(table) })
 		}
 		commit := h.commitOf(h.firstChange(0, tables...))
 		if len(tables) == 0 || commit < 0 {

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -157,7 +158,7 @@ func (s *Stepwise) outlivesNext(record int, e compare.Effect) bool {
 func (s *Stepwise) mostVisible(records []int) int {
 	rank := func(record int) []int {
 		effects := s.EffectsOf(record)
-		lasting := filter(effects, func(e compare.Effect) bool { return s.outlivesNext(record, e) })
+		lasting := lists.Filter(effects, func(e compare.Effect) bool { return s.outlivesNext(record, e) })
 		return []int{len(effects), len(lasting)}
 	}
 	return slices.MaxFunc(records, func(x, y int) int { return slices.Compare(rank(x), rank(y)) })

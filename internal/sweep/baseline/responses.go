@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -90,12 +91,12 @@ func (r routeValues) add(runs []httpfile.Outline) {
 // usual returns what the responses to one request have in common. runs has the response of each run without faults.
 func (r routeValues) usual(runs []httpfile.Outline) *usualResponse {
 	u := &usualResponse{location: runs[0].Location, seen: r.seen}
-	u.hasLocation = every(runs, func(o httpfile.Outline) bool { return o.Location == u.location })
+	u.hasLocation = lists.Every(runs, func(o httpfile.Outline) bool { return o.Location == u.location })
 	u.isCut = slices.ContainsFunc(runs, func(o httpfile.Outline) bool { return o.IsCut })
 	for _, name := range outerFirst(runs[0]) {
 		m := usualMember{name: name, value: runs[0].Members[name], change: harmless}
-		m.isFilled = every(runs, func(o httpfile.Outline) bool { return o.Members[name] != httpfile.Empty })
-		isConstant := every(runs, func(o httpfile.Outline) bool { return o.Members[name] == m.value })
+		m.isFilled = lists.Every(runs, func(o httpfile.Outline) bool { return o.Members[name] != httpfile.Empty })
+		isConstant := lists.Every(runs, func(o httpfile.Outline) bool { return o.Members[name] == m.value })
 		if isConstant && m.value != httpfile.Data {
 			m.change = r.weightOfChange(name, m.value)
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -56,7 +57,7 @@ func (b *Baseline) isKeyed(span compare.Span) bool {
 	fed := b.Stepwise.Fed[:span.To]
 	inSamePartition := func(at stage.Location) bool { return at.Partition == fed[0].Partition }
 	hasKey := func(r compare.Record) bool { return r.Key != nil }
-	return every(fed, inSamePartition) || every(b.Spec.Input.Records[span.From:span.To], hasKey)
+	return lists.Every(fed, inSamePartition) || lists.Every(b.Spec.Input.Records[span.From:span.To], hasKey)
 }
 
 // hasPassed reports whether no restart would repair a stale row. The program must be past the lost record, and also past the last records
@@ -164,7 +165,7 @@ func (b *Baseline) withStale(findings []compare.Finding, at Progress, aim Aim) [
 	}
 	lost := b.lostBySnapshots(findings, at)
 	isFinal := func(d compare.Difference) bool { return b.hasPassed(at, d.Stale) }
-	if len(lost) == 0 || !every(lost, isFinal) {
+	if len(lost) == 0 || !lists.Every(lost, isFinal) {
 		return findings
 	}
 	// A record that is lost by its words stays lost, unless a dead letter has that very record.
@@ -183,7 +184,7 @@ func (b *Baseline) lostBySnapshots(findings []compare.Finding, at Progress) []co
 		stale = b.staleAfter(at, len(at.Fed))
 	}
 	// A sum is compared only by its final value.
-	lost := filter(stale, func(d compare.Difference) bool { return d.Kind == compare.Lost && !b.Stepwise.IsSum(d.Sink, d.Field) })
+	lost := lists.Filter(stale, func(d compare.Difference) bool { return d.Kind == compare.Lost && !b.Stepwise.IsSum(d.Sink, d.Field) })
 	for _, f := range findings {
 		if f.Kind == compare.Moved || hasSink(lost, f.Sink) {
 			continue

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -333,7 +334,7 @@ func (b *Baseline) commonWrites(x, y *recording.Recording) []cell.Step {
 	}
 	all, _ := writesIn(x)
 	_, inOther := writesIn(y)
-	return filter(all, func(s cell.Step) bool { return inOther[s.Key()] })
+	return lists.Filter(all, func(s cell.Step) bool { return inOther[s.Key()] })
 }
 
 // atWork returns the acts from the first input or request until the first stop.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -42,7 +43,7 @@ func (b *Baseline) suspectsInService(t cell.Trial) bool {
 		return true
 	}
 	// If it makes two writes that are not in one transaction, a kill at a call may part them.
-	writes := filter(path.Steps, func(s story.Step) bool { return s.Role == story.Request && isLasting(*s.Act) })
+	writes := lists.Filter(path.Steps, func(s story.Step) bool { return s.Role == story.Request && isLasting(*s.Act) })
 	isAtCall := t.Point.Dependency != ""
 	return len(writes) > 1 && isAtCall
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // This file explains an amount by the numbers of the input.
@@ -180,7 +182,7 @@ func (v *values) explainAmount(s *Subject, exactExcess, exactChange *big.Rat, ho
 		}
 		s.Means = meaning
 		equalsExcess := func(input int) bool { return isSumOf(math.Abs(excess), []float64{math.Abs(way[input])}, 1) }
-		if fitting := filter(inputs, equalsExcess); len(fitting) == 1 {
+		if fitting := lists.Filter(inputs, equalsExcess); len(fitting) == 1 {
 			s.Input = fitting[0]
 		}
 	}
@@ -231,7 +233,7 @@ func (s sample) hasNamesake(path string) bool {
 
 // isCopy reports whether each value is in some field of the input record.
 func (s sample) isCopy() bool {
-	return every(s.values, func(value string) bool { return mostWith([]Fields{s.input}, value) > 0 })
+	return lists.Every(s.values, func(value string) bool { return mostWith([]Fields{s.input}, value) > 0 })
 }
 
 // minAmount is the least number that is unlikely to be a version, a flag or a count of attempts.
@@ -255,13 +257,13 @@ func followsInput(path string, samples []sample) bool {
 	if len(values) < minFollowing {
 		// So few values may match by chance. The exception is a rare handler with one or two outputs, which copies cents=437.
 		isRare := len(samples) > 0 && len(samples) < minFollowing
-		return isRare && every(samples, func(s sample) bool { return s.copiesAmount(path) })
+		return isRare && lists.Every(samples, func(s sample) bool { return s.copiesAmount(path) })
 	}
 	if arePositions(values) {
 		// Invoice numbers 1, 2, 3 may equal the ids of the input. Only an equal name tells a copy from a sequence number.
-		return every(samples, func(s sample) bool { return len(s.values) <= 1 && s.hasNamesake(path) })
+		return lists.Every(samples, func(s sample) bool { return len(s.values) <= 1 && s.hasNamesake(path) })
 	}
-	if every(samples, sample.isCopy) {
+	if lists.Every(samples, sample.isCopy) {
 		return true
 	}
 	for inputPath := range samples[0].input {

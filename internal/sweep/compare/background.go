@@ -3,6 +3,8 @@ package compare
 import (
 	"maps"
 	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // A Background is what a program writes without any input, as on a timer. In those sinks only a record with a word of the input counts.
@@ -58,7 +60,7 @@ func (b *Background) IsOfInput(r *Record) (found bool) {
 func (b *Background) RemoveFrom(outputs Run) {
 	for sink, records := range outputs {
 		if b.Has(sink) {
-			outputs[sink] = filter(records, func(r Record) bool { return b.IsOfInput(&r) })
+			outputs[sink] = lists.Filter(records, func(r Record) bool { return b.IsOfInput(&r) })
 		}
 	}
 }

@@ -3,6 +3,8 @@ package compare
 import (
 	"maps"
 	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // This file compares the fields in the outputs of each input record.
@@ -161,7 +163,7 @@ func (o *ownFields) compare(outputs []Record) (all []Difference) {
 	compared := slices.Collect(maps.Keys(o.roles))
 	for i, rows := range run {
 		isNew := func(path string) bool { return !o.known[path] && !o.rules.ignores(o.sink, path) }
-		paths := slices.Concat(compared, filter(pathsOf(rows), isNew))
+		paths := slices.Concat(compared, lists.Filter(pathsOf(rows), isNew))
 		for _, path := range slices.Sorted(slices.Values(paths)) {
 			if s, isWrong := o.wrongValue(i, path, rows); isWrong {
 				all = append(all, Difference{WrongValue, o.sink, s})

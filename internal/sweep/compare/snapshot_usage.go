@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // This file decides by its snapshots how a program uses a sink. Only an overwritten one can hide a loss, so only that costs further runs.
@@ -34,7 +36,7 @@ func (s *Snapshots) classify(h *history) {
 	h.sums = map[string]bool{}
 	replaces := false
 	for _, path := range h.paths {
-		own := filter(updates, func(u update) bool { return u.old.fields[path] != u.fields[path] })
+		own := lists.Filter(updates, func(u update) bool { return u.old.fields[path] != u.fields[path] })
 		if slices.ContainsFunc(own, update.isOfExistingRow) {
 			h.sums[path] = h.isSum(path, own)
 			replaces = replaces || !h.sums[path]
@@ -70,7 +72,7 @@ const minRewrites = 4
 
 // AreSums reports whether the snapshots so far show that records only add to numbers, so that more of them would be of no use.
 func (s *Snapshots) AreSums() bool {
-	return every(s.histories, func(h *history) bool { return h.usage != overwritten && h.rewrites() >= minRewrites })
+	return lists.Every(s.histories, func(h *history) bool { return h.usage != overwritten && h.rewrites() >= minRewrites })
 }
 
 // updates returns each insert and update of a row, with the row's previous state. It also reports whether any row is deleted.
@@ -190,8 +192,8 @@ const maxSampled = 50
 // areInInput reports whether, for most updates of an existing row, the input record behind the update has the number numberOf(update).
 // It prefers the updates of single records, because a span of several may have any small number by chance.
 func (h *history) areInInput(updates []update, numberOf func(update) float64) bool {
-	updates = filter(updates, update.isOfExistingRow)
-	if singles := filter(updates, func(u update) bool { return u.Record() != NoInput }); len(singles) > 0 {
+	updates = lists.Filter(updates, update.isOfExistingRow)
+	if singles := lists.Filter(updates, func(u update) bool { return u.Record() != NoInput }); len(singles) > 0 {
 		updates = singles
 	}
 	slices.SortFunc(updates, func(a, b update) int { return cmp.Or(a.From-b.From, cmp.Compare(a.id, b.id)) })
@@ -305,7 +307,7 @@ func (r *Reference) OnlyGrows(sink string) bool {
 	if !ok || l.swings {
 		return false
 	}
-	return every(slices.Collect(maps.Values(l.values)), func(value []byte) bool { return len(numbers(value)) > 0 })
+	return lists.Every(slices.Collect(maps.Values(l.values)), func(value []byte) bool { return len(numbers(value)) > 0 })
 }
 
 // HasSharedKeys reports whether a sink is a table whose key is in several input records.

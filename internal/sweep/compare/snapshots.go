@@ -3,6 +3,8 @@ package compare
 import (
 	"maps"
 	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // Snapshots has the rows of some sinks after some prefixes of the input, in a run without faults. Every prefix is a valid input, so
@@ -99,7 +101,7 @@ func (s *Snapshots) HasChanged(run Run) bool {
 
 // IsFinal reports whether a run has the rows with which the runs without faults end.
 func (s *Snapshots) IsFinal(run Run) bool {
-	return every(s.histories, func(h *history) bool { return maps.EqualFunc(h.read(run), h.read(s.final), rowState.equal) })
+	return lists.Every(s.histories, func(h *history) bool { return maps.EqualFunc(h.read(run), h.read(s.final), rowState.equal) })
 }
 
 // Add takes the snapshot after n records.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // This file compares a run with a snapshot. A row is stale if it is as in an earlier snapshot, and the record after that one is the lost one.
@@ -50,7 +52,7 @@ func (s *Snapshots) LostIn(sink string, run Run, at Prefix) []Difference {
 			continue
 		}
 		all, _ := s.compare(h, run, at)
-		if every(all, func(d Difference) bool { return d.Kind == Lost && d.Input != NoInput }) {
+		if lists.Every(all, func(d Difference) bool { return d.Kind == Lost && d.Input != NoInput }) {
 			return all
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // A Column is a column of a table. A row is a Record with one header for each column, whose value is nil for NULL.
@@ -118,7 +119,7 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 		return anything{}, ""
 	}
 	v := expectValues(r.Input, r.Clock, columns, early, a, b)
-	t := &table{labels: filter(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
+	t := &table{labels: lists.Filter(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
 	t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	if t.words == nil && len(v.identity) == 0 { // the id may be in a numeric column
 		t.labels = columns

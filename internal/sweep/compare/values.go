@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // values expects the values in a table to be as without faults.
@@ -90,7 +91,7 @@ func expectValues(x *Index, clock Clock, columns []Column, early, a, b []Record)
 	})
 	v.early, v.want = groupRows(early, v.identity), groupRows(a, v.identity)
 	other := groupRows(b, v.identity)
-	v.changed = filter(v.want.ids, func(id string) bool { return !sameRows(v.early.rows[id], v.want.rows[id]) })
+	v.changed = lists.Filter(v.want.ids, func(id string) bool { return !sameRows(v.early.rows[id], v.want.rows[id]) })
 	for _, c := range columns {
 		switch {
 		case c.Generated || slices.Contains(v.identity, c):
@@ -145,7 +146,7 @@ func (v *values) isMerged() bool {
 // keyOf returns the key columns of a table if they identify the same rows in every run, or nil.
 // early has the rows before the input, and a and b those after the two runs without faults.
 func keyOf(columns []Column, early, a, b []Record) []Column {
-	key := filter(columns, func(c Column) bool { return c.Key })
+	key := lists.Filter(columns, func(c Column) bool { return c.Key })
 	if len(key) == 0 || !sameCells(a, b, key) {
 		return nil
 	}
@@ -161,7 +162,7 @@ func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
 	if key := keyOf(columns, early, a, b); key != nil {
 		return key
 	}
-	return filter(columns, func(c Column) bool {
+	return lists.Filter(columns, func(c Column) bool {
 		hasWord := func(row Record) bool { return x.HasWord(string(cell(&row, c.Name))) }
 		return !c.Numeric && slices.ContainsFunc(a, hasWord) && sameCells(a, b, []Column{c})
 	})

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -53,7 +54,7 @@ func (m marker) isIn(r compare.Record) bool {
 
 // sinksIn returns the sinks that have the marker.
 func (m marker) sinksIn(outputs compare.Run) []string {
-	return filter(slices.Sorted(maps.Keys(outputs)), func(sink string) bool { return slices.ContainsFunc(outputs[sink], m.isIn) })
+	return lists.Filter(slices.Sorted(maps.Keys(outputs)), func(sink string) bool { return slices.ContainsFunc(outputs[sink], m.isIn) })
 }
 
 // hasNewDeadLetters reports whether an unreadable record has added to a sink that may take dead letters.

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -91,7 +92,7 @@ func deadlockAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 
 // bestVictim returns the best of the candidate cells. It prefers a write in a transaction, because that holds locks while it waits for more.
 func bestVictim(profile *cell.Profile, candidates []cell.Trial) []cell.Trial {
-	inTxn := filter(candidates, func(t cell.Trial) bool { return t.Point.Call.InTxn })
+	inTxn := lists.Filter(candidates, func(t cell.Trial) bool { return t.Point.Call.InTxn })
 	if len(inTxn) > 0 {
 		candidates = inTxn
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -41,7 +42,7 @@ func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
 // outageCells returns a cell for each dependency, at a write of the first kind of record that has one.
 func outageCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	all = profile.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(profile))
-	all = filter(all, func(t cell.Trial) bool { return t.Point.Call.Writes && t.API != stage.RegistryVariable })
+	all = lists.Filter(all, func(t cell.Trial) bool { return t.Point.Call.Writes && t.API != stage.RegistryVariable })
 	for n := range profile.Kinds {
 		for _, s := range ownSteps(profile, n) {
 			if isProduce(s) || s.HasCells {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -25,7 +26,7 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 		if !hasAny && slices.ContainsFunc(profile.Calls, func(c cell.Calls) bool { return c.Kind.IsDatabase() }) {
 			return nil, cell.NotTried(tried, whyNot, "")
 		}
-		own := filter(profile.Request.Overlaps, isOwn)
+		own := lists.Filter(profile.Request.Overlaps, isOwn)
 		for n, o := range own {
 			position := profile.Request.Route
 			if name == cell.LostUpdate { // a route may have several, such as POST-orders.1 and POST-orders.2

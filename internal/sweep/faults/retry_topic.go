@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -180,7 +181,7 @@ func (r *heldRetry) expectsNoRetry(v *stage.Snapshot) bool {
 	if v.Idle < r.Base.Pace.Patience(r.Spec.Timers.LongestPause()) {
 		return false
 	}
-	return every(r.writes(v), func(a trace.Act) bool { return len(uncommitted(endsIn(a.Topic, &v.State), v)) == 0 })
+	return lists.Every(r.writes(v), func(a trace.Act) bool { return len(uncommitted(endsIn(a.Topic, &v.State), v)) == 0 })
 }
 
 // fetchedWriteOf returns the last write of one of a call's input records to a retry topic from which the program has fetched.
@@ -215,7 +216,7 @@ func (r *heldRetry) failFollowers(patience time.Duration) {
 	isFollowed := func(v *stage.Snapshot) bool {
 		// The held record is in one of the uncommitted partitions of the retry topic, so each of them needs a later record.
 		hasGrown := func(p trace.Partition) bool { return v.Written[p] != r.ends[p] }
-		return r.hasEnded() || every(uncommitted(r.ends, v), hasGrown)
+		return r.hasEnded() || lists.Every(uncommitted(r.ends, v), hasGrown)
 	}
 	next, _ := slices.BinarySearch(r.Base.Effective, s.Input.Fed())
 	for _, input := range r.Base.Effective[next:min(next+maxFollowers, len(r.Base.Effective))] {

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -30,7 +31,7 @@ var twiceFault = &Fault{
 }
 
 func whyNotTwice(profile *cell.Profile) []cell.Untried {
-	if every(profile.Requests, func(r cell.RequestProfile) bool { return r.HasKey }) {
+	if lists.Every(profile.Requests, func(r cell.RequestProfile) bool { return r.HasKey }) {
 		return nil
 	}
 	if profile.Retries {

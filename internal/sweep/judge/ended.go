@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -54,7 +55,7 @@ func JudgeVerdict(c cell.Cell, end End, v *verdict.Report, promise verdict.Promi
 // outcomeOfFailure returns the outcome if the program has failed, or if its verdict has not passed.
 func outcomeOfFailure(c cell.Cell, end End, v *verdict.Report, promise verdict.Promise) cell.Outcome {
 	isForbidden := func(k verdict.Kind) bool { return !promise.Allows(k) }
-	unnoticed := worstOf(filter(unnoticedKinds, isForbidden), v)
+	unnoticed := worstOf(lists.Filter(unnoticedKinds, isForbidden), v)
 	switch {
 	case end.Hung && !cell.IsLenient(c):
 		return cell.Hung
@@ -67,7 +68,7 @@ func outcomeOfFailure(c cell.Cell, end End, v *verdict.Report, promise verdict.P
 	case v.State == verdict.Pending:
 		return cell.CouldNotRun // there were too many records to decide; the report says so
 	}
-	if worst := worstOf(filter(verdict.Kinds, isForbidden), v); worst != cell.ExactlyOnce {
+	if worst := worstOf(lists.Filter(verdict.Kinds, isForbidden), v); worst != cell.ExactlyOnce {
 		return worst
 	}
 	return cell.InDoubt

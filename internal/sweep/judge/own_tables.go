@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -85,7 +86,7 @@ func hasOnlyMarks(all []compare.Sink, table string) bool {
 // wasStored reports whether the program has written and committed each row that a finding misses.
 func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f compare.Finding) bool {
 	missing := f.Differences()
-	return every(missing[:min(len(missing), cause.MaxSuspects)], func(d compare.Difference) bool {
+	return lists.Every(missing[:min(len(missing), cause.MaxSuspects)], func(d compare.Difference) bool {
 		e := evidenceAbout(r, run, b, d)
 		return e.Path != nil && e.Path.Written() > 0 && e.Path.Written() >= e.Usual.Written()
 	})
@@ -113,7 +114,7 @@ func (diff *stateDiff) asDeleted(d state.Difference) *excuse {
 		return nil
 	}
 	hasOtherOutput := func(request int) bool { return len(diff.Effects[request]) > 1 }
-	if !every(owners, hasOtherOutput) {
+	if !lists.Every(owners, hasOtherOutput) {
 		return nil // the row is the request's only result
 	}
 	for _, other := range diff.Differences {

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -103,7 +104,7 @@ func (end *endState) bestAssessment(all []*baseline.Expected) assessment {
 		return rows
 	}
 	undecided := func(p assessment) int {
-		return len(filter(p.excused, func(g excused) bool { return g.outcome == cell.Undecided }))
+		return len(lists.Filter(p.excused, func(g excused) bool { return g.outcome == cell.Undecided }))
 	}
 	return slices.MinFunc(assessments, func(a, b assessment) int {
 		return cmp.Or(breakingRows(a)-breakingRows(b), undecided(a)-undecided(b), a.Wrong-b.Wrong)
@@ -117,7 +118,7 @@ func (end *endState) closestOf(all []*baseline.Expected, got state.View) baselin
 
 // wrong returns the differences of the given kinds that have no excuse, merged into one for each kind and sink.
 func (end *endState) wrong(a assessment, kinds ...compare.Kind) []state.Difference {
-	return state.Merge(filter(a.breaking, func(d state.Difference) bool { return slices.Contains(kinds, d.Kind) }))
+	return state.Merge(lists.Filter(a.breaking, func(d state.Difference) bool { return slices.Contains(kinds, d.Kind) }))
 }
 
 // problems returns the problems that break the cell, and then those with an excuse.
@@ -196,13 +197,13 @@ func (end *endState) excusedProblem(g excused) Problem {
 func (end *endState) halfDone() *Problem {
 	_, failed := end.Choices(end.rec.Requests.Exchanges)
 	for _, request := range failed {
-		ifDone := end.bestAssessment(filter(end.allowed, func(e *baseline.Expected) bool { return !leavesOut(e, request) }))
-		ifLeftOut := end.bestAssessment(filter(end.allowed, func(e *baseline.Expected) bool { return leavesOut(e, request) }))
+		ifDone := end.bestAssessment(lists.Filter(end.allowed, func(e *baseline.Expected) bool { return !leavesOut(e, request) }))
+		ifLeftOut := end.bestAssessment(lists.Filter(end.allowed, func(e *baseline.Expected) bool { return leavesOut(e, request) }))
 
-		lacks := filter(end.wrong(ifDone, compare.Lost, compare.WrongValue), func(d state.Difference) bool {
+		lacks := lists.Filter(end.wrong(ifDone, compare.Lost, compare.WrongValue), func(d state.Difference) bool {
 			return slices.Contains(end.Effects[request], d.Sink)
 		})
-		has := filter(end.wrong(ifLeftOut, compare.Unexpected, compare.Duplicated, compare.WrongValue), func(d state.Difference) bool {
+		has := lists.Filter(end.wrong(ifLeftOut, compare.Unexpected, compare.Duplicated, compare.WrongValue), func(d state.Difference) bool {
 			// A value that is wrong in both states may come from another request.
 			return d.Kind != compare.WrongValue || d.IsRightIn(ifDone.Want)
 		})
@@ -215,7 +216,7 @@ func (end *endState) halfDone() *Problem {
 
 // notes returns what the user should know about a cell, although it may be on purpose.
 func (end *endState) notes() (all []baseline.Note) {
-	for _, d := range filter(state.Merge(end.best.Differences), end.isToleratedRepeat) {
+	for _, d := range lists.Filter(state.Merge(end.best.Differences), end.isToleratedRepeat) {
 		all = append(all, baseline.Note{
 			Name: baseline.NoteRepeated,
 			Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), end.whyRepeated()),

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -52,7 +53,7 @@ func (end *endState) inFlowOrder(all []state.Difference) (request int, own []sta
 	if slices.ContainsFunc(all, func(d state.Difference) bool { return end.ownerOf(d) == end.hit }) {
 		request = end.hit
 	}
-	own = filter(all, func(d state.Difference) bool { return end.ownerOf(d) == request })
+	own = lists.Filter(all, func(d state.Difference) bool { return end.ownerOf(d) == request })
 	return request, end.sorted(request, own)
 }
 
@@ -147,7 +148,7 @@ func (end *endState) story(request int, sink string, harm story.Harm) *story.Sto
 func (end *endState) lost(all []state.Difference) Problem {
 	request, own := end.inFlowOrder(all)
 	first := own[0]
-	damage := filter(end.best.Differences, func(d state.Difference) bool { return d.Kind != state.Repeated })
+	damage := lists.Filter(end.best.Differences, func(d state.Difference) bool { return d.Kind != state.Repeated })
 	cure := end.cureForMissing(request, first.Sink, end.writerOfRows(request, first), end.intactSinks(request, damage))
 	p := end.problem(cell.Lost, request, first, ", but it "+end.lackText(request, own), cure)
 	if values := end.wrong(end.best, compare.WrongValue); len(values) > 0 {
@@ -159,7 +160,7 @@ func (end *endState) lost(all []state.Difference) Problem {
 // intactSinks returns the sinks that a request writes to, and that have none of the differences.
 func (end *endState) intactSinks(request int, differences []state.Difference) []string {
 	damaged := sinksOf(differences)
-	return filter(end.Effects[request], func(sink string) bool { return !slices.Contains(damaged, sink) })
+	return lists.Filter(end.Effects[request], func(sink string) bool { return !slices.Contains(damaged, sink) })
 }
 
 // isPartial reports whether a sink has some of the rows that a request adds.
@@ -197,7 +198,7 @@ func (end *endState) describeHalf(request int, has, lacks []state.Difference) Pr
 		return end.problem(cell.HalfDone, request, d, what, cure)
 	}
 	isIn := ". It is in " + phrase.PlaceList(present)
-	missing := filter(lacks, isLost)
+	missing := lists.Filter(lacks, isLost)
 	if len(missing) == 0 { // only an update is missing
 		return problemAt(lacks[0], isIn+", but "+end.valueText(lacks[0]))
 	}
@@ -244,7 +245,7 @@ func (end *endState) wasRepeatedLater(request int, sink string) bool {
 // differenceText says how the state differs for a request.
 func (end *endState) differenceText(request int, all []state.Difference) string {
 	var parts []string
-	if lost := filter(all, isLost); len(lost) > 0 {
+	if lost := lists.Filter(all, isLost); len(lost) > 0 {
 		parts = append(parts, "it "+end.lackText(request, end.sorted(request, lost)))
 	}
 	for _, d := range all {

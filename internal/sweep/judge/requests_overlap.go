@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -29,7 +30,7 @@ func (end *endState) withPartner(requests []int) []int {
 	if !end.overlaps() || !slices.ContainsFunc(requests, isOfPair) {
 		return requests
 	}
-	others := filter(requests, func(i int) bool { return !isOfPair(i) })
+	others := lists.Filter(requests, func(i int) bool { return !isOfPair(i) })
 	return append(others, end.hit, end.second())
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -118,7 +119,7 @@ func (end *endState) marksAsSent(acts []trace.Act, i int, stored []string) bool 
 	}
 	for _, next := range acts[i+1:] {
 		if next.Instance == sender && next.Kind == trace.Called && next.Writes {
-			marked := filter(stored, func(table string) bool { return recording.WritesTo(table, end.Usual.Name)(&next) })
+			marked := lists.Filter(stored, func(table string) bool { return recording.WritesTo(table, end.Usual.Name)(&next) })
 			return 0 < len(marked) && len(marked) < len(stored)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 )
@@ -51,7 +52,7 @@ func aliasesOf(e *cause.Evidence) []Alias {
 // fieldsBesideStale returns the wrong fields that neither a stale row nor a shorter input explains.
 func fieldsBesideStale(fields []compare.Difference, findings []compare.Finding, r *recording.Recording, b *baseline.Baseline) []compare.Difference {
 	if !hasShorterInput(r) {
-		return filter(fields, func(d compare.Difference) bool {
+		return lists.Filter(fields, func(d compare.Difference) bool {
 			hasStaleRows := slices.ContainsFunc(findings, func(f compare.Finding) bool { return f.IsStale() && f.Sink == d.Sink })
 			return !hasStaleRows
 		})
@@ -60,7 +61,7 @@ func fieldsBesideStale(fields []compare.Difference, findings []compare.Finding, 
 	if len(findings) == 0 {
 		return nil
 	}
-	return filter(fields, func(d compare.Difference) bool {
+	return lists.Filter(fields, func(d compare.Difference) bool {
 		if slices.Contains(b.Profile.Overwritten, d.Sink) {
 			return false
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -104,7 +105,7 @@ func (c *chooser) findPaths() map[string][]int {
 // It prefers the units that cause a write or a call, because the program may filter the others out.
 func (c *chooser) add(features []*feature) {
 	for _, f := range features {
-		units := filter(f.units, c.causesWork)
+		units := lists.Filter(f.units, c.causesWork)
 		if len(units) == 0 {
 			units = f.units
 		}
@@ -358,7 +359,7 @@ func (c *chooser) shapesOf(units []int) (all []*feature) {
 	}
 	if len(shapes) > maxValues { // there are too many sets, so each member counts on its own
 		for _, name := range optional[:min(len(optional), Max)] {
-			lacking := filter(units, func(i int) bool { return !slices.Contains(members[i], name) })
+			lacking := lists.Filter(units, func(i int) bool { return !slices.Contains(members[i], name) })
 			member := &field{}
 			all = append(all, &feature{member, "with " + name, having[name]}, &feature{member, "without " + name, lacking})
 		}

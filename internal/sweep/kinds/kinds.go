@@ -5,6 +5,8 @@ package kinds
 
 import (
 	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // A Unit is an input record or a request.
@@ -91,7 +93,7 @@ func uncoveredFields(fields []*field, chosen []pick) (names []string) {
 		return slices.ContainsFunc(chosen, func(p pick) bool { return slices.Contains(value.units, p.unit) })
 	}
 	for _, f := range fields {
-		if !every(f.features, isCovered) && !slices.Contains(names, f.name) {
+		if !lists.Every(f.features, isCovered) && !slices.Contains(names, f.name) {
 			names = append(names, f.name)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // This file says what sets each kind apart.
@@ -17,7 +19,7 @@ func (c *chooser) describe(chosen []pick) (kinds []Kind) {
 		k.Label, k.Members = c.labelOfPath(p.unit)
 		if mark := c.markOf(chosen, n); mark != nil && mark.label != k.Label {
 			mayHavePath := func(i int) bool { return c.path(i) == path || c.units[i].IsUntraced }
-			k.Members = filter(mark.units, mayHavePath)
+			k.Members = lists.Filter(mark.units, mayHavePath)
 			if len(k.Members) == len(mark.units) {
 				k.Label = "" // no other path has the mark, so the mark alone is enough
 			}
@@ -74,7 +76,7 @@ func (c *chooser) labelOfPath(unit int) (label string, members []int) {
 	counts := func(i int) bool { return !c.units[i].IsUntraced || c.path(i) == path }
 	valuesAndShapes := c.features[unit][1:]
 	for _, f := range slices.Concat(c.names[unit], valuesAndShapes) {
-		if slices.Equal(filter(f.units, counts), path.units) {
+		if slices.Equal(lists.Filter(f.units, counts), path.units) {
 			return f.label, f.units
 		}
 	}
@@ -85,7 +87,7 @@ func (c *chooser) labelOfPath(unit int) (label string, members []int) {
 		}
 		isMainPath := 2*len(path.units) > len(f.units)
 		hasValue := func(i int) bool { return slices.Contains(f.units, i) }
-		if isMainPath && every(path.units, hasValue) {
+		if isMainPath && lists.Every(path.units, hasValue) {
 			return f.label, path.units
 		}
 	}

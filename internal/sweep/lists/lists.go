@@ -1,0 +1,19 @@
+// Package lists has two functions that package slices lacks.
+package lists
+
+import "slices"
+
+// Filter returns the items that keep selects, in a new slice.
+func Filter[T any](items []T, keep func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
+}
+
+// Every reports whether all items pass a test.
+func Every[T any](items []T, test func(T) bool) bool {
+	for _, item := range items {
+		if !test(item) {
+			return false
+		}
+	}
+	return true
+}
