@@ -3,6 +3,7 @@
 package sweep_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -40,8 +41,9 @@ func TestOtherKafka(t *testing.T) {
 				}
 				return
 			}
-			if _, end, _ := strings.Cut(report, "WARNING"); !strings.Contains(end, want) || !strings.Contains(end, "(to fail for this: --forbid bypass)") {
-				t.Errorf("the report does not begin with the note %q", want)
+			aboveResult := regexp.MustCompile(`  (WARNING|forbidden) +` + regexp.QuoteMeta(want) + `.* --forbid bypass\)\n\n(PASSED|FAILED|.* runs without faults)`)
+			if !aboveResult.MatchString(report) {
+				t.Errorf("the report does not have the note %q above its result", want)
 			}
 			if strings.Contains(report, other+", to which it connects") {
 				t.Error("the report advises --dependency for a broker")

@@ -111,6 +111,7 @@ func (e *Evidence) findDeliveriesAndCommit() {
 
 // explainsCount reports whether the chosen record can explain a wrong number of outputs.
 // Too many outputs need a second delivery. Too few need a step that has failed, and no second delivery.
+// If the steps are unknown, a second delivery decides in both cases.
 func (e *Evidence) explainsCount() bool {
 	if e.Path == nil || e.Finding.Kind == compare.Duplicated {
 		return e.Reread

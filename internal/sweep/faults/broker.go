@@ -101,6 +101,7 @@ var moveFault = &Fault{
 }
 
 // atCluster returns the cells of a fault that needs several brokers.
+// It returns none if the cluster does not allow the fault. A crash or a move has the same action at a coordinator as at a Produce.
 func atCluster(profile *cell.Profile, name string) (all []cell.Trial) {
 	for _, f := range cell.ClusterFaults(profile.Workload) {
 		if f.Name != name {

@@ -128,7 +128,7 @@ func (f *Fault) cells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 
 func always(cell.Cell) bool { return true }
 
-// damage are the outcomes in which records are lost or doubled.
+// damage are the outcomes in which work is lost, repeated or wrong.
 var damage = []cell.Outcome{cell.Lost, cell.HalfDone, cell.Unexpected, cell.Duplicated, cell.WrongValue, cell.Reordered}
 
 // endedFaults are those that only programs which end meet.
@@ -172,7 +172,7 @@ func ScriptOf(b *baseline.Baseline, c cell.Cell) *play.Script {
 func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
 	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
-	if b.Program.KeepsRunning() {
+	if b.Program.KeepsRunning() { // for a program that ends, judge.JudgeVerdict has the rules
 		rules.Aim, rules.Cause, rules.Judge = f.Aim, f.Cause, f.Judge
 		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks
 	}

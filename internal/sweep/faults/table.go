@@ -94,6 +94,7 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 			}
 		}
 	}
+	// The plan above has no late retry and no deadlock, because those need two records for one row, or real SQL.
 	all = append(all, cell.Scripted("produce", cell.Before, faultLateRetry)...)
 	return slices.Concat(all, atAnyCall(faultLateRetry, dependencies), atAnyCall(cell.Deadlock, dependencies))
 }

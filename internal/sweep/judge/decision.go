@@ -24,7 +24,7 @@ type Rules struct {
 
 	MayGiveUp bool // the fault outlasts the retries of a correct program
 	IsLenient bool
-	Breaks    []cell.Outcome // a lenient cell; if it is nil, all may
+	Breaks    []cell.Outcome // the outcomes that break a lenient cell; nil for all
 }
 
 // A Decision is what one run of a cell shows, before any flag or earlier report allows a problem.

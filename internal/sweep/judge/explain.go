@@ -47,6 +47,7 @@ func Explain(decision *Decision, r *recording.Recording, b *baseline.Baseline, f
 			decision.Notes = text.AppendNew(decision.Notes, *why.Note)
 			g.excuse = allowedRepeat
 		}
+		// An excuse usually replaces the cause. But an allowed duplicate still says why the work was repeated, and a moved record where it went.
 		needsCause := g.excuse == nil || g.excuse == allowedRepeat || g.Kind == compare.Moved
 		if !needsCause {
 			all = append(all, excusedProblem(e, g.excuse))

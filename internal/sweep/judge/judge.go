@@ -35,7 +35,7 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 		decision.Outcome, decision.Note = cell.NotReached, r.Detail
 		return
 	}
-	if !r.Reached {
+	if !r.Reached { // a run can have problems without its fault, and those replace this outcome
 		decision.Outcome = cell.NotReached
 	}
 	if rules.Judge != nil {
@@ -45,7 +45,7 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	differences, wrongFields := compareOutputs(decision, r, b, rules)
 	decision.Problems = slices.Concat(
 		Explain(decision, r, b, rules, differences.findings, wrongFields), differences.doubts, problemsOfEnding(decision, r, b, rules, &differences))
-	if r.Waited > b.Spec.Timers.Lost {
+	if r.Waited > b.Spec.Timers.Lost { // longer than the usual wait for a missing record, so the user may wonder
 		decision.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
 			"--abort-transactions ends it at once", r.Waited.Round(time.Second))
 	}

@@ -30,7 +30,7 @@ const (
 )
 
 // ownTables returns an excuse for each table that differs, and that a service may keep only for itself.
-// It returns nil if anything else differs, because then work may really be lost.
+// It returns nil if there is any other finding than an allowed duplicate, because then work may really be lost.
 func ownTables(r *recording.Recording, run *story.Run, b *baseline.Baseline, findings []compare.Finding) map[string]*excuse {
 	excuses := map[string]*excuse{}
 	for _, f := range findings {
@@ -84,6 +84,7 @@ func hasOnlyMarks(all []compare.Sink, table string) bool {
 }
 
 // wasStored reports whether the program has written and committed each row that a finding misses.
+// It examines only the first cause.MaxSuspects rows.
 func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f compare.Finding) bool {
 	missing := f.Differences()
 	return lists.Every(missing[:min(len(missing), cause.MaxSuspects)], func(d compare.Difference) bool {

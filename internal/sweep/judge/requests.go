@@ -232,7 +232,8 @@ func (end *endState) notes() (all []baseline.Note) {
 	}
 	for _, sink := range end.Lens.SideSinks(end.best.Want, end.got) {
 		isNamedByExcuse := slices.ContainsFunc(end.best.excused, func(g excused) bool { return g.sink == sink })
-		if !isNamedByExcuse && !slices.Contains(end.base.Survey.WrittenTables, sink) {
+		isWrittenWithoutFaults := slices.Contains(end.base.Survey.WrittenTables, sink) // such as an outbox, where a further row is no news
+		if !isNamedByExcuse && !isWrittenWithoutFaults {
 			all = append(all, baseline.SideSinkNote(sink))
 		}
 	}
