@@ -40,6 +40,7 @@ func (a *Application) newExpected(r *recording.Recording) *Expected {
 }
 
 // Choices returns the requests that were not sent, which must have no effect, and the failed ones, which may have all their effects or none.
+// A request without any effect is in neither list.
 func (a *Application) Choices(exchanges []recording.Exchange) (unsent, failed []int) {
 	for i, x := range exchanges {
 		if len(a.Effects[i]) == 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 )
 
-// describeOrder handles the outputs that are out of order even without faults. An order that differs between the runs, as with a pool of
+// describeOrder handles the outputs that are out of order even without faults. In a topic, an order that differs between the runs, as with a pool of
 // workers, sets HasDisorder and so breaks a cell. Any other disorder gets a note.
 func (b *Baseline) describeOrder() {
 	hasOrder := slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Ordered > 0 })

@@ -101,7 +101,7 @@ func (l *last) compare(outputs []Record, d differences) {
 }
 
 // kindOfValue returns what it means that an aggregate has another value. A total that is closer to 0 lacks input, and one that is
-// further from 0 has input twice. Any other change is Unexpected.
+// further from 0 has input twice. The change is Unexpected if the numbers are equal, or their count differs.
 func kindOfValue(want, got []byte) Kind {
 	a, b := numbers(want), numbers(got)
 	if len(a) != len(b) || slices.Equal(a, b) {

@@ -48,7 +48,7 @@ func (s *Snapshots) EffectsOf(record int) (all []Effect) {
 	return all
 }
 
-// overwriterOf returns the first record that deletes the row of versions[i], or replaces a field which that version has written, or NoInput.
+// overwriterOf returns the first record that deletes or adds the row of versions[i], or replaces a field which that version has written, or NoInput.
 // An update of other members of a document does not overwrite it, nor does an addition to a sum.
 func (h *history) overwriterOf(versions []version, i int) int {
 	own := versions[i]

@@ -51,7 +51,7 @@ func MarkQuick(plan []cell.Trial) {
 	}
 }
 
-// runsByDefault reports whether a cell runs without a pattern that names it.
+// runsByDefault reports whether a cell runs without a pattern that names it, as far as the cell alone shows.
 func runsByDefault(t cell.Trial) bool {
 	if !t.IsFirst() {
 		return false // the positions middle and last have not been seen to find more bugs
