@@ -3,6 +3,7 @@ package sweep
 import (
 	"fmt"
 	"hash/crc32"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -109,6 +110,21 @@ func (s Selection) unmatched(plan []cell.Trial) (all []cell.Untried) {
 		}
 	}
 	return all
+}
+
+// atAnyPosition returns a pattern of Only without its position, if only the position keeps it from matching. For example, a fix adds
+// a BEGIN, and the INSERT of DATABASE_URL/after/kill/1 becomes call 2.
+func (s Selection) atAnyPosition(plan []cell.Trial) (pattern string, ok bool) {
+	hasCell := func(pattern string) bool {
+		return slices.ContainsFunc(plan, func(t cell.Trial) bool { return t.Matches(pattern) })
+	}
+	for _, whole := range s.Only {
+		hasPosition := strings.Count(whole, "/") == 3
+		if hasPosition && !hasCell(whole) && hasCell(path.Dir(whole)) {
+			return path.Dir(whole), true
+		}
+	}
+	return "", false
 }
 
 // A Shard is one of several parts of a sweep. The zero value is the whole sweep.

@@ -209,6 +209,9 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 		}
 		return chosen, slices.Concat(left, o.unmatched(all), o.leftOut(b, all, chosen)), nil
 	}
+	if pattern, ok := o.atAnyPosition(all); ok {
+		return nil, nil, fmt.Errorf("no cell to run: the program has that fault only at another position, as after a change of its calls; use --only %s", text.ShellWord(pattern))
+	}
 	hint := ""
 	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
 		hint = "; the cells of a service need --service"

@@ -11,7 +11,7 @@ const faultAlone = "alone"
 // aloneFault feeds one record alone, and kills the program at a commit past it. Input that fills each batch hides a commit on a timer,
 // because the buffer is then empty at every commit.
 var aloneFault = &Fault{
-	Name: faultAlone, Class: cell.ClassStop, Verb: "was", Moment: "killed at the commit of a record that came alone", Tried: commitsAhead,
+	Name: faultAlone, Class: cell.ClassStop, Verb: "was", Moment: "killed at the commit of a record that came alone", Tried: "a kill at the commit of a single record", Untried: commitsAhead,
 	Slow: true, Lenient: always, Breaks: losses, Applies: readsInBatches,
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if why := whyNotAhead(profile); why != nil {

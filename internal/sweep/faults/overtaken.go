@@ -16,7 +16,7 @@ const overtakenWrite = "a slow write that a commit overtakes"
 // overtakenFault holds the first write for longer than a commit takes. If a commit passes its record meanwhile, the program is killed, and
 // the write is dropped.
 var overtakenFault = &Fault{
-	Name: faultOvertaken, Class: cell.ClassStop, Moment: "a commit passed a write that was held {}, and the program was killed", Tried: overtakenWrite,
+	Name: faultOvertaken, Class: cell.ClassStop, Moment: "an offset was committed during a delay {}, and the program was killed", Tried: overtakenWrite,
 	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Breaks: losses,
 	// In an application, the kill before a consumer's call waits for such a commit.
 	Applies: func(profile *cell.Profile) bool {

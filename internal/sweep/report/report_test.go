@@ -62,11 +62,11 @@ func TestResultInAllFormats(t *testing.T) {
 		{func(r *result.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells",
 			"PASSED in 14 s: no record was lost under 2 faults", "good"},
 		{func(r *result.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost",
-			"PASSED in 14 s: no record was lost or duplicated under 1 of 2 faults", "good"},
+			"PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see the details", "good"},
 		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached",
 			"PASSED in 14 s: nothing fails the sweep, but no fault has shown that the outputs stay right", "warn"},
 		{func(r *result.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided",
-			"PASSED in 14 s: no record was lost or duplicated under 1 of 2 faults", "warn"},
+			"PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see the details", "warn"},
 		{func(r *result.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell",
 			"PASSED in 14 s, with 2 untested parts: no record was lost or duplicated under 2 faults", "warn"},
 		{func(r *result.Result) { r.Cells = nil }, "the sweep of billing has no cell to run",
@@ -191,7 +191,7 @@ func TestLimitsOfPass(t *testing.T) {
   left out  9 other cells, each a run with one fault; to try them, leave out --quick
   UNTESTED  relay got no cell; add input
 
-PASSED in 14 s, with 1 untested part and only some of the faults: no record was lost or duplicated under 1 of 2 faults
+PASSED in 14 s, with 1 untested part and only some of the faults: no record was lost or duplicated under 1 fault; for the other 1, see the details
 0 of 2 cells break (seed 42)
 `
 	if got := written(t, r, Text, false); !strings.HasSuffix(got, want) {

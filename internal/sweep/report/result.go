@@ -90,7 +90,7 @@ func whatWasShown(r *result.Result) string {
 	case right == 0:
 		return "nothing fails the sweep, but no fault has shown that the outputs stay right"
 	case right < len(r.Cells):
-		faults = fmt.Sprintf("%d of %s", right, faults)
+		faults = fmt.Sprintf("%s; for the other %d, see the details", text.Plural(right, "fault"), len(r.Cells)-right)
 	}
 	harms, repeat := []string{"no record was lost"}, "duplicated"
 	if r.Requests > 0 {

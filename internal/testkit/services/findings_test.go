@@ -120,3 +120,10 @@ func TestChangesOfFindings(t *testing.T) {
 		})
 	}
 }
+
+func TestRepeatAtAnotherCall(t *testing.T) {
+	r := sweepDesign(t, plain(design{Key: true}), only("STORE/after/kill/7"))
+	if !strings.HasSuffix(r.Error, "use --only STORE/after/kill") {
+		t.Errorf("the error is %q", r.Error)
+	}
+}
