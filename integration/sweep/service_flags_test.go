@@ -122,7 +122,7 @@ func TestSecondInstance(t *testing.T) {
 	t.Run("it cannot start", func(t *testing.T) {
 		t.Parallel()
 		r := sweepService(t, nil, "inbox", "one-port", "--only", "fetch/after/pause")
-		if c := r.Cells[0]; c.Outcome != cell.NotReached || !strings.Contains(c.Note, "{port:NAME}") || !slices.Contains(r.NotTried, cell.Untried{What: "a second instance", Why: "not reached"}) {
+		if c := r.Cells[0]; c.Outcome != cell.NotReached || !strings.Contains(c.Note, "{port:NAME}") || !slices.Contains(r.NotTried, cell.Untried{What: "a pause while a second instance takes over", Why: "not reached"}) {
 			t.Errorf("%s with the note %q; not tried: %v", c.Outcome, c.Note, r.NotTried)
 		}
 	})

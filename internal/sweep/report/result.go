@@ -85,8 +85,8 @@ func whatWasShown(r *result.Result) string {
 	switch {
 	case len(r.Cells) == 0:
 		return "there was no fault to try"
-	case len(bugs(r)) > 0:
-		return "no new bug was confirmed under " + faults
+	case r.Changes != nil && len(r.Changes.Findings) > r.Changes.Count(result.NewAllowed):
+		return "under " + faults + ", the program has no new bug" + otherChanges(r)
 	case right == 0:
 		return "nothing fails the sweep, but no fault has shown that the outputs stay right"
 	case right < len(r.Cells):

@@ -136,7 +136,7 @@ func TestAdvice(t *testing.T) {
 		{"a second instance that begins at the end", "txn_offset_commit/before/pause", design{Latest: true, Commits: inTransaction, Sink: toTopic}, "auto.offset.reset=earliest", "committed before"},
 		{"a second group that commits first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "each record on its own", "committed before"},
 		{"whose fetches look like those of the first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "joins group", "fetched again"},
-		{"one output may repeat", "backlog", design{Sink: toOutbox, RelayEvery: fetchWait, Key: true}, "at least once in invoices and otherwise exactly once", "promise, exactly once"},
+		{"one output may repeat", "backlog", design{Sink: toOutbox, RelayEvery: fetchWait, Key: true}, "duplicates are allowed in invoices", "lost or duplicated"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

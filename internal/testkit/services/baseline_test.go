@@ -35,7 +35,7 @@ func TestBaseline(t *testing.T) {
 		says   []string
 	}{
 		{"the same", skips, cells, true, []string{"has no new bug; 1 is still there", "still there  " + lost + "a failed call or write", "[known]"}},
-		{"corrected", design{Key: true}, cells, true, []string{"has no new bug; 1 is gone", "gone  " + lost}},
+		{"corrected", design{Key: true}, cells, true, []string{"has no new bug; 1 is gone", "gone      " + lost}},
 		{"corrected with a stall", design{OnFailure: staysStuck, Key: true}, cells, true, []string{"1 is gone", "new, but allowed  stalled, after a failed call"}},
 		{"a cell is left out", design{Key: true}, []string{"STORE/before/cut/1"}, true, []string{"1 was not tried", "not tried  " + lost}},
 		{"another output", design{Sink: toTable, Key: true}, cells, true, []string{"1 was not tried"}},

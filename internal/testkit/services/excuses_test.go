@@ -31,7 +31,7 @@ func TestExcusesOfServices(t *testing.T) {
 	}{
 		{"an audit row excuses no loss", cut, design{style: style{Audit: true}, Sink: toTable, Key: true, OnFailure: skipsFailure}, cell.Lost, true, "failed, too"},
 		{"nor does a metric", "fatal", design{style: style{Metrics: namesFailure}, Sink: toTopic, OnFailure: skipsFailure}, cell.Lost, true, "failed, too"},
-		{"an audit row is printed", cut, design{style: style{Audit: true}, Sink: toTable, Key: true}, cell.ExactlyOnce, false, "is not compared (--forbid differs)"},
+		{"an audit row is printed", cut, design{style: style{Audit: true}, Sink: toTable, Key: true}, cell.ExactlyOnce, false, "is not compared (to fail for this: --forbid differs)"},
 		{"a dead letter has the value", cut, design{Sink: toTable, Key: true, OnFailure: movesFailure}, cell.Moved, false, "counts as moved"},
 		{"a balance lacks a dead letter", cut, design{Sink: toBalance, Key: true, OnFailure: movesFailure}, cell.Moved, false, "counts as moved"},
 		{"a dead letter fails", "dead-letter", design{OnBad: movesBad, SkipsDeadLetter: true, Key: true}, cell.Lost, true, ""},
@@ -84,7 +84,7 @@ func TestExcusesOfApplications(t *testing.T) {
 		{"a row stays as it was", before, appDesign{Books: booksRows, Idempotent: true, Confirms: true, OnFailure: skipsFailure}, cell.Lost, true, ""},
 		{"attempts of a worker", before, appDesign{style: style{Attempts: true}, Books: booksRows, Idempotent: true}, cell.ExactlyOnce, false, "differs after a fault"},
 		{"attempts of a relay", "relay:produce/before/fatal", appDesign{style: style{Attempts: true}, Marks: true}, cell.ExactlyOnce, false, "differs after a fault"},
-		{"an error inside status 200", "api:STORE/before/cut/POST-orders.1", appDesign{ErrorsIn200: clearsOK}, cell.ExactlyOnce, false, "(--forbid no-confirmation)"},
+		{"an error inside status 200", "api:STORE/before/cut/POST-orders.1", appDesign{ErrorsIn200: clearsOK}, cell.ExactlyOnce, false, "(to fail for this: --forbid no-confirmation)"},
 	} {
 		for language, s := range styles {
 			t.Run(c.name+" in "+language, func(t *testing.T) {

@@ -34,7 +34,7 @@ func TestOneFindingForEachMistake(t *testing.T) {
 		says   string
 	}{
 		"no unique key":               {design{Sink: toTable}, []cause.Mistake{cause.RepeatsWork}, "to do: make the effect idempotent"},
-		"that and a start at the end": {design{Sink: toTable, Latest: true}, []cause.Mistake{cause.BeginsLate, cause.RepeatsWork}, "; 2 bugs"},
+		"that and a start at the end": {design{Sink: toTable, Latest: true}, []cause.Mistake{cause.BeginsLate, cause.RepeatsWork}, "has 2 bugs"},
 		"a commit at the exit":        {design{Sink: toTable, Key: true, OnFailure: exitsAtFailure, CommitsAtExit: true}, []cause.Mistake{cause.CommitsEarly}, "while the program exited after a failure"},
 		"a relay that claims rows":    {design{Sink: toMarkedOutbox, RelayEvery: fetchWait, Key: true, ClaimsRows: true}, []cause.Mistake{cause.RelayDrops}, "also those that it has claimed"},
 		"a default after a failure":   {design{Sink: toTable, Key: true, Rate: 3, DefaultsRate: true}, []cause.Mistake{cause.GoesOnWrongly}, "work the record out again"},
