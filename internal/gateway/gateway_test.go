@@ -126,6 +126,10 @@ func TestUnknownFields(t *testing.T) {
 		0, 0, 0, 0, 0, 27, // throttle time, REBALANCE_IN_PROGRESS
 		1, 9, 1, 42, // a tagged field
 	}
+	// The gateway closes a connection whose response comes before the request.
+	if _, err := broker.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
 	if _, err := broker.Write(response); err != nil {
 		t.Fatal(err)
 	}
