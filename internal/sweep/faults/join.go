@@ -21,10 +21,6 @@ var joinFault = &Fault{
 		if why := whyNoHandover(profile, joinTried); why != nil {
 			return nil, why
 		}
-		// Without commits, the sweep cannot know that the last records wait for a full batch. A join may fill it, and they would be "not expected".
-		if profile.Commits+profile.TxnCommits == 0 {
-			return nil, cell.NotTried(joinTried, whyNoCommit(profile), "")
-		}
 		return cell.Scripted("fetch", cell.After, faultJoin), nil
 	},
 }

@@ -101,6 +101,16 @@ func TestRules(t *testing.T) {
 	}
 }
 
+// TestLastBatchOfSilentGroup has a worker that writes only full batches and never commits, beside a group that commits every record.
+// The join fills the batch of a record that has no output without faults.
+func TestLastBatchOfSilentGroup(t *testing.T) {
+	d := design{Counts: true, Commits: never, Works: fullBatches, BatchSize: 3, Sink: toTable, Key: true, Records: 13, Partitions: 3}
+	r := sweepDesign(t, plain(d), only("join"))
+	if len(r.Cells) != 1 || r.Cells[0].Outcome != cell.ExactlyOnce || !strings.Contains(r.String(), "may wait for a full batch") {
+		t.Error(r)
+	}
+}
+
 func TestForbidUndecided(t *testing.T) {
 	r := sweepDesign(t, plain(design{Works: fullBatches, BatchSize: 4, Key: true}), func(o *sweep.Options) {
 		o.Only, o.Forbid = []string{"offset_commit/*/kill"}, []string{"undecided"}
