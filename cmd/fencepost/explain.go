@@ -20,7 +20,8 @@ func newExplain() *cobra.Command {
 		Short: "Check and explain a scenario file or a fault rule",
 		Long: `Explain a scenario file or a fault rule in plain English, or report the mistake in it.
 
-With --output json, a scenario file is printed as JSON. POST /scenario accepts it.`,
+With --output json, a scenario file is printed as JSON. POST /scenario accepts it.
+The JSON is a full copy of the file, so it has any passwords in it, too.`,
 		Args: cobra.MinimumNArgs(1),
 		Example: `  fencepost explain scenario.yaml
   fencepost explain 'drop after produce topic=orders'`,
