@@ -24,7 +24,8 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	for _, warning := range o.IdleInSingleRun() {
 		(&progress{w: s.err}).show(sweep.Progress{Note: warning})
 	}
-	if p.Command = args; p.Managed() || p.Timeout > 0 || p.InputKey+p.KeySeparator+p.InputFormat+p.CallsKey != "" || p.Wait != 0 || len(p.Calls) > 0 {
+	p.Command = args
+	if p.Managed() || p.Timeout > 0 || p.InputKey+p.KeySeparator+p.InputFormat+p.CallsKey != "" || p.Wait != 0 || len(p.Calls) > 0 {
 		return s.supervise(cmd)
 	}
 	run := stage.NewRunName()

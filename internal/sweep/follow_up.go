@@ -20,13 +20,25 @@ func (s Selection) postpones(t cell.Trial) bool {
 func (o *Options) followUps(b *baseline.Baseline, cells []*result.CellResult) (due []cell.Trial) {
 	all, _ := o.allTrials(b)
 	for _, t := range all {
-		callsFor := func(c *result.CellResult) bool {
-			return c != nil && c.CallsFor(t.Fault) && (t.Point.Dependency == "" || c.API == t.API && c.Position == t.Position)
+		if !slices.ContainsFunc(cells, func(c *result.CellResult) bool { return callsFor(c, t) }) {
+			continue
 		}
-		hasSibling := slices.ContainsFunc(due, func(d cell.Trial) bool { return d.Fault == t.Fault && d.API == t.API && d.Process == t.Process })
-		if slices.ContainsFunc(cells, callsFor) && !hasSibling && o.postpones(t) && o.selectsService(&b.Profile, t) && o.hasTimeFor(t) {
+		isSibling := func(d cell.Trial) bool { return d.Fault == t.Fault && d.API == t.API && d.Process == t.Process }
+		if slices.ContainsFunc(due, isSibling) {
+			continue // a process gets such a fault once at each dependency
+		}
+		if o.postpones(t) && o.selectsService(&b.Profile, t) && o.hasTimeFor(t) {
 			due = append(due, t)
 		}
 	}
 	return due
+}
+
+// callsFor reports whether a cell calls for a trial. At a dependency, both must hit the same call. c is nil if the cell has not run.
+func callsFor(c *result.CellResult, t cell.Trial) bool {
+	if c == nil || !c.CallsFor(t.Fault) {
+		return false
+	}
+	isAtSameCall := c.API == t.API && c.Position == t.Position
+	return t.Point.Dependency == "" || isAtSameCall
 }

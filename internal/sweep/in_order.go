@@ -36,11 +36,11 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.C
 		return first, nil
 	}
 	record, isAimed := 0, false
-	if rec.Aimed > 0 {
-		record, isAimed = b.RecordNamed(s.at.Baseline.NameOf(rec.Aimed - 1))
+	if rec.Aimed.IsSet() {
+		record, isAimed = b.RecordNamed(s.at.Baseline.NameOf(rec.Aimed.Input()))
 	}
-	isInLead := isAimed && record < b.Spec.Input.Lead // no fault hits those records
-	isOwn := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Record == rec.Aimed }
+	isInLead := isAimed && record < b.Spec.Input.Lead                                                     // no fault hits those records
+	isOwn := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Record == int(rec.Aimed) } // both count from 1
 	switch {
 	case isInLead && slices.ContainsFunc(first.Problems, isOwn) && hasHadAllItNeeds(b, record, rec):
 		return first, nil

@@ -121,13 +121,23 @@ func (s *scheduler) addLocked(sum **result.CellResult, r result.CellResult) bool
 // startOrder returns the indexes of the trials: first the suspects, and then the cells that find the most bugs. Among equals, those come first that wait
 // for a heartbeat or for a leader. To fail fast, they come last.
 func (s *scheduler) startOrder(trials []cell.Trial) []int {
-	ranks := make([][]int, 5)
+	var suspects, quickAndEarly, quick, early, rest []int
 	for i, t := range trials {
 		isEarly := faults.Of(t.Cell).Slow != s.failFast
-		rank := slices.Index([]bool{s.at.Baseline.Suspects(t), t.IsQuick && isEarly, t.IsQuick, isEarly, true}, true)
-		ranks[rank] = append(ranks[rank], i)
+		switch {
+		case s.at.Baseline.Suspects(t):
+			suspects = append(suspects, i)
+		case t.IsQuick && isEarly:
+			quickAndEarly = append(quickAndEarly, i)
+		case t.IsQuick:
+			quick = append(quick, i)
+		case isEarly:
+			early = append(early, i)
+		default:
+			rest = append(rest, i)
+		}
 	}
-	return slices.Concat(ranks...)
+	return slices.Concat(suspects, quickAndEarly, quick, early, rest)
 }
 
 // secondRun returns a function that plays a trial once more. For the first suspect that run begins at once, so that its bug is confirmed sooner.
@@ -164,18 +174,24 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (result.CellResul
 	playAgain, stop := s.secondRun(ctx, t)
 	defer stop()
 	r, rec, err := s.try(ctx, s.at.Baseline, t)
-	for try := 1; try < maxTries && r.Outcome == cell.NotReached && (s.at.Baseline.Program == spec.Ends || rec.MissedInput) && ctx.Err() == nil; try++ {
+	for try := 1; try < maxTries && r.Outcome == cell.NotReached && ctx.Err() == nil; try++ {
+		mayBeChance := s.at.Baseline.Program == spec.Ends || rec.MissedInput
+		if !mayBeChance {
+			break
+		}
 		r, rec, err = s.try(ctx, s.at.Baseline, t)
 	}
 	isWrong := slices.ContainsFunc(r.Problems, func(p judge.Problem) bool {
 		return p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Hung || p.Outcome == cell.ProgramFailed
 	})
-	switch t.KeepOrphans = true; {
+	t.KeepOrphans = true
+	switch {
 	case err != nil || ctx.Err() != nil:
 	case rec.Aborted && isWrong: // the abort may have done that, because Flink commits such transactions after its restart
 		first := r
 		r, _, err = s.try(ctx, s.at.Baseline, t)
-		if r.Seconds += first.Seconds; r.Breaks {
+		r.Seconds += first.Seconds
+		if r.Breaks {
 			r.BrokeAgain = new(first.Breaks)
 		}
 	case s.inOrder != nil && slices.ContainsFunc(r.Problems, result.DependsOnOrder):

@@ -63,7 +63,8 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, single *result.SingleResult) error {
 	x := s.spec.Input.Index
 	t, hasAmounts := x.Trace(r.Outputs), len(s.spec.Aggregates) > 0 || r.Reached && len(s.spec.DependencySpecs) > 0
-	if single.Whole = t.One == single.Input && !hasAmounts; single.Whole {
+	single.Whole = t.One == single.Input && !hasAmounts
+	if single.Whole {
 		return nil
 	}
 	if !r.Reached {

@@ -95,7 +95,8 @@ func Run(ctx context.Context, o Options) (*result.Result, error) {
 	r := &result.Result{Command: slices.Concat(o.Command, o.Processes), Processes: o.ProcessNames(), Verbose: o.Verbose, Cells: []result.CellResult{}, Findings: []result.Finding{}}
 	r.SetSecrets(o.Redactor())
 	err := run(ctx, o, r)
-	if r.Interrupted = ctx.Err() != nil; err != nil && !r.Interrupted {
+	r.Interrupted = ctx.Err() != nil
+	if err != nil && !r.Interrupted {
 		r.Error = err.Error()
 	}
 	r.Redact()
@@ -324,7 +325,8 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 			return cells.run(ctx, trials, parallel, gap)
 		})
 	}
-	if r.FailedFast = errors.Is(err, errFailFast) && len(r.NotRun) > 0; errors.Is(err, errFailFast) || ctx.Err() != nil {
+	r.FailedFast = errors.Is(err, errFailFast) && len(r.NotRun) > 0
+	if errors.Is(err, errFailFast) || ctx.Err() != nil {
 		return trials, nil
 	}
 	return trials, err

@@ -43,7 +43,8 @@ type Progress struct {
 	// RetryTopic is a topic from which the program has taken a failed record again, or "". Records only pass through it, so it has no dead letters.
 	RetryTopic string
 
-	Aimed, InputEnd int // see Recording
+	Aimed    recording.AimedRecord
+	InputEnd int // see Recording
 }
 
 func (s Progress) IsCommitted(input int) bool {

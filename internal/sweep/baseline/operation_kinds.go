@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -75,7 +76,7 @@ func (b *Baseline) kindOfOperation(o operation, request *cell.RequestProfile) ce
 	}
 	for _, s := range request.Processes {
 		if b.Spec.ProcessCount() == 1 {
-			s.Instance = anyInstance
+			s.Instance = dependency.AnyInstance
 		}
 		for _, topic := range s.Outputs {
 			k.Steps = append(k.Steps, cell.ProduceStep(topic, s.Instance))

@@ -132,7 +132,7 @@ func (b *Baseline) recordsLike(kind int, r *recording.Recording) (alike []int) {
 	callsOf := func(record int) (calls []call) {
 		for _, a := range r.Survey.Alone[record] {
 			if s, ok := b.stepOf(&a, r.Name); ok {
-				needsWord := slices.ContainsFunc(k.Steps, func(own cell.Step) bool { return isAimed(own) && own.Key() == s.Key() })
+				needsWord := slices.ContainsFunc(k.Steps, func(own cell.Step) bool { return own.IsAimed() && own.Key() == s.Key() })
 				calls = append(calls, call{key: s.Key(), evadesTrap: needsWord && !slices.Contains(a.Inputs, record)})
 			}
 		}
@@ -177,7 +177,7 @@ func (b *Baseline) aim(kind int, candidates []int) {
 		}
 	}
 	for i, s := range k.Steps {
-		if isAimed(s) {
+		if s.IsAimed() {
 			aimAt(&k.Steps[i], best)
 		}
 		if slices.Contains(b.Profile.Overwritten, s.Topic) {

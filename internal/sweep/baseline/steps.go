@@ -17,17 +17,8 @@ import (
 
 // This file finds the calls and writes of each kind of record.
 
-// anyInstance is the Instance of each step in a program with one process.
-const anyInstance = 0
-
-// isAimed reports whether a fault at a step waits for a call with a word of one particular record.
-func isAimed(s cell.Step) bool { return s.Of > 0 }
-
 // aimAt lets a fault at a step wait for a call with a word of a record. Point.Of counts records from 1.
 func aimAt(s *cell.Step, record int) { s.Of = record + 1 }
-
-// isProduce reports whether a step is a Produce. Any other step is a call to a dependency.
-func isProduce(s cell.Step) bool { return s.Topic != "" }
 
 // Probed returns the record of each kind that the probe run has to feed alone, in the order of the input.
 func (b *Baseline) Probed() (records []int) {
@@ -91,7 +82,7 @@ func (b *Baseline) isWrittenOnlyInProbe(probeActs []trace.Act, kind cell.Kind) b
 // producesTo returns the step of each process that writes to a topic.
 func (b *Baseline) producesTo(topic string) (steps []cell.Step) {
 	if b.Spec.ProcessCount() == 1 {
-		return []cell.Step{cell.ProduceStep(topic, anyInstance)}
+		return []cell.Step{cell.ProduceStep(topic, dependency.AnyInstance)}
 	}
 	for _, s := range b.Profile.Processes {
 		if slices.Contains(s.Outputs, topic) {
@@ -105,7 +96,7 @@ func (b *Baseline) producesTo(topic string) (steps []cell.Step) {
 func (b *Baseline) stepOf(a *trace.Act, run string) (s cell.Step, ok bool) {
 	instance := a.Instance
 	if b.Spec.ProcessCount() == 1 {
-		instance = anyInstance
+		instance = dependency.AnyInstance
 	}
 	if a.Kind == trace.Written {
 		topic := stage.PlainName(a.Topic, run)
@@ -257,7 +248,7 @@ func limitRepeats(steps []cell.Step) (kept []cell.Step) {
 		s.Nth = seen[s.Key()]
 		limit := dependency.MaxPointsOfShape
 		isCommit := s.EndOf != ""
-		if isProduce(s) || isCommit {
+		if s.IsProduce() || isCommit {
 			limit = 1
 		}
 		if s.Nth <= limit {
@@ -271,7 +262,7 @@ func limitRepeats(steps []cell.Step) (kept []cell.Step) {
 func (b *Baseline) markSteps(kind int) {
 	steps := b.Profile.Kinds[kind].Steps
 	for i, s := range steps {
-		if isProduce(s) {
+		if s.IsProduce() {
 			steps[i].HasCells = b.isFirstIn(s.Topic, kind)
 			continue
 		}
@@ -355,7 +346,7 @@ func (b *Baseline) otherWrites() []cell.Step {
 	lacksCells := map[string]bool{} // by the key of a step
 	for _, s := range b.Profile.Writes {
 		isAtStep := func(p dependency.Point) bool { return p.Shape == s.Shape && p.Instance == s.Instance }
-		lacksCells[s.Key()] = !isProduce(s) && !slices.ContainsFunc(b.Profile.CallsTo(s.Dependency).Points, isAtStep)
+		lacksCells[s.Key()] = !s.IsProduce() && !slices.ContainsFunc(b.Profile.CallsTo(s.Dependency).Points, isAtStep)
 	}
 	for _, k := range b.Profile.Kinds {
 		if k.IsLeftOut {
@@ -378,7 +369,7 @@ func (b *Baseline) completeKind(k *cell.Kind) {
 	markRelay(k.Steps, PolledTables(&recording.Survey{Tables: b.Survey.Tables, Calls: b.Profile.Calls}))
 	k.Sinks = slices.Clone(k.Sinks)
 	for _, s := range k.Steps {
-		if isProduce(s) {
+		if s.IsProduce() {
 			k.Sinks = text.AppendNew(k.Sinks, s.Topic)
 			continue
 		}
@@ -394,7 +385,7 @@ func (b *Baseline) completeKind(k *cell.Kind) {
 // markRelay sets IsRelays for the steps that send a stored row: a Produce, directly followed by a write to a polled table.
 // For example, in INSERT INTO outbox, Produce, UPDATE outbox, COMMIT, the last three steps are the relay's.
 func markRelay(steps []cell.Step, polled []string) {
-	isWritingCall := func(s cell.Step) bool { return !isProduce(s) && s.Writes }
+	isWritingCall := func(s cell.Step) bool { return !s.IsProduce() && s.Writes }
 	marksRow := func(s cell.Step) bool {
 		return isWritingCall(s) && slices.ContainsFunc(polled, func(table string) bool { return s.Access().Uses(phrase.UserName(table)) })
 	}
@@ -403,7 +394,7 @@ func markRelay(steps []cell.Step, polled []string) {
 		return
 	}
 	for i := stored + 1; i+1 < len(steps); i++ {
-		if !isProduce(steps[i]) || !marksRow(steps[i+1]) {
+		if !steps[i].IsProduce() || !marksRow(steps[i+1]) {
 			continue
 		}
 		steps[i].IsRelays = true

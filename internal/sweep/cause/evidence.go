@@ -50,7 +50,7 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 	beforeGuess := *e
 
 	// The finding may not name its record: events of one order share their id, and a balance has none.
-	if aimed, ok := e.aimedRecord(); ok && e.record == compare.NoInput {
+	if aimed := e.Rec.Aimed.Input(); e.Rec.Aimed.IsSet() && e.record == compare.NoInput {
 		e.findSibling(aimed)
 	}
 	hasActs := run != nil && b.Usual != nil
@@ -85,12 +85,8 @@ func firstFedRecord(r *recording.Recording, f *compare.Finding) int {
 // wasFed reports whether the sweep has written an input record to its topic. Until then, the record has a negative offset.
 func wasFed(at stage.Location) bool { return at.Offset >= 0 }
 
-// aimedRecord returns the input record that the fault was aimed at. ok is false if there is none, which a recording stores as 0.
-func (e *Evidence) aimedRecord() (input int, ok bool) { return e.Rec.Aimed - 1, e.Rec.Aimed > 0 }
-
 func (e *Evidence) isAimedAt(input int) bool {
-	aimed, ok := e.aimedRecord()
-	return ok && input == aimed
+	return e.Rec.Aimed.IsSet() && e.Rec.Aimed.Input() == input
 }
 
 // findDeliveriesAndCommit fills in what the broker has seen of the chosen record.
@@ -189,7 +185,7 @@ const MaxSuspects = 200
 // findWriter looks for the record whose writes explain a wrong value, and sets e.record and e.Shown.
 // For example, a balance is too high, and the UPDATE for one payment has run twice.
 func (e *Evidence) findWriter(run *story.Run) {
-	aimed, isAimed := e.aimedRecord()
+	aimed, isAimed := e.Rec.Aimed.Input(), e.Rec.Aimed.IsSet()
 	if isAimed && e.lacksAimedWrite(run, aimed) {
 		e.record, e.Shown = aimed, compare.Lost
 		return

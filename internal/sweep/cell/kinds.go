@@ -49,7 +49,10 @@ type Step struct {
 	IsRelays bool // it sends a row of an outbox, or marks that
 }
 
-// ProduceStep returns the step of a Produce. instance is 0 for any.
+// IsProduce reports whether a step is a Produce. Any other step is a call to a dependency.
+func (s Step) IsProduce() bool { return s.Topic != "" }
+
+// ProduceStep returns the step of a Produce. instance may be dependency.AnyInstance.
 func ProduceStep(topic string, instance int) Step {
 	return Step{Topic: topic, Point: dependency.Point{Text: "Produce to " + topic, Nth: 1, Writes: true, Instance: instance}}
 }

@@ -28,7 +28,7 @@ type Point struct {
 	Uncut    string          `json:",omitempty"` // see Call
 	SQL      *access.Summary `json:",omitempty"`
 	Writes   bool
-	Instance int  `json:",omitempty"` // that makes the call; 0 for any
+	Instance int  `json:",omitempty"` // that makes the call, or AnyInstance
 	InTxn    bool `json:",omitempty"` // the call is in a transaction, and does not end it
 
 	Of    int    `json:",omitempty"` // 1 + the input record of which the call has a word; 0 for any
@@ -38,9 +38,22 @@ type Point struct {
 // Access returns the tables and columns that the point's call uses.
 func (p Point) Access() *access.Summary { return access.Of(p.SQL, cmp.Or(p.Uncut, p.Text)) }
 
-// matches reports whether a call is like the point's, or like the one whose transaction the point ends.
+// AnyInstance is the Instance of a point that matches the calls of all instances.
+const AnyInstance = 0
+
+// IsAimed reports whether the point waits for a call with a word of one particular record.
+func (p Point) IsAimed() bool { return p.Of > 0 }
+
+// matches reports whether a call has the point's shape, instance and record.
 func (p Point) matches(c *Call) bool {
-	return cmp.Or(p.EndOf, p.Shape) == c.Shape && (p.Instance == 0 || p.Instance == c.Instance) && (p.Of == 0 || slices.Contains(c.Inputs, p.Of-1))
+	// A COMMIT names no record, so its point looks for the statement before it, such as the INSERT.
+	if c.Shape != cmp.Or(p.EndOf, p.Shape) {
+		return false
+	}
+	if p.Instance != AnyInstance && p.Instance != c.Instance {
+		return false
+	}
+	return !p.IsAimed() || slices.Contains(c.Inputs, p.Of-1)
 }
 
 // Points returns the points among the calls for one record. It skips the shapes that also occur without input,

@@ -52,7 +52,7 @@ func deadlockCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	for n := range profile.Kinds {
 		steps := ownSteps(profile, n)
 		for _, s := range steps {
-			if isProduce(s) || s.HasCells {
+			if s.IsProduce() || s.HasCells {
 				continue // a call with the usual cells is a candidate already
 			}
 			calls := profile.CallsTo(s.Dependency)

@@ -48,9 +48,6 @@ func cellsOfKind(profile *cell.Profile, kind int) (all []cell.Trial) {
 	return all
 }
 
-// isProduce reports whether a step is a Produce. Any other step is a call to a dependency.
-func isProduce(s cell.Step) bool { return s.Topic != "" }
-
 // needsKillAfterCommit reports whether the usual kill after the first commit can miss the loss of a kind.
 func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
 	k := &profile.Kinds[kind]
@@ -96,7 +93,7 @@ func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.T
 	add := func(phase, fault string, action stage.Action) {
 		all = append(all, profile.AtStep(k, s, phase, fault, action))
 	}
-	if isProduce(s) {
+	if s.IsProduce() {
 		add(cell.Before, cell.Kill, killInFlight)
 		add(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce))
 		return all
@@ -128,12 +125,12 @@ func repeatedKindGetsCell(steps []cell.Step, i int, t cell.Trial) bool {
 			return false // a kill can only split the work between two writes that a rollback does not undo
 		}
 		// Each write gets one kill: before a Produce, and after a call.
-		if isProduce(s) {
+		if s.IsProduce() {
 			return isBefore
 		}
 		return !isBefore
 	}
-	if isProduce(s) {
+	if s.IsProduce() {
 		return t.Fault == cell.Fatal
 	}
 	failsCall := slices.Contains([]string{string(dependency.Cut), string(dependency.Unavailable), faultResponse}, t.Fault)

@@ -45,7 +45,7 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			continue
 		}
 		action := stage.Action(dependency.Cut)
-		if isProduce(s) {
+		if s.IsProduce() {
 			action = stage.Action(cell.FatalError.Produce)
 		}
 		t := profile.AtStep(&profile.Kinds[pair.Kind], s, cell.Before, faultLateRetry, action).For(pair.Older)
@@ -58,7 +58,7 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 // mayWriteTo reports whether a step may be the write to a sink.
 func mayWriteTo(s cell.Step, sink string) bool {
 	kind, name := compare.SplitSink(sink)
-	if kind == compare.TopicSink || isProduce(s) {
+	if kind == compare.TopicSink || s.IsProduce() {
 		return s.Topic == sink
 	}
 	if kind == compare.EffectsSink {

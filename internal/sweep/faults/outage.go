@@ -45,7 +45,7 @@ func outageCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	all = lists.Filter(all, func(t cell.Trial) bool { return t.Point.Call.Writes && t.API != stage.RegistryVariable })
 	for n := range profile.Kinds {
 		for _, s := range ownSteps(profile, n) {
-			if isProduce(s) || s.HasCells {
+			if s.IsProduce() || s.HasCells {
 				continue // the calls with the usual cells were handled above
 			}
 			if s.Writes && s.Dependency != stage.RegistryVariable {
@@ -68,7 +68,7 @@ const (
 
 func rankOfWrite(profile *cell.Profile, t cell.Trial) writeRank {
 	isDelete := t.Point.Call.Access().First().Verb == "delete"
-	isHitAndHasWord := func(s cell.Step) bool { return s.Of > 0 && s.IsHitBy(t) } // Of is set if the call has a word of its record
+	isHitAndHasWord := func(s cell.Step) bool { return s.IsAimed() && s.IsHitBy(t) }
 	switch {
 	case t.IsAfterFetch && !isDelete:
 		return consumerWrite

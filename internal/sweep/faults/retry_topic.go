@@ -138,8 +138,7 @@ const maxCallsAtOnce = 16
 // arm adds a spare trap for the nth call like that of the cell, in any process. A call springs only the oldest trap.
 func (r *heldRetry) arm(nth int) {
 	at := r.Trial.Point
-	const anyInstance = 0
-	at.Call.Nth, at.Call.Instance = nth, anyInstance
+	at.Call.Nth, at.Call.Instance = nth, dependency.AnyInstance
 	trap, ok := r.Stage.Arm(at, stage.Hold).(stage.CallTrap)
 	if ok { // nil after an error
 		r.spares = append(r.spares, trap)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -53,7 +54,7 @@ func (p *Player) Spring() (input int) {
 	} else if at != stage.RegistryVariable { // a client asks the registry only once
 		input = p.Base.Profile.RecordOf(at)
 		p.WarmUp(input)
-		p.Rec.Aimed = input + 1
+		p.Rec.Aimed = recording.AimAt(input)
 		steps = append([]int{input + 1}, steps...)
 	}
 	p.Arm()
@@ -79,7 +80,7 @@ func (p *Player) springAtKind() (input int) {
 	t, in := p.Trial, p.Stage.Input
 	p.FeedCalmly(t.Record)
 	p.Arm()
-	p.Rec.Aimed = t.Record + 1
+	p.Rec.Aimed = recording.AimAt(t.Record)
 	in.Feed(t.Record + 1)
 	if t.Record != cell.AnyRecord {
 		p.AwaitTrap(pace.PastTrap)

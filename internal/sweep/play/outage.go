@@ -17,8 +17,8 @@ func (p *Player) AwaitOutage() {
 		return
 	}
 	inputs := p.Trap.(stage.CallTrap).Call().Inputs
-	if len(inputs) == 0 && p.Rec.Aimed > 0 {
-		inputs = []int{p.Rec.Aimed - 1}
+	if len(inputs) == 0 && p.Rec.Aimed.IsSet() {
+		inputs = []int{p.Rec.Aimed.Input()}
 	}
 	isOpen := func(v *stage.Snapshot) bool {
 		return len(inputs) == 0 || slices.ContainsFunc(inputs, func(input int) bool {

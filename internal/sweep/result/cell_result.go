@@ -105,7 +105,15 @@ func (c *CellResult) conclude(excused Excuses) {
 // setOutcome takes the outcome of the first problem that breaks the cell, or else is a bug, or else leaves it undecided, or else of any.
 func (c *CellResult) setOutcome() {
 	rank := func(p judge.Problem) int {
-		return slices.Index([]bool{p.Breaks, p.IsBug(), p.Outcome == cell.Undecided, true}, true)
+		switch {
+		case p.Breaks:
+			return 0
+		case p.IsBug():
+			return 1
+		case p.Outcome == cell.Undecided:
+			return 2
+		}
+		return 3
 	}
 	if len(c.Problems) > 0 {
 		worst := slices.MinFunc(c.Problems, func(a, b judge.Problem) int { return rank(a) - rank(b) })

@@ -52,7 +52,15 @@ func FindingsOf(cells []CellResult) []Finding {
 	}
 	order := append([]string{string(cell.Lost), string(cell.HalfDone), string(cell.Unexpected), string(cell.WrongValue)}, cell.OutcomeNames()...)
 	rank := func(f Finding) int {
-		return slices.Index([]bool{f.Breaks && f.IsBug(), f.IsBug(), f.Outcome != cell.Undecided, true}, true)
+		switch {
+		case f.Breaks && f.IsBug():
+			return 0
+		case f.IsBug():
+			return 1
+		case f.Outcome != cell.Undecided:
+			return 2
+		}
+		return 3
 	}
 	slices.SortStableFunc(all, func(a, b Finding) int {
 		return cmp.Or(rank(a)-rank(b), slices.Index(order, string(a.Outcome))-slices.Index(order, string(b.Outcome)))
@@ -71,7 +79,15 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 	}
 	setHandlers(all)
 	standing := func(s cellProblem) int {
-		return slices.Index([]bool{s.Mistake != "" && s.Breaks, s.Mistake != "", s.Breaks, true}, true)
+		switch {
+		case s.Mistake != "" && s.Breaks:
+			return 0
+		case s.Mistake != "":
+			return 1
+		case s.Breaks:
+			return 2
+		}
+		return 3
 	}
 	slices.SortStableFunc(all, func(a, b cellProblem) int {
 		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), min(1, b.handler)-min(1, a.handler), a.cell.flakiness()-b.cell.flakiness())

@@ -19,7 +19,7 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 	if len(profile.Kinds) == 0 {
 		return
 	}
-	aimed := b.KindOf(r.Aimed - 1)
+	aimed := b.KindOf(r.Aimed.Input())
 	if c.Request != "" {
 		aimed = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { return k.Name == c.Route() })
 	}

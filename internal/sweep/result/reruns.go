@@ -15,12 +15,19 @@ func (c *CellResult) NeedsRepeat() bool {
 	if c.Fault == cell.KeyOrder {
 		return false // it only reports the runs without faults
 	}
-	return c.Breaks && c.compared && c.Outcome != cell.Hung && c.Outcome != cell.ProgramFailed
+	if c.Outcome == cell.Hung || c.Outcome == cell.ProgramFailed {
+		return false
+	}
+	return c.Breaks && c.compared
 }
 
 // IsConfirmed reports whether a cell breaks, and another run would not tell more.
 func (c *CellResult) IsConfirmed() bool {
-	return c.Breaks && (c.BrokeAgain != nil && *c.BrokeAgain || c.BrokenRuns > 1 || !c.NeedsRepeat())
+	if !c.Breaks {
+		return false
+	}
+	brokeInSecondRun := c.BrokeAgain != nil && *c.BrokeAgain
+	return brokeInSecondRun || c.BrokenRuns > 1 || !c.NeedsRepeat()
 }
 
 // HasDamage reports whether a bug of a cell is in its outputs.
@@ -63,7 +70,17 @@ func (c *CellResult) KeepFollowUpsOf(first CellResult) { c.followUps = first.fol
 // Join returns the result of a cell after another run. It is that of the run that says most, with the other bugs of both.
 func (c CellResult) Join(other CellResult) CellResult {
 	rank := func(r *CellResult) int {
-		return slices.Index([]bool{r.Breaks, len(r.bugs()) > 0, len(r.Problems) > 0, r.IsDecided(), true}, true)
+		switch {
+		case r.Breaks:
+			return 0
+		case len(r.bugs()) > 0:
+			return 1
+		case len(r.Problems) > 0:
+			return 2
+		case r.IsDecided():
+			return 3
+		}
+		return 4
 	}
 	if rank(&other) < rank(&c) {
 		c, other = other, c

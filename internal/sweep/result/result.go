@@ -181,7 +181,8 @@ func (r *Result) addNotes(all []baseline.Note, forbidden []string) {
 		isKnown := func(other baseline.Note) bool {
 			return other.Name == n.Name && (other.Text == n.Text || n.Name == baseline.NoteTeardown)
 		}
-		if n.Forbidden = slices.Contains(forbidden, n.Name); !slices.ContainsFunc(r.Notes, isKnown) {
+		n.Forbidden = slices.Contains(forbidden, n.Name)
+		if !slices.ContainsFunc(r.Notes, isKnown) {
 			r.Notes = append(r.Notes, n)
 		}
 	}
