@@ -247,10 +247,8 @@ func (e *Evidence) endedAfterCommit() bool {
 		return false
 	}
 	switch e.Rec.Life(e.Commit.Life).End {
-	case stage.Killed, stage.Exited:
+	case stage.Killed, stage.Exited, stage.Stopped:
 		return true
-	case stage.Stopped:
-		return e.Rec.Cell.Fault != cell.Pause
 	}
 	return false
 }
