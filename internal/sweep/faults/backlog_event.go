@@ -17,7 +17,7 @@ func backlogAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	}
 	own := r.Processes[slices.IndexFunc(r.Processes, func(s cell.ProcessProfile) bool { return s.Instance == profile.Process.Instance })]
 	what := "a backlog" + profile.OfProcess()
-	if profile.FixedAddress || feedsItself(r, own) {
+	if feedsItself(r, own) {
 		return nil, cell.NotTried(what, "the same process writes those records, or takes the request", "")
 	}
 	if profile.Commits+profile.TxnCommits == 0 {
@@ -31,7 +31,7 @@ func backlogAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 // feedsItself reports whether nothing would write the record of a request while its consumer is down.
 func feedsItself(r *cell.RequestProfile, consumer cell.ProcessProfile) bool {
 	if len(r.Processes) < 2 {
-		return true
+		return true // also with --listen, where all processes count as one
 	}
 	if slices.ContainsFunc(consumer.Outputs, func(topic string) bool { return slices.Contains(consumer.Inputs, topic) }) {
 		return true // the process produces to a topic that it reads
