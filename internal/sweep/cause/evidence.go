@@ -257,9 +257,11 @@ func isWrittenAfterFailure(path, usual *story.Path) bool {
 		return false
 	}
 	return path.Has(func(s *story.Step) bool {
-		writesElsewhere := s.Writes && !s.ToSink
+		if s.Writes && !s.ToSink {
+			return false // a failed write elsewhere, such as to an audit table, supplies no value for this output
+		}
 		isBetween := s.Life == write.Life && fetch.Ended <= s.Seconds && s.Ended <= write.Seconds
-		return s.Failed() && isBetween && !writesElsewhere
+		return s.Failed() && isBetween
 	})
 }
 

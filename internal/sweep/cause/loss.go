@@ -240,8 +240,11 @@ func (e *Evidence) lostItsTable() *Cause {
 
 // endedAfterCommit reports whether the first process that got the record has committed it, and has ended before it wrote the output.
 func (e *Evidence) endedAfterCommit() bool {
-	if !e.committerGotRecord() || e.GotBy[0] != e.Commit.Life {
+	if !e.committerGotRecord() {
 		return false
+	}
+	if e.GotBy[0] != e.Commit.Life {
+		return false // an earlier process may have marked the record as seen and died, so that this one skipped it
 	}
 	if e.Path.Has((*story.Step).ChangedSink) {
 		return false
@@ -263,7 +266,10 @@ func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
 			return nil // this group has not committed the record, and may be the one that does the work
 		}
 	}
-	if e.endedAfterCommit() && e.Rec.Life(e.Commit.Life).End != stage.Stopped {
+	// The sweep sends SIGTERM to a program whose outputs are missing, so that end proves no early commit.
+	// For example, a consumer drops its buffer at a rebalance and commits later records. The rebalance's own cause explains that.
+	gotSigterm := e.Rec.Life(e.Commit.Life).End == stage.Stopped
+	if e.endedAfterCommit() && !gotSigterm {
 		return e.committedEarly()
 	}
 	if special == nil {

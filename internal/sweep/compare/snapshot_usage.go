@@ -120,7 +120,8 @@ func (h *history) pairedUpdates() (all []update, deletes bool) {
 		}
 	}
 	if len(gone) > 0 && all == nil {
-		return nil, true // rows disappear, and none has a single successor
+		// No row has a single successor, as when a record replaces all lines of an order. Nothing shows a sum, so the old rows count as deleted.
+		return nil, true
 	}
 	return all, deletes
 }

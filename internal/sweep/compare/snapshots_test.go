@@ -68,15 +68,16 @@ func TestUsage(t *testing.T) {
 		stepped
 		want usage
 	}{
-		"prices":                 {steppedPrices, overwritten},
-		"prices without a key":   {steppedPrices.keyless(), overwritten},
-		"prices with tax":        {afterFour("ana:550", "ana:550 bo:330", "ana:220 bo:330", "ana:220 bo:990"), overwritten},
-		"balances":               {steppedBalances, summed},
-		"balances without a key": {steppedBalances.keyless(), summed},
-		"balances with a fee":    {afterFour("ana:499", "ana:499 bo:299", "ana:698 bo:299", "ana:698 bo:1198"), summed},
-		"sums that are deleted":  {steppedBaskets, overwritten},
-		"the last record":        {afterFour("me:500", "me:300", "me:200", "me:900"), positions},
-		"equal rows":             {afterFour("ana", "ana bo", "ana ana bo", "ana ana bo bo").keyless(), appended},
+		"prices":                  {steppedPrices, overwritten},
+		"prices without a key":    {steppedPrices.keyless(), overwritten},
+		"prices with tax":         {afterFour("ana:550", "ana:550 bo:330", "ana:220 bo:330", "ana:220 bo:990"), overwritten},
+		"balances":                {steppedBalances, summed},
+		"balances without a key":  {steppedBalances.keyless(), summed},
+		"balances with a fee":     {afterFour("ana:499", "ana:499 bo:299", "ana:698 bo:299", "ana:698 bo:1198"), summed},
+		"sums that are deleted":   {steppedBaskets, overwritten},
+		"lines that are replaced": {afterFour("ana:500 ana:501", "ana:500 ana:501 bo:300", "ana:200 ana:201 bo:300", "ana:200 ana:201 bo:300 bo:900").keyless(), overwritten},
+		"the last record":         {afterFour("me:500", "me:300", "me:200", "me:900"), positions},
+		"equal rows":              {afterFour("ana", "ana bo", "ana ana bo", "ana ana bo bo").keyless(), appended},
 		"a status as a number": {stepped{
 			input:  []string{"ana new", "bo new", "cem new", "ana paid", "bo paid"},
 			tables: []string{"ana:1", "ana:1 bo:1", "ana:1 bo:1 cem:1", "ana:2 bo:1 cem:1", "ana:2 bo:2 cem:1"},

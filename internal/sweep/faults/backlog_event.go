@@ -20,6 +20,7 @@ func backlogAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	if feedsItself(r, own) {
 		return nil, cell.NotTried(what, "the same process writes those records, or takes the request", "")
 	}
+	// A consumer that never commits may begin at the end on purpose, such as one that pushes live events to browsers.
 	if profile.Commits+profile.TxnCommits == 0 {
 		return nil, cell.NotTried(what, whyNoCommit(profile), "")
 	}

@@ -67,10 +67,14 @@ func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		profile.HitProduces(cell.NewHit(cell.Before, cell.Kill, killInFlight, cell.FirstAttempt), cell.NewHit(cell.After, cell.Kill, "kill", cell.FirstAttempt)),
 	)
 	for _, t := range profile.CommitTargets() {
+		if t.Requests == 0 {
+			continue
+		}
+		if t.Api == "txn_offset_commit" {
+			continue // the transaction would be aborted, as it is by the kill before its EndTxn
+		}
 		for _, phase := range cell.Phases {
-			if t.Requests > 0 && t.Api != "txn_offset_commit" {
-				all = append(all, profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), stage.Point{Requests: t.Api}))
-			}
+			all = append(all, profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), stage.Point{Requests: t.Api}))
 		}
 	}
 	return append(all, killBeforeFirstCommit(profile)...), nil
