@@ -133,7 +133,7 @@ func TestGentleCells(t *testing.T) {
 		"a real cluster":            {func(profile *cell.Profile) { profile.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
 		"one instance":              {func(profile *cell.Profile) { profile.Instances = 1 }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
 		"a static member":           {func(profile *cell.Profile) { profile.Group = cell.StaticGroup }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
-		"no commits":                {func(profile *cell.Profile) { profile.Commits = 0 }, Selection{Only: []string{"handover", "join"}}, "handover join"},
+		"no commits":                {func(profile *cell.Profile) { profile.Commits = 0 }, Selection{Only: []string{"handover", "join"}}, "handover"},
 		"two static members":        {func(profile *cell.Profile) { profile.Group, profile.Instances = cell.StaticGroup, 2 }, Selection{}, strings.Replace(all, "join", "join side-by-side", 1)},
 		"no group":                  {func(profile *cell.Profile) { profile.Group, profile.Commits = cell.NoGroup, 0 }, Selection{}, "tombstone garbage gaps"},
 		"an aggregate":              {func(profile *cell.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "pause handover join overtaken"},

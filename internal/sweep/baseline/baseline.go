@@ -51,10 +51,9 @@ type Baseline struct {
 
 	App *Application // in place of those, with --requests
 
-	Expiring       []string     // the tables from which the program deletes rows by their age
-	TransitTopics  []string     // the topics through which records only pass
-	Tail           map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
-	HasSilentGroup bool         // a group reads the input and commits nothing, while another commits
+	Expiring      []string     // the tables from which the program deletes rows by their age
+	TransitTopics []string     // the topics through which records only pass
+	Tail          map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
 
 	CommitsOneShort bool // it commits the offset of its last record instead of the next one
 
@@ -90,7 +89,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	}
 	base.Usual, base.UsualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
 	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
-	base.groups, base.HasSilentGroup = commonGroups(a, b)
+	base.groups, base.Profile.HasSilentGroup = commonGroups(a, b)
 	if a == b {
 		return base, nil
 	}
@@ -113,10 +112,10 @@ func (b *Baseline) findWaiting(x, y *recording.Recording) {
 	b.transitTables = transitTables(x, y)
 
 	// In the last batch, which the input does not fill.
-	b.Tail = ProgressOf(x).batchTail(b.Spec.Input.Index, b.HasSilentGroup)
+	b.Tail = ProgressOf(x).batchTail(b.Spec.Input.Index)
 	b.leftOut = make(map[int]bool)
 	maps.Copy(b.leftOut, b.Tail)
-	maps.Copy(b.leftOut, ProgressOf(y).batchTail(b.Spec.Input.Index, b.HasSilentGroup))
+	maps.Copy(b.leftOut, ProgressOf(y).batchTail(b.Spec.Input.Index))
 
 	// In a table that the program polls in either run, such as an outbox.
 	for i := range min(len(b.Profile.Calls), len(y.Survey.Calls)) {

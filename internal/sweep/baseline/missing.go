@@ -132,8 +132,9 @@ func (s Progress) withoutOutput(x *compare.Index) (inputs []int, named int) {
 // batchTail returns the records that may wait for a full batch: the last ones of their partitions, without an output and without a commit.
 // For example, a consumer that writes batches of 5 never writes the last 2 of 12 records.
 //
-// ignoreCommits is for a program with a group that never commits. That group may do the work, while another only counts records and commits them.
-func (s Progress) batchTail(x *compare.Index, ignoreCommits bool) map[int]bool {
+// A commit counts even if another group never commits. Otherwise one filtered record at the end of the input would look like a batch,
+// and excuse real losses in every cell.
+func (s Progress) batchTail(x *compare.Index) map[int]bool {
 	missing, named := s.withoutOutput(x)
 	tail, isPast := make(map[int]bool), make(map[trace.Partition]bool)
 	for input, at := range slices.Backward(s.Fed) {
@@ -141,8 +142,7 @@ func (s Progress) batchTail(x *compare.Index, ignoreCommits bool) map[int]bool {
 			continue // the program has passed a later record of the partition
 		}
 		_, isMissing := slices.BinarySearch(missing, input)
-		isCommitted := s.IsCommitted(input) && !ignoreCommits
-		if isMissing && !isCommitted && !s.IsSkipped(input) {
+		if isMissing && !s.IsCommitted(input) && !s.IsSkipped(input) {
 			tail[input] = true
 		} else {
 			isPast[at.Partition] = true
@@ -206,11 +206,10 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 	if hasShorterInput {
 		return m // KeepPassed removes the records that may wait for a full batch
 	}
-	usuallyLeavesBatch := len(b.Tail) > 0
-	if len(s.Trace.Commits) > 0 || usuallyLeavesBatch { // otherwise nothing shows that the program waits for more
-		m.tail = s.batchTail(b.Spec.Input.Index, b.HasSilentGroup && usuallyLeavesBatch)
+	if len(s.Trace.Commits) > 0 || len(b.Tail) > 0 { // otherwise nothing shows that the program waits for more
+		m.tail = s.batchTail(b.Spec.Input.Index)
 	}
-	if usuallyLeavesBatch && !maps.Equal(m.tail, b.Tail) { // other records wait than without faults, so sums and counts differ, too
+	if len(b.Tail) > 0 && !maps.Equal(m.tail, b.Tail) { // other records wait than without faults, so sums and counts differ, too
 		m.Findings = namedOnly(m.Findings)
 	}
 	return m
@@ -320,7 +319,7 @@ func (m *Shortfall) fateOf(input int, isStored bool) Fate {
 		return InBatch
 	case !isCommitted && !m.IsSkipped(input):
 		return open
-	case isCommitted && m.Base.HasSilentGroup:
+	case isCommitted && m.Base.Profile.HasSilentGroup:
 		return Unproven
 	case isStored:
 		return Stored

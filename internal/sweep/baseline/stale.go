@@ -66,7 +66,7 @@ func (b *Baseline) hasPassed(at Progress, s *compare.Stale) bool {
 // isPast reports whether each record of a span is committed or skipped. A commit proves nothing if another group reads without commits.
 func (b *Baseline) isPast(at Progress, s compare.Span) bool {
 	for input := s.From; input < s.To; input++ {
-		isCommitted := at.IsCommitted(input) && !b.HasSilentGroup
+		isCommitted := at.IsCommitted(input) && !b.Profile.HasSilentGroup
 		if !isCommitted && !at.IsSkipped(input) {
 			return false
 		}

@@ -31,6 +31,8 @@ type Profile struct {
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
 
+	HasSilentGroup bool // a group reads the input and commits nothing, while another commits
+
 	IsOrdered   bool // the user has given --ordered
 	ChecksOrder bool // --ordered finds a key with several outputs in a topic
 	HasDisorder bool // those of some key come in another order in each run without faults

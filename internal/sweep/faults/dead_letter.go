@@ -119,7 +119,7 @@ func judgeDeadLetter(r *recording.Recording, b *baseline.Baseline) []judge.Probl
 		return nil // the next start reads the record again
 	case !isCommitted:
 		return []judge.Problem{{Outcome: cell.Blocked, Text: subject + "not committed after the write of its dead letter had failed"}}
-	case b.HasSilentGroup:
+	case b.Profile.HasSilentGroup:
 		return []judge.Problem{{Outcome: cell.Undecided, Sink: phrase.UserName(d.Sink), Text: subject + phrase.MissingIn(d.Sink) + ", " + judge.SilentGroup.Why, Advice: judge.SilentGroup.Advice}}
 	}
 	why := phrase.MissingIn(d.Sink) + ", and committed after the write of its dead letter had failed"

@@ -21,6 +21,15 @@ var joinFault = &Fault{
 		if why := whyNoHandover(profile, joinTried); why != nil {
 			return nil, why
 		}
+		// The cell looks for finished work that is not committed at a revoke, and this program never commits any.
+		if profile.Commits+profile.TxnCommits == 0 {
+			return nil, cell.NotTried(joinTried, whyNoCommit(profile), "")
+		}
+		// A group that only counts records may commit those that the worker still keeps for a full batch. They then look filtered out,
+		// and would be "not expected" when the join fills the batch.
+		if profile.HasSilentGroup {
+			return nil, cell.NotTried(joinTried, "one of its groups commits no offsets", "")
+		}
 		return cell.Scripted("fetch", cell.After, faultJoin), nil
 	},
 }

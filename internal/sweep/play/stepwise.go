@@ -63,7 +63,7 @@ func (s *stepper) takeSnapshot(n int) {
 	s.knowsDelay = s.knowsDelay || hasChanged || v.Idle > s.Spec.Timers.Stalled
 	switch {
 	case s.Failed(), s.Stage.Outputs.Unreadable() != nil:
-	case hasChanged, v.Settled && !s.Base.HasSilentGroup: // otherwise the records may wait for a full batch
+	case hasChanged, v.Settled && !s.Base.Profile.HasSilentGroup: // otherwise the records may wait for a full batch
 		s.snapshots.Add(n, outputs)
 	case s.hasOutput, n <= s.Base.Profile.Leading:
 	case !s.Has(pace.Rested, v): // Kafka Streams holds its outputs back for 30 s

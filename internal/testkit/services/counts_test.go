@@ -17,12 +17,12 @@ func TestMain(m *testing.M) { simtest.Main(m) }
 const fullRun = 1000
 
 var ceilings = []ceiling{
-	{correctFails, correctPrograms, 1, 0},
+	{correctFails, correctPrograms, 3, 0},
 	{correctUndecided, correctPrograms, 25, 1},
 	{wrongPasses, wrongPrograms, 25, 1},
 	{damagePasses, wrongPrograms, 5, 0},
 	{damageUnreported, wrongPrograms, 0, 0},
-	{noVerdict, programs, 12, 0},
+	{noVerdict, programs, 16, 0},
 	{falseBreak, cells, 70, 0},
 	{falseKindBreak, cells, 12, 0},
 	{missedLoss, cells, 340, 4},

@@ -102,11 +102,11 @@ func TestRules(t *testing.T) {
 }
 
 // TestLastBatchOfSilentGroup has a worker that writes only full batches and never commits, beside a group that commits every record.
-// The join fills the batch of a record that has no output without faults.
+// A join would fill the batch of a record that has no output without faults.
 func TestLastBatchOfSilentGroup(t *testing.T) {
 	d := design{Counts: true, Commits: never, Works: fullBatches, BatchSize: 3, Sink: toTable, Key: true, Records: 13, Partitions: 3}
-	r := sweepDesign(t, plain(d), only("join"))
-	if len(r.Cells) != 1 || r.Cells[0].Outcome != cell.ExactlyOnce || !strings.Contains(r.String(), "may wait for a full batch") {
+	r := sweepDesign(t, plain(d), nil)
+	if !r.Passed() || !strings.Contains(r.String(), "one of its groups commits no offsets") {
 		t.Error(r)
 	}
 }
