@@ -219,7 +219,7 @@ func (b *Baseline) sinksByRecord() [][]string {
 	// A run without any output has lost each record in each of its sinks.
 	for _, f := range b.Words.Compare(nil) {
 		for _, s := range f.Subjects {
-			if f.Kind == compare.Lost && IsNamed(s) {
+			if f.Kind == compare.Lost && IsOfOneRecord(s) {
 				all[s.Input] = append(all[s.Input], f.Sink)
 			}
 		}

@@ -220,7 +220,7 @@ func (m *Shortfall) stillAhead() map[int]bool {
 	missingIn, ahead := make(map[int][]string), make(map[int]bool)
 	for _, f := range m.Findings {
 		for _, s := range f.Subjects {
-			if f.Kind == compare.Lost && IsNamed(s) {
+			if f.Kind == compare.Lost && IsOfOneRecord(s) {
 				missingIn[s.Input] = append(missingIn[s.Input], f.Sink)
 			}
 		}
@@ -251,7 +251,7 @@ func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Progress.Is
 // namedOnly keeps the differences that belong to exactly one input record, apart from wrong values.
 func namedOnly(findings []compare.Finding) (named []compare.Finding) {
 	for _, f := range findings {
-		f.Subjects = lists.Filter(f.Subjects, IsNamed)
+		f.Subjects = lists.Filter(f.Subjects, IsOfOneRecord)
 		f.Records = len(f.Subjects)
 		if f.Records > 0 && f.Kind != compare.WrongValue {
 			named = append(named, f)
@@ -260,8 +260,8 @@ func namedOnly(findings []compare.Finding) (named []compare.Finding) {
 	return named
 }
 
-// IsNamed reports whether a difference belongs to exactly one input record.
-func IsNamed(s compare.Subject) bool { return s.Input != compare.NoInput && !s.Shared }
+// IsOfOneRecord reports whether a difference belongs to exactly one input record.
+func IsOfOneRecord(s compare.Subject) bool { return s.Input != compare.NoInput && !s.Shared }
 
 // MayHeal reports whether more work of the program can make a finding go away.
 func (m *Shortfall) MayHeal(f compare.Finding) bool {
@@ -290,7 +290,7 @@ func (m *Shortfall) FatesOf(f compare.Finding) []Fate {
 	fates := slices.Repeat([]Fate{m.fateOfUnnamed()}, records)
 	holders := m.Base.Reference.Stored(m.Outputs, f.Sink)
 	for i, s := range f.Subjects {
-		if IsNamed(s) {
+		if IsOfOneRecord(s) {
 			isStored := holders[s.Input] != ""
 			fates[i] = m.fateOf(s.Input, isStored)
 		}

@@ -186,7 +186,7 @@ func (b *Baseline) lostBySnapshots(findings []compare.Finding, at Progress) []co
 		if f.Kind == compare.Moved || hasSink(lost, f.Sink) {
 			continue
 		}
-		if !slices.ContainsFunc(f.Subjects, IsNamed) { // as when records share an id; the snapshots may still name them
+		if !slices.ContainsFunc(f.Subjects, IsOfOneRecord) { // as when records share an id; the snapshots may still name them
 			lost = append(lost, b.Stepwise.LostIn(f.Sink, at.Outputs, at.prefix(len(at.Fed)))...)
 		}
 	}

@@ -160,6 +160,7 @@ func (e *Evidence) OrAllow() string {
 	if e.AllowsDuplicates {
 		return ""
 	}
+	// With several outputs, also offer the flag for this one alone. The manual has that form for topics and tables, and not for HTTP calls.
 	if len(e.Base.Reference.Sinks()) > 1 && e.sink != compare.CallsSink {
 		return "; if duplicates are allowed, use --expect at-least-once, or --expect " + text.ShellWord(phrase.UserName(e.Finding.Sink)+"=at-least-once")
 	}

@@ -266,8 +266,8 @@ func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
 			return nil // this group has not committed the record, and may be the one that does the work
 		}
 	}
-	// The sweep sends SIGTERM to a program whose outputs are missing, so that end proves no early commit.
-	// For example, a consumer drops its buffer at a rebalance and commits later records. The rebalance's own cause explains that.
+	// The sweep sends SIGTERM to a program whose outputs are missing, so after that end the fault's own cause is more likely.
+	// For example, a consumer drops its buffer at a rebalance and commits later records.
 	gotSigterm := e.Rec.Life(e.Commit.Life).End == stage.Stopped
 	if e.endedAfterCommit() && !gotSigterm {
 		return e.committedEarly()

@@ -12,7 +12,7 @@ func (x *Index) Carried(r *Record) (inputs, numbers []int) {
 		switch w := &x.words[seen.word]; {
 		case w.tier == distinct:
 			inputs = append(inputs, int(w.input))
-		case w.tier == numeric && x.names[w.input] == seen.word:
+		case w.tier == numeric && x.bestWords[w.input] == seen.word:
 			named = append(named, int(w.input))
 		case w.tier == numeric:
 			numbers = append(numbers, int(w.input))

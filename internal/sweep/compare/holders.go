@@ -158,7 +158,7 @@ func (all *SideOutputs) Holder(input int) (best Holder) {
 // A word such as its customer does not, because s may have it from another record.
 func (all *SideOutputs) identifies(wordID int32, input int, s *sideOutput) bool {
 	tier := all.index.words[wordID].tier
-	if tier == distinct || wordID == all.index.names[input] {
+	if tier == distinct || wordID == all.index.bestWords[input] {
 		return true
 	}
 	// The requests about one order share its id. That id counts unless s names a single request.

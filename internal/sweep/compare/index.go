@@ -32,17 +32,17 @@ const noWord = -1
 
 // An Index has the words by which outputs are traced to input records. It is never changed.
 type Index struct {
-	input []Input
-	words []word           // in the order of the input
-	ids   map[string]int32 // of the words that have a tier, in lower case
-	names []int32          // the best word of each input record, or noWord
+	input     []Input
+	words     []word           // in the order of the input
+	ids       map[string]int32 // of the words that have a tier, in lower case
+	bestWords []int32          // the best word of each input record, or noWord
 
 	common map[string]bool // the words that each of several records has, in lower case
 }
 
 // NewIndex finds the words of the input, which may be empty.
 func NewIndex(input []Input) *Index {
-	x := &Index{input: input, ids: make(map[string]int32, len(input)), names: make([]int32, len(input))}
+	x := &Index{input: input, ids: make(map[string]int32, len(input)), bestWords: make([]int32, len(input))}
 	var all []int32                 // the words of all records
 	ends := make([]int, len(input)) // where the words of each record end in all
 	var folded []byte
@@ -50,7 +50,7 @@ func NewIndex(input []Input) *Index {
 		eachField(&input[i].Record, func(_ int, field []byte) {
 			eachWord(field, func(text []byte) {
 				folded = appendFolded(folded[:0], text)
-				if id, isNew := x.add(folded, text, int32(i)); isNew {
+				if id, isNewInRecord := x.add(folded, text, int32(i)); isNewInRecord {
 					all = append(all, id)
 				}
 			})
@@ -59,7 +59,7 @@ func NewIndex(input []Input) *Index {
 	}
 	start := 0
 	for i, end := range ends {
-		x.names[i] = x.rank(all[start:end])
+		x.bestWords[i] = x.rank(all[start:end])
 		start = end
 	}
 	x.findNumberedIDs()
@@ -127,7 +127,7 @@ func (x *Index) Input(i int) *Input { return &x.input[i] }
 
 // Name returns the word that names an input record best, or its number.
 func (x *Index) Name(i int) string {
-	if id := x.names[i]; id != noWord {
+	if id := x.bestWords[i]; id != noWord {
 		return x.words[id].text
 	}
 	return "record " + strconv.Itoa(i+1)
@@ -135,7 +135,7 @@ func (x *Index) Name(i int) string {
 
 // HasOwnWord reports whether an input record has a word that no other has. Only then can an output or a call name it.
 func (x *Index) HasOwnWord(i int) bool {
-	return x.names[i] != noWord && x.words[x.names[i]].tier != shared
+	return x.bestWords[i] != noWord && x.words[x.bestWords[i]].tier != shared
 }
 
 // Find returns the input record that an identity belongs to, or NoInput.

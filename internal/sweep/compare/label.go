@@ -42,13 +42,13 @@ func (x *Index) Label(i int) Label {
 			return l
 		}
 	}
-	if x.names[i] == noWord {
+	if x.bestWords[i] == noWord {
 		return l
 	}
-	l.Value = x.words[x.names[i]].text
+	l.Value = x.words[x.bestWords[i]].text
 	for _, m := range members {
 		if name, value := nameAndValue(m); hasWord(value, l.Value) {
-			if !naming.IsID(name) {
+			if !naming.IsID(name) { // an id is shown without its field
 				l.Field, l.Value = name, string(value)
 			}
 			break

@@ -14,14 +14,14 @@ func (x *Index) findNumberedIDs() {
 	var repeated []int32          // numbers in several records
 	named := make(map[string]int) // how many records of a topic words tell apart
 	for id, w := range x.words {
-		namesOneRecord := w.tier == distinct && x.names[w.input] == int32(id)
+		namesOneRecord := w.tier == distinct && x.bestWords[w.input] == int32(id)
 		if w.tier == shared || namesOneRecord {
 			named[x.input[w.input].Topic]++
 		} else if w.records > 1 && isNumeric(w.text) {
 			repeated = append(repeated, int32(id))
 		}
 	}
-	if len(repeated) == 0 || !slices.ContainsFunc(x.names, x.isWeakName) {
+	if len(repeated) == 0 || !slices.ContainsFunc(x.bestWords, x.isWeakName) {
 		return
 	}
 	for _, id := range repeated {
@@ -42,8 +42,8 @@ func (x *Index) nameByFields(idFields map[string]uint32) (isID map[int32]bool) {
 		if field, ok := idFields[x.input[input].Topic]; !ok || field != seen.field {
 			return
 		}
-		if x.isWeakName(x.names[input]) {
-			x.names[input] = seen.word
+		if x.isWeakName(x.bestWords[input]) {
+			x.bestWords[input] = seen.word
 		}
 		if !isID[seen.word] {
 			isID[seen.word] = true

@@ -220,8 +220,8 @@ func (r *Rules) firstOffsets(w *words, outputs []Record) map[keyPath]map[int]int
 	}
 	for output, input := range newest {
 		in := &w.index.input[input]
-		if len(in.Key)+len(output.Key) == 0 {
-			continue
+		if len(in.Key) == 0 && len(output.Key) == 0 {
+			continue // --ordered checks the order within a key, and neither record has one
 		}
 		path := keyPath{in.Topic, string(in.Key), string(output.Key), r.Partition(input), output.Partition}
 		if all[path] == nil {

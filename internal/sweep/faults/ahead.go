@@ -89,7 +89,9 @@ func isAhead(p *play.Player) bool {
 	if p.Base.IsAhead(at, s.Input.Fed()) {
 		return true // the row of a committed record still has its old value
 	}
-	isCommitted := func(record compare.Subject) bool { return baseline.IsNamed(record) && at.IsCommitted(record.Input) }
+	isCommitted := func(record compare.Subject) bool {
+		return baseline.IsOfOneRecord(record) && at.IsCommitted(record.Input)
+	}
 	return slices.ContainsFunc(lostByWords(p.Base, at.Outputs), func(f compare.Finding) bool {
 		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, isCommitted)
 	})

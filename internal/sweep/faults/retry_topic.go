@@ -92,7 +92,7 @@ func playRetryTopic(p *play.Player) {
 
 	// The call fails, and the program sends the record to the retry topic. When it makes the call again from there, that call is held.
 	r := &heldRetry{Player: p}
-	for range maxCallsAtOnce {
+	for range maxCallsAtOnce { // a trap holds one call, and calls for other records may come before the retry
 		r.arm(p.Trial.Point.Call.Nth + 1)
 	}
 	input := p.Spring()

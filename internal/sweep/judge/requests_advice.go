@@ -71,6 +71,9 @@ func (end *endState) cureForHandler(request int, sink string, w writer, has []st
 }
 
 // cureForConsumer returns what to do about a consumer that has not done its part of a request.
+//
+// For a member of a group, a skipped failure has the same Mistake as an early commit, so the report has one finding for both.
+// For example, a worker that commits before its work loses the record at a kill, and also at a failed call.
 func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	hasExited := slices.ContainsFunc(end.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Exited && a.Instance == w.instance })
 	survivedFault := end.rec.Cell.Process == w.process && !hasExited

@@ -44,7 +44,7 @@ func (diff *stateDiff) asOtherOrder(d state.Difference) *excuse {
 	if !diff.overlaps() || d.Kind != compare.WrongValue {
 		return nil
 	}
-	if !slices.ContainsFunc(diff.allowed, diff.confirmsPair) {
+	if !slices.ContainsFunc(diff.allowed, diff.allowsSuccesses) {
 		return nil // for example, both requests have bought the last item, and each order rejects one of them
 	}
 	isWrongToo := func(other state.Difference) bool {
@@ -63,8 +63,8 @@ func (diff *stateDiff) asOtherOrder(d state.Difference) *excuse {
 	return nil
 }
 
-// confirmsPair reports whether each of the two overlapping requests that has succeeded in the cell also succeeds in an expected state.
-func (end *endState) confirmsPair(e *baseline.Expected) bool {
+// allowsSuccesses reports whether each of the two overlapping requests that has succeeded in the cell also succeeds in an expected state.
+func (end *endState) allowsSuccesses(e *baseline.Expected) bool {
 	for _, request := range []int{end.hit, end.second()} {
 		if recording.IsGood(end.rec.Requests.Exchanges[request].Status) && !recording.IsGood(e.Statuses[request]) {
 			return false

@@ -102,8 +102,8 @@ func uncoveredFields(fields []*field, chosen []pick) (names []string) {
 
 // A pick is a chosen unit with the features that it is the first to cover.
 type pick struct {
-	unit  int
-	fresh []*feature
+	unit        int
+	newFeatures []*feature
 }
 
 // take chooses the unit i, and marks its features as covered.
@@ -112,7 +112,7 @@ func (c *chooser) take(i int) pick {
 	for _, f := range c.features[i] {
 		if !c.covered[f] {
 			c.covered[f] = true
-			p.fresh = append(p.fresh, f)
+			p.newFeatures = append(p.newFeatures, f)
 		}
 	}
 	return p

@@ -25,7 +25,7 @@ func (c *chooser) describe(chosen []pick) (kinds []Kind) {
 			}
 			k.Label = strings.TrimPrefix(k.Label+", "+mark.label, ", ")
 		}
-		for _, f := range p.fresh {
+		for _, f := range p.newFeatures {
 			if f.field != nil && f.field.isCommon {
 				k.NewValues++
 			}
@@ -39,18 +39,18 @@ func (c *chooser) describe(chosen []pick) (kinds []Kind) {
 func (c *chooser) markOf(chosen []pick, n int) *feature {
 	p := chosen[n]
 	path := c.path(p.unit)
-	if !slices.Contains(p.fresh, path) {
-		return rarest(p.fresh) // an earlier kind has the same path, so this one was chosen for a value or a shape
+	if !slices.Contains(p.newFeatures, path) {
+		return rarest(p.newFeatures) // an earlier kind has the same path, so this one was chosen for a value or a shape
 	}
-	if c.units[p.unit].IsUntraced && len(p.fresh) > 1 {
-		return rarest(p.fresh[1:]) // skip the path, which says nothing about a unit without an id of its own
+	if c.units[p.unit].IsUntraced && len(p.newFeatures) > 1 {
+		return rarest(p.newFeatures[1:]) // the first is the path, which says nothing about a unit without an id of its own
 	}
 	// The first kind of a path uses the same field as the second. If that is marked by type=refund, this one gets type=payment.
-	second := slices.IndexFunc(chosen[n+1:], func(other pick) bool { return c.path(other.unit) == path && other.fresh != nil })
+	second := slices.IndexFunc(chosen[n+1:], func(other pick) bool { return c.path(other.unit) == path && other.newFeatures != nil })
 	if second < 0 {
 		return nil
 	}
-	field := rarest(chosen[n+1+second].fresh).field
+	field := rarest(chosen[n+1+second].newFeatures).field
 	if i := slices.IndexFunc(c.features[p.unit], func(f *feature) bool { return f.field == field }); i >= 0 {
 		return c.features[p.unit][i]
 	}

@@ -218,7 +218,7 @@ func (p *Player) Arm() { p.Trap = p.Stage.Arm(p.Trial.Point, p.Trial.Action) }
 
 func (p *Player) Sprung() bool { return p.Trap != nil && p.Trap.Fired() > 0 }
 
-// Reach states that the script has caused the fault of its cell.
+// Reach states that the script has caused the fault of its cell. It also restarts the run's clock, so a script with several faults calls it after each.
 func (p *Player) Reach() {
 	p.Rec.Reached = p.Rec.Reached || !p.Failed()
 	p.clock.restart()
