@@ -148,10 +148,20 @@ func (s Progress) batchTail(x *compare.Index) map[int]bool {
 			isPast[at.Partition] = true
 		}
 	}
-	if len(tail) > named {
+	// The outputs may name far fewer records than were written, as when all events of an order update one row. The commits show the others.
+	if len(tail) > max(named, s.countCommitted()) {
 		return nil // no batch is larger than all that the program has written
 	}
 	return tail
+}
+
+func (s Progress) countCommitted() (n int) {
+	for input := range s.Fed {
+		if s.IsCommitted(input) {
+			n++
+		}
+	}
+	return n
 }
 
 // An Aim says when a run is over, and what its outputs are held to.

@@ -66,6 +66,15 @@ func TestOverwrites(t *testing.T) {
 	}
 }
 
+// TestLastBatchOfFewRows has a correct service that writes only batches of 5, and whose final rows name one of 16 records.
+// A kill shifts the batches, so that this record waits in the last one.
+func TestLastBatchOfFewRows(t *testing.T) {
+	r := sweepDesign(t, readModelOf(7100092), only("offset_commit/after/kill"))
+	if !r.Passed() || len(r.Cells) != 2 || !strings.Contains(r.String(), "1 of 16 records") {
+		t.Error(r)
+	}
+}
+
 func TestHiddenLossIsUntested(t *testing.T) {
 	mixed, grouped := overwriting(statuses, design{}), overwriting(statuses, design{})
 	slices.SortStableFunc(grouped.events, func(a, b order) int { return strings.Compare(a.Customer, b.Customer) })
