@@ -112,10 +112,10 @@ func (b *Baseline) findWaiting(x, y *recording.Recording) {
 	b.transitTables = transitTables(x, y)
 
 	// In the last batch, which the input does not fill.
-	b.Tail = ProgressOf(x).batchTail(b.Spec.Input.Index)
+	b.Tail = ProgressOf(x).batchTail(b)
 	b.leftOut = make(map[int]bool)
 	maps.Copy(b.leftOut, b.Tail)
-	maps.Copy(b.leftOut, ProgressOf(y).batchTail(b.Spec.Input.Index))
+	maps.Copy(b.leftOut, ProgressOf(y).batchTail(b))
 
 	// In a table that the program polls in either run, such as an outbox.
 	for i := range min(len(b.Profile.Calls), len(y.Survey.Calls)) {

@@ -134,8 +134,8 @@ func (s Progress) withoutOutput(x *compare.Index) (inputs []int, named int) {
 //
 // A commit counts even if another group never commits. Otherwise one filtered record at the end of the input would look like a batch,
 // and excuse real losses in every cell.
-func (s Progress) batchTail(x *compare.Index) map[int]bool {
-	missing, named := s.withoutOutput(x)
+func (s Progress) batchTail(b *Baseline) map[int]bool {
+	missing, named := s.withoutOutput(b.Spec.Input.Index)
 	tail, isPast := make(map[int]bool), make(map[trace.Partition]bool)
 	for input, at := range slices.Backward(s.Fed) {
 		if isPast[at.Partition] {
@@ -148,8 +148,12 @@ func (s Progress) batchTail(x *compare.Index) map[int]bool {
 			isPast[at.Partition] = true
 		}
 	}
-	// The outputs may name far fewer records than were written, as when all events of an order update one row. The commits show the others.
-	if len(tail) > max(named, s.countCommitted()) {
+	written := named
+	if b.Profile.Overwritten != nil {
+		// If all events of an order update one row, that row names only the last. The commits show the others.
+		written = max(named, s.countCommitted())
+	}
+	if len(tail) > written {
 		return nil // no batch is larger than all that the program has written
 	}
 	return tail
@@ -217,7 +221,7 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 		return m // KeepPassed removes the records that may wait for a full batch
 	}
 	if len(s.Trace.Commits) > 0 || len(b.Tail) > 0 { // otherwise nothing shows that the program waits for more
-		m.tail = s.batchTail(b.Spec.Input.Index)
+		m.tail = s.batchTail(b)
 	}
 	if len(b.Tail) > 0 && !maps.Equal(m.tail, b.Tail) { // other records wait than without faults, so sums and counts differ, too
 		m.Findings = namedOnly(m.Findings)
