@@ -143,7 +143,7 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Record
 	}
 	base.FindSteps(probe)
 	if snapshots != nil {
-		base.UseSnapshots(snapshots, stepwise)
+		base.UseSnapshots(snapshots, stepwise, a)
 	}
 	return base, nil
 }

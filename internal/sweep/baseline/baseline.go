@@ -48,6 +48,7 @@ type Baseline struct {
 	Stepwise *Stepwise // nil unless an output has snapshots
 	watched  []string  // the sinks that get them
 	unseen   []unseenSink
+	replaced []string // see replacedSinks
 
 	App *Application // in place of those, with --requests
 

@@ -129,45 +129,6 @@ func (s Progress) withoutOutput(x *compare.Index) (inputs []int, named int) {
 	return inputs, x.Len() - len(unnamed)
 }
 
-// batchTail returns the records that may wait for a full batch: the last ones of their partitions, without an output and without a commit.
-// For example, a consumer that writes batches of 5 never writes the last 2 of 12 records.
-//
-// A commit counts even if another group never commits. Otherwise one filtered record at the end of the input would look like a batch,
-// and excuse real losses in every cell.
-func (s Progress) batchTail(b *Baseline) map[int]bool {
-	missing, named := s.withoutOutput(b.Spec.Input.Index)
-	tail, isPast := make(map[int]bool), make(map[trace.Partition]bool)
-	for input, at := range slices.Backward(s.Fed) {
-		if isPast[at.Partition] {
-			continue // the program has passed a later record of the partition
-		}
-		_, isMissing := slices.BinarySearch(missing, input)
-		if isMissing && !s.IsCommitted(input) && !s.IsSkipped(input) {
-			tail[input] = true
-		} else {
-			isPast[at.Partition] = true
-		}
-	}
-	written := named
-	if b.Profile.Overwritten != nil {
-		// If all events of an order update one row, that row names only the last. The commits show the others.
-		written = max(named, s.countCommitted())
-	}
-	if len(tail) > written {
-		return nil // no batch is larger than all that the program has written
-	}
-	return tail
-}
-
-func (s Progress) countCommitted() (n int) {
-	for input := range s.Fed {
-		if s.IsCommitted(input) {
-			n++
-		}
-	}
-	return n
-}
-
 // An Aim says when a run is over, and what its outputs are held to.
 type Aim struct {
 	Goal         pace.Goal
@@ -223,8 +184,8 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 	if len(s.Trace.Commits) > 0 || len(b.Tail) > 0 { // otherwise nothing shows that the program waits for more
 		m.tail = s.batchTail(b)
 	}
-	if len(b.Tail) > 0 && !maps.Equal(m.tail, b.Tail) { // other records wait than without faults, so sums and counts differ, too
-		m.Findings = namedOnly(m.Findings)
+	if len(b.Tail) > 0 && !maps.Equal(m.tail, b.Tail) { // other records wait than without faults
+		m.Findings = m.apartFromTail()
 	}
 	return m
 }
@@ -261,18 +222,6 @@ func (m *Shortfall) stillAhead() map[int]bool {
 
 // IsSettled reports whether every input record is committed or skipped, and no missing record is going to be read again in spite of its commit.
 func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Progress.IsSettled() }
-
-// namedOnly keeps the differences that belong to exactly one input record, apart from wrong values.
-func namedOnly(findings []compare.Finding) (named []compare.Finding) {
-	for _, f := range findings {
-		f.Subjects = lists.Filter(f.Subjects, IsOfOneRecord)
-		f.Records = len(f.Subjects)
-		if f.Records > 0 && f.Kind != compare.WrongValue {
-			named = append(named, f)
-		}
-	}
-	return named
-}
 
 // IsOfOneRecord reports whether a difference belongs to exactly one input record.
 func IsOfOneRecord(s compare.Subject) bool { return s.Input != compare.NoInput && !s.Shared }

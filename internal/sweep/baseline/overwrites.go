@@ -86,9 +86,10 @@ func (b *Baseline) LearnDelay(snapshots *compare.Snapshots, r *recording.Recordi
 	return true
 }
 
-// UseSnapshots sets Stepwise and Profile.Overwritten from r, the run that has taken the snapshots.
+// UseSnapshots sets Stepwise and Profile.Overwritten from r, the run that has taken the snapshots. usual is the run that Survey is from.
 // If records overwrite each other, it aims the faults of each kind at a record whose loss would show.
-func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r *recording.Recording) {
+func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recording.Recording) {
+	b.Profile.DependsOnBatches = !ProgressOf(usual).IsSettled()
 	if !snapshots.Has(b.Spec.Input.Len()) { // there is no snapshot after the last record
 		for _, sink := range b.watched {
 			if !b.Reference.OnlyGrows(sink) {
@@ -107,6 +108,8 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r *recording.Recor
 			b.Profile.Overwritten = append(b.Profile.Overwritten, sink)
 		}
 	}
+	b.replaced = b.replacedSinks()
+	b.Tail = ProgressOf(usual).batchTail(b) // once more, because it depends on those
 	slices.Sort(b.Profile.Overwritten)
 	if b.Profile.Overwritten == nil {
 		return

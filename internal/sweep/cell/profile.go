@@ -32,6 +32,9 @@ type Profile struct {
 	HasTotals bool // some output is an aggregate, or is only counted
 
 	HasSilentGroup bool // a group reads the input and commits nothing, while another commits
+	// DependsOnBatches says that records may overwrite rows, and that the last records stay uncommitted without faults.
+	// The final rows may then depend on where a batch has ended.
+	DependsOnBatches bool
 
 	IsOrdered   bool // the user has given --ordered
 	ChecksOrder bool // --ordered finds a key with several outputs in a topic

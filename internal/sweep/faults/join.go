@@ -30,6 +30,11 @@ var joinFault = &Fault{
 		if profile.HasSilentGroup {
 			return nil, cell.NotTried(joinTried, "one of its groups commits no offsets", "")
 		}
+		// A consumer that commits one offset too few reads a record again after the join. If it writes only full batches, another
+		// price then stays unwritten in the end, and no commit shows which.
+		if profile.DependsOnBatches {
+			return nil, cell.NotTried(joinTried, "it updates rows, and does not commit the end of its input", "")
+		}
 		return cell.Scripted("fetch", cell.After, faultJoin), nil
 	},
 }

@@ -66,12 +66,46 @@ func TestOverwrites(t *testing.T) {
 	}
 }
 
-// TestLastBatchOfFewRows has a correct service that writes only batches of 5, and whose final rows name one of 16 records.
-// A kill shifts the batches, so that this record waits in the last one.
-func TestLastBatchOfFewRows(t *testing.T) {
-	r := sweepDesign(t, readModelOf(7100092), only("offset_commit/after/kill"))
-	if !r.Passed() || len(r.Cells) != 2 || !strings.Contains(r.String(), "1 of 16 records") {
-		t.Error(r)
+// TestLastBatch has read models that write only full batches. A kill shifts the batches, so that other records wait in the last one.
+func TestLastBatch(t *testing.T) {
+	const killAtCommit = "offset_commit/after/kill" + firstKind
+	withChildren := readModel{Children: true}
+	for name, c := range map[string]struct {
+		shape
+		design
+		cell   string
+		passes bool
+		says   string
+	}{
+		"rows that name no record": {deletes, design{readModel: readModel{OldRows: true}, BatchSize: 4}, killAtCommit, true, "under 1 fault"},
+		"a row of a waiting record": {
+			upserts, design{readModel: readModel{Children: true, Apart: true}, BatchSize: 3}, killAtCommit, true, "under 1 fault",
+		},
+		"child rows that no statement names": {upserts, design{readModel: withChildren, BatchSize: 3}, killAtCommit, true, "under 1 fault"},
+		"a loss with another key": {
+			upserts, design{readModel: withChildren, BatchSize: 5, Partitions: 3, Commits: afterBatch, Latest: true}, "fetch/after/kill", false, `not in table "stock"`,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.Works = fullBatches
+			if r := sweepDesign(t, overwriting(c.shape, c.design), only(c.cell)); r.Passed() != c.passes || !strings.Contains(r.String(), c.says) {
+				t.Errorf("want passed=%v and %q:\n%s", c.passes, c.says, r)
+			}
+		})
+	}
+}
+
+// TestJoinAndLastBatch has correct read models. Only the one that commits all its input ends with the same rows after any join.
+func TestJoinAndLastBatch(t *testing.T) {
+	for commits, wantsJoin := range map[commits]bool{afterRecord: true, oneShort: false} {
+		d := overwriting(upserts, design{readModel: readModel{Versions: true}, Works: fullBatches, BatchSize: 4, Partitions: 2, Commits: commits})
+		r := sweepDesign(t, d, only("backlog", "join"))
+		hasJoin := slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Fault == "join" })
+		saysWhyNot := strings.Contains(r.String(), "does not commit the end of its input")
+		if !r.Passed() || hasJoin != wantsJoin || saysWhyNot == wantsJoin {
+			t.Errorf("want a pass, and join=%v:\n%s", wantsJoin, r)
+		}
 	}
 }
 
