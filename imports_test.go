@@ -84,21 +84,21 @@ var allowedImports = map[string][]string{
 	"internal/sweep/compare": {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
 	"internal/sweep/state":   {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
 	"internal/sweep/story":   {"internal/sweep/trace"},
-	"internal/sweep/stage":   {"internal/sweep/naming", "internal/ports", "internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep/stage":   {"internal/sweep/lists", "internal/sweep/naming", "internal/ports", "internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/lists":     nil,
 	"internal/sweep/phrase":    inSweep("compare stage"),
 	"internal/sweep/spec":      inSweep("compare dependency httpfile pace phrase process stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":     inSweep("lists compare naming phrase"),
-	"internal/sweep/cell":      inSweep("compare dependency spec stage trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/recording": inSweep("cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
+	"internal/sweep/cell":      inSweep("lists compare dependency spec stage trace", "internal/fault", "internal/verdict"),
+	"internal/sweep/recording": inSweep("lists cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
 	"internal/sweep/baseline":  inSweep("lists cell compare dependency dependency/access httpfile kinds naming pace phrase process recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/play":      inSweep("baseline cell compare dependency httpfile naming pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
+	"internal/sweep/play":      inSweep("lists baseline cell compare dependency httpfile naming pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/cause":     inSweep("baseline cell compare dependency naming phrase recording stage story trace", "internal/verdict"),
 	"internal/sweep/judge":     inSweep("lists baseline cause cell compare httpfile naming pace phrase recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/faults":    inSweep("lists baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
-	"internal/sweep/result":    inSweep("baseline cell compare dependency faults judge naming phrase recording spec stage trace", "internal/verdict"),
+	"internal/sweep/result":    inSweep("lists baseline cell compare dependency faults judge naming phrase recording spec stage trace", "internal/verdict"),
 	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play recording result spec stage"),
 	"internal/sweep/report":    inSweep("baseline cell compare judge phrase result story trace", "internal/verdict"),
 
@@ -106,7 +106,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/flagtable": inSweep("baseline spec", "internal/recordfile", "internal/sweep"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
-	"internal/sweep/dependency":          inSweep("dependency/access dependency/address dependency/database dependency/mysql dependency/postgres"),
+	"internal/sweep/dependency":          inSweep("lists dependency/access dependency/address dependency/database dependency/mysql dependency/postgres"),
 	"internal/sweep/dependency/mysql":    inSweep("dependency/address dependency/database dependency/sqltext", "internal/server/listener/certificate"),
 	"internal/sweep/dependency/address":  nil,
 	"internal/sweep/dependency/database": inSweep("dependency/access dependency/address"),

@@ -37,10 +37,10 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.C
 	}
 	record, isAimed := 0, false
 	if rec.Aimed.IsSet() {
-		record, isAimed = b.RecordNamed(s.at.Baseline.NameOf(rec.Aimed.Input()))
+		record, isAimed = b.RecordNamed(s.at.Baseline.NameOf(rec.Aimed.Index()))
 	}
-	isInLead := isAimed && record < b.Spec.Input.Lead                                                     // no fault hits those records
-	isOwn := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Record == int(rec.Aimed) } // both count from 1
+	isInLead := isAimed && record < b.Spec.Input.Lead // no fault hits those records
+	isOwn := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Record == rec.Aimed }
 	switch {
 	case isInLead && slices.ContainsFunc(first.Problems, isOwn) && hasHadAllItNeeds(b, record, rec):
 		return first, nil

@@ -58,7 +58,7 @@ func (o *Options) killsAfter(b *baseline.Baseline, replay *result.CellResult, ce
 	known := map[repeat]bool{}
 	for _, c := range cells {
 		for _, p := range c.Repeats() {
-			known[repeat{p.Handler.Kind - 1, p.Sink}], known[repeat{p.Handler.Kind - 1, ""}] = true, true
+			known[repeat{p.Handler.Kind.Index(), p.Sink}], known[repeat{p.Handler.Kind.Index(), ""}] = true, true
 		}
 	}
 	add := func(record int, sink string) {

@@ -43,7 +43,7 @@ type Progress struct {
 	// RetryTopic is a topic from which the program has taken a failed record again, or "". Records only pass through it, so it has no dead letters.
 	RetryTopic string
 
-	Aimed    recording.AimedRecord
+	Aimed    lists.Position
 	InputEnd int // see Recording
 }
 

@@ -181,7 +181,7 @@ func (b *Baseline) aim(kind int, candidates []int) {
 	}
 	for i, s := range k.Steps {
 		if s.IsAimed() {
-			aimAt(&k.Steps[i], best)
+			k.Steps[i].Of = lists.At(best)
 		}
 		if slices.Contains(b.Profile.Overwritten, s.Topic) {
 			// The step needs cells of its own, because the usual cells at a Produce feed a third of the input at once.

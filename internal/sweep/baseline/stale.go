@@ -22,7 +22,7 @@ func (b *Baseline) staleAfter(at Progress, n int) []compare.Difference {
 
 // prefix describes the first n records of the run for a comparison with the snapshots.
 func (s Progress) prefix(n int) compare.Prefix {
-	return compare.Prefix{Records: n, Aimed: s.Aimed.Input()}
+	return compare.Prefix{Records: n, Aimed: s.Aimed.Index()}
 }
 
 // mayBeOrder reports whether the order in which the program has read its partitions may explain a stale row after n records.
@@ -34,7 +34,7 @@ func (b *Baseline) mayBeOrder(at Progress, n int, d compare.Difference) bool {
 	if !b.Stepwise.isUnordered {
 		return false // each row depends on one partition
 	}
-	if d.Input != at.Aimed.Input() {
+	if d.Input != at.Aimed.Index() {
 		return true // the record came together with others
 	}
 	if d.Input != n-1 {
@@ -197,7 +197,7 @@ func (b *Baseline) lostBySnapshots(findings []compare.Finding, at Progress) []co
 // Where rows depend on several partitions, no other record can be blamed.
 func (b *Baseline) lostAlone(at Progress) []compare.Difference {
 	all, _ := b.Stepwise.Compare(at.Outputs, at.prefix(len(at.Fed)))
-	fedAtFault := at.Aimed.Input() + 1
+	fedAtFault := at.Aimed.Index() + 1
 	if slices.ContainsFunc(all, func(d compare.Difference) bool { return b.mayBeOrder(at, fedAtFault, d) }) {
 		return nil
 	}

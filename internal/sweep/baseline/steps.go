@@ -17,9 +17,6 @@ import (
 
 // This file finds the calls and writes of each kind of record.
 
-// aimAt lets a fault at a step wait for a call with a word of a record. Point.Of counts records from 1.
-func aimAt(s *cell.Step, record int) { s.Of = record + 1 }
-
 // Probed returns the record of each kind that the probe run has to feed alone, in the order of the input.
 func (b *Baseline) Probed() (records []int) {
 	for _, k := range b.Profile.Kinds {
@@ -197,7 +194,7 @@ func (b *Baseline) stepsIn(acts []trace.Act, run string, record int, isChosen fu
 		numbers[s.Dependency]++
 		steps[i].Number = numbers[s.Dependency]
 		if !lacksWord[s.Key()] {
-			aimAt(&steps[i], record)
+			steps[i].Of = lists.At(record)
 		}
 	}
 	return slices.DeleteFunc(steps, func(s cell.Step) bool { return s.Number > dependency.MaxPoints })

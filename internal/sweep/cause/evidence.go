@@ -50,7 +50,7 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 	beforeGuess := *e
 
 	// The finding may not name its record: events of one order share their id, and a balance has none.
-	if aimed := e.Rec.Aimed.Input(); e.Rec.Aimed.IsSet() && e.record == compare.NoInput {
+	if aimed := e.Rec.Aimed.Index(); e.Rec.Aimed.IsSet() && e.record == compare.NoInput {
 		e.findSibling(aimed)
 	}
 	hasActs := run != nil && b.Usual != nil
@@ -86,7 +86,7 @@ func firstFedRecord(r *recording.Recording, f *compare.Finding) int {
 func wasFed(at stage.Location) bool { return at.Offset >= 0 }
 
 func (e *Evidence) isAimedAt(input int) bool {
-	return e.Rec.Aimed.IsSet() && e.Rec.Aimed.Input() == input
+	return e.Rec.Aimed.IsSet() && e.Rec.Aimed.Index() == input
 }
 
 // findDeliveriesAndCommit fills in what the broker has seen of the chosen record.
@@ -185,7 +185,7 @@ const MaxSuspects = 200
 // findWriter looks for the record whose writes explain a wrong value, and sets e.record and e.Shown.
 // For example, a balance is too high, and the UPDATE for one payment has run twice.
 func (e *Evidence) findWriter(run *story.Run) {
-	aimed, isAimed := e.Rec.Aimed.Input(), e.Rec.Aimed.IsSet()
+	aimed, isAimed := e.Rec.Aimed.Index(), e.Rec.Aimed.IsSet()
 	if isAimed && e.lacksAimedWrite(run, aimed) {
 		e.record, e.Shown = aimed, compare.Lost
 		return

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -124,9 +125,9 @@ func (t Trial) At(name string, record int) Trial {
 // For returns a trial for an input in which its record has another index.
 func (t Trial) For(record int) Trial {
 	t.Record = record
-	for _, of := range []*int{&t.Point.Of, &t.Point.Call.Of} {
-		if *of > 0 {
-			*of = record + 1
+	for _, of := range []*lists.Position{&t.Point.Of, &t.Point.Call.Of} {
+		if of.IsSet() {
+			*of = lists.At(record)
 		}
 	}
 	return t

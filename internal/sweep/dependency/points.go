@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -31,8 +32,8 @@ type Point struct {
 	Instance int  `json:",omitempty"` // that makes the call, or AnyInstance
 	InTxn    bool `json:",omitempty"` // the call is in a transaction, and does not end it
 
-	Of    int    `json:",omitempty"` // 1 + the input record of which the call has a word; 0 for any
-	EndOf string `json:",omitempty"` // the point is the commit after a call with this shape, and Of is about that call
+	Of    lists.Position `json:",omitempty"` // the input record of which the call has a word; none for any
+	EndOf string         `json:",omitempty"` // the point is the commit after a call with this shape, and Of is about that call
 }
 
 // Access returns the tables and columns that the point's call uses.
@@ -42,7 +43,7 @@ func (p Point) Access() *access.Summary { return access.Of(p.SQL, cmp.Or(p.Uncut
 const AnyInstance = 0
 
 // IsAimed reports whether the point waits for a call with a word of one particular record.
-func (p Point) IsAimed() bool { return p.Of > 0 }
+func (p Point) IsAimed() bool { return p.Of.IsSet() }
 
 // matches reports whether a call has the point's shape, instance and record.
 func (p Point) matches(c *Call) bool {
@@ -53,7 +54,7 @@ func (p Point) matches(c *Call) bool {
 	if p.Instance != AnyInstance && p.Instance != c.Instance {
 		return false
 	}
-	return !p.IsAimed() || slices.Contains(c.Inputs, p.Of-1)
+	return !p.IsAimed() || slices.Contains(c.Inputs, p.Of.Index())
 }
 
 // Points returns the points among the calls for one record. It skips the shapes that also occur without input,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -67,7 +68,7 @@ func needsKillAfterCommit(profile *cell.Profile, kind int) bool {
 // KillAtCommit returns the cell that kills the program at the first commit past a record.
 func KillAtCommit(phase, name string, record int) cell.Trial {
 	t := cell.NewTarget("offset_commit", "", 1).Trial(phase, cell.Kill, "kill", cell.FirstRequest)
-	t.Point.Of = record + 1 // Of counts records from 1
+	t.Point.Of = lists.At(record)
 	return t.At(name, record)
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
@@ -73,7 +74,7 @@ func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f),
 		Text: cause.ProblemText(e, why.Text), Cause: why.Text, Because: why.Because, Advice: why.Advice,
 		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Aliases: aliasesOf(e),
-		Record: e.Record() + 1, // the field counts from 1, so compare.NoInput becomes 0
+		Record: lists.At(e.Record()),
 	}
 	if f.Kind != compare.Moved {
 		p.Story = e.Story()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 )
@@ -38,19 +39,19 @@ type Problem struct {
 	Known       bool `json:"known,omitempty"`
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 
-	Key             string      `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
-	Reach           cause.Reach `json:"-"`
-	MayBeOnlyLogged bool        `json:"-"` // see failFailureRecords
-	Record          int         `json:"-"` // 1 + the input record that it is about; 0 if none is known
-	Aliases         []Alias     `json:"-"`
-	KnownAs         *Alias      `json:"-"` // in the earlier report, or nil
-	Handler         Handler     `json:"-"`
+	Key             string         `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
+	Reach           cause.Reach    `json:"-"`
+	MayBeOnlyLogged bool           `json:"-"` // see failFailureRecords
+	Record          lists.Position `json:"-"` // the input record that it is about, if that is known
+	Aliases         []Alias        `json:"-"`
+	KnownAs         *Alias         `json:"-"` // in the earlier report, or nil
+	Handler         Handler        `json:"-"`
 }
 
-// A Handler says in which part of the program a problem is. Each field is 1 + the index of a kind, or 0 if that is not known.
+// A Handler says in which part of the program a problem is. Each field is a position in Profile.Kinds, if that is known.
 type Handler struct {
-	Kind int // of its record or request
-	Like int // the first kind with the same steps
+	Kind lists.Position // of its record or request
+	Like lists.Position // the first kind with the same steps
 }
 
 // Lines returns a problem for the report of its cell, without advice that the report already has.

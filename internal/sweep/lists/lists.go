@@ -1,4 +1,4 @@
-// Package lists has two functions that package slices lacks.
+// Package lists has the few things for lists that package slices lacks.
 package lists
 
 import "slices"

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -54,7 +54,7 @@ func (p *Player) Spring() (input int) {
 	} else if at != stage.RegistryVariable { // a client asks the registry only once
 		input = p.Base.Profile.RecordOf(at)
 		p.WarmUp(input)
-		p.Rec.Aimed = recording.AimAt(input)
+		p.Rec.Aimed = lists.At(input)
 		steps = append([]int{input + 1}, steps...)
 	}
 	p.Arm()
@@ -80,12 +80,12 @@ func (p *Player) springAtKind() (input int) {
 	t, in := p.Trial, p.Stage.Input
 	p.FeedCalmly(t.Record)
 	p.Arm()
-	p.Rec.Aimed = recording.AimAt(t.Record)
+	p.Rec.Aimed = lists.At(t.Record)
 	in.Feed(t.Record + 1)
 	if t.Record != cell.AnyRecord {
 		p.AwaitTrap(pace.PastTrap)
 	}
-	hitsNoOther := t.Point.Of+t.Point.Call.Of > 0 || t.Record == cell.AnyRecord
+	hitsNoOther := t.Point.Of.IsSet() || t.Point.Call.IsAimed() || t.Record == cell.AnyRecord
 	for wave := 1; wave <= 3 && hitsNoOther && !p.Sprung(); wave++ { // the record may wait for a full batch
 		in.Feed(p.Spec.Input.Thirds(wave))
 		p.AwaitTrap(pace.NextWave)

@@ -18,7 +18,7 @@ func (p *Player) AwaitOutage() {
 	}
 	inputs := p.Trap.(stage.CallTrap).Call().Inputs
 	if len(inputs) == 0 && p.Rec.Aimed.IsSet() {
-		inputs = []int{p.Rec.Aimed.Input()}
+		inputs = []int{p.Rec.Aimed.Index()}
 	}
 	isOpen := func(v *stage.Snapshot) bool {
 		return len(inputs) == 0 || slices.ContainsFunc(inputs, func(input int) bool {

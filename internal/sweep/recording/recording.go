@@ -7,24 +7,13 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
-
-// An AimedRecord is the input record that a fault was aimed at. It counts from 1, so that its zero value is no record.
-type AimedRecord int
-
-// AimAt returns the AimedRecord for the index of an input record. For cell.AnyRecord, that is no record.
-func AimAt(input int) AimedRecord { return AimedRecord(input + 1) }
-
-// Input returns the index of the record, or compare.NoInput.
-func (a AimedRecord) Input() int { return int(a) - 1 }
-
-// IsSet reports whether the fault was aimed at a record.
-func (a AimedRecord) IsSet() bool { return a > 0 }
 
 // A Recording is what has happened in one run. It is plain data, and says nothing about what was right.
 type Recording struct {
@@ -60,8 +49,8 @@ type Recording struct {
 	InputEnd   int `json:",omitempty"` // see cell.Trial
 	ShorterEnd int `json:",omitempty"` // the InputEnd with which damage would stay that the run had on its way; 0 if it had none
 
-	Aimed       AimedRecord `json:",omitempty"`
-	MissedInput bool        `json:",omitempty"` // the fault has hit only records that the program writes without input
+	Aimed       lists.Position `json:",omitempty"` // the input record that the fault was aimed at
+	MissedInput bool           `json:",omitempty"` // the fault has hit only records that the program writes without input
 
 	Lives       []stage.Life // of all instances
 	Trace       trace.State

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -29,7 +30,7 @@ type Finding struct {
 type cellProblem struct {
 	*judge.Problem
 	cell    *CellResult
-	handler int // the same for problems in one handler; 0 if it may be any
+	handler lists.Position // the same for problems in one handler; none if it may be any
 }
 
 // Cell returns the result of the first cell of a finding.
@@ -90,7 +91,7 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 		return 3
 	}
 	slices.SortStableFunc(all, func(a, b cellProblem) int {
-		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), min(1, b.handler)-min(1, a.handler), a.cell.flakiness()-b.cell.flakiness())
+		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), cmp.Compare(min(1, b.handler), min(1, a.handler)), a.cell.flakiness()-b.cell.flakiness())
 	})
 	return all
 }
@@ -143,7 +144,7 @@ func (f *Finding) add(s cellProblem) {
 	if s.Sink != "" {
 		f.Sinks = text.AppendNew(f.Sinks, s.Sink)
 	}
-	if s.handler > 0 && s.Kind != "" && f.Mistake.IsOfHandler() {
+	if s.handler.IsSet() && s.Kind != "" && f.Mistake.IsOfHandler() {
 		f.Kinds = text.AppendNew(f.Kinds, s.Kind)
 	}
 	f.Breaks = f.Breaks || s.Breaks

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -19,14 +20,14 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 	if len(profile.Kinds) == 0 {
 		return
 	}
-	aimed := b.KindOf(r.Aimed.Input())
+	aimed := b.KindOf(r.Aimed.Index())
 	if c.Request != "" {
 		aimed = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { return k.Name == c.Route() })
 	}
 	for i := range c.Problems {
 		p, kind, instance := &c.Problems[i], aimed, 0
-		if p.Record > 0 {
-			kind = b.KindOf(p.Record - 1)
+		if p.Record.IsSet() {
+			kind = b.KindOf(p.Record.Index())
 		}
 		if c.Request == "" && (p.Outcome == cell.Lost || p.Outcome == cell.Duplicated) {
 			kind = writerOf(profile.Kinds, kind, p.Sink)
@@ -39,7 +40,7 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 			instance = stage.NumberOf(n)
 		}
 		if kind >= 0 {
-			p.Handler = judge.Handler{Kind: kind + 1, Like: profile.Like(kind, instance) + 1}
+			p.Handler = judge.Handler{Kind: lists.At(kind), Like: lists.At(profile.Like(kind, instance))}
 		}
 		if kind >= 0 && len(profile.Kinds) > 1 && !isRelays && (c.Request == "" || profile.Kinds[kind].Label != profile.Kinds[kind].Source) { // a problem names its route
 			p.Kind = profile.Kinds[kind].Label
@@ -69,7 +70,7 @@ func isRelayed(profile *cell.Profile, topic string) bool {
 
 // setHandlers takes kinds with the same steps for one handler if the first of them has a bug, too. Otherwise a value selects code of their own.
 func setHandlers(all []cellProblem) {
-	hasBug := map[int]bool{}
+	hasBug := map[lists.Position]bool{}
 	for _, s := range all {
 		hasBug[s.Handler.Kind] = hasBug[s.Handler.Kind] || s.IsBug()
 	}
@@ -85,7 +86,7 @@ func setHandlers(all []cellProblem) {
 }
 
 func (s cellProblem) isApartFrom(other cellProblem) bool {
-	return s.handler != 0 && other.handler != 0 && s.handler != other.handler
+	return s.handler.IsSet() && other.handler.IsSet() && s.handler != other.handler
 }
 
 // mayBeIn reports whether a problem may be in the handler of a finding.

@@ -49,15 +49,15 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 // hits returns a function that reports whether a request is one of the target, and is about the record of a point. That record must be written, or the next of its partition.
 func (s *Stage) hits(at Point) func(*wire.Request) bool {
 	var record Location
-	if at.Of > 0 {
-		record = s.Input.Locations()[at.Of-1]
+	if at.Of.IsSet() {
+		record = s.Input.Locations()[at.Of.Index()]
 	}
 	partition, offset, target := record.Partition, record.Offset, s.Target.Number
 	if offset < 0 {
 		offset = s.Input.Ends()[partition]
 	}
 	isPast := func(c wire.Commit) bool { return trace.Partition(c.TopicPartition) == partition && c.Offset > offset }
-	hasRecord := func(b wire.Batch) bool { return slices.Contains(s.batchCarries(&b).Inputs, at.Of-1) }
+	hasRecord := func(b wire.Batch) bool { return slices.Contains(s.batchCarries(&b).Inputs, at.Of.Index()) }
 	return func(req *wire.Request) bool {
 		if at.OfSecond {
 			return s.Kafka.numberOf(req.Conn) == SecondNumber
@@ -68,7 +68,7 @@ func (s *Stage) hits(at Point) func(*wire.Request) bool {
 		if len(s.copies) > 1 && s.Kafka.numberOf(req.Conn) != target {
 			return false
 		}
-		return at.Of == 0 || slices.ContainsFunc(wire.Commits(req.Body, nil, nil), isPast) || slices.ContainsFunc(req.Batches, hasRecord)
+		return !at.Of.IsSet() || slices.ContainsFunc(wire.Commits(req.Body, nil, nil), isPast) || slices.ContainsFunc(req.Batches, hasRecord)
 	}
 }
 

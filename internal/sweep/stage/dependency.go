@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
 // A Dependency is a server that the program calls: the broker, or another one behind a proxy.
@@ -25,7 +26,7 @@ type Point struct {
 	Phase      string // before or after
 
 	Requests string           // at the broker: the API and the conditions of a fault rule
-	Of       int              `json:",omitempty"` // at the broker: 1 + the input record that the request has or commits; 0 for any
+	Of       lists.Position   `json:",omitempty"` // at the broker: the input record that the request has or commits; none for any
 	Call     dependency.Point // at another dependency
 
 	OfSecond       bool `json:",omitempty"` // at the broker: the request is one of the second instance

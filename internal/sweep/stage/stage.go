@@ -138,7 +138,7 @@ func (s *Stage) Arm(at Point, a Action) Trap {
 	if s.Err() != nil {
 		return nil
 	}
-	isAimed := at.Of > 0 || at.OfSecond || at.SeveralBatches
+	isAimed := at.Of.IsSet() || at.OfSecond || at.SeveralBatches
 	if at.Dependency == "" && (len(s.copies) > 1 || isAimed) {
 		s.Fail(s.Kafka.Aim(at.Rule(a), s.hits(at)))
 	}
