@@ -25,7 +25,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 		(&progress{w: s.err}).show(sweep.Progress{Note: warning})
 	}
 	p.Command = args
-	if p.Managed() || p.Timeout > 0 || p.InputKey+p.KeySeparator+p.InputFormat+p.CallsKey != "" || p.Wait != 0 || len(p.Calls) > 0 {
+	if needsSupervisor(&p.Options) {
 		return s.supervise(cmd)
 	}
 	run := stage.NewRunName()
@@ -46,6 +46,20 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	used := &usedBroker{Broker: b}
 	used.Finish(context.WithoutCancel(cmd.Context())) // signals went to the program, which decided when to end
 	return s.judge(cmd, used, code)
+}
+
+// needsSupervisor reports whether a program has a flag that a plain run would ignore.
+func needsSupervisor(p *sweep.Options) bool {
+	if p.Managed() {
+		return true
+	}
+	if p.Timeout > 0 || p.Wait != 0 {
+		return true // only the supervisor keeps the time
+	}
+	// These need --input or --dependency, and the supervisor has the error that says so.
+	describesInput := p.InputKey+p.KeySeparator+p.InputFormat != ""
+	describesCalls := p.CallsKey != "" || len(p.Calls) > 0
+	return describesInput || describesCalls
 }
 
 // A usedBroker tells the connections of a program from those that Finish opens itself.

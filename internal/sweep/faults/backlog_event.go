@@ -32,7 +32,7 @@ func backlogAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 // feedsItself reports whether nothing would write the record of a request while its consumer is down.
 func feedsItself(r *cell.RequestProfile, consumer cell.ProcessProfile) bool {
 	if len(r.Processes) < 2 {
-		return true // also with --listen, where all processes count as one
+		return true // No other process could write it. With --listen, all processes count as one.
 	}
 	if slices.ContainsFunc(consumer.Outputs, func(topic string) bool { return slices.Contains(consumer.Inputs, topic) }) {
 		return true // the process produces to a topic that it reads

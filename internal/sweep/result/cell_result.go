@@ -104,16 +104,22 @@ func (c *CellResult) conclude(excused Excuses) {
 
 // setOutcome takes the outcome of the first problem that breaks the cell, or else is a bug, or else leaves it undecided, or else of any.
 func (c *CellResult) setOutcome() {
+	const (
+		breaks = iota
+		knownBug
+		undecided
+		warning
+	)
 	rank := func(p judge.Problem) int {
 		switch {
 		case p.Breaks:
-			return 0
+			return breaks
 		case p.IsBug():
-			return 1
+			return knownBug
 		case p.Outcome == cell.Undecided:
-			return 2
+			return undecided
 		}
-		return 3
+		return warning
 	}
 	if len(c.Problems) > 0 {
 		worst := slices.MinFunc(c.Problems, func(a, b judge.Problem) int { return rank(a) - rank(b) })
@@ -126,13 +132,18 @@ func (c *CellResult) When() string { return faults.ClauseOf(c.Cell, c.Call) + c.
 
 // flakiness orders cells by how likely they break again.
 func (c *CellResult) flakiness() int {
+	const (
+		brokeTwice = iota
+		ranOnce
+		brokeOnlyOnce
+	)
 	switch {
 	case c.BrokeAgain == nil:
-		return 1
+		return ranOnce
 	case !*c.BrokeAgain:
-		return 2
+		return brokeOnlyOnce
 	}
-	return 0
+	return brokeTwice
 }
 
 // movedNotes names the cells in which a record is moved.

@@ -52,16 +52,22 @@ func FindingsOf(cells []CellResult) []Finding {
 		all[i].add(s)
 	}
 	order := append([]string{string(cell.Lost), string(cell.HalfDone), string(cell.Unexpected), string(cell.WrongValue)}, cell.OutcomeNames()...)
+	const (
+		breakingBug = iota
+		knownBug
+		warning
+		undecided
+	)
 	rank := func(f Finding) int {
 		switch {
 		case f.Breaks && f.IsBug():
-			return 0
+			return breakingBug
 		case f.IsBug():
-			return 1
+			return knownBug
 		case f.Outcome != cell.Undecided:
-			return 2
+			return warning
 		}
-		return 3
+		return undecided
 	}
 	slices.SortStableFunc(all, func(a, b Finding) int {
 		return cmp.Or(rank(a)-rank(b), slices.Index(order, string(a.Outcome))-slices.Index(order, string(b.Outcome)))
@@ -79,16 +85,22 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 		}
 	}
 	setHandlers(all)
+	const (
+		explainedBreak = iota
+		explained
+		unexplainedBreak
+		unexplained
+	)
 	standing := func(s cellProblem) int {
 		switch {
 		case s.Mistake != "" && s.Breaks:
-			return 0
+			return explainedBreak
 		case s.Mistake != "":
-			return 1
+			return explained
 		case s.Breaks:
-			return 2
+			return unexplainedBreak
 		}
-		return 3
+		return unexplained
 	}
 	slices.SortStableFunc(all, func(a, b cellProblem) int {
 		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), cmp.Compare(min(1, b.handler), min(1, a.handler)), a.cell.flakiness()-b.cell.flakiness())

@@ -69,18 +69,25 @@ func (c *CellResult) KeepFollowUpsOf(first CellResult) { c.followUps = first.fol
 
 // Join returns the result of a cell after another run. It is that of the run that says most, with the other bugs of both.
 func (c CellResult) Join(other CellResult) CellResult {
+	const (
+		breaks = iota
+		hasBug
+		hasProblem
+		passes
+		showsNothing
+	)
 	rank := func(r *CellResult) int {
 		switch {
 		case r.Breaks:
-			return 0
+			return breaks
 		case len(r.bugs()) > 0:
-			return 1
+			return hasBug
 		case len(r.Problems) > 0:
-			return 2
+			return hasProblem
 		case r.IsDecided():
-			return 3
+			return passes
 		}
-		return 4
+		return showsNothing
 	}
 	if rank(&other) < rank(&c) {
 		c, other = other, c
