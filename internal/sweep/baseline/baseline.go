@@ -48,7 +48,7 @@ type Baseline struct {
 	Stepwise *Stepwise // nil unless an output has snapshots
 	watched  []string  // the sinks that get them
 	unseen   []unseenSink
-	replaced []string // see replacedSinks
+	replaced []string // see replacedSinks; nil unless the program waits for full batches
 
 	App *Application // in place of those, with --requests
 

@@ -52,6 +52,14 @@ func (s Progress) countCommitted() (n int) {
 	return n
 }
 
+// writesAlone reports whether the program writes a record that comes alone. Then its uncommitted records are no last batch.
+// For example, a consumer writes each record at once, and commits only every fifth.
+// It takes two records in a row, because one may only have filled a batch.
+func writesAlone(snapshots *compare.Snapshots) bool {
+	written := lists.Filter(snapshots.Singles(), func(record int) bool { return len(snapshots.EffectsOf(record)) > 0 })
+	return slices.ContainsFunc(written, func(record int) bool { return slices.Contains(written, record+1) })
+}
+
 // replacedSinks returns the sinks whose final rows depend on which records come last. Unlike Profile.Overwritten, it also has those
 // that the snapshots cannot judge.
 func (b *Baseline) replacedSinks() (sinks []string) {

@@ -89,7 +89,8 @@ func (b *Baseline) LearnDelay(snapshots *compare.Snapshots, r *recording.Recordi
 // UseSnapshots sets Stepwise and Profile.Overwritten from r, the run that has taken the snapshots. usual is the run that Survey is from.
 // If records overwrite each other, it aims the faults of each kind at a record whose loss would show.
 func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recording.Recording) {
-	b.Profile.DependsOnBatches = !ProgressOf(usual).IsSettled()
+	waitsForBatch := !writesAlone(snapshots)
+	b.Profile.DependsOnBatches = waitsForBatch && !ProgressOf(usual).IsSettled()
 	if !snapshots.Has(b.Spec.Input.Len()) { // there is no snapshot after the last record
 		for _, sink := range b.watched {
 			if !b.Reference.OnlyGrows(sink) {
@@ -108,8 +109,10 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recordin
 			b.Profile.Overwritten = append(b.Profile.Overwritten, sink)
 		}
 	}
-	b.replaced = b.replacedSinks()
-	b.Tail = ProgressOf(usual).batchTail(b) // once more, because it depends on those
+	if waitsForBatch {
+		b.replaced = b.replacedSinks()
+		b.Tail = ProgressOf(usual).batchTail(b) // once more, because it depends on those
+	}
 	slices.Sort(b.Profile.Overwritten)
 	if b.Profile.Overwritten == nil {
 		return

@@ -32,8 +32,8 @@ type Profile struct {
 	HasTotals bool // some output is an aggregate, or is only counted
 
 	HasSilentGroup bool // a group reads the input and commits nothing, while another commits
-	// DependsOnBatches says that records may overwrite rows, and that the last records stay uncommitted without faults.
-	// The final rows may then depend on where a batch has ended.
+	// DependsOnBatches says that the program waits for full batches, leaves the last one uncommitted, and may overwrite rows.
+	// Its final rows then depend on where that batch begins.
 	DependsOnBatches bool
 
 	IsOrdered   bool // the user has given --ordered

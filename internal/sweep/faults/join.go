@@ -30,10 +30,10 @@ var joinFault = &Fault{
 		if profile.HasSilentGroup {
 			return nil, cell.NotTried(joinTried, "one of its groups commits no offsets", "")
 		}
-		// A consumer that commits one offset too few reads a record again after the join. If it writes only full batches, another
-		// price then stays unwritten in the end, and no commit shows which.
+		// The join shifts the batches, so that other updates stay unwritten in the end. If the program also commits one offset
+		// too few, nothing shows which they are, and the old rows would look like a loss.
 		if profile.DependsOnBatches {
-			return nil, cell.NotTried(joinTried, "it updates rows, and does not commit the end of its input", "")
+			return nil, cell.NotTried(joinTried, "its last records wait for a full batch; set its batch size to 1", "")
 		}
 		return cell.Scripted("fetch", cell.After, faultJoin), nil
 	},

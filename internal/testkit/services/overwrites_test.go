@@ -96,15 +96,19 @@ func TestLastBatch(t *testing.T) {
 	}
 }
 
-// TestJoinAndLastBatch has correct read models. Only the one that commits all its input ends with the same rows after any join.
+// TestJoinAndLastBatch has correct read models. Only one that leaves a last batch may end with other rows after a join.
 func TestJoinAndLastBatch(t *testing.T) {
-	for commits, wantsJoin := range map[commits]bool{afterRecord: true, oneShort: false} {
-		d := overwriting(upserts, design{readModel: readModel{Versions: true}, Works: fullBatches, BatchSize: 4, Partitions: 2, Commits: commits})
+	for _, c := range []struct {
+		works
+		commits
+		hasSecondGroup, wantsJoin bool
+	}{{fullBatches, afterRecord, false, true}, {inLine, oneShort, false, true}, {fullBatches, oneShort, false, false}, {fullBatches, oneShort, true, false}} {
+		d := overwriting(upserts, design{readModel: readModel{Versions: true}, Works: c.works, BatchSize: 4, Partitions: 2, Commits: c.commits, Counts: c.hasSecondGroup})
 		r := sweepDesign(t, d, only("backlog", "join"))
-		hasJoin := slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Fault == "join" })
-		saysWhyNot := strings.Contains(r.String(), "does not commit the end of its input")
-		if !r.Passed() || hasJoin != wantsJoin || saysWhyNot == wantsJoin {
-			t.Errorf("want a pass, and join=%v:\n%s", wantsJoin, r)
+		hasJoin := slices.ContainsFunc(r.Cells, func(one result.CellResult) bool { return one.Fault == "join" })
+		saysWhyNot := strings.Contains(r.String(), "its last records wait for a full batch")
+		if !r.Passed() || hasJoin != c.wantsJoin || saysWhyNot == c.wantsJoin {
+			t.Errorf("want a pass, and join=%v:\n%s", c.wantsJoin, r)
 		}
 	}
 }
