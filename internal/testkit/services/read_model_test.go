@@ -317,12 +317,12 @@ const silentPasses mistake = "the same, and the result does not say that a loss 
 const readModelRun = 200
 
 var readModelCeilings = []ceiling{
-	{correctFails, correctPrograms, 8, 1},
+	{correctFails, correctPrograms, 5, 1},
 	{correctUndecided, correctPrograms, 7, 1},
 	{wrongPasses, wrongPrograms, 15, 3},
 	{silentPasses, wrongPrograms, 5, 3},
 	{noVerdict, programs, 0, 0},
-	{falseBreak, cells, 40, 22},
+	{falseBreak, cells, 22, 22},
 	{missedLoss, cells, 240, 40},
 	{wrongAdvice, findings, 12, 3},
 	{noAdvice, findings, 13, 3},
