@@ -112,6 +112,9 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recordin
 	if waitsForBatch {
 		b.replaced = b.replacedSinks()
 		b.Tail = ProgressOf(usual).batchTail(b) // once more, because it depends on those
+	} else if len(b.Tail) > 0 && len(b.replacedSinks()) > 0 {
+		// The snapshots miss a batch if a second group commits each record at once, while the slow writes of that batch go on.
+		b.Profile.DependsOnBatches = true
 	}
 	slices.Sort(b.Profile.Overwritten)
 	if b.Profile.Overwritten == nil {

@@ -33,7 +33,7 @@ var joinFault = &Fault{
 		// The join shifts the batches, so that other updates stay unwritten in the end. If the program also commits one offset
 		// too few, nothing shows which they are, and the old rows would look like a loss.
 		if profile.DependsOnBatches {
-			return nil, cell.NotTried(joinTried, "its last records wait for a full batch; set its batch size to 1", "")
+			return nil, cell.NotTried(joinTried, "its last records may wait for a full batch; set its batch size to 1", "")
 		}
 		return cell.Scripted("fetch", cell.After, faultJoin), nil
 	},

@@ -98,18 +98,28 @@ func TestLastBatch(t *testing.T) {
 
 // TestJoinAndLastBatch has correct read models. Only one that leaves a last batch may end with other rows after a join.
 func TestJoinAndLastBatch(t *testing.T) {
-	for _, c := range []struct {
-		works
-		commits
-		hasSecondGroup, wantsJoin bool
-	}{{fullBatches, afterRecord, false, true}, {inLine, oneShort, false, true}, {fullBatches, oneShort, false, false}, {fullBatches, oneShort, true, false}} {
-		d := overwriting(upserts, design{readModel: readModel{Versions: true}, Works: c.works, BatchSize: 4, Partitions: 2, Commits: c.commits, Counts: c.hasSecondGroup})
-		r := sweepDesign(t, d, only("backlog", "join"))
-		hasJoin := slices.ContainsFunc(r.Cells, func(one result.CellResult) bool { return one.Fault == "join" })
-		saysWhyNot := strings.Contains(r.String(), "its last records wait for a full batch")
-		if !r.Passed() || hasJoin != c.wantsJoin || saysWhyNot == c.wantsJoin {
-			t.Errorf("want a pass, and join=%v:\n%s", c.wantsJoin, r)
-		}
+	for name, c := range map[string]struct {
+		design
+		wantsJoin bool
+	}{
+		"an input that fills all batches": {design{Works: fullBatches, BatchSize: 4}, true},
+		"no batches":                      {design{Commits: oneShort}, true},
+		"a commit that is one short":      {design{Works: fullBatches, BatchSize: 4, Commits: oneShort}, false},
+		"the same with a second group":    {design{Works: fullBatches, BatchSize: 4, Commits: oneShort, Counts: true}, false},
+		"slow writes and a second group": {
+			design{readModel: readModel{Children: true, Apart: true}, Works: fullBatches, BatchSize: 5, Commits: afterBatch, Counts: true, WorkTime: 300 * time.Millisecond}, false,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.Versions, c.Partitions = true, 2
+			r := sweepDesign(t, overwriting(upserts, c.design), only("backlog", "join"))
+			hasJoin := slices.ContainsFunc(r.Cells, func(one result.CellResult) bool { return one.Fault == "join" })
+			saysWhyNot := strings.Contains(r.String(), "its last records may wait for a full batch")
+			if !r.Passed() || hasJoin != c.wantsJoin || saysWhyNot == c.wantsJoin {
+				t.Errorf("want a pass, and join=%v:\n%s", c.wantsJoin, r)
+			}
+		})
 	}
 }
 
