@@ -1,7 +1,7 @@
 package lists
 
-// A Position is an optional index of a list, such as the input record that a fault is aimed at. It counts from 1, so that its zero
-// value is none. Saved recordings have that number.
+// A Position is an optional index of a list, such as the input record that a fault is aimed at.
+// A Position counts from 1, and 0 means that there is no index. Do not change this, because saved recordings store positions.
 type Position int
 
 // At returns the position of an index. The index -1 gives none.

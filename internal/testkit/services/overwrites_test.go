@@ -96,7 +96,8 @@ func TestLastBatch(t *testing.T) {
 	}
 }
 
-// TestJoinAndLastBatch has correct read models. Only one that leaves a last batch may end with other rows after a join.
+// TestJoinAndLastBatch checks which correct read models get the cell join.
+// A service that leaves its last batch unwritten gets no join, because the join could change its final rows.
 func TestJoinAndLastBatch(t *testing.T) {
 	for name, c := range map[string]struct {
 		design
