@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -59,12 +60,7 @@ func checkText(t *testing.T, what, out string) {
 }
 
 func TestPasswordOfHTTPIsNotPrinted(t *testing.T) {
-	b, err := fencepost.Run(fencepost.HTTP("127.0.0.1:0"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed := b.HTTPAddr()
-	b.Close()
+	closed := "127.0.0.1:" + servertest.FreePort(t)
 	for _, password := range []string{"hunter2", "hunter2%", "a/hunter2", "a@hunter2"} {
 		var out strings.Builder
 		if code := run(t.Context(), []string{"faults", "--http", "http://app:" + password + "@" + closed}, &out, &out); code != exitError || strings.Contains(out.String(), "hunter2") {

@@ -33,8 +33,7 @@ func TestServe(t *testing.T) {
 		}
 	}
 	for _, l := range listeners {
-		if c, err := net.Dial("tcp", l.Addr().String()); err == nil {
-			c.Close()
+		if err := l.Close(); !errors.Is(err, net.ErrClosed) { // a connection could reach a server of another test, which has got the port
 			t.Errorf("%v still accepts connections", l.Addr())
 		}
 	}

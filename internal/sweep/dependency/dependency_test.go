@@ -2,7 +2,6 @@ package dependency
 
 import (
 	"bytes"
-	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -107,11 +108,9 @@ func TestParse(t *testing.T) {
 func TestServerThatIsDown(t *testing.T) {
 	defer func(d time.Duration) { startTimeout = d }(startTimeout)
 	startTimeout = 100 * time.Millisecond
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	l.Close()
+	address := "127.0.0.1:" + servertest.FreePort(t)
 	for _, scheme := range []string{"postgres", "mysql", "http", "redis"} {
-		_, err := Open(t.Context(), Spec{"DB", scheme + "://ana:s3cret@" + l.Addr().String() + "/shop"}, Options{})
+		_, err := Open(t.Context(), Spec{"DB", scheme + "://ana:s3cret@" + address + "/shop"}, Options{})
 		if err == nil || !strings.HasPrefix(err.Error(), "DB: the server is still down after 0.1 s: ") || strings.Contains(err.Error(), "s3cret") {
 			t.Errorf("%s: error %v", scheme, err)
 		}
