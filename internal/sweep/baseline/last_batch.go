@@ -13,16 +13,33 @@ import (
 // This file is about a program that writes only full batches, and so never writes the last records of its input.
 // A fault may shift its batches. Other records then wait in the end, and the outputs rightly differ from those without faults.
 
+// findLastBatch sets Profile.DependsOnBatches, and corrects Tail for a program that replaces rows. usual is a run without faults.
+func (b *Baseline) findLastBatch(snapshots *compare.Snapshots, usual Progress) {
+	replaced := b.replacedSinks()
+	if writesAlone(snapshots) {
+		// The snapshots miss a batch if a second group commits each record at once, while the slow writes of that batch go on.
+		b.Profile.DependsOnBatches = len(b.Tail) > 0 && len(replaced) > 0
+		return
+	}
+	b.Profile.DependsOnBatches = !usual.IsSettled()
+	if len(replaced) > 0 {
+		b.replaced = replaced
+		b.Tail = usual.batchTail(b) // leftOut stays, because the Reference is already built without those records
+	}
+}
+
 // batchTail returns the records that may wait for a full batch: the last ones of their partitions, without an output and without a commit.
 // For example, a consumer that writes batches of 5 never writes the last 2 of 12 records.
 //
 // A commit counts even if another group never commits. Otherwise one filtered record at the end of the input would look like a batch,
 // and excuse real losses in every cell.
 func (s Progress) batchTail(b *Baseline) map[int]bool {
-	missing, written := s.withoutOutput(b.Spec.Input.Index)
+	index := b.Spec.Input.Index
+	unnamed := s.unnamed(index)
+	missing, written := withoutOutput(unnamed, index), index.Len()-len(unnamed)
 	if len(b.replaced) > 0 {
 		// A row names at most the last record that wrote it, and a status such as PAID names none. The commits show the others.
-		missing = slices.Sorted(maps.Keys(s.unnamed(b.Spec.Input.Index)))
+		missing = slices.Sorted(maps.Keys(unnamed))
 		written = max(written, s.countCommitted())
 	}
 	tail, isPast := make(map[int]bool), make(map[trace.Partition]bool)
@@ -63,6 +80,9 @@ func writesAlone(snapshots *compare.Snapshots) bool {
 // replacedSinks returns the sinks whose final rows depend on which records come last. Unlike Profile.Overwritten, it also has those
 // that the snapshots cannot judge.
 func (b *Baseline) replacedSinks() (sinks []string) {
+	if b.Stepwise == nil {
+		return nil
+	}
 	for sink, doubt := range b.Stepwise.Overwritten() {
 		if doubt != compare.Polled { // the relay of an outbox changes its rows, and no record does
 			sinks = append(sinks, sink)

@@ -115,18 +115,16 @@ func (s Progress) unnamed(x *compare.Index) map[int]bool {
 	return none
 }
 
-// withoutOutput returns the input records that no output names, sorted, and the number of records that an output does name.
+// withoutOutput returns the unnamed records that seem to have no output, sorted.
 // It skips a topic none of whose records is named, such as the table of a join.
-func (s Progress) withoutOutput(x *compare.Index) (inputs []int, named int) {
-	unnamed := s.unnamed(x)
+func withoutOutput(unnamed map[int]bool, x *compare.Index) []int {
 	hasNamedRecord := make(map[string]bool) // by topic
 	for i := range x.Len() {
 		if !unnamed[i] {
 			hasNamedRecord[x.Input(i).Topic] = true
 		}
 	}
-	inputs = lists.Filter(slices.Sorted(maps.Keys(unnamed)), func(i int) bool { return hasNamedRecord[x.Input(i).Topic] })
-	return inputs, x.Len() - len(unnamed)
+	return lists.Filter(slices.Sorted(maps.Keys(unnamed)), func(i int) bool { return hasNamedRecord[x.Input(i).Topic] })
 }
 
 // An Aim says when a run is over, and what its outputs are held to.

@@ -34,7 +34,7 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 	if phrases == nil {
 		return nil
 	}
-	none, _ := ProgressOf(r).withoutOutput(b.Spec.Input.Index)
+	none := withoutOutput(ProgressOf(r).unnamed(b.Spec.Input.Index), b.Spec.Input.Index)
 	none = slices.DeleteFunc(none, func(input int) bool { return b.leftOut[input] })
 	sharesID := func(input int) bool { return !b.Spec.Input.Index.HasOwnWord(input) }
 	if slices.ContainsFunc(none, sharesID) {

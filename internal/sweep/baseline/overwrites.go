@@ -89,16 +89,33 @@ func (b *Baseline) LearnDelay(snapshots *compare.Snapshots, r *recording.Recordi
 // UseSnapshots sets Stepwise and Profile.Overwritten from r, the run that has taken the snapshots. usual is the run that Survey is from.
 // If records overwrite each other, it aims the faults of each kind at a record whose loss would show.
 func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recording.Recording) {
-	waitsForBatch := !writesAlone(snapshots)
-	b.Profile.DependsOnBatches = waitsForBatch && !ProgressOf(usual).IsSettled()
-	if !snapshots.Has(b.Spec.Input.Len()) { // there is no snapshot after the last record
-		for _, sink := range b.watched {
-			if !b.Reference.OnlyGrows(sink) {
-				b.unseen = append(b.unseen, unseenSink{sink, "the program did not write it for records that came one by one; let it write sooner"})
-			}
-		}
+	if snapshots.Has(b.Spec.Input.Len()) { // there is a snapshot after the last record
+		b.setStepwise(snapshots, r)
+	} else {
+		b.markWatchedUnseen()
+	}
+	b.findLastBatch(snapshots, ProgressOf(usual))
+	if b.Profile.Overwritten == nil {
 		return
 	}
+	for kind := range b.Profile.Kinds {
+		alike := b.recordsLike(kind, r)
+		b.aim(kind, alike)
+		b.findLateRetry(kind, alike)
+	}
+}
+
+// markWatchedUnseen notes that no snapshot can show an overwritten loss in the watched sinks.
+func (b *Baseline) markWatchedUnseen() {
+	for _, sink := range b.watched {
+		if !b.Reference.OnlyGrows(sink) {
+			b.unseen = append(b.unseen, unseenSink{sink, "the program did not write it for records that came one by one; let it write sooner"})
+		}
+	}
+}
+
+// setStepwise sets Stepwise and Profile.Overwritten. r is the run that has taken the snapshots.
+func (b *Baseline) setStepwise(snapshots *compare.Snapshots, r *recording.Recording) {
 	isJoin := len(b.Spec.Input.Topics) > 1
 	b.Stepwise = &Stepwise{Snapshots: snapshots, Name: r.Name, Fed: r.Fed, isUnordered: isJoin || snapshots.SharesRows()}
 	if !r.Survey.LacksActs {
@@ -109,22 +126,7 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recordin
 			b.Profile.Overwritten = append(b.Profile.Overwritten, sink)
 		}
 	}
-	if waitsForBatch {
-		b.replaced = b.replacedSinks()
-		b.Tail = ProgressOf(usual).batchTail(b) // once more, because it depends on those
-	} else if len(b.Tail) > 0 && len(b.replacedSinks()) > 0 {
-		// The snapshots miss a batch if a second group commits each record at once, while the slow writes of that batch go on.
-		b.Profile.DependsOnBatches = true
-	}
 	slices.Sort(b.Profile.Overwritten)
-	if b.Profile.Overwritten == nil {
-		return
-	}
-	for kind := range b.Profile.Kinds {
-		alike := b.recordsLike(kind, r)
-		b.aim(kind, alike)
-		b.findLateRetry(kind, alike)
-	}
 }
 
 // recordsLike returns the records to which the faults of a kind can move: the kind's own record, and the later records of the kind that

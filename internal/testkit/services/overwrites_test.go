@@ -26,8 +26,9 @@ func overwriting(s shape, d design) *design {
 
 // TestOverwrites has a service for each rule about records that overwrite each other.
 func TestOverwrites(t *testing.T) {
-	const s, cut = time.Second, "STORE/before/cut"
+	const s, cut, killAtCommit = time.Second, "STORE/before/cut", "offset_commit/after/kill" + firstKind
 	skips := design{OnFailure: skipsFailure, AtLeastOnce: true}
+	withChildren := readModel{Children: true}
 	for name, c := range map[string]struct {
 		*design
 		cell   string
@@ -56,40 +57,25 @@ func TestOverwrites(t *testing.T) {
 		"a slow retry":              {overwriting(upserts, design{OnFailure: retriesLater, RetryAfter: 20 * s}), cut + firstKind, true, "no record was lost or duplicated under 1 fault"},
 		"a DELETE as a dead letter": {overwriting(deletes, design{OnFailure: movesFailure}), cut, true, "moved"},
 		"only full batches":         {overwriting(upserts, design{Works: fullBatches, BatchSize: 4}), "backlog", true, "set its batch size to 1"},
+
+		// A kill shifts full batches, so that other records wait in the last one.
+		"shifted batches and rows that name no record": {
+			overwriting(deletes, design{readModel: readModel{OldRows: true}, Works: fullBatches, BatchSize: 4}), killAtCommit, true, "under 1 fault",
+		},
+		"shifted batches and a row of a waiting record": {
+			overwriting(upserts, design{readModel: readModel{Children: true, Apart: true}, Works: fullBatches, BatchSize: 3}), killAtCommit, true, "under 1 fault",
+		},
+		"shifted batches and child rows that no statement names": {
+			overwriting(upserts, design{readModel: withChildren, Works: fullBatches, BatchSize: 3}), killAtCommit, true, "under 1 fault",
+		},
+		"shifted batches and a loss with another key": {
+			overwriting(upserts, design{readModel: withChildren, Works: fullBatches, BatchSize: 5, Partitions: 3, Commits: afterBatch, Latest: true}),
+			"fetch/after/kill", false, `not in table "stock"`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if r := sweepDesign(t, c.design, only(c.cell)); r.Passed() != c.passes || !strings.Contains(r.String(), c.says) {
-				t.Errorf("want passed=%v and %q:\n%s", c.passes, c.says, r)
-			}
-		})
-	}
-}
-
-// TestLastBatch has read models that write only full batches. A kill shifts the batches, so that other records wait in the last one.
-func TestLastBatch(t *testing.T) {
-	const killAtCommit = "offset_commit/after/kill" + firstKind
-	withChildren := readModel{Children: true}
-	for name, c := range map[string]struct {
-		shape
-		design
-		cell   string
-		passes bool
-		says   string
-	}{
-		"rows that name no record": {deletes, design{readModel: readModel{OldRows: true}, BatchSize: 4}, killAtCommit, true, "under 1 fault"},
-		"a row of a waiting record": {
-			upserts, design{readModel: readModel{Children: true, Apart: true}, BatchSize: 3}, killAtCommit, true, "under 1 fault",
-		},
-		"child rows that no statement names": {upserts, design{readModel: withChildren, BatchSize: 3}, killAtCommit, true, "under 1 fault"},
-		"a loss with another key": {
-			upserts, design{readModel: withChildren, BatchSize: 5, Partitions: 3, Commits: afterBatch, Latest: true}, "fetch/after/kill", false, `not in table "stock"`,
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c.Works = fullBatches
-			if r := sweepDesign(t, overwriting(c.shape, c.design), only(c.cell)); r.Passed() != c.passes || !strings.Contains(r.String(), c.says) {
 				t.Errorf("want passed=%v and %q:\n%s", c.passes, c.says, r)
 			}
 		})
