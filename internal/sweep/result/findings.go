@@ -102,8 +102,18 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 		}
 		return unexplained
 	}
+	const (
+		knownHandler = iota
+		anyHandler
+	)
+	precision := func(s cellProblem) int {
+		if s.handler.IsSet() {
+			return knownHandler
+		}
+		return anyHandler
+	}
 	slices.SortStableFunc(all, func(a, b cellProblem) int {
-		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), cmp.Compare(min(1, b.handler), min(1, a.handler)), a.cell.flakiness()-b.cell.flakiness())
+		return cmp.Or(standing(a)-standing(b), cmp.Compare(a.Reach, b.Reach), precision(a)-precision(b), a.cell.flakiness()-b.cell.flakiness())
 	})
 	return all
 }
