@@ -117,11 +117,7 @@ func (s *databaseServer) start(ctx context.Context, p *Proxy) (handler, error) {
 	}
 	h := &databaseHandler{Clone: clone, server: s, proxy: p}
 	defer clone.Disconnect() // --setup may drop the clone and create it again
-	err = h.protect(ctx)
-	if lacking := clone.Uncopied(); lacking != "" {
-		p.server.warnings.add("uncopied", fmt.Sprintf("the copies of database %q lack %s", s.source.Name(), lacking))
-	}
-	return h, err
+	return h, h.protect(ctx)
 }
 
 // clone waits for a server that restarts. If that stays down, the remaining runs fail at once.

@@ -37,6 +37,7 @@ func start(t *testing.T, s *Server, run Run) *Proxy {
 	p, err := s.Start(t.Context(), run)
 	check(t, err)
 	t.Cleanup(func() { check(t, p.Close()) })
+	check(t, Link(t.Context(), []*Proxy{p}))
 	own, _ := p.Addresses()
 	for _, a := range own {
 		if !a.Addr().IsLoopback() {

@@ -3,6 +3,7 @@
 package dependency
 
 import (
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -51,5 +52,52 @@ func testMySQLOtherDatabases(t *testing.T, my *servertest.MySQL) {
 		if !slices.Equal(before, mysqlState(t, my, shop, other)) {
 			t.Fatalf("%s has changed a real database", c.sql)
 		}
+	}
+}
+
+// testMySQLSiblings has two dependencies whose statements and objects name each other, in two runs. The user has all privileges.
+func testMySQLSiblings(t *testing.T, my *servertest.MySQL) {
+	prices := path.Base(my.NewDatabase(t, "CREATE TABLE rates (ref int PRIMARY KEY); CREATE TABLE audit (ref int); INSERT INTO rates VALUES (1)"))
+	shop := path.Base(my.NewDatabase(t, ""))
+	names := strings.NewReplacer("SHOP", shop, "PRICES", prices)
+	servertest.MustQuery(t, my.URL(servertest.Admin, shop), names.Replace(`CREATE TABLE orders (ref int, FOREIGN KEY (ref) REFERENCES PRICES.rates (ref));
+		CREATE VIEW known AS SELECT ref FROM PRICES.rates; CREATE VIEW PRICES.sold AS SELECT ref FROM SHOP.orders;
+		CREATE TRIGGER audited AFTER INSERT ON orders FOR EACH ROW INSERT INTO PRICES.audit VALUES (new.ref)`))
+	before := mysqlState(t, my, shop, prices)
+	servers := []*Server{
+		open(t, "SHOP="+my.URL(servertest.Admin, shop), Options{}),
+		open(t, "PRICES="+my.URL(servertest.Admin, prices)+"?socket="+my.Socket, Options{}), // the same server by another address
+	}
+	for range 2 { // the second run must not see the rows of the first
+		var proxies []*Proxy
+		for _, server := range servers {
+			p, err := server.Start(t.Context(), Run{})
+			check(t, err)
+			t.Cleanup(func() { check(t, p.Close()) })
+			proxies = append(proxies, p)
+		}
+		check(t, Link(t.Context(), proxies))
+		if lacking := proxies[0].handler.(*databaseHandler).Uncopied(); lacking != "" {
+			t.Errorf("the copy lacks %s", lacking)
+		}
+		viaShop, viaPrices := proxies[0].Vars(1)["SHOP"], proxies[1].Vars(1)["PRICES"]
+		for _, c := range []struct{ url, sql, want string }{
+			{viaPrices, "INSERT INTO rates VALUES (2); SELECT count(*) FROM rates", "2"},
+			{viaShop, "SELECT ref FROM PRICES.rates ORDER BY 1", "1 2"},
+			{viaShop, "INSERT INTO PRICES.rates VALUES (3); SELECT ref FROM known ORDER BY 1", "1 2 3"},
+			{viaShop, "INSERT INTO orders VALUES (3); SELECT ref FROM PRICES.audit", "3"},
+			{viaPrices, "SELECT ref FROM sold", "3"},
+			{viaShop, "USE PRICES; CREATE TABLE added (n int); SELECT concat(database(), count(*)) FROM rates", "PRICES3"},
+			{viaShop, "SELECT table_schema FROM information_schema.tables WHERE table_schema = 'PRICES' AND table_name = 'added'", "PRICES"},
+			{strings.Replace(viaShop, path.Base(viaShop), prices, 1), "SELECT count(*) FROM rates", "3"},
+		} {
+			rows, err := servertest.Query(c.url, names.Replace(c.sql))
+			if got := strings.Join(rows, " "); got != names.Replace(c.want) || err != nil {
+				t.Errorf("%s: got %q and the error %v, want %q", c.sql, got, err, c.want)
+			}
+		}
+	}
+	if !slices.Equal(before, mysqlState(t, my, shop, prices)) {
+		t.Error("a real database has changed")
 	}
 }

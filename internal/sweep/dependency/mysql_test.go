@@ -32,6 +32,7 @@ func TestMySQL(t *testing.T) {
 	t.Run("plain proxies", func(t *testing.T) { testMySQLPlain(t, my) })
 	t.Run("the original stays", func(t *testing.T) { testMySQLOriginal(t, my) })
 	t.Run("other databases", func(t *testing.T) { testMySQLOtherDatabases(t, my) })
+	t.Run("two dependencies on one server", func(t *testing.T) { testMySQLSiblings(t, my) })
 	t.Run("what calls carry", func(t *testing.T) { testMySQLCarries(t, server) })
 	t.Run("logins", func(t *testing.T) { testMySQLLogins(t, my) })
 	t.Run("shapes", func(t *testing.T) { testMySQLShapes(t, server) })

@@ -74,6 +74,16 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	return p, nil
 }
 
+func (s *Stage) linkClones() {
+	var all []*dependency.Proxy
+	for _, p := range s.Proxies {
+		all = append(all, p.Calls)
+	}
+	if s.Err() == nil {
+		s.Fail(dependency.Link(s.Context(), all))
+	}
+}
+
 // protectClones covers the foreign tables that Setup has created.
 func (s *Stage) protectClones() {
 	for _, p := range s.Proxies {

@@ -131,6 +131,7 @@ func (s *Stage) startProxies(ofSetup bool) {
 			s.Outputs.watch(p)
 		}
 	}
+	s.linkClones()
 }
 
 // Arm sets a trap at a point of the broker or of another dependency. It returns nil if the run has failed.

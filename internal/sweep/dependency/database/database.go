@@ -76,7 +76,7 @@ type Database interface {
 	Close() error
 }
 
-// A Clone is the database of one run. It may also be Leaky.
+// A Clone is the database of one run. It may also be Leaky and Linked.
 type Clone interface {
 	Reader
 	Replacer
@@ -105,6 +105,12 @@ type Leaky interface {
 	Protect(context.Context) error
 	// Leaks returns a sentence for each that is not protected.
 	Leaks(context.Context) []string
+}
+
+// A Linked clone is on a server at which one connection reaches all databases.
+type Linked interface {
+	// Link sends the statements that name the original of one of the run's clones to that clone.
+	Link(ctx context.Context, clones []Clone) error
 }
 
 // A Limited database has room for only some clones at a time. Clone waits for that.

@@ -27,8 +27,9 @@ func (e *edits) redirectCatalog(s sqltext.Lexemes) {
 			followsSchema = isSchemaColumn(l)
 		}
 		isSchema := listsDatabases || followsSchema || s.Has(i+1, "=") && isSchemaColumn(lastName(s, i+2))
-		if name, isText := textOf(l, e.escapes); isText && isSchema && e.matchesOriginal(name) {
-			e.texts[l.Start], e.undo.showsOriginal = quoteText(e.clone, e.escapes), true
+		name, isText := textOf(l, e.escapes)
+		if clone, matches := e.matchOriginal(name); isText && isSchema && matches {
+			e.texts[l.Start], e.undo.showsOriginal = quoteText(clone, e.escapes), true
 		}
 		if l.Text != "?" {
 			continue
@@ -42,7 +43,7 @@ func (e *edits) redirectCatalog(s sqltext.Lexemes) {
 
 // noteName records the name by which a statement calls the clone.
 func (e *edits) noteName(s sqltext.Lexemes, name string) {
-	isOriginal := e.isSame(name, e.original)
+	isOriginal := e.isOriginal(name)
 	if s.Has(0, "use") {
 		e.usesOriginal = isOriginal
 	} else if s.Has(0, "show") && isOriginal {
@@ -50,9 +51,11 @@ func (e *edits) noteName(s sqltext.Lexemes, name string) {
 	}
 }
 
-// matchesOriginal reports whether a text is the name of the original, also as a pattern of LIKE.
-func (b borders) matchesOriginal(text string) bool {
-	return b.isSame(strings.ReplaceAll(text, `\_`, "_"), b.original)
+// matchOriginal reports whether a text is the name of an original, also as a pattern of LIKE, and returns its clone.
+func (b borders) matchOriginal(text string) (clone string, matches bool) {
+	name := strings.ReplaceAll(text, `\_`, "_")
+	clone, _ = b.cloneOf(name)
+	return clone, b.isOriginal(name)
 }
 
 // isColumn reports whether the token at an index is a word that cannot be between a column and the value that it is compared with.

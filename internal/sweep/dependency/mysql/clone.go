@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	protocol "github.com/go-mysql-org/go-mysql/mysql"
 
@@ -18,7 +19,8 @@ import (
 type Clone struct {
 	name     string
 	source   *Source
-	borders  borders
+	borders  atomic.Pointer[borders] // a session copies them at its login
+	isLinked bool
 	uncopied []string // phrases
 	lost     []string // phrases for values that did not fit. A clone of this clone lacks them, too, without a warning of the server
 

@@ -14,9 +14,10 @@ import (
 // borders are those of one clone.
 type borders struct {
 	original, clone string
+	siblings        []namePair
 	foldsCase       bool     // of their names
 	isReadOnly      bool     // the server lets the user only read the original
-	usesOriginal    bool     // the connection has chosen its database by the name of the original
+	usesOriginal    bool     // the connection has chosen its database by the name of an original
 	packages        []string // of the clone, in MariaDB
 	xids            *xids
 	areOpen         bool // other databases and the server may be changed
@@ -24,14 +25,10 @@ type borders struct {
 
 func (b borders) isSame(x, y string) bool { return x == y || b.foldsCase && strings.EqualFold(x, y) }
 
-// isOwn reports whether a name leads to the clone.
-func (b borders) isOwn(name string) bool {
-	return b.isSame(name, b.original) || b.isSame(name, b.clone)
-}
-
 // isClosed reports whether a database must not be changed. The catalog cannot be.
 func (b borders) isClosed(name string) bool {
-	return !b.areOpen && !b.isOwn(name) && !sqltext.IsOneOf(name, catalog)
+	_, hasClone := b.cloneOf(name)
+	return !b.areOpen && !hasClone && !sqltext.IsOneOf(name, catalog)
 }
 
 const (
@@ -108,9 +105,9 @@ func (e *edits) reject(why string) { e.why = cmp.Or(e.why, why) }
 func (e *edits) redirect(s sqltext.Lexemes) {
 	for _, m := range mentions(s, e.names) {
 		name := nameOf(s[m.at])
-		switch {
-		case e.isOwn(name):
-			e.replace(s[m.at], quote(e.clone))
+		switch clone, hasClone := e.cloneOf(name); {
+		case hasClone:
+			e.replace(s[m.at], quote(clone))
 			e.noteName(s, name)
 		case m.isRoutine && sqltext.IsOneOf(name, e.packages): // billing.total() has the same form for a package and a database
 		case m.use == changed && e.isClosed(name):

@@ -30,7 +30,9 @@ const (
 
 func serveBytes(requests, responses []byte) *databasetest.Link {
 	link := databasetest.NewLink(requests, responses)
-	(&Clone{name: shop.clone, borders: shop, source: new(Source)}).Serve(link)
+	clone := &Clone{name: shop.clone, source: new(Source)}
+	clone.borders.Store(&shop)
+	clone.Serve(link)
 	return link
 }
 

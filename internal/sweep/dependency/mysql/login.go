@@ -155,14 +155,14 @@ func (s *session) redirect(payload []byte, c cursor, capabilities uint32) ([]byt
 	if capabilities&protocol.CLIENT_CONNECT_WITH_DB != 0 {
 		name = c.terminated()
 	}
-	s.borders = s.clone.borders
+	s.borders = *s.clone.borders.Load()
 	s.borders.isReadOnly = s.borders.isReadOnly && s.user == s.clone.source.user
-	s.borders.usesOriginal = s.borders.isSame(name, s.borders.original)
-	switch {
+	s.borders.usesOriginal = s.borders.isOriginal(name)
+	switch clone, hasClone := s.borders.cloneOf(name); {
 	case c.isShort:
 		return nil, errMalformed
-	case s.borders.isOwn(name):
-		return slices.Concat(before, []byte(s.clone.name+"\x00"), c.rest), nil
+	case hasClone:
+		return slices.Concat(before, []byte(clone+"\x00"), c.rest), nil
 	case name != "" && s.borders.isClosed(name):
 		return nil, s.abort(fmt.Errorf("the program asks for database %q, but the URL names %q: give each database a --dependency", name, s.borders.original))
 	}

@@ -134,6 +134,15 @@ func (s *schema) add(ctx context.Context, c conn, db string, o object) error {
 	return nil
 }
 
+func (s *schema) packages() (names []string) {
+	for _, o := range s.programs {
+		if o.kind == "PACKAGE" {
+			names = append(names, o.name)
+		}
+	}
+	return names
+}
+
 // withoutDefiner lets an object belong to the user who creates it. Another definer needs a privilege, and might write to the user's database.
 func withoutDefiner(definition string) string {
 	s := lexemes(definition, true)
@@ -166,11 +175,6 @@ func (c *Clone) build(ctx context.Context) error {
 	}
 	if err := to.useCopy(ctx, c.name); err != nil {
 		return err
-	}
-	for _, o := range schema.programs {
-		if o.kind == "PACKAGE" {
-			c.borders.packages = append(c.borders.packages, o.name)
-		}
 	}
 	c.uncopied = slices.Concat(schema.uncopied, c.source.lost)
 	if _, err := createInAnyOrder(ctx, schema.tables, func(o object) error { return c.createTable(ctx, to, o) }); err != nil {
@@ -208,7 +212,7 @@ func createInAnyOrder(ctx context.Context, objects []object, create func(object)
 }
 
 func (c *Clone) createTable(ctx context.Context, to conn, o object) error {
-	definition, _ := c.borders.confine(o.definition, true)
+	definition, _ := c.borders.Load().confine(o.definition, true)
 	if err := to.execute(ctx, definition); err != nil && code(err) != protocol.ER_TABLE_EXISTS_ERROR {
 		return err
 	}
@@ -224,7 +228,7 @@ func (c *Clone) createTable(ctx context.Context, to conn, o object) error {
 }
 
 func (c *Clone) createProgram(ctx context.Context, to conn, o object) error {
-	definition, why := c.borders.confine(o.definition, !strings.Contains(o.mode, "NO_BACKSLASH_ESCAPES"))
+	definition, why := c.borders.Load().confine(o.definition, o.escapes())
 	if why != "" {
 		c.uncopied = append(c.uncopied, fmt.Sprintf("a statement of %v (%s)", o, why))
 	}
@@ -233,9 +237,9 @@ func (c *Clone) createProgram(ctx context.Context, to conn, o object) error {
 
 // createView makes a view of another database read-only.
 func (c *Clone) createView(ctx context.Context, to conn, o object) error {
-	definition, why := c.borders.confine(o.definition, true)
+	definition, why := c.borders.Load().confine(o.definition, true)
 	if why != "" {
-		open := c.borders
+		open := *c.borders.Load()
 		open.areOpen = true
 		definition, _ = open.confine(o.definition, true)
 		_, rest, _ := strings.Cut(strings.TrimPrefix(definition, "CREATE "), " ") // after its own algorithm

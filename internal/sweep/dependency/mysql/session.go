@@ -141,11 +141,15 @@ func (s *session) statementID(c *cursor) uint32 {
 func (s *session) execute(p *prepared, command []byte, c cursor) error {
 	u := p.undo
 	values, command := p.bind(command, c, func(parameter int, value []byte) []byte {
-		if !slices.Contains(u.schemaParameters, parameter) || !s.borders.matchesOriginal(string(value)) {
+		if !slices.Contains(u.schemaParameters, parameter) {
+			return nil
+		}
+		clone, matches := s.borders.matchOriginal(string(value))
+		if !matches {
 			return nil
 		}
 		u.showsOriginal = true
-		return encodeText(s.borders.clone)
+		return encodeText(clone)
 	})
 	return s.run(p.Statement, values, command, func(r *response) error {
 		r.undo, r.isBinary = u, true
@@ -186,10 +190,10 @@ func (s *session) use(name string, command []byte) error {
 	if s.borders.isClosed(name) {
 		return s.reject(whyClosed(name))
 	}
-	if s.borders.isOwn(name) {
-		command = append(command[:1], s.clone.name...)
+	if clone, ok := s.borders.cloneOf(name); ok {
+		command = append(command[:1], clone...)
 	}
-	s.borders.usesOriginal = s.borders.isSame(name, s.borders.original)
+	s.borders.usesOriginal = s.borders.isOriginal(name)
 	return s.exchange(s.BeginChore(), command, (*response).single)
 }
 

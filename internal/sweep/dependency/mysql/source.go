@@ -35,14 +35,15 @@ const (
 // That tells other sweeps that these databases are in use.
 type Source struct {
 	target
-	url     address.Address
-	pool    *sql.DB
-	id      string
-	lock    conn
-	free    int // connections
-	grants  grants
-	borders borders
-	touched *database.Touched
+	url      address.Address
+	pool     *sql.DB
+	id       string
+	identity string // of the server
+	lock     conn
+	free     int // connections
+	grants   grants
+	borders  borders
+	touched  *database.Touched
 
 	stranded map[string][]string // see strandedXIDs; Leftovers sets it
 
@@ -100,6 +101,10 @@ func (s *Source) inspect(ctx context.Context) error {
 	lines, err := s.lock.column(ctx, "SHOW GRANTS")
 	if err != nil {
 		return err
+	}
+	s.identity = fmt.Sprint(s.Host())
+	if identity, err := s.lock.row(ctx, identityQuery); err == nil { // another product with MySQL's protocol may lack the variables
+		s.identity = identity[0]
 	}
 	s.grants = parseGrants(lines)
 	s.borders.foldsCase, s.borders.isReadOnly = row[2] != "0", !s.grants.mayChange(s.database)
@@ -175,8 +180,10 @@ func (s *Source) prepare(ctx context.Context) (err error) {
 
 // create makes a database from the schema and the rows of the template.
 func (s *Source) create(ctx context.Context) (*Clone, error) {
-	c := &Clone{name: fmt.Sprintf("%s_%d", s.id, s.count.Add(1)-1), source: s, borders: s.borders}
-	c.borders.clone = c.name
+	c := &Clone{name: fmt.Sprintf("%s_%d", s.id, s.count.Add(1)-1), source: s}
+	own := s.borders
+	own.clone, own.packages = c.name, s.schema.packages()
+	c.borders.Store(&own)
 	if err := c.build(ctx); err != nil {
 		return nil, s.explainCopy(ctx, err)
 	}

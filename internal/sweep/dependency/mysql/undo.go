@@ -31,7 +31,7 @@ const (
 func (r *response) restoreColumn(definition []byte) []byte {
 	pairs := r.undo.inNames
 	if r.undo.showsOriginal {
-		pairs = slices.Concat(pairs, []string{r.borders.clone, r.borders.original})
+		pairs = slices.Concat(pairs, r.borders.restoring())
 	}
 	if len(pairs) == 0 && !r.undo.listsXIDs || len(definition) < typeFromEnd {
 		return definition
@@ -48,16 +48,19 @@ func (r *response) restoreColumn(definition []byte) []byte {
 // restoreRow returns a row for the program, or nil if it belongs to another run.
 func (r *response) restoreRow(payload []byte) []byte {
 	hasXID := r.undo.listsXIDs && isXIDList(r.columns)
-	if !hasXID && !(r.undo.showsOriginal && bytes.Contains(payload, []byte(r.borders.clone))) {
+	isNamed := func(p namePair) bool { return bytes.Contains(payload, []byte(p.clone)) }
+	hasClone := r.undo.showsOriginal && slices.ContainsFunc(r.borders.pairs(), isNamed)
+	if !hasXID && !hasClone {
 		return payload
 	}
 	row := r.split(payload)
 	if hasXID && !r.borders.restoreXID(row) {
 		return nil
 	}
+	names := strings.NewReplacer(r.borders.restoring()...)
 	for i := range row.fields {
-		if text := row.text(i); r.undo.showsOriginal && strings.Contains(text, r.borders.clone) {
-			row.fields[i] = encodeText(strings.ReplaceAll(text, r.borders.clone, r.borders.original))
+		if restored := names.Replace(row.text(i)); hasClone && restored != row.text(i) {
+			row.fields[i] = encodeText(restored)
 		}
 	}
 	return slices.Concat(row.head, slices.Concat(row.fields...))
