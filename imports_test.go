@@ -88,18 +88,19 @@ var allowedImports = map[string][]string{
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/lists":     nil,
+	"internal/sweep/realdata":  inSweep("dependency dependency/address"),
 	"internal/sweep/phrase":    inSweep("compare stage"),
-	"internal/sweep/spec":      inSweep("compare dependency httpfile pace phrase process stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/spec":      inSweep("compare dependency httpfile pace phrase process realdata stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":     inSweep("lists compare naming phrase"),
 	"internal/sweep/cell":      inSweep("lists compare dependency spec stage trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording": inSweep("lists cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
 	"internal/sweep/baseline":  inSweep("lists cell compare dependency dependency/access httpfile kinds naming pace phrase process recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/play":      inSweep("lists baseline cell compare dependency httpfile naming pace phrase process recording spec stage state trace", "internal/readback", "internal/verdict"),
+	"internal/sweep/play":      inSweep("lists baseline cell compare dependency httpfile naming pace phrase process realdata recording spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/cause":     inSweep("baseline cell compare dependency naming phrase recording stage story trace", "internal/verdict"),
 	"internal/sweep/judge":     inSweep("lists baseline cause cell compare httpfile naming pace phrase recording spec stage state story trace", "internal/verdict"),
 	"internal/sweep/faults":    inSweep("lists baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
 	"internal/sweep/result":    inSweep("lists baseline cell compare dependency faults judge naming phrase recording spec stage trace", "internal/verdict"),
-	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play recording result spec stage"),
+	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play process recording result spec stage"),
 	"internal/sweep/report":    inSweep("baseline cell compare judge phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -172,7 +173,8 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 			t.Logf("fencepost: %s", step.Note)
 		}
 	}
-	o.Schemas, o.Secrets, o.Start = broker.registry.flags, broker.users.Passwords(), c.launch
+	o.Schemas, o.Start = broker.registry.flags, c.launch
+	o.Secrets = append(broker.users.Passwords(), configs.Secrets(broker.brokerConfigs)...)
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
 		if err := sweep.CheckPattern(&o.Program, pattern); err != nil {
 			return nil, err

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/spf13/pflag"
 )
 
 func TestPageFlags(t *testing.T) {
@@ -20,5 +22,21 @@ func TestPageFlags(t *testing.T) {
 		" --setup YOUR-COMMAND --effects YOUR-COMMAND --teardown YOUR-COMMAND")
 	if got := pageFlags(flags, text.NewRedactor("secret")); !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+func TestPageHidesBrokerSecrets(t *testing.T) {
+	var f commonFlags
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	f.register(flags, 0, "")
+	for _, setting := range []string{`listener.name.a.plain.sasl.jaas.config=Login required user_alice="alice";`, "ssl.keystore.key=-----BEGIN KEY-----\nMIIEvQIBADAN", "num.io.threads=8"} {
+		if err := flags.Set("broker-config", setting); err != nil {
+			t.Fatal(err)
+		}
+	}
+	options := f.addTo(sweep.Options{})
+	const want = "--broker-config listener.name.a.plain.sasl.jaas.config=*** --broker-config ssl.keystore.key=*** --broker-config num.io.threads=8"
+	if got := strings.Join(pageFlags(flags, options.Redactor()), " "); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }

@@ -3,6 +3,7 @@ package main
 import (
 	"time"
 
+	configs "github.com/fencepostmq/fencepost/internal/broker/config"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
 	"github.com/spf13/pflag"
@@ -27,6 +28,7 @@ func declare(flags *pflag.FlagSet, f flagtable.Flag) {
 
 // addTo returns the options of a sweep or a single run, with what they take from the flags of the broker.
 func (f *commonFlags) addTo(o sweep.Options) sweep.Options {
-	o.Secrets, o.Schemas, o.Promises = f.passwords(), f.schemas.Flags, f.expect.outputs
+	o.Secrets = append(f.passwords(), configs.Secrets(f.brokerConfigs)...)
+	o.Schemas, o.Promises = f.schemas.Flags, f.expect.outputs
 	return o
 }

@@ -166,12 +166,12 @@ func (f *commonFlags) launch(l stage.Launch, changed func(string) bool, defaults
 	return sweptBroker{b, f}, nil
 }
 
-// configWarning names the broker configs without an effect, because the brokers of a sweep have no log.
-func (f *commonFlags) configWarning() string {
+// allBrokerConfigs returns those of the scenario and of the command line.
+func (f *commonFlags) allBrokerConfigs() []string {
 	if s, err := scenario.Read(f.scenario); err == nil {
-		return configs.Warning(slices.Concat(s.BrokerConfig, f.brokerConfigs))
+		return slices.Concat(s.BrokerConfig, f.brokerConfigs)
 	}
-	return configs.Warning(f.brokerConfigs)
+	return f.brokerConfigs
 }
 
 // A sweptBroker is a broker whose verdict follows the flags.
@@ -209,10 +209,15 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	p := progress{w: cmd.ErrOrStderr()}
-	if warning := f.configWarning(); warning != "" {
+	settings := f.allBrokerConfigs()
+	o.Secrets = append(o.Secrets, configs.Secrets(settings)...)
+	if warning := configs.Warning(settings); warning != "" { // the brokers of a sweep have no log
 		p.show(sweep.Progress{Note: warning})
 	}
 	o.Progress, o.IsCrowded = p.show, new(process.Load).IsCrowded
+	if isTerminal(p.w) {
+		o.Hold = sweep.DefaultHold
+	}
 	ctx, stop := untilHangup(cmd.Context())
 	defer stop()
 	if f.exitOnEOF {

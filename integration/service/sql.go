@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -25,6 +26,20 @@ func init() {
 			handleOrders(handle)
 		}
 	}
+	designs["sql-forward"] = sqlForward
+}
+
+// sqlForward connects at its start, as most services do. With application_name=short in its URL, it connects for each order.
+func sqlForward() {
+	database = open("DATABASE_URL")
+	if strings.Contains(os.Getenv("DATABASE_URL"), "application_name=short") {
+		database.SetMaxIdleConns(0)
+	} else {
+		check(database.Ping())
+	}
+	handleOrders(func(client *kgo.Client, o order) error {
+		return errors.Join(once(o, addRow(o)), client.ProduceSync(ctx, invoice(o.ID)).FirstErr())
+	})
 }
 
 // handleOrders commits each record after its work, and exits after an error.

@@ -211,7 +211,8 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 	case ctx.Err() != nil:
 		return a, b, errB
 	}
-	return a, b, fmt.Errorf("%w\nonly one of two runs failed: if they share a port or a directory, use {port} and {dir}, or --parallel 1; %s", errors.Join(err, errB), phrase.See("two-runs-disagree"))
+	err = fmt.Errorf("%w\nonly one of two runs failed: if they share a port or a directory, use {port} and {dir}, or --parallel 1; %s", errors.Join(err, errB), phrase.See("two-runs-disagree"))
+	return a, b, baseline.SharedStateError{Err: err}
 }
 
 // learn plays a script that calls learnHabits, and returns the program with what that has shown. A consumer may take minutes to notice a topic

@@ -31,7 +31,7 @@ func (s *session) reportOutside(ctx context.Context, r *result.Result, err error
 	for _, note := range s.outside(ctx) {
 		add(baseline.NoteOutside, note)
 		if err != nil {
-			err = fmt.Errorf("%w\n%s", err, s.secrets().Redact(note))
+			err = fmt.Errorf("%w\n%s", err, note)
 		}
 	}
 	return err

@@ -19,20 +19,26 @@ func (e *redactedError) Error() string { return e.text }
 
 func (e *redactedError) Unwrap() error { return e.cause }
 
-// secrets also removes the tokens and cookies that the requests have had so far.
+// secrets also removes those that the requests and the tables have had so far.
 func (s *session) secrets() *text.Redactor {
 	o := s.options
-	if s.spec != nil && s.spec.RequestFile != nil {
+	if s.spec == nil {
+		return o.Redactor()
+	}
+	if s.spec.RequestFile != nil {
 		o.Secrets = slices.Concat(o.Secrets, s.spec.RequestFile.KnownSecrets())
 	}
-	return o.Redactor()
+	return o.Redactor().With(s.spec.TableSecrets)
 }
+
+// redact returns a text that is no part of a result without its secrets.
+func (s *session) redact(message string) string { return s.secrets().Learn(message).Redact(message) }
 
 func (s *session) redacted(err error) error {
 	if err == nil {
 		return nil
 	}
-	if hidden := s.secrets().Learn(err.Error()).Redact(err.Error()); hidden != err.Error() {
+	if hidden := s.redact(err.Error()); hidden != err.Error() {
 		return &redactedError{hidden, err}
 	}
 	return err

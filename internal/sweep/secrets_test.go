@@ -1,7 +1,6 @@
 package sweep
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
@@ -10,6 +9,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 func TestRedactor(t *testing.T) {
@@ -44,11 +45,47 @@ func TestSecretOfAnotherText(t *testing.T) {
 }
 
 func TestSecretOfAColumn(t *testing.T) {
-	row := func(name, key string) compare.Record {
-		return compare.Record{Headers: []readback.Header{{Key: "name", Value: []byte(name)}, {Key: "api_key", Value: []byte(key)}}}
-	}
-	r := &recording.Recording{Requests: &recording.RequestRun{}, Outputs: compare.Run{compare.TableSink.Named("customers"): {row("Ada Byron", "sk_0001"), row("Bob", "sk_0002")}}}
-	if got := play.ShownSecrets(r, "Ada Byron has sk_0001"); !slices.Equal(got, []string{"sk_0001"}) {
-		t.Errorf("got %q", got)
+	const token, id = "live_9fK2mQ7xLp41ZrT8", "3f2b8c1e-77aa-4c0d-9e21-000000000001"
+	for name, c := range map[string]struct {
+		column, value             string
+		isKey, isEarly, isOfInput bool
+		isHidden                  bool
+	}{
+		"a secret name":                          {column: "api_key", value: "sk_0001", isHidden: true},
+		"another name":                           {column: "name", value: "Ada Byron", isEarly: true},
+		"an ordinary word":                       {column: "auth", value: "approved", isEarly: true},
+		"the id of a record":                     {column: "dedup_token", value: "evt-0001", isOfInput: true},
+		"an API key that the input has, too":     {column: "api_key", value: token, isEarly: true, isOfInput: true, isHidden: true},
+		"a generated key of the original":        {column: "client", value: token, isKey: true, isEarly: true, isHidden: true},
+		"such a key that the input names":        {column: "client", value: token, isKey: true, isEarly: true, isOfInput: true},
+		"such a key that the program has chosen": {column: "client", value: token, isKey: true},
+		"a UUID as the id":                       {column: "id", value: id, isKey: true, isEarly: true},
+		"a UUID as a session":                    {column: "session_id", value: id, isKey: true, isEarly: true, isHidden: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			input := []compare.Input{{Record: compare.Record{Value: []byte(`{"id": "o-01"}`)}}, {}}
+			if c.isOfInput {
+				input[1].Value = []byte(`{"id": "` + c.value + `"}`)
+			}
+			sink := compare.TableSink.Named("clients")
+			rows := compare.Run{sink: {{Headers: []readback.Header{{Key: c.column, Value: []byte(c.value)}}}}}
+			r := &recording.Recording{Outputs: rows, Survey: &recording.Survey{Tables: map[string][]compare.Column{sink: {{Name: c.column, Key: c.isKey}}}}}
+			if c.isEarly {
+				r.Survey.Early = rows
+			}
+			s := &spec.Spec{Input: &stage.Input{Index: compare.NewIndex(input)}, TableSecrets: new(text.SecretSet)}
+			play.CollectSecrets(s, r)
+
+			report := &result.Result{Untested: []string{"row " + c.value}, Remedies: result.Remedies{"row " + c.value: "fill " + c.value}}
+			report.SetSecrets(new(Options).Redactor().With(s.TableSecrets))
+			report.Redact()
+			want := c.value
+			if c.isHidden {
+				want = "***"
+			}
+			if got := report.Untested[0] + ", " + report.Remedies[report.Untested[0]]; got != "row "+want+", fill "+want {
+				t.Errorf("got %s", got)
+			}
+		})
 	}
 }

@@ -17,6 +17,7 @@ type session struct {
 	options Options
 	spec    *spec.Spec
 	tuning  *stage.Tuning // nil in a single run
+	hold    hold
 
 	mu   sync.Mutex
 	used map[string]bool // the addresses of the brokers so far
@@ -55,7 +56,7 @@ func (s *session) report(p Progress) {
 	}
 }
 
-func (s *session) notice(note string) { s.report(Progress{Note: s.secrets().Redact(note)}) }
+func (s *session) notice(note string) { s.report(Progress{Note: s.redact(note)}) }
 
 // maxStarts is how often a broker is started to get ports that no earlier run has had.
 const maxStarts = 5
@@ -81,12 +82,17 @@ func (s *session) start(l stage.Launch) (play.Broker, error) {
 }
 
 func (s *session) setting(spec *spec.Spec, b *baseline.Baseline) play.Setting {
-	return play.Setting{Spec: spec, Baseline: b, Start: s.start, Tuning: s.tuning, Waiting: func(what string) { s.report(Progress{Waiting: what}) }}
+	at := play.Setting{Spec: spec, Baseline: b, Start: s.start, Tuning: s.tuning, Waiting: func(what string) { s.report(Progress{Waiting: s.redact(what)}) }}
+	if s.options.Hold > 0 {
+		at.AwaitHold = s.awaitHold
+	}
+	return at
 }
 
 // calibrateTuned is calibrate with cheaper starts. If a JVM fails with them, it tries again with fewer settings.
 func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err error) {
 	if !s.options.PlainStarts {
+		s.tuning.Close()                // that of runs which a hold has ended
 		s.tuning, _ = stage.NewTuning() // without a directory for it, starts are plain
 	}
 	for {
@@ -146,5 +152,5 @@ func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline
 	var seen obstacles
 	c.at.Obstacle = seen.add
 	b, err := c.runWithBackground(ctx)
-	return b, s.redacted(seen.explain(spec.Brokers.Explain(err)))
+	return b, s.redacted(seen.explain(spec.Brokers.Explain(s.explainShared(err))))
 }

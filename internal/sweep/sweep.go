@@ -49,6 +49,7 @@ type Options struct {
 	Parallel int           // runs at a time; 0 to choose from the run without faults
 	Timeout  time.Duration // of one run; 0 for the default
 	Delay    time.Duration // of the fault delay
+	Hold     time.Duration // how long the program gets no input after a warning about real data
 	Timers   pace.Timers   // the zero value for DefaultTimers
 
 	// IsCrowded reports whether the machine has no room for another start. It is called one at a time, and may be nil.
@@ -128,9 +129,10 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = s.reportOutside(ctx, r, err) }()
-	s.report(Progress{}) // the runs without faults begin
-	b, err := s.calibrateTuned(ctx)
+	defer func() { err = s.redacted(s.reportOutside(ctx, r, err)) }()
+	s.watchRealData()
+	defer s.reportRealData(r)
+	b, err := s.calibrateUnlessHeld(ctx)
 	if err != nil {
 		return err
 	}

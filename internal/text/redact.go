@@ -53,7 +53,8 @@ const (
 // A Redactor removes secrets from text. The nil Redactor knows no secrets, and removes the passwords in URLs.
 type Redactor struct {
 	secrets []string
-	public  []string // see Public
+	public  []string   // see Public
+	many    *SecretSet // see With
 }
 
 // NewRedactor returns a Redactor that also removes these secrets. It ignores empty ones.
@@ -84,16 +85,20 @@ func longestFirst(secrets []string) []string {
 // Public returns a Redactor that hides a secret only after a label such as password= if it is one of these words. To hide the user
 // of postgres:postgres would show what the password is.
 func (r *Redactor) Public(words ...string) *Redactor {
-	return &Redactor{r.secrets, slices.Concat(r.public, words)}
+	return &Redactor{r.secrets, slices.Concat(r.public, words), r.many}
 }
+
+// With returns a Redactor whose Learn also finds the values of a set.
+func (r *Redactor) With(many *SecretSet) *Redactor { return &Redactor{r.secrets, r.public, many} }
 
 // Learn returns a Redactor that also hides everywhere what one of some texts gives away as a secret, unless that is an ordinary word.
 func (r *Redactor) Learn(texts ...string) *Redactor {
 	var found []string
 	for _, s := range texts {
 		found = append(found, slices.DeleteFunc(SecretsIn(s), IsOrdinary)...)
+		found = append(found, r.many.shownIn(s)...)
 	}
-	return &Redactor{longestFirst(slices.Concat(r.secrets, NewRedactor(found...).secrets)), r.public}
+	return &Redactor{longestFirst(slices.Concat(r.secrets, NewRedactor(found...).secrets)), r.public, r.many}
 }
 
 // Redact writes *** for the password of a URL, for the value of password=, and for a secret. A short one, or a plain

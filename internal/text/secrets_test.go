@@ -43,3 +43,20 @@ func TestRedactByValue(t *testing.T) {
 		}
 	}
 }
+
+func TestSecretSet(t *testing.T) {
+	many := new(SecretSet)
+	for _, value := range []string{"sk_live_0001_abcdefgh", "sk_live_0002_abcdefgh", "sk_live_0002_abcdefgh_long", "Tiger7", "secret"} {
+		many.Add(value)
+	}
+	for in, want := range map[string]string{
+		`used of "sk_live_0002_abcdefgh" is 7`:       `used of "***" is 7`,
+		`sk_live_0002_abcdefgh_long, Tiger7`:         `***, ***`,
+		`row "sk_live_0001_ab"... differs`:           `row "***"... differs`,
+		`sk_live_ is a prefix, and secret is a word`: `sk_live_ is a prefix, and secret is a word`,
+	} {
+		if got := NewRedactor().With(many).Learn(in).Redact(in); got != want {
+			t.Errorf("%s\nbecame %s\nwant   %s", in, got, want)
+		}
+	}
+}

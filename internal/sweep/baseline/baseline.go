@@ -202,7 +202,7 @@ func hasMethod(r *compare.Reference, m compare.Method) bool {
 // checkSinks returns an error if nothing is compared, or if a flag names an output that the program does not have.
 func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) error {
 	if !slices.ContainsFunc(sinks, func(s compare.Sink) bool { return s.Method != compare.NotAtAll }) {
-		return b.noEffect(r)
+		return SharedStateError{b.noEffect(r)}
 	}
 	var names []string
 	for _, s := range sinks {
@@ -221,13 +221,15 @@ func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) erro
 		}
 	}
 	if b.Spec.Effects != "" && len(r.Outputs[compare.Effects]) == 0 {
-		return stage.WithOutput("--effects prints nothing after a run without faults; does it look where the program writes? "+phrase.See("no-effect"), r.Output)
+		return SharedStateError{stage.WithOutput("--effects prints nothing after a run without faults; does it look where the program writes? "+phrase.See("no-effect"), r.Output)}
 	}
 	return nil
 }
 
 // A DisagreementError says that the two runs without faults have different outputs.
 type DisagreementError struct{ error }
+
+func (e DisagreementError) Unwrap() error { return e.error }
 
 // disagreement returns the error for two runs without faults that differ in a sink, with the flags that may help.
 func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recording) error {

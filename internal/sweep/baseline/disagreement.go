@@ -13,6 +13,13 @@ import (
 
 // This file adds what two runs without faults have shown to the error that they disagree.
 
+// A SharedStateError says that runs without faults disagree, or have nothing to compare. Either may be due to a server that they share.
+type SharedStateError struct{ Err error }
+
+func (e SharedStateError) Error() string { return e.Err.Error() }
+
+func (e SharedStateError) Unwrap() error { return e.Err }
+
 const dependsOnBatch = "if the result depends on which records share a batch, or on their order within it, that is a bug of the program"
 
 // maxErrors is the number of different errors that are shown for one run.
@@ -32,10 +39,10 @@ func withEvidence(err error, runs ...*recording.Recording) error {
 			}
 		}
 	}
-	if lines == nil {
-		return err
+	if lines != nil {
+		err = fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
 	}
-	return fmt.Errorf("%w\n%s", err, strings.Join(lines, "\n"))
+	return SharedStateError{err}
 }
 
 func failedCallsOf(r *recording.Recording) (lines []string) {

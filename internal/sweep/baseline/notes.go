@@ -29,6 +29,7 @@ const (
 	NoteBypass       = "bypass"
 	NoteOutside      = "outside-clone"
 	NoteNoCopy       = "no-copy"
+	NoteRealData     = "real-data"
 	noteNoRecord     = "no-record"
 	NoteTwice        = "twice"
 	noteNewTopic     = "new-topic"
@@ -54,7 +55,7 @@ const (
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
 func (n Note) IsAboutRealData() bool {
-	return n.Name == NoteBypass || n.Name == NoteOutside || n.Name == NoteNoCopy
+	return slices.Contains([]string{NoteBypass, NoteOutside, NoteNoCopy, NoteRealData}, n.Name)
 }
 
 // NoteNames lists the notes that can be forbidden.
@@ -62,6 +63,7 @@ var NoteNames = []string{
 	noteUnserved, noteUnknownTopic, noteEmptyTopic, noteUncommitted, NoteBlocked, NoteStale, NoteTeardown, NoteBypass, NoteTwice, noteNewTopic, NoteUndecided,
 	NoteRepeated, NoteGivenUp, NoteStillFailing, noteIdle, noteFailingCall, NoteMoved, NoteDoubled, noteRegistry, NoteOutside,
 	noteNoEffect, noteNoConfirmation, NoteDiffers, noteBackground, noteExpired, NoteNoCopy, noteNoRecord, NoteSigterm, NoteRebalance, noteOrder,
+	NoteRealData,
 }
 
 // notesOf returns what the user should know about two runs without faults.

@@ -26,6 +26,12 @@ func engineOf(a address.Address) *database.Engine {
 	return findEngine(func(e *database.Engine) bool { return slices.Contains(e.Schemes, a.Protocol()) })
 }
 
+// SchemesOf returns the schemes of an engine's URLs, the usual one first.
+func SchemesOf(name string) []string {
+	e := findEngine(func(e *database.Engine) bool { return e.Name == name })
+	return slices.Concat(e.Schemes, e.SharedSchemes)
+}
+
 // likelyEngineOf returns the engine that shares the scheme of an address with other servers, or nil.
 func likelyEngineOf(a address.Address) *database.Engine {
 	return findEngine(func(e *database.Engine) bool { return slices.Contains(e.SharedSchemes, a.Protocol()) })
@@ -69,7 +75,7 @@ func (s *Server) warnOfHiddenDatabase(ctx context.Context, server tcpServer) {
 	if e.IsOptional { // --forbid bypass must not fail a sweep that passes in earlier releases
 		list = &s.noCopy
 	}
-	list.add("plain", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
+	s.sharedWarning = list.add("plain", fmt.Sprintf("the server is %[3]s, but the URL does not say so. All runs share its real database, and write to it. "+
 		"Each run gets a copy with --dependency %[1]s=%[4]s://USER@%[2]s/DATABASE; {%[1]s.host} and {%[1]s.port} are then the proxy's",
 		s.spec.Name, net.JoinHostPort(server.host()), e.Name, e.Schemes[0]))
 }

@@ -19,17 +19,19 @@ type noteList struct {
 	kinds, texts []string
 }
 
-func (l *noteList) add(kind, note string) {
+// add returns the note as the list has it, or "" if the list does not take it.
+func (l *noteList) add(kind, note string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if slices.Contains(l.kinds, kind) || len(l.kinds) == maxNotes {
-		return
+		return ""
 	}
 	note = text.Printable(l.name + ": " + note)
 	l.kinds, l.texts = append(l.kinds, kind), append(l.texts, note)
 	if l.notice != nil {
 		l.notice(note)
 	}
+	return note
 }
 
 func (l *noteList) list() []string {

@@ -55,9 +55,14 @@ func (s *Server) openUnlessPlain(ctx context.Context, e *database.Engine, a addr
 // NoCopy returns a note if all runs write to the user's database through a plain proxy.
 func (s *Server) NoCopy() []string { return s.noCopy.list() }
 
+// SharedWarning returns the warning that Open has given if all runs share a database of a kind that can be copied, or "".
+func (s *Server) SharedWarning() string { return s.sharedWarning }
+
 // warnIfShared warns of a plain proxy to a database that does not belong to a run.
 func (s *Server) warnIfShared() {
 	if s.whyPlain != "" && !s.spec.hasOwnServer() && !placeholder().MatchString(address.Split(s.spec.URL).Path) {
-		s.noCopy.add("plain", "all runs write to your real database, and its tables are not compared. There is no copy, because "+s.whyPlain)
+		a := address.Split(s.spec.URL)
+		s.sharedWarning = s.noCopy.add("plain", fmt.Sprintf("all runs write to your real database at %s, and its tables are not compared. There is no copy, because %s",
+			a.Host+a.Path, s.whyPlain))
 	}
 }

@@ -73,6 +73,8 @@ type Server struct {
 	whyPlain  string // a database has no copies; "" if it has, and for other servers
 	isOfRun   bool
 
+	sharedWarning string
+
 	mu       sync.Mutex
 	closeErr error // of the servers of runs
 }

@@ -44,6 +44,8 @@ type Setting struct {
 	SoFar func(*spec.Spec, *recording.Recording)
 	// Obstacle gets a sentence for each thing at the broker that can explain why the run has failed. It may be nil.
 	Obstacle func(sentence string)
+	// AwaitHold returns when a run may start, after a warning about real data. It is nil if the sweep never waits for the user.
+	AwaitHold func(context.Context)
 
 	// A single run shows its output, may share its broker with others, and has no time limit for a program that ends.
 	Single         bool
@@ -82,9 +84,13 @@ func (e ended) Error() string { return "the run has ended: " + string(e) }
 
 // Run runs a trial. No process and no directory of it is left when it returns. The recording is never nil.
 func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*recording.Recording, error) {
+	if at.AwaitHold != nil {
+		at.AwaitHold(ctx)
+	}
 	began := time.Now()
 	p := &Player{Spec: at.Spec, Base: at.Baseline, script: script, Trial: t, at: at, exits: map[*stage.Instance]int{}, Rec: recording.Recording{Cell: t.Cell, Name: stage.NewRunName(), Began: began.Unix()}}
 	p.clock = clock{limit: at.Baseline.Timeout(), waiting: at.Waiting}
+	p.meter.connections = connectionWatch{ctx: ctx, spec: at.Spec, seen: map[string]bool{}}
 	config := p.config(at)
 	config.Start = func(l stage.Launch) (_ stage.Broker, err error) {
 		p.broker, err = at.Start(l)
@@ -115,6 +121,8 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 		script.Play(p)
 	}
 	err = p.record()
+	CollectSecrets(p.Spec, &p.Rec)
+	p.meter.connections.finish(p.Stage)
 	p.Spec.Brokers.Identify(ctx, p.meter.peers) // before the servers of Setup end
 	p.Stage.SaveArchives()
 	if err := p.Stage.Close(); err != nil {

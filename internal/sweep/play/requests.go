@@ -59,7 +59,6 @@ func withRequests(play func(*Requester)) func(*Player) {
 		q.caller.Close()
 		q.sending.Wait()
 		file.AddSecrets(q.caller.Secrets())
-		file.AddSecrets(ShownSecrets(&p.Rec, s.Commands.Output()))
 	}
 }
 

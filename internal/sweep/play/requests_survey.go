@@ -29,6 +29,7 @@ var FirstRequests = surveying(withRequests(func(q *Requester) {
 		return
 	}
 	q.learnPolls(true)
+	q.lookBeforeInput()
 	atStart, sent := q.shapesSoFar(), map[string]int{}
 	outboxes := baseline.PolledTables(&recording.Survey{Tables: q.Stage.Outputs.Tables(), Calls: q.Rec.Survey.Calls})
 	for i, r := range q.Spec.RequestFile.Requests {

@@ -1,27 +1,59 @@
 package play
 
 import (
-	"strings"
+	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// ShownSecrets returns the values of columns such as api_key that a run has printed or has put into an error.
-func ShownSecrets(r *recording.Recording, output string) (secrets []string) {
-	shown := []string{r.FirstOutput, output}
-	for _, x := range r.Requests.Exchanges {
-		shown = append(shown, x.Detail)
+// This file finds the secrets in the tables of a run. A report may show any of them, as in the name of a row or in the program's log.
+
+// CollectSecrets adds them to those of the Spec.
+func CollectSecrets(s *spec.Spec, r *recording.Recording) {
+	eachCell(r.Outputs, func(_, column string, value []byte) {
+		// A column such as dedup_token may have the ids of the input, by which a report names the records.
+		if text.IsSecretField(column, "") && !s.Input.Index.HasWord(string(value)) {
+			s.TableSecrets.Add(string(value))
+		}
+	})
+	if r.Survey == nil {
+		return
 	}
-	all := strings.Join(shown, "\n")
-	for _, rows := range r.Outputs {
+	eachCell(r.Survey.Early, func(sink, column string, value []byte) {
+		isKey := slices.ContainsFunc(r.Survey.Tables[sink], func(c compare.Column) bool { return c.Key && c.Name == column })
+		if isOriginalSecret(s, column, string(value), isKey) {
+			s.TableSecrets.Add(string(value))
+		}
+	})
+}
+
+// uuidShape matches a value that is generated, too, but is the usual id of a row.
+var uuidShape = text.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+
+// isOriginalSecret decides about a value that exists before the input, and so comes from the user's database.
+func isOriginalSecret(s *spec.Spec, column, value string, isKey bool) bool {
+	if text.IsSecretParameter(column, value) {
+		return true
+	}
+	// The key of a table of quotas may be an API key, whatever its column is called.
+	if !isKey || !text.IsToken(value) || uuidShape().MatchString(value) {
+		return false
+	}
+	if s.RequestFile != nil {
+		return !s.RequestFile.Mentions(value)
+	}
+	return !s.Input.Index.HasWord(value)
+}
+
+func eachCell(outputs compare.Run, visit func(sink, column string, value []byte)) {
+	for sink, rows := range outputs {
 		for _, row := range rows {
 			for _, cell := range row.Headers {
-				if value := string(cell.Value); text.IsSecretField(cell.Key, "") && strings.Contains(all, value) && !text.IsOrdinary(value) {
-					secrets = append(secrets, value)
-				}
+				visit(sink, cell.Key, cell.Value)
 			}
 		}
 	}
-	return secrets
 }

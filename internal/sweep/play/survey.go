@@ -45,11 +45,12 @@ func withoutFaults(feed, then func(*Player)) *Script {
 
 // A meter measures how a program behaves in time.
 type meter struct {
-	pace       pace.Pace
-	lastActive time.Time
-	sampled    time.Time
-	peers      []stage.OtherServer
-	written    int // the most records that it had written to a topic at an exit
+	pace        pace.Pace
+	lastActive  time.Time
+	sampled     time.Time
+	peers       []stage.OtherServer
+	connections connectionWatch
+	written     int // the most records that it had written to a topic at an exit
 }
 
 // maxOtherServers is the number of addresses that a meter keeps.
@@ -74,11 +75,13 @@ func (m *meter) follow(s *stage.Stage, v *stage.Snapshot) {
 
 func (m *meter) sample(s *stage.Stage) {
 	m.sampled = time.Now()
-	for _, peer := range s.OtherServers() {
+	others := s.OtherServers()
+	for _, peer := range others {
 		if len(m.peers) < maxOtherServers {
 			m.peers = text.AppendNew(m.peers, peer)
 		}
 	}
+	m.connections.look(s, others, m.peers)
 }
 
 // watch is all that a meter does in a cell. A program may connect to another broker only after a fault, as for its dead letters.
@@ -117,6 +120,7 @@ func (p *Player) beginSurvey() {
 	}
 	s.RaiseSequences() // the program may have created its tables
 	p.learnPolls(p.Spec.Input.Len() > 0 && s.Input.Fed() == 0)
+	p.lookBeforeInput()
 	p.FeedLead()
 }
 

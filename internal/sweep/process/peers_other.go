@@ -8,6 +8,14 @@ type sockets struct{}
 
 func (*sockets) peers(*tree) []netip.AddrPort { return nil }
 
+func (*sockets) paths() []string { return nil }
+
+// ListeningPorts returns the TCP ports at which any process listens. Only Linux knows them.
+func ListeningPorts() []uint16 { return nil }
+
+// HidesUnixSockets reports whether Linux shows the TCP connections of a program, and not its unix sockets.
+func HidesUnixSockets() bool { return false }
+
 func (*sockets) listens(*tree) int { return 0 }
 
 func localAddresses(*tree) []netip.AddrPort { return nil }

@@ -141,15 +141,15 @@ type unixDiagRequest struct {
 	_      [2]uint32 // cookie
 }
 
-// readUnixSockets returns the connected unix sockets, or none if the kernel does not list them. /proc/net/unix has no peers.
-func readUnixSockets() (all []unixSocket) {
+// readUnixSockets returns the connected unix sockets, and reports whether the kernel lists them. /proc/net/unix has no peers.
+func readUnixSockets() (all []unixSocket, ok bool) {
 	request := unixDiagRequest{family: unix.AF_UNIX, states: 1 << stateEstablished, show: diagShowName | diagShowPeer}
-	dumpSockets(unix.SOCK_DIAG_BY_FAMILY, request, func(message []byte) {
+	ok = dumpSockets(unix.SOCK_DIAG_BY_FAMILY, request, func(message []byte) {
 		if len(message) >= diagMessageSize {
 			all = append(all, parseUnixSocket(message[diagMessageSize:]))
 		}
 	})
-	return all
+	return all, ok
 }
 
 // parseUnixSocket reads attributes, each with its size and its type. They are padded to four bytes.

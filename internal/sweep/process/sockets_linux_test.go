@@ -17,7 +17,8 @@ func TestUnixSockets(t *testing.T) {
 	}
 	defer l.Close()
 	isConnected := func() bool {
-		return slices.ContainsFunc(readUnixSockets(), func(s unixSocket) bool { return s.path == path && s.peer != "" })
+		all, _ := readUnixSockets()
+		return slices.ContainsFunc(all, func(s unixSocket) bool { return s.path == path && s.peer != "" })
 	}
 	if isConnected() {
 		t.Error("a listener counts as a connection")

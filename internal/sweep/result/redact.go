@@ -49,9 +49,22 @@ func eachText(v reflect.Value, visit func(reflect.Value)) {
 		for i := range v.Len() {
 			eachText(v.Index(i), visit)
 		}
+	case v.Type() == reflect.TypeFor[Remedies]() && !v.IsNil():
+		v.Set(reflect.ValueOf(visitRemedies(v.Interface().(Remedies), visit)))
 	case kind == reflect.Struct:
 		for i := range v.NumField() {
 			eachText(v.Field(i), visit)
 		}
 	}
+}
+
+// visitRemedies also visits the keys, because they have to stay equal to the phrases of Result.Untested.
+func visitRemedies(all Remedies, visit func(reflect.Value)) Remedies {
+	visited := Remedies{}
+	for phrase, remedy := range all {
+		visit(reflect.ValueOf(&phrase).Elem())
+		visit(reflect.ValueOf(&remedy).Elem())
+		visited[phrase] = remedy
+	}
+	return visited
 }

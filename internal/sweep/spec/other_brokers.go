@@ -19,8 +19,8 @@ type OtherBrokers struct {
 	dial stage.Dial
 
 	mu    sync.Mutex
-	asked map[string]func() bool  // by OtherServer.Name
-	found map[string]*foundBroker // the same
+	asked map[string]func() string // by OtherServer.Name
+	found map[string]*foundBroker  // the same
 }
 
 type foundBroker struct {
@@ -29,7 +29,7 @@ type foundBroker struct {
 }
 
 func newOtherBrokers(dial stage.Dial) *OtherBrokers {
-	return &OtherBrokers{dial: dial, asked: map[string]func() bool{}, found: map[string]*foundBroker{}}
+	return &OtherBrokers{dial: dial, asked: map[string]func() string{}, found: map[string]*foundBroker{}}
 }
 
 // Identify finds the brokers among the other servers of a run.
@@ -37,7 +37,7 @@ func (o *OtherBrokers) Identify(ctx context.Context, otherServers []stage.OtherS
 	var wg sync.WaitGroup
 	for _, s := range otherServers {
 		wg.Go(func() {
-			isKafka := o.isKafkaOnce(ctx, s)()
+			isKafka := o.Ask(ctx, s) == stage.KafkaProduct
 			mayBeKafka := !s.Address.Addr().IsLoopback() && !s.IsKnown && UsualAddress().MatchString(fmt.Sprint("host:", s.Address.Port()))
 			if isKafka || mayBeKafka {
 				o.add(s, isKafka)
@@ -47,13 +47,25 @@ func (o *OtherBrokers) Identify(ctx context.Context, otherServers []stage.OtherS
 	wg.Wait()
 }
 
-func (o *OtherBrokers) isKafkaOnce(ctx context.Context, s stage.OtherServer) func() bool {
+// Ask returns the product of a server, or "". It asks each server once, unless the context ends meanwhile.
+func (o *OtherBrokers) Ask(ctx context.Context, s stage.OtherServer) string {
 	o.mu.Lock()
-	defer o.mu.Unlock()
 	if o.asked[s.Name] == nil {
-		o.asked[s.Name] = sync.OnceValue(func() bool { return s.IsKafka(ctx, o.dial) })
+		o.asked[s.Name] = sync.OnceValue(func() string { return o.askNow(ctx, s) })
 	}
-	return o.asked[s.Name]
+	ask := o.asked[s.Name]
+	o.mu.Unlock()
+	return ask()
+}
+
+func (o *OtherBrokers) askNow(ctx context.Context, s stage.OtherServer) string {
+	product := s.Ask(ctx, o.dial)
+	if ctx.Err() != nil {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		delete(o.asked, s.Name)
+	}
+	return product
 }
 
 func (o *OtherBrokers) add(s stage.OtherServer, isCertain bool) {

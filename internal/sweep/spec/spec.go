@@ -19,7 +19,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Spec is a Program whose files are read. All runs share it, and none changes it.
@@ -44,11 +46,14 @@ type Spec struct {
 
 	WarnOfNearMisses func(*stage.Stage) // only in the first run
 	Brokers          *OtherBrokers      // that the runs have found so far
+	TableSecrets     *text.SecretSet    // the same
+	RealData         *realdata.Watch    // nil in a single run
 }
 
 // New checks a program and reads its files. It calls notice for what the user should know.
 func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
 	s = &Spec{Program: p, Timers: cmp.Or(t, pace.DefaultTimers), Timeout: timeout, Brokers: newOtherBrokers(new(net.Dialer).DialContext)}
+	s.TableSecrets = new(text.SecretSet)
 	var once sync.Once
 	s.WarnOfNearMisses = func(first *stage.Stage) {
 		once.Do(func() {

@@ -34,6 +34,7 @@ func (v *Variables) protect(env []string, instance int) []string {
 // A connected is a Process whose connections are known, as those of a process.Group are.
 type connected interface {
 	Connections(remote []netip.AddrPort) (ports []uint16, paths []string)
+	Sockets() []string
 }
 
 // connections returns those of all instances. Any goroutine may call it.

@@ -7,9 +7,11 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -20,6 +22,9 @@ type OtherServer struct {
 	Process string // "" for a program that the user has given as one command
 	IsKnown bool   // it is the server of a dependency whose protocol is known
 }
+
+// IsOfRun reports whether the server is at a port that only this run has.
+func (s OtherServer) IsOfRun() bool { return s.Name != s.Address.String() }
 
 // OtherServers returns those of all processes. Only Linux knows them.
 func (s *Stage) OtherServers() (all []OtherServer) {
@@ -34,12 +39,59 @@ func (s *Stage) OtherServers() (all []OtherServer) {
 	for _, in := range s.Processes() {
 		for _, peer := range in.peers() {
 			peer = netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port())
-			if !isOwn(peer) {
+			if isOwn(peer) {
+				s.hasSeenOwn = true
+			} else {
 				all = append(all, OtherServer{Address: peer, Name: s.Commands.Variables.nameOf(peer), Process: in.Name, IsKnown: s.isKnown(peer)})
 			}
 		}
 	}
 	return all
+}
+
+// WatchClosely looks at the connections of the processes very often for a moment, in the background. A program may open a connection for each
+// record, and close it within milliseconds. OtherServers and OtherSockets then have what was found.
+func (s *Stage) WatchClosely() {
+	var groups []Process
+	for _, in := range s.Processes() {
+		for _, p := range partsOf(in.group) {
+			if _, ok := p.(connected); ok {
+				groups = append(groups, p)
+			}
+		}
+	}
+	if groups == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(s.Context(), pace.CloseWatch)
+	s.watching.Go(func() {
+		defer cancel()
+		tick := time.NewTicker(pace.CloseInterval)
+		defer tick.Stop()
+		for ctx.Err() == nil {
+			for _, g := range groups {
+				g.Peers()
+			}
+			<-tick.C
+		}
+	})
+}
+
+// SeesConnections reports whether OtherServers has seen a connection to the run's broker or proxies, and so would see others, too.
+// With Signal, the service is no child of its command.
+func (s *Stage) SeesConnections() bool { return s.hasSeenOwn && s.config.Signal == "" }
+
+// OtherSockets returns the unix sockets outside the run's directory to which the calls of OtherServers have found a process connected.
+func (s *Stage) OtherSockets() (paths []string) {
+	dir := s.Commands.Variables.dir
+	for _, in := range s.Processes() {
+		for _, p := range partsOf(in.group) {
+			if group, ok := p.(connected); ok {
+				paths = append(paths, group.Sockets()...)
+			}
+		}
+	}
+	return slices.DeleteFunc(paths, func(path string) bool { return dir != "" && strings.HasPrefix(path, dir+"/") })
 }
 
 func (s *Stage) isKnown(address netip.AddrPort) bool {
@@ -66,28 +118,49 @@ const (
 	correlationID = "fenc"
 )
 
-// IsKafka reports whether a server responds to ApiVersions. It asks only on loopback, because another machine may be anybody's.
-func (s OtherServer) IsKafka(ctx context.Context, dial Dial) bool {
+// KafkaProduct is what Ask returns for a broker.
+const KafkaProduct = "Kafka"
+
+// Ask sends ApiVersions, and returns the product that the response shows, or "". It asks only on loopback, because another machine may be anybody's.
+func (s OtherServer) Ask(ctx context.Context, dial Dial) string {
 	if !s.Address.Addr().IsLoopback() || s.IsKnown {
-		return false
+		return ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	conn, err := dial(ctx, "tcp", s.Address.String())
 	if err != nil {
-		return false
+		return ""
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	if _, err := io.WriteString(conn, askVersions); err != nil {
-		return false
+		return ""
 	}
 	var header [8]byte
-	if _, err := io.ReadFull(conn, header[:]); err != nil || string(header[4:]) != correlationID {
-		return false
+	if _, err := io.ReadFull(conn, header[:]); err != nil {
+		return ""
+	}
+	if string(header[4:]) != correlationID {
+		return databaseOf(header)
 	}
 	size := int64(binary.BigEndian.Uint32(header[:])) - int64(len(correlationID))
 	body, err := io.ReadAll(io.LimitReader(conn, min(size, maxVersionsSize)))
 	var versions kmsg.ApiVersionsResponse
-	return err == nil && versions.ReadFrom(body) == nil && len(versions.ApiKeys) > 0
+	if err != nil || versions.ReadFrom(body) != nil || len(versions.ApiKeys) == 0 {
+		return ""
+	}
+	return KafkaProduct
+}
+
+// databaseOf recognizes a database by the first bytes with which it rejects ApiVersions. Redis and MongoDB send none.
+func databaseOf(header [8]byte) string {
+	begins := func(at int, with string) bool { return strings.HasPrefix(string(header[at:]), with) }
+	switch {
+	case begins(0, "E\x00\x00") && begins(5, "S"): // an ErrorResponse, whose first field is the severity
+		return "PostgreSQL"
+	case begins(2, "\x00\x00\x0a"): // the first packet, with a greeting in version 10 of the protocol
+		return "MySQL"
+	}
+	return ""
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -67,6 +68,9 @@ type Stage struct {
 	filter inputFilter
 	config *Config
 	copies [][]*Instance // of each process
+
+	hasSeenOwn bool           // see SeesConnections
+	watching   sync.WaitGroup // see WatchClosely
 }
 
 // errCompaction is why a run that reads its outputs back does not compact. The records that it removes would count as lost, and it would hide duplicates.
@@ -170,6 +174,7 @@ func (s *Stage) Marks() (marks []int) {
 // is that of Teardown.
 func (s *Stage) Close() error {
 	s.cancel()
+	s.watching.Wait()
 	for _, in := range s.Instances {
 		in.close()
 	}

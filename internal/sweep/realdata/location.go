@@ -1,0 +1,179 @@
+package realdata
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// A location says where a server is, and which of its databases is meant.
+type location struct {
+	product    *product // nil if the server is not known to be a database
+	host, port string   // the host may be the path of a unix socket, or of its directory
+	database   string
+	url        string // with *** for its secrets; "" if only a connection has shown the server
+}
+
+// maxURL is the length of the longest text that is read as a URL, in bytes.
+const maxURL = 4 << 10
+
+// validHost matches a name, an IP address or a path. The remains of a misread password must not pass for a host.
+var validHost = text.Regexp(`^[\w.:/%-]*$`)
+
+// locate reads a URL or HOST:PORT. ok is false for any other text.
+func locate(url string) (l location, ok bool) {
+	if len(url) > maxURL {
+		return l, false
+	}
+	if isSQLiteFile(url) {
+		file, _, _ := strings.Cut(url, "?")
+		return location{product: sqlite, database: file, url: file}, true
+	}
+	a := withoutSecrets(address.Split(withoutOddPassword(url)))
+	a.Host, _, _ = strings.Cut(a.Host, ",") // the first server of a replica set
+	const name = "URL"
+	parts := dependency.Spec{Name: name, URL: a.String()}.Vars()
+	l = location{product: byScheme(a.Protocol()), host: parts[name+".host"], port: parts[name+".port"], database: parts[name+".database"], url: a.String()}
+	if l.host == "" {
+		l.host, l.port = a.HostPort()
+	}
+	if l.product == nil {
+		l.product = byPort(l.port)
+	} else {
+		l.port = cmp.Or(l.port, l.product.port)
+	}
+	if a.Scheme == "" && !hostAndPort().MatchString(url) {
+		return l, false
+	}
+	return l, l.port != "" && validHost().MatchString(l.host)
+}
+
+var hostAndPort = text.Regexp(`^[^\s/@]+:\d+$`)
+
+func isSQLiteFile(url string) bool {
+	scheme, file, _ := strings.Cut(strings.TrimPrefix(url, "jdbc:"), ":")
+	if byScheme(address.Address{Scheme: scheme}.Protocol()) != sqlite {
+		return false
+	}
+	return strings.Trim(file, "/") != "" && !strings.Contains(file, "memory")
+}
+
+// oddPassword matches a password with a / or a ?, which most drivers read up to the last @. An @ after a = is in a parameter, as in ?user=a@b.
+var oddPassword = text.Regexp(`^([^/]+://[^:/?@]*:)[^?;]*(?:[?;][^=]*)?@`)
+
+func withoutOddPassword(url string) string { return oddPassword().ReplaceAllString(url, "${1}x@") }
+
+func withoutSecrets(a address.Address) address.Address {
+	const hidden = "***"
+	if user, _, hasPassword := strings.Cut(a.User, ":"); hasPassword {
+		a.User = user + ":" + hidden + "@"
+	}
+	a.Path, _, _ = strings.Cut(a.Path, ";") // the settings of some JDBC drivers
+	a.Params = slices.Clone(a.Params)
+	for i, p := range a.Params {
+		if key, value, _ := strings.Cut(p, "="); text.IsSecretParameter(key, value) {
+			a.Params[i] = key + "=" + hidden
+		}
+	}
+	return a
+}
+
+func (l location) isSocket() bool { return strings.HasPrefix(l.host, "/") }
+
+func (l location) isLocal() bool {
+	if l.isSocket() || l.host == "" {
+		return true
+	}
+	ip, _ := netip.ParseAddr(l.host)
+	return l.host == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+}
+
+// isSame reports whether two URLs name one database.
+func (l location) isSame(other location) bool {
+	if l.product != other.product || l.port != other.port {
+		return false
+	}
+	isSameHost := l.host == other.host || l.isLocal() && other.isLocal()
+	return isSameHost && l.database == other.database
+}
+
+// lookupTimeout is short, because the program has just looked up the name.
+const lookupTimeout = time.Second
+
+// isAt reports whether a connection leads to the server.
+func (l location) isAt(ctx context.Context, c Connection) bool {
+	if c.Socket != "" {
+		return l.isAtSocket(c.Socket)
+	}
+	if l.port != c.port() {
+		return false
+	}
+	if l.isLocal() {
+		return c.Address.Addr().IsLoopback()
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", l.host)
+	return slices.ContainsFunc(ips, func(ip netip.Addr) bool { return ip.Unmap() == c.Address.Addr() })
+}
+
+// isAtSocket takes any socket of the product for that of a local URL, because MySQL's drivers use theirs for localhost.
+func (l location) isAtSocket(socket string) bool {
+	if l.product == nil || l.product != bySocket(socket) {
+		return false
+	}
+	_, port, hasPort := strings.Cut(socket, ".s.PGSQL.")
+	return l.isLocal() && (!hasPort || port == l.port)
+}
+
+// server returns the address of the server.
+func (l location) server() string {
+	if l.isSocket() {
+		return l.host
+	}
+	return net.JoinHostPort(cmp.Or(l.host, "localhost"), l.port)
+}
+
+// A Connection is one that the program has opened past all proxies.
+type Connection struct {
+	Address netip.AddrPort
+	Socket  string // the path of a unix socket, in place of Address
+	// Ask returns the product that the server has shown in its response to the sweep's ApiVersions request, or "". It may be nil.
+	Ask func() string
+}
+
+func (c Connection) port() string { return portText(c.Address.Port()) }
+
+func portText(port uint16) string { return strconv.Itoa(int(port)) }
+
+func (c Connection) location() location {
+	if c.Socket != "" {
+		return location{host: c.Socket}
+	}
+	return location{host: c.Address.Addr().String(), port: c.port()}
+}
+
+// identify finds the product behind a connection that no URL explains. isShared is false if that is no server with data of the program.
+func identify(c Connection) (l location, isShared bool) {
+	l = c.location()
+	if c.Socket != "" {
+		l.product = bySocket(c.Socket)
+		return l, l.product != nil // most sockets are the system's, such as that of the log
+	}
+	l.product = byPort(l.port)
+	if l.product != nil || c.Ask == nil {
+		return l, true
+	}
+	shown := c.Ask()
+	l.product = byName(shown)
+	return l, shown == "" || l.product != nil // another Kafka has its own note
+}

@@ -1,0 +1,179 @@
+package realdata
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file has what the user is told about the servers.
+
+// Warnings returns one for each database that the runs have used, or may have.
+func (w *Watch) Warnings() (warnings []string) {
+	w.each(func(s *server) {
+		isSeenUnused := !s.isConnected && w.seesConnections && s.product != sqlite
+		if s.isReal() && !isSeenUnused {
+			warnings = append(warnings, w.warning(s))
+		}
+	})
+	return warnings
+}
+
+// Untested returns a phrase for each database to which the program has connected, and of which nothing is compared.
+func (w *Watch) Untested() (phrases []string) {
+	w.each(func(s *server) {
+		if s.isReal() && s.isConnected && !w.mayBeCompared(s) {
+			phrases = text.AppendNew(phrases, "nothing in "+s.title()+" was compared")
+		}
+	})
+	return phrases
+}
+
+func (w *Watch) mayBeCompared(s *server) bool {
+	isAPI := s.dependency != nil && s.dependency.Kind() == dependency.HTTP
+	return w.program.HasEffects || isAPI && w.program.HasCalls
+}
+
+// Explain puts the servers that all runs share before an error, because a run may have found there what another has written.
+func (w *Watch) Explain(err error) error {
+	var lines []string
+	w.each(func(s *server) {
+		switch {
+		case !s.isConnected, s.isOfRun():
+		case s.isReal():
+			lines = text.AppendNew(lines, s.title()+"; "+w.remedy(s))
+		default:
+			lines = text.AppendNew(lines, s.title())
+		}
+	})
+	if lines == nil {
+		return err
+	}
+	return fmt.Errorf("all runs share these servers, so a run may find there what another has written:\n  %s\n%w", strings.Join(lines, "\n  "), err)
+}
+
+func (w *Watch) each(visit func(*server)) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range w.servers {
+		visit(s)
+	}
+}
+
+// isReal reports whether the runs may have written to the user's data at a server.
+func (s *server) isReal() bool {
+	if s.copiedAs == nil {
+		return s.isNamed
+	}
+	isWatched, _ := s.copiedAs.Bypass() // then the dependency warns, and a write ends the sweep
+	return s.isNamed && !isWatched
+}
+
+// isOfRun reports whether each run has a database of its own at a server.
+func (s *server) isOfRun() bool {
+	return s.dependency != nil && (s.dependency.Kind().IsDatabase() || s.dependency.Spec().BelongsToRun())
+}
+
+func (s *server) sharedWarning() string {
+	if s.dependency == nil {
+		return ""
+	}
+	return s.dependency.SharedWarning()
+}
+
+func (w *Watch) warning(s *server) string {
+	switch {
+	case s.sharedWarning() != "":
+		return s.sharedWarning()
+	case s.isConnected:
+		return s.connectedText() + ". Each run may write to your real data there; " + w.remedy(s)
+	}
+	return fmt.Sprintf("%s names %s. Each run may write to your real data there; %s", s.source(), s.fullTitle(), w.remedy(s))
+}
+
+func (s *server) connectedText() string {
+	if s.source() == "" {
+		return "the program connects to " + s.title()
+	}
+	if s.database == "" {
+		return fmt.Sprintf("the program connects to %s, which %s names", s.title(), s.source())
+	}
+	return fmt.Sprintf("the program connects to %s, where %s names the database %q", s.title(), s.source(), s.database)
+}
+
+// source says where the URL is from, or returns "".
+func (s *server) source() string {
+	switch {
+	case s.dependency != nil:
+		return "--dependency " + s.dependency.Spec().Name
+	case s.variable.isInFile:
+		return text.Printable(s.variable.name) + " in .env"
+	}
+	return text.Printable(s.variable.name)
+}
+
+// title names the server, as in: Redis at 127.0.0.1:6379.
+func (s *server) title() string {
+	if s.product == nil {
+		return text.Printable(s.server())
+	}
+	return s.product.name + " at " + text.Printable(s.server())
+}
+
+// fullTitle also names the database.
+func (s *server) fullTitle() string {
+	switch {
+	case s.product == sqlite:
+		return fmt.Sprintf("the database %q", s.url)
+	case s.database == "":
+		return s.title()
+	}
+	return fmt.Sprintf("the database %q of %s", s.database, s.title())
+}
+
+// remedy says how to keep the runs out of a database.
+func (w *Watch) remedy(s *server) string {
+	if s.copiedAs != nil && s.variable.name != "" {
+		return "to use the run's copy, add --env " + text.Printable(text.ShellWord(s.variable.name+"={"+s.copiedAs.Spec().Name+"}"))
+	}
+	if s.copiedAs != nil {
+		return fmt.Sprintf("give the program {%s} in place of that address, and any other database a --dependency of its own", s.copiedAs.Spec().Name)
+	}
+	if s.product == nil || s.product.recipe != "" {
+		return "to give each run its own, " + s.recipe()
+	}
+	name, url, before := s.variable.name, s.url, ""
+	if s.dependency != nil {
+		name = s.dependency.Spec().Name
+	}
+	if s.database == "" || !(dependency.Spec{URL: url}).Kind().IsDatabase() {
+		url = s.exampleURL()
+	}
+	if !strings.Contains(s.url, "://") { // the program knows only the server
+		name, before = "NAME", "let the program read its URL from a variable, and "
+	}
+	flags := "--dependency " + text.ShellWord(name+"="+url)
+	if s.product.name == "MySQL" && (w.program.HasSetup || w.program.HasEffects) {
+		flags += " --copy " + name
+	}
+	return "to give each run a copy, " + before + "add " + text.Printable(flags)
+}
+
+func (s *server) recipe() string {
+	if s.product == nil {
+		return otherRecipe
+	}
+	return s.product.recipe
+}
+
+func (s *server) exampleURL() string {
+	if s.isSocket() {
+		return s.product.schemes[0] + "://USER@localhost/DATABASE"
+	}
+	return s.product.schemes[0] + "://USER@" + s.server() + "/DATABASE"
+}

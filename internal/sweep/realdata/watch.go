@@ -1,0 +1,259 @@
+// Package realdata names the databases that the runs of a sweep may really write to: those without a copy. It finds them in the dependencies,
+// in the program's variables, and in its connections. It opens no connection itself.
+package realdata
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// A Program has what the user has said about the databases.
+type Program struct {
+	Dir     string   // with .env
+	Env     []string // NAME=VALUE, in addition to the environment of this process
+	Servers []Server
+
+	HasSetup, HasEffects, HasCalls bool
+
+	// Listening returns the TCP ports at which this machine listens, or nil if they are not known.
+	Listening func() []uint16
+	// Warn prints a warning. Hold is called after the first warning about a database. Any goroutine calls them.
+	Warn func(string)
+	Hold func()
+}
+
+// A Server is a *dependency.Server.
+type Server interface {
+	Spec() dependency.Spec
+	Kind() dependency.Kind
+	SharedWarning() string
+	Bypass() (isWatched bool, err error)
+}
+
+// A protection is what keeps the runs out of the user's data at a server.
+type protection int
+
+const (
+	unprotected protection = iota
+	copied                 // by the sweep, unless the program goes past the proxy
+	byUser                 // who has evidently seen to it
+)
+
+// A server is a place that the program may write to.
+type server struct {
+	location
+	protection protection
+	variable   variable // that has its URL, or the zero value
+	dependency Server   // that names it, or nil
+	copiedAs   Server   // the dependency that has copies of it, or nil
+
+	isNamed     bool // the user has got a warning
+	isConnected bool
+}
+
+// maxServers is the number of servers that a Watch keeps.
+const maxServers = 100
+
+// A Watch follows the runs of one sweep. It is safe for concurrent use, and a nil one does nothing.
+type Watch struct {
+	program  Program
+	listened []uint16 // before the first run
+
+	mu              sync.Mutex
+	servers         []*server
+	seesConnections bool
+}
+
+// Begin names the databases that are known before the first start.
+func Begin(p Program) *Watch {
+	w := &Watch{program: p, listened: p.Listening()}
+	for _, d := range p.Servers {
+		if l, ok := locate(d.Spec().URL); ok {
+			w.servers = append(w.servers, &server{location: l, protection: p.protectionOf(d), dependency: d})
+		}
+	}
+	for _, v := range variablesOf(&p) {
+		w.addVariable(v)
+	}
+	for _, s := range w.servers {
+		if s.protection == unprotected && !w.mayBeOfSetup(s) {
+			w.name(s)
+		}
+	}
+	return w
+}
+
+func (p *Program) protectionOf(d Server) protection {
+	switch {
+	case p.HasSetup, p.HasEffects, d.Spec().BelongsToRun():
+		return byUser
+	case !strings.Contains(d.Spec().URL, "://"): // HOST:PORT asks for the server as it is
+		return byUser
+	case d.Kind().IsDatabase():
+		return copied
+	}
+	return unprotected
+}
+
+// placeholder matches {run} or {DB.port}, with which each run gets another database.
+var placeholder = text.Regexp(`\{[A-Za-z_][\w.:-]*\}`)
+
+func (w *Watch) addVariable(v variable) {
+	l, ok := locate(v.value)
+	if !ok || l.product == nil {
+		return
+	}
+	s := &server{location: l, variable: v}
+	if !v.isInFile && placeholder().MatchString(l.url) {
+		s.protection = byUser
+	}
+	for _, other := range w.servers {
+		switch {
+		case !other.isSame(l):
+		case other.dependency != nil && other.dependency.Kind().IsDatabase():
+			s.copiedAs = other.dependency
+		default:
+			return // one warning is enough
+		}
+	}
+	w.add(s)
+}
+
+func (w *Watch) add(s *server) {
+	if len(w.servers) < maxServers {
+		w.servers = append(w.servers, s)
+	}
+}
+
+// mayBeOfSetup reports whether a URL names a port of this machine that --setup has yet to open.
+func (w *Watch) mayBeOfSetup(s *server) bool {
+	if !w.program.HasSetup || w.listened == nil {
+		return false
+	}
+	if s.product == sqlite || s.isSocket() {
+		return false
+	}
+	isOpen := func(port uint16) bool { return portText(port) == s.port }
+	return s.isLocal() && !slices.ContainsFunc(w.listened, isOpen)
+}
+
+// name warns of a database for the first time.
+func (w *Watch) name(s *server) {
+	if s.product == nil && s.sharedWarning() == "" {
+		return
+	}
+	if s.sharedWarning() == "" { // otherwise the dependency has printed that
+		w.program.Warn(w.warning(s))
+	}
+	s.isNamed = true
+	w.program.Hold()
+}
+
+// SeesConnections states that the program's connections can be seen. They cannot on macOS, or in a container.
+func (w *Watch) SeesConnections() {
+	if w != nil {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.seesConnections = true
+	}
+}
+
+// Proxied states that the program has connected to the proxy of a dependency.
+func (w *Watch) Proxied(name string) {
+	if w == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range w.servers {
+		if s.dependency != nil && s.dependency.Spec().Name == name {
+			s.isConnected = true
+		}
+	}
+}
+
+// Connected names the database behind a connection, if it is one. That may take seconds.
+func (w *Watch) Connected(ctx context.Context, c Connection) {
+	if w == nil {
+		return
+	}
+	isNew := w.isNewServer(c)
+	if isNew && w.program.HasSetup {
+		return
+	}
+	if isNew {
+		c.Ask = nil // it may be a process of the program, which must get no request while it runs
+	}
+	known := w.serversAt(ctx, c)
+	if len(known) > 0 {
+		w.connectKnown(known, c)
+		return
+	}
+	l, isShared := identify(c)
+	if isShared && (l.product != nil || !isNew) {
+		w.connectNew(&server{location: l})
+	}
+}
+
+// isNewServer reports whether a connection leads to a port of this machine that was opened during the sweep. A port that is never
+// listed may be forwarded to a real server, as from WSL to Windows.
+func (w *Watch) isNewServer(c Connection) bool {
+	if !c.Address.Addr().IsLoopback() || slices.Contains(w.listened, c.Address.Port()) {
+		return false
+	}
+	return slices.Contains(w.program.Listening(), c.Address.Port())
+}
+
+// serversAt returns the servers with a URL to which a connection leads. One server may have several databases.
+func (w *Watch) serversAt(ctx context.Context, c Connection) (found []*server) {
+	w.mu.Lock()
+	all := slices.Clone(w.servers)
+	w.mu.Unlock()
+	for _, s := range all {
+		if s.url != "" && s.isAt(ctx, c) {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+func (w *Watch) connectKnown(known []*server, c Connection) {
+	isCopied := func(s *server) bool { return s.protection == copied }
+	if !slices.ContainsFunc(known, func(s *server) bool { return !isCopied(s) }) {
+		// The program goes past the proxy, to the original or to another database of its server.
+		l := c.location()
+		l.product = known[0].product
+		w.connectNew(&server{location: l, copiedAs: known[0].dependency})
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, s := range known {
+		if s.protection != unprotected || s.isConnected {
+			continue
+		}
+		s.isConnected = true
+		if !s.isNamed {
+			w.name(s)
+		} else {
+			w.program.Warn(s.connectedText())
+		}
+	}
+}
+
+func (w *Watch) connectNew(s *server) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	isKnown := func(other *server) bool { return other.url == "" && other.isSame(s.location) }
+	if slices.ContainsFunc(w.servers, isKnown) || len(w.servers) == maxServers {
+		return
+	}
+	s.isConnected = true
+	w.add(s)
+	w.name(s)
+}
