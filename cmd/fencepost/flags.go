@@ -89,7 +89,7 @@ func (f *commonFlags) register(flags *pflag.FlagSet, defaultSeed uint64, seedUsa
 	flags.StringArrayVar(&f.identity, "identity", nil, "name the part of a record that is unique, as `[TOPIC:]PART`: key, value, header=NAME or field=order.id; repeatable")
 	flags.BoolVar(&f.strict, "strict", false, "fail if the verdict has a doubt")
 	flags.BoolVar(&f.ordered, "ordered", false, "fail if records are out of order")
-	flags.StringVar(&f.unknownProducer, "unknown-producer", "reject", "`reject|accept` a producer's first batch if its sequence number is not 0; Apache Kafka accepts it")
+	flags.StringVar(&f.unknownProducer, "unknown-producer", "reject", "`reject|accept` a producer's first batch if its sequence number is not 0; Apache Kafka usually accepts it")
 	flags.StringVar(&f.kafkaVersion, "kafka-version", "4.4", "serve the requests of Kafka `4.4|3.9`")
 	flags.StringVar(&f.partitioner, "partitioner", "murmur2", "hash input keys with `murmur2|crc32`, as Java or librdkafka does")
 	flags.Uint64Var(&f.seed, "seed", defaultSeed, seedUsage)

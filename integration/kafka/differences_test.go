@@ -20,7 +20,7 @@ import (
 var differences = []difference{
 	{
 		situation: "the first batch of a producer in a partition does not start at [sequence number](idempotent-producer.md) 0, for example because the producer was started before the broker. After a topic was deleted and created again, the producer may also go on with its next number",
-		kafka:     "accepted, by versions 2.5 to 4.4",
+		kafka:     "accepted, by versions 2.5 to 4.4. Only a batch of a transaction in version 2 of the protocol (KIP-890), which Java's client 4.0 and later uses, must start at 0",
 		ours:      "OUT_OF_ORDER_SEQUENCE_NUMBER; with `--unknown-producer accept` the same as Kafka",
 		reason:    "the producer's earlier records are not in the log, and a test must notice that; Kafka 4.5 rejects it too if the partition has never had a record",
 		where: append(
@@ -61,6 +61,17 @@ var differences = []difference{
 			occurrence{script: "a negative epoch", step: "Produce v12 | t-0: a *+1", field: "*.BaseOffset"}, // Kafka has one more batch
 			occurrence{script: "a negative epoch", step: "ListOffsets *", field: "*.Offset", kafka: "3", ours: "2"},
 		),
+	},
+	{
+		situation: "the next batch of a transaction, after one whose epoch the coordinator has not given out",
+		kafka:     "OUT_OF_ORDER_SEQUENCE_NUMBER if the rejected batch had a lower sequence number",
+		ours:      "accepted",
+		reason:    "a rejected batch changes nothing",
+		isDetail:  true,
+		where: []occurrence{
+			{script: inventedEpoch, step: "Produce v12 * a 1+1, transactional", field: "*.ErrorCode", kafka: "OUT_OF_ORDER_SEQUENCE_NUMBER", ours: "NONE"},
+			{script: inventedEpoch, step: "Produce v12 * a 1+1, transactional", field: "*.BaseOffset", kafka: "-1", ours: "1"},
+		},
 	},
 	{
 		situation: "Produce with null records",
@@ -252,6 +263,7 @@ var differences = []difference{
 const (
 	unknownBeginsAt0 = "the first batch of an unknown producer starts at 0"
 	unknownOfNext    = "a producer that knows one partition is unknown to the next"
+	inventedEpoch    = "an epoch that the coordinator has not given out"
 )
 
 // rejectedProduce matches a Produce that Kafka accepts and Fencepost rejects.

@@ -52,6 +52,15 @@ var describeScripts = []script{
 		initVersion(4, "j", func(_ *scriptState, r *kmsg.InitProducerIDRequest) { r.TransactionTimeoutMillis = -1 }),
 		initVersion(4, "k", func(_ *scriptState, r *kmsg.InitProducerIDRequest) { r.TransactionalID = kmsg.StringPtr(emptyName) }),
 	}},
+	{name: "a producer id without an epoch, and the reverse", steps: []step{
+		awaitCoordinator(1, "x"), madeUpProducer("nobody", -1, -1), producer("a"),
+		initVersion(5, "only an epoch", epochOf("nobody", 0)), initVersion(3, "only an id", epochOf("a", -1)),
+		initVersion(5, "only an epoch", transactional("x", epochOf("nobody", 0))), initVersion(5, "only an id", transactional("x", epochOf("a", -1))),
+		initVersion(5, "only an id and no timeout", transactional("x", func(s *scriptState, r *kmsg.InitProducerIDRequest) {
+			r.ProducerID, r.TransactionTimeoutMillis = s.producers["a"].id, 0
+		})),
+		describeTxns("x"),
+	}},
 	{name: "producer ids of a transactional id", steps: []step{
 		awaitCoordinator(1, "x"), topic("t", 1),
 		initVersion(4, "a", transactional("x", nil)), // epoch 0

@@ -41,6 +41,14 @@ var txnLogScripts = []script{
 		sendInTxn(11, "x", to("t-0", by("a", 0, 1))), // no record of the transaction
 		readCommitted(from("t-0", 0)), end("t-0"), describeProducers("t-0"), abortTxn(4, "x", "a"), awaitTransactionEnd("x"), readCommitted(from("t-0", 0)),
 	}},
+	{name: inventedEpoch, alone: true, steps: []step{
+		awaitCoordinator(1, "x"), topic("t", 1),
+		initTxn(5, "x", "a", nil), sendInTxn(12, "x", to("t-0", by("a", 0, 1).inTxn())),
+		sendInTxn(12, "x", to("t-0", by("a", 0, 1).withEpoch(1).inTxn())), sendInTxn(11, "x", to("t-0", by("a", 0, 1).withEpoch(1).inTxn())),
+		sendInTxn(12, "x", to("t-0", by("a", 1, 1).withEpoch(1).inTxn())),
+		describeProducers("t-0"), end("t-0"),
+		sendInTxn(12, "x", to("t-0", by("a", 1, 1).inTxn())), commitTxn(5, "x", "a"),
+	}},
 	{name: "acks in a transaction", steps: []step{
 		awaitCoordinator(1, "x"), topic("t", 1),
 		initTxn(4, "x", "a", nil), addTo(3, "x", "a", "t-0"), sendInTxnWithAcks(1, to("t-0", by("a", 0, 1).inTxn())), sendInTxnWithAcks(0, to("t-0", by("a", 1, 1).inTxn())), sendInTxnWithAcks(0, to("t-0", by("a", 9, 1).inTxn())),

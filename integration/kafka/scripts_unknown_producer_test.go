@@ -22,6 +22,23 @@ var unknownProducerScripts = []script{
 		send("t-2", by("a", 9, 1).withEpoch(4)), send("t-2", by("a", 10, 1).withEpoch(5)), send("t-2", by("a", 0, 1).withEpoch(5)),
 		describeProducers("t-0", "t-1", "t-2"),
 	}},
+	{name: "the first sequence is 0 in transaction version 2", accept: true, alone: true, steps: []step{
+		awaitCoordinator(1, "x"), topic("t", 3),
+		initTxn(5, "x", "a", nil),
+		sendInTxn(12, "x", to("t-0", by("a", 1, 1).inTxn())), // has overtaken the next one
+		sendInTxn(12, "x", to("t-0", by("a", 0, 1).inTxn())), sendInTxn(12, "x", to("t-0", by("a", 1, 1).inTxn())),
+		sendInTxn(13, "x", to("t-1", by("a", 4, 1).inTxn())), describeTxns("x"),
+		addTo(3, "x", "a", "t-2"), sendInTxn(11, "x", to("t-2", by("a", 4, 1).inTxn())), // transaction version 1
+		sendInTxn(12, "x", to("t-2", by("a", 5, 1).inTxn())),
+		describeProducers("t-0", "t-1", "t-2"), commitTxn(5, "x", "a"),
+	}},
+	{name: "a topic is created again in transaction version 2", alone: true, steps: []step{
+		awaitCoordinator(1, "x"), topic("t", 1),
+		initTxn(5, "x", "a", nil), sendInTxn(12, "x", to("t-0", by("a", 0, 2).inTxn())),
+		deleteTopics(6, "t"), awaitDeletion("t", "old"), topic("t", 1),
+		sendInTxn(12, "x", to("t-0", by("a", 2, 1).inTxn())), sendInTxn(12, "x", to("t-0", by("a", 0, 1).inTxn())),
+		describeProducers("t-0"),
+	}},
 	{name: "after 2147483647 comes 0", accept: true, steps: []step{
 		topic("t", 1), producer("a"),
 		send("t-0", by("a", math.MaxInt32-1, 1)),

@@ -9,6 +9,7 @@ import (
 // InitProducerId, versions 0 to 5.
 //
 // Behavior:
+//   - A producer id without an epoch is INVALID_REQUEST, and so is the reverse.
 //   - Without a transactional id the client gets a new producer id with epoch 0, whatever id and
 //     epoch it sends.
 //   - With a transactional id it gets the same producer id and the next epoch. That fences an older
@@ -31,6 +32,9 @@ func (b *Broker) initProducerID(r *kmsg.InitProducerIDRequest) kmsg.Response {
 }
 
 func (b *Broker) initProducer(r *kmsg.InitProducerIDRequest) (txn.Producer, *kerr.Error) {
+	if hasID, hasEpoch := r.ProducerID != -1, r.ProducerEpoch != -1; hasID != hasEpoch {
+		return txn.Producer{}, kerr.InvalidRequest
+	}
 	if r.TransactionalID == nil {
 		return txn.Producer{ID: b.newProducerID()}, nil
 	}

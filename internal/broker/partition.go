@@ -84,6 +84,7 @@ func (p *partition) tryAppend(req *wire.Request, batch *recordbatch.Batch, resul
 		return errNotLeader
 	}
 	sequence := producer.Batch{ProducerID: batch.ProducerID, Epoch: batch.ProducerEpoch, FirstSequence: batch.FirstSequence, RecordCount: batch.NumRecords}
+	sequence.TransactionV2 = batch.Transactional() && req.Body.GetVersion() >= firstProduceOfTxnV2
 	var outcome producer.Outcome
 	if batch.ProducerID >= 0 {
 		outcome = p.producers.Check(sequence)

@@ -57,12 +57,13 @@ func (p *partition) endTxn(by txn.Producer, commit bool) (offset int64, written 
 	return offset, true
 }
 
-// checkTxn reports whether a producer has written to the partition in its open transaction. outcome is
-// the result of the sequence check for its epoch.
+// checkTxn reports whether a producer has written to the partition in its open transaction, with the same epoch. outcome is
+// the result of the sequence check for that epoch.
 func (p *partition) checkTxn(by txn.Producer) (open bool, outcome producer.Outcome) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	_, open = p.txns.open[by.ID]
+	open = open && p.producers.HasEpoch(by.ID, by.Epoch)
 	return open, p.producers.Check(producer.Batch{ProducerID: by.ID, Epoch: by.Epoch})
 }
 

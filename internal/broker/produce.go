@@ -41,7 +41,7 @@ import (
 //   - The maximum timestamp of a batch is computed from its records, also if the producer set
 //     the LogAppendTime attribute.
 //   - An unknown producer has to start at sequence 0, unless Options.UnknownProducer says
-//     otherwise.
+//     otherwise. Kafka demands that only in a transaction, from version 12 on.
 //   - A partition that is listed twice gets two results. Kafka drops the first entry without
 //     a result, so the client takes records for acknowledged that were never stored.
 

@@ -20,6 +20,9 @@ const (
 	transactionalOverhead = 200
 )
 
+// firstProduceOfTxnV2 is the first version of Produce whose transactions follow version 2 of the protocol (KIP-890).
+const firstProduceOfTxnV2 = 12
+
 var errTooManyIDs = errors.New("the broker tracks too many transactional ids")
 
 // transactions is the transaction coordinator.
@@ -123,7 +126,7 @@ func (t *transactions) verify(id string, p txn.Producer, partitions []txnPartiti
 func (t *transactions) joinTxnLocked(id string, by txn.Producer, p txnPartition, version int16, reachable func() bool) *apiError {
 	switch open, outcome := p.partition.checkTxn(by); {
 	case open:
-		return nil // an earlier batch of the transaction was checked; partition.append checks the epoch
+		return nil // an earlier batch of the transaction was checked
 	case outcome.Kind == producer.Fenced: // also if the transactional id has another producer id now
 		return errorf(kerr.InvalidProducerEpoch, "%v", outcome)
 	}
@@ -136,7 +139,7 @@ func (t *transactions) joinTxnLocked(id string, by txn.Producer, p txnPartition,
 	err := t.table.Verify(id, by, p)
 	if errors.Is(err, txn.ErrNotAdded) {
 		switch {
-		case version >= 12:
+		case version >= firstProduceOfTxnV2:
 			err = t.addLocked(id, by, p)
 		case version == 11:
 			return errorf(kerr.TransactionAbortable, "%v; add it with AddPartitionsToTxn", err)

@@ -29,7 +29,7 @@ type Policy uint8
 const (
 	// Reject returns OutOfOrder, because the records before it are missing.
 	Reject Policy = iota
-	// Accept accepts the batch, as Apache Kafka 2.5 to 4.4 does (KIP-360).
+	// Accept accepts the batch, as Apache Kafka 2.5 to 4.4 does (KIP-360), unless it has TransactionV2.
 	Accept
 )
 
@@ -60,6 +60,10 @@ type Batch struct {
 	Epoch         int16
 	FirstSequence int32 // sequence of the first record
 	RecordCount   int32 // each record takes one sequence and one offset
+
+	// TransactionV2 is set for a batch of a transaction in version 2 of the protocol (KIP-890). Each of
+	// those transactions has its own epoch, so its sequences begin at 0.
+	TransactionV2 bool
 }
 
 // LastSequence returns the sequence of the last record.
@@ -111,8 +115,7 @@ func New(p Policy) *Table {
 
 // Check decides about a batch, by the first rule that applies:
 //
-//  1. An unknown producer begins at sequence 0 or at its position from Continue, else the batch is OutOfOrder.
-//     With Accept, or after Expire, it may begin at any sequence.
+//  1. An unknown producer begins at sequence 0, else the batch is OutOfOrder. firstSequence has the exceptions.
 //  2. A batch with an older epoch is Fenced, even if it is a retry.
 //  3. A newer epoch begins at sequence 0, else the batch is OutOfOrder.
 //  4. In the same epoch, a batch is a Duplicate if a remembered batch has the same first and
@@ -123,12 +126,8 @@ func New(p Policy) *Table {
 func (t *Table) Check(b Batch) Outcome {
 	expected := int32(0)
 	switch s := t.producers[b.ProducerID]; {
-	case s == nil && (t.policy == Accept || t.expired[b.ProducerID]): // rule 1
-		expected = b.FirstSequence
 	case s == nil: // rule 1
-		if at, ok := t.positions[b.ProducerID]; ok && b.FirstSequence == at.next && b.Epoch == at.epoch {
-			expected = at.next
-		}
+		expected = t.firstSequence(b)
 	case b.Epoch < s.epoch: // rule 2
 		return Outcome{Kind: Fenced, Epoch: s.epoch}
 	case b.Epoch == s.epoch: // rule 4. A newer epoch (rule 3) matches no case, so expected stays 0
@@ -141,6 +140,20 @@ func (t *Table) Check(b Batch) Outcome {
 		return Outcome{Kind: OutOfOrder, Expected: expected, Got: b.FirstSequence}
 	}
 	return Outcome{Kind: Accepted}
+}
+
+// firstSequence returns the sequence at which a batch of an unknown producer has to begin.
+func (t *Table) firstSequence(b Batch) int32 {
+	if b.TransactionV2 {
+		return 0 // without exceptions, as in Kafka (KAFKA-18202)
+	}
+	if t.policy == Accept || t.expired[b.ProducerID] {
+		return b.FirstSequence
+	}
+	if t.positions[b.ProducerID] == (position{b.Epoch, b.FirstSequence}) {
+		return b.FirstSequence // the topic was created again, see Continue
+	}
+	return 0
 }
 
 // Update remembers a batch that Check accepted and the log stored at baseOffset. The package does
@@ -167,8 +180,8 @@ func (t *Table) EndTxn(producerID int64, epoch int16) {
 	}
 }
 
-// Expire removes a producer, as Kafka does after producer.id.expiration.ms. Its next batch is accepted, even if it is a retry or
-// has an older epoch.
+// Expire removes a producer, as Kafka does after producer.id.expiration.ms. Its next batch is checked as with Accept,
+// even if it is a retry or has an older epoch.
 func (t *Table) Expire(id int64) {
 	if t.expired == nil {
 		t.expired = map[int64]bool{}
@@ -184,6 +197,12 @@ func (t *Table) Clone() *Table {
 		c.producers[id] = new(*s)
 	}
 	return c
+}
+
+// HasEpoch reports whether the table has a producer with this epoch.
+func (t *Table) HasEpoch(id int64, epoch int16) bool {
+	s := t.producers[id]
+	return s != nil && s.epoch == epoch
 }
 
 // Has reports whether the table has a producer.

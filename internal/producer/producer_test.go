@@ -143,6 +143,29 @@ func TestContinue(t *testing.T) {
 	}
 }
 
+func TestCheckUnknownProducerInTransactionV2(t *testing.T) {
+	earlier := producer.Batch{ProducerID: 7, Epoch: 1, FirstSequence: 0, RecordCount: 3}
+	expired, deleted, createdAgain := producer.New(producer.Reject), producer.New(producer.Reject), producer.New(producer.Reject)
+	expired.Update(earlier, 0, 0)
+	expired.Expire(7)
+	deleted.Update(earlier, 0, 0)
+	createdAgain.Continue(deleted.Positions())
+	for name, table := range map[string]*producer.Table{"with Accept": producer.New(producer.Accept), "after Expire": expired, "after Continue": createdAgain} {
+		t.Run(name, func(t *testing.T) {
+			for _, tt := range []struct {
+				first int32
+				v2    bool
+				want  string
+			}{{3, false, "accepted"}, {3, true, "out of order: expected 0, got 3"}, {0, true, "accepted"}} {
+				b := producer.Batch{ProducerID: 7, Epoch: 1, FirstSequence: tt.first, RecordCount: 1, TransactionV2: tt.v2}
+				if got := table.Check(b).String(); got != tt.want {
+					t.Errorf("%+v is %s, want %s", b, got, tt.want)
+				}
+			}
+		})
+	}
+}
+
 func TestCheckUnknownProducerAccepted(t *testing.T) {
 	runTraces(t, producer.Accept, []trace{
 		{"begins at any sequence", []step{
