@@ -100,7 +100,7 @@ func Run(options ...Option) (*Broker, error) {
 	handler = wire.DropAfterCrash(handler)
 	b.journal = journal.New(handler, journal.Options{
 		Seed: c.seed, Criteria: c.criteria, Ordered: c.ordered, Shared: b.backend.IsReal(), SeesMarkers: !b.backend.IsReal(), RetryTimeout: c.settle,
-		Finish: b.Finish, TopicName: b.backend.TopicName, Retention: b.backend.Retention,
+		Finish: b.Finish, TopicName: b.backend.TopicName, Retention: b.backend.Retention, Warn: func(sentence string) { c.log.Warn(sentence) },
 	})
 	for topic, records := range c.expected {
 		b.journal.Expect(topic, records)

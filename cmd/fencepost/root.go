@@ -228,12 +228,14 @@ func nothingStoredHint(v fencepost.Verdict, code exitCode, connected bool, fault
 		return ""
 	case len(v.Ignored) > 0:
 		return verdict.AllIgnored
+	case verdict.MissesTopic(&v): // a note names the topic
+		return "the program connected but produced nothing"
 	case fired >= 0:
-		return fmt.Sprintf("the program produced nothing after %q: its client may have given up, or needs --topic NAME because it does not create topics", faults[fired].Rule)
+		return fmt.Sprintf("the program produced nothing after %q: its client may have given up", faults[fired].Rule)
 	case connected:
-		return "the program connected but produced nothing: if its client does not create topics, it needs --topic NAME"
+		return "the program connected but produced nothing: " + verdict.NoFlush
 	}
-	return "does the program read KAFKA_BOOTSTRAP_SERVERS?"
+	return "does the program read KAFKA_BOOTSTRAP_SERVERS? If so, " + verdict.NoFlush
 }
 
 // report writes the verdict and the fault rules that never fired to w, or to the file of --report.

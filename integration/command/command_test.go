@@ -105,7 +105,7 @@ func TestCommandWithoutRecords(t *testing.T) {
 	for script, hint := range map[string]string{
 		"true": "does the program read KAFKA_BOOTSTRAP_SERVERS?",
 		// The broker closes the connection, because four zeros are no request.
-		`exec 3<>"/dev/tcp/${KAFKA_BOOTSTRAP_SERVERS/:/\/}"; printf '\0\0\0\0' >&3; cat <&3`: "needs --topic NAME",
+		`exec 3<>"/dev/tcp/${KAFKA_BOOTSTRAP_SERVERS/:/\/}"; printf '\0\0\0\0' >&3; cat <&3`: "connected but produced nothing: does it exit before it flushes its producer?",
 		// An ApiVersions request.
 		`exec 3<>"/dev/tcp/${KAFKA_BOOTSTRAP_SERVERS/:/\/}"; printf '\0\0\0\12\0\22\0\0\0\0\0\1\377\377' >&3; cat <&3`: `produced nothing after "disconnect before api_versions"`,
 	} {

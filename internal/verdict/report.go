@@ -95,6 +95,8 @@ type Report struct {
 	final     bool // see Query
 	undecided bool // see Undecided
 	wasReset  bool // see WasReset
+
+	missesTopic bool // see MissesTopic
 }
 
 // ClusterCounts is what happened to the brokers of a cluster.
@@ -120,6 +122,17 @@ func (r *Report) Stored() bool {
 func OnlyConsumed(r *Report) bool {
 	return !r.Produced() && len(r.Ignored) == 0 && slices.ContainsFunc(r.Groups, func(g Group) bool { return g.Consumed+g.Skipped > 0 })
 }
+
+// NoteMissingTopics adds the notes about topics that clients have asked for, and that do not exist.
+func NoteMissingTopics(r *Report, notes []string) {
+	r.Notes, r.missesTopic = append(r.Notes, notes...), len(notes) > 0
+}
+
+// MissesTopic reports whether the report has a note of NoteMissingTopics.
+func MissesTopic(r *Report) bool { return r.missesTopic }
+
+// NoFlush is the usual reason why a program connects, produces nothing, and exits without an error.
+const NoFlush = "does it exit before it flushes its producer?"
 
 // NothingStored explains a run in which Stored is false.
 const NothingStored = "every transaction was aborted; if that is right, expect 0 records (--records 0)"

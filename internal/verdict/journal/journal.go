@@ -49,6 +49,8 @@ type Options struct {
 	Retention func(topic string) (ms int64)
 	// Finish lets delayed requests go on and waits until clients that have ended are served. May be nil.
 	Finish func(context.Context)
+	// Warn tells the user of a problem before there is a verdict. It may be nil.
+	Warn func(sentence string)
 }
 
 // A Journal is a wire.Handler that records what passes. Its methods may be called
@@ -89,7 +91,8 @@ type state struct {
 	cluster       cluster
 	history       history
 	shares        shareGroups
-	unserved      []string // sorted, see NoteUnserved
+	unserved      []string       // sorted, see NoteUnserved
+	missingTopics map[string]int // how often clients have asked for each
 	topics        map[string]*topic
 	deleted       []deletedTopic
 	openLedgers   map[*ledger]struct{}   // that have had open transactions
@@ -124,6 +127,9 @@ func New(next wire.Handler, o Options) *Journal {
 	if o.RetryTimeout <= 0 {
 		o.RetryTimeout = verdict.DefaultRetryTimeout
 	}
+	if o.Warn == nil {
+		o.Warn = func(string) {}
+	}
 	return &Journal{
 		next:      next,
 		options:   o,
@@ -142,6 +148,7 @@ func newState(o Options, c verdict.Criteria) *state {
 		history:    history{History: facts.History{Began: time.Now(), Reset: map[int64]string{}, Ambiguous: map[facts.Input]bool{}}, limit: o.HistorySize},
 		shares:     shareGroups{all: map[shareKey]*facts.Share{}},
 		partitions: map[wire.TopicPartition]*partition{}, topics: map[string]*topic{}, openLedgers: map[*ledger]struct{}{}, txnOffsets: map[string]*txnOffsets{},
+		missingTopics: map[string]int{},
 	}
 }
 
@@ -254,6 +261,10 @@ func (j *Journal) finishOther(ctx context.Context, r *request, reply *wire.Reply
 		}
 	}
 	switch body := r.req.Body.(type) {
+	case *kmsg.MetadataRequest:
+		if resp, ok := reply.Result.(*kmsg.MetadataResponse); ok {
+			j.described(resp)
+		}
 	case *kmsg.FetchRequest:
 		j.fetched(ctx, r, body, reply)
 	case *kmsg.ShareFetchRequest:

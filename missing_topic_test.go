@@ -1,0 +1,109 @@
+package fencepost_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+)
+
+const paymentsNote = "a client asked for the topic payments, which does not exist: create it with --topic payments"
+
+func TestMissingTopic(t *testing.T) {
+	produce := func(t *testing.T, _ *fencepost.Broker, cl *kgo.Client) {
+		cl.ProduceSync(t.Context(), &kgo.Record{Topic: "payments"})
+	}
+	for name, c := range map[string]struct {
+		client          []kgo.Opt
+		act             func(*testing.T, *fencepost.Broker, *kgo.Client)
+		warnings, notes []string
+	}{
+		"a default producer":             {nil, produce, []string{paymentsNote}, []string{paymentsNote}},
+		"a producer that creates topics": {[]kgo.Opt{kgo.AllowAutoTopicCreation()}, produce, nil, nil},
+		"a client that looks, and then creates the topic": {act: func(t *testing.T, b *fencepost.Broker, cl *kgo.Client) {
+			askFor(t, cl, "payments")
+			if err := b.CreateTopic("payments", 1); err != nil {
+				t.Fatal(err)
+			}
+		}},
+		"after a reset": {warnings: []string{paymentsNote}, act: func(t *testing.T, b *fencepost.Broker, cl *kgo.Client) {
+			produce(t, b, cl)
+			b.Reset()
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				core, log := observer.New(zap.WarnLevel)
+				b := fencepost.RunT(t, fencepost.InMemory(), fencepost.AutoCreate(true), fencepost.Log(zap.New(core)))
+				c.act(t, b, clientOf(t, b, c.client...))
+				var warnings []string
+				for _, entry := range log.All() {
+					warnings = append(warnings, entry.Message)
+				}
+				if notes := notesOf(t, b); !slices.Equal(warnings, c.warnings) || !slices.Equal(notes, c.notes) {
+					t.Errorf("got the warnings %q and the notes %q, want %q and %q", warnings, notes, c.warnings, c.notes)
+				}
+			})
+		})
+	}
+}
+
+func TestMissingTopicBehindClosedGateway(t *testing.T) {
+	gateway := fencepost.RunT(t, fencepost.Upstream(fencepost.RunT(t).Addr()))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(gateway.Addr()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, topic := range []string{"payments", "payments", "asked-once"} {
+		askFor(t, cl, topic)
+	}
+	cl.Close()
+	gateway.Close()
+	if notes := notesOf(t, gateway); !slices.Equal(notes, []string{paymentsNote}) {
+		t.Errorf("got the notes %q, want %q", notes, paymentsNote)
+	}
+}
+
+func TestMissingTopicsAreLimited(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := fencepost.RunT(t, fencepost.InMemory())
+		cl := clientOf(t, b)
+		for i := range 150 {
+			askFor(t, cl, fmt.Sprint("topic-", i))
+		}
+		if notes := notesOf(t, b); len(notes) != 100 {
+			t.Errorf("got %d notes, want 100", len(notes))
+		}
+	})
+}
+
+func clientOf(t *testing.T, b *fencepost.Broker, options ...kgo.Opt) *kgo.Client {
+	cl, err := kgo.NewClient(append(options, kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial))...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(cl.Close)
+	return cl
+}
+
+func askFor(t *testing.T, cl *kgo.Client, topic string) {
+	req := kmsg.NewPtrMetadataRequest()
+	req.Topics, req.AllowAutoTopicCreation = []kmsg.MetadataRequestTopic{{Topic: &topic}}, false
+	if _, err := req.RequestWith(t.Context(), cl); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func notesOf(t *testing.T, b *fencepost.Broker) []string {
+	v, err := b.Verdict(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v.Notes
+}
