@@ -43,6 +43,13 @@ func TestLostAck(t *testing.T) {
 		write(t, b, kgo.DisableIdempotentWrite())
 		b.checkLogAndVerdict(t, "o-1 o-2 o-2 o-3", `duplicated key "o-2" 0:1 0:2 (`+rule+`)`)
 	})
+	t.Run("with acks=1 the advice names the acks, too", func(t *testing.T) {
+		b := start(t)
+		write(t, b, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
+		if v, want := b.finalVerdict(t, "orders"), "remove kgo.DisableIdempotentWrite and kgo.RequiredAcks"; !strings.Contains(v.String(), want) {
+			t.Errorf("the verdict lacks %q:\n%s", want, v)
+		}
+	})
 	t.Run("the retry of an idempotent kcat is recognized", func(t *testing.T) {
 		kcat := commandtest.KcatInAnyTier(t)
 		b := start(t)

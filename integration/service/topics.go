@@ -23,6 +23,9 @@ func relayWith(options []kgo.Opt) {
 	if bug == "no-idempotence" {
 		options = append(options, kgo.DisableIdempotentWrite())
 	}
+	if bug == "acks-1" {
+		options = append(options, kgo.DisableIdempotentWrite(), kgo.RequiredAcks(kgo.LeaderAck()))
+	}
 	client := newClient(options)
 	for {
 		for r := range client.PollFetches(ctx).RecordsAll() {

@@ -18,6 +18,11 @@ func TestDependencyCauses(t *testing.T) {
 		r := sweepCommand(t, nil, append([]string{"--topic", "invoices", "--only", "produce/before/fatal/first"}, input...), service(t, "no-acks", ""))
 		wantFinding(t, r, cell.Lost, "the producer has acks=0", "set acks=all")
 	})
+	t.Run("acks=1", func(t *testing.T) {
+		t.Parallel()
+		r := sweepCommand(t, nil, append([]string{"--topic", "invoices", "--only", "produce/after/disconnect/first"}, input...), service(t, "relay", "acks-1"))
+		wantFinding(t, r, cell.Duplicated, "after an error or a lost response", "remove kgo.DisableIdempotentWrite and kgo.RequiredAcks")
+	})
 	t.Run("a paused instance", func(t *testing.T) {
 		tier.Need(t, tier.Full)
 		t.Parallel()

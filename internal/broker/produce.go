@@ -166,7 +166,7 @@ func checkProduce(node int32, r *kmsg.ProduceRequest, t *topic, p *partition, to
 		return errNotLeader
 	}
 	lead := p.lead.Load()
-	if need := p.minInSync(lead); r.Acks == -1 && len(lead.ISR) < need {
+	if need := p.minInSync(lead); r.Acks == wire.AcksAll && len(lead.ISR) < need {
 		return errorf(kerr.NotEnoughReplicas, "%d of %d replicas are in sync, and min.insync.replicas is %d", len(lead.ISR), len(lead.Replicas), need)
 	}
 	return nil

@@ -56,7 +56,7 @@ func (f *firedRule) setMoved(targets []target) {
 // whether the other replicas have the new records. So clients that wait for all replicas get an error.
 func (f *firedRule) afterMove(req *wire.Request, resp kmsg.Response) kmsg.Response {
 	code, writes := waitsForReplicas[req.Body.Key()]
-	if produce, ok := req.Body.(*kmsg.ProduceRequest); !writes || resp == nil || ok && produce.Acks != -1 {
+	if produce, ok := req.Body.(*kmsg.ProduceRequest); !writes || resp == nil || ok && produce.Acks != wire.AcksAll {
 		return resp
 	}
 	f.code = code.Code

@@ -15,7 +15,7 @@ import (
 
 const (
 	// adviceOnCommit is what to do if a client does not know whether a commit succeeded.
-	adviceOnCommit = "after a commit without a response, find out whether it succeeded before you repeat the work"
+	adviceOnCommit = "after a commit without a response, retry the commit itself, or find out whether it succeeded before you repeat the work"
 	// adviceOnPartitions is what to do if a client chooses another partition when it sends a record again, as kafkajs does.
 	adviceOnPartitions = "give each record a key or a partition, so that a retry goes to the same partition"
 	// adviceOnWork is what to do about records with the same identity that no fault explains.
@@ -183,7 +183,7 @@ func (a *attempt) again(first *attempt) (how, advice string) {
 	case a.ID >= 0 && a.Producer == first.Producer && a.Number == first.Number && a.Sequence() == first.Sequence():
 		return "after the broker had forgotten the producer", "keep producer.id.expiration.ms of the brokers longer than the time in which the producer retries"
 	case a.ID < 0:
-		how, advice = "without idempotence", IdempotenceAdvice(a.Software, a.Client)
+		how, advice = "without idempotence", IdempotenceAdvice(a.Software, a.Client, a.WeakAcks)
 		if a.send.Time != first.send.Time {
 			advice += ", and leave retries to the producer"
 		}

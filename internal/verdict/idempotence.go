@@ -2,30 +2,40 @@ package verdict
 
 import "strings"
 
-// idempotenceAdvice has a part of the name by which a client library calls itself. Nothing but advice may depend on such a name.
-var idempotenceAdvice = []struct{ name, advice string }{
-	{"segmentio/kafka-go", "let consumers drop duplicates, because kafka-go has no idempotence"},
-	{"rdkafka", "turn on idempotence (enable.idempotence=true)"},
-	{"confluent-kafka", "turn on idempotence (enable.idempotence=true)"},
-	{"apache-kafka-java", "turn on idempotence (enable.idempotence=true)"},
-	{"kgo", "turn on idempotence (remove kgo.DisableIdempotentWrite)"},
-	{"sarama", "turn on idempotence (Producer.Idempotent = true, with RequiredAcks = WaitForAll and Net.MaxOpenRequests = 1)"},
-	{"aiokafka", "turn on idempotence (enable_idempotence=True)"},
-	{"kafka-python", "turn on idempotence (enable_idempotence=True)"},
-	{"kafkajs", "turn on idempotence (idempotent: true)"},
-	{"platformatic", "turn on idempotence (idempotent: true)"},
+// idempotenceSettings has a part of the name by which a client library calls itself, the setting that turns idempotence on, and the one
+// for acks=all. Nothing but advice may depend on such a name.
+var idempotenceSettings = []struct{ name, idempotence, acks string }{
+	{"rdkafka", "enable.idempotence=true", "acks=all"},
+	{"confluent-kafka", "enable.idempotence=true", "acks=all"},
+	{"apache-kafka-java", "enable.idempotence=true", "acks=all"},
+	{"kgo", "remove kgo.DisableIdempotentWrite", "kgo.RequiredAcks"},
+	{"sarama", "Producer.Idempotent = true, with Net.MaxOpenRequests = 1", "RequiredAcks = WaitForAll"},
+	{"aiokafka", "enable_idempotence=True", "acks='all'"},
+	{"kafka-python", "enable_idempotence=True", "acks='all'"},
+	{"kafkajs", "idempotent: true", "acks: -1"},
+	{"platformatic", "idempotent: true", "acks: -1"},
 }
 
 // IdempotenceAdvice says how a client avoids duplicates at a retry. A library that does not send its name often has it in its default client id.
-func IdempotenceAdvice(software, clientID string) string {
+// weakAcks means that the client does not use acks=all. Most libraries then reject the setting for idempotence, as Java's does with a ConfigException.
+func IdempotenceAdvice(software, clientID string, weakAcks bool) string {
+	settings := func(idempotence, acks string) string {
+		if weakAcks {
+			return idempotence + " and " + acks
+		}
+		return idempotence
+	}
 	for _, text := range []string{software, clientID} {
-		for _, a := range idempotenceAdvice {
-			if hasWord(text, a.name) {
-				return a.advice
+		if hasWord(text, "segmentio/kafka-go") {
+			return "let consumers drop duplicates, because kafka-go has no idempotence"
+		}
+		for _, s := range idempotenceSettings {
+			if hasWord(text, s.name) {
+				return "turn on idempotence (" + settings(s.idempotence, s.acks) + ")"
 			}
 		}
 	}
-	return "turn on idempotence (enable.idempotence=true in most clients; kafka-go has none)"
+	return "turn on idempotence (" + settings("enable.idempotence=true", "acks=all") + " in most clients; kafka-go has none)"
 }
 
 // hasWord does not find kgo in stockgoods.

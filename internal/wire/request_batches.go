@@ -43,3 +43,6 @@ func emptyBatches(batches []Batch) []Batch {
 	clear(batches) // they alias the frame
 	return batches[:0]
 }
+
+// AcksAll is the value of acks=all in a Produce request.
+const AcksAll = -1

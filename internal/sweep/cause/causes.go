@@ -200,7 +200,7 @@ func (e *Evidence) causeOfRepeat() *Cause {
 	case len(r.Trace.Failures) > 0 && e.IsInTopic():
 		writer := r.Trace.Topics[stage.InRun(e.Finding.Sink, r.Name)]
 		c.Text = e.Again() + " after an error or a lost response"
-		c.Advice = verdict.IdempotenceAdvice(writer.Software, writer.Client) + ", and leave retries to the producer"
+		c.Advice = verdict.IdempotenceAdvice(writer.Software, writer.Client, writer.WeakAcks) + ", and leave retries to the producer"
 		c.Mistake = Resends
 	case slices.ContainsFunc(r.Events, hasFailed):
 		c.Text = e.Again() + " after an error"

@@ -139,6 +139,7 @@ type Topic struct {
 	Records  int             // in those batches
 	Client   string          // that first wrote to it
 	Software string          `json:",omitempty"` // the library of a client that wrote to it
+	WeakAcks bool            `json:",omitempty"` // a Produce did not have acks=all
 	Starts   map[int32]int64 // the lowest offset that the program wrote, by partition; never changed
 	Together []int32         `json:",omitempty"` // the partitions whose batches have shared a Produce with others; never changed
 	Active   time.Time       `json:"-"`          // when records were last written, fetched or committed

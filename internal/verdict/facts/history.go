@@ -62,6 +62,7 @@ type Exchange struct {
 	Responded  time.Time // when the response was written, or would have been
 	Response   Response
 	Code       int16  // of a Failure
+	WeakAcks   bool   // a Produce without acks=all; only for advice
 	Rule       string // the fault rules that fired on it, or that held up its connection
 }
 

@@ -59,11 +59,11 @@ func TestFindings(t *testing.T) {
 		{"commit unconfirmed", "error UNKNOWN_SERVER_ERROR after end_txn", transfer, failed + `
   commit unconfirmed  offsets 0 to 1 hold 2 records, key "alice" to key "bob", but the client does not know: the commit was reported as failed
     caused by "error UNKNOWN_SERVER_ERROR after end_txn"
-    to do: after a commit without a response, find out whether it succeeded before you repeat the work`},
+    to do: after a commit without a response, retry the commit itself, or find out whether it succeeded before you repeat the work`},
 		{"committed twice", "error UNKNOWN_SERVER_ERROR after end_txn", func(s *setup) { transfer(s); <-time.After(time.Millisecond); transfer(s) }, failed + `
   committed twice  offsets 0 to 1 and 3 to 4 hold 2 records, key "alice" to key "bob": sent again in a new transaction after the commit was reported as failed
     caused by "error UNKNOWN_SERVER_ERROR after end_txn"
-    to do: after a commit without a response, find out whether it succeeded before you repeat the work`},
+    to do: after a commit without a response, retry the commit itself, or find out whether it succeeded before you repeat the work`},
 		{"aborted after an error", "error INVALID_RECORD after produce topic=orders", func(s *setup) { s.peer("c").abortOutput("tx", "alice", "") }, `
 orders has no committed records: 1 record in 1 batch, 1 record aborted, 1 response replaced by an error
   doubt  1 record was aborted after an error, and no equal ones were committed later (key "alice")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/verdict/facts"
 	"github.com/fencepostmq/fencepost/internal/wire"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // inFlightTime is how long a verdict waits for the requests in flight.
@@ -74,9 +75,10 @@ func (f *inFlight) remove(r *request) {
 
 // exchange returns the facts about the request and its response.
 func (r *request) exchange(response *ClientResponse, rule string) facts.Exchange {
+	produce, isProduce := r.req.Body.(*kmsg.ProduceRequest)
 	return facts.Exchange{
 		Request: r.number, Client: r.req.Client, Software: r.req.Software, Connection: r.req.Conn.ID, Arrived: r.at, Responded: r.responded,
-		Response: responseOf(response), Code: response.Code, Rule: rule,
+		Response: responseOf(response), Code: response.Code, Rule: rule, WeakAcks: isProduce && produce.Acks != wire.AcksAll,
 	}
 }
 
