@@ -44,7 +44,7 @@ func TestCells(t *testing.T) {
 		}
 	}
 	w := cell.Workload{Produces: 3, Inits: 1, HandledProduces: 3, HandledInits: 1, Commits: 3, TxnEnds: 3, Brokers: 3}
-	if slices.ContainsFunc(cell.StrictCells(w, time.Second), cell.IsLenient) || slices.ContainsFunc(cell.LenientCells(w), func(c cell.Cell) bool { return !cell.IsLenient(c) }) {
+	if slices.ContainsFunc(cell.StrictCells(w, time.Second), cell.IsLenient) || slices.ContainsFunc(append(cell.LenientCells(w), cell.LateCommitCells(w, time.Second)...), func(c cell.Cell) bool { return !cell.IsLenient(c) }) {
 		t.Error("isLenient does not tell the two kinds of cells apart")
 	}
 }

@@ -179,7 +179,7 @@ func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried)
 		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
-	all := cell.EndedTrials(append(cell.StrictCells(b.Profile.Workload, o.Delay), cell.LenientCells(b.Profile.Workload)...))
+	all := cell.EndedTrials(cell.EndedCells(b.Profile.Workload, o.Delay))
 	all = append(all, b.Profile.OnePartitionTrials()...)
 	faults.MarkQuickEnded(all)
 	return all, nil

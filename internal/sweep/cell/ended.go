@@ -45,6 +45,11 @@ var (
 	FatalError = FaultKind{Fatal, "error INVALID_RECORD", "error CLUSTER_AUTHORIZATION_FAILED"}
 )
 
+func delayFault(delay time.Duration) FaultKind {
+	action := fmt.Sprintf("delay %s", delay)
+	return FaultKind{Delay, action, action}
+}
+
 // AcceptsUnknown reports whether the broker of a cell accepts a first batch that does not begin at sequence 0, as Apache Kafka does. After a
 // fatal error, a client may skip the sequences of the batch that it has given up.
 func AcceptsUnknown(c Cell) bool { return c.Fault == Fatal || c.Fault == DeadLetter }
@@ -78,8 +83,7 @@ func ClusterFaults(w Workload) (kinds []FaultKind) {
 // or after the broker handles the first, the middle or the last Produce or InitProducerId request, or the first attempt of
 // every batch. With several brokers, the faults crash and move are added. They also fire on OffsetCommit and EndTxn.
 func StrictCells(w Workload, delay time.Duration) (cells []Cell) {
-	delayAction := fmt.Sprintf("delay %s", delay)
-	kinds := append([]FaultKind{disconnect, {Drop, "drop", "drop"}, retriable, FatalError, {Delay, delayAction, delayAction}}, ClusterFaults(w)...)
+	kinds := append([]FaultKind{disconnect, {Drop, "drop", "drop"}, retriable, FatalError, delayFault(delay)}, ClusterFaults(w)...)
 	for _, phase := range Phases {
 		produces, _ := w.requests(phase)
 		for _, f := range kinds {
@@ -115,12 +119,18 @@ func LenientCells(w Workload) (cells []Cell) {
 	return append(cells, w.commitCells([]FaultKind{disconnect, retriable})...)
 }
 
-// IsLenient reports whether the cell is one of LenientCells, or of OnePartitionTrials.
+// LateCommitCells returns the lenient cells in which a transaction is committed, and the response comes late. They find a program that takes
+// a timeout for a failure. A sweep within a Go test lacks them, because such a test reports a timeout with t.Fatal, which no cell can allow.
+func LateCommitCells(w Workload, delay time.Duration) []Cell {
+	return coordinatorCells("end_txn", After, delayFault(delay), w.TxnEnds)
+}
+
+// IsLenient reports whether the cell is one of LenientCells, LateCommitCells or OnePartitionTrials.
 func IsLenient(c Cell) bool {
 	switch c.Fault {
 	case Outage, Lose, OnePartition:
 		return true
-	case Disconnect, Retriable:
+	case Disconnect, Retriable, Delay:
 		return c.API == "offset_commit" || c.API == "end_txn"
 	}
 	return false
@@ -145,5 +155,10 @@ func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []Cel
 // PossibleCells returns the cells of a program that ends and sends everything several times.
 func PossibleCells(brokers int, upstream bool) []Cell {
 	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
-	return append(StrictCells(w, time.Second), LenientCells(w)...)
+	return EndedCells(w, time.Second)
+}
+
+// EndedCells returns the cells of a program that ends, apart from OnePartitionTrials.
+func EndedCells(w Workload, delay time.Duration) []Cell {
+	return slices.Concat(StrictCells(w, delay), LenientCells(w), LateCommitCells(w, delay))
 }

@@ -23,7 +23,7 @@ var (
 		"produce/before/kill", "produce/before/fatal", "end_txn/after/kill", "fetch/after/pause", FaultBacklog, cell.Garbage, cell.Twice, cell.SlowCommit, cell.LostUpdate,
 	}
 	quickIfEnding = []string{
-		"*/after/disconnect/first", "*/after/retriable/first", "produce/after/delay/first", "produce/before/fatal/first", cell.Outage, cell.Lose,
+		"*/after/disconnect/first", "*/after/retriable/first", "produce/after/delay/first", "end_txn/after/delay/first", "produce/before/fatal/first", cell.Outage, cell.Lose,
 	}
 )
 
