@@ -73,6 +73,12 @@ func (b *Broker) WatchFaults(ctx context.Context) <-chan Event {
 	return b.journal.SubscribeToFaults(ctx)
 }
 
+// WatchFaultsAndRejections is like WatchFaults, and also returns the batches that the broker rejects, such as those that are
+// out of order or fenced.
+func (b *Broker) WatchFaultsAndRejections(ctx context.Context) <-chan Event {
+	return b.journal.SubscribeToFaultsAndRejections(ctx)
+}
+
 // finishTimeout is how long Finish waits for clients to close their connections.
 const finishTimeout = 2 * time.Second
 

@@ -155,7 +155,7 @@ func newTranscript(t *testing.T) *transcript {
 
 // copyExamples copies the examples, except those in Go, which need the module around them.
 func (s *transcript) copyExamples(root, cache string) error {
-	for _, example := range []string{"python", "node", "java", "billing"} {
+	for _, example := range []string{"python", "node", "java", "billing", "kcat"} {
 		from := filepath.Join(root, "examples", example)
 		err := filepath.WalkDir(from, func(path string, e fs.DirEntry, err error) error {
 			name, _ := filepath.Rel(root, path)

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"strings"
+	"text/tabwriter"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
@@ -63,14 +65,15 @@ const (
 
 // runDemo prints everything to out except the verdict, which it returns.
 func runDemo(ctx context.Context, out io.Writer, seed uint64) (v fencepost.Verdict, err error) {
-	b, err := fencepost.Run(fencepost.Seed(seed), fencepost.Topic(sequencesTopic, 1), fencepost.Topic(ordersTopic, 1))
+	acceptAnyStart := fencepost.UnknownProducer("accept") // or else showWrap would first have to send 2 billion records
+	b, err := fencepost.Run(fencepost.Seed(seed), fencepost.Topic(sequencesTopic, 1), fencepost.Topic(ordersTopic, 1), acceptAnyStart)
 	if err != nil {
 		return v, err
 	}
 	defer b.Close()
 	fmt.Fprintf(out, "Kafka at %s, seed %d\n\n", b.Addr(), b.Seed())
 	d := demo{ctx: ctx, out: out, broker: b}
-	for _, part := range []func() error{d.showSequenceCheck, d.showLostAcks} {
+	for _, part := range []func() error{d.showSequenceCheck, d.showWrap, d.showLostAcks} {
 		if err := part(); ctx.Err() != nil {
 			break // interrupted: the verdict is on what was written so far
 		} else if err != nil {
@@ -86,43 +89,61 @@ type demo struct {
 	broker *fencepost.Broker
 }
 
-// showSequenceCheck sends batches with chosen epochs and sequence numbers.
+// A demoBatch is a batch with a chosen epoch and chosen sequence numbers.
+type demoBatch struct {
+	epoch          int16
+	first, records int32
+	description    string
+}
+
+// showSequenceCheck shows each result of the check.
 func (d *demo) showSequenceCheck() error {
 	fmt.Fprint(d.out, "An idempotent producer numbers its records.\nThe broker uses the numbers to recognize retries:\n\n")
-	fmt.Fprintf(d.out, "  %-27s %-6s %-10s %s\n", "batch", "epoch", "sequences", "result")
+	return d.showBatches([]demoBatch{
+		{0, 0, 3, "three records"},
+		{0, 3, 2, "two more"},
+		{0, 3, 2, "the same two again: a retry"},
+		{0, 7, 1, "5 and 6 are missing"},
+		{1, 7, 1, "new epoch, not from 0"},
+		{1, 0, 1, "new epoch, from 0"},
+		{0, 5, 1, "old epoch: a zombie"},
+	})
+}
+
+// showWrap shows a batch in which the sequence numbers wrap around.
+func (d *demo) showWrap() error {
+	fmt.Fprintf(d.out, "After %d comes 0. Another producer begins just before that:\n\n", math.MaxInt32)
+	return d.showBatches([]demoBatch{
+		{0, math.MaxInt32 - 2, 1, "one record"},
+		{0, math.MaxInt32 - 1, 4, "four across the wrap"},
+		{0, math.MaxInt32 - 1, 4, "the same four: a retry"},
+		{0, 2, 1, "one more"},
+	})
+}
+
+// showBatches sends the batches as a new producer, and prints a table of their results.
+func (d *demo) showBatches(batches []demoBatch) error {
 	cl, err := kgo.NewClient(kgo.SeedBrokers(d.broker.Addr()), kgo.MaxVersions(versionsWithTopicNames()))
 	if err != nil {
 		return err
 	}
 	defer cl.Close()
-	init := kmsg.NewPtrInitProducerIDRequest()
-	init.ProducerID, init.ProducerEpoch = -1, -1
-	id, err := init.RequestWith(d.ctx, cl)
+	id, err := kmsg.NewPtrInitProducerIDRequest().RequestWith(d.ctx, cl)
 	if err != nil {
 		return err
 	}
-	for _, batch := range []struct {
-		epoch       int16
-		first, last int32
-		description string
-	}{
-		{0, 0, 2, "three records"},
-		{0, 3, 4, "two more"},
-		{0, 3, 4, "the same two again: a retry"},
-		{0, 7, 7, "5 and 6 are missing"},
-		{1, 7, 7, "new epoch, not from 0"},
-		{1, 0, 0, "new epoch, from 0"},
-		{0, 5, 5, "old epoch: a zombie"},
-	} {
-		if err := d.send(cl, id.ProducerID, batch.epoch, batch.first, batch.last); err != nil {
+	table := tabwriter.NewWriter(d.out, 0, 0, 2, ' ', 0)
+	fmt.Fprint(table, "  batch\tepoch\tsequences\tresult\n")
+	for _, batch := range batches {
+		if err := d.send(cl, encodeBatch(id.ProducerID, batch)); err != nil {
 			return err
 		}
 		events := d.broker.Events()
-		last := events[len(events)-1]
-		fmt.Fprintf(d.out, "  %-27s %-6d %-10s %s\n", batch.description, batch.epoch, formatRange(batch.first, batch.last), last.ResultText())
+		e := events[len(events)-1]
+		fmt.Fprintf(table, "  %s\t%d\t%s\t%s\n", batch.description, e.Epoch, formatRange(e.FirstSequence, e.LastSequence), e.ResultText())
 	}
-	fmt.Fprintln(d.out)
-	return nil
+	fmt.Fprintln(table)
+	return table.Flush()
 }
 
 func formatRange(first, last int32) string {
@@ -141,32 +162,31 @@ func versionsWithTopicNames() *kversion.Versions {
 }
 
 // send produces one batch to sequencesTopic.
-func (d *demo) send(cl *kgo.Client, producerID int64, epoch int16, first, last int32) error {
+func (d *demo) send(cl *kgo.Client, batch []byte) error {
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks, req.TimeoutMillis = -1, 10_000
 	t := kmsg.NewProduceRequestTopic()
 	t.Topic = sequencesTopic
 	p := kmsg.NewProduceRequestTopicPartition()
-	p.Records = encodeBatch(producerID, epoch, first, last)
+	p.Records = batch
 	t.Partitions = append(t.Partitions, p)
 	req.Topics = append(req.Topics, t)
 	_, err := req.RequestWith(d.ctx, cl.Broker(1))
 	return err
 }
 
-// encodeBatch encodes a batch whose records have the sequence numbers first to last.
-func encodeBatch(producerID int64, epoch int16, first, last int32) []byte {
+func encodeBatch(producerID int64, batch demoBatch) []byte {
 	var records []byte
-	for s := first; s <= last; s++ {
+	for i := range batch.records {
 		r := kmsg.NewRecord()
-		r.OffsetDelta, r.Value = s-first, fmt.Appendf(nil, "record %d of epoch %d", s, epoch)
+		r.OffsetDelta, r.Value = i, fmt.Appendf(nil, "record %d after %d in epoch %d", i, batch.first, batch.epoch)
 		r.Length = int32(len(r.AppendTo(nil)) - 1) // without the one byte of the length itself
 		records = r.AppendTo(records)
 	}
 	b := kmsg.NewRecordBatch()
 	b.Magic, b.PartitionLeaderEpoch = 2, -1
-	b.ProducerID, b.ProducerEpoch, b.FirstSequence = producerID, epoch, first
-	b.NumRecords, b.LastOffsetDelta = last-first+1, last-first
+	b.ProducerID, b.ProducerEpoch, b.FirstSequence = producerID, batch.epoch, batch.first
+	b.NumRecords, b.LastOffsetDelta = batch.records, batch.records-1
 	b.FirstTimestamp = time.Now().UnixMilli()
 	b.MaxTimestamp = b.FirstTimestamp
 	b.Records = records

@@ -15,7 +15,7 @@ import (
 // maxWatchedLines is the number of events that get a line in one second.
 const maxWatchedLines = 10
 
-// A watcher shows faults and retries while the broker runs.
+// A watcher shows faults, retries and rejected batches while the broker runs.
 type watcher struct {
 	cancel  context.CancelFunc
 	printer sync.WaitGroup
@@ -23,7 +23,7 @@ type watcher struct {
 
 func (w *watcher) start(ctx context.Context, b *fencepost.Broker, to io.Writer) {
 	ctx, w.cancel = context.WithCancel(ctx)
-	events := b.WatchFaults(ctx)
+	events := b.WatchFaultsAndRejections(ctx)
 	w.printer.Go(func() { printFaults(to, events) })
 }
 
@@ -39,7 +39,7 @@ func printFaults(w io.Writer, events <-chan fencepost.Event) {
 	var shown, hidden uint64
 	endSecond := func() {
 		if hidden > 0 {
-			fmt.Fprintf(w, "fencepost: and %s\n", text.Plural(hidden, "more fault or retry", "more faults and retries"))
+			fmt.Fprintf(w, "fencepost: and %s\n", text.Plural(hidden, "more event", "more events"))
 		}
 		shown, hidden = 0, 0
 	}
@@ -64,11 +64,14 @@ func printFaults(w io.Writer, events <-chan fencepost.Event) {
 }
 
 func faultLine(e *fencepost.Event) string {
-	what, subject := "fault fired", e.API
-	if e.Result.Outcome == journal.Duplicate {
+	what, subject := "sent again", e.API
+	switch {
+	case e.Result.Outcome == journal.Duplicate:
 		what = "retry recognized"
-	} else if len(e.Rules) == 0 {
-		what = "sent again"
+	case len(e.Rules) > 0:
+		what = "fault fired"
+	case journal.IsRejection(e.Result.Outcome):
+		what = "not stored"
 	}
 	if e.Kind == journal.KindBatch {
 		subject = fmt.Sprintf("%s for %s-%d", text.Plural(e.Records, "record", "records"), e.Topic, e.Partition)

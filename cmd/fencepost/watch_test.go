@@ -34,6 +34,32 @@ func TestWatcher(t *testing.T) {
 	})
 }
 
+func TestWatcherShowsRejectedBatches(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic(sequencesTopic, 1))
+		var out strings.Builder
+		var w watcher
+		w.start(t.Context(), b, &out)
+		cl, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial), kgo.MaxVersions(versionsWithTopicNames()))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer cl.Close()
+		d := demo{ctx: t.Context()}
+		for _, batch := range []demoBatch{{epoch: 1, first: 0, records: 1}, {epoch: 1, first: 5, records: 2}, {epoch: 0, first: 1, records: 1}} {
+			if err := d.send(cl, encodeBatch(1000, batch)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		w.stop()
+		const want = "fencepost: not stored: 2 records for payments-0, out of order: expected 1, got 5; error OUT_OF_ORDER_SEQUENCE_NUMBER\n" +
+			"fencepost: not stored: 1 record for payments-0, fenced by epoch 1; error INVALID_PRODUCER_EPOCH\n"
+		if out.String() != want {
+			t.Errorf("got\n%swant\n%s", &out, want)
+		}
+	})
+}
+
 func TestWatcherLimitsItsLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		events := make(chan fencepost.Event, 100)
@@ -43,7 +69,7 @@ func TestWatcherLimitsItsLines(t *testing.T) {
 		close(events)
 		var out strings.Builder
 		printFaults(&out, events)
-		if strings.Count(out.String(), "\n") != maxWatchedLines+1 || !strings.HasSuffix(out.String(), "and 190 more faults and retries\n") {
+		if strings.Count(out.String(), "\n") != maxWatchedLines+1 || !strings.HasSuffix(out.String(), "and 190 more events\n") {
 			t.Error(out.String())
 		}
 	})

@@ -196,7 +196,7 @@ func testBatches(t *testing.T, b *browser) {
 	h.produceExamples()
 	b.await(rows + ` === 6`) // one batch was sent twice
 	b.await(row(0) + `.endsWith("audit-0 2 records without idempotence stored ✓ acknowledged")`)
-	b.await(row(4) + `.endsWith("orders-0 2 records with sequences 3–4 of producer 1000 stored ✗ response lost recognized ✓ acknowledged")`)
+	b.await(row(4) + `.endsWith("orders-0 2 records with sequences 3–4 of producer 1000, epoch 0 stored ✗ response lost recognized ✓ acknowledged")`)
 	run[any](b, `document.querySelector("#batches summary").focus()`)
 	b.press("\uE007") // Enter
 	b.await(`document.querySelectorAll("#batches .picture").length === 1 && document.activeElement === document.querySelector("#batches summary")`)

@@ -74,6 +74,9 @@ const (
 // Stored reports whether the batch is in the log.
 func (o Outcome) Stored() bool { return o == Accepted || o == Duplicate }
 
+// IsRejection reports whether the broker has returned an error for the batch.
+func IsRejection(o Outcome) bool { return o == OutOfOrder || o == Fenced || o == Rejected }
+
 // A Result is what the broker did.
 type Result struct {
 	Outcome    Outcome `json:"outcome"`

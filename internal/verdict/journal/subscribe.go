@@ -23,7 +23,16 @@ func (j *Journal) Subscribe(ctx context.Context) <-chan Event { return j.subscri
 
 // SubscribeToFaults is Subscribe for the events with a fault rule or a retry. The other events cost nothing.
 func (j *Journal) SubscribeToFaults(ctx context.Context) <-chan Event {
-	return j.subscribe(ctx, func(e *Event) bool { return len(e.Rules) > 0 || e.Attempt > 1 || e.Result.Outcome == Duplicate })
+	return j.subscribe(ctx, isFaultOrRetry)
+}
+
+// SubscribeToFaultsAndRejections is SubscribeToFaults, and also has the batches that the broker rejects.
+func (j *Journal) SubscribeToFaultsAndRejections(ctx context.Context) <-chan Event {
+	return j.subscribe(ctx, func(e *Event) bool { return isFaultOrRetry(e) || IsRejection(e.Result.Outcome) })
+}
+
+func isFaultOrRetry(e *Event) bool {
+	return len(e.Rules) > 0 || e.Attempt > 1 || e.Result.Outcome == Duplicate
 }
 
 func (j *Journal) subscribe(ctx context.Context, wants func(*Event) bool) <-chan Event {

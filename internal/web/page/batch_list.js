@@ -63,7 +63,7 @@ function responseOf({ kind, response }) {
 
 function nameOf(e) {
   if (e.kind !== "batch") return [el("b", {}, e.api)];
-  const numbers = isNonidempotent(e) ? "without idempotence" : `with ${e.records === 1 ? "sequence" : "sequences"} ${range(e.first_sequence, e.last_sequence)} of producer ${e.producer_id}`;
+  const numbers = isNonidempotent(e) ? "without idempotence" : `with ${e.records === 1 ? "sequence" : "sequences"} ${range(e.first_sequence, e.last_sequence)} of producer ${e.producer_id}, epoch ${e.epoch}`;
   const records = `${plural(e.records, "record")} ${numbers}`;
   return [el("b", {}, partitionOf(e)), " ", el("small", {}, records)];
 }
