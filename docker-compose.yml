@@ -54,6 +54,7 @@ services:
         touch /tmp/done
         trap 'exit 0' TERM INT
         sleep 86400 & wait
+    tmpfs: /tmp # so that /tmp/done is gone when the container starts again
     healthcheck:
       test: ["CMD-SHELL", "test -f /tmp/done"]
       interval: 1s

@@ -20,9 +20,11 @@ import_image() {
   tar -C "$2" -c . | docker import --change 'ENV PATH=/usr/local/go/bin:/bin' "${changes[@]/#/--change=}" - "$1" >/dev/null
 }
 
+kcat_image() { sed -n 's/^ *image: //p' "$root/docker-compose.yml"; }
+
 import_kcat() {
   add_programs "$work/kcat" kcat
-  import_image "$(sed -n 's/^ *image: //p' "$root/docker-compose.yml")" "$work/kcat"
+  import_image "$(kcat_image)" "$work/kcat"
 }
 
 # prepare_golang fills the caches of the stand-in, because a container reaches no module proxy. It is the only part that needs a network.
