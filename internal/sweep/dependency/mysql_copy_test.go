@@ -211,7 +211,8 @@ func testMySQLPlain(t *testing.T, my *servertest.MySQL) {
 	admin := my.URL(servertest.Admin, name)
 	servertest.MustQuery(t, admin, fmt.Sprintf("CREATE USER app IDENTIFIED BY '%s'; GRANT ALL ON %s.* TO app", servertest.Password, name))
 	expand := strings.NewReplacer("{run}", name, "{port}", my.Port).Replace
-	const warning, asked = "DB: all runs write to your real database, and its tables are not compared. There is no copy, because ", "DB"
+	const asked = "DB"
+	warning := "DB: all runs write to your real database at 127.0.0.1:" + my.Port + "/" + name + ", and its tables are not compared. There is no copy, because "
 	for _, c := range []struct {
 		name, url string
 		options   Options
