@@ -68,6 +68,8 @@ func faultLine(e *fencepost.Event) string {
 	switch {
 	case e.Result.Outcome == journal.Duplicate:
 		what = "retry recognized"
+	case e.Result.Outcome == journal.OutOfOrder, e.Result.Outcome == journal.Fenced: // a rule may only have held the batch
+		what = "not stored"
 	case len(e.Rules) > 0:
 		what = "fault fired"
 	case journal.IsRejection(e.Result.Outcome):
@@ -75,6 +77,9 @@ func faultLine(e *fencepost.Event) string {
 	}
 	if e.Kind == journal.KindBatch {
 		subject = fmt.Sprintf("%s for %s-%d", text.Plural(e.Records, "record", "records"), e.Topic, e.Partition)
+	}
+	if e.Kind == journal.KindBatch && e.ProducerID >= 0 {
+		subject += fmt.Sprintf(" (epoch %d, sequence %s)", e.Epoch, formatRange(e.FirstSequence, e.LastSequence))
 	}
 	return fmt.Sprintf("fencepost: %s: %s, %s; %s", what, subject, e.ResultText(), e.ResponseText())
 }

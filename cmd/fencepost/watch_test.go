@@ -26,8 +26,8 @@ func TestWatcher(t *testing.T) {
 			}
 		}
 		w.stop()
-		const want = "fencepost: fault fired: 1 record for orders-0, accepted at offset 1; connection closed\n" +
-			"fencepost: retry recognized: 1 record for orders-0, duplicate of base offset 1; acknowledged\n"
+		const want = "fencepost: fault fired: 1 record for orders-0 (epoch 0, sequence 1), accepted at offset 1; connection closed\n" +
+			"fencepost: retry recognized: 1 record for orders-0 (epoch 0, sequence 1), duplicate of base offset 1; acknowledged\n"
 		if out.String() != want {
 			t.Errorf("got\n%swant\n%s", &out, want)
 		}
@@ -36,7 +36,7 @@ func TestWatcher(t *testing.T) {
 
 func TestWatcherShowsRejectedBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic(sequencesTopic, 1))
+		b := fencepost.RunT(t, fencepost.InMemory(), fencepost.Topic(sequencesTopic, 1), fencepost.Fault("delay 1s before produce nth=3"))
 		var out strings.Builder
 		var w watcher
 		w.start(t.Context(), b, &out)
@@ -52,8 +52,8 @@ func TestWatcherShowsRejectedBatches(t *testing.T) {
 			}
 		}
 		w.stop()
-		const want = "fencepost: not stored: 2 records for payments-0, out of order: expected 1, got 5; error OUT_OF_ORDER_SEQUENCE_NUMBER\n" +
-			"fencepost: not stored: 1 record for payments-0, fenced by epoch 1; error INVALID_PRODUCER_EPOCH\n"
+		const want = "fencepost: not stored: 2 records for payments-0 (epoch 1, sequence 5 to 6), out of order: expected 1, got 5; error OUT_OF_ORDER_SEQUENCE_NUMBER\n" +
+			"fencepost: not stored: 1 record for payments-0 (epoch 0, sequence 1), fenced by epoch 1; error INVALID_PRODUCER_EPOCH\n"
 		if out.String() != want {
 			t.Errorf("got\n%swant\n%s", &out, want)
 		}
