@@ -88,7 +88,7 @@ var allowedImports = map[string][]string{
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/lists":     nil,
-	"internal/sweep/realdata":  inSweep("dependency dependency/address"),
+	"internal/sweep/realdata":  inSweep("lists dependency dependency/address"),
 	"internal/sweep/phrase":    inSweep("compare stage"),
 	"internal/sweep/spec":      inSweep("compare dependency httpfile pace phrase process realdata stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":     inSweep("lists compare naming phrase"),

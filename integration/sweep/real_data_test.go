@@ -189,6 +189,9 @@ func TestRealDataInMySQL(t *testing.T) {
 			}
 		}
 
+		_, _, stderr := runToEnd(t, sweepInProject(t, ".env", "", "sql-inbox", "--dependency", "DATABASE_URL="+url)...)
+		wantMatches(t, stderr, `all runs share these servers.*\n  DATABASE_URL: `+warning+`.*\nwithout faults the program has no effect`)
+
 		servertest.MustQuery(t, admin, composeGrant(t)+"DELETE FROM "+name+".inbox; DELETE FROM "+name+".ledger")
 		code, stdout, _ := sweep("real-data")
 		if wantRows(t, url, "0"); code != 0 {

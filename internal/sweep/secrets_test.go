@@ -59,6 +59,7 @@ func TestSecretOfAColumn(t *testing.T) {
 		"a generated key of the original":        {column: "client", value: token, isKey: true, isEarly: true, isHidden: true},
 		"such a key that the input names":        {column: "client", value: token, isKey: true, isEarly: true, isOfInput: true},
 		"such a key that the program has chosen": {column: "client", value: token, isKey: true},
+		"a numbered key":                         {column: "key", value: "customer_0001", isKey: true, isEarly: true},
 		"a UUID as the id":                       {column: "id", value: id, isKey: true, isEarly: true},
 		"a UUID as a session":                    {column: "session_id", value: id, isKey: true, isEarly: true, isHidden: true},
 	} {

@@ -92,7 +92,7 @@ type databaseServer struct {
 func (s *Server) openDatabase(ctx context.Context, e *database.Engine, a address.Address) (upstream, error) {
 	db := &databaseServer{engine: e}
 	err := waitUntilUp(ctx, database.IsDown, func(ctx context.Context) (err error) {
-		db.source, err = e.Open(ctx, database.Config{URL: a, Touched: s.touched, AllowsForeignWrites: s.options.AllowForeignWrites})
+		db.source, err = e.Open(ctx, database.Config{URL: a, Touched: s.touched, AllowsForeignWrites: s.options.AllowForeignWrites, Dependencies: s.options.Databases})
 		return err
 	})
 	if err != nil {

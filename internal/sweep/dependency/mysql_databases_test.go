@@ -97,6 +97,11 @@ func testMySQLSiblings(t *testing.T, my *servertest.MySQL) {
 			}
 		}
 	}
+	alone := start(t, open(t, "SHOP="+my.URL(servertest.Admin, shop), Options{Databases: []string{shop, prices}}), Run{})
+	_, err := servertest.Query(alone.Vars(1)["SHOP"], names.Replace("DELETE FROM PRICES.rates"))
+	if err == nil || !strings.Contains(err.Error(), "its --dependency has no copy") || strings.Contains(err.Error(), "--allow-foreign-writes") {
+		t.Errorf("without a copy of the second database, a write gets %v", err)
+	}
 	if !slices.Equal(before, mysqlState(t, my, shop, prices)) {
 		t.Error("a real database has changed")
 	}

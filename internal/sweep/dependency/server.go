@@ -35,6 +35,7 @@ type Options struct {
 
 	AllowForeignWrites bool     // to the data that has no clone: foreign tables, and other databases
 	Copies             []string // the names of the databases that are copied in any case
+	Databases          []string // the names of the databases in the URLs of all dependencies
 	HasCommands        bool     // --effects or --setup, with which users make their own databases
 
 	Application string // a name for the service's sessions that no other sweep has

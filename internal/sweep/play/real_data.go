@@ -47,9 +47,7 @@ func (c *connectionWatch) pass(name string, connection realdata.Connection) {
 // finish passes on what the whole run has shown.
 func (c *connectionWatch) finish(s *stage.Stage) {
 	c.pending.Wait()
-	if s.SeesConnections() {
-		c.spec.RealData.SeesConnections()
-	}
+	c.spec.RealData.EndRun(s.SeesConnections())
 	for _, proxy := range s.Proxies {
 		if proxy.Calls.Activity().Connections > 0 {
 			c.spec.RealData.Proxied(proxy.Name())

@@ -30,18 +30,29 @@ func CollectSecrets(s *spec.Spec, r *recording.Recording) {
 	})
 }
 
-// uuidShape matches a value that is generated, too, but is the usual id of a row.
-var uuidShape = text.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+var (
+	// longRun matches a value that is too long for a number such as customer_0001.
+	longRun = text.Regexp(`[A-Za-z0-9]{16}`)
+	// uuidShape matches a value that is generated, too, but is the usual id of a row.
+	uuidShape = text.Regexp(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}$`)
+)
 
 // isOriginalSecret decides about a value that exists before the input, and so comes from the user's database.
 func isOriginalSecret(s *spec.Spec, column, value string, isKey bool) bool {
-	if text.IsSecretParameter(column, value) {
+	if text.IsSecretField(column, value) {
 		return true
 	}
-	// The key of a table of quotas may be an API key, whatever its column is called.
-	if !isKey || !text.IsToken(value) || uuidShape().MatchString(value) {
+	if !isKey {
 		return false
 	}
+	isGenerated := longRun().MatchString(value) && text.IsToken(value)
+	if text.MayNameSecret(column) { // such as session_id
+		return isGenerated || uuidShape().MatchString(value)
+	}
+	if !isGenerated {
+		return false
+	}
+	// The key of a table of quotas may be an API key, whatever its column is called. If the input has it, it is rather the id of a customer.
 	if s.RequestFile != nil {
 		return !s.RequestFile.Mentions(value)
 	}

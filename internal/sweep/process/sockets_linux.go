@@ -51,10 +51,20 @@ func dumpSockets(kind uint16, request any, each func(message []byte)) bool {
 // readTCPSockets prefers sock_diag. The files in /proc cost ten times as much, because they also print the thousands of closed connections that a
 // sweep leaves in TIME_WAIT. They remain for a kernel without that interface.
 func readTCPSockets() []connection {
-	if all, ok := diagConnections(); ok {
+	if all, ok := diagConnections(openStates); ok {
 		return all
 	}
 	return procConnections()
+}
+
+// ClosedConnections returns the local and the remote port of each TCP connection in TIME_WAIT. Only Linux knows them.
+func ClosedConnections() map[[2]uint16]bool {
+	all, _ := diagConnections(1 << stateTimeWait)
+	ports := make(map[[2]uint16]bool, len(all))
+	for _, c := range all {
+		ports[[2]uint16{c.local.Port(), c.remote.Port()}] = true
+	}
+	return ports
 }
 
 func procConnections() []connection {
@@ -71,10 +81,12 @@ type tcpDiagRequest struct {
 	_      uint32
 }
 
-func diagConnections() (all []connection, ok bool) {
+// openStates has a bit for each state but TIME_WAIT.
+const openStates = (1<<(stateClosing+1) - 1) &^ (1 << stateTimeWait)
+
+func diagConnections(states uint32) (all []connection, ok bool) {
 	const family, state, localPort, remotePort, localIP, remoteIP, inodeAt, size = 0, 1, 4, 6, 8, 24, 68, 72 // in struct inet_diag_msg
-	const allStates = 1<<(stateClosing+1) - 1
-	ok = dumpSockets(tcpDiagGetSock, tcpDiagRequest{states: allStates &^ (1 << stateTimeWait)}, func(m []byte) {
+	ok = dumpSockets(tcpDiagGetSock, tcpDiagRequest{states: states}, func(m []byte) {
 		if len(m) < size {
 			return
 		}

@@ -26,19 +26,34 @@ type location struct {
 // maxURL is the length of the longest text that is read as a URL, in bytes.
 const maxURL = 4 << 10
 
-// validHost matches a name, an IP address or a path. The remains of a misread password must not pass for a host.
-var validHost = text.Regexp(`^[\w.:/%-]*$`)
+// validHost matches a name, a path or an IP address. The remains of a misread password must not pass for a host.
+var validHost = text.Regexp(`^(?:[\w./%-]*|[[:xdigit:].]*:[[:xdigit:].]*:[[:xdigit:].:]*)$`)
 
 // locate reads a URL or HOST:PORT. ok is false for any other text.
 func locate(url string) (l location, ok bool) {
 	if len(url) > maxURL {
 		return l, false
 	}
-	if isSQLiteFile(url) {
-		file, _, _ := strings.Cut(url, "?")
-		return location{product: sqlite, database: file, url: file}, true
+	if file := fileURL().FindString(url); file != "" {
+		return location{product: inFile, database: file, url: file}, !strings.Contains(url, "memory")
 	}
-	a := withoutSecrets(address.Split(withoutOddPassword(url)))
+	if l, ok = locateServer(oddPassword().ReplaceAllString(url, "${1}x@")); ok {
+		return l, true
+	}
+	return locateServer(anyPassword().ReplaceAllString(url, "${1}x@"))
+}
+
+var (
+	// fileURL matches the URL of a database in a file, up to its settings. Prisma has the scheme file.
+	fileURL = text.Regexp(`^(?:(?:jdbc:)?sqlite3?(?:\+\w+)?:/*[^/?;][^?;]*|jdbc:h2:file:[^;]+|file:[^?]+\.(?:db|sqlite3?)\b)`)
+	// oddPassword matches a password with a / or a ?, which most drivers read up to the last @. An @ after a = is in a parameter, as in ?user=a@b.
+	oddPassword = text.Regexp(`^([^/]+://[^:/?]*:)[^?;]*(?:[?;][^=]*)?@`)
+	anyPassword = text.Regexp(`^([^/]+://[^:/?]*:).*@`)
+	hostAndPort = text.Regexp(`^[^\s/@]+:\d+$`)
+)
+
+func locateServer(url string) (l location, ok bool) {
+	a := withoutSecrets(address.Split(url))
 	a.Host, _, _ = strings.Cut(a.Host, ",") // the first server of a replica set
 	const name = "URL"
 	parts := dependency.Spec{Name: name, URL: a.String()}.Vars()
@@ -56,21 +71,6 @@ func locate(url string) (l location, ok bool) {
 	}
 	return l, l.port != "" && validHost().MatchString(l.host)
 }
-
-var hostAndPort = text.Regexp(`^[^\s/@]+:\d+$`)
-
-func isSQLiteFile(url string) bool {
-	scheme, file, _ := strings.Cut(strings.TrimPrefix(url, "jdbc:"), ":")
-	if byScheme(address.Address{Scheme: scheme}.Protocol()) != sqlite {
-		return false
-	}
-	return strings.Trim(file, "/") != "" && !strings.Contains(file, "memory")
-}
-
-// oddPassword matches a password with a / or a ?, which most drivers read up to the last @. An @ after a = is in a parameter, as in ?user=a@b.
-var oddPassword = text.Regexp(`^([^/]+://[^:/?@]*:)[^?;]*(?:[?;][^=]*)?@`)
-
-func withoutOddPassword(url string) string { return oddPassword().ReplaceAllString(url, "${1}x@") }
 
 func withoutSecrets(a address.Address) address.Address {
 	const hidden = "***"

@@ -22,8 +22,8 @@ const (
 	fileRecipe  = "put its file into {dir}, and print its rows with --effects"
 )
 
-// sqlite has no server, so no connection shows whether the program uses it.
-var sqlite = &product{name: "SQLite", schemes: []string{"sqlite", "sqlite3"}, recipe: fileRecipe}
+// inFile stands for SQLite and H2. They have no server, so no connection shows whether the program uses them.
+var inFile = &product{recipe: fileRecipe}
 
 var products = []*product{
 	{name: "PostgreSQL", schemes: dependency.SchemesOf("PostgreSQL"), port: "5432", socket: ".s.PGSQL."},
@@ -37,7 +37,6 @@ var products = []*product{
 	{name: "Cassandra", schemes: []string{"cassandra"}, port: "9042", recipe: otherRecipe},
 	{name: "CockroachDB", schemes: []string{"cockroachdb"}, port: "26257", recipe: otherRecipe},
 	{name: "Neo4j", schemes: []string{"neo4j", "bolt"}, port: "7687", recipe: otherRecipe},
-	sqlite,
 }
 
 // find returns nil if no product fits.
@@ -60,4 +59,12 @@ func byPort(port string) *product {
 
 func bySocket(socket string) *product {
 	return find(func(p *product) bool { return p.socket != "" && strings.Contains(path.Base(socket), p.socket) })
+}
+
+// byVariable returns the product in the name of a variable such as REDIS_PORT or MONGO_PORT. It knows only those without copies, because the
+// others show themselves in a response.
+func byVariable(name string) *product {
+	return find(func(p *product) bool {
+		return p.recipe != "" && strings.Contains(strings.ToLower(name), strings.TrimSuffix(p.schemes[0], "db"))
+	})
 }

@@ -3,11 +3,13 @@ package realdata
 import (
 	"cmp"
 	"maps"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/joho/godotenv"
 )
@@ -16,34 +18,45 @@ import (
 type variable struct {
 	name, value string
 	isInFile    bool // it is in .env
+	isHidden    bool // in .env, by a variable of the environment. Some programs prefer the file all the same
+	isPort      bool // the URL is made of a pair such as REDIS_HOST and REDIS_PORT
 }
 
-// variablesOf returns the variables of the program's environment and of .env, without those that the sweep replaces.
+// isOnlyHint reports whether the variable counts only if the program connects to its server.
+func (v variable) isOnlyHint() bool { return v.isHidden || v.isPort }
+
+// variablesOf returns the variables of the program's environment that the sweep does not replace, and those of .env.
 func variablesOf(p *Program) (all []variable) {
-	replaced := map[string]bool{}
-	for _, server := range p.Servers {
-		replaced[server.Spec().Name] = true
-	}
 	environment := map[string]string{}
-	for _, entry := range slices.Concat(os.Environ(), p.Env) {
+	inherited := lists.Filter(os.Environ(), func(entry string) bool { return strings.Index(entry, "=") < len(entry)-1 }) // an empty one may count as unset
+	for _, entry := range slices.Concat(inherited, p.Env) {
 		name, value, _ := strings.Cut(entry, "=")
 		environment[name] = value
 	}
-	for _, name := range slices.Sorted(maps.Keys(environment)) {
-		isCopied := func(s Server) bool { return s.Kind().IsDatabase() && s.Spec().URL == environment[name] } // then it gets the proxy's URL
-		if !replaced[name] && !slices.ContainsFunc(p.Servers, isCopied) {
-			all = append(all, variable{name: name, value: environment[name]})
+	for name, value := range environment {
+		if slices.ContainsFunc(p.Servers, func(s Server) bool { return s.Kind().IsDatabase() && s.Spec().URL == value }) {
+			environment[name] = "" // it gets the proxy's URL
 		}
 	}
-	for _, entry := range p.Env {
-		name, _, _ := strings.Cut(entry, "=")
-		replaced[name] = true
+	for _, server := range p.Servers {
+		environment[server.Spec().Name] = ""
 	}
-	inFile := readDotEnv(filepath.Join(p.Dir, ".env"))
-	for _, name := range slices.Sorted(maps.Keys(inFile)) {
-		if !replaced[name] {
-			all = append(all, variable{name: name, value: inFile[name], isInFile: true})
+	all = listVariables(environment)
+	for _, v := range listVariables(readDotEnv(filepath.Join(p.Dir, ".env"))) {
+		v.isInFile = true
+		_, v.isHidden = environment[v.name]
+		all = append(all, v)
+	}
+	return all
+}
+
+func listVariables(values map[string]string) (all []variable) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		v := variable{name: name, value: values[name]}
+		if prefix, isPort := strings.CutSuffix(name, "_PORT"); isPort && byVariable(prefix) != nil && v.value != "" {
+			v.value, v.isPort = byVariable(prefix).schemes[0]+"://"+net.JoinHostPort(cmp.Or(values[prefix+"_HOST"], "localhost"), v.value), true
 		}
+		all = append(all, v)
 	}
 	return all
 }

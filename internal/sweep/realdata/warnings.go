@@ -2,9 +2,11 @@ package realdata
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -13,12 +15,18 @@ import (
 // Warnings returns one for each database that the runs have used, or may have.
 func (w *Watch) Warnings() (warnings []string) {
 	w.each(func(s *server) {
-		isSeenUnused := !s.isConnected && w.seesConnections && s.product != sqlite
-		if s.isReal() && !isSeenUnused {
+		if s.isReal() && !w.isSeenUnused(s) {
 			warnings = append(warnings, w.warning(s))
 		}
 	})
 	return warnings
+}
+
+func (w *Watch) isSeenUnused(s *server) bool {
+	if s.isConnected || !w.seesConnections || s.product == inFile {
+		return false
+	}
+	return !s.hadClient || w.hasOtherClients(s)
 }
 
 // Untested returns a phrase for each database to which the program has connected, and of which nothing is compared.
@@ -42,6 +50,8 @@ func (w *Watch) Explain(err error) error {
 	w.each(func(s *server) {
 		switch {
 		case !s.isConnected, s.isOfRun():
+		case s.sharedWarning() != "":
+			lines = append(lines, s.sharedWarning())
 		case s.isReal():
 			lines = text.AppendNew(lines, s.title()+"; "+w.remedy(s))
 		default:
@@ -128,7 +138,7 @@ func (s *server) title() string {
 // fullTitle also names the database.
 func (s *server) fullTitle() string {
 	switch {
-	case s.product == sqlite:
+	case s.product == inFile:
 		return fmt.Sprintf("the database %q", s.url)
 	case s.database == "":
 		return s.title()
@@ -138,6 +148,9 @@ func (s *server) fullTitle() string {
 
 // remedy says how to keep the runs out of a database.
 func (w *Watch) remedy(s *server) string {
+	if s.variable.isHidden && !s.variable.isPort {
+		return "if the program prefers .env to its environment, remove " + text.Printable(s.variable.name) + " from that file"
+	}
 	if s.copiedAs != nil && s.variable.name != "" {
 		return "to use the run's copy, add --env " + text.Printable(text.ShellWord(s.variable.name+"={"+s.copiedAs.Spec().Name+"}"))
 	}
@@ -154,6 +167,7 @@ func (w *Watch) remedy(s *server) string {
 	if s.database == "" || !(dependency.Spec{URL: url}).Kind().IsDatabase() {
 		url = s.exampleURL()
 	}
+	url = withLogin(url)
 	if !strings.Contains(s.url, "://") { // the program knows only the server
 		name, before = "NAME", "let the program read its URL from a variable, and "
 	}
@@ -176,4 +190,14 @@ func (s *server) exampleURL() string {
 		return s.product.schemes[0] + "://USER@localhost/DATABASE"
 	}
 	return s.product.schemes[0] + "://USER@" + s.server() + "/DATABASE"
+}
+
+// withLogin adds a login to a URL of JDBC that has none. Spring has it in other settings, which the sweep does not read.
+func withLogin(url string) string {
+	a := address.Split(url)
+	isUser := func(p string) bool { return strings.HasPrefix(p, "user=") }
+	if a.IsJDBC() && a.User == "" && !slices.ContainsFunc(a.Params, isUser) {
+		a.Params = append(a.Params, "user=USER", "password=PASSWORD")
+	}
+	return a.String()
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -22,6 +23,8 @@ type Program struct {
 
 	// Listening returns the TCP ports at which this machine listens, or nil if they are not known.
 	Listening func() []uint16
+	// Closed returns the local and the remote port of the TCP connections that any process has closed in the last minute.
+	Closed func() map[[2]uint16]bool
 	// Warn prints a warning. Hold is called after the first warning about a database. Any goroutine calls them.
 	Warn func(string)
 	Hold func()
@@ -54,6 +57,7 @@ type server struct {
 
 	isNamed     bool // the user has got a warning
 	isConnected bool
+	hadClient   bool // a connection to its port has come and gone, which may have been the program's
 }
 
 // maxServers is the number of servers that a Watch keeps.
@@ -61,8 +65,9 @@ const maxServers = 100
 
 // A Watch follows the runs of one sweep. It is safe for concurrent use, and a nil one does nothing.
 type Watch struct {
-	program  Program
-	listened []uint16 // before the first run
+	program      Program
+	listened     []uint16           // before the first run
+	closedBefore map[[2]uint16]bool // the same
 
 	mu              sync.Mutex
 	servers         []*server
@@ -81,21 +86,24 @@ func Begin(p Program) *Watch {
 		w.addVariable(v)
 	}
 	for _, s := range w.servers {
-		if s.protection == unprotected && !w.mayBeOfSetup(s) {
+		if s.protection == unprotected && !s.variable.isOnlyHint() && !w.mayBeOfSetup(s) {
 			w.name(s)
 		}
+	}
+	if w.awaitsUse() {
+		w.closedBefore = p.Closed()
 	}
 	return w
 }
 
 func (p *Program) protectionOf(d Server) protection {
 	switch {
+	case d.Kind().IsDatabase():
+		return copied
 	case p.HasSetup, p.HasEffects, d.Spec().BelongsToRun():
 		return byUser
 	case !strings.Contains(d.Spec().URL, "://"): // HOST:PORT asks for the server as it is
 		return byUser
-	case d.Kind().IsDatabase():
-		return copied
 	}
 	return unprotected
 }
@@ -117,6 +125,7 @@ func (w *Watch) addVariable(v variable) {
 		case !other.isSame(l):
 		case other.dependency != nil && other.dependency.Kind().IsDatabase():
 			s.copiedAs = other.dependency
+		case other.variable.isOnlyHint():
 		default:
 			return // one warning is enough
 		}
@@ -135,7 +144,7 @@ func (w *Watch) mayBeOfSetup(s *server) bool {
 	if !w.program.HasSetup || w.listened == nil {
 		return false
 	}
-	if s.product == sqlite || s.isSocket() {
+	if s.product == inFile || s.isSocket() {
 		return false
 	}
 	isOpen := func(port uint16) bool { return portText(port) == s.port }
@@ -154,13 +163,41 @@ func (w *Watch) name(s *server) {
 	w.program.Hold()
 }
 
-// SeesConnections states that the program's connections can be seen. They cannot on macOS, or in a container.
-func (w *Watch) SeesConnections() {
-	if w != nil {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		w.seesConnections = true
+// EndRun gets whether the program's connections could be seen in a run. They cannot on macOS, or in a container.
+func (w *Watch) EndRun(sawConnections bool) {
+	if w == nil {
+		return
 	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.seesConnections = w.seesConnections || sawConnections
+	if !w.awaitsUse() {
+		return
+	}
+	// A program may connect to Redis for one command, which is too short to be seen.
+	for ports := range w.program.Closed() {
+		for _, s := range w.servers {
+			isAtPort := portText(ports[0]) == s.port || portText(ports[1]) == s.port
+			s.hadClient = s.hadClient || isAtPort && !w.closedBefore[ports]
+		}
+	}
+}
+
+// awaitsUse reports whether a closed connection would cast doubt on a URL that seems unused.
+func (w *Watch) awaitsUse() bool {
+	return slices.ContainsFunc(w.servers, func(s *server) bool { return s.isNamed && !s.isConnected && !w.hasOtherClients(s) })
+}
+
+// hasOtherClients reports whether the sweep knows who else connects to the port of a URL: its own proxy, the user's commands, or the program
+// for another URL.
+func (w *Watch) hasOtherClients(s *server) bool {
+	if w.program.HasSetup || w.program.HasEffects {
+		return true
+	}
+	return slices.ContainsFunc(w.servers, func(other *server) bool {
+		isUsed := other.dependency != nil || other.isConnected
+		return isUsed && other.port == s.port
+	})
 }
 
 // Proxied states that the program has connected to the proxy of a dependency.
@@ -222,25 +259,30 @@ func (w *Watch) serversAt(ctx context.Context, c Connection) (found []*server) {
 	return found
 }
 
+// connectKnown attributes a connection to the URLs that explain it best. It cannot tell the databases of one server apart.
 func (w *Watch) connectKnown(known []*server, c Connection) {
-	isCopied := func(s *server) bool { return s.protection == copied }
-	if !slices.ContainsFunc(known, func(s *server) bool { return !isCopied(s) }) {
+	isOfRun := func(s *server) bool { return s.dependency == nil && s.protection == byUser }
+	if slices.ContainsFunc(known, isOfRun) {
+		return // the program has been given a database of its own there
+	}
+	used := lists.Filter(known, func(s *server) bool { return s.protection == unprotected && !s.variable.isOnlyHint() })
+	if len(used) == 0 {
+		used = lists.Filter(known, func(s *server) bool { return s.protection == unprotected })
+	}
+	if len(used) == 0 && known[0].protection == copied {
 		// The program goes past the proxy, to the original or to another database of its server.
 		l := c.location()
 		l.product = known[0].product
 		w.connectNew(&server{location: l, copiedAs: known[0].dependency})
-		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, s := range known {
-		if s.protection != unprotected || s.isConnected {
-			continue
-		}
+	for _, s := range used {
+		wasConnected := s.isConnected
 		s.isConnected = true
 		if !s.isNamed {
 			w.name(s)
-		} else {
+		} else if !wasConnected {
 			w.program.Warn(s.connectedText())
 		}
 	}

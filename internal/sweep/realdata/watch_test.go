@@ -2,6 +2,7 @@ package realdata
 
 import (
 	"errors"
+	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -16,6 +17,7 @@ type watched struct {
 	*Watch
 	warnings []string
 	holds    int
+	closed   map[[2]uint16]bool
 }
 
 // begin starts a Watch without the variables of this process. The machine listens at 5432 and 6379, and during the sweep also at 7000.
@@ -33,6 +35,8 @@ func begin(t *testing.T, p Program, dotEnv string) *watched {
 	w, ports := new(watched), []uint16{5432, 6379}
 	p.Warn, p.Hold = func(s string) { w.warnings = append(w.warnings, s) }, func() { w.holds++ }
 	p.Listening = func() []uint16 { return ports }
+	w.closed = map[[2]uint16]bool{{40000, 5432}: true, {40001, 6379}: true}
+	p.Closed = func() map[[2]uint16]bool { return maps.Clone(w.closed) }
 	w.Watch = Begin(p)
 	ports = []uint16{5432, 6379, 7000}
 	return w
@@ -80,6 +84,11 @@ func TestURLs(t *testing.T) {
 		"mongodb+srv://app:hunter2@cluster.example.com/shop":        "MongoDB at cluster.example.com",
 		"jdbc:sqlserver://db:1433;databaseName=s;password=hunter@2": "SQL Server at db:1433",
 		"http://elastic:hunter2@localhost:9200":                     "OpenSearch at localhost:9200",
+		"postgres://me@corp:hunter/2@localhost/shop":                "PostgreSQL at localhost:5432",
+		"postgres://app:hunter?a=b@[::1]/shop":                      "PostgreSQL at [::1]:5432",
+		"jdbc:mysql://db/shop":                                      "'X=jdbc:mysql://db/shop?user=USER&password=PASSWORD'",
+		"file:./dev.db?connection_limit=1":                          `the database "file:./dev.db"`,
+		"jdbc:h2:file:./dev;PASSWORD=hunter2":                       `the database "jdbc:h2:file:./dev"`,
 		"sqlite:///dev.db":                                          `the database "sqlite:///dev.db"`,
 
 		"sqlite:///:memory:": "", "https://example.com/a": "", "localhost:9092": "", "amqp://localhost": "", "/usr/bin:/bin:5432": "", "5432": "", "": "",
@@ -166,6 +175,12 @@ func TestConnections(t *testing.T) {
 		"a URL on another host": {Program{}, "B=postgres://192.0.2.1/shop", to("127.0.0.1:5432", ""), []string{"connects to PostgreSQL at 127.0.0.1:5432. "}},
 		"a file":                {Program{}, "A=sqlite:///dev.db", to("127.0.0.1:8080", ""), []string{"dev.db"}},
 
+		"a port in a variable":                 {Program{}, "REDIS_HOST=127.0.0.1\nREDIS_PORT=6380", to("127.0.0.1:6380", ""), []string{"Redis at 127.0.0.1:6380, which REDIS_PORT in .env names"}},
+		"the environment wins":                 {Program{Env: []string{"A=" + shop + "_test"}}, "A=" + shop, to("127.0.0.1:5432", ""), []string{`"shop_test"`}},
+		".env wins":                            {Program{Servers: dependencyAt("mongodb://localhost/sweep_{run}")}, "DB=mongodb://localhost/dev", to("127.0.0.1:27017", ""), []string{"remove DB from that file"}},
+		"past the proxy with --setup":          {Program{Servers: dependencyAt(shop), HasSetup: true}, "", to("127.0.0.1:5432", ""), []string{"give the program {DB}"}},
+		"a database of the run beside another": {Program{Env: []string{"A=" + shop + "_{run}"}}, "B=" + shop, to("127.0.0.1:5432", ""), nil},
+
 		"a server of --setup":             {Program{HasSetup: true}, "A=redis://localhost:7000", to("127.0.0.1:7000", "MySQL"), nil},
 		"a port that --setup never opens": {Program{HasSetup: true}, "A=redis://localhost:7001", to("127.0.0.1:7001", ""), []string{"A in .env"}},
 		"a database of the run":           {Program{Env: []string{"A=" + shop + "_{run}"}}, "", to("127.0.0.1:5432", ""), nil},
@@ -174,7 +189,7 @@ func TestConnections(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := begin(t, c.program, c.dotEnv)
-			w.SeesConnections()
+			w.EndRun(true)
 			w.Connected(t.Context(), c.connection)
 			told, holds := len(w.warnings), w.holds
 			w.Connected(t.Context(), c.connection) // in another run
@@ -189,6 +204,15 @@ func TestWithoutSightOfConnections(t *testing.T) {
 	w := begin(t, Program{}, "DB=postgres://localhost/shop")
 	want(t, w.Warnings(), "DB in .env names")
 	want(t, w.Untested())
+}
+
+func TestConnectionThatWasMissed(t *testing.T) {
+	w := begin(t, Program{Servers: dependencyAt("postgres://localhost/shop")}, "A=postgres://localhost/test\nB=redis://localhost")
+	w.EndRun(true)
+	want(t, w.Warnings())
+	w.closed[[2]uint16{40002, 5432}], w.closed[[2]uint16{6379, 40003}] = true, true // the first is the proxy's
+	w.EndRun(true)
+	want(t, w.Warnings(), "B in .env names Redis")
 }
 
 func TestUntested(t *testing.T) {

@@ -111,6 +111,9 @@ func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + stage.NewRunName()}
 	options.AllowForeignWrites, options.Copies, options.HasCommands = s.AllowForeignWrites, s.Copies, s.Effects != "" || s.Setup != ""
 	for _, spec := range s.DependencySpecs {
+		options.Databases = append(options.Databases, spec.Vars()[spec.Name+".database"])
+	}
+	for _, spec := range s.DependencySpecs {
 		options.Response = s.ResponseOf[spec.Name]
 		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {

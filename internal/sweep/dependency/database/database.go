@@ -33,7 +33,8 @@ type Engine struct {
 type Config struct {
 	URL                 address.Address
 	Touched             *Touched
-	AllowsForeignWrites bool // a clone may write to data that has no clone
+	AllowsForeignWrites bool     // a clone may write to data that has no clone
+	Dependencies        []string // the names of the databases that any dependency of the sweep names
 }
 
 // A DownError is an error that may go away because the server is still starting.

@@ -15,6 +15,7 @@ import (
 type borders struct {
 	original, clone string
 	siblings        []namePair
+	dependencies    []string // the databases that the user has named, with a copy or without
 	foldsCase       bool     // of their names
 	isReadOnly      bool     // the server lets the user only read the original
 	usesOriginal    bool     // the connection has chosen its database by the name of an original
@@ -37,7 +38,10 @@ const (
 	maxNesting = 4
 )
 
-func whyClosed(name string) string {
+func (b borders) whyClosed(name string) string {
+	if slices.Contains(b.dependencies, name) {
+		return fmt.Sprintf("a statement that may change database %q was rejected, because its --dependency has no copy on this server; see fencepost docs database-copies#when-mysql-gets-no-copy", name)
+	}
 	return fmt.Sprintf("a statement that may change database %q was rejected, because only the database of the URL has a copy; %s", name, foreignRemedy)
 }
 
@@ -111,7 +115,7 @@ func (e *edits) redirect(s sqltext.Lexemes) {
 			e.noteName(s, name)
 		case m.isRoutine && sqltext.IsOneOf(name, e.packages): // billing.total() has the same form for a package and a database
 		case m.use == changed && e.isClosed(name):
-			e.reject(whyClosed(name))
+			e.reject(e.whyClosed(name))
 			e.texts[s[m.at].Start] = quote("fencepost rejects writes to a database without a copy")
 		}
 	}

@@ -188,7 +188,7 @@ func (s *session) reject(why string) error {
 
 func (s *session) use(name string, command []byte) error {
 	if s.borders.isClosed(name) {
-		return s.reject(whyClosed(name))
+		return s.reject(s.borders.whyClosed(name))
 	}
 	if clone, ok := s.borders.cloneOf(name); ok {
 		command = append(command[:1], clone...)
