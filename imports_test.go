@@ -77,31 +77,33 @@ var allowedImports = map[string][]string{
 	"internal/web":      {"internal/schema", "internal/admin", "internal/cluster", "internal/fault", "internal/verdict/journal", "internal/producer", "internal/readback", "internal/recordfile", "internal/verdict"},
 
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
-	"internal/sweep/process": nil,
-	"internal/sweep/naming":  nil,
-	"internal/sweep/pace":    nil,
-	"internal/sweep/trace":   {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
-	"internal/sweep/compare": {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
-	"internal/sweep/state":   {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
-	"internal/sweep/story":   {"internal/sweep/trace"},
-	"internal/sweep/stage":   {"internal/sweep/lists", "internal/sweep/naming", "internal/ports", "internal/recordbatch", "internal/sweep/pace", "internal/sweep/compare", "internal/sweep/dependency", "internal/sweep/process", "internal/sweep/trace", "internal/fault", "internal/readback", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"},
+	"internal/sweep/process":   nil,
+	"internal/sweep/lifecycle": nil,
+	"internal/sweep/naming":    nil,
+	"internal/sweep/pace":      nil,
+	"internal/sweep/trace":     {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
+	"internal/sweep/compare":   {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
+	"internal/sweep/state":     {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
+	"internal/sweep/story":     {"internal/sweep/trace"},
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
-	"internal/sweep/lists":     nil,
-	"internal/sweep/realdata":  inSweep("lists dependency dependency/address"),
-	"internal/sweep/phrase":    inSweep("compare stage"),
-	"internal/sweep/spec":      inSweep("compare dependency httpfile pace phrase process realdata stage", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
-	"internal/sweep/kinds":     inSweep("lists compare naming phrase"),
-	"internal/sweep/cell":      inSweep("lists compare dependency spec stage trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/recording": inSweep("lists cell compare dependency httpfile pace process stage state trace", "internal/verdict"),
-	"internal/sweep/baseline":  inSweep("lists cell compare dependency dependency/access httpfile kinds naming pace phrase process recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/play":      inSweep("lists baseline cell compare dependency httpfile naming pace phrase process realdata recording spec stage state trace", "internal/readback", "internal/verdict"),
-	"internal/sweep/cause":     inSweep("baseline cell compare dependency naming phrase recording stage story trace", "internal/verdict"),
-	"internal/sweep/judge":     inSweep("lists baseline cause cell compare httpfile naming pace phrase recording spec stage state story trace", "internal/verdict"),
-	"internal/sweep/faults":    inSweep("lists baseline cause cell compare dependency judge pace phrase play recording spec stage story trace", "internal/readback"),
-	"internal/sweep/result":    inSweep("lists baseline cell compare dependency faults judge naming phrase recording spec stage trace", "internal/verdict"),
-	"internal/sweep":           inSweep("baseline cell compare dependency faults judge pace phrase play process recording result spec stage"),
-	"internal/sweep/report":    inSweep("baseline cell compare judge phrase result story trace", "internal/verdict"),
+	"internal/sweep/lists":       nil,
+	"internal/sweep/realdata":    inSweep("lists dependency dependency/address"),
+	"internal/sweep/phrase":      inSweep("compare"),
+	"internal/sweep/otherserver": inSweep("phrase"),
+	"internal/sweep/spec":        inSweep("compare dependency httpfile otherserver pace phrase process realdata", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
+	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
+	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle naming pace process state trace", "internal/verdict"),
+	"internal/sweep/baseline":    inSweep("lists cell compare dependency dependency/access httpfile kinds naming pace phrase process recording spec state story trace", "internal/verdict"),
+	"internal/sweep/stage":       inSweep("cell compare dependency lifecycle naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
+	"internal/sweep/play":        inSweep("lists baseline cell compare dependency httpfile lifecycle naming otherserver pace phrase process realdata recording spec stage state trace", "internal/readback", "internal/verdict"),
+	"internal/sweep/cause":       inSweep("baseline cell compare dependency lifecycle naming phrase recording story trace", "internal/verdict"),
+	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile naming pace phrase recording spec state story trace", "internal/verdict"),
+	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming pace phrase play recording spec stage story trace", "internal/readback"),
+	"internal/sweep/result":      inSweep("lists baseline cell compare dependency faults judge naming phrase recording spec trace", "internal/verdict"),
+	"internal/sweep":             inSweep("baseline cell compare dependency faults judge pace phrase play process recording result spec stage"),
+	"internal/sweep/report":      inSweep("baseline cell compare judge phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.
 	"internal/sweep/flagtable": inSweep("baseline spec", "internal/recordfile", "internal/sweep"),
@@ -210,6 +212,7 @@ func TestIsAllowed(t *testing.T) {
 
 type goPackage struct {
 	ImportPath string
+	Deps       []string // also the indirect imports
 	Imports    []string // without those of tests
 }
 
@@ -217,7 +220,7 @@ func listPackages(t *testing.T) (all []goPackage) {
 	if err := kafkatest.DependOn("."); err != nil { // go list reads the sources
 		t.Fatal(err)
 	}
-	out, err := exec.Command("go", "list", "-json=ImportPath,Imports", "./...").Output()
+	out, err := exec.Command("go", "list", "-json=ImportPath,Imports,Deps", "./...").Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
@@ -232,10 +235,16 @@ func listPackages(t *testing.T) (all []goPackage) {
 	}
 }
 
-// TestPurePackages checks the packages that have no clock and no I/O.
+// TestPurePackages checks the packages that have no clock and no I/O. They do not depend on stage, not even through another package.
 func TestPurePackages(t *testing.T) {
+	pure := inSweep("lists naming phrase lifecycle pace compare state story kinds cell recording baseline cause judge")
+	for _, p := range listPackages(t) {
+		if name := packageName(p.ImportPath); slices.Contains(pure, name) && slices.Contains(p.Deps, module+"/internal/sweep/stage") {
+			t.Errorf("%s depends on stage, directly or through one of its imports", name)
+		}
+	}
 	clock := regexp.MustCompile(`\btime\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)\(|"(os|os/exec|net|net/http|context)"`)
-	for _, dir := range inSweep("naming pace compare state story kinds baseline cause judge") {
+	for _, dir := range pure {
 		files, _ := filepath.Glob(dir + "/*.go")
 		if len(files) == 0 {
 			t.Errorf("%s has no source", dir)

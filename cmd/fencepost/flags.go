@@ -16,7 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -162,10 +162,10 @@ func (f *commonFlags) options(changed func(flag string) bool, run string) (o []f
 		o = append(o, fencepost.SASLLifetime(f.saslLifetime))
 	}
 	for _, t := range f.topics {
-		o = append(o, fencepost.TopicSpec(stage.InRun(t, run)))
+		o = append(o, fencepost.TopicSpec(naming.InRun(t, run)))
 	}
 	for _, setting := range f.groupConfigs {
-		o = append(o, fencepost.GroupConfig(stage.InRun(setting, run)))
+		o = append(o, fencepost.GroupConfig(naming.InRun(setting, run)))
 	}
 	for topic, n := range f.records.topics {
 		o = append(o, fencepost.ExpectRecords(topic, n))

@@ -13,7 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/web"
 	"github.com/spf13/cobra"
@@ -164,7 +164,7 @@ func (s session) serve(cmd *cobra.Command) error {
 	case s.flags.output == outputJSON:
 		start = s.err
 	}
-	b, err := s.start(cmd, start, stage.NewRunName())
+	b, err := s.start(cmd, start, spec.NewRunName())
 	if err != nil {
 		return err
 	}

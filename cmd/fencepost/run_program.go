@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/spf13/cobra"
 )
@@ -28,7 +29,7 @@ func (s session) runProgram(cmd *cobra.Command, args []string) error {
 	if needsSupervisor(&p.Options) {
 		return s.supervise(cmd)
 	}
-	run := stage.NewRunName()
+	run := spec.NewRunName()
 	b, err := s.start(cmd, s.err, run)
 	if errors.Is(err, fault.ErrNoProgram) {
 		return s.supervise(cmd)

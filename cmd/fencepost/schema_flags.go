@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/schema"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/spf13/pflag"
 )
 
@@ -28,10 +28,10 @@ func (f *schemaFlags) options(listen, run string) (o []fencepost.Option) {
 		o = append(o, fencepost.RegistryListen(listen))
 	}
 	for _, spec := range f.Values {
-		o = append(o, fencepost.Schema(stage.InRun(spec, run)))
+		o = append(o, fencepost.Schema(naming.InRun(spec, run)))
 	}
 	for _, spec := range f.Keys {
-		o = append(o, fencepost.KeySchema(stage.InRun(spec, run)))
+		o = append(o, fencepost.KeySchema(naming.InRun(spec, run)))
 	}
 	return o
 }

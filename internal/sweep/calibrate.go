@@ -14,7 +14,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // A calibrator runs a program without faults.
@@ -137,7 +136,7 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Record
 		return nil, err
 	}
 	for i := 0; probe != nil && i < len(probe.Survey.Calls); i++ {
-		if calls := probe.Survey.Calls[i]; calls.Dependency != stage.RegistryVariable {
+		if calls := probe.Survey.Calls[i]; calls.Dependency != spec.RegistryVariable {
 			base.Profile.Calls[i].Points, base.Profile.Calls[i].Record = calls.Points, calls.Record
 		}
 	}
@@ -160,7 +159,7 @@ func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial)
 	r, err := play.Run(ctx, c.at, script, t)
 	switch {
 	case ctx.Err() != nil:
-		return r, &InterruptedError{stage.WithOutput("interrupted before the first cell", r.Output), ctx.Err()}
+		return r, &InterruptedError{phrase.WithOutput("interrupted before the first cell", r.Output), ctx.Err()}
 	case err != nil:
 		return r, err
 	}

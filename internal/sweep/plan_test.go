@@ -13,7 +13,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -112,7 +111,7 @@ func TestParallelism(t *testing.T) {
 		{"a real cluster", baseline.Baseline{Cost: process.Usage{Memory: mib}, Profile: cell.Profile{Workload: cell.Workload{Upstream: true}}}, 0, maxParallelUpstream},
 		{"an unknown cost", baseline.Baseline{}, 0, 2},
 	} {
-		c.b.Spec = &spec.Spec{Members: []stage.Member{{Name: "api"}, {Name: "worker"}}}
+		c.b.Spec = &spec.Spec{Members: []spec.Member{{Name: "api"}, {Name: "worker"}}}
 		if got, _ := parallelism(&c.b, 2, c.memory); got != c.want {
 			t.Errorf("%s: %d runs at a time, want %d", c.name, got, c.want)
 		}
@@ -179,7 +178,7 @@ func TestHiddenCalls(t *testing.T) {
 }
 
 func TestKillCoversItsProcess(t *testing.T) {
-	produce := &stage.Point{Requests: "produce"}
+	produce := &cell.Point{Requests: "produce"}
 	route := func(name string) cell.RequestProfile {
 		return cell.RequestProfile{Label: name, Route: name, Processes: []cell.ProcessProfile{
 			{Name: "api", Instance: 1, Outputs: []string{"orders"}},

@@ -50,7 +50,7 @@ func TestCellThatCannotRun(t *testing.T) {
 				runs++
 				return nil, c.err
 			}}}
-			r, _, err := s.try(t.Context(), &baseline.Baseline{Spec: &spec.Spec{Members: []stage.Member{{}}}}, cell.Trial{Cell: cell.New("start", cell.Before, faults.FaultBacklog, cell.First, "")})
+			r, _, err := s.try(t.Context(), &baseline.Baseline{Spec: &spec.Spec{Members: []spec.Member{{}}}}, cell.Trial{Cell: cell.New("start", cell.Before, faults.FaultBacklog, cell.First, "")})
 			if err != nil || r.Outcome != cell.CouldNotRun || runs != c.runs {
 				t.Errorf("got %q and error %v after %d runs, want %q after %d", r.Outcome, err, runs, cell.CouldNotRun, c.runs)
 			}

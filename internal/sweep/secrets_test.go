@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -74,7 +73,7 @@ func TestSecretOfAColumn(t *testing.T) {
 			if c.isEarly {
 				r.Survey.Early = rows
 			}
-			s := &spec.Spec{Input: &stage.Input{Index: compare.NewIndex(input)}, TableSecrets: new(text.SecretSet)}
+			s := &spec.Spec{Input: &spec.Input{Index: compare.NewIndex(input)}, TableSecrets: new(text.SecretSet)}
 			play.CollectSecrets(s, r)
 
 			report := &result.Result{Untested: []string{"row " + c.value}, Remedies: result.Remedies{"row " + c.value: "fill " + c.value}}

@@ -26,9 +26,18 @@ type session struct {
 // openSession reads the files of a program, and opens its dependencies. The caller has to close a session that is not nil.
 func openSession(ctx context.Context, o Options) (s *session, err error) {
 	s = &session{options: o, used: make(map[string]bool)}
-	if s.spec, err = spec.New(o.Program, o.Timers, o.Timeout, s.notice); err != nil {
+	program, err := spec.New(o.Program, o.Timers, o.Timeout, s.notice)
+	if err != nil {
 		return nil, s.redacted(err)
 	}
+	warnings := stage.EnvWarnings(o.Env)
+	if program.RequestFile != nil {
+		warnings = append(warnings, program.RequestFile.Warnings...)
+	}
+	for _, warning := range warnings {
+		s.notice(warning)
+	}
+	s.spec = program
 	switch why := s.spec.WhySerial(); {
 	case why != "" && o.Parallel > 1:
 		return nil, errors.New(why + " allows only one run at a time: leave out --parallel")

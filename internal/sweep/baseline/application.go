@@ -14,10 +14,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -72,8 +72,8 @@ func isSameSet(x, y []string) bool {
 func addLateTopics(s *spec.Spec, first *recording.Recording) {
 	for i, name := range s.InstanceNames() {
 		h := s.Habits[name]
-		for p := range first.Trace.Current(stage.NumberOf(i)).Positions {
-			if topic := stage.PlainName(p.Topic, first.Name); slices.Contains(first.Survey.Written, topic) && !slices.Contains(h.Topics, topic) {
+		for p := range first.Trace.Current(trace.InstanceOf(i)).Positions {
+			if topic := naming.PlainName(p.Topic, first.Name); slices.Contains(first.Survey.Written, topic) && !slices.Contains(h.Topics, topic) {
 				s.Topics = text.AppendNew(s.Topics, topic)
 			}
 		}
@@ -87,7 +87,7 @@ const maxResponses = 5
 func CheckResponses(s *spec.Spec, r *recording.Recording) error {
 	all := r.Requests.Exchanges
 	if i := slices.IndexFunc(all, recording.Exchange.LacksResponse); i >= 0 {
-		return stage.WithOutput(fmt.Sprintf("even without faults %s; %s", responseText(s.RequestFile.Requests[i], all[i]), phrase.See("it-takes-no-requests")), r.Output)
+		return phrase.WithOutput(fmt.Sprintf("even without faults %s; %s", responseText(s.RequestFile.Requests[i], all[i]), phrase.See("it-takes-no-requests")), r.Output)
 	}
 	if !slices.ContainsFunc(all, func(x recording.Exchange) bool { return recording.IsGood(x.Status) }) {
 		return noRequestWorks(s, r, "without faults no request gets a status below 400")
@@ -105,7 +105,7 @@ func noRequestWorks(s *spec.Spec, r *recording.Recording, what string) error {
 	if strings.TrimSpace(r.Output) != "" {
 		lines = append(lines, "its output")
 	}
-	return stage.WithOutput(strings.Join(lines, "\n"), r.Output)
+	return phrase.WithOutput(strings.Join(lines, "\n"), r.Output)
 }
 
 func responseText(r httpfile.Request, x recording.Exchange) string {
@@ -171,7 +171,7 @@ func checkStatuses(s *spec.Spec, x, y *recording.Recording) error {
 	}
 	for i, a := range x.Requests.Exchanges {
 		if b := y.Requests.Exchanges[i]; a.Status != b.Status {
-			err := fmt.Errorf("two runs without faults disagree: %s, and in the other run it %s\n%s", responseText(s.RequestFile.Requests[i], a), b, stage.Indent(
+			err := fmt.Errorf("two runs without faults disagree: %s, and in the other run it %s\n%s", responseText(s.RequestFile.Requests[i], a), b, phrase.Indent(
 				strings.Join(help, "\n")))
 			return withEvidence(err, x, y)
 		}
@@ -184,7 +184,7 @@ func applicationDisagreement(d *compare.Disagreement) error {
 	if kind, name := compare.SplitSink(d.Sink); kind == compare.TopicSink || kind == compare.TableSink {
 		help = append(help, "if it depends on time or chance, use "+phrase.IgnoreFlag(name))
 	}
-	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", phrase.PlaceName(d.Sink), d.Detail, stage.Indent(strings.Join(append(help, phrase.See("two-runs-disagree")), "\n")))
+	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", phrase.PlaceName(d.Sink), d.Detail, phrase.Indent(strings.Join(append(help, phrase.See("two-runs-disagree")), "\n")))
 }
 
 // promiseOf returns what --expect says about a sink. With mayDuplicate, the sink may have the effect of a request twice.

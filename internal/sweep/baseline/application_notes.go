@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -33,7 +32,7 @@ func idleNotes(s *spec.Spec, acts []trace.Act, hasTopics bool) (notes []Note) {
 	}
 	for i, name := range s.InstanceNames() {
 		isOwn := func(a trace.Act) bool {
-			return a.Instance == stage.NumberOf(i) && a.Request != "" && a.Kind != trace.Joined
+			return a.Instance == trace.InstanceOf(i) && a.Request != "" && a.Kind != trace.Joined
 		}
 		if s.ProcessCount() > 1 && s.Habits[name].Broker && !slices.ContainsFunc(acts, isOwn) {
 			notes = append(notes, Note{Name: noteIdle, Text: name + " does nothing for any request, so it gets no fault: " + advice})

@@ -12,12 +12,12 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -60,9 +60,9 @@ type Baseline struct {
 
 	First         *recording.Recording // the run in which the pace of an application was learned
 	Usual         *story.Run           // the acts of the run that Survey is from, or nil
-	UsualFed      []stage.Location
+	UsualFed      []trace.Location
 	Alone         *story.Run // the acts of the run that has fed the record of each kind alone, or nil
-	AloneFed      []stage.Location
+	AloneFed      []trace.Location
 	AloneRun      string
 	usualActs     []trace.Act
 	actsOf        [][]string   // the calls and writes with the words of each record, see phraseOf
@@ -217,11 +217,11 @@ func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) erro
 	}
 	for _, pattern := range b.Spec.Calls {
 		if len(r.Outputs[compare.CallsSink.Named(pattern)]) == 0 {
-			return stage.WithOutput(fmt.Sprintf("--calls %q: without faults the server has accepted no such request", pattern), r.Output)
+			return phrase.WithOutput(fmt.Sprintf("--calls %q: without faults the server has accepted no such request", pattern), r.Output)
 		}
 	}
 	if b.Spec.Effects != "" && len(r.Outputs[compare.Effects]) == 0 {
-		return SharedStateError{stage.WithOutput("--effects prints nothing after a run without faults; does it look where the program writes? "+phrase.See("no-effect"), r.Output)}
+		return SharedStateError{phrase.WithOutput("--effects prints nothing after a run without faults; does it look where the program writes? "+phrase.See("no-effect"), r.Output)}
 	}
 	return nil
 }
@@ -257,12 +257,12 @@ func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recordi
 	detail := d.Detail
 	for _, runs := range [][2]*recording.Recording{{x, y}, {y, x}} {
 		run, other := runs[0], runs[1]
-		topic, isWritten := run.Trace.Topics[stage.InRun(name, run.Name)]
+		topic, isWritten := run.Trace.Topics[naming.InRun(name, run.Name)]
 		if kind == compare.TopicSink && isWritten && len(other.Outputs[d.Sink]) == 0 {
 			detail = fmt.Sprintf("only one run has it, from the client %s; is that a part of the program?", phrase.Quote(topic.Client))
 		}
 	}
-	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", phrase.SinkName(d.Sink), detail, stage.Indent(strings.Join(append(help, phrase.See("two-runs-disagree")), "\n")))
+	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", phrase.SinkName(d.Sink), detail, phrase.Indent(strings.Join(append(help, phrase.See("two-runs-disagree")), "\n")))
 }
 
 // noEffect returns the error for a program that has no output to compare, with the most likely reason.
@@ -279,7 +279,7 @@ func (b *Baseline) noEffect(r *recording.Recording) error {
 	if len(b.Survey.OtherServers) > 0 {
 		hint += "; it connects to " + strings.Join(b.Survey.OtherServers, ", ")
 	}
-	return stage.WithOutput("without faults the program has no effect that can be compared; "+hint+"; "+phrase.See("no-effect"), r.Output)
+	return phrase.WithOutput("without faults the program has no effect that can be compared; "+hint+"; "+phrase.See("no-effect"), r.Output)
 }
 
 // WorkloadIn returns the workload without faults, but with the names that the topics have in a run.

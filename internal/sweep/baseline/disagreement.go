@@ -6,7 +6,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -31,11 +30,11 @@ func withEvidence(err error, runs ...*recording.Recording) error {
 	for i, r := range runs {
 		run := []string{"the first run", "the second run"}[i]
 		if failed := failedCallsOf(r); failed != nil {
-			lines = append(lines, "errors in "+run+":\n"+stage.Indent(strings.Join(failed, "\n")))
+			lines = append(lines, "errors in "+run+":\n"+phrase.Indent(strings.Join(failed, "\n")))
 		}
 		for _, p := range r.Printed {
 			if strings.TrimSpace(p.Output) != "" {
-				lines = append(lines, stage.WithOutput("the output of "+phrase.NameOf(p.Process)+" in "+run, p.Output).Error())
+				lines = append(lines, phrase.WithOutput("the output of "+phrase.NameOf(p.Process)+" in "+run, p.Output).Error())
 			}
 		}
 	}

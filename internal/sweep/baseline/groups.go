@@ -3,8 +3,8 @@ package baseline
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -16,19 +16,19 @@ import (
 func commonGroups(a, b *recording.Recording) (groups map[trace.Partition][]string, hasSilent bool) {
 	groups = make(map[trace.Partition][]string)
 	for p, in := range a.Trace.Inputs {
-		plain := trace.Partition{Topic: stage.PlainName(p.Topic, a.Name), Partition: p.Partition}
-		other := b.Trace.Inputs[trace.Partition{Topic: stage.InRun(plain.Topic, b.Name), Partition: p.Partition}]
+		plain := trace.Partition{Topic: naming.PlainName(p.Topic, a.Name), Partition: p.Partition}
+		other := b.Trace.Inputs[trace.Partition{Topic: naming.InRun(plain.Topic, b.Name), Partition: p.Partition}]
 		isSilent := false
 		for group, offset := range in.Groups {
-			group = stage.PlainName(group, a.Name)
-			switch otherOffset, isInBoth := other.Groups[stage.InRun(group, b.Name)]; {
+			group = naming.PlainName(group, a.Name)
+			switch otherOffset, isInBoth := other.Groups[naming.InRun(group, b.Name)]; {
 			case offset > 0 && otherOffset > 0:
 				groups[plain] = append(groups[plain], group)
 			case isInBoth:
 				isSilent = true
 			}
 		}
-		isInput := slices.ContainsFunc(a.Fed, func(at stage.Location) bool { return at.Partition == p })
+		isInput := slices.ContainsFunc(a.Fed, func(at trace.Location) bool { return at.Partition == p })
 		if isSilent && isInput && in.Committed > 0 {
 			hasSilent = true
 		}
@@ -39,8 +39,8 @@ func commonGroups(a, b *recording.Recording) (groups map[trace.Partition][]strin
 // GroupsIn returns the groups that have to commit a partition of a run.
 func (b *Baseline) GroupsIn(run string) func(trace.Partition) []string {
 	return func(p trace.Partition) (groups []string) {
-		for _, group := range b.groups[trace.Partition{Topic: stage.PlainName(p.Topic, run), Partition: p.Partition}] {
-			groups = append(groups, stage.InRun(group, run))
+		for _, group := range b.groups[trace.Partition{Topic: naming.PlainName(p.Topic, run), Partition: p.Partition}] {
+			groups = append(groups, naming.InRun(group, run))
 		}
 		return groups
 	}

@@ -6,9 +6,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -37,7 +37,7 @@ func (f Fate) IsUncommitted() bool { return f == InBatch || f == open }
 // A Progress is how far a program has come in a run.
 type Progress struct {
 	Run     string
-	Fed     []stage.Location
+	Fed     []trace.Location
 	Trace   *trace.State
 	Outputs compare.Run
 	// RetryTopic is a topic from which the program has taken a failed record again, or "". Records only pass through it, so it has no dead letters.
@@ -99,7 +99,7 @@ func (s Progress) ignoresCommit(input int) bool {
 func (s Progress) ownTopics() (isBehind map[string]bool) {
 	isBehind = make(map[string]bool)
 	for p, end := range s.Trace.Written {
-		if name := stage.PlainName(p.Topic, s.Run); s.Trace.Reads(p) {
+		if name := naming.PlainName(p.Topic, s.Run); s.Trace.Reads(p) {
 			isBehind[name] = isBehind[name] || s.Trace.Inputs[p].Committed < end
 		}
 	}

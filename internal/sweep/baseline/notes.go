@@ -9,10 +9,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -106,14 +106,14 @@ func (b *Baseline) noRecordNotes() []Note {
 
 // registryNote warns if the input has the ids of the run's own registry, and the program asks another one for their schemas.
 func registryNote(s *spec.Spec) []Note {
-	isReplaced := slices.ContainsFunc(s.DependencySpecs, func(d dependency.Spec) bool { return d.Name == stage.RegistryVariable })
+	isReplaced := slices.ContainsFunc(s.DependencySpecs, func(d dependency.Spec) bool { return d.Name == spec.RegistryVariable })
 	if !isReplaced || len(s.Framed) == 0 {
 		return nil
 	}
 	return []Note{{Name: noteRegistry, Text: fmt.Sprintf(
 		"the input in %s has the schema ids of Fencepost's registry, but the program asks your registry, where these ids may mean other schemas: "+
 			"leave out --dependency %s, or replace --schema with an export that has your ids",
-		phrase.TopicList(s.Framed), stage.RegistryVariable)}}
+		phrase.TopicList(s.Framed), spec.RegistryVariable)}}
 }
 
 // NewSinkNotes names the topics and tables that get records only with a fault, unless records were moved there.
@@ -159,11 +159,11 @@ func uncommitted(r *recording.Recording) string {
 		}
 		switch committed := r.Trace.Inputs[at.Partition].Committed; committed {
 		case 0:
-			return stage.PlainName(name, r.Name) + " has no commit"
+			return naming.PlainName(name, r.Name) + " has no commit"
 		case at.Offset:
-			return fmt.Sprintf("%s is committed at %d, the offset of its last record and not the next one", stage.PlainName(name, r.Name), committed)
+			return fmt.Sprintf("%s is committed at %d, the offset of its last record and not the next one", naming.PlainName(name, r.Name), committed)
 		default:
-			return fmt.Sprintf("%s is committed at %d of %d", stage.PlainName(name, r.Name), committed, at.Offset+1)
+			return fmt.Sprintf("%s is committed at %d of %d", naming.PlainName(name, r.Name), committed, at.Offset+1)
 		}
 	}
 	return ""

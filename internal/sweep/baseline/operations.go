@@ -8,7 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -51,7 +51,7 @@ func (a *Application) writesOf(request int, dependencies []cell.Calls, runs []*r
 		}
 		for n, d := range dependencies {
 			for _, p := range dependency.Points(d.Idle, r.Requests.Exchanges[request].Calls[n]) {
-				if p.Writes && d.Dependency != stage.RegistryVariable {
+				if p.Writes && d.Dependency != spec.RegistryVariable {
 					writes = text.AppendNew(writes, callTo(d.Dependency, p.Shape))
 				}
 			}

@@ -11,7 +11,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -25,7 +24,7 @@ type Stepwise struct {
 	*compare.Snapshots
 	Name string
 	Acts *story.Run // may be nil
-	Fed  []stage.Location
+	Fed  []trace.Location
 
 	// isUnordered says that rows may depend on the order of two partitions. Then only a record that came alone can be blamed.
 	isUnordered bool
@@ -160,7 +159,7 @@ func (b *Baseline) recordsLike(kind int, r *recording.Recording) (alike []int) {
 // outlivesNext reports whether an effect is still there after the next record of its partition. A consumer that logs an error
 // and goes on passes the failed record only with the commit of that next one.
 func (s *Stepwise) outlivesNext(record int, e compare.Effect) bool {
-	isNext := func(at stage.Location) bool { return at.Partition == s.Fed[record].Partition }
+	isNext := func(at trace.Location) bool { return at.Partition == s.Fed[record].Partition }
 	return slices.ContainsFunc(s.Fed[record+1:e.Until], isNext)
 }
 

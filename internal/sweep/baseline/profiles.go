@@ -10,10 +10,10 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -90,7 +90,7 @@ func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
 		}
 	}
 	for n, c := range b.Profile.Calls {
-		if c.Dependency != stage.RegistryVariable {
+		if c.Dependency != spec.RegistryVariable {
 			c.Points = cell.PointsIn(b.Spec, c.Idle, a.Usual.Requests.Exchanges[i].Calls[n])
 			c.Streams = dependency.StreamPoints(a.Usual.Requests.Exchanges[i].Calls[n])
 			request.Calls = append(request.Calls, c)
@@ -121,7 +121,7 @@ func (a *Application) mayBeRelays(act trace.Act) bool {
 // processProfilesOf returns the profile of each process in some acts of a run.
 func processProfilesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (all []cell.ProcessProfile) {
 	for i, name := range s.InstanceNames() {
-		process, produces := cell.ProcessProfile{Name: name, Instance: stage.NumberOf(i)}, map[string]int{}
+		process, produces := cell.ProcessProfile{Name: name, Instance: trace.InstanceOf(i)}, map[string]int{}
 		for _, a := range acts {
 			if a.Instance == process.Instance {
 				addAct(&process, &a, r, produces)
@@ -135,10 +135,10 @@ func processProfilesOf(s *spec.Spec, r *recording.Recording, acts []trace.Act) (
 // addAct adds the topics and the commit of an act to the profile of its process. produces counts the process's Produce requests by topic.
 func addAct(s *cell.ProcessProfile, a *trace.Act, r *recording.Recording, produces map[string]int) {
 	for p := range a.Ranges {
-		s.Inputs = text.AppendNew(s.Inputs, stage.PlainName(p.Topic, r.Name))
+		s.Inputs = text.AppendNew(s.Inputs, naming.PlainName(p.Topic, r.Name))
 	}
 	slices.Sort(s.Inputs)
-	if topic := stage.PlainName(a.Topic, r.Name); a.Kind == trace.Written && slices.Contains(r.Survey.Written, topic) {
+	if topic := naming.PlainName(a.Topic, r.Name); a.Kind == trace.Written && slices.Contains(r.Survey.Written, topic) {
 		produces[topic]++
 		s.Outputs = text.AppendNew(s.Outputs, topic)
 		s.Produces = max(s.Produces, produces[topic])
@@ -189,12 +189,12 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 		Responses: slices.Sorted(maps.Keys(s.ResponseOf)), CallPatterns: s.Calls, SentTogether: sentTogether(r),
 	}
 	for _, life := range r.Trace.Lives {
-		if life.Instance > stage.SecondNumber {
+		if life.Instance > trace.SecondInstance {
 			continue // only the first process reads the input
 		}
 		profile.Group = max(profile.Group, membershipOf(&life))
 		for p := range life.Positions {
-			if slices.Contains(profile.Inputs, stage.PlainName(p.Topic, r.Name)) {
+			if slices.Contains(profile.Inputs, naming.PlainName(p.Topic, r.Name)) {
 				profile.Partitions = max(profile.Partitions, int(p.Partition)+1)
 			}
 		}
@@ -202,7 +202,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 	if program.KeepsRunning() {
 		profile.Produces = 0
 		for _, topic := range profile.Outputs {
-			profile.Produces = max(profile.Produces, r.Trace.Topics[stage.InRun(topic, r.Name)].Produces)
+			profile.Produces = max(profile.Produces, r.Trace.Topics[naming.InRun(topic, r.Name)].Produces)
 		}
 	}
 	switch names := s.InstanceNames(); {
@@ -210,7 +210,7 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 		profile.Processes = processProfilesOf(s, r, r.Acts)
 	case names[0] != "": // a single process that --process has named
 		profile.Processes = []cell.ProcessProfile{{
-			Name: names[0], Instance: stage.ReaderNumber, Inputs: profile.Inputs, Outputs: profile.Outputs,
+			Name: names[0], Instance: trace.ReaderInstance, Inputs: profile.Inputs, Outputs: profile.Outputs,
 			Produces: profile.Produces, Commits: profile.Commits, TxnCommits: profile.TxnCommits, TxnEnds: profile.TxnEnds, Acknowledges: profile.Acknowledges,
 		}}
 	}
@@ -233,7 +233,7 @@ func sentTogether(r *recording.Recording) map[string]int32 {
 	all := map[string]int32{}
 	for name, topic := range r.Trace.Topics {
 		if len(topic.Together) > 0 {
-			all[stage.PlainName(name, r.Name)] = slices.Max(topic.Together)
+			all[naming.PlainName(name, r.Name)] = slices.Max(topic.Together)
 		}
 	}
 	return all

@@ -7,7 +7,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -52,7 +51,7 @@ func (b *Baseline) mayBeOrder(at Progress, n int, d compare.Difference) bool {
 // So they must all have keys, or the input up to the span's end must be in one partition.
 func (b *Baseline) isKeyed(span compare.Span) bool {
 	fed := b.Stepwise.Fed[:span.To]
-	inSamePartition := func(at stage.Location) bool { return at.Partition == fed[0].Partition }
+	inSamePartition := func(at trace.Location) bool { return at.Partition == fed[0].Partition }
 	hasKey := func(r compare.Record) bool { return r.Key != nil }
 	return lists.Every(fed, inSamePartition) || lists.Every(b.Spec.Input.Records[span.From:span.To], hasKey)
 }

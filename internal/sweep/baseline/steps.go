@@ -7,9 +7,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -96,7 +97,7 @@ func (b *Baseline) stepOf(a *trace.Act, run string) (s cell.Step, ok bool) {
 		instance = dependency.AnyInstance
 	}
 	if a.Kind == trace.Written {
-		topic := stage.PlainName(a.Topic, run)
+		topic := naming.PlainName(a.Topic, run)
 		return cell.ProduceStep(topic, instance), slices.Contains(b.Profile.Outputs, topic)
 	}
 	s = cell.Step{Dependency: a.Dependency, Point: dependency.Point{
@@ -113,7 +114,7 @@ func (b *Baseline) isCallForInput(call *trace.Act) bool {
 	if call.Chatter {
 		return false // a driver's own call, such as PING
 	}
-	if call.Dependency == stage.RegistryVariable {
+	if call.Dependency == spec.RegistryVariable {
 		return false // a client asks the schema registry only once
 	}
 	hasSameShape := func(poll dependency.Call) bool { return poll.Shape == call.Shape }

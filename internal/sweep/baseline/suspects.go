@@ -7,7 +7,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -22,7 +21,7 @@ func (b *Baseline) Suspects(t cell.Trial) bool {
 	}
 	if b.Program == spec.Application {
 		process := max(0, slices.Index(b.Spec.InstanceNames(), t.Process)) // the first, if the cell names none
-		return b.App.suspects(t, stage.NumberOf(process))
+		return b.App.suspects(t, trace.InstanceOf(process))
 	}
 	return t.IsFirst() && b.suspectsInService(t)
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -198,7 +197,7 @@ func (e *Evidence) causeOfRepeat() *Cause {
 		c.Advice = "a call that fails may have had its effect: " + e.adviceForIdempotence()
 		c.Reach = AtThisFault
 	case len(r.Trace.Failures) > 0 && e.IsInTopic():
-		writer := r.Trace.Topics[stage.InRun(e.Finding.Sink, r.Name)]
+		writer := r.Trace.Topics[naming.InRun(e.Finding.Sink, r.Name)]
 		c.Text = e.Again() + " after an error or a lost response"
 		c.Advice = verdict.IdempotenceAdvice(writer.Software, writer.Client, writer.WeakAcks) + ", and leave retries to the producer"
 		c.Mistake = Resends

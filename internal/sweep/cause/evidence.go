@@ -7,7 +7,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -25,7 +24,7 @@ type Evidence struct {
 
 	record   int             // its index, or compare.NoInput
 	siblings []int           // all records with its id, if it shares that
-	Input    *stage.Location // nil if no record is named
+	Input    *trace.Location // nil if no record is named
 	GotBy    []int           // the lives that have got it
 	Commit   *trace.Commit   // the first one past it, or nil
 	Reread   bool            // it was delivered twice; without a record, any input was
@@ -45,7 +44,7 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 		Rec: r, Base: b, Finding: f, sink: kind, record: firstFedRecord(r, f),
 		IsAggregate: b.Spec.Aggregates[name] != nil, AllowsDuplicates: b.AllowsDuplicates(f.Sink),
 	}
-	e.Reread = slices.ContainsFunc(r.Fed, func(at stage.Location) bool { return len(r.Trace.Inputs[at.Partition].Repeated) > 0 })
+	e.Reread = slices.ContainsFunc(r.Fed, func(at trace.Location) bool { return len(r.Trace.Inputs[at.Partition].Repeated) > 0 })
 	e.findLateRetry()
 	beforeGuess := *e
 
@@ -83,7 +82,7 @@ func firstFedRecord(r *recording.Recording, f *compare.Finding) int {
 }
 
 // wasFed reports whether the sweep has written an input record to its topic. Until then, the record has a negative offset.
-func wasFed(at stage.Location) bool { return at.Offset >= 0 }
+func wasFed(at trace.Location) bool { return at.Offset >= 0 }
 
 func (e *Evidence) isAimedAt(input int) bool {
 	return e.Rec.Aimed.IsSet() && e.Rec.Aimed.Index() == input
@@ -168,7 +167,7 @@ func (e *Evidence) follow(run *story.Run, input int) (path, usual *story.Path) {
 }
 
 // locate returns an input record and its siblings with the partitions and offsets that they have in one run.
-func (e *Evidence) locate(input int, fed []stage.Location) story.Record {
+func (e *Evidence) locate(input int, fed []trace.Location) story.Record {
 	at := func(i int) story.Record {
 		return story.Record{Input: i, Partition: fed[i].Partition, Offset: fed[i].Offset}
 	}

@@ -6,9 +6,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -228,7 +229,7 @@ func (e *Evidence) lostItsTable() *Cause {
 		}
 		position, isRead := e.Rec.Trace.Lives[committer].Positions[at.Partition]
 		if isRead && position.First > at.Offset {
-			topic := phrase.Quote(stage.PlainName(at.Partition.Topic, e.Rec.Name))
+			topic := phrase.Quote(naming.PlainName(at.Partition.Topic, e.Rec.Name))
 			return &Cause{
 				Text: e.Missing() + ", and dropped by a process that has not read " + topic + " from its start", Mistake: ForgetsState,
 				Advice: "if the program joins with " + topic + " in memory, read that topic from its start after each restart, or store the table",
@@ -250,7 +251,7 @@ func (e *Evidence) endedAfterCommit() bool {
 		return false
 	}
 	switch e.Rec.Life(e.Commit.Life).End {
-	case stage.Killed, stage.Exited, stage.Stopped:
+	case lifecycle.Killed, lifecycle.Exited, lifecycle.Stopped:
 		return true
 	}
 	return false
@@ -268,7 +269,7 @@ func (e *Evidence) ofAllGroups(special func(*Evidence) *Cause) *Cause {
 	}
 	// The sweep sends SIGTERM to a program whose outputs are missing, so after that end the fault's own cause is more likely.
 	// For example, a consumer drops its buffer at a rebalance and commits later records.
-	gotSigterm := e.Rec.Life(e.Commit.Life).End == stage.Stopped
+	gotSigterm := e.Rec.Life(e.Commit.Life).End == lifecycle.Stopped
 	if e.endedAfterCommit() && !gotSigterm {
 		return e.committedEarly()
 	}
@@ -285,7 +286,7 @@ func (e *Evidence) passedInRetryTopic() *Cause {
 		return nil
 	}
 	isSentToRetry := func(s *story.Step) bool {
-		return s.Role == story.Request && stage.PlainName(s.Topic, e.Rec.Name) == e.Rec.Retry.Topic
+		return s.Role == story.Request && naming.PlainName(s.Topic, e.Rec.Name) == e.Rec.Retry.Topic
 	}
 	if e.Path != nil && !e.Path.Has(isSentToRetry) {
 		return nil // this record was never in the retry topic
@@ -397,7 +398,7 @@ func (e *Evidence) callFailedBeforeCommit() bool {
 // commitsAtExit reports whether a process has had a failure, has stored nothing more, and has committed the record and exited.
 // A consumer with auto-commit does that if an exception closes it.
 func (e *Evidence) commitsAtExit() bool {
-	if e.Commit == nil || e.Rec.Life(e.Commit.Life).End != stage.Exited {
+	if e.Commit == nil || e.Rec.Life(e.Commit.Life).End != lifecycle.Exited {
 		return false
 	}
 	failed := e.Path.Find(func(s *story.Step) bool { return s.IsFailedRequest() && s.Life == e.Commit.Life })

@@ -8,7 +8,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // This file has the kinds of records or requests, and the cells that are aimed at them.
@@ -134,9 +133,9 @@ func (t Trial) For(record int) Trial {
 }
 
 // AtStep returns the cell in which an action hits a step of a kind.
-func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action stage.Action) Trial {
+func (pr *Profile) AtStep(k *Kind, s Step, phase, fault string, action Action) Trial {
 	if s.Topic == "" {
-		point := stage.Point{Dependency: s.Dependency, Phase: phase, Call: s.Point}
+		point := Point{Dependency: s.Dependency, Phase: phase, Call: s.Point}
 		return Trial{Cell: New(s.Dependency, phase, fault, strconv.Itoa(s.Number), ""), Point: point, Action: action}.At(k.Name, k.Record)
 	}
 	at := FirstRequest

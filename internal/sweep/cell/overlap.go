@@ -1,7 +1,5 @@
 package cell
 
-import "github.com/fencepostmq/fencepost/internal/sweep/stage"
-
 // The faults in which two requests overlap.
 const (
 	SlowCommit = "slow-commit"
@@ -37,7 +35,7 @@ func (p Pair) IsAdjacent() bool { return p.Second == p.First+1 }
 type Overlap struct {
 	Pair
 	Fault    string
-	Label    string      // of the first request
-	Point    stage.Point // its write that is held
-	Instance int         // that makes the write
+	Label    string // of the first request
+	Point    Point  // its write that is held
+	Instance int    // that makes the write
 }

@@ -3,7 +3,7 @@ package cell
 import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file gives each process of a service the cells of its own requests and calls.
@@ -19,15 +19,15 @@ type ProcessProfile struct {
 
 	// These are set only for one request.
 	Group     Membership
-	FirstWork *stage.Point // its first write after it has got a record, or nil
-	IsNew     bool         // no earlier route gives it records of the same topics
+	FirstWork *Point // its first write after it has got a record, or nil
+	IsNew     bool   // no earlier route gives it records of the same topics
 }
 
 // of returns the profile of one process.
 func (pr Profile) of(s ProcessProfile) *Profile {
 	pr.Outputs, pr.Produces = s.Outputs, s.Produces
 	pr.Commits, pr.TxnCommits, pr.TxnEnds, pr.Acknowledges = s.Commits, s.TxnCommits, s.TxnEnds, s.Acknowledges
-	if s.Instance != stage.ReaderNumber {
+	if s.Instance != trace.ReaderInstance {
 		pr.Inputs = s.Inputs
 	}
 	pr.Processes, pr.Process = nil, s
@@ -45,7 +45,7 @@ func PointsIn(s *spec.Spec, idle, busy []dependency.Call) (points []dependency.P
 		return dependency.Points(idle, busy)
 	}
 	for i := range s.Members {
-		points = append(points, dependency.PointsOf(stage.NumberOf(i), idle, busy)...)
+		points = append(points, dependency.PointsOf(trace.InstanceOf(i), idle, busy)...)
 	}
 	return points
 }

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // A Profile is what a service or an application does without faults, as far as that decides which cells it has.
@@ -148,7 +148,7 @@ func (pr *Profile) Has(n Need) bool {
 	case r != nil:
 		return len(pr.Process.Inputs) > 0
 	}
-	return pr.Process.Instance <= stage.ReaderNumber
+	return pr.Process.Instance <= trace.ReaderInstance
 }
 
 // CallsTo returns the calls to a dependency.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -27,7 +27,7 @@ type RequestProfile struct {
 
 	Processes []ProcessProfile
 	Calls     []Calls
-	First     *stage.Point // its first write, if it makes one before it responds
+	First     *Point // its first write, if it makes one before it responds
 
 	Overlaps  []Overlap // of any request of the route
 	Consuming []string  // the texts of the calls that a consumer makes for it
@@ -38,7 +38,7 @@ type RequestProfile struct {
 
 // FirstWrite returns the point of the first write among the chosen acts of the request, or nil. The same process may have made that
 // write before, as a handler and then as a consumer.
-func (r *RequestProfile) FirstWrite(acts []trace.Act, run string, chosen func(i int) bool) *stage.Point {
+func (r *RequestProfile) FirstWrite(acts []trace.Act, run string, chosen func(i int) bool) *Point {
 	for i, act := range acts {
 		if !chosen(i) {
 			continue
@@ -47,14 +47,14 @@ func (r *RequestProfile) FirstWrite(acts []trace.Act, run string, chosen func(i 
 			return other.Instance != act.Instance || other.Topic != act.Topic || act.Topic == "" && (other.Text != act.Text || other.Writes != act.Writes)
 		}))
 		if act.Topic != "" {
-			return &stage.Point{Phase: Before, Requests: ProducesTo(stage.PlainName(act.Topic, run)) + position{nth: earlier + 1}.condition()}
+			return &Point{Phase: Before, Requests: ProducesTo(naming.PlainName(act.Topic, run)) + position{nth: earlier + 1}.condition()}
 		}
 		for _, c := range r.Calls {
 			points := slices.DeleteFunc(slices.Clone(c.Points), func(p dependency.Point) bool {
 				return !p.Writes || p.Text != act.Text || p.Instance != 0 && p.Instance != act.Instance
 			})
 			if earlier < len(points) && c.Dependency == act.Dependency {
-				return &stage.Point{Dependency: c.Dependency, Phase: Before, Call: points[earlier]}
+				return &Point{Dependency: c.Dependency, Phase: Before, Call: points[earlier]}
 			}
 		}
 	}
@@ -69,12 +69,12 @@ const TheProcess = "{process}"
 // A Hit is a fault at a kind of write.
 type Hit struct {
 	phase, fault string
-	action       stage.Action
+	action       Action
 	conditions   string // of its rule
 }
 
 // NewHit returns the hit of a fault, which takes an action before or after a write that meets the conditions of a fault rule.
-func NewHit(phase, fault string, action stage.Action, conditions string) Hit {
+func NewHit(phase, fault string, action Action, conditions string) Hit {
 	return Hit{phase, fault, action, conditions}
 }
 
@@ -97,7 +97,7 @@ func (r *RequestProfile) FirstWriter() ProcessProfile {
 }
 
 // Trial returns a cell that is named after its point.
-func (r *RequestProfile) Trial(position string, h Hit, at stage.Point) Trial {
+func (r *RequestProfile) Trial(position string, h Hit, at Point) Trial {
 	at.Phase = h.phase
 	api, _, _ := strings.Cut(at.Dependency+at.Requests, " ")
 	if at.Requests != "" {
@@ -124,7 +124,7 @@ func (pr *Profile) HitCalls(chosen func(*Calls, dependency.Point) bool, hits ...
 		isOther := func(p dependency.Point) bool { return !p.Writes || p.InTxn || !pr.makes(p) }
 		for n, p := range slices.DeleteFunc(slices.Clone(c.Points), isOther) {
 			for _, h := range hits {
-				t := r.Trial(fmt.Sprint(r.Route, ".", n+1), h, stage.Point{Dependency: c.Dependency, Call: p})
+				t := r.Trial(fmt.Sprint(r.Route, ".", n+1), h, Point{Dependency: c.Dependency, Call: p})
 				t.IsAfterFetch = slices.Contains(r.Consuming, p.Text)
 				if chosen(c, p) {
 					all = append(all, t)
@@ -143,7 +143,7 @@ func (pr *Profile) HitProduces(hits ...Hit) (all []Trial) {
 			position += "." + topic
 		}
 		for _, h := range hits {
-			all = append(all, pr.Request.Trial(position, h, stage.Point{Requests: ProducesTo(topic)}))
+			all = append(all, pr.Request.Trial(position, h, Point{Requests: ProducesTo(topic)}))
 		}
 	}
 	return all
@@ -162,7 +162,7 @@ func (pr *Profile) HitWork(what, fault string) ([]Trial, []Untried) {
 	if pr.Process.FirstWork == nil {
 		return nil, NotTried(what+pr.OfProcess(), "the sweep cannot hold writes that go through no proxy", "--dependency")
 	}
-	return []Trial{pr.Request.Trial(pr.Request.Route, Hit{Before, fault, stage.Hold, ""}, *pr.Process.FirstWork).Named("fetch", After)}, nil
+	return []Trial{pr.Request.Trial(pr.Request.Route, Hit{Before, fault, Hold, ""}, *pr.Process.FirstWork).Named("fetch", After)}, nil
 }
 
 // OfProcess returns words that name the process of a profile, or "".

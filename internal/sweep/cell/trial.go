@@ -8,15 +8,16 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // A Trial is a cell with what it takes to play it. Runs without faults and single runs are trials, too.
 type Trial struct {
 	Cell
-	Point    stage.Point
-	Action   stage.Action
+	Point    Point
+	Action   Action
 	AtLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
 
 	Record int // that the fault is aimed at if the cell of a service has a Kind, or AnyRecord
@@ -34,7 +35,7 @@ type Trial struct {
 	LeftOut      []int    // the requests that a run without faults does not send
 	Pair         Pair
 
-	FailedWrites []stage.Point // the writes that fail, too; see failFailureRecords
+	FailedWrites []Point // the writes that fail, too; see failFailureRecords
 
 	OtherIDs    bool // see stage.Config
 	MayKill     bool // see Situation
@@ -74,14 +75,14 @@ type Target struct {
 func NewTarget(api, conditions string, requests int) Target { return Target{api, conditions, requests} }
 
 // Trial returns the cell in which an action hits one of the requests.
-func (t Target) Trial(phase, fault string, action stage.Action, at position) Trial {
-	point := stage.Point{Phase: phase, Requests: t.Api + t.Conditions + at.condition()}
+func (t Target) Trial(phase, fault string, action Action, at position) Trial {
+	point := Point{Phase: phase, Requests: t.Api + t.Conditions + at.condition()}
 	return Trial{Cell: New(t.Api, phase, fault, at.name, point.Rule(action)), Point: point, Action: action}
 }
 
 // Trials returns the cells for the first, the middle and the last request. The broker starts with their rules, unless the script has to feed
 // the leading records first.
-func (pr *Profile) Trials(t Target, phase, fault string, action stage.Action) (all []Trial) {
+func (pr *Profile) Trials(t Target, phase, fault string, action Action) (all []Trial) {
 	for _, at := range positions(t.Requests) {
 		trial := t.Trial(phase, fault, action, at)
 		trial.AtLaunch = pr.Leading == 0 || at.nth > 1 || t.Api == "produce" || t.Api == "fetch"
@@ -107,7 +108,7 @@ const MaxOwnCells = 10
 
 // InEachTopic returns a cell for the first Produce of each output topic, if there are several. A program may wait for the result in
 // one topic, and not in another.
-func (pr *Profile) InEachTopic(fault string, action stage.Action) (all []Trial) {
+func (pr *Profile) InEachTopic(fault string, action Action) (all []Trial) {
 	for _, topic := range pr.Outputs[:min(len(pr.Outputs), MaxOwnCells)] {
 		if len(pr.Outputs) > 1 {
 			t := Target{"produce", TopicCondition([]string{topic}) + " attempt=1", 1}.Trial(Before, fault, action, position{FirstIn + topic, 1})
@@ -126,7 +127,7 @@ func (pr *Profile) OnePartitionTrials() []Trial {
 			continue
 		}
 		conditions := fmt.Sprintf("%s partition=%d%s", TopicCondition([]string{topic}), partition, FirstAttempt)
-		t := NewTarget("produce", conditions, 1).Trial(Before, OnePartition, stage.Action(retriable.Produce), FirstRequest)
+		t := NewTarget("produce", conditions, 1).Trial(Before, OnePartition, Action(retriable.Produce), FirstRequest)
 		t.AtLaunch, t.Point.SeveralBatches = true, true
 		return []Trial{t}
 	}
@@ -135,7 +136,7 @@ func (pr *Profile) OnePartitionTrials() []Trial {
 
 // TopicCondition returns the condition of a fault rule for topics. It is "" if the rule would become too long.
 func TopicCondition(topics []string) string {
-	list := strings.ReplaceAll(strings.Join(topics, ","), stage.PlaceholderRun, "*")
+	list := strings.ReplaceAll(strings.Join(topics, ","), naming.PlaceholderRun, "*")
 	if list == "" || len(list) > fault.MaxRuleLength/2 {
 		return ""
 	}
@@ -143,15 +144,15 @@ func TopicCondition(topics []string) string {
 }
 
 // AtCalls returns a cell for the chosen points of all dependencies. The first call to the registry meets only the faults of this file.
-func (pr *Profile) AtCalls(phase, fault string, action stage.Action, chosen func(*Calls, dependency.Point) bool) (all []Trial) {
+func (pr *Profile) AtCalls(phase, fault string, action Action, chosen func(*Calls, dependency.Point) bool) (all []Trial) {
 	for i := range pr.Calls {
 		c := &pr.Calls[i]
-		if c.Dependency == stage.RegistryVariable && (action == stage.Hold || action == stage.Withhold || phase == After) {
+		if c.Dependency == spec.RegistryVariable && (action == Hold || action == Withhold || phase == After) {
 			continue
 		}
 		for n, at := range c.Points {
 			if pr.makes(at) && chosen(c, at) {
-				point := stage.Point{Dependency: c.Dependency, Phase: phase, Call: at}
+				point := Point{Dependency: c.Dependency, Phase: phase, Call: at}
 				all = append(all, Trial{Cell: New(c.Dependency, phase, fault, strconv.Itoa(n+1), ""), Point: point, Action: action})
 			}
 		}
@@ -170,7 +171,7 @@ func HasWrite(points []dependency.Point) bool {
 func EndedTrials(cells []Cell) (all []Trial) {
 	for _, c := range cells {
 		action, requests, _ := strings.Cut(c.Rule, " "+c.Phase+" ")
-		all = append(all, Trial{Cell: c, Point: stage.Point{Phase: c.Phase, Requests: requests}, Action: stage.Action(action), AtLaunch: true})
+		all = append(all, Trial{Cell: c, Point: Point{Phase: c.Phase, Requests: requests}, Action: Action(action), AtLaunch: true})
 	}
 	return all
 }

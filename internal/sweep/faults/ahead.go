@@ -22,7 +22,7 @@ var aheadFault = &Fault{
 		if why := whyNotAhead(profile); why != nil {
 			return nil, why
 		}
-		return []cell.Trial{cell.NewTarget("offset_commit", "", 1).Trial(cell.After, faultAhead, stage.Hold, cell.FirstRequest)}, nil
+		return []cell.Trial{cell.NewTarget("offset_commit", "", 1).Trial(cell.After, faultAhead, cell.Hold, cell.FirstRequest)}, nil
 	},
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // This file gives the consumers of an application the fault of backlog.go, at the first request that gives them a record.
@@ -24,7 +23,7 @@ func backlogAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	if profile.Commits+profile.TxnCommits == 0 {
 		return nil, cell.NotTried(what, whyNoCommit(profile), "")
 	}
-	t := r.Trial(cell.First, cell.NewHit(cell.Before, FaultBacklog, "", ""), stage.Point{}).Named("start", cell.Before)
+	t := r.Trial(cell.First, cell.NewHit(cell.Before, FaultBacklog, "", ""), cell.Point{}).Named("start", cell.Before)
 	t.Topics = own.Inputs
 	return []cell.Trial{t}, nil
 }

@@ -1,9 +1,6 @@
 package faults
 
-import (
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
-)
+import "github.com/fencepostmq/fencepost/internal/sweep/cell"
 
 // This file gives the consumers of an application the records of bad_input.go.
 
@@ -15,7 +12,7 @@ func badRecordCells(name string) func(*cell.Profile) ([]cell.Trial, []cell.Untri
 		case profile.Commits+profile.TxnCommits == 0:
 			return nil, cell.NotTried("bad input"+profile.OfProcess(), "it commits no offsets, so nothing shows whether it gets past a record", "")
 		}
-		t := profile.Request.Trial(profile.Request.Route, cell.NewHit(cell.Before, name, "", ""), stage.Point{}).Named("input", cell.Before)
+		t := profile.Request.Trial(profile.Request.Route, cell.NewHit(cell.Before, name, "", ""), cell.Point{}).Named("input", cell.Before)
 		t.Topics = profile.Inputs
 		return []cell.Trial{t}, nil
 	}

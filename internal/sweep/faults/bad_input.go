@@ -8,9 +8,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // These faults put one more record among the input. A program may stop at it, but must not skip others.
@@ -55,7 +55,7 @@ func badInputFault(name string, value []byte) *Fault {
 			if e.Commit == nil || e.CommitsEarly() {
 				return nil
 			}
-			if slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Life(life).End == stage.Exited }) {
+			if slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Life(life).End == lifecycle.Exited }) {
 				return nil // a process that had the lost record has exited, so the exit may have caused the loss
 			}
 			return &cause.Cause{

@@ -16,9 +16,9 @@ const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
 	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playRule,
-	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce), cell.FirstAttempt))},
+	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, cell.Action(cell.FatalError.Produce), cell.FirstAttempt))},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		action := stage.Action(cell.FatalError.Produce)
+		action := cell.Action(cell.FatalError.Produce)
 		return append(profile.Trials(profile.ProduceTarget(), cell.Before, cell.Fatal, action), profile.InEachTopic(cell.Fatal, action)...), nil
 	},
 }
@@ -111,7 +111,7 @@ func atCluster(profile *cell.Profile, name string) (all []cell.Trial) {
 			if name == cell.Move && t.Api == "share_acknowledge" {
 				continue // a share group has no coordinator for its acknowledgements, and their rules name no partitions
 			}
-			all = append(all, profile.Trials(t, cell.After, name, stage.Action(f.Produce))...)
+			all = append(all, profile.Trials(t, cell.After, name, cell.Action(f.Produce))...)
 		}
 	}
 	return all

@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // The faults of this file hit a call to a dependency. So do kill, pause and overtaken.
@@ -21,7 +20,7 @@ var cutFault = &Fault{
 		Moment: "the connection of " + cell.TheProcess + " was cut {}",
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			const cut = dependency.Cut
-			all := profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, string(cut), stage.Action(cut), ""), cell.NewHit(cell.After, string(cut), stage.Action(cut), ""))
+			all := profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, string(cut), cell.Action(cut), ""), cell.NewHit(cell.After, string(cut), cell.Action(cut), ""))
 			return append(all, streamCells(profile)...), nil
 		},
 	},
@@ -35,7 +34,7 @@ var cutFault = &Fault{
 				none = append(none, cell.Untried{What: "faults at " + c.Dependency, Why: why})
 			}
 		}
-		before, after := profile.AtCalls(cell.Before, string(cut), stage.Action(cut), cell.AnyCall), profile.AtCalls(cell.After, string(cut), stage.Action(cut), cell.AnyCall)
+		before, after := profile.AtCalls(cell.Before, string(cut), cell.Action(cut), cell.AnyCall), profile.AtCalls(cell.After, string(cut), cell.Action(cut), cell.AnyCall)
 		return slices.Concat(before, after, streamCells(profile)), none
 	},
 }
@@ -46,12 +45,12 @@ var unavailableFault = &Fault{
 	AtRequest: &AtRequest{
 		Moment: cell.TheProcess + " got status 503 {}",
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-			return profile.HitCalls(cell.IsHTTP, cell.NewHit(cell.Before, string(dependency.Unavailable), stage.Action(dependency.Unavailable), "")), nil
+			return profile.HitCalls(cell.IsHTTP, cell.NewHit(cell.Before, string(dependency.Unavailable), cell.Action(dependency.Unavailable), "")), nil
 		},
 	},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		const status = dependency.Unavailable
-		return profile.AtCalls(cell.Before, string(status), stage.Action(status), cell.IsHTTP), nil
+		return profile.AtCalls(cell.Before, string(status), cell.Action(status), cell.IsHTTP), nil
 	},
 }
 

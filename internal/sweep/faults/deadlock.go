@@ -7,7 +7,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 const deadlockTried = "a deadlock"
@@ -47,7 +46,7 @@ func isVictim(c *cell.Calls, at dependency.Point) bool {
 
 // deadlockCells returns the one deadlock cell of a process in a service. The candidates are the usual calls, and those of each further kind.
 func deadlockCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-	const action = stage.Action(dependency.Deadlock)
+	const action = cell.Action(dependency.Deadlock)
 	all := profile.AtCalls(cell.Before, cell.Deadlock, action, isVictim)
 	for n := range profile.Kinds {
 		steps := ownSteps(profile, n)
@@ -71,7 +70,7 @@ func deadlockCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 // deadlockAtRequest chooses the one deadlock cell of a process among its writes for all requests.
 // It is called for each request, and returns the cell only for the request that makes the chosen write.
 func deadlockAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-	hit := cell.NewHit(cell.Before, cell.Deadlock, stage.Action(dependency.Deadlock), "")
+	hit := cell.NewHit(cell.Before, cell.Deadlock, cell.Action(dependency.Deadlock), "")
 	var all []cell.Trial
 	for _, part := range profile.AtEachRequest() {
 		for _, write := range part.AtCalls(cell.Before, "", "", isVictim) {

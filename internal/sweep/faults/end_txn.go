@@ -3,7 +3,6 @@ package faults
 import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // With the faults of this file a transaction is committed, and the program does not learn that.
@@ -14,7 +13,7 @@ var (
 	endTxnDisconnectFault = unknownCommitFault(cell.Disconnect, "disconnect", "the response to an EndTxn was lost")
 )
 
-func unknownCommitFault(name string, action stage.Action, moment string) *Fault {
+func unknownCommitFault(name string, action cell.Action, moment string) *Fault {
 	return &Fault{
 		Name: name, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: moment, Tried: "a commit that works and seems to fail",
 		Owns: func(c cell.Cell) bool { return c.API == "end_txn" }, Applies: func(profile *cell.Profile) bool { return profile.TxnEnds > 0 },
@@ -26,7 +25,7 @@ func unknownCommitFault(name string, action stage.Action, moment string) *Fault 
 			if profile.TxnEnds == 0 {
 				return nil, nil
 			}
-			return []cell.Trial{profile.Request.Trial(profile.Request.Route, cell.NewHit(cell.After, name, action, ""), stage.Point{Requests: "end_txn"})}, nil
+			return []cell.Trial{profile.Request.Trial(profile.Request.Route, cell.NewHit(cell.After, name, action, ""), cell.Point{Requests: "end_txn"})}, nil
 		}},
 	}
 }

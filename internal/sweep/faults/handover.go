@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -84,4 +85,4 @@ func awaitSecondReads(p *play.Player) {
 	}
 }
 
-func secondReads(v *stage.Snapshot) bool { return len(v.Current(stage.SecondNumber).Positions) > 0 }
+func secondReads(v *stage.Snapshot) bool { return len(v.Current(trace.SecondInstance).Positions) > 0 }

@@ -51,7 +51,7 @@ func playJoin(p *play.Player) {
 		return
 	}
 	join.Release()
-	p.AwaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Joining > 0 || len(v.Current(stage.SecondNumber).Members) > 0 })
+	p.AwaitFor(t.Quiet, func(v *stage.Snapshot) bool { return v.Joining > 0 || len(v.Current(trace.SecondInstance).Members) > 0 })
 	feedIntoMemory(p, max(s.Input.Fed()+1, p.Spec.Input.Thirds(2)))
 	p.Note(trace.Disturbed, "a second instance joins the group")
 	heartbeat.Release()

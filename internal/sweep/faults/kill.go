@@ -35,7 +35,7 @@ func killCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 		fetches := cell.NewTarget("fetch", fmt.Sprintf("%s offset=1..%d", cell.TopicCondition(profile.Inputs), profile.Records), 1)
 		all = append(all, profile.Trials(fetches, cell.After, cell.Kill, "kill")...)
 	}
-	atWrites := profile.AtCalls(cell.After, cell.Kill, stage.Hold, isWrite)
+	atWrites := profile.AtCalls(cell.After, cell.Kill, cell.Hold, isWrite)
 	return slices.Concat(all, profile.InEachTopic(cell.Kill, killInFlight), atWrites), nil
 }
 
@@ -63,7 +63,7 @@ func playKill(p *play.Player) {
 // killsAtRequest returns the kills of a process for one HTTP request: before and after its calls, its Produce requests and its commits.
 func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	all := slices.Concat(
-		profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, cell.Kill, stage.Hold, ""), cell.NewHit(cell.After, cell.Kill, stage.Hold, "")),
+		profile.HitCalls(cell.AnyCall, cell.NewHit(cell.Before, cell.Kill, cell.Hold, ""), cell.NewHit(cell.After, cell.Kill, cell.Hold, "")),
 		profile.HitProduces(cell.NewHit(cell.Before, cell.Kill, killInFlight, cell.FirstAttempt), cell.NewHit(cell.After, cell.Kill, "kill", cell.FirstAttempt)),
 	)
 	for _, t := range profile.CommitTargets() {
@@ -74,7 +74,7 @@ func killsAtRequest(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			continue // the transaction would be aborted, as it is by the kill before its EndTxn
 		}
 		for _, phase := range cell.Phases {
-			all = append(all, profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), stage.Point{Requests: t.Api}))
+			all = append(all, profile.Request.Trial(profile.Request.Route, cell.NewHit(phase, cell.Kill, "kill", ""), cell.Point{Requests: t.Api}))
 		}
 	}
 	return append(all, killBeforeFirstCommit(profile)...), nil
@@ -90,7 +90,7 @@ func killBeforeFirstCommit(profile *cell.Profile) []cell.Trial {
 	if i < 0 {
 		return nil
 	}
-	return []cell.Trial{r.Trial(cell.First, cell.NewHit(cell.Before, cell.Kill, stage.Withhold, ""), *r.Processes[i].FirstWork).Named("fetch", cell.After)}
+	return []cell.Trial{r.Trial(cell.First, cell.NewHit(cell.Before, cell.Kill, cell.Withhold, ""), *r.Processes[i].FirstWork).Named("fetch", cell.After)}
 }
 
 // isBeforeFirstCommit reports whether a cell comes from killBeforeFirstCommit, the only kill of an application that is named after a Fetch.
@@ -100,7 +100,7 @@ func isBeforeFirstCommit(c cell.Cell) bool {
 
 // killHeld kills the process whose request or call is held.
 func killHeld(q *play.Requester) {
-	if q.Trial.Action != stage.Hold && q.Trial.Action != stage.Withhold {
+	if q.Trial.Action != cell.Hold && q.Trial.Action != cell.Withhold {
 		return // nothing is held, because the broker's fault rule does the kill itself
 	}
 	if q.Trial.Phase == cell.Before { // a wrong program gets the time to respond or to commit before its write is done

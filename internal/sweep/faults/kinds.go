@@ -6,7 +6,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // This file chooses the cells of each kind of record or request. A kind with steps of its own gets the kills and the failed calls. One with
@@ -91,27 +90,27 @@ func hasStep(kinds []cell.Kind, matches func(cell.Step) bool) bool {
 
 // cellsAtStep returns all cells that a step may get.
 func cellsAtStep(profile *cell.Profile, k *cell.Kind, s cell.Step) (all []cell.Trial) {
-	add := func(phase, fault string, action stage.Action) {
+	add := func(phase, fault string, action cell.Action) {
 		all = append(all, profile.AtStep(k, s, phase, fault, action))
 	}
 	if s.IsProduce() {
 		add(cell.Before, cell.Kill, killInFlight)
-		add(cell.Before, cell.Fatal, stage.Action(cell.FatalError.Produce))
+		add(cell.Before, cell.Fatal, cell.Action(cell.FatalError.Produce))
 		return all
 	}
 	if s.Writes {
-		add(cell.After, cell.Kill, stage.Hold)
+		add(cell.After, cell.Kill, cell.Hold)
 	}
 	for _, phase := range cell.Phases {
-		add(phase, string(dependency.Cut), stage.Action(dependency.Cut))
+		add(phase, string(dependency.Cut), cell.Action(dependency.Cut))
 	}
 	calls := profile.CallsTo(s.Dependency)
 	calls.Points = cell.PointsAt(k.Steps, s.Dependency)
 	if calls.Kind == dependency.HTTP {
-		add(cell.Before, string(dependency.Unavailable), stage.Action(dependency.Unavailable))
+		add(cell.Before, string(dependency.Unavailable), cell.Action(dependency.Unavailable))
 	}
 	if getsResponse(profile)(&calls, s.Point) {
-		add(cell.Before, faultResponse, stage.Action(dependency.Respond))
+		add(cell.Before, faultResponse, cell.Action(dependency.Respond))
 	}
 	return all
 }

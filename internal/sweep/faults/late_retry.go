@@ -44,9 +44,9 @@ func lateRetryCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if !mayWriteTo(s, pair.Sink) {
 			continue
 		}
-		action := stage.Action(dependency.Cut)
+		action := cell.Action(dependency.Cut)
 		if s.IsProduce() {
-			action = stage.Action(cell.FatalError.Produce)
+			action = cell.Action(cell.FatalError.Produce)
 		}
 		t := profile.AtStep(&profile.Kinds[pair.Kind], s, cell.Before, faultLateRetry, action).For(pair.Older)
 		t.InputEnd = pair.Until

@@ -7,9 +7,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -21,7 +23,7 @@ var callOutageFault = &Fault{
 	Cells: outageCells, Script: playOutage, Slow: true, Lenient: always, Breaks: damage, MayGiveUp: true,
 	AtRequest: &AtRequest{Moment: "an outage began for " + cell.TheProcess + " {}", Cells: outagesAtRequest, AtTrap: (*play.Requester).AwaitOutage},
 	Cause: func(e *cause.Evidence) *cause.Cause {
-		if !isCommittedPastFailure(e) || e.Rec.Life(e.Commit.Life).End == stage.Exited {
+		if !isCommittedPastFailure(e) || e.Rec.Life(e.Commit.Life).End == lifecycle.Exited {
 			return nil
 		}
 		c := cause.GivesUp(e.Rec)
@@ -42,13 +44,13 @@ func isWrite(_ *cell.Calls, at dependency.Point) bool { return at.Writes }
 // outageCells returns a cell for each dependency, at a write of the first kind of record that has one.
 func outageCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	all = profile.AtCalls(cell.Before, cell.Outage, stage.Outage, isEffect(profile))
-	all = lists.Filter(all, func(t cell.Trial) bool { return t.Point.Call.Writes && t.API != stage.RegistryVariable })
+	all = lists.Filter(all, func(t cell.Trial) bool { return t.Point.Call.Writes && t.API != spec.RegistryVariable })
 	for n := range profile.Kinds {
 		for _, s := range ownSteps(profile, n) {
 			if s.IsProduce() || s.HasCells {
 				continue // the calls with the usual cells were handled above
 			}
-			if s.Writes && s.Dependency != stage.RegistryVariable {
+			if s.Writes && s.Dependency != spec.RegistryVariable {
 				all = append(all, profile.AtStep(&profile.Kinds[n], s, cell.Before, cell.Outage, stage.Outage))
 			}
 		}

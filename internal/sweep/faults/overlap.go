@@ -6,7 +6,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // The faults of this file hold a write of one request, and send another meanwhile. They differ in which write that is, see baseline/overlaps.go.
@@ -32,7 +31,7 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 			if name == cell.LostUpdate { // a route may have several, such as POST-orders.1 and POST-orders.2
 				position += fmt.Sprint(".", n+1)
 			}
-			t := profile.Request.Trial(position, cell.NewHit(cell.Before, name, stage.Hold, ""), o.Point).Named("request", cell.Before)
+			t := profile.Request.Trial(position, cell.NewHit(cell.Before, name, cell.Hold, ""), o.Point).Named("request", cell.Before)
 			t.Request, t.RequestIndex, t.Pair = o.Label, o.First, o.Pair
 			if o.Instance == profile.Process.Instance {
 				all = append(all, t)

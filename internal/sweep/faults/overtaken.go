@@ -6,7 +6,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 const faultOvertaken = "overtaken"
@@ -36,12 +35,12 @@ func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) 
 		return nil, cell.NotTried(overtakenWrite, whyNoCommit(profile), "")
 	}
 	if profile.Produces > 0 {
-		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, stage.Withhold, cell.FirstRequest))
+		all = append(all, profile.ProduceTarget().Trial(cell.Before, faultOvertaken, cell.Withhold, cell.FirstRequest))
 	}
 	isFirstWrite := func(c *cell.Calls, at dependency.Point) bool {
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
 	}
-	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, stage.Withhold, isFirstWrite)...)
+	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, cell.Withhold, isFirstWrite)...)
 	if hidden := profile.HiddenCalls(); all == nil && hidden != nil {
 		return nil, cell.NotTried(overtakenWrite, hidden[0].Why, "")
 	}

@@ -41,10 +41,10 @@ func pauseCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	all := cell.Scripted("fetch", cell.After, cell.Pause)
 	for _, t := range append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
 		if t.Requests > 0 {
-			all = append(all, t.Trial(cell.Before, cell.Pause, stage.Hold, cell.FirstRequest))
+			all = append(all, t.Trial(cell.Before, cell.Pause, cell.Hold, cell.FirstRequest))
 		}
 	}
-	return append(all, profile.AtCalls(cell.Before, cell.Pause, stage.Hold, cell.AnyCall)...), nil
+	return append(all, profile.AtCalls(cell.Before, cell.Pause, cell.Hold, cell.AnyCall)...), nil
 }
 
 func playPause(p *play.Player) {
@@ -137,7 +137,7 @@ func mayHaveReachedBoth(e *cause.Evidence) bool {
 	if e.Input == nil {
 		return true // the record is not known
 	}
-	isOfSecond := func(life int) bool { return e.Rec.Trace.Lives[life].Instance == stage.SecondNumber }
+	isOfSecond := func(life int) bool { return e.Rec.Trace.Lives[life].Instance == trace.SecondInstance }
 	return len(e.GotBy) > 1 && slices.ContainsFunc(e.GotBy, isOfSecond)
 }
 
@@ -153,13 +153,13 @@ func isAddedAgain(e *cause.Evidence) bool {
 
 // wasWrittenBeforeResume reports whether the second instance has written the record, and the first has written to the same output afterwards.
 func wasWrittenBeforeResume(e *cause.Evidence) bool {
-	bySecond := e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Took && s.Instance == stage.SecondNumber })
+	bySecond := e.Path.Find(func(s *story.Step) bool { return s.ToSink && s.Took && s.Instance == trace.SecondInstance })
 	if bySecond == nil {
 		return false
 	}
 	isSink := recording.WritesTo(e.Finding.Sink, e.Rec.Name)
 	return slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool {
-		if a.Instance != stage.ReaderNumber || a.Ended <= bySecond.Ended {
+		if a.Instance != trace.ReaderInstance || a.Ended <= bySecond.Ended {
 			return false
 		}
 		return a.Writes && a.Applied && isSink(&a)

@@ -111,7 +111,7 @@ func heartbeatRequest(v *stage.Snapshot) string {
 // holdHeartbeat waits for the next heartbeat, and holds it. The trap is nil if the run has failed.
 func holdHeartbeat(p *play.Player) stage.Trap {
 	v := p.AwaitGoal(pace.GotInput)
-	hold := p.Stage.Arm(stage.Point{Phase: cell.Before, Requests: heartbeatRequest(v) + " name=sweep-rebalance"}, stage.Hold)
+	hold := p.Stage.Arm(cell.Point{Phase: cell.Before, Requests: heartbeatRequest(v) + " name=sweep-rebalance"}, cell.Hold)
 	p.AwaitFor(p.Spec.Timers.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
 	return hold
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -20,10 +19,10 @@ var responseFault = &Fault{
 	Name: faultResponse, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "the response of --response came {}", Script: playResponse,
 	Applies: never, // only the user knows whether a server has such errors
 	AtRequest: &AtRequest{Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return profile.HitCalls(getsResponse(profile), cell.NewHit(cell.Before, faultResponse, stage.Action(dependency.Respond), "")), whyNoResponse(profile)
+		return profile.HitCalls(getsResponse(profile), cell.NewHit(cell.Before, faultResponse, cell.Action(dependency.Respond), "")), whyNoResponse(profile)
 	}},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return profile.AtCalls(cell.Before, faultResponse, stage.Action(dependency.Respond), getsResponse(profile)), whyNoResponse(profile)
+		return profile.AtCalls(cell.Before, faultResponse, cell.Action(dependency.Respond), getsResponse(profile)), whyNoResponse(profile)
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !isCommittedPastFailure(e) {

@@ -10,9 +10,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -32,8 +34,8 @@ var retryTopicFault = &Fault{
 // retryTopicCells returns a cell at each call, with the failure that fits its dependency: a cut connection, or status 503.
 func retryTopicCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	for _, failure := range []dependency.Action{dependency.Cut, dependency.Unavailable} {
-		all = append(all, profile.AtCalls(cell.Before, faultRetryTopic, stage.Action(failure), func(c *cell.Calls, _ dependency.Point) bool {
-			return c.Kind.Failure() == failure && c.Dependency != stage.RegistryVariable // a client asks the registry only once
+		all = append(all, profile.AtCalls(cell.Before, faultRetryTopic, cell.Action(failure), func(c *cell.Calls, _ dependency.Point) bool {
+			return c.Kind.Failure() == failure && c.Dependency != spec.RegistryVariable // a client asks the registry only once
 		})...)
 	}
 	return all, nil
@@ -57,7 +59,7 @@ func retryWrites(acts []trace.Act, state *trace.State, run string, b *baseline.B
 		if !hasRecord || a.Seconds < acts[failed].Seconds {
 			continue
 		}
-		if slices.Contains(usual, stage.PlainName(a.Topic, run)) {
+		if slices.Contains(usual, naming.PlainName(a.Topic, run)) {
 			continue // the program also writes the topic without faults
 		}
 		partitions := slices.Collect(maps.Keys(endsIn(a.Topic, state)))
@@ -139,7 +141,7 @@ const maxCallsAtOnce = 16
 func (r *heldRetry) arm(nth int) {
 	at := r.Trial.Point
 	at.Call.Nth, at.Call.Instance = nth, dependency.AnyInstance
-	trap, ok := r.Stage.Arm(at, stage.Hold).(stage.CallTrap)
+	trap, ok := r.Stage.Arm(at, cell.Hold).(stage.CallTrap)
 	if ok { // nil after an error
 		r.spares = append(r.spares, trap)
 	}
@@ -158,7 +160,7 @@ func (r *heldRetry) await() {
 		}
 		call, v := r.trap.Call(), r.Stage.Snapshot()
 		if write, ok := r.fetchedWriteOf(call.Inputs, v); ok {
-			r.Rec.Retry = recording.Retry{Topic: stage.PlainName(write.Topic, r.Rec.Name)}
+			r.Rec.Retry = recording.Retry{Topic: naming.PlainName(write.Topic, r.Rec.Name)}
 			r.ends = endsIn(write.Topic, &v.State)
 			seconds := r.Stage.Kafka.Trace.Seconds(call.Began) - write.Ended
 			r.delay = max(0, time.Duration(seconds*float64(time.Second)))
@@ -242,7 +244,7 @@ func (r *heldRetry) failFollowers(patience time.Duration) {
 }
 
 // awaitInputCommit keeps the next process from getting the record from the input again. Some programs commit it only after later records.
-func (r *heldRetry) awaitInputCommit(at stage.Location, patience time.Duration) {
+func (r *heldRetry) awaitInputCommit(at trace.Location, patience time.Duration) {
 	if !r.AwaitCommit(at, patience) {
 		r.Stage.Input.FeedRest()
 		r.AwaitCommit(at, patience)

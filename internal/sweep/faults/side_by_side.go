@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -41,7 +42,7 @@ const slowProduce = "delay 1s"
 
 func playSideBySide(p *play.Player) {
 	s := p.Stage
-	s.Arm(stage.Point{Phase: cell.Before, Requests: "produce" + p.Base.Profile.ProduceTarget().Conditions}, slowProduce)
+	s.Arm(cell.Point{Phase: cell.Before, Requests: "produce" + p.Base.Profile.ProduceTarget().Conditions}, slowProduce)
 	p.StartBoth()
 	if p.Spec.Input.Len() > 0 {
 		awaitBoth(p)
@@ -51,7 +52,7 @@ func playSideBySide(p *play.Player) {
 	p.Note(trace.Disturbed, "both instances run")
 	s.Input.FeedRest()
 	step, v := p.AwaitFinish()
-	if !s.Second.IsAlive() && !v.Current(stage.SecondNumber).Connected {
+	if !s.Second.IsAlive() && !v.Current(trace.SecondInstance).Connected {
 		p.AbandonSecond(v)
 	}
 	if step != pace.Done { // otherwise neither is stopped, because the other one might repeat its uncommitted work
@@ -68,7 +69,7 @@ func awaitBoth(p *play.Player) {
 		if !v.Ready || p.IsStarting {
 			return false
 		}
-		return hasPartitions(profile, v.Current(s.Target.Number)) && hasPartitions(profile, v.Current(stage.SecondNumber))
+		return hasPartitions(profile, v.Current(s.Target.Number)) && hasPartitions(profile, v.Current(trace.SecondInstance))
 	}
 	v := p.AwaitFor(p.Base.Pace.MoveTime(p.Spec.Timers), func(v *stage.Snapshot) bool {
 		isCalm := areReady(v) && v.Idle >= p.Spec.Timers.Wave
@@ -94,7 +95,7 @@ func hasPartitions(profile *cell.Profile, life *trace.Life) bool {
 
 // causeOfTwoInstances explains a duplicate in a run in which no process has ended. For example, two relays send the same rows of an outbox.
 func causeOfTwoInstances(e *cause.Evidence) *cause.Cause {
-	if !e.IsRepeat() || slices.ContainsFunc(e.Rec.Lives, func(l stage.Life) bool { return l.End != "" }) {
+	if !e.IsRepeat() || slices.ContainsFunc(e.Rec.Lives, func(l lifecycle.Life) bool { return l.End != "" }) {
 		return nil
 	}
 	c := &cause.Cause{

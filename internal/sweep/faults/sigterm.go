@@ -8,7 +8,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 const faultSigterm = "sigterm"
@@ -39,7 +38,7 @@ var sigtermFault = &Fault{
 		p.Finish()
 	},
 	AtRequest: &AtRequest{
-		Moment: cell.TheProcess + " got SIGTERM while a Produce was held", Cells: cell.AtProduce(cell.NewHit(cell.Before, faultSigterm, stage.Withhold, cell.FirstAttempt)),
+		Moment: cell.TheProcess + " got SIGTERM while a Produce was held", Cells: cell.AtProduce(cell.NewHit(cell.Before, faultSigterm, cell.Withhold, cell.FirstAttempt)),
 		AtTrap: (*play.Requester).TerminateAtTrap,
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file has the cells of the fault cut at a replication stream. The proxy drops a change, and closes the connection.
@@ -13,7 +13,7 @@ import (
 const streamPosition = "stream"
 
 // anyStream is for a program that does everything.
-var anyStream = []dependency.Point{{Instance: stage.ReaderNumber}}
+var anyStream = []dependency.Point{{Instance: trace.ReaderInstance}}
 
 // isAtStream reports whether a cell is at a replication stream. Its position is then "stream", or in an application like "POST-orders.stream".
 func isAtStream(c cell.Cell) bool {
@@ -23,17 +23,17 @@ func isAtStream(c cell.Cell) bool {
 // streamCells returns a cell for each database whose log the process reads.
 func streamCells(profile *cell.Profile) (all []cell.Trial) {
 	const cut = dependency.Cut
-	instance := max(profile.Process.Instance, stage.ReaderNumber) // the profile of an only process may have no number
+	instance := max(profile.Process.Instance, trace.ReaderInstance) // the profile of an only process may have no number
 	for _, c := range profile.Calls {
 		for _, p := range c.Streams {
-			at := stage.Point{Dependency: c.Dependency, Phase: cell.After, Call: p}
+			at := cell.Point{Dependency: c.Dependency, Phase: cell.After, Call: p}
 			if p.Instance != instance {
 				continue
 			}
 			if profile.Request != nil {
-				all = append(all, profile.Request.Trial(profile.Request.Route+"."+streamPosition, cell.NewHit(cell.After, string(cut), stage.Action(cut), ""), at))
+				all = append(all, profile.Request.Trial(profile.Request.Route+"."+streamPosition, cell.NewHit(cell.After, string(cut), cell.Action(cut), ""), at))
 			} else {
-				all = append(all, cell.Trial{Cell: cell.New(c.Dependency, cell.After, string(cut), streamPosition, ""), Point: at, Action: stage.Action(cut)})
+				all = append(all, cell.Trial{Cell: cell.New(c.Dependency, cell.After, string(cut), streamPosition, ""), Point: at, Action: cell.Action(cut)})
 			}
 		}
 	}

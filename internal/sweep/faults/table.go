@@ -8,7 +8,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -113,7 +112,7 @@ func atAnyCall(fault string, dependencies []string) (all []cell.Trial) {
 // causes every kind of write, and has a consumer.
 func PossibleRequestTrials(dependencies []string) []cell.Trial {
 	r := cell.RequestProfile{
-		Label: "POST /", Route: "POST", HasKey: true, First: &stage.Point{Requests: "produce"},
+		Label: "POST /", Route: "POST", HasKey: true, First: &cell.Point{Requests: "produce"},
 		Processes: []cell.ProcessProfile{{Outputs: []string{"*"}, Produces: 1, Commits: 1, TxnEnds: 1, Acknowledges: 1}},
 	}
 	r.Overlaps = []cell.Overlap{{Fault: cell.SlowCommit, Label: r.Label}, {Fault: cell.LostUpdate, Label: r.Label}}
@@ -124,7 +123,7 @@ func PossibleRequestTrials(dependencies []string) []cell.Trial {
 	}
 	all, _ := Plan(&cell.Profile{Workload: cell.Workload{Produces: 1, Brokers: 2}, Requests: []cell.RequestProfile{r}, Responses: dependencies})
 	for _, name := range dependencies {
-		all = append(all, r.Trial(r.Route, cell.NewHit(cell.Before, cell.Deadlock, "", ""), stage.Point{Dependency: name}))
+		all = append(all, r.Trial(r.Route, cell.NewHit(cell.Before, cell.Deadlock, "", ""), cell.Point{Dependency: name}))
 	}
 	return all
 }

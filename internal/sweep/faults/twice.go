@@ -5,7 +5,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -21,7 +20,7 @@ var twiceFault = &Fault{
 	AtRequest: &AtRequest{
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			r := profile.Request
-			return []cell.Trial{r.Trial(r.Route, cell.NewHit(cell.Before, cell.Twice, stage.Hold, ""), *r.First).Named("request", cell.Before)}, nil
+			return []cell.Trial{r.Trial(r.Route, cell.NewHit(cell.Before, cell.Twice, cell.Hold, ""), *r.First).Named("request", cell.Before)}, nil
 		},
 		AtTrap: func(q *play.Requester) {
 			q.SendDuplicate()

@@ -9,7 +9,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 )
 
@@ -68,7 +67,7 @@ func TestSecretValues(t *testing.T) {
 		{"cents", "123456789012345", false}, {"word 2", "cents=1250", false}, {"status", "needs_review", false}, {"order", "o-01", false}, {"due", "2031-02-12", false},
 	} {
 		f := &compare.Finding{Kind: compare.WrongValue, Sink: "out", Subjects: []compare.Subject{{Input: compare.NoInput, Field: c.field, Want: c.value, IsOwn: true}}}
-		line := cause.ProblemText(&cause.Evidence{Base: &baseline.Baseline{Spec: &spec.Spec{Input: &stage.Input{}}}, Finding: f}, "")
+		line := cause.ProblemText(&cause.Evidence{Base: &baseline.Baseline{Spec: &spec.Spec{Input: &spec.Input{}}}, Finding: f}, "")
 		if strings.Contains(line, c.value) == c.want {
 			t.Errorf("%s=%s: %s", c.field, c.value, line)
 		}

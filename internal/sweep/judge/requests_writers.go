@@ -6,9 +6,9 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -188,7 +188,7 @@ func (end *endState) firstMissing(request int) (string, writer) {
 	}
 	nameOf := func(a *trace.Act, run string) string {
 		if a.Kind == trace.Written {
-			return "Produce to " + stage.PlainName(a.Topic, run)
+			return "Produce to " + naming.PlainName(a.Topic, run)
 		}
 		return a.Text
 	}

@@ -1,5 +1,5 @@
 // Package naming has the usual names of a program's outputs, fields and statuses. Services and applications share them.
-// A name is only a hint: the caller decides what it proves.
+// A name is only a hint: the caller decides what it proves. The package also puts the name of a run into other names, and takes it out.
 package naming
 
 import (

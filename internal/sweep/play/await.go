@@ -95,7 +95,7 @@ func (p *Player) AwaitFor(limit time.Duration, done func(*stage.Snapshot) bool) 
 }
 
 // AwaitCommit waits for a commit past a record, and reports whether one has come in time.
-func (p *Player) AwaitCommit(at stage.Location, limit time.Duration) bool {
+func (p *Player) AwaitCommit(at trace.Location, limit time.Duration) bool {
 	isPassed := func(v *stage.Snapshot) bool { return v.Inputs[at.Partition].Committed > at.Offset }
 	left := newCountdown(limit)
 	v := p.Await(func(v *stage.Snapshot) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -18,7 +19,7 @@ import (
 // request has written its record behind the second, so that both come in one batch.
 func (q *Requester) InjectBad(value []byte) {
 	s, t := q.Stage, q.Spec.Timers
-	hold := s.Arm(stage.Point{Phase: cell.Before, Requests: "fetch" + cell.TopicCondition(q.Trial.Topics) + " times=all"}, stage.Hold)
+	hold := s.Arm(cell.Point{Phase: cell.Before, Requests: "fetch" + cell.TopicCondition(q.Trial.Topics) + " times=all"}, cell.Hold)
 	q.injectEverywhere(value)
 	if q.injected == nil {
 		q.Abandon("the process reads no topic that is compared")
@@ -61,11 +62,11 @@ func (q *Requester) injectEverywhere(value []byte) {
 }
 
 // isBefore reports whether a group that commits without faults has not committed past a record.
-func (q *Requester) isBefore(v *stage.Snapshot, at stage.Location) bool {
+func (q *Requester) isBefore(v *stage.Snapshot, at trace.Location) bool {
 	first := q.Base.First
 	for group, offset := range v.Inputs[at.Partition].Groups {
 		isOwn := func(c trace.Commit) bool {
-			return stage.PlainName(c.Group, first.Name) == stage.PlainName(group, q.Rec.Name)
+			return naming.PlainName(c.Group, first.Name) == naming.PlainName(group, q.Rec.Name)
 		}
 		if offset <= at.Offset && slices.ContainsFunc(first.Trace.Commits, isOwn) {
 			return true
@@ -76,7 +77,7 @@ func (q *Requester) isBefore(v *stage.Snapshot, at stage.Location) bool {
 
 // isPastInjected reports whether all groups have committed past the bad records.
 func (q *Requester) isPastInjected(v *stage.Snapshot) bool {
-	return !slices.ContainsFunc(q.injected, func(at stage.Location) bool { return q.isBefore(v, at) })
+	return !slices.ContainsFunc(q.injected, func(at trace.Location) bool { return q.isBefore(v, at) })
 }
 
 // awaitUnblocked ends a cell whose request waits behind a bad record. It goes by time, because a process that tries again and again is never silent.
@@ -86,7 +87,7 @@ func (q *Requester) awaitUnblocked() {
 	}
 	t, usual := q.Spec.Timers, q.Base.Pace
 	waits := func(v *stage.Snapshot) bool {
-		return slices.ContainsFunc(q.injected, func(at stage.Location) bool {
+		return slices.ContainsFunc(q.injected, func(at trace.Location) bool {
 			return q.isBefore(v, at) && v.Written[at.Partition] > at.Offset
 		})
 	}

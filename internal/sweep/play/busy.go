@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -46,10 +47,10 @@ func (p *Player) followRecovery(v *stage.Snapshot) {
 }
 
 // isAtWork reports whether a process has finished its start: it fetches an input or an output, or it polls a dependency.
-func (p *Player) isAtWork(in *stage.Instance, h stage.Habits) bool {
+func (p *Player) isAtWork(in *stage.Instance, h pace.Habits) bool {
 	s := p.Stage
 	isOwn := func(topic string) bool {
-		name := stage.InRun(topic, p.Rec.Name)
+		name := naming.InRun(topic, p.Rec.Name)
 		return s.Input.IsInput(name) || s.Outputs.IsOutput(name)
 	}
 	polls := func(proxy *stage.Proxy) bool { return proxy.Calls.HasRepeated(in.Number, p.Spec.Timers.Lost) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -43,7 +44,7 @@ func (p *Player) runToEnd() {
 			}
 			p.pause(v)
 		}
-		if s.Reader.State() != stage.Killed {
+		if s.Reader.State() != lifecycle.Killed {
 			break
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
@@ -22,14 +23,14 @@ func (p *Player) readsInput(in *stage.Instance) bool {
 func (p *Player) exitOf(in *stage.Instance) pace.Exit {
 	s, v := p.Stage, p.Stage.Snapshot()
 	e := pace.Exit{
-		Goal: p.script.Goal, ByItself: in.State() == stage.Exited, Code: in.ExitCode(), IsStarting: p.IsStarting, ReadsInput: p.readsInput(in),
+		Goal: p.script.Goal, ByItself: in.State() == lifecycle.Exited, Code: in.ExitCode(), IsStarting: p.IsStarting, ReadsInput: p.readsInput(in),
 		Service: p.Spec.Service, Connected: v.Connected, Provoked: v.Fired > 0, Restarts: p.Rec.Restarts,
 		AtEnd: s.Input.FedAll() && (v.Settled || v.Fetched && len(v.Groups) == 0),
 	}
 	e.CannotStart = e.Code == process.ExitNotFound || e.Code == process.ExitNotExecutable
 	switch {
 	case e.ReadsInput:
-		e.Exits = 1 + len(slices.DeleteFunc(slices.Clone(in.Lives()), func(l stage.Life) bool { return l.End != stage.Exited }))
+		e.Exits = 1 + len(slices.DeleteFunc(slices.Clone(in.Lives()), func(l lifecycle.Life) bool { return l.End != lifecycle.Exited }))
 	case in == s.Target && p.Spec.RequestFile != nil && p.Reached():
 		e.Exits = 1 + p.exits[in]
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -51,7 +52,7 @@ func (p *Player) Spring() (input int) {
 	steps := []int{max(input+1, in.Thirds(1)), in.Thirds(2)}
 	if at := p.Trial.Point.Dependency; at == "" {
 		p.FeedLeading()
-	} else if at != stage.RegistryVariable { // a client asks the registry only once
+	} else if at != spec.RegistryVariable { // a client asks the registry only once
 		input = p.Base.Profile.RecordOf(at)
 		p.WarmUp(input)
 		p.Rec.Aimed = lists.At(input)

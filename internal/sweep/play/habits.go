@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -23,10 +23,10 @@ func (p *Player) isBusy(in *stage.Instance) bool {
 }
 
 // waitsForWork reports whether a process listens or fetches. Its loop then needs some CPU time even without work.
-func waitsForWork(h stage.Habits) bool { return h.Ports > 0 || len(h.Topics) > 0 }
+func waitsForWork(h pace.Habits) bool { return h.Ports > 0 || len(h.Topics) > 0 }
 
 // isStillStarting is isBusy without the CPU time that a process needs to wait for work.
-func (p *Player) isStillStarting(in *stage.Instance, h stage.Habits) bool {
+func (p *Player) isStillStarting(in *stage.Instance, h pace.Habits) bool {
 	if waitsForWork(h) {
 		return time.Since(in.LastComputing()) < p.Spec.Timers.Polls
 	}
@@ -38,7 +38,7 @@ func (p *Player) isStillStarting(in *stage.Instance, h stage.Habits) bool {
 func (p *Player) learnHabits(closed func() string) {
 	s, t, survey := p.Stage, p.Spec.Timers, p.Rec.Survey
 	began, changed, active := time.Now(), time.Now(), time.Now()
-	survey.Habits = make(map[string]stage.Habits)
+	survey.Habits = make(map[string]pace.Habits)
 	var missing string
 	v := p.Await(func(v *stage.Snapshot) bool {
 		isSilent := false
@@ -88,7 +88,7 @@ func (p *Player) learnHabits(closed func() string) {
 func (p *Player) missesBroker() bool {
 	v := p.Stage.Snapshot()
 	hasConnected := func(in *stage.Instance) bool { return v.Current(in.Number).Connected }
-	return p.Spec.Listen == "" && !slices.ContainsFunc(p.Stage.Processes(), hasConnected) && spec.UsualAddress().MatchString(p.Stage.Commands.Output())
+	return p.Spec.Listen == "" && !slices.ContainsFunc(p.Stage.Processes(), hasConnected) && otherserver.UsualAddress().MatchString(p.Stage.Commands.Output())
 }
 
 // unknownTopics returns the topics that the program has asked for, and that do not exist.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -88,7 +89,7 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 		at.AwaitHold(ctx)
 	}
 	began := time.Now()
-	p := &Player{Spec: at.Spec, Base: at.Baseline, script: script, Trial: t, at: at, exits: map[*stage.Instance]int{}, Rec: recording.Recording{Cell: t.Cell, Name: stage.NewRunName(), Began: began.Unix()}}
+	p := &Player{Spec: at.Spec, Base: at.Baseline, script: script, Trial: t, at: at, exits: map[*stage.Instance]int{}, Rec: recording.Recording{Cell: t.Cell, Name: spec.NewRunName(), Began: began.Unix()}}
 	p.clock = clock{limit: at.Baseline.Timeout(), waiting: at.Waiting}
 	p.meter.connections = connectionWatch{ctx: ctx, spec: at.Spec, seen: map[string]bool{}}
 	config := p.config(at)
@@ -104,12 +105,12 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 		p.Rec.InputEnd = t.InputEnd
 		p.Stage.Input.EndAt(t.InputEnd)
 	}
-	p.Spec.WarnOfNearMisses(p.Stage)
+	p.Spec.WarnOfNearMisses(p.Stage.NearMisses)
 	if script.Goal != pace.AnyOutputs {
 		p.Stage.Kafka.Trace.CountGroups(p.Base.GroupsIn(p.Rec.Name))
 	}
 	for _, topic := range p.Spec.Topics {
-		p.Stage.Fail(p.Stage.Kafka.CreateTopic(stage.InRun(topic, p.Rec.Name), -1, nil))
+		p.Stage.Fail(p.Stage.Kafka.CreateTopic(naming.InRun(topic, p.Rec.Name), -1, nil))
 	}
 	if t.AtLaunch {
 		p.Arm()

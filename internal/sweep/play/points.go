@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -54,6 +54,6 @@ func (p *Player) takePoints(input int, marks []int) bool {
 			all[i].Points, all[i].Record = points, input
 		}
 	}
-	isUnused := func(c cell.Calls) bool { return len(c.Points) == 0 && c.Dependency != stage.RegistryVariable }
+	isUnused := func(c cell.Calls) bool { return len(c.Points) == 0 && c.Dependency != spec.RegistryVariable }
 	return !slices.ContainsFunc(all, isUnused) && slices.ContainsFunc(all, func(c cell.Calls) bool { return cell.HasWrite(c.Points) })
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -19,7 +20,7 @@ type connectionWatch struct {
 }
 
 // look passes on those that are new. others are the servers over TCP, of which the sweep asks only some for ApiVersions.
-func (c *connectionWatch) look(s *stage.Stage, others, asked []stage.OtherServer) {
+func (c *connectionWatch) look(s *stage.Stage, others, asked []otherserver.Server) {
 	if c.spec.RealData == nil {
 		return
 	}

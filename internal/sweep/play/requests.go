@@ -32,7 +32,7 @@ type Requester struct {
 	duplicate *send              // the same request once more, or nil
 	early     recording.Exchange // of the second request of a pair
 	responded time.Time
-	injected  []stage.Location // bad records, which are no outputs
+	injected  []trace.Location // bad records, which are no outputs
 
 	earlier compare.Run // the outputs after the request before, in a run without faults
 

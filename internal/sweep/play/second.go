@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file has the steps of the faults with two instances.
@@ -33,12 +34,12 @@ const neverTwice = "if it never runs twice, use --instances 1"
 
 // StartSecond starts the second instance, and waits until its group has given it an assignment. Otherwise it abandons the cell.
 func (p *Player) StartSecond() {
-	p.startSecond(func(v *stage.Snapshot) bool { return v.Current(stage.SecondNumber).Assigned > 0 })
+	p.startSecond(func(v *stage.Snapshot) bool { return v.Current(trace.SecondInstance).Assigned > 0 })
 }
 
 // StartSecondUntil is StartSecond, but holds the first request of an API, and waits only for that. The trap is nil if the run has failed.
 func (p *Player) StartSecondUntil(api string) stage.Trap {
-	hold := p.Stage.Arm(stage.Point{Phase: cell.Before, Requests: api + " name=sweep-second", OfSecond: true}, stage.Hold)
+	hold := p.Stage.Arm(cell.Point{Phase: cell.Before, Requests: api + " name=sweep-second", OfSecond: true}, cell.Hold)
 	if hold != nil {
 		p.startSecond(func(*stage.Snapshot) bool { return hold.Fired() > 0 })
 	}
@@ -50,7 +51,7 @@ func (p *Player) startSecond(isIn func(*stage.Snapshot) bool) {
 	began := time.Now()
 	v := p.Await(func(v *stage.Snapshot) bool {
 		at := p.situation(pace.SecondIn, v)
-		at.Start.SecondJoined, at.Start.SecondAssigned = len(v.Current(stage.SecondNumber).Members) > 0, isIn(v)
+		at.Start.SecondJoined, at.Start.SecondAssigned = len(v.Current(trace.SecondInstance).Members) > 0, isIn(v)
 		at.Start.SinceSign = min(time.Since(began), time.Since(v.Starting))
 		return p.next(at) == pace.Done
 	})
@@ -73,7 +74,7 @@ func (p *Player) AwaitTakeover() {
 		connects = connects && !hasCalled(s.Second)
 		at.Start.SecondConnects = connects
 		if p.Spec.RequestFile != nil {
-			at.Settled, at.Ready, at.Flow.IsHit = !isBehind(&v.State), len(v.Current(stage.SecondNumber).Positions) > 0, true
+			at.Settled, at.Ready, at.Flow.IsHit = !isBehind(&v.State), len(v.Current(trace.SecondInstance).Positions) > 0, true
 		}
 		return p.next(at) == pace.Done
 	})
@@ -87,11 +88,11 @@ func (p *Player) AbandonSecond(v *stage.Snapshot) {
 		lines := strings.Split(strings.TrimSpace(s.Commands.Output()), "\n")
 		p.Abandon(fmt.Sprintf("a second instance exits with code %d before it joins the group, and the last output is %s", s.Second.ExitCode(), phrase.Quote(lines[len(lines)-1])) +
 			"; the first may hold a lock" + p.HelpWithSecond())
-	case waiting != "" && len(v.Current(stage.SecondNumber).Members) == 0:
+	case waiting != "" && len(v.Current(trace.SecondInstance).Members) == 0:
 		p.Abandon("a second instance waits " + waiting + " before it joins the group; the first may hold a lock; " + neverTwice)
-	case !v.Current(stage.SecondNumber).Connected:
+	case !v.Current(trace.SecondInstance).Connected:
 		p.Abandon("a second instance does not connect to the brokers that it is given" + p.HelpWithSecond())
-	case len(v.Current(stage.SecondNumber).Members) > 0:
+	case len(v.Current(trace.SecondInstance).Members) > 0:
 		p.Abandon(NoPartition)
 	default:
 		p.Abandon("a second instance does not join the group" + p.HelpWithSecond())

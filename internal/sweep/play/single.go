@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // Once is the script of a single run. Its faults are the user's rules.
@@ -51,7 +52,7 @@ func (p *Player) checkBeginning() {
 	state := s.Kafka.Trace.State()
 	if state.IsShareConsumer() { // its requests have no offsets
 		got := func(v *stage.Snapshot) bool {
-			return slices.ContainsFunc(s.Input.Locations(), func(at stage.Location) bool { return v.Inputs[at.Partition].Delivered != nil })
+			return slices.ContainsFunc(s.Input.Locations(), func(at trace.Location) bool { return v.Inputs[at.Partition].Delivered != nil })
 		}
 		if v := p.AwaitFor(p.Spec.Timers.Lost, got); !got(v) {
 			s.Fail(errors.New("the program began to read after its input: use --service to feed it once it reads, or " + phrase.ShareEarliest))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -100,7 +101,7 @@ func firstUnread(input map[trace.Partition]int64, positions map[trace.Partition]
 func notConnected(what string, otherServers []string, output string, more ...string) error {
 	if len(otherServers) > 0 {
 		what += ", and tries " + strings.Join(otherServers, ", ") + " instead"
-	} else if address := spec.UsualAddress().FindString(output); address != "" {
+	} else if address := otherserver.UsualAddress().FindString(output); address != "" {
 		what += ", and its output names " + address
 	}
 	remedies := slices.Concat([]string{
@@ -108,18 +109,18 @@ func notConnected(what string, otherServers []string, output string, more ...str
 		"if it takes an argument or a config file, put {brokers} there; --template FILE copies the file to {dir}",
 		"if the address is in its code, use --listen 127.0.0.1:9092",
 	}, more, []string{phrase.See("it-does-not-connect")})
-	message := what + "; does it read KAFKA_BOOTSTRAP_SERVERS?\n" + stage.Indent(strings.Join(remedies, "\n"))
+	message := what + "; does it read KAFKA_BOOTSTRAP_SERVERS?\n" + phrase.Indent(strings.Join(remedies, "\n"))
 	if strings.TrimSpace(output) != "" {
 		message += "\nits output"
 	}
-	return stage.WithOutput(message, output)
+	return phrase.WithOutput(message, output)
 }
 
 // FailureOf returns why a service has failed without faults, or nil. A program that has exited with 0 has not failed, unless the user
 // has said that it is a service.
 func FailureOf(s *spec.Spec, r *recording.Recording) error {
 	fail := func(format string, args ...any) error {
-		return stage.WithOutput(fmt.Sprintf(format, args...), r.Output)
+		return phrase.WithOutput(fmt.Sprintf(format, args...), r.Output)
 	}
 	switch {
 	case r.Ending == recording.Exited && r.ExitCode != 0:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -44,7 +45,7 @@ func (p *Player) Begin() {
 func (p *Player) supervise() bool {
 	all := p.Stage.Processes()
 	i := slices.IndexFunc(all, func(in *stage.Instance) bool {
-		return !in.IsAlive() && in.State() != stage.Down && in.State() != stage.Finished && !p.Stage.IsReplaced(in)
+		return !in.IsAlive() && in.State() != lifecycle.Down && in.State() != lifecycle.Finished && !p.Stage.IsReplaced(in)
 	})
 	if i < 0 {
 		return false
@@ -157,10 +158,10 @@ func (p *Player) Restart(in *stage.Instance) {
 func (p *Player) bury(in *stage.Instance, pause time.Duration) {
 	s := p.Stage
 	switch in.Reap(); in.State() {
-	case stage.Killed:
+	case lifecycle.Killed:
 		s.Sleep(pace.Tick) // so that the request comes first in the timeline
 		in.Note(trace.Killed, cell.Kill, "the program is killed")
-	case stage.Exited:
+	case lifecycle.Exited:
 		in.Note(trace.Exited, "", exitText(in.ExitCode()))
 	}
 	s.Sleep(pause) // meanwhile the broker reads what the program sent last

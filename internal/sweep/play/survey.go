@@ -12,10 +12,13 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -48,7 +51,7 @@ type meter struct {
 	pace        pace.Pace
 	lastActive  time.Time
 	sampled     time.Time
-	peers       []stage.OtherServer
+	peers       []otherserver.Server
 	connections connectionWatch
 	written     int // the most records that it had written to a topic at an exit
 }
@@ -175,7 +178,7 @@ func (p *Player) surveyEnd(v *stage.Snapshot) {
 func (p *Player) surveyReplay() {
 	s := p.Stage
 	state := s.Kafka.Trace.State()
-	if p.Failed() || p.Spec.Input.Len() == 0 || state.UsesGroup() || s.Reader.State() != stage.Stopped {
+	if p.Failed() || p.Spec.Input.Len() == 0 || state.UsesGroup() || s.Reader.State() != lifecycle.Stopped {
 		return
 	}
 	p.Restart(p.Stage.Reader)
@@ -198,7 +201,7 @@ func (p *Player) survey() {
 	s, v := p.Stage, p.Rec.Survey
 	v.Seed, v.Workload, v.Criteria, v.Ordered, v.Attached = p.broker.Seed(), p.broker.Workload(), s.Kafka.Criteria(), s.Kafka.Ordered, s.Kafka.Attached()
 	v.Pace, v.OtherServers, v.Unserved, v.Tables = p.meter.pace, p.meter.otherServers(), s.Kafka.Unserved(), s.Outputs.Tables()
-	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l stage.Life) bool { return l.Stubborn })
+	v.Pace.Stubborn = slices.ContainsFunc(s.Reader.Lives(), func(l lifecycle.Life) bool { return l.Stubborn })
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)
 	for _, proxy := range s.Proxies {
@@ -212,7 +215,7 @@ func (p *Player) survey() {
 		v.Calls[i].Streams = dependency.StreamPoints(calls)
 		v.Calls[i].HasTwoPhases = slices.ContainsFunc(proxy.Calls.CallsSince(0), dependency.Call.PreparesTransaction)
 		v.WrittenTables = append(v.WrittenTables, writtenTables(v.Tables, slices.Concat(v.Calls[i].Idle, calls))...)
-		if points := dependency.Points(nil, calls); proxy.Name() == stage.RegistryVariable {
+		if points := dependency.Points(nil, calls); proxy.Name() == spec.RegistryVariable {
 			v.Calls[i].Points = points[:min(1, len(points))]
 		}
 	}
@@ -276,7 +279,7 @@ func (p *Player) unusedTopics(state *trace.State) []string {
 	}
 	unused := map[string]bool{}
 	for _, topic := range topics {
-		if name := stage.InRun(topic, p.Rec.Name); state.Topics[name].Starts == nil && !delivered[name] && s.Outputs.IsOutput(name) {
+		if name := naming.InRun(topic, p.Rec.Name); state.Topics[name].Starts == nil && !delivered[name] && s.Outputs.IsOutput(name) {
 			unused[s.Outputs.PlainName(name)] = true
 		}
 	}

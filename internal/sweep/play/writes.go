@@ -10,20 +10,20 @@ import (
 )
 
 // FirstWriteTo returns the point of the next write to a topic, or to a table that one of some calls writes to.
-func FirstWriteTo(sink string, writes []stage.Point) (_ stage.Point, ok bool) {
+func FirstWriteTo(sink string, writes []cell.Point) (_ cell.Point, ok bool) {
 	kind, name := compare.SplitSink(sink)
 	if kind == compare.TopicSink {
-		return stage.Point{Phase: cell.Before, Requests: cell.ProducesTo(name) + " attempt=1"}, true
+		return cell.Point{Phase: cell.Before, Requests: cell.ProducesTo(name) + " attempt=1"}, true
 	}
-	i := slices.IndexFunc(writes, func(at stage.Point) bool { return at.Call.Access().WritesTo(name) })
+	i := slices.IndexFunc(writes, func(at cell.Point) bool { return at.Call.Access().WritesTo(name) })
 	if i < 0 {
-		return stage.Point{}, false
+		return cell.Point{}, false
 	}
 	return writes[i], true
 }
 
 // WritesSince returns a point for each kind of call that has written since some marks, or since the start if they are nil.
-func (p *Player) WritesSince(marks []int) (all []stage.Point) {
+func (p *Player) WritesSince(marks []int) (all []cell.Point) {
 	for i, proxy := range p.Stage.Proxies {
 		mark, seen := 0, map[string]bool{}
 		if marks != nil {
@@ -32,7 +32,7 @@ func (p *Player) WritesSince(marks []int) (all []stage.Point) {
 		for _, c := range proxy.Calls.CallsSince(mark) {
 			if c.Writes && !seen[c.Shape] {
 				seen[c.Shape] = true
-				all = append(all, stage.Point{Dependency: proxy.Name(), Phase: cell.Before, Call: dependency.Point{Shape: c.Shape, Nth: 1, Text: c.Text, Uncut: c.Uncut, SQL: c.SQL}})
+				all = append(all, cell.Point{Dependency: proxy.Name(), Phase: cell.Before, Call: dependency.Point{Shape: c.Shape, Nth: 1, Text: c.Text, Uncut: c.Uncut, SQL: c.SQL}})
 			}
 		}
 	}
@@ -40,9 +40,9 @@ func (p *Player) WritesSince(marks []int) (all []stage.Point) {
 }
 
 // FailAt arms a trap at which a write fails.
-func (p *Player) FailAt(at stage.Point) stage.Trap {
+func (p *Player) FailAt(at cell.Point) stage.Trap {
 	if at.Dependency == "" {
-		return p.Stage.Arm(at, stage.Action(cell.FatalError.Produce))
+		return p.Stage.Arm(at, cell.Action(cell.FatalError.Produce))
 	}
-	return p.Stage.Arm(at, stage.Action(dependency.Cut))
+	return p.Stage.Arm(at, cell.Action(dependency.Cut))
 }

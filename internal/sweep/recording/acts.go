@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -22,7 +22,7 @@ func WritesTo(sink, run string) func(*trace.Act) bool {
 	return func(a *trace.Act) bool {
 		switch kind {
 		case compare.TopicSink:
-			return a.Kind == trace.Written && stage.PlainName(a.Topic, run) == name
+			return a.Kind == trace.Written && naming.PlainName(a.Topic, run) == name
 		case compare.TableSink:
 			return a.Kind == trace.Called && a.Access().WritesTo(name)
 		case compare.CallsSink:

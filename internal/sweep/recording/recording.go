@@ -7,10 +7,11 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
@@ -52,13 +53,13 @@ type Recording struct {
 	Aimed       lists.Position `json:",omitempty"` // the input record that the fault was aimed at
 	MissedInput bool           `json:",omitempty"` // the fault has hit only records that the program writes without input
 
-	Lives       []stage.Life // of all instances
+	Lives       []lifecycle.Life // of all instances
 	Trace       trace.State
 	Events      []trace.Event
-	Acts        []trace.Act        `json:",omitempty"`
-	FailedCalls []stage.FailedCall `json:",omitempty"`
-	Fed         []stage.Location   // of each input record
-	FedAt       []float64          `json:",omitempty"` // when each was written, as in the timeline
+	Acts        []trace.Act      `json:",omitempty"`
+	FailedCalls []FailedCall     `json:",omitempty"`
+	Fed         []trace.Location // of each input record
+	FedAt       []float64        `json:",omitempty"` // when each was written, as in the timeline
 	Outputs     compare.Run
 
 	Requests     *RequestRun `json:",omitempty"` // with --requests
@@ -78,7 +79,7 @@ type Recording struct {
 	Unfired []string        `json:",omitempty"` // why the rules have not fired
 	Survey  *Survey         `json:",omitempty"` // of a run without faults
 
-	Writes []stage.Point `json:"-"` // each kind of call that has written
+	Writes []cell.Point `json:"-"` // each kind of call that has written
 }
 
 // A Lease is a time that a dead process has written to rows which wait for a relay.
@@ -94,12 +95,21 @@ type Expiry struct {
 	Error  string `json:",omitempty"`
 }
 
+// A FailedCall is a call that a fault has hit.
+type FailedCall struct {
+	Dependency string
+	Text       string
+	Fault      dependency.Action
+	Delivered  bool    // the server has got it
+	Seconds    float64 // as in the timeline
+}
+
 // Printed is the end of the output of one process.
 type Printed struct{ Process, Output string }
 
 // A DeadLetter is a bad record whose write is made to fail.
 type DeadLetter struct {
-	stage.Location        // in the input
+	trace.Location        // in the input
 	Sink           string // that the program writes such records to
 }
 
@@ -130,7 +140,7 @@ type Survey struct {
 	Ordered  bool
 	Attached bool // the program is a test
 
-	Habits map[string]stage.Habits `json:",omitempty"` // by process, from the first run of an application
+	Habits map[string]pace.Habits `json:",omitempty"` // by process, from the first run of an application
 
 	Background *compare.Background `json:"-"` // only from a run without input
 
@@ -160,13 +170,13 @@ type Survey struct {
 }
 
 // Life returns the life with an index of trace.State.Lives.
-func (r *Recording) Life(index int) stage.Life {
+func (r *Recording) Life(index int) lifecycle.Life {
 	for _, l := range r.Lives {
 		if l.Index == index {
 			return l
 		}
 	}
-	return stage.Life{Index: index}
+	return lifecycle.Life{Index: index}
 }
 
 // GotError reports whether a request or a call of the program has failed.

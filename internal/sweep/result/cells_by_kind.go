@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -62,7 +62,7 @@ func placeOf(b *baseline.Baseline, t cell.Trial) (kind, step int) {
 		kind = len(profile.Kinds) - 1
 	case t.Kind != "":
 		kind = b.KindOf(t.Record)
-	case t.Point.Dependency != "" && t.Point.Dependency != stage.RegistryVariable:
+	case t.Point.Dependency != "" && t.Point.Dependency != spec.RegistryVariable:
 		kind = b.KindOf(profile.RecordOf(t.Point.Dependency))
 	default:
 		kind = slices.IndexFunc(profile.Kinds, func(k cell.Kind) bool { i := stepIn(k); return i >= 0 && k.Steps[i].HasCells })
@@ -76,7 +76,7 @@ func placeOf(b *baseline.Baseline, t cell.Trial) (kind, step int) {
 
 func processOf(b *baseline.Baseline, s cell.Step) string {
 	for i, name := range b.Spec.InstanceNames() {
-		if stage.NumberOf(i) == s.Instance {
+		if trace.InstanceOf(i) == s.Instance {
 			return name
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file tells the problems of different handlers apart, so that each handler gets a finding of its own.
@@ -37,7 +37,7 @@ func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) 
 			kind = 0
 		}
 		if n := slices.Index(b.Spec.InstanceNames(), p.Process); n >= 0 {
-			instance = stage.NumberOf(n)
+			instance = trace.InstanceOf(n)
 		}
 		if kind >= 0 {
 			p.Handler = judge.Handler{Kind: lists.At(kind), Like: lists.At(profile.Like(kind, instance))}

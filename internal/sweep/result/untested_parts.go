@@ -10,7 +10,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // This file finds the processes, topics and tables that a sweep has not tested. No cell can break there, so a pass names them.
@@ -32,7 +31,7 @@ func untestedProcesses(s *spec.Spec, all []cell.Trial, remedies Remedies) (phras
 		return nil
 	}
 	for _, name := range names {
-		isOwn := func(t cell.Trial) bool { return t.Process == name && t.API != stage.RegistryVariable } // any process may ask the registry
+		isOwn := func(t cell.Trial) bool { return t.Process == name && t.API != spec.RegistryVariable } // any process may ask the registry
 		isAtWork := func(t cell.Trial) bool { return isOwn(t) && t.Point.Requests+t.Point.Dependency != "" }
 		if !slices.ContainsFunc(all, isOwn) {
 			phrases = append(phrases, remedies.with(name+" got no cell", remedy))
@@ -74,7 +73,7 @@ func (u *TopicUse) Watch(next func(*recording.Recording)) func(*recording.Record
 	return func(r *recording.Recording) {
 		for name, topic := range r.Trace.Topics {
 			if topic.Starts != nil && r.Cell.API != "" {
-				u.written.Store(stage.PlainName(name, r.Name), true)
+				u.written.Store(naming.PlainName(name, r.Name), true)
 			}
 		}
 		if next != nil {

@@ -13,8 +13,26 @@ import (
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
+
+// An Input is what a program gets. It is never changed.
+type Input struct {
+	Index   *compare.Index   // of the records as people read them
+	Records []compare.Record // the same as they are sent
+	Topics  []string         // in the user's order
+	// Lead is 0 if the records of the topics alternate. Otherwise each topic is whole before the next, and so many records precede the last one.
+	Lead int
+	// InOrder returns the same records with a Lead. It is nil unless the records of several topics alternate.
+	InOrder func() *Input
+	// Describe names the records from one index up to another, for the timeline.
+	Describe func(from, to int) string
+}
+
+// Len returns the number of records.
+func (in *Input) Len() int { return len(in.Records) }
+
+// Thirds returns how many records the first n thirds have. The first third is never empty. The lead comes before them.
+func (in *Input) Thirds(n int) int { return min(in.Len(), in.Lead+max(1, (in.Len()-in.Lead)*n/3)) }
 
 // An inputRecord is a record of an input file.
 type inputRecord struct {
@@ -24,7 +42,7 @@ type inputRecord struct {
 }
 
 // readInput reads the input files. Their records alternate, so that each wave has some of each file.
-func (p *Program) readInput(schemas *schema.Set, notice func(string)) (*stage.Input, error) {
+func (p *Program) readInput(schemas *schema.Set, notice func(string)) (*Input, error) {
 	byTopic, err := p.readFiles(schemas, notice)
 	if err != nil {
 		return nil, err
@@ -42,12 +60,12 @@ func (p *Program) readInput(schemas *schema.Set, notice func(string)) (*stage.In
 		return p.newInput(inOrder, 0), nil
 	}
 	in := p.newInput(slices.SortedStableFunc(slices.Values(inOrder), func(a, b inputRecord) int { return cmp.Compare(a.at, b.at) }), 0)
-	in.InOrder = func() *stage.Input { return p.newInput(inOrder, lead) }
+	in.InOrder = func() *Input { return p.newInput(inOrder, lead) }
 	return in, nil
 }
 
-func (p *Program) newInput(all []inputRecord, lead int) *stage.Input {
-	in := &stage.Input{Topics: p.inputTopics(), Lead: lead}
+func (p *Program) newInput(all []inputRecord, lead int) *Input {
+	in := &Input{Topics: p.inputTopics(), Lead: lead}
 	// The timestamps are the same in every run, so that records are in the same windows.
 	start := time.Now().Truncate(time.Millisecond).Add(-time.Duration(len(all)) * time.Millisecond)
 	plain := make([]compare.Input, len(all))

@@ -8,9 +8,14 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
+
+// A Member is one process of the program.
+type Member struct {
+	Name string // "" for a program that the user has given as one command
+	Args []string
+}
 
 // maxProcesses is the limit of Program.Processes.
 const maxProcesses = 32
@@ -49,13 +54,13 @@ func (p *Program) checkProcesses() error {
 }
 
 // readMembers returns the processes to run.
-func (p *Program) readMembers() (all []stage.Member) {
+func (p *Program) readMembers() (all []Member) {
 	for _, spec := range p.Processes {
 		name, line, _ := strings.Cut(spec, "=")
-		all = append(all, stage.Member{Name: name, Args: process.Shell(line)})
+		all = append(all, Member{Name: name, Args: process.Shell(line)})
 	}
 	if all == nil {
-		return []stage.Member{{Args: p.Command}}
+		return []Member{{Args: p.Command}}
 	}
 	return all
 }
@@ -81,7 +86,7 @@ func (s Spec) WithReaderFirst() (*Spec, error) {
 	if s.Input.Len() == 0 || s.Listen != "" {
 		return &s, nil
 	}
-	i := slices.IndexFunc(s.Members, func(m stage.Member) bool {
+	i := slices.IndexFunc(s.Members, func(m Member) bool {
 		return slices.ContainsFunc(s.Habits[m.Name].Topics, func(topic string) bool { return slices.Contains(s.Input.Topics, topic) })
 	})
 	if i < 0 {

@@ -11,7 +11,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/verdict/identity"
@@ -186,9 +185,12 @@ func (p *Program) promises() (map[string]bool, error) {
 	return all, nil
 }
 
+// RegistryVariable is the name of the schema registry as a dependency.
+const RegistryVariable = "SCHEMA_REGISTRY_URL"
+
 // DependencyNames returns the names with which the cells at dependencies may begin.
 func (p *Program) DependencyNames() []string {
-	names := []string{stage.RegistryVariable}
+	names := []string{RegistryVariable}
 	for _, spec := range p.Dependencies {
 		name, _, _ := strings.Cut(spec, "=")
 		names = append(names, name)

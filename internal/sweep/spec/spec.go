@@ -16,11 +16,11 @@ import (
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -30,34 +30,34 @@ type Spec struct {
 	Timers  pace.Timers
 	Timeout time.Duration // of one run; 0 for the default
 
-	Members         []stage.Member          // with --input, the one that reads it is first once that is known
-	Habits          map[string]stage.Habits // nil until they are learned
-	Background      *compare.Background     // nil until the program has been watched for one
-	Topics          []string                // that each run creates
-	RequestFile     *RequestFile            // or nil
-	Input           *stage.Input
+	Members         []Member               // with --input, the one that reads it is first once that is known
+	Habits          map[string]pace.Habits // nil until they are learned
+	Background      *compare.Background    // nil until the program has been watched for one
+	Topics          []string               // that each run creates
+	RequestFile     *RequestFile           // or nil
+	Input           *Input
 	Framed          []string // the input topics whose records have the id of a schema
-	TemplateFiles   []stage.Template
+	TemplateFiles   []Template
 	Aggregates      map[string]compare.Part // by the user's name of the sink
 	Duplicates      map[string]bool         // whether they are allowed, by the same name
 	DependencySpecs []dependency.Spec
 	ResponseOf      map[string]*dependency.Response // by dependency
 	Servers         []*dependency.Server            // see open
 
-	WarnOfNearMisses func(*stage.Stage) // only in the first run
-	Brokers          *OtherBrokers      // that the runs have found so far
-	TableSecrets     *text.SecretSet    // the same
-	RealData         *realdata.Watch    // nil in a single run
+	WarnOfNearMisses func(find func() []string) // calls find only in the first run
+	Brokers          *otherserver.Brokers       // that the runs have found so far
+	TableSecrets     *text.SecretSet            // the same
+	RealData         *realdata.Watch            // nil in a single run
 }
 
 // New checks a program and reads its files. It calls notice for what the user should know.
 func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (s *Spec, err error) {
-	s = &Spec{Program: p, Timers: cmp.Or(t, pace.DefaultTimers), Timeout: timeout, Brokers: newOtherBrokers(new(net.Dialer).DialContext)}
+	s = &Spec{Program: p, Timers: cmp.Or(t, pace.DefaultTimers), Timeout: timeout, Brokers: otherserver.NewBrokers(new(net.Dialer).DialContext)}
 	s.TableSecrets = new(text.SecretSet)
 	var once sync.Once
-	s.WarnOfNearMisses = func(first *stage.Stage) {
+	s.WarnOfNearMisses = func(find func() []string) {
 		once.Do(func() {
-			for _, warning := range first.NearMisses() {
+			for _, warning := range find() {
 				notice(warning)
 			}
 		})
@@ -84,7 +84,7 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 	if s.ResponseOf, err = p.readResponses(s.DependencySpecs); err != nil {
 		return nil, err
 	}
-	if s.TemplateFiles, err = stage.ReadTemplates(p.Templates); err != nil {
+	if s.TemplateFiles, err = ReadTemplates(p.Templates); err != nil {
 		return nil, err
 	}
 	schemas, err := schema.Load(p.Schemas, "")
@@ -95,20 +95,13 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 		return nil, err
 	}
 	s.Framed = slices.DeleteFunc(p.inputTopics(), func(topic string) bool { return !schemas.IsFramed(topic) })
-	warnings := stage.EnvWarnings(p.Env)
-	if s.RequestFile != nil {
-		warnings = append(warnings, s.RequestFile.Warnings...)
-	}
-	for _, warning := range warnings {
-		notice(warning)
-	}
 	return s, nil
 }
 
 // Open checks the servers of the dependencies, and copies their databases. The caller has to call close, also after an error.
 func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 	var repeated []string
-	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + stage.NewRunName()}
+	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + NewRunName()}
 	options.AllowForeignWrites, options.Copies, options.HasCommands = s.AllowForeignWrites, s.Copies, s.Effects != "" || s.Setup != ""
 	for _, spec := range s.DependencySpecs {
 		options.Databases = append(options.Databases, spec.Vars()[spec.Name+".database"])

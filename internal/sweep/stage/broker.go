@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -97,7 +98,7 @@ type Launch struct {
 func Env(b Broker, run string) []string {
 	env := brokerEnv(b, b.Bootstrap(), run)
 	if b.RegistryURL() != "" {
-		env = append(env, RegistryVariable+"="+b.RegistryURL())
+		env = append(env, spec.RegistryVariable+"="+b.RegistryURL())
 	}
 	return withSpring(env, b.Bootstrap())
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/recordbatch"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -47,8 +48,8 @@ func (s *Stage) batchCarries(b *wire.Batch) (c trace.Carries) {
 }
 
 // hits returns a function that reports whether a request is one of the target, and is about the record of a point. That record must be written, or the next of its partition.
-func (s *Stage) hits(at Point) func(*wire.Request) bool {
-	var record Location
+func (s *Stage) hits(at cell.Point) func(*wire.Request) bool {
+	var record trace.Location
 	if at.Of.IsSet() {
 		record = s.Input.Locations()[at.Of.Index()]
 	}
@@ -60,7 +61,7 @@ func (s *Stage) hits(at Point) func(*wire.Request) bool {
 	hasRecord := func(b wire.Batch) bool { return slices.Contains(s.batchCarries(&b).Inputs, at.Of.Index()) }
 	return func(req *wire.Request) bool {
 		if at.OfSecond {
-			return s.Kafka.numberOf(req.Conn) == SecondNumber
+			return s.Kafka.numberOf(req.Conn) == trace.SecondInstance
 		}
 		if at.SeveralBatches && len(req.Batches) < 2 {
 			return false
@@ -73,10 +74,10 @@ func (s *Stage) hits(at Point) func(*wire.Request) bool {
 }
 
 // valuesCarry is for dependency.Run.Carries.
-func (in *Input) valuesCarry(values [][]byte) (inputs, numbers, shared []int) {
+func (c *Config) valuesCarry(values [][]byte) (inputs, numbers, shared []int) {
 	record := recordOf(values)
-	inputs, numbers = in.Index.Carried(record)
-	return inputs, numbers, in.Index.Shared(record)
+	inputs, numbers = c.Input.Index.Carried(record)
+	return inputs, numbers, c.Input.Index.Shared(record)
 }
 
 func recordOf(values [][]byte) *compare.Record {

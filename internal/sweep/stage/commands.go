@@ -3,16 +3,14 @@ package stage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ports"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // Commands starts the user's commands, and keeps the end of what they print.
@@ -78,7 +76,7 @@ func (c *Commands) program(in *Instance) (all []process.Command) {
 func (c *Commands) writeTemplates(instance int) {
 	for _, t := range c.config.Templates {
 		if c.status.Err() == nil {
-			c.status.Fail(t.write(c.Variables, instance))
+			c.status.Fail(c.Variables.writeTemplate(t, instance))
 		}
 	}
 }
@@ -131,9 +129,9 @@ func (c *Commands) finish(flag string, cmd process.Command, timeout time.Duratio
 	case err != nil:
 		return err
 	case ctx.Err() != nil:
-		return WithOutput(fmt.Sprintf("%s did not end within %s", flag, timeout), output.String())
+		return phrase.WithOutput(fmt.Sprintf("%s did not end within %s", flag, timeout), output.String())
 	case code != 0:
-		return WithOutput(fmt.Sprintf("%s ended with exit code %d", flag, code), output.String())
+		return phrase.WithOutput(fmt.Sprintf("%s ended with exit code %d", flag, code), output.String())
 	}
 	return nil
 }
@@ -189,20 +187,5 @@ func (c *Commands) Output() string { return c.output.String() }
 
 // Errorf returns an error that ends with the output of the commands.
 func (c *Commands) Errorf(format string, args ...any) error {
-	return WithOutput(fmt.Sprintf(format, args...), c.Output())
+	return phrase.WithOutput(fmt.Sprintf(format, args...), c.Output())
 }
-
-// shownLines is how many lines of a program's output an error has.
-const shownLines = 10
-
-// WithOutput returns an error that ends with the last lines of an output, safe for a terminal.
-func WithOutput(message, output string) error {
-	lines := strings.Split(strings.TrimRight(output, "\r\n"), "\n")
-	if last := text.PrintableLines(strings.Join(lines[max(0, len(lines)-shownLines):], "\n")); last != "" {
-		message += ":\n" + Indent(last)
-	}
-	return errors.New(message)
-}
-
-// Indent indents each line of a text.
-func Indent(text string) string { return "  " + strings.ReplaceAll(text, "\n", "\n  ") }

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -32,7 +34,7 @@ type source struct {
 }
 
 func (r *Reader) watch(p *Proxy) {
-	if p.Name() == RegistryVariable {
+	if p.Name() == spec.RegistryVariable {
 		return
 	}
 	calls := -1
@@ -161,7 +163,7 @@ func (c *Commands) readEffects(ctx context.Context) (Effects, error) {
 	case ctx.Err() != nil:
 		return Effects{}, fmt.Errorf("--effects did not end within %s", commandTimeout)
 	case code != 0:
-		err = WithOutput(fmt.Sprintf("--effects ended with exit code %d", code), stderr.String())
+		err = phrase.WithOutput(fmt.Sprintf("--effects ended with exit code %d", code), stderr.String())
 		if code == process.ExitNotFound || code == process.ExitNotExecutable {
 			err = fatalError{err}
 		}

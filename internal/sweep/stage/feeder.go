@@ -10,36 +10,12 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/recordfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
-
-// An Input is what a program gets. It is never changed.
-type Input struct {
-	Index   *compare.Index   // of the records as people read them
-	Records []compare.Record // the same as they are sent
-	Topics  []string         // in the user's order
-	// Lead is 0 if the records of the topics alternate. Otherwise each topic is whole before the next, and so many records precede the last one.
-	Lead int
-	// InOrder returns the same records with a Lead. It is nil unless the records of several topics alternate.
-	InOrder func() *Input
-	// Describe names the records from one index up to another, for the timeline.
-	Describe func(from, to int) string
-}
-
-// Len returns the number of records.
-func (in *Input) Len() int { return len(in.Records) }
-
-// Thirds returns how many records the first n thirds have. The first third is never empty. The lead comes before them.
-func (in *Input) Thirds(n int) int { return min(in.Len(), in.Lead+max(1, (in.Len()-in.Lead)*n/3)) }
-
-// A Location is where an input record is stored.
-type Location struct {
-	Partition trace.Partition
-	Offset    int64 // -1 until it is written
-}
 
 // A Feeder writes the input. No fault hits it.
 type Feeder struct {
@@ -49,7 +25,7 @@ type Feeder struct {
 
 	partitions map[string]int32          // of each input topic, by its name in this run
 	ends       map[trace.Partition]int64 // the offset after the last input record; 0 for none
-	locations  []Location                // of each input record
+	locations  []trace.Location          // of each input record
 	times      []float64                 // see Times
 	fed        int                       // how many records are written
 	end        int                       // how many will be
@@ -76,7 +52,7 @@ func (f *Feeder) FedAt() time.Time { return f.fedAt }
 func (f *Feeder) Ends() map[trace.Partition]int64 { return f.ends }
 
 // Locations returns the location of each record. The caller must not change them.
-func (f *Feeder) Locations() []Location { return f.locations }
+func (f *Feeder) Locations() []trace.Location { return f.locations }
 
 // Times returns when the writing of each record began, in the seconds of the timeline. The caller must not change them.
 func (f *Feeder) Times() []float64 { return f.times }
@@ -101,19 +77,19 @@ func (f *Feeder) createTopics() {
 	}
 	earlier := make(map[string]int32) // records, by topic
 	for i, r := range in.Records {
-		p := trace.Partition{Topic: InRun(in.Index.Input(i).Topic, f.config.Name), Partition: r.Partition}
+		p := trace.Partition{Topic: naming.InRun(in.Index.Input(i).Topic, f.config.Name), Partition: r.Partition}
 		if n := f.partitions[p.Topic]; r.Partition == recordfile.AnyPartition && r.Key == nil { // these take the partitions in turn
 			p.Partition = earlier[p.Topic] % n
 		} else if r.Partition == recordfile.AnyPartition {
 			p.Partition = int32(f.kafka.PartitionOf(p.Topic, r.Key, int(n)))
 		}
-		f.locations = append(f.locations, Location{p, -1})
+		f.locations = append(f.locations, trace.Location{Partition: p, Offset: -1})
 		earlier[p.Topic]++
 	}
 }
 
 func (f *Feeder) createTopic(name string, needed int32) error {
-	topic := InRun(name, f.config.Name)
+	topic := naming.InRun(name, f.config.Name)
 	if topic == name && f.kafka.Upstream && f.config.SharesTopic {
 		return fmt.Errorf("a real cluster keeps the input of earlier runs: name the topic of --input %s-{run}, and use FENCEPOST_RUN in the program's topics and group", name)
 	}
@@ -220,25 +196,25 @@ func (f *Feeder) FeedAround(n int, extra compare.Record, before int, fault, what
 }
 
 // FeedExtra writes a record that is no part of the input, to the partition of the input record with an index.
-func (f *Feeder) FeedExtra(extra compare.Record, like int, fault, what string) Location {
+func (f *Feeder) FeedExtra(extra compare.Record, like int, fault, what string) trace.Location {
 	at := f.locations[like].Partition
 	extra.Partition, extra.Timestamp = at.Partition, f.config.Input.Records[like].Timestamp
 	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: "input: " + what})
 	f.write([]outgoing{{extra, at.Topic, compare.NoInput}})
-	return Location{at, f.ends[at] - 1}
+	return trace.Location{Partition: at, Offset: f.ends[at] - 1}
 }
 
 // Inject writes a record to a topic of the program's own.
-func (f *Feeder) Inject(at trace.Partition, r compare.Record, fault, what string) Location {
+func (f *Feeder) Inject(at trace.Partition, r compare.Record, fault, what string) trace.Location {
 	f.kafka.Trace.Note(trace.Event{Kind: trace.Fed, Fault: fault, Text: at.String() + " gets " + what})
 	r.Partition, r.Timestamp = at.Partition, time.Now()
 	stored, err := f.kafka.Write(f.status.Context(), at.Topic, []compare.Record{r})
 	if err != nil {
 		f.status.Fail(err)
-		return Location{at, -1}
+		return trace.Location{Partition: at, Offset: -1}
 	}
 	f.fedAt = time.Now()
-	return Location{at, stored[0].Offset}
+	return trace.Location{Partition: at, Offset: stored[0].Offset}
 }
 
 // writeSize is how many records are written with one call, which has a short timeout.
@@ -247,7 +223,7 @@ const writeSize = 10_000
 func (f *Feeder) write(all []outgoing) {
 	for chunk := range slices.Chunk(all, writeSize) {
 		for _, name := range f.config.Input.Topics {
-			topic := InRun(name, f.config.Name)
+			topic := naming.InRun(name, f.config.Name)
 			f.writeTopic(topic, slices.DeleteFunc(slices.Clone(chunk), func(p outgoing) bool { return p.topic != topic }))
 		}
 	}

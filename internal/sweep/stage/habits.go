@@ -4,39 +4,19 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file decides whether a process is ready: it has done what it did at its first start.
 
-// Habits are what a process has done since it started, before it got any work.
-type Habits struct {
-	Ports   int      // on which it listens; only Linux knows them
-	Broker  bool     // it has sent a request to the broker
-	Topics  []string // that it fetches
-	Servers []string // the dependencies to which it has connected
-
-	// Subscriptions are the connections on which it waits for a database, as after START_REPLICATION or LISTEN. Each start has to open
-	// them again, unlike a migration or a snapshot.
-	Subscriptions int `json:",omitempty"`
-}
-
-// Count returns the number of habits.
-func (h Habits) Count() int {
-	n := h.Ports + len(h.Topics) + len(h.Servers) + h.Subscriptions
-	if h.Broker {
-		n++
-	}
-	return n
-}
-
 func hasAll(list, wanted []string) bool {
 	return !slices.ContainsFunc(wanted, func(s string) bool { return !slices.Contains(list, s) })
 }
 
 // HabitsOf returns what the running process of an instance has done so far.
-func (s *Stage) HabitsOf(in *Instance, state *trace.State) (h Habits) {
+func (s *Stage) HabitsOf(in *Instance, state *trace.State) (h pace.Habits) {
 	if !in.IsAlive() {
 		return h
 	}
@@ -46,7 +26,7 @@ func (s *Stage) HabitsOf(in *Instance, state *trace.State) (h Habits) {
 }
 
 // hasHabits reports whether a living instance has done all that it usually does. It looks at the ports last, because that is expensive.
-func (s *Stage) hasHabits(in *Instance, state *trace.State, usual Habits) bool {
+func (s *Stage) hasHabits(in *Instance, state *trace.State, usual pace.Habits) bool {
 	h := s.trafficOf(in, state)
 	hasTraffic := (h.Broker || !usual.Broker) && hasAll(h.Topics, usual.Topics) && hasAll(h.Servers, usual.Servers) && h.Subscriptions >= usual.Subscriptions
 	return hasTraffic && (usual.Ports == 0 || in.listens() >= usual.Ports)
@@ -73,7 +53,7 @@ func (in *Instance) listens() int {
 }
 
 // trafficOf returns the habits of an instance that the broker and the proxies have seen.
-func (s *Stage) trafficOf(in *Instance, state *trace.State) (h Habits) {
+func (s *Stage) trafficOf(in *Instance, state *trace.State) (h pace.Habits) {
 	life := state.Current(in.Number)
 	h.Broker = life.Connected
 	for p := range life.Positions {
@@ -101,7 +81,7 @@ func (s *Stage) subscriptionsOf(in *Instance) (n int) {
 func (s *Stage) lacksSubscription() bool {
 	return slices.ContainsFunc(s.Processes(), func(in *Instance) bool {
 		usual := s.config.Habits[in.Name].Subscriptions
-		return usual > 0 && in.State() == Running && s.subscriptionsOf(in) < usual
+		return usual > 0 && in.State() == lifecycle.Running && s.subscriptionsOf(in) < usual
 	})
 }
 
@@ -124,7 +104,7 @@ func (s *Stage) countOpened(number int) map[string]int {
 func (s *Stage) unready(state *trace.State) (all []*Instance) {
 	for _, in := range s.Processes() {
 		usual, isKnown := s.config.Habits[in.Name]
-		if !isKnown || !in.ready.IsZero() && in.IsAlive() || in.State() == Finished || s.IsReplaced(in) {
+		if !isKnown || !in.ready.IsZero() && in.IsAlive() || in.State() == lifecycle.Finished || s.IsReplaced(in) {
 			continue
 		}
 		started, _, _ := in.Times()

@@ -7,46 +7,27 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
-
-// A State is the state of an instance.
-type State string
-
-// An instance begins as Down. After Killed, Stopped, Exited or Finished, Bury makes it Down again.
-const (
-	Down     State = ""
-	Running  State = "running"
-	Paused   State = "paused"
-	Killed   State = "killed"
-	Stopped  State = "stopped"  // by SIGTERM
-	Exited   State = "exited"   // by itself
-	Finished State = "finished" // it has exited because it had nothing left to do
-)
-
-// A Life is one process of an instance. Its index in trace.State.Lives is Index.
-type Life struct {
-	Index    int
-	End      State // Killed, Stopped, Exited or Finished; "" if it lived to the end of the run
-	ExitCode int
-	Stubborn bool `json:",omitempty"` // it has ignored SIGTERM
-}
 
 // An Instance is one copy of a process of the program. Fault rules call Kill from other goroutines; only the stage's goroutine calls the other methods.
 type Instance struct {
 	Number int
-	Name   string // of its process, see Member
+	Name   string // of its process, see spec.Member
 
-	members     []Member
+	members     []spec.Member
 	countOpened func(number int) map[string]int
 	opened      map[string]int // its connections to each dependency before its last start
-	ready       time.Time      // zero until its last process is, see Habits
+	ready       time.Time      // zero until its last process is, see pace.Habits
 
 	status   *Status
 	commands *Commands
 	kafka    *Kafka
-	lives    []Life
+	lives    []lifecycle.Life
 	usage    process.Usage
 	watch    cpuWatch
 	ports    portWatch
@@ -55,7 +36,7 @@ type Instance struct {
 	tuned    []*tunedStart // of its last life
 
 	mu        sync.Mutex
-	state     State
+	state     lifecycle.State
 	group     Process
 	signal    func(name string) error // nil if signals go to the group
 	signalErr error                   // the first
@@ -70,7 +51,7 @@ func (in *Instance) connect(s *Stage) {
 
 // Errorf returns an error that ends with the output of the instance. Other processes may have printed much more since.
 func (in *Instance) Errorf(format string, args ...any) error {
-	return WithOutput(fmt.Sprintf(format, args...), in.Output())
+	return phrase.WithOutput(fmt.Sprintf(format, args...), in.Output())
 }
 
 // Output returns the end of what the process has printed.
@@ -87,16 +68,16 @@ func (in *Instance) Note(kind trace.Kind, fault, text string) {
 }
 
 // State returns the state now.
-func (in *Instance) State() State {
+func (in *Instance) State() lifecycle.State {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.stateLocked()
 }
 
-func (in *Instance) stateLocked() State {
-	if in.state == Running || in.state == Paused {
+func (in *Instance) stateLocked() lifecycle.State {
+	if in.state == lifecycle.Running || in.state == lifecycle.Paused {
 		if _, exited := in.group.ExitCode(); exited {
-			in.state = Exited
+			in.state = lifecycle.Exited
 		}
 	}
 	return in.state
@@ -109,7 +90,9 @@ func (in *Instance) IsAlive() bool {
 	return in.isAliveLocked()
 }
 
-func (in *Instance) isAliveLocked() bool { return in.stateLocked() == Running || in.state == Paused }
+func (in *Instance) isAliveLocked() bool {
+	return in.stateLocked() == lifecycle.Running || in.state == lifecycle.Paused
+}
 
 // Exited is closed when the process has exited. It is nil if the instance is not alive.
 func (in *Instance) Exited() <-chan struct{} {
@@ -142,12 +125,12 @@ func (in *Instance) Start() {
 	if in.status.Fail(err); err != nil {
 		return
 	}
-	in.group, in.signal, in.state, in.started, in.changed = g, signal, Running, time.Now(), time.Now()
+	in.group, in.signal, in.state, in.started, in.changed = g, signal, lifecycle.Running, time.Now(), time.Now()
 	in.watch, in.ports = cpuWatch{sampled: in.started}, portWatch{}
-	switch in.lives = append(in.lives, Life{Index: index}); {
+	switch in.lives = append(in.lives, lifecycle.Life{Index: index}); {
 	case len(in.lives) > 1:
 		in.Note(trace.Started, "", "the program starts again")
-	case in.Number != SecondNumber:
+	case in.Number != trace.SecondInstance:
 		in.Note(trace.Started, "", "the program starts")
 	default:
 		in.Note(trace.Started, "", "a second instance starts")
@@ -171,7 +154,7 @@ func (in *Instance) Kill() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if in.isAliveLocked() {
-		in.state = Killed
+		in.state = lifecycle.Killed
 		in.kafka.Trace.SignalLife(in.Number)
 		in.sendLocked("KILL")
 		in.group.Kill()
@@ -182,11 +165,11 @@ func (in *Instance) Kill() {
 func (in *Instance) Pause() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.stateLocked() == Running {
+	if in.stateLocked() == lifecycle.Running {
 		if !in.sendLocked("STOP") {
 			in.group.Pause()
 		}
-		in.state, in.changed = Paused, time.Now()
+		in.state, in.changed = lifecycle.Paused, time.Now()
 	}
 }
 
@@ -194,11 +177,11 @@ func (in *Instance) Pause() {
 func (in *Instance) Resume() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.stateLocked() == Paused {
+	if in.stateLocked() == lifecycle.Paused {
 		if !in.sendLocked("CONT") {
 			in.group.Resume()
 		}
-		in.state, in.paused, in.changed = Running, in.paused+time.Since(in.changed), time.Now()
+		in.state, in.paused, in.changed = lifecycle.Running, in.paused+time.Since(in.changed), time.Now()
 	}
 }
 
@@ -235,10 +218,10 @@ func (in *Instance) Stop(grace time.Duration) (killedAfter time.Duration) {
 	in.lives[len(in.lives)-1].Stubborn = isStubborn
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.state != Killed { // by a rule that fired during the shutdown
-		in.state = Stopped
+	if in.state != lifecycle.Killed { // by a rule that fired during the shutdown
+		in.state = lifecycle.Stopped
 	}
-	in.endTuning(isStubborn || in.state == Killed, false)
+	in.endTuning(isStubborn || in.state == lifecycle.Killed, false)
 	in.status.Fail(in.status.Context().Err())
 	if isStubborn {
 		return grace
@@ -250,22 +233,22 @@ func (in *Instance) Stop(grace time.Duration) (killedAfter time.Duration) {
 func (in *Instance) Finish() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.state = Finished
+	in.state = lifecycle.Finished
 }
 
 // Reap kills what is left of a process that has ended, and waits for its output.
 func (in *Instance) Reap() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.state == Down {
+	if in.state == lifecycle.Down {
 		return
 	}
-	if in.signal != nil && in.state != Killed {
+	if in.signal != nil && in.state != lifecycle.Killed {
 		in.signal("KILL") //nolint:errcheck // it has probably ended
 	}
 	code, hasExited := in.group.ExitCode()
 	in.group.Kill()
-	hasExited = hasExited && in.state != Killed
+	hasExited = hasExited && in.state != lifecycle.Killed
 	in.endTuning(!hasExited, hasExited && code != 0)
 }
 
@@ -274,7 +257,7 @@ func (in *Instance) Bury() trace.Life {
 	in.Measure()
 	in.mu.Lock()
 	l := &in.lives[len(in.lives)-1]
-	l.End, l.ExitCode, in.state = in.state, in.ExitCode(), Down
+	l.End, l.ExitCode, in.state = in.state, in.ExitCode(), lifecycle.Down
 	in.mu.Unlock()
 	_, opened := in.kafka.Broker.Connections()
 	in.kafka.Trace.EndLife(in.Number, opened)
@@ -282,7 +265,7 @@ func (in *Instance) Bury() trace.Life {
 }
 
 // Lives returns all lives so far.
-func (in *Instance) Lives() []Life { return in.lives }
+func (in *Instance) Lives() []lifecycle.Life { return in.lives }
 
 // Measure returns the most CPU time and memory that a process has used, and reports whether the system knows them for the current one.
 func (in *Instance) Measure() (most process.Usage, known bool) {
@@ -305,7 +288,7 @@ func (in *Instance) peers() []netip.AddrPort {
 func (in *Instance) Times() (started, changed time.Time, paused time.Duration) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if in.status.Fail(in.signalErr); in.state == Paused {
+	if in.status.Fail(in.signalErr); in.state == lifecycle.Paused {
 		return in.started, in.changed, in.paused + time.Since(in.changed)
 	}
 	return in.started, in.changed, in.paused
@@ -315,5 +298,5 @@ func (in *Instance) close() {
 	in.Reap()
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.state = Down // so that the end of a pause sends no signal
+	in.state = lifecycle.Down // so that the end of a pause sends no signal
 }

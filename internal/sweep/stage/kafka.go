@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/wire"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -43,13 +44,13 @@ func (k *Kafka) tellApart(instances []*Instance) {
 	k.Trace.SetInstances(k.numberOf, names...)
 }
 
-func (k *Kafka) numberOf(c *wire.Conn) int { return max(ReaderNumber, k.numbers[c.Port]) }
+func (k *Kafka) numberOf(c *wire.Conn) int { return max(trace.ReaderInstance, k.numbers[c.Port]) }
 
 // Name implements Dependency.
 func (k *Kafka) Name() string { return "" }
 
 func (k *Kafka) bootstrap(instance int) string {
-	if instance > ReaderNumber {
+	if instance > trace.ReaderInstance {
 		return strings.Join(k.Listeners()[instance-1], ",")
 	}
 	return k.Broker.Bootstrap()
@@ -64,7 +65,7 @@ func (k *Kafka) Placeholders(instance int) map[string]string {
 }
 
 // Arm adds a fault rule, unless the broker has started with it.
-func (k *Kafka) Arm(at Point, a Action) (Trap, error) {
+func (k *Kafka) Arm(at cell.Point, a cell.Action) (Trap, error) {
 	t := &ruleTrap{kafka: k, rule: at.Rule(a), sprung: make(chan struct{})}
 	if _, err := k.Broker.Fired(t.rule); err != nil {
 		if err := k.Broker.Fault(t.rule); err != nil {
@@ -178,7 +179,7 @@ func (k *Kafka) DeleteGroup(group string) {
 }
 
 // Rewind sets each group that has committed some records back to the first of them. The groups must have no members.
-func (k *Kafka) Rewind(records []Location) {
+func (k *Kafka) Rewind(records []trace.Location) {
 	state, byGroup := k.Trace.State(), map[string]kadm.Offsets{}
 	for _, at := range slices.Backward(records) {
 		for group := range state.Inputs[at.Partition].Groups {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -30,8 +31,8 @@ func (c *Config) nearMisses(hasRegistry bool) (warnings []string) {
 		name := server.Spec().Name
 		known = append(known, name, name+".host", name+".port", name+".database")
 	}
-	if hasRegistry || slices.Contains(known, RegistryVariable) {
-		known = append(known, "registry", RegistryVariable)
+	if hasRegistry || slices.Contains(known, spec.RegistryVariable) {
+		known = append(known, "registry", spec.RegistryVariable)
 	}
 	texts := slices.Concat(c.Env, []string{c.Setup, c.Teardown, c.Effects, c.Signal})
 	for _, m := range c.Members {
@@ -57,7 +58,7 @@ func remedyFor(name string, known []string) string {
 	if slices.Contains(known, name) {
 		return ""
 	}
-	if name == "registry" || name == RegistryVariable {
+	if name == "registry" || name == spec.RegistryVariable {
 		return "it needs --registry or --schema"
 	}
 	for _, candidate := range known {

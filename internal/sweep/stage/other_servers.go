@@ -2,32 +2,18 @@ package stage
 
 import (
 	"context"
-	"encoding/binary"
-	"io"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// An OtherServer is a server that a process connects to, and that is neither the broker nor a proxy of the run.
-type OtherServer struct {
-	Address netip.AddrPort
-	Name    string // the address, in a form that is the same in every run
-	Process string // "" for a program that the user has given as one command
-	IsKnown bool   // it is the server of a dependency whose protocol is known
-}
-
-// IsOfRun reports whether the server is at a port that only this run has.
-func (s OtherServer) IsOfRun() bool { return s.Name != s.Address.String() }
-
 // OtherServers returns those of all processes. Only Linux knows them.
-func (s *Stage) OtherServers() (all []OtherServer) {
+func (s *Stage) OtherServers() (all []otherserver.Server) {
 	own := []string{s.Kafka.Broker.HTTPAddr()}
 	for _, listener := range s.Kafka.Listeners() {
 		own = append(own, listener...)
@@ -42,7 +28,7 @@ func (s *Stage) OtherServers() (all []OtherServer) {
 			if isOwn(peer) {
 				s.hasSeenOwn = true
 			} else {
-				all = append(all, OtherServer{Address: peer, Name: s.Commands.Variables.nameOf(peer), Process: in.Name, IsKnown: s.isKnown(peer)})
+				all = append(all, otherserver.Server{Address: peer, Name: s.Commands.Variables.nameOf(peer), Process: in.Name, IsKnown: s.isKnown(peer)})
 			}
 		}
 	}
@@ -99,68 +85,4 @@ func (s *Stage) isKnown(address netip.AddrPort) bool {
 		_, server := p.Calls.Addresses()
 		return p.Kind != dependency.TCP && slices.Contains(server, address)
 	})
-}
-
-// A Dial opens a connection, as net.Dialer.DialContext does.
-type Dial func(ctx context.Context, network, address string) (net.Conn, error)
-
-const (
-	// askTimeout is how long a server has to respond to ApiVersions.
-	askTimeout = 3 * time.Second
-	// maxVersionsSize is the limit of that response. Apache Kafka's has less than 1 KiB.
-	maxVersionsSize = 64 << 10
-)
-
-// askVersions is ApiVersions v0 without a client id, which a broker serves before SASL. Its size is 10, a line feed, so a server
-// that reads lines rejects it at once.
-const (
-	askVersions   = "\x00\x00\x00\x0a" + "\x00\x12\x00\x00" + correlationID + "\xff\xff"
-	correlationID = "fenc"
-)
-
-// KafkaProduct is what Ask returns for a broker.
-const KafkaProduct = "Kafka"
-
-// Ask sends ApiVersions, and returns the product that the response shows, or "". It asks only on loopback, because another machine may be anybody's.
-func (s OtherServer) Ask(ctx context.Context, dial Dial) string {
-	if !s.Address.Addr().IsLoopback() || s.IsKnown {
-		return ""
-	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
-	conn, err := dial(ctx, "tcp", s.Address.String())
-	if err != nil {
-		return ""
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if _, err := io.WriteString(conn, askVersions); err != nil {
-		return ""
-	}
-	var header [8]byte
-	if _, err := io.ReadFull(conn, header[:]); err != nil {
-		return ""
-	}
-	if string(header[4:]) != correlationID {
-		return databaseOf(header)
-	}
-	size := int64(binary.BigEndian.Uint32(header[:])) - int64(len(correlationID))
-	body, err := io.ReadAll(io.LimitReader(conn, min(size, maxVersionsSize)))
-	var versions kmsg.ApiVersionsResponse
-	if err != nil || versions.ReadFrom(body) != nil || len(versions.ApiKeys) == 0 {
-		return ""
-	}
-	return KafkaProduct
-}
-
-// databaseOf recognizes a database by the first bytes with which it rejects ApiVersions. Redis and MongoDB send none.
-func databaseOf(header [8]byte) string {
-	begins := func(at int, with string) bool { return strings.HasPrefix(string(header[at:]), with) }
-	switch {
-	case begins(0, "E\x00\x00") && begins(5, "S"): // an ErrorResponse, whose first field is the severity
-		return "PostgreSQL"
-	case begins(2, "\x00\x00\x0a"): // the first packet, with a greeting in version 10 of the protocol
-		return "MySQL"
-	}
-	return ""
 }

@@ -8,33 +8,15 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// A Member is one process of the program.
-type Member struct {
-	Name string // "" for a program that the user has given as one command
-	Args []string
-}
-
-// Each instance has a number, and its own ports at the broker and at the proxies.
-const (
-	ReaderNumber = 1                    // the first process, which reads the input
-	SecondNumber = trace.SecondInstance // the second instance of the process that faults hit
-)
-
-// NumberOf returns the number of the first instance of the process with an index.
-func NumberOf(index int) int {
-	if index == 0 {
-		return ReaderNumber
-	}
-	return SecondNumber + index
-}
-
 // copyOf returns which copy of its process an instance is: 1 or 2.
 func copyOf(number int) int {
-	if number == SecondNumber {
+	if number == trace.SecondInstance {
 		return 2
 	}
 	return 1
@@ -44,18 +26,18 @@ func copyOf(number int) int {
 func (s *Stage) addInstances() {
 	parts := slices.Collect(slices.Chunk(s.config.Members, 1))
 	if s.config.Together {
-		parts = [][]Member{s.config.Members}
+		parts = [][]spec.Member{s.config.Members}
 	}
 	for i, members := range parts {
-		s.copies = append(s.copies, []*Instance{newInstance(NumberOf(i), members)})
+		s.copies = append(s.copies, []*Instance{newInstance(trace.InstanceOf(i), members)})
 	}
 	target := max(0, slices.IndexFunc(s.Processes(), func(in *Instance) bool { return in.Name == s.config.Target }))
-	s.Reader, s.Target, s.Second = s.copies[0][0], s.copies[target][0], newInstance(SecondNumber, parts[target])
+	s.Reader, s.Target, s.Second = s.copies[0][0], s.copies[target][0], newInstance(trace.SecondInstance, parts[target])
 	s.copies[target] = append(s.copies[target], s.Second)
 	s.Instances = slices.SortedFunc(slices.Values(slices.Concat(s.copies...)), func(a, b *Instance) int { return a.Number - b.Number })
 }
 
-func newInstance(number int, members []Member) *Instance {
+func newInstance(number int, members []spec.Member) *Instance {
 	in := &Instance{Number: number, members: members}
 	if len(members) == 1 {
 		in.Name = members[0].Name
@@ -72,7 +54,9 @@ func (s *Stage) Processes() (all []*Instance) {
 }
 
 // IsReplaced reports whether the second instance of a process has been started, and works in place of the first if that is down.
-func (s *Stage) IsReplaced(in *Instance) bool { return in == s.Target && s.Second.State() != Down }
+func (s *Stage) IsReplaced(in *Instance) bool {
+	return in == s.Target && s.Second.State() != lifecycle.Down
+}
 
 // A labelWriter begins each line with the name of a process.
 type labelWriter struct {

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
-
-// RegistryVariable is the name of the schema registry as a dependency.
-const RegistryVariable = "SCHEMA_REGISTRY_URL"
 
 // A Proxy is a server other than the broker, as a Dependency.
 type Proxy struct {
@@ -36,16 +36,7 @@ type Proxy struct {
 	bypassed  time.Time // when the program was first seen to connect to the server itself
 
 	mu     sync.Mutex
-	failed []FailedCall
-}
-
-// A FailedCall is a call that a fault has hit.
-type FailedCall struct {
-	Dependency string
-	Text       string
-	Fault      dependency.Action
-	Delivered  bool    // the server has got it
-	Seconds    float64 // as in the timeline
+	failed []recording.FailedCall
 }
 
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
@@ -58,7 +49,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		Instances:   len(s.Instances),
 		Expand:      func(url string) string { return s.Commands.Variables.Expand(url, 0) },
 		IsInputWord: c.Input.Index.HasWord,
-		Carries:     c.Input.valuesCarry,
+		Carries:     c.valuesCarry,
 		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
 		Connections: s.connections,
@@ -115,12 +106,12 @@ func (p *Proxy) observe(t *trace.Trace, call dependency.Call) {
 	if call.Fault != "" && call.Fault != dependency.Hold {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.failed = append(p.failed, FailedCall{Dependency: p.name, Text: call.Text, Fault: call.Fault, Delivered: call.Delivered, Seconds: t.Seconds(call.Began)})
+		p.failed = append(p.failed, recording.FailedCall{Dependency: p.name, Text: call.Text, Fault: call.Fault, Delivered: call.Delivered, Seconds: t.Seconds(call.Began)})
 	}
 }
 
 // Failed returns the calls that a fault has made fail.
-func (p *Proxy) Failed() []FailedCall {
+func (p *Proxy) Failed() []recording.FailedCall {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.failed)
@@ -137,7 +128,7 @@ func (p *Proxy) Env(instance int) []string {
 // Placeholders implements Dependency.
 func (p *Proxy) Placeholders(instance int) map[string]string {
 	vars := p.Calls.Vars(instance)
-	if p.name == RegistryVariable {
+	if p.name == spec.RegistryVariable {
 		return map[string]string{p.name: vars[p.name], "registry": vars[p.name]}
 	}
 	return vars
@@ -150,10 +141,10 @@ func (p *Proxy) isOwn(address netip.AddrPort) bool {
 }
 
 // Arm implements Dependency.
-func (p *Proxy) Arm(at Point, a Action) (Trap, error) {
+func (p *Proxy) Arm(at cell.Point, a cell.Action) (Trap, error) {
 	arm, action := p.Calls.Arm, dependency.Action(a)
 	switch a {
-	case Withhold:
+	case cell.Withhold:
 		action = dependency.Hold
 	case Outage:
 		arm, action = p.Calls.ArmLasting, p.Kind.Failure()

@@ -44,7 +44,7 @@ func (r *Reader) HasTables() bool {
 
 // PlainName returns the name of a topic with {run} in place of the name of the run.
 func (r *Reader) PlainName(topic string) string {
-	return PlainName(topic, r.config.Name)
+	return naming.PlainName(topic, r.config.Name)
 }
 
 func (r *Reader) ignores(name string) bool {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -11,7 +12,7 @@ import (
 // A Snapshot is the state of a run at one moment. It is about the instances that work: one that is paused does not count while the other lives.
 type Snapshot struct {
 	trace.State
-	Unready   []*Instance // see Habits
+	Unready   []*Instance // see pace.Habits
 	Connected bool        // one has sent a request
 	Ready     bool        // they read all partitions of the input
 	Fetched   bool        // they have also got the last records
@@ -23,7 +24,7 @@ type Snapshot struct {
 	InFlight  int         // writes and calls without a response
 	Fired     int         // faults so far
 
-	LacksSubscription bool // see Habits
+	LacksSubscription bool // see pace.Habits
 
 	Taken    time.Time
 	Starting time.Time     // when an instance was last busy with its start
@@ -56,7 +57,7 @@ func (s *Stage) Snapshot() *Snapshot {
 	v.Worked = slices.MaxFunc([]time.Time{v.Starting, s.lastWork(&v.State)}, time.Time.Compare)
 	v.Active = v.Worked
 	v.followCalls(s.Proxies, replaced)
-	if isPaused := replaced == 0 && s.Target.State() == Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
+	if isPaused := replaced == 0 && s.Target.State() == lifecycle.Paused; v.InFlight == 0 && v.Joining == 0 && !isPaused {
 		v.Idle = time.Since(v.Active)
 	}
 	if v.Quiet = v.Idle; s.Outputs.HasEffects() {
@@ -67,7 +68,7 @@ func (s *Stage) Snapshot() *Snapshot {
 
 // working returns the lives that count, and the instance that does not because its second instance works in its place, or 0.
 func (s *Stage) working(state *trace.State) (lives []*trace.Life, replaced int) {
-	if !state.Current(SecondNumber).Ended && (state.Current(s.Target.Number).Ended || s.Target.State() == Paused) {
+	if !state.Current(trace.SecondInstance).Ended && (state.Current(s.Target.Number).Ended || s.Target.State() == lifecycle.Paused) {
 		replaced = s.Target.Number
 	}
 	for _, in := range s.Instances {

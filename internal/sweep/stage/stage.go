@@ -1,6 +1,6 @@
 // Package stage runs a program: its instances, its broker and other dependencies, its input and its outputs.
 //
-// It has the clocks and the I/O of a run. It knows no cells, and judges nothing.
+// It has the clocks and the I/O of a run. It sets traps where it is told to, and judges nothing.
 package stage
 
 import (
@@ -11,31 +11,34 @@ import (
 	"sync"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
 // A Config says what a stage runs. The command lines are for a shell.
 type Config struct {
-	Name    string   // of the run, see NewRunName
-	Members []Member // at least one
-	Dir     string   // in which the commands run; "" for the current directory
-	Managed bool     // placeholders are replaced, and the run has a directory
+	Name    string        // of the run, see spec.NewRunName
+	Members []spec.Member // at least one
+	Dir     string        // in which the commands run; "" for the current directory
+	Managed bool          // placeholders are replaced, and the run has a directory
 	Env     []string
 	Tuning  *Tuning // nil with Stdout or Stderr
 
-	Together    bool              // the processes share one address of the broker, and so start and end as one instance
-	SharesPorts bool              // a second instance has ports of its own only for the names that no other process gets
-	Target      string            // the process that faults hit; "" for the first
-	Habits      map[string]Habits // by process; nil unless readiness goes by them
-	Patience    time.Duration     // how long a silent process may take to become ready
+	Together    bool                   // the processes share one address of the broker, and so start and end as one instance
+	SharesPorts bool                   // a second instance has ports of its own only for the names that no other process gets
+	Target      string                 // the process that faults hit; "" for the first
+	Habits      map[string]pace.Habits // by process; nil unless readiness goes by them
+	Patience    time.Duration          // how long a silent process may take to become ready
 
 	Setup, Teardown, Effects, Signal string
-	Templates                        []Template
+	Templates                        []spec.Template
 	NumbersInstances                 bool // {instance} is replaced
 
-	Input       *Input
+	Input       *spec.Input
 	Aggregates  []string // the user's names of the sinks that hold updates
 	Servers     []*dependency.Server
 	Polls       map[string][]string // by dependency, the shapes of calls that are no work
@@ -120,9 +123,9 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 // startProxies starts the proxies in front of the servers that Setup starts, or in front of the others.
 func (s *Stage) startProxies(ofSetup bool) {
 	servers := s.config.Servers
-	isReplaced := slices.ContainsFunc(servers, func(d *dependency.Server) bool { return d.Spec().Name == RegistryVariable })
+	isReplaced := slices.ContainsFunc(servers, func(d *dependency.Server) bool { return d.Spec().Name == spec.RegistryVariable })
 	if registry, isServed := s.Kafka.Registry(); isServed && !isReplaced {
-		servers = append(slices.Clip(servers), dependency.Local(RegistryVariable, registry))
+		servers = append(slices.Clip(servers), dependency.Local(spec.RegistryVariable, registry))
 	}
 	for _, server := range servers {
 		if s.Err() != nil || server.Spec().BelongsToRun() != ofSetup {
@@ -139,7 +142,7 @@ func (s *Stage) startProxies(ofSetup bool) {
 }
 
 // Arm sets a trap at a point of the broker or of another dependency. It returns nil if the run has failed.
-func (s *Stage) Arm(at Point, a Action) Trap {
+func (s *Stage) Arm(at cell.Point, a cell.Action) Trap {
 	if s.Err() != nil {
 		return nil
 	}

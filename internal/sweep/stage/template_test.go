@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/google/go-cmp/cmp"
 )
 
 func TestTemplateStaysExecutable(t *testing.T) {
@@ -19,12 +19,12 @@ func TestTemplateStaysExecutable(t *testing.T) {
 		if err := os.WriteFile(path, []byte("#!/bin/sh\r\nprintf {run}\r\n"), mode); err != nil {
 			t.Fatal(err)
 		}
-		all, err := ReadTemplates([]string{path})
+		all, err := spec.ReadTemplates([]string{path})
 		if err != nil {
 			t.Fatal(err)
 		}
 		v := &Variables{config: &Config{Managed: true, Name: "r1"}, dir: t.TempDir()}
-		if err := all[0].write(v, 1); err != nil {
+		if err := v.writeTemplate(all[0], 1); err != nil {
 			t.Fatal(err)
 		}
 		if out, err := exec.Command(filepath.Join(v.dir, "start.sh")).Output(); (string(out) == "r1") != runs {
@@ -36,8 +36,8 @@ func TestTemplateStaysExecutable(t *testing.T) {
 func TestNearMisses(t *testing.T) {
 	c := &Config{
 		Managed: true, Servers: []*dependency.Server{dependency.Local("DB", nil)},
-		Members: []Member{{Args: []string{"billing", "{broker}", "{brokers}", "{DB}", "{DB.port}"}}}, Env: []string{"USER={DB.user}"},
-		Templates: []Template{{Text: "{DB.hots} {DB.hots} {registry} ${broker} ${DB.hots} /{post}/{id}/{db} {dir} {port:web} {other.host}"}},
+		Members: []spec.Member{{Args: []string{"billing", "{broker}", "{brokers}", "{DB}", "{DB.port}"}}}, Env: []string{"USER={DB.user}"},
+		Templates: []spec.Template{{Text: "{DB.hots} {DB.hots} {registry} ${broker} ${DB.hots} /{post}/{id}/{db} {dir} {port:web} {other.host}"}},
 	}
 	want := []string{
 		"{DB.user} is not replaced: a dependency has {DB}, {DB.host}, {DB.port} and {DB.database}",

@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"crypto/rand"
 	"fmt"
 	"maps"
 	"net"
@@ -12,22 +11,10 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/ports"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
-
-// PlaceholderRun is the only placeholder that is replaced in the names of topics, too.
-const PlaceholderRun = "{run}"
-
-// NewRunName returns a name that no other run has. A real cluster keeps the topics and groups of earlier runs, so a program
-// can make it a part of their names. It begins with a letter, as the name of a database must. It has a digit, so that the
-// shape of a call leaves it out, and another run finds the call again.
-func NewRunName() string { return "r0" + strings.ToLower(rand.Text()[:8]) }
-
-// InRun returns a text with the name of a run in place of {run}.
-func InRun(text, run string) string { return strings.ReplaceAll(text, PlaceholderRun, run) }
-
-// PlainName returns the name of a topic or a group with {run} in place of the name of a run.
-func PlainName(name, run string) string { return strings.ReplaceAll(name, run, PlaceholderRun) }
 
 // placeholder matches {name}, and the shell's own ${name}, which stays as it is.
 var placeholder = text.Regexp(`\$?\{[A-Za-z_][A-Za-z0-9_.:-]{0,127}\}`)
@@ -90,7 +77,7 @@ func (v *Variables) port(name string, instance int) int {
 		shared = shared || strings.Contains(server.Spec().URL, "{"+name+"}")
 	}
 	if v.config.isForOthers("{" + name + "}") {
-		instance = ReaderNumber
+		instance = trace.ReaderInstance
 	}
 	if !shared {
 		name += "/" + strconv.Itoa(copyOf(instance))
@@ -108,8 +95,8 @@ func (v *Variables) port(name string, instance int) int {
 // isForOthers reports whether a placeholder may be how a second instance reaches another process.
 func (c *Config) isForOthers(placeholder string) bool {
 	has := func(s string) bool { return strings.Contains(s, placeholder) }
-	isOthers := func(m Member) bool { return m.Name != c.Target && slices.ContainsFunc(m.Args, has) }
-	isOwn := func(m Member) bool { return m.Name == c.Target && slices.ContainsFunc(m.Args, has) }
+	isOthers := func(m spec.Member) bool { return m.Name != c.Target && slices.ContainsFunc(m.Args, has) }
+	isOwn := func(m spec.Member) bool { return m.Name == c.Target && slices.ContainsFunc(m.Args, has) }
 	return c.SharesPorts && (!slices.ContainsFunc(c.Members, isOwn) || slices.ContainsFunc(c.Members, isOthers))
 }
 

@@ -2,13 +2,7 @@
 
 package stage
 
-import (
-	"strings"
-	"testing"
-	"unicode"
-
-	"github.com/fencepostmq/fencepost/internal/text"
-)
+import "testing"
 
 func TestExpand(t *testing.T) {
 	values := map[string]string{"port": "15000", "dir": "/my files", "port:http": "15001"}
@@ -20,16 +14,6 @@ func TestExpand(t *testing.T) {
 	} {
 		if got, _ := expandCommand([]string{text}, value); got[0] != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)
-		}
-	}
-}
-
-func TestRunName(t *testing.T) {
-	for range 100 {
-		if name := NewRunName(); !unicode.IsLower(rune(name[0])) || text.NeedsShellQuotes(name) {
-			t.Fatalf("%q cannot name a database", name)
-		} else if !strings.ContainsAny(name, "0123456789") {
-			t.Fatalf("%q has no digit, so it would be a part of the shape of a call", name)
 		}
 	}
 }

@@ -37,6 +37,12 @@ type State struct {
 // UsesGroup reports whether the program has joined a consumer group, or has committed offsets for one.
 func (s *State) UsesGroup() bool { return len(s.Groups)+len(s.Commits) > 0 }
 
+// A Location is where an input record is stored.
+type Location struct {
+	Partition Partition
+	Offset    int64 // -1 until it is written
+}
+
 // A Partition is a partition of a topic. It can be a key in JSON.
 type Partition wire.TopicPartition
 

@@ -118,9 +118,6 @@ func (t *Trace) Events() []Event {
 	return all
 }
 
-// SecondInstance is the number of the second instance of a process.
-const SecondInstance = 2
-
 // InstanceWithSecond returns the number of the instance that has a second one in some events, or 0.
 func InstanceWithSecond(events []Event) int {
 	second := slices.IndexFunc(events, func(e Event) bool { return e.Instance == SecondInstance })

@@ -1,4 +1,4 @@
-package spec
+package otherserver
 
 import (
 	"context"
@@ -9,17 +9,16 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// OtherBrokers are the Kafka brokers that a program connects to, and that are not the sweep's. All runs share them, so that
+// Brokers are the Kafka brokers that a program connects to, and that are not the sweep's. All runs share them, so that
 // each address is asked once. A nil one has none.
-type OtherBrokers struct {
-	dial stage.Dial
+type Brokers struct {
+	dial Dial
 
 	mu    sync.Mutex
-	asked map[string]func() string // by OtherServer.Name
+	asked map[string]func() string // by Server.Name
 	found map[string]*foundBroker  // the same
 }
 
@@ -28,16 +27,17 @@ type foundBroker struct {
 	processes []string
 }
 
-func newOtherBrokers(dial stage.Dial) *OtherBrokers {
-	return &OtherBrokers{dial: dial, asked: map[string]func() string{}, found: map[string]*foundBroker{}}
+// NewBrokers returns an empty set, which asks each server through dial.
+func NewBrokers(dial Dial) *Brokers {
+	return &Brokers{dial: dial, asked: map[string]func() string{}, found: map[string]*foundBroker{}}
 }
 
 // Identify finds the brokers among the other servers of a run.
-func (o *OtherBrokers) Identify(ctx context.Context, otherServers []stage.OtherServer) {
+func (o *Brokers) Identify(ctx context.Context, otherServers []Server) {
 	var wg sync.WaitGroup
 	for _, s := range otherServers {
 		wg.Go(func() {
-			isKafka := o.Ask(ctx, s) == stage.KafkaProduct
+			isKafka := o.Ask(ctx, s) == KafkaProduct
 			mayBeKafka := !s.Address.Addr().IsLoopback() && !s.IsKnown && UsualAddress().MatchString(fmt.Sprint("host:", s.Address.Port()))
 			if isKafka || mayBeKafka {
 				o.add(s, isKafka)
@@ -48,7 +48,7 @@ func (o *OtherBrokers) Identify(ctx context.Context, otherServers []stage.OtherS
 }
 
 // Ask returns the product of a server, or "". It asks each server once, unless the context ends meanwhile.
-func (o *OtherBrokers) Ask(ctx context.Context, s stage.OtherServer) string {
+func (o *Brokers) Ask(ctx context.Context, s Server) string {
 	o.mu.Lock()
 	if o.asked[s.Name] == nil {
 		o.asked[s.Name] = sync.OnceValue(func() string { return o.askNow(ctx, s) })
@@ -58,7 +58,7 @@ func (o *OtherBrokers) Ask(ctx context.Context, s stage.OtherServer) string {
 	return ask()
 }
 
-func (o *OtherBrokers) askNow(ctx context.Context, s stage.OtherServer) string {
+func (o *Brokers) askNow(ctx context.Context, s Server) string {
 	product := s.Ask(ctx, o.dial)
 	if ctx.Err() != nil {
 		o.mu.Lock()
@@ -68,7 +68,7 @@ func (o *OtherBrokers) askNow(ctx context.Context, s stage.OtherServer) string {
 	return product
 }
 
-func (o *OtherBrokers) add(s stage.OtherServer, isCertain bool) {
+func (o *Brokers) add(s Server, isCertain bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.found[s.Name] == nil {
@@ -78,7 +78,7 @@ func (o *OtherBrokers) add(s stage.OtherServer, isCertain bool) {
 }
 
 // Has reports whether a server is certainly a broker.
-func (o *OtherBrokers) Has(name string) bool {
+func (o *Brokers) Has(name string) bool {
 	if o == nil {
 		return false
 	}
@@ -88,7 +88,7 @@ func (o *OtherBrokers) Has(name string) bool {
 }
 
 // Notes returns one for each broker.
-func (o *OtherBrokers) Notes() (notes []string) {
+func (o *Brokers) Notes() (notes []string) {
 	if o == nil {
 		return nil
 	}
@@ -110,7 +110,7 @@ func (o *OtherBrokers) Notes() (notes []string) {
 }
 
 // Explain puts the notes before the error of a run without faults, because records that go elsewhere may be its cause.
-func (o *OtherBrokers) Explain(err error) error {
+func (o *Brokers) Explain(err error) error {
 	var lines strings.Builder
 	for _, note := range o.Notes() {
 		lines.WriteString(note + "\n")

@@ -1,4 +1,4 @@
-package stage
+package otherserver
 
 import (
 	"context"
@@ -41,7 +41,7 @@ func TestAsk(t *testing.T) {
 					}
 				}()
 				dial := func(context.Context, string, string) (net.Conn, error) { return client, nil }
-				if got := (OtherServer{Address: netip.MustParseAddrPort("127.0.0.1:9092")}).Ask(t.Context(), dial); got != c.want {
+				if got := (Server{Address: netip.MustParseAddrPort("127.0.0.1:9092")}).Ask(t.Context(), dial); got != c.want {
 					t.Errorf("got %v", got)
 				}
 			})

@@ -1,4 +1,4 @@
-package spec
+package otherserver
 
 import (
 	"context"
@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // TestOtherBrokersAsked opens no connection: its dial only records the address.
@@ -29,12 +27,12 @@ func TestOtherBrokersAsked(t *testing.T) {
 	} {
 		t.Run(c.address, func(t *testing.T) {
 			var dialed, want []string
-			o := newOtherBrokers(func(_ context.Context, _, address string) (net.Conn, error) {
+			o := NewBrokers(func(_ context.Context, _, address string) (net.Conn, error) {
 				dialed = append(dialed, address)
 				return nil, errors.New("refused")
 			})
 			for _, process := range []string{"worker", "api", "api"} {
-				o.Identify(t.Context(), []stage.OtherServer{{Address: netip.MustParseAddrPort(c.address), Name: c.address, Process: process, IsKnown: c.isKnown}})
+				o.Identify(t.Context(), []Server{{Address: netip.MustParseAddrPort(c.address), Name: c.address, Process: process, IsKnown: c.isKnown}})
 			}
 			if c.isAsked {
 				want = []string{c.address}
