@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 )
 
 // playRequests plays a cell, and the runs without faults that it has to be compared with.
@@ -24,14 +25,14 @@ func (s *scheduler) playRequests(ctx context.Context, at play.Setting, script *p
 	if err != nil || r.Ending != recording.Completed {
 		return r, err
 	}
-	if a.IsUsual(r) {
+	if shortfall.IsUsual(a, r) {
 		return r, nil
 	}
 	<-without
 	run, got := r.Requests, a.Lens.View(r.Outputs)
 	sets, _ := a.Combinations(run.Exchanges)
 	for _, plan := range baseline.Plans(sets, t.Pair) {
-		if a.Closest(a.Known(run.Exchanges), len(run.Exchanges)-1, got).IsRight() {
+		if shortfall.Closest(a, a.Known(run.Exchanges), len(run.Exchanges)-1, got).IsRight() {
 			break
 		}
 		if err := s.need(at, plan); err != nil {

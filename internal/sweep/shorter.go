@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -60,7 +61,7 @@ func (s *scheduler) isProof(ctx context.Context, b *baseline.Baseline, r *result
 	if b.Program == spec.Application {
 		return !r.HasDamage() || s.control(ctx, b, play.ControlOfRequests, rec.InputEnd) != nil
 	}
-	if rec.Error != "" || !b.CanJudge(rec) {
+	if rec.Error != "" || !shortfall.CanJudge(b, rec) {
 		return false
 	}
 	if !r.HasDamage() {

@@ -1,4 +1,4 @@
-// Package baseline has what a program does without faults, and says how another run falls short of that. It has no clock and no I/O.
+// Package baseline learns what a program does without faults. It has no clock and no I/O.
 package baseline
 
 import (
@@ -113,10 +113,10 @@ func (b *Baseline) findWaiting(x, y *recording.Recording) {
 	b.transitTables = transitTables(x, y)
 
 	// In the last batch, which the input does not fill.
-	b.Tail = ProgressOf(x).batchTail(b)
+	b.Tail = b.TailOf(recording.ProgressOf(x))
 	b.leftOut = make(map[int]bool)
 	maps.Copy(b.leftOut, b.Tail)
-	maps.Copy(b.leftOut, ProgressOf(y).batchTail(b))
+	maps.Copy(b.leftOut, b.TailOf(recording.ProgressOf(y)))
 
 	// In a table that the program polls in either run, such as an outbox.
 	for i := range min(len(b.Profile.Calls), len(y.Survey.Calls)) {

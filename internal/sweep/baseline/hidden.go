@@ -116,7 +116,7 @@ func (b *Baseline) whyHidden(unit int, sink string) string {
 	switch {
 	case !isOverwritten, effects[i].Until == len(s.Fed):
 		return "" // no later record writes the same rows
-	case s.isUnordered:
+	case s.IsUnordered:
 		return "its rows depend on several partitions; use --input-key and one input topic"
 	case !s.outlivesNext(unit, effects[i]):
 		return "the next record overwrites its row; put a record with another key between them"

@@ -30,7 +30,7 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 	b.usualActs = x.Acts
 	b.Profile.Writes = b.commonWrites(x, y)
 	b.actsOf = agreed(b.actsByRecord(x), b.actsByRecord(y))
-	sinks := b.sinksByRecord()
+	sinks := b.SinksByRecord()
 	choice := kinds.Choose(b.unitsOf(x, y, sinks, first), []int{first}, b.Spec.MaxKinds)
 	b.kindOf, b.Profile.Data = choice.Of, choice.Data
 	for n, k := range choice.Kinds {
@@ -210,8 +210,8 @@ func (b *Baseline) HasWorkedOn(n int, acts []trace.Act, run string) (hasWorked, 
 	return hasWorked, isKnown
 }
 
-// sinksByRecord returns the sinks whose outputs name each record.
-func (b *Baseline) sinksByRecord() [][]string {
+// SinksByRecord returns the sinks whose outputs name each record.
+func (b *Baseline) SinksByRecord() [][]string {
 	all := make([][]string, b.Spec.Input.Len())
 	if b.Words == nil {
 		return all
@@ -219,7 +219,7 @@ func (b *Baseline) sinksByRecord() [][]string {
 	// A run without any output has lost each record in each of its sinks.
 	for _, f := range b.Words.Compare(nil) {
 		for _, s := range f.Subjects {
-			if f.Kind == compare.Lost && IsOfOneRecord(s) {
+			if f.Kind == compare.Lost && compare.IsOfOneRecord(s) {
 				all[s.Input] = append(all[s.Input], f.Sink)
 			}
 		}

@@ -1,20 +1,19 @@
 package baseline
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file is about a program that writes only full batches, and so never writes the last records of its input.
-// A fault may shift its batches. Other records then wait in the end, and the outputs rightly differ from those without faults.
 
 // findLastBatch sets Profile.DependsOnBatches, and corrects Tail for a program that replaces rows. usual is a run without faults.
-func (b *Baseline) findLastBatch(snapshots *compare.Snapshots, usual Progress) {
+func (b *Baseline) findLastBatch(snapshots *compare.Snapshots, usual recording.Progress) {
 	replaced := b.replacedSinks()
 	if writesAlone(snapshots) {
 		// The snapshots miss a batch if a second group commits each record at once, while the slow writes of that batch go on.
@@ -24,23 +23,23 @@ func (b *Baseline) findLastBatch(snapshots *compare.Snapshots, usual Progress) {
 	b.Profile.DependsOnBatches = !usual.IsSettled()
 	if len(replaced) > 0 {
 		b.replaced = replaced
-		b.Tail = usual.batchTail(b) // leftOut stays, because the Reference is already built without those records
+		b.Tail = b.TailOf(usual) // leftOut stays, because the Reference is already built without those records
 	}
 }
 
-// batchTail returns the records that may wait for a full batch: the last ones of their partitions, without an output and without a commit.
+// TailOf returns the records that may wait for a full batch: the last ones of their partitions, without an output and without a commit.
 // For example, a consumer that writes batches of 5 never writes the last 2 of 12 records.
 //
 // A commit counts even if another group never commits. Otherwise one filtered record at the end of the input would look like a batch,
 // and excuse real losses in every cell.
-func (s Progress) batchTail(b *Baseline) map[int]bool {
+func (b *Baseline) TailOf(s recording.Progress) map[int]bool {
 	index := b.Spec.Input.Index
-	unnamed := s.unnamed(index)
+	unnamed := unnamedIn(s, index)
 	missing, written := withoutOutput(unnamed, index), index.Len()-len(unnamed)
 	if len(b.replaced) > 0 {
 		// A row names at most the last record that wrote it, and a status such as PAID names none. The commits show the others.
 		missing = slices.Sorted(maps.Keys(unnamed))
-		written = max(written, s.countCommitted())
+		written = max(written, countCommitted(s))
 	}
 	tail, isPast := make(map[int]bool), make(map[trace.Partition]bool)
 	for input, at := range slices.Backward(s.Fed) {
@@ -60,7 +59,7 @@ func (s Progress) batchTail(b *Baseline) map[int]bool {
 	return tail
 }
 
-func (s Progress) countCommitted() (n int) {
+func countCommitted(s recording.Progress) (n int) {
 	for input := range s.Fed {
 		if s.IsCommitted(input) {
 			n++
@@ -76,6 +75,9 @@ func writesAlone(snapshots *compare.Snapshots) bool {
 	written := lists.Filter(snapshots.Singles(), func(record int) bool { return len(snapshots.EffectsOf(record)) > 0 })
 	return slices.ContainsFunc(written, func(record int) bool { return slices.Contains(written, record+1) })
 }
+
+// ReplacesRowsIn reports whether the program waits for full batches, and the final rows of a sink depend on which records come last.
+func (b *Baseline) ReplacesRowsIn(sink string) bool { return slices.Contains(b.replaced, sink) }
 
 // replacedSinks returns the sinks whose final rows depend on which records come last. Unlike Profile.Overwritten, it also has those
 // that the snapshots cannot judge.
@@ -103,48 +105,23 @@ func (b *Baseline) replacedSinks() (sinks []string) {
 	return sinks
 }
 
-// apartFromTail returns the differences that another last batch cannot explain.
-func (m *Shortfall) apartFromTail() (kept []compare.Finding) {
-	for _, f := range m.Findings {
-		f.Subjects = lists.Filter(f.Subjects, func(s compare.Subject) bool { return !m.tailExplains(f, s) })
-		f.Records = len(f.Subjects)
-		if f.Records > 0 {
-			kept = append(kept, f)
+// unnamedIn returns the input records that no output names.
+func unnamedIn(s recording.Progress, x *compare.Index) map[int]bool {
+	none := make(map[int]bool)
+	for _, subject := range x.Trace(s.Outputs).None {
+		none[subject.Input] = true
+	}
+	return none
+}
+
+// withoutOutput returns the unnamed records that seem to have no output, sorted.
+// It skips a topic none of whose records is named, such as the table of a join.
+func withoutOutput(unnamed map[int]bool, x *compare.Index) []int {
+	hasNamedRecord := make(map[string]bool) // by topic
+	for i := range x.Len() {
+		if !unnamed[i] {
+			hasNamedRecord[x.Input(i).Topic] = true
 		}
 	}
-	return kept
-}
-
-// tailExplains reports whether a difference may only follow from another last batch.
-func (m *Shortfall) tailExplains(f compare.Finding, s compare.Subject) bool {
-	if f.Kind == compare.WrongValue || !IsOfOneRecord(s) {
-		return true // a sum or a count includes other records
-	}
-	if !slices.Contains(m.Base.replaced, f.Sink) {
-		return false // each record has its own outputs
-	}
-	if f.IsStale() {
-		return false // the snapshots have shown that the program is past every record of the row
-	}
-	// For example, a price that waits without faults is now written. So no row has the price before it, and that looks lost.
-	return f.Kind == compare.Lost && m.mayBeReplacedByTail(s.Input)
-}
-
-// mayBeReplacedByTail reports whether a record that waits only without faults may write the same row as an input record.
-func (m *Shortfall) mayBeReplacedByTail(input int) bool {
-	for last := range m.Base.Tail {
-		if !m.tail[last] && m.Base.mayShareRow(last, input) {
-			return true
-		}
-	}
-	return false
-}
-
-// mayShareRow guesses from their keys whether two input records write the same row, as two events of one customer do.
-func (b *Baseline) mayShareRow(x, y int) bool {
-	if b.Stepwise.isUnordered {
-		return true // rows do not follow the keys
-	}
-	keyOfX, keyOfY := b.Spec.Input.Records[x].Key, b.Spec.Input.Records[y].Key
-	return keyOfX == nil || keyOfY == nil || bytes.Equal(keyOfX, keyOfY)
+	return lists.Filter(slices.Sorted(maps.Keys(unnamed)), func(i int) bool { return hasNamedRecord[x.Input(i).Topic] })
 }

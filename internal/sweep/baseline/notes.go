@@ -154,7 +154,7 @@ func uncommitted(r *recording.Recording) string {
 	}
 	for _, name := range slices.Sorted(maps.Keys(ends)) {
 		at := r.Fed[ends[name]]
-		if ProgressOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup() {
+		if recording.ProgressOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup() {
 			continue
 		}
 		switch committed := r.Trace.Inputs[at.Partition].Committed; committed {

@@ -34,7 +34,7 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 	if phrases == nil {
 		return nil
 	}
-	none := withoutOutput(ProgressOf(r).unnamed(b.Spec.Input.Index), b.Spec.Input.Index)
+	none := withoutOutput(unnamedIn(recording.ProgressOf(r), b.Spec.Input.Index), b.Spec.Input.Index)
 	none = slices.DeleteFunc(none, func(input int) bool { return b.leftOut[input] })
 	sharesID := func(input int) bool { return !b.Spec.Input.Index.HasOwnWord(input) }
 	if slices.ContainsFunc(none, sharesID) {
@@ -76,9 +76,9 @@ func (b *Baseline) droppedInOneRun(x, y *recording.Recording) (inputs []int) {
 	}
 	rules := b.rules(x)
 	rules.LeftOut = maps.Collect(maps.All(b.leftOut))
-	noneX, noneY := ProgressOf(x).unnamed(b.Spec.Input.Index), ProgressOf(y).unnamed(b.Spec.Input.Index)
+	noneX, noneY := unnamedIn(recording.ProgressOf(x), b.Spec.Input.Index), unnamedIn(recording.ProgressOf(y), b.Spec.Input.Index)
 	for input := range x.Fed {
-		if noneX[input] != noneY[input] && ProgressOf(x).IsCommitted(input) && ProgressOf(y).IsCommitted(input) {
+		if noneX[input] != noneY[input] && recording.ProgressOf(x).IsCommitted(input) && recording.ProgressOf(y).IsCommitted(input) {
 			inputs = append(inputs, input)
 			rules.LeftOut[input] = true
 		}
@@ -106,7 +106,7 @@ func transitTables(a, b *recording.Recording) (sinks []string) {
 
 // transitTopics returns the topics that the program writes, and reads and commits to their end.
 func transitTopics(a, b *recording.Recording) (topics []string) {
-	isBehindInA, isBehindInB := ProgressOf(a).ownTopics(), ProgressOf(b).ownTopics()
+	isBehindInA, isBehindInB := recording.ProgressOf(a).OwnTopics(), recording.ProgressOf(b).OwnTopics()
 	for _, topic := range slices.Sorted(maps.Keys(isBehindInA)) {
 		if !isBehindInA[topic] && !isBehindInB[topic] {
 			topics = append(topics, topic)

@@ -26,8 +26,8 @@ type Stepwise struct {
 	Acts *story.Run // may be nil
 	Fed  []trace.Location
 
-	// isUnordered says that rows may depend on the order of two partitions. Then only a record that came alone can be blamed.
-	isUnordered bool
+	// IsUnordered says that rows may depend on the order of two partitions. Then only a record that came alone can be blamed.
+	IsUnordered bool
 }
 
 // NewSnapshots returns the snapshots that a further run has to take, or nil if no output needs them. x and y are the runs without faults.
@@ -93,7 +93,7 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recordin
 	} else {
 		b.markWatchedUnseen()
 	}
-	b.findLastBatch(snapshots, ProgressOf(usual))
+	b.findLastBatch(snapshots, recording.ProgressOf(usual))
 	if b.Profile.Overwritten == nil {
 		return
 	}
@@ -116,7 +116,7 @@ func (b *Baseline) markWatchedUnseen() {
 // setStepwise sets Stepwise and Profile.Overwritten. r is the run that has taken the snapshots.
 func (b *Baseline) setStepwise(snapshots *compare.Snapshots, r *recording.Recording) {
 	isJoin := len(b.Spec.Input.Topics) > 1
-	b.Stepwise = &Stepwise{Snapshots: snapshots, Name: r.Name, Fed: r.Fed, isUnordered: isJoin || snapshots.SharesRows()}
+	b.Stepwise = &Stepwise{Snapshots: snapshots, Name: r.Name, Fed: r.Fed, IsUnordered: isJoin || snapshots.SharesRows()}
 	if !r.Survey.LacksActs {
 		b.Stepwise.Acts = story.NewRun(r.Acts, &r.Trace)
 	}
@@ -207,7 +207,7 @@ func (b *Baseline) aim(kind int, candidates []int) {
 // findLateRetry looks among the records of a kind for one that a newer record overwrites, as with two prices of one item.
 // Profile.Overwrite keeps the closest such pair of all kinds, because there a retry of the older record most likely comes after the newer one.
 func (b *Baseline) findLateRetry(kind int, records []int) {
-	if b.Stepwise.isUnordered {
+	if b.Stepwise.IsUnordered {
 		return
 	}
 	if len(b.Profile.Kinds[kind].Steps) == 0 && b.Profile.Overwrite != nil { // the kind has no write that could fail

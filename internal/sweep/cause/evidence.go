@@ -74,7 +74,7 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 // firstFedRecord returns the first input record that a finding names and that the run was fed, or compare.NoInput.
 func firstFedRecord(r *recording.Recording, f *compare.Finding) int {
 	for _, s := range f.Subjects {
-		if baseline.IsOfOneRecord(s) && wasFed(r.Fed[s.Input]) {
+		if compare.IsOfOneRecord(s) && wasFed(r.Fed[s.Input]) {
 			return s.Input
 		}
 	}

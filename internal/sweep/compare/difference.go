@@ -54,3 +54,6 @@ func sortFindings(all []Finding) {
 		return cmp.Or(slices.Index(Kinds, a.Kind)-slices.Index(Kinds, b.Kind), cmp.Compare(a.Sink, b.Sink))
 	})
 }
+
+// IsOfOneRecord reports whether a difference belongs to exactly one input record.
+func IsOfOneRecord(s Subject) bool { return s.Input != NoInput && !s.Shared }

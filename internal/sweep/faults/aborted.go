@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 )
 
 const faultAborted = "aborted"
@@ -28,7 +29,7 @@ var abortedFault = &Fault{
 		p.Reach()
 		p.Finish()
 	},
-	Aim: baseline.Aim{EndsAtCommit: true, Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding {
+	Aim: shortfall.Aim{EndsAtCommit: true, Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding {
 		return b.Reference.CompareAborted(outputs, abortedRecord(b))
 	}},
 	Cause: func(e *cause.Evidence) *cause.Cause {

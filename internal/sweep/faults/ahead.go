@@ -3,11 +3,12 @@ package faults
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -85,12 +86,12 @@ func isAhead(p *play.Player) bool {
 	if !s.Outputs.Peek() {
 		return false
 	}
-	at := baseline.Progress{Fed: s.Input.Locations(), Trace: &v.State, Outputs: s.Outputs.Look()}
-	if p.Base.IsAhead(at, s.Input.Fed()) {
+	at := recording.Progress{Fed: s.Input.Locations(), Trace: &v.State, Outputs: s.Outputs.Look()}
+	if shortfall.IsAhead(p.Base, at, s.Input.Fed()) {
 		return true // the row of a committed record still has its old value
 	}
 	isCommitted := func(record compare.Subject) bool {
-		return baseline.IsOfOneRecord(record) && at.IsCommitted(record.Input)
+		return compare.IsOfOneRecord(record) && at.IsCommitted(record.Input)
 	}
 	return slices.ContainsFunc(lostByWords(p.Base, at.Outputs), func(f compare.Finding) bool {
 		return f.Kind == compare.Lost && slices.ContainsFunc(f.Subjects, isCommitted)

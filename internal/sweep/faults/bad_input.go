@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 )
 
 // These faults put one more record among the input. A program may stop at it, but must not skip others.
@@ -27,7 +28,7 @@ func badInputFault(name string, value []byte) *Fault {
 	what := cell.BadRecords[name]
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Class: cell.ClassBadInput,
-		Aim: baseline.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses,
+		Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses,
 		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.Requester) { q.InjectBad(value) }},
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			switch {

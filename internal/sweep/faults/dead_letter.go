@@ -18,13 +18,14 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 )
 
 // deadLetterFault feeds two bad records. The first shows where dead letters go, and the write of the second fails.
 var deadLetterFault = &Fault{
 	Name: cell.DeadLetter, Class: cell.ClassFailure, Moment: "the write of a dead letter failed", Tried: "a dead letter that fails",
 	Lenient: always, Script: playDeadLetter, Judge: judgeDeadLetter, Follows: hasNewDeadLetters,
-	Aim: baseline.Aim{Goal: pace.PastBadRecord, Compare: func(*baseline.Baseline, compare.Run) []compare.Finding { return nil }},
+	Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: func(*baseline.Baseline, compare.Run) []compare.Finding { return nil }},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if bad, why := garbageFault.Cells(profile); bad == nil {
 			return nil, why

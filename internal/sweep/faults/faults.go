@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -86,7 +87,7 @@ type Fault struct {
 	// Cause returns the cause of a finding, if the recording shows one that is special to this fault. It may be nil.
 	Cause func(*cause.Evidence) *cause.Cause
 
-	Aim          baseline.Aim // the zero value if the outputs must be the same as without faults
+	Aim          shortfall.Aim // the zero value if the outputs must be the same as without faults
 	TwoInstances bool
 	Slow         bool // its cells start first
 

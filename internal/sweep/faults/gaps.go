@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 )
 
 const faultGaps = "gaps"
@@ -31,7 +32,7 @@ var gapsFault = &Fault{
 		p.Finish()
 	},
 	// Outputs without a word may be one for each batch, and the batches are smaller here.
-	Aim: baseline.Aim{Goal: pace.SameCommits, Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding {
+	Aim: shortfall.Aim{Goal: pace.SameCommits, Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding {
 		return slices.DeleteFunc(b.Words.Compare(outputs), func(f compare.Finding) bool { return len(f.Subjects) == 0 })
 	}},
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -28,7 +29,7 @@ var retryTopicFault = &Fault{
 	Cells: retryTopicCells, Script: playRetryTopic, Follows: showsRetryTopic, Applies: func(profile *cell.Profile) bool { return profile.Reads() && writesToDependency(profile) },
 	Lenient: always, Breaks: losses,
 	// A retry topic changes the order of the work, and with it fields such as a running total. With Compare, those are not judged.
-	Aim: baseline.Aim{Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding { return b.Reference.Compare(outputs) }},
+	Aim: shortfall.Aim{Compare: func(b *baseline.Baseline, outputs compare.Run) []compare.Finding { return b.Reference.Compare(outputs) }},
 }
 
 // retryTopicCells returns a cell at each call, with the failure that fits its dependency: a cut connection, or status 503.

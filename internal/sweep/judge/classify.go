@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 )
 
 // This file decides which differences in the outputs of a service are proven. A missing record is not, as long as it may still come.
@@ -25,11 +26,11 @@ func (c *classified) lacksRecord() bool {
 }
 
 // classify sorts the differences of a run. A duplicate and a proven loss count however the run has ended.
-func classify(shortfall *baseline.Shortfall, r *recording.Recording, goal pace.Goal) (c classified) {
-	for _, f := range shortfall.Findings {
+func classify(short *shortfall.Shortfall, r *recording.Recording, goal pace.Goal) (c classified) {
+	for _, f := range short.Findings {
 		switch {
-		case shortfall.MayHeal(f):
-			c.addByFate(shortfall, f, r, goal)
+		case short.MayHeal(f):
+			c.addByFate(short, f, r, goal)
 		case r.Ending == recording.Completed || f.Kind == compare.Duplicated:
 			c.findings = append(c.findings, f)
 		}
@@ -39,20 +40,20 @@ func classify(shortfall *baseline.Shortfall, r *recording.Recording, goal pace.G
 
 // addByFate splits a finding that more work of the program could make go away. The fate of each record decides whether its difference
 // is proven, is undecided, or is work that the program has not come to.
-func (c *classified) addByFate(shortfall *baseline.Shortfall, f compare.Finding, r *recording.Recording, goal pace.Goal) {
+func (c *classified) addByFate(short *shortfall.Shortfall, f compare.Finding, r *recording.Recording, goal pace.Goal) {
 	hasBadRecord := goal == pace.PastBadRecord
 	isBlocked := hasBadRecord && r.Ending == recording.Stuck
-	hasStoppedEarly := r.Ending != recording.Completed || hasBadRecord && !shortfall.IsSettled()
-	usuallyLeavesBatch := len(shortfall.Base.Tail) > 0
+	hasStoppedEarly := r.Ending != recording.Completed || hasBadRecord && !short.IsSettled()
+	usuallyLeavesBatch := len(short.Base.Tail) > 0
 
 	proven := compare.Finding{Kind: f.Kind, Sink: f.Sink}
 	var doubts []doubt // in the order in which they come up
 	inDoubt := make(map[doubt]*compare.Finding)
 	differences := f.Differences()
-	for i, fate := range shortfall.FatesOf(f) {
-		d := doubtAbout(shortfall, fate, f, r, goal)
+	for i, fate := range short.FatesOf(f) {
+		d := doubtAbout(short, fate, f, r, goal)
 		switch {
-		case fate == baseline.InBatch && usuallyLeavesBatch: // the last records wait for a full batch without faults, too
+		case fate == shortfall.InBatch && usuallyLeavesBatch: // the last records wait for a full batch without faults, too
 			continue
 		case f.Kind == compare.Waiting && isBlocked: // the blocked process may also be the relay that would send the record
 			c.waitsIn = f.Holder.Sink
@@ -72,7 +73,7 @@ func (c *classified) addByFate(shortfall *baseline.Shortfall, f compare.Finding,
 		c.findings = append(c.findings, proven)
 	}
 	for _, d := range doubts {
-		c.doubts = append(c.doubts, undecided(shortfall.Base, inDoubt[d], d))
+		c.doubts = append(c.doubts, undecided(short.Base, inDoubt[d], d))
 	}
 }
 
@@ -88,22 +89,22 @@ var (
 )
 
 // doubtAbout returns why a run cannot tell whether a missing record is lost, or nil.
-func doubtAbout(shortfall *baseline.Shortfall, fate baseline.Fate, f compare.Finding, r *recording.Recording, goal pace.Goal) *doubt {
+func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Finding, r *recording.Recording, goal pace.Goal) *doubt {
 	if lease := stillLeased(r); lease != nil && !fate.IsGone() {
 		return &doubt{"but " + lease.why, lease.advice}
 	}
 	isCompleted := r.Ending == recording.Completed
 	switch fate {
-	case baseline.InTransit: // such as a row in an outbox, whose relay may only be slow
+	case shortfall.InTransit: // such as a row in an outbox, whose relay may only be slow
 		if f.Kind == compare.Waiting {
 			return waitsIn(f.Holder.Sink)
 		}
-		return waitsIn(shortfall.BehindIn)
-	case baseline.InBatch: // such as the last 2 of 12 records, if the program writes batches of 5
+		return waitsIn(short.BehindIn)
+	case shortfall.InBatch: // such as the last 2 of 12 records, if the program writes batches of 5
 		if isCompleted {
 			return &unfilledBatch
 		}
-	case baseline.Unproven: // a second group never commits, so nothing shows how far it has come
+	case shortfall.Unproven: // a second group never commits, so nothing shows how far it has come
 		if !isCompleted || goal == pace.PastBadRecord {
 			return &SilentGroup
 		}
@@ -115,7 +116,7 @@ func doubtAbout(shortfall *baseline.Shortfall, fate baseline.Fate, f compare.Fin
 	if r.Hidden {
 		return &openTransaction
 	}
-	if fate == baseline.Stored {
+	if fate == shortfall.Stored {
 		return &storedElsewhere
 	}
 	return nil

@@ -9,13 +9,14 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // Rules are what the fault of a cell changes about its judging.
 type Rules struct {
-	baseline.Aim
+	shortfall.Aim
 	Moment string // what happens in the cell, in words
 	Class  cell.FaultClass
 

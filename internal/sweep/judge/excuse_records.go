@@ -87,7 +87,7 @@ func hintsForFailures(differences []compare.Difference) map[int]string {
 	hints := map[int]string{}
 	for _, d := range differences {
 		name := phrase.UserName(d.Sink)
-		if d.Kind == compare.Unexpected && baseline.IsOfOneRecord(d.Subject) && naming.IsForFailures(name) {
+		if d.Kind == compare.Unexpected && compare.IsOfOneRecord(d.Subject) && naming.IsForFailures(name) {
 			hints[d.Input] = "if the program gives the record up in " + phrase.PlaceName(d.Sink) + ", use --given-up " + text.ShellWord(name)
 		}
 	}
@@ -96,7 +96,7 @@ func hintsForFailures(differences []compare.Difference) map[int]string {
 
 // asRetried excuses an extra record in a topic that the program both writes and reads, such as a retry topic.
 func asRetried(r *recording.Recording, b *baseline.Baseline, d compare.Difference, findings []compare.Finding) *excuse {
-	isExtraRecord := d.Kind == compare.Unexpected && baseline.IsOfOneRecord(d.Subject)
+	isExtraRecord := d.Kind == compare.Unexpected && compare.IsOfOneRecord(d.Subject)
 	if !isExtraRecord || !slices.Contains(b.TransitTopics, d.Sink) {
 		return nil
 	}

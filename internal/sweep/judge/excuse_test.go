@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 )
@@ -37,11 +38,11 @@ func TestFailureOfACancellation(t *testing.T) {
 		"cancelled": false, "CANCELLING": false, "refund": false, "PENDING": false, "the payment has failed again": false,
 		"refund_failed": true, "DECLINED": true, "OrderRejected": true, "VOID": true, "9": true,
 	} {
-		if got := b.IsFailure(1, compare.Subject{Field: "value.status", Got: status}); got != want {
+		if got := shortfall.IsFailure(b, 1, compare.Subject{Field: "value.status", Got: status}); got != want {
 			t.Errorf("%s: got %t, want %t", status, got, want)
 		}
 	}
-	if b.IsFailure(1, compare.Subject{Field: "last_error", Got: "timeout"}) {
+	if shortfall.IsFailure(b, 1, compare.Subject{Field: "last_error", Got: "timeout"}) {
 		t.Error("the last error of a row that waits is taken for its status")
 	}
 }

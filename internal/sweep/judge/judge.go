@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 )
 
 // judgeError judges a run in which the sweep itself has failed.
@@ -56,11 +57,11 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	if r.Outputs == nil {
 		return classified{}, nil
 	}
-	shortfall := baseline.NewShortfall(baseline.ProgressOf(r), b, rules.Aim)
+	short := shortfall.New(recording.ProgressOf(r), b, rules.Aim)
 	if hasShorterInput(r) {
-		shortfall.KeepPassed()
+		short.KeepPassed()
 	}
-	differences = classify(shortfall, r, rules.Goal)
+	differences = classify(short, r, rules.Goal)
 
 	isCompleted := r.Ending == recording.Completed
 	comparesAll := rules.Compare == nil // otherwise the fault has its own comparison
@@ -69,11 +70,11 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	usuallyLeavesBatch := len(b.Tail) > 0
 	mayLeaveAmountsOut := !comparesAll || usuallyLeavesBatch
 	if hasFinalAmounts && mayLeaveAmountsOut {
-		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, shortfall.Findings)...)
+		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, short.Findings)...)
 	}
 	decision.Notes = slices.Concat(decision.Notes, baseline.NewSinkNotes(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))
 	if isCompleted && comparesAll {
-		wrongFields = fieldsBesideStale(b.Reference.CompareFields(r.Outputs), shortfall.Findings, r, b)
+		wrongFields = fieldsBesideStale(b.Reference.CompareFields(r.Outputs), short.Findings, r, b)
 	}
 	return differences, wrongFields
 }

@@ -15,7 +15,7 @@ import (
 func lateMoveNotes(r *recording.Recording, findings []compare.Finding) (notes []baseline.Note) {
 	over := r.EndOfFault()
 	isLate := func(s compare.Subject) bool {
-		return baseline.IsOfOneRecord(s) && s.Input < len(r.FedAt) && r.FedAt[s.Input] > over
+		return compare.IsOfOneRecord(s) && s.Input < len(r.FedAt) && r.FedAt[s.Input] > over
 	}
 	for _, f := range findings {
 		if f.Kind == compare.Moved && slices.ContainsFunc(f.Subjects, isLate) {

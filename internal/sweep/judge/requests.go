@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -112,8 +113,8 @@ func (end *endState) bestAssessment(all []*baseline.Expected) assessment {
 }
 
 // closestOf compares got with each expected state after the last request, and returns the closest match.
-func (end *endState) closestOf(all []*baseline.Expected, got state.View) baseline.Match {
-	return end.Closest(all, len(end.Requests)-1, got)
+func (end *endState) closestOf(all []*baseline.Expected, got state.View) shortfall.Match {
+	return shortfall.Closest(end.Application, all, len(end.Requests)-1, got)
 }
 
 // wrong returns the differences of the given kinds that have no excuse, merged into one for each kind and sink.

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 )
 
@@ -17,7 +18,7 @@ import (
 
 // An assessment is a match whose differences are sorted into those that break a promise and those with an excuse.
 type assessment struct {
-	baseline.Match
+	shortfall.Match
 	breaking []state.Difference // that break a promise
 	excused  []excused
 }
@@ -32,7 +33,7 @@ type excused struct {
 // A stateDiff has what is known about the differences from one expected state.
 type stateDiff struct {
 	*endState
-	baseline.Match
+	shortfall.Match
 	owners  map[string][]int // by row
 	fates   map[int]*excuse  // by request
 	covered map[string]int   // how many missing rows the fates have explained, by row
@@ -45,12 +46,12 @@ func (end *endState) assess(e *baseline.Expected) assessment {
 	all = slices.DeleteFunc(all, end.isToleratedRepeat)
 
 	diff := &stateDiff{endState: end, Match: a.Match, owners: map[string][]int{}, fates: map[int]*excuse{}, covered: map[string]int{}}
-	diff.findFates(all[:min(len(all), baseline.MaxExamined)])
+	diff.findFates(all[:min(len(all), shortfall.MaxExamined)])
 	for n, d := range all {
 		x := evidence{Difference: d.Difference}
 		x.mayRepeat, _ = end.Promise(d.Sink)
 		request := end.hit
-		if n < baseline.MaxExamined {
+		if n < shortfall.MaxExamined {
 			request = diff.complete(&x, d)
 		}
 		if why := x.excuse(); why != nil {

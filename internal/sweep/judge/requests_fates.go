@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -74,9 +75,9 @@ func (diff *stateDiff) statusIn(d state.Difference) *excuse {
 	if slices.Contains(owners, diff.hit) {
 		request = diff.hit
 	}
-	candidates := diff.StatusCandidates(d, diff.Want)
+	candidates := shortfall.StatusCandidates(diff.Application, d, diff.Want)
 	for _, s := range candidates {
-		if diff.base.IsFailure(request, s) {
+		if shortfall.IsFailure(diff.base, request, s) {
 			return withStatus(d.Sink, s, true)
 		}
 	}
@@ -234,7 +235,7 @@ func (diff *stateDiff) isWrittenAgain(d state.Difference) bool {
 	if !diff.compareWrites(diff.ownersOf(d), d.Sink).more {
 		return false // no statement has run more often than without faults
 	}
-	hasNewStatus := slices.ContainsFunc(diff.StatusCandidates(d, diff.Want), mayBeStatus)
+	hasNewStatus := slices.ContainsFunc(shortfall.StatusCandidates(diff.Application, d, diff.Want), mayBeStatus)
 	return !hasNewStatus
 }
 

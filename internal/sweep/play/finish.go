@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -212,7 +213,7 @@ func (p *Player) assess(state *trace.State) pace.Outputs {
 	case aim.Goal == pace.AnyOutputs, aim.EndsAtCommit:
 		return pace.Some
 	}
-	outlook := baseline.NewShortfall(p.progress(state, outputs), p.Base, p.script.Aim).Outlook()
+	outlook := shortfall.New(p.progress(state, outputs), p.Base, p.script.Aim).Outlook()
 	isRejected := slices.ContainsFunc(state.Failures, func(f trace.Failure) bool { return f.Rejected })
 	if outlook == pace.Whole && isRejected && len(p.Spec.Aggregates) > 0 {
 		return pace.Doubtful
@@ -220,8 +221,8 @@ func (p *Player) assess(state *trace.State) pace.Outputs {
 	return outlook
 }
 
-func (p *Player) progress(state *trace.State, outputs compare.Run) baseline.Progress {
-	at := baseline.ProgressOf(&p.Rec)
+func (p *Player) progress(state *trace.State, outputs compare.Run) recording.Progress {
+	at := recording.ProgressOf(&p.Rec)
 	at.Fed, at.Trace, at.Outputs = p.Stage.Input.Locations(), state, outputs
 	return at
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -23,14 +24,14 @@ import (
 
 // A Script is how a run is played.
 type Script struct {
-	baseline.Aim
+	shortfall.Aim
 	Play         func(*Player)
 	TwoInstances bool
 }
 
 // surveying returns the script of a run without faults.
 func surveying(play func(*Player)) *Script {
-	return &Script{Aim: baseline.Aim{Goal: pace.AnyOutputs}, Play: play}
+	return &Script{Aim: shortfall.Aim{Goal: pace.AnyOutputs}, Play: play}
 }
 
 // A Setting is where a trial is played.

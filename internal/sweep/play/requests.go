@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -38,9 +39,9 @@ type Requester struct {
 
 	looked   time.Time
 	views    *state.Series
-	view     state.View      // of the last look, once there is a lens
-	matched  *baseline.Match // of the view; nil after the view or the responses have changed
-	compared int             // the number of runs among which matched is the best
+	view     state.View       // of the last look, once there is a lens
+	matched  *shortfall.Match // of the view; nil after the view or the responses have changed
+	compared int              // the number of runs among which matched is the best
 }
 
 // withRequests returns a script that starts the application, and then plays.

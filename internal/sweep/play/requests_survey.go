@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -159,7 +160,7 @@ func (q *Requester) stateAlone(i int, isLast bool, v *stage.Snapshot) pace.State
 		return pace.Unknown
 	case isLast && q.hasBacklog(v):
 		return pace.Waiting
-	case !isLast && a.Closest([]*baseline.Expected{a.Whole}, i, q.view).IsRight():
+	case !isLast && shortfall.Closest(a, []*baseline.Expected{a.Whole}, i, q.view).IsRight():
 		return pace.Right
 	}
 	return pace.Wrong

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -87,18 +87,18 @@ func (q *Requester) AwaitEarlyCommit() {
 }
 
 // match compares the last look with the states that the responses so far allow.
-func (q *Requester) match() baseline.Match {
+func (q *Requester) match() shortfall.Match {
 	a := q.Base.App
 	known := a.Known(q.run.Exchanges)
 	if q.matched == nil || len(known) != q.compared {
-		q.matched, q.compared = new(a.Closest(known, len(q.run.Exchanges)-1, q.view)), len(known)
-		q.matched.IsGivenUp = q.Base.HasGivenUp(q.Trial.RequestIndex, *q.matched)
+		q.matched, q.compared = new(shortfall.Closest(a, known, len(q.run.Exchanges)-1, q.view)), len(known)
+		q.matched.IsGivenUp = shortfall.HasGivenUp(q.Base, q.Trial.RequestIndex, *q.matched)
 	}
 	return *q.matched
 }
 
 // isUnderway reports whether the application may still correct a wrong state: a record is not committed, or a row waits in a table that is polled.
-func (q *Requester) isUnderway(v *stage.Snapshot, m baseline.Match) bool {
+func (q *Requester) isUnderway(v *stage.Snapshot, m shortfall.Match) bool {
 	waits := func(sink string) bool {
 		isDifferent := func(d state.Difference) bool {
 			return d.Sink == sink && d.Kind != compare.Lost && d.Kind != compare.Duplicated

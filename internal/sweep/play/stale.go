@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
@@ -35,7 +36,7 @@ func (p *Player) lookForStale() {
 		if p.Failed() {
 			return
 		}
-		end, isStale := p.Base.EndThatShows(p.progress(&v.State, p.lookNow()), p.Stage.Input.Fed(), p.script.Aim)
+		end, isStale := shortfall.EndThatShows(p.Base, p.progress(&v.State, p.lookNow()), p.Stage.Input.Fed(), p.script.Aim)
 		p.Rec.ShorterEnd = end
 		if !isStale || !p.Has(goal, v) {
 			return

@@ -183,7 +183,7 @@ func (p *Player) surveyReplay() {
 	}
 	p.Restart(p.Stage.Reader)
 	v := p.AwaitFor(p.meter.pace.StallTime(p.Spec.Timers, false), func(v *stage.Snapshot) bool { return v.Ready && v.Connected })
-	at := baseline.Progress{Fed: s.Input.Locations(), Trace: &v.State}
+	at := recording.Progress{Fed: s.Input.Locations(), Trace: &v.State}
 	p.Rec.Survey.Replays = v.Ready && v.Connected
 	for input := range at.Fed {
 		p.Rec.Survey.Replays = p.Rec.Survey.Replays && !at.IsSkipped(input)

@@ -1,12 +1,13 @@
-package baseline
+// Package shortfall says how a run falls short of the baseline, and whether more work of the program can still make up for that.
+// A run asks it whether to wait, and the judge what is lost. It has no clock and no I/O.
+package shortfall
 
 import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -34,48 +35,9 @@ func (f Fate) IsGone() bool { return f == gone || f == skipped }
 // IsUncommitted reports whether the program has not passed a record, so that a restart would read it again.
 func (f Fate) IsUncommitted() bool { return f == InBatch || f == open }
 
-// A Progress is how far a program has come in a run.
-type Progress struct {
-	Run     string
-	Fed     []trace.Location
-	Trace   *trace.State
-	Outputs compare.Run
-	// RetryTopic is a topic from which the program has taken a failed record again, or "". Records only pass through it, so it has no dead letters.
-	RetryTopic string
-
-	Aimed    lists.Position
-	InputEnd int // see Recording
-}
-
-func (s Progress) IsCommitted(input int) bool {
-	at := s.Fed[input]
-	return at.Offset >= 0 && s.Trace.Inputs[at.Partition].Committed > at.Offset
-}
-
-// IsSettled reports whether every input record is committed or skipped.
-func (s Progress) IsSettled() bool {
-	for input := range s.Fed {
-		if !s.IsCommitted(input) && !s.IsSkipped(input) {
-			return false
-		}
-	}
-	return true
-}
-
-// IsSkipped reports whether the last process to read a record's partition began after the record, as with auto.offset.reset=latest.
-func (s Progress) IsSkipped(input int) bool {
-	at := s.Fed[input]
-	for _, l := range slices.Backward(s.Trace.Lives) {
-		if position, ok := l.Positions[at.Partition]; ok {
-			return at.Offset >= 0 && position.First > at.Offset
-		}
-	}
-	return false
-}
-
 // ignoresCommit reports whether a restarted process reads a record again although its group had committed the record.
 // For example, a program stores its offset together with its rows and seeks to it at each start, while its client still commits.
-func (s Progress) ignoresCommit(input int) bool {
+func ignoresCommit(s recording.Progress, input int) bool {
 	at := s.Fed[input]
 	for n, life := range slices.Backward(s.Trace.Lives) {
 		position, readsPartition := life.Positions[at.Partition]
@@ -95,59 +57,27 @@ func (s Progress) ignoresCommit(input int) bool {
 	return false
 }
 
-// ownTopics returns the topics that the program both writes and reads, and for each whether it has left a record uncommitted there.
-func (s Progress) ownTopics() (isBehind map[string]bool) {
-	isBehind = make(map[string]bool)
-	for p, end := range s.Trace.Written {
-		if name := naming.PlainName(p.Topic, s.Run); s.Trace.Reads(p) {
-			isBehind[name] = isBehind[name] || s.Trace.Inputs[p].Committed < end
-		}
-	}
-	return isBehind
-}
-
-// unnamed returns the input records that no output names.
-func (s Progress) unnamed(x *compare.Index) map[int]bool {
-	none := make(map[int]bool)
-	for _, subject := range x.Trace(s.Outputs).None {
-		none[subject.Input] = true
-	}
-	return none
-}
-
-// withoutOutput returns the unnamed records that seem to have no output, sorted.
-// It skips a topic none of whose records is named, such as the table of a join.
-func withoutOutput(unnamed map[int]bool, x *compare.Index) []int {
-	hasNamedRecord := make(map[string]bool) // by topic
-	for i := range x.Len() {
-		if !unnamed[i] {
-			hasNamedRecord[x.Input(i).Topic] = true
-		}
-	}
-	return lists.Filter(slices.Sorted(maps.Keys(unnamed)), func(i int) bool { return hasNamedRecord[x.Input(i).Topic] })
-}
-
 // An Aim says when a run is over, and what its outputs are held to.
 type Aim struct {
 	Goal         pace.Goal
 	EndsAtCommit bool // the outputs cannot show that the run is over
 	// Compare returns the differences that count. If it is nil, all do.
-	Compare func(*Baseline, compare.Run) []compare.Finding
+	Compare func(*baseline.Baseline, compare.Run) []compare.Finding
 }
 
 // A Shortfall is the differences of a run from the runs without faults, with what it takes to tell the fates of missing records.
 type Shortfall struct {
-	Progress
-	Base     *Baseline
+	recording.Progress
+	Base     *baseline.Baseline
 	Findings []compare.Finding
 
 	BehindIn string       // a topic of Baseline.TransitTopics, or RetryTopic, in which records wait, or ""
-	tail     map[int]bool // see batchTail
+	tail     map[int]bool // see Baseline.TailOf
 	ahead    map[int]bool // see stillAhead
 }
 
-// NewShortfall compares the outputs of a run with the baseline, and finds where the missing records may still wait.
-func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
+// New compares the outputs of a run with the baseline, and finds where the missing records may still wait.
+func New(s recording.Progress, b *baseline.Baseline, aim Aim) *Shortfall {
 	transitTopics := b.TransitTopics
 	if s.RetryTopic != "" {
 		transitTopics = append(slices.Clip(transitTopics), s.RetryTopic)
@@ -159,20 +89,20 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 	switch {
 	case hasShorterInput:
 		m.Fed = s.Fed[:s.InputEnd]
-		m.Findings = b.findingsAfter(s, s.InputEnd, aim)
+		m.Findings = findingsAfter(b, s, s.InputEnd, aim)
 	case aim.Compare != nil:
 		m.Findings = aim.Compare(b, s.Outputs)
 	default:
 		m.Findings = b.Reference.Compare(s.Outputs)
 	}
 	if !hasShorterInput && b.Stepwise != nil {
-		m.Findings = b.withStale(m.Findings, s, aim)
+		m.Findings = withStale(b, m.Findings, s, aim)
 	}
 	if len(m.Findings) == 0 {
 		return m
 	}
 	m.ahead = m.stillAhead()
-	isBehind := s.ownTopics()
+	isBehind := s.OwnTopics()
 	if i := slices.IndexFunc(transitTopics, func(topic string) bool { return isBehind[topic] }); i >= 0 {
 		m.BehindIn = transitTopics[i]
 	}
@@ -180,7 +110,7 @@ func NewShortfall(s Progress, b *Baseline, aim Aim) *Shortfall {
 		return m // KeepPassed removes the records that may wait for a full batch
 	}
 	if len(s.Trace.Commits) > 0 || len(b.Tail) > 0 { // otherwise nothing shows that the program waits for more
-		m.tail = s.batchTail(b)
+		m.tail = b.TailOf(s)
 	}
 	if len(b.Tail) > 0 && !maps.Equal(m.tail, b.Tail) { // other records wait than without faults
 		m.Findings = m.apartFromTail()
@@ -193,13 +123,13 @@ func (m *Shortfall) stillAhead() map[int]bool {
 	missingIn, ahead := make(map[int][]string), make(map[int]bool)
 	for _, f := range m.Findings {
 		for _, s := range f.Subjects {
-			if f.Kind == compare.Lost && IsOfOneRecord(s) {
+			if f.Kind == compare.Lost && compare.IsOfOneRecord(s) {
 				missingIn[s.Input] = append(missingIn[s.Input], f.Sink)
 			}
 		}
 	}
 	for input := range missingIn {
-		if m.ignoresCommit(input) {
+		if ignoresCommit(m.Progress, input) {
 			ahead[input] = true
 		}
 	}
@@ -207,7 +137,7 @@ func (m *Shortfall) stillAhead() map[int]bool {
 		return nil
 	}
 	// Any output of a record shows that the program has passed the record, and the earlier records of its partition.
-	usual, isPassed := m.Base.sinksByRecord(), make(map[trace.Partition]bool)
+	usual, isPassed := m.Base.SinksByRecord(), make(map[trace.Partition]bool)
 	for input, at := range slices.Backward(m.Fed) {
 		hasOutput := slices.ContainsFunc(usual[input], func(sink string) bool { return !slices.Contains(missingIn[input], sink) })
 		isPassed[at.Partition] = isPassed[at.Partition] || hasOutput
@@ -220,9 +150,6 @@ func (m *Shortfall) stillAhead() map[int]bool {
 
 // IsSettled reports whether every input record is committed or skipped, and no missing record is going to be read again in spite of its commit.
 func (m *Shortfall) IsSettled() bool { return len(m.ahead) == 0 && m.Progress.IsSettled() }
-
-// IsOfOneRecord reports whether a difference belongs to exactly one input record.
-func IsOfOneRecord(s compare.Subject) bool { return s.Input != compare.NoInput && !s.Shared }
 
 // MayHeal reports whether more work of the program can make a finding go away.
 func (m *Shortfall) MayHeal(f compare.Finding) bool {
@@ -251,7 +178,7 @@ func (m *Shortfall) FatesOf(f compare.Finding) []Fate {
 	fates := slices.Repeat([]Fate{m.fateOfUnnamed()}, records)
 	holders := m.Base.Reference.Stored(m.Outputs, f.Sink)
 	for i, s := range f.Subjects {
-		if IsOfOneRecord(s) {
+		if compare.IsOfOneRecord(s) {
 			isStored := holders[s.Input] != ""
 			fates[i] = m.fateOf(s.Input, isStored)
 		}
@@ -315,8 +242,4 @@ func (m *Shortfall) Outlook() pace.Outputs {
 		return pace.Stored
 	}
 	return pace.Gone
-}
-
-func ProgressOf(r *recording.Recording) Progress {
-	return Progress{Run: r.Name, Fed: r.Fed, Trace: &r.Trace, Outputs: r.Outputs, RetryTopic: r.Retry.Topic, Aimed: r.Aimed, InputEnd: r.InputEnd}
 }

@@ -1,8 +1,9 @@
-package baseline
+package shortfall
 
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -10,7 +11,7 @@ import (
 
 // StatusCandidates returns the values in a difference that may be a status: the wrong value, or the values of an unexpected row that no
 // expected row has. The caller decides which of them are one.
-func (a *Application) StatusCandidates(d state.Difference, want state.View) []compare.Subject {
+func StatusCandidates(a *baseline.Application, d state.Difference, want state.View) []compare.Subject {
 	switch d.Kind {
 	case compare.WrongValue:
 		return []compare.Subject{d.Subject}
@@ -21,7 +22,7 @@ func (a *Application) StatusCandidates(d state.Difference, want state.View) []co
 }
 
 // IsFailure reports whether a value is a status that records a failure: --given-up names it, or it has a word such as "fail" or "cancel".
-func (b *Baseline) IsFailure(request int, s compare.Subject) bool {
+func IsFailure(b *baseline.Baseline, request int, s compare.Subject) bool {
 	if b.Spec.NamesStatus(s.Got) {
 		return true
 	}
@@ -39,9 +40,9 @@ func (b *Baseline) IsFailure(request int, s compare.Subject) bool {
 }
 
 // HasGivenUp reports whether a state differs by a status such as FAILED. Then it does not help to wait for the request's effects.
-func (b *Baseline) HasGivenUp(request int, m Match) bool {
+func HasGivenUp(b *baseline.Baseline, request int, m Match) bool {
 	return slices.ContainsFunc(m.Differences[:min(len(m.Differences), MaxExamined)], func(d state.Difference) bool {
-		return slices.ContainsFunc(b.App.StatusCandidates(d, m.Want), func(s compare.Subject) bool { return b.IsFailure(request, s) })
+		return slices.ContainsFunc(StatusCandidates(b.App, d, m.Want), func(s compare.Subject) bool { return IsFailure(b, request, s) })
 	})
 }
 

@@ -1,8 +1,9 @@
-package baseline
+package shortfall
 
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -10,7 +11,7 @@ import (
 
 // A Match is how a state differs from an expected one.
 type Match struct {
-	Expected    *Expected // nil if there is none to compare with
+	Expected    *baseline.Expected // nil if there is none to compare with
 	Want        state.View
 	Differences []state.Difference
 	IsGivenUp   bool // see hasGivenUp; only a run that waits sets it
@@ -25,7 +26,7 @@ func (m Match) MayHeal() bool {
 }
 
 // Closest compares got with the state that each run has after a request, and returns the match with the fewest wrong rows.
-func (a *Application) Closest(all []*Expected, request int, got state.View) (best Match) {
+func Closest(a *baseline.Application, all []*baseline.Expected, request int, got state.View) (best Match) {
 	for _, e := range all {
 		m := Match{Expected: e, Want: e.Steps[request], Differences: a.Lens.Compare(e.Steps[request], got)}
 		for _, d := range state.Merge(m.Differences) {
@@ -41,13 +42,13 @@ func (a *Application) Closest(all []*Expected, request int, got state.View) (bes
 }
 
 // IsUsual reports whether a run has the same responses and the same final state as without faults, with no retry and no further output.
-func (a *Application) IsUsual(r *recording.Recording) bool {
+func IsUsual(a *baseline.Application, r *recording.Recording) bool {
 	for i, x := range r.Requests.Exchanges {
 		if x.Status != a.Whole.Statuses[i] || x.Sends > 1 || a.DenialOf(i, x) != "" {
 			return false
 		}
 	}
 	got := a.Lens.View(r.Outputs)
-	m := a.Closest([]*Expected{a.Whole}, len(r.Requests.Exchanges)-1, got)
+	m := Closest(a, []*baseline.Expected{a.Whole}, len(r.Requests.Exchanges)-1, got)
 	return len(m.Differences) == 0 && len(a.Lens.SideSinks(m.Want, got)) == 0
 }
