@@ -46,6 +46,8 @@ type recordedSweep struct {
 	last        string
 	ordered     bool
 	only        []string
+	schema      string              // a file of integration/service with the tables of a service
+	with        func(*spec.Program) // sets further flags; it may be nil
 	// want has the outcome and the cause of each finding, or the name of each note.
 	want []string
 }
@@ -117,6 +119,9 @@ func (s *recordedSweep) program(service string) spec.Program {
 	if s.ordered {
 		p.InputKey = "customer"
 	}
+	if s.with != nil {
+		s.with(&p)
+	}
 	return p
 }
 
@@ -126,7 +131,10 @@ func (s *recordedSweep) record(t *testing.T, service string) *result.Result {
 	var all []*recording.Recording
 	o := sweep.Options{Program: s.program(service), Selection: sweep.Selection{Only: s.only}}
 	if s.design == "api" || s.design == "api-worker" {
-		schema, err := os.ReadFile("../../integration/service/api.sql")
+		s.schema = "api.sql"
+	}
+	if s.schema != "" {
+		schema, err := os.ReadFile("../../integration/service/" + s.schema)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -223,14 +231,17 @@ func summaryOf(r *result.Result) (lines []string) {
 	return lines
 }
 
-func TestRecordings(t *testing.T) {
+func TestRecordings(t *testing.T) { checkSweeps(t, recordedSweeps) }
+
+// checkSweeps judges saved sweeps. With -record it runs them first.
+func checkSweeps(t *testing.T, sweeps []recordedSweep) {
 	service := filepath.Join(t.TempDir(), "service")
 	if *record {
 		if out, err := exec.Command("go", "build", "-o", service, "../../integration/service").CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
-	for _, s := range recordedSweeps {
+	for _, s := range sweeps {
 		t.Run(s.name(), func(t *testing.T) {
 			if t.Parallel(); *record {
 				if got := summaryOf(s.record(t, service)); !slices.Equal(got, s.want) {
