@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -122,7 +122,7 @@ func TestApplicationAtBadEvent(t *testing.T) {
 
 func testApplicationAtBadEvent(t *testing.T, server sqlServer) {
 	r := sweepCommand(t, nil, []string{"--only", "garbage"}, threeProcesses.args(t, server, "stops-at-bad-event"))
-	isBlocked := func(n baseline.Note) bool { return n.Name == "blocked" }
+	isBlocked := func(n note.Note) bool { return n.Name == "blocked" }
 	if len(r.Cells) != 1 || r.Cells[0].Name() != "worker:input/before/garbage/POST-orders" || r.Cells[0].Outcome != cell.Blocked || !slices.ContainsFunc(r.Notes, isBlocked) {
 		t.Errorf("want one cell that is blocked, and that note: %+v %v", r.Cells, r.Notes)
 	}
@@ -211,7 +211,7 @@ func testApplicationPromises(t *testing.T, server sqlServer) {
 	}
 	t.Run("a repeated record is a note", func(t *testing.T) {
 		r := sweep(t, "--only", "produce/after/kill")
-		if wantExactlyOnce(t, r); !slices.ContainsFunc(r.Notes, func(n baseline.Note) bool { return n.Name == "repeated" }) {
+		if wantExactlyOnce(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == "repeated" }) {
 			t.Errorf("the notes are %v", r.Notes)
 		}
 	})

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
@@ -66,7 +66,7 @@ func TestServiceWithBackground(t *testing.T) {
 
 func wantNote(t *testing.T, r result.Result, words string) {
 	t.Helper()
-	if !slices.ContainsFunc(r.Notes, func(n baseline.Note) bool { return strings.Contains(n.Text, words) }) {
+	if !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return strings.Contains(n.Text, words) }) {
 		t.Errorf("no note has %q: %v", words, r.Notes)
 	}
 }

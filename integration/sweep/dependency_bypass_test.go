@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -39,7 +39,7 @@ func oneCell(t *testing.T, url string, more ...string) []string {
 
 func wantBypassNote(t *testing.T, r result.Result, words string) {
 	t.Helper()
-	if !r.Passed() || !slices.ContainsFunc(r.Notes, func(n baseline.Note) bool { return n.Name == "bypass" && strings.Contains(n.Text, words) }) {
+	if !r.Passed() || !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == "bypass" && strings.Contains(n.Text, words) }) {
 		t.Errorf("%d cells break, and the notes are %v; want a pass with %q", r.Broken, r.Notes, words)
 	}
 }

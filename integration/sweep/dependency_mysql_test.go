@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
@@ -65,7 +65,7 @@ func TestMySQLOriginal(t *testing.T) {
 		wantRows(t, database, "0")
 
 		r := sweepCommand(t, nil, append(flags, "--allow-foreign-writes"), service(t, "relay", "")) // a plain proxy compares only topics
-		isWarning := func(n baseline.Note) bool {
+		isWarning := func(n note.Note) bool {
 			return n.Name == "no-copy" && strings.Contains(n.Text, "your real database")
 		}
 		if !r.Passed() || !slices.ContainsFunc(r.Notes, isWarning) {

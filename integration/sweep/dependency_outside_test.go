@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
@@ -53,7 +53,7 @@ func TestDependencyOutsideClone(t *testing.T) {
 		if err := json.Unmarshal([]byte(p.Stdout.String()), &r); err != nil {
 			t.Fatal(err)
 		}
-		namesRole := func(n baseline.Note) bool {
+		namesRole := func(n note.Note) bool {
 			return n.Name == "outside-clone" && n.Forbidden && strings.Contains(n.Text, "sweep, role reporting was created. That stays")
 		}
 		if code := p.Wait(t); code != 1 || !slices.ContainsFunc(r.Notes, namesRole) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
@@ -37,7 +38,7 @@ func TestNoteOnAnotherRegistry(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		isForbiddable := func(n baseline.Note) bool { return n.Name == "registry" && slices.Contains(baseline.NoteNames, n.Name) }
+		isForbiddable := func(n note.Note) bool { return n.Name == "registry" && slices.Contains(note.Names, n.Name) }
 		if slices.ContainsFunc(b.Notes, isForbiddable) != c.want {
 			t.Errorf("%+v: got the notes %v", c, b.Notes)
 		}

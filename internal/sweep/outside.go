@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
 
@@ -21,17 +21,17 @@ func (s *session) outside(ctx context.Context) (notes []string) {
 // The result also names each database that has no clones.
 func (s *session) reportOutside(ctx context.Context, r *result.Result, err error) error {
 	add := func(name, text string) {
-		r.Notes = append(r.Notes, baseline.Note{Name: name, Text: text, Forbidden: slices.Contains(s.options.Forbid, name)})
+		r.Notes = append(r.Notes, note.Note{Name: name, Text: text, Forbidden: slices.Contains(s.options.Forbid, name)})
 	}
 	for _, server := range s.spec.Servers {
-		for _, note := range server.NoCopy() {
-			add(baseline.NoteNoCopy, note)
+		for _, sentence := range server.NoCopy() {
+			add(note.NoCopy, sentence)
 		}
 	}
-	for _, note := range s.outside(ctx) {
-		add(baseline.NoteOutside, note)
+	for _, sentence := range s.outside(ctx) {
+		add(note.Outside, sentence)
 		if err != nil {
-			err = fmt.Errorf("%w\n%s", err, note)
+			err = fmt.Errorf("%w\n%s", err, sentence)
 		}
 	}
 	return err

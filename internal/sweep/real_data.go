@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
@@ -34,7 +35,7 @@ func (s *session) watchRealData() {
 // reportRealData adds those databases to a result.
 func (s *session) reportRealData(r *result.Result) {
 	for _, warning := range s.spec.RealData.Warnings() {
-		r.Notes = append(r.Notes, baseline.Note{Name: baseline.NoteRealData, Text: warning, Forbidden: slices.Contains(s.options.Forbid, baseline.NoteRealData)})
+		r.Notes = append(r.Notes, note.Note{Name: note.RealData, Text: warning, Forbidden: slices.Contains(s.options.Forbid, note.RealData)})
 	}
 	r.Untested = append(r.Untested, s.spec.RealData.Untested()...)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -79,8 +80,8 @@ const MaxRepeat = 1000
 
 func (o *Options) check() error {
 	for _, name := range o.Forbid {
-		if !slices.Contains(baseline.NoteNames, name) {
-			return fmt.Errorf("invalid --forbid %q: want %s", name, text.JoinOr(baseline.NoteNames))
+		if !slices.Contains(note.Names, name) {
+			return fmt.Errorf("invalid --forbid %q: want %s", name, text.JoinOr(note.Names))
 		}
 	}
 	if o.Repeat < 0 || o.Repeat > MaxRepeat {

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -120,7 +121,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	s, first := learned.Spec, learned.First
 	b := &Baseline{
 		Spec: s, Program: spec.Application, Survey: *x.Survey, Run: x.Name, Length: time.Duration(x.Seconds * float64(time.Second)), Cost: x.Survey.Usage,
-		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: notesOf(spec.Application, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
+		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: note.WithoutFaults(spec.Application, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
 	}
 	b.Profile.Calls = first.Survey.Calls
 	b.Survey.OtherServers = slices.DeleteFunc(first.Survey.OtherServers, func(a string) bool { return strings.Contains(a, "{port") })
@@ -157,7 +158,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	}
 	b.findOverlaps()
 	b.Outputs = a.describe(b.Profile.Requests)
-	b.Notes = slices.Concat(b.Notes, a.notesOf(s), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
+	b.Notes = slices.Concat(b.Notes, note.OfRequests(s, x), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
 	return b, nil
 }
 
@@ -269,4 +270,16 @@ func (a *Application) describe(profiles []cell.RequestProfile) (phrases []string
 		phrases = append(phrases, text.Plural(more, "more request fails", "more requests fail"))
 	}
 	return phrases
+}
+
+// WritesNoRecord reports whether Kafka gets nothing from an application.
+func (b *Baseline) WritesNoRecord() bool {
+	return b.Program == spec.Application && len(b.Survey.Written)+len(b.Survey.Skipped) == 0
+}
+
+func (b *Baseline) noRecordNotes() []note.Note {
+	if !b.WritesNoRecord() {
+		return nil
+	}
+	return []note.Note{{Name: note.NoRecord, Text: "without faults no process writes a record to Kafka: do the requests cause events, and does the relay send them?"}}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -31,7 +32,7 @@ func BackgroundText(sinks []string) string {
 
 // describeBackground returns notes about the sinks to which the program writes without input, as with a heartbeat.
 // It sets Unjudged to those of them in which the run without faults r has no output for the input.
-func (b *Baseline) describeBackground(r *recording.Recording) (notes []Note) {
+func (b *Baseline) describeBackground(r *recording.Recording) (notes []note.Note) {
 	if !b.Spec.Background.Exists() {
 		return nil
 	}
@@ -42,10 +43,10 @@ func (b *Baseline) describeBackground(r *recording.Recording) (notes []Note) {
 			continue
 		}
 		b.Unjudged = append(b.Unjudged, sink)
-		notes = append(notes, Note{Name: noteBackground, Text: phrase.PlaceName(sink) + " is not judged: the program writes there without any input, and nothing that stays there has a word of the input"})
+		notes = append(notes, note.Note{Name: note.Background, Text: phrase.PlaceName(sink) + " is not judged: the program writes there without any input, and nothing that stays there has a word of the input"})
 	}
 	if judged != nil {
-		notes = append(notes, Note{Name: noteBackground, Text: BackgroundText(judged)})
+		notes = append(notes, note.Note{Name: note.Background, Text: BackgroundText(judged)})
 	}
 	return notes
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
@@ -37,7 +38,7 @@ type Baseline struct {
 	Profile cell.Profile
 	Pace    pace.Pace
 	Cost    process.Usage
-	Notes   []Note
+	Notes   []note.Note
 
 	// These are nil if outputs are not compared.
 	Reference *compare.Reference
@@ -78,7 +79,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	x, y := a.Survey.Pace, b.Survey.Pace
 	base := &Baseline{
 		Spec: s, Program: program, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
-		Profile: profileOf(s, program, a), Notes: append(notesOf(program, a, b), registryNote(s)...),
+		Profile: profileOf(s, program, a), Notes: append(note.WithoutFaults(program, a, b), note.OfRegistry(s)...),
 		Pace: pace.Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
 			Commits: a.Survey.Settled && b.Survey.Settled && len(a.Trace.Commits) > 0, Behind: max(x.Behind, y.Behind),

@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 )
 
@@ -22,7 +23,7 @@ func (b *Baseline) describeOrder() {
 			where = "in the serial column of " + phrase.PlaceName(d.Sink)
 		}
 		records := phrase.RecordsText(b.Spec.Input.Index, &d.Finding)
-		b.Notes = append(b.Notes, Note{Name: noteOrder, Text: "even without faults, the records of a key are out of order " + where + ": " + records})
+		b.Notes = append(b.Notes, note.Note{Name: note.Order, Text: "even without faults, the records of a key are out of order " + where + ": " + records})
 	}
 	b.Profile.IsOrdered = b.Survey.Ordered
 	b.Profile.ChecksOrder = hasOrder || b.Profile.HasDisorder

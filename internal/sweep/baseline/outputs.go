@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -60,10 +61,10 @@ func (b *Baseline) inputsText(inputs []int) string {
 }
 
 // twiceNotes names the sinks in which each output has an equal one.
-func twiceNotes(sinks []compare.Sink) (notes []Note) {
+func twiceNotes(sinks []compare.Sink) (notes []note.Note) {
 	for _, s := range sinks {
 		if s.Twice {
-			notes = append(notes, Note{Name: NoteTwice, Text: "without any fault, a single instance writes each output twice to " + phrase.SinkName(s.Name) + ": do two of its consumers handle each record?"})
+			notes = append(notes, note.Note{Name: note.Twice, Text: "without any fault, a single instance writes each output twice to " + phrase.SinkName(s.Name) + ": do two of its consumers handle each record?"})
 		}
 	}
 	return notes

@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -202,21 +203,9 @@ func (a *Application) DoubtAbout(request int, x recording.Exchange) string {
 	return ""
 }
 
-// ResponseNotes names the responses of a cell that have a good status and confirm nothing.
-func (a *Application) ResponseNotes(exchanges []recording.Exchange) (notes []Note) {
-	for i, x := range exchanges {
-		if x.Denial != "" {
-			notes = text.AppendNew(notes, Note{Name: noteNoConfirmation, Text: fmt.Sprintf(
-				"after a fault %s gets %d, but %s. That counts as an error, so the request may have no effect: check that this response does not promise the work",
-				a.Requests[i].Route, x.Status, x.Denial)})
-		}
-	}
-	return notes
-}
-
 // noEffectNotes names the routes with a method such as POST whose requests succeed, but have no effect.
 // It skips a login, which needs no effect, and rejected requests, which the report lists anyway.
-func (a *Application) noEffectNotes() (notes []Note) {
+func (a *Application) noEffectNotes() (notes []note.Note) {
 	isCovered := map[string]bool{}
 	for i := range a.responses {
 		isCovered[a.Requests[i].Route] = true
@@ -238,7 +227,7 @@ func (a *Application) noEffectNotes() (notes []Note) {
 	add := func(requests []string, why string) {
 		requests = text.FirstFew(requests, phrase.MaxListed)
 		if len(requests) > 0 {
-			notes = append(notes, Note{Name: noteNoEffect, Text: "no fault is tried at " + text.JoinAnd(requests) + ", because " + why})
+			notes = append(notes, note.Note{Name: note.NoEffect, Text: "no fault is tried at " + text.JoinAnd(requests) + ", because " + why})
 		}
 	}
 	add(idle, "nothing that is compared changes: if the application writes somewhere else, name that with --dependency, --calls or --effects")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 )
 
@@ -118,11 +119,11 @@ func TestWhatAResponseConfirms(t *testing.T) {
 			x.Denial = a.DenialOf(last, x)
 			check("denial", x.Denial, c.denial)
 			check("doubt", a.DoubtAbout(last, x), c.doubt)
-			var note string
-			for _, n := range a.ResponseNotes([]recording.Exchange{x}) {
-				note += n.Text
+			var noted string
+			for _, n := range note.OfResponses(a.Requests, []recording.Exchange{x}) {
+				noted += n.Text
 			}
-			check("note", note, c.denial)
+			check("note", noted, c.denial)
 		})
 	}
 }

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -26,8 +26,8 @@ type Cause struct {
 	Mistake Mistake // "" if the cause is unknown
 	Process string  // that has to change
 	Reach   Reach
-	Mark    string         // of the commit in the timeline
-	Note    *baseline.Note // that the finding becomes
+	Mark    string     // of the commit in the timeline
+	Note    *note.Note // that the finding becomes
 }
 
 // Find returns the cause of the finding. If the recording shows no mistake, the cause only describes the difference.

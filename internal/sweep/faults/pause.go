@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -111,7 +111,7 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 			c.Mistake, c.Reach = cause.RepeatsWork, cause.AtThisFault
 		}
 		if e.AllowsDuplicates {
-			c.Note = &baseline.Note{Name: baseline.NoteStale, Text: "an instance that was paused can overwrite a newer value in " + phrase.SinkName(e.Finding.Sink)}
+			c.Note = &note.Note{Name: note.Stale, Text: "an instance that was paused can overwrite a newer value in " + phrase.SinkName(e.Finding.Sink)}
 		}
 		return c
 	case e.IsRepeat() && e.Reread && mayHaveReachedBoth(e):

@@ -3,9 +3,9 @@ package faults
 import (
 	"cmp"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -130,7 +130,7 @@ func causeOfOrderlyRebalance(e *cause.Evidence) *cause.Cause {
 		return c
 	}
 	if e.AllowsDuplicates && e.Rec.Restarts == 0 {
-		c.Note = &baseline.Note{Name: baseline.NoteRebalance, Text: "the program repeats work at an orderly rebalance: it gives partitions up before it has committed their work"}
+		c.Note = &note.Note{Name: note.Rebalance, Text: "the program repeats work at an orderly rebalance: it gives partitions up before it has committed their work"}
 	}
 	return c
 }

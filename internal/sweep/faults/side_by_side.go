@@ -3,10 +3,10 @@ package faults
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -103,7 +103,7 @@ func causeOfTwoInstances(e *cause.Evidence) *cause.Cause {
 		Advice: "let only one instance take each piece of work: lock the rows of an outbox, as with FOR UPDATE SKIP LOCKED, or elect a leader; if it never runs twice, use --instances 1",
 	}
 	if e.AllowsDuplicates {
-		c.Note = &baseline.Note{Name: baseline.NoteDoubled, Text: "two instances side by side repeat outputs in " + phrase.SinkName(e.Finding.Sink) + ", although nothing fails: both do work that a single instance does once"}
+		c.Note = &note.Note{Name: note.Doubled, Text: "two instances side by side repeat outputs in " + phrase.SinkName(e.Finding.Sink) + ", although nothing fails: both do work that a single instance does once"}
 	}
 	return c
 }

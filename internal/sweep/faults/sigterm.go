@@ -3,9 +3,9 @@ package faults
 import (
 	"cmp"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 )
@@ -50,7 +50,7 @@ var sigtermFault = &Fault{
 			Advice: "on SIGTERM, finish the work and commit it before the exit" + e.OrAllow(),
 		})
 		if e.AllowsDuplicates && e.Rec.KilledAfter == 0 {
-			c.Note = &baseline.Note{Name: baseline.NoteSigterm, Text: "the program repeats work after SIGTERM, and so at each deployment: it has not committed what was done"}
+			c.Note = &note.Note{Name: note.Sigterm, Text: "the program repeats work after SIGTERM, and so at each deployment: it has not committed what was done"}
 		}
 		return c
 	},

@@ -7,6 +7,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
@@ -36,14 +37,14 @@ type Decision struct {
 	Problems []Problem
 	Events   []trace.Event // of the recording, with marks at the causes
 
-	Notes     []baseline.Note // for the result of the sweep
-	SideSinks []string        // the sinks outside the usual flow that the run has written to
-	Compared  bool            // the outcome is that of the comparison
+	Notes     []note.Note // for the result of the sweep
+	SideSinks []string    // the sinks outside the usual flow that the run has written to
+	Compared  bool        // the outcome is that of the comparison
 }
 
 // Decide judges a run.
 func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decision {
-	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: append(baseline.ExpiredNotes(r), baseline.TeardownNote(r)...)}
+	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: append(note.OfExpired(r), note.OfTeardown(r)...)}
 	switch {
 	case r.Error != "":
 		judgeError(decision, r, rules.IsLenient)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -20,7 +21,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 	switch {
 	case stopsAtBadRecord:
 		p := blocked(r, differences.waitsIn)
-		decision.Notes = append(decision.Notes, baseline.Note{Name: baseline.NoteBlocked, Text: p.Text})
+		decision.Notes = append(decision.Notes, note.Note{Name: note.Blocked, Text: p.Text})
 		return []Problem{p}
 	case r.Ending == recording.Crashing:
 		return []Problem{{

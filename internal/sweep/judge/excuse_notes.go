@@ -3,9 +3,9 @@ package judge
 import (
 	"fmt"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -21,40 +21,40 @@ func (e *excuse) needsNote(d compare.Difference) bool {
 }
 
 // note returns the note about a difference that does not count.
-func (e *excuse) note(d compare.Difference) baseline.Note {
-	return baseline.Note{Name: baseline.NoteDiffers, Text: fmt.Sprintf("%s differs after a fault, which does not count, because %s", compare.FieldName(d.Sink, d.Field), e.why)}
+func (e *excuse) note(d compare.Difference) note.Note {
+	return note.Note{Name: note.Differs, Text: fmt.Sprintf("%s differs after a fault, which does not count, because %s", compare.FieldName(d.Sink, d.Field), e.why)}
 }
 
 // undoneNotes returns the note that a record or request is given up or moved, and therefore differs in the sinks. e may be nil.
-func (e *excuse) undoneNotes(unit string, sinks ...string) []baseline.Note {
+func (e *excuse) undoneNotes(unit string, sinks ...string) []note.Note {
 	if e == nil {
 		return nil
 	}
-	var n baseline.Note
+	var n note.Note
 	switch e.outcome {
 	case cell.GivenUp:
-		n.Name = baseline.NoteGivenUp
+		n.Name = note.GivenUp
 	case cell.Moved:
-		n.Name = baseline.NoteDiffers
+		n.Name = note.Differs
 	default:
 		return nil
 	}
 	n.Text = fmt.Sprintf("after a fault %s differs in %s, which counts as %s, because %s", unit, phrase.PlaceList(sinks), e.outcome, e.why)
-	return []baseline.Note{n}
+	return []note.Note{n}
 }
 
 // maxDiffers is the number of notes about differences that a result has. The names of fields may be data, as in a map by id.
 const maxDiffers = 20
 
 // LimitDiffers replaces the notes about differences beyond maxDiffers by their number.
-func LimitDiffers(notes []baseline.Note) (kept []baseline.Note) {
-	var last baseline.Note
+func LimitDiffers(notes []note.Note) (kept []note.Note) {
+	var last note.Note
 	count := 0
 	for _, n := range notes {
-		if n.Name == baseline.NoteDiffers {
+		if n.Name == note.Differs {
 			count, last = count+1, n
 		}
-		if n.Name != baseline.NoteDiffers || count <= maxDiffers {
+		if n.Name != note.Differs || count <= maxDiffers {
 			kept = append(kept, n)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -28,7 +29,7 @@ type differenceGroup struct {
 
 // groupByExcuse looks for an excuse for each difference in findings and fields, and groups the differences by kind, sink and excuse.
 // run has the acts of the recording, and may be nil.
-func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (groups []differenceGroup, notes []baseline.Note) {
+func groupByExcuse(r *recording.Recording, run *story.Run, b *baseline.Baseline, fault *Rules, findings []compare.Finding, fields []compare.Difference) (groups []differenceGroup, notes []note.Note) {
 	var differences []compare.Difference
 	for i := range findings {
 		differences = append(differences, findings[i].Differences()...)
@@ -241,7 +242,7 @@ func isWrittenAsUsual(r *recording.Recording, run *story.Run, b *baseline.Baseli
 
 // unjudgedNotes returns a note for each sink with a wrong amount that the cell does not judge.
 // For example, a cell with a bad record changes the input, so a balance may rightly differ. Without the note, it could lack records unseen.
-func unjudgedNotes(r *recording.Recording, b *baseline.Baseline, judged []compare.Finding) (notes []baseline.Note) {
+func unjudgedNotes(r *recording.Recording, b *baseline.Baseline, judged []compare.Finding) (notes []note.Note) {
 	why := &excuse{why: "records may wait for a full batch, or this cell changes the input"}
 	for _, f := range b.Reference.Compare(r.Outputs) {
 		isJudged := func(other compare.Finding) bool { return other.Kind == f.Kind && other.Sink == f.Sink }

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -48,13 +49,13 @@ func TestFailureOfACancellation(t *testing.T) {
 }
 
 func TestLimitOfDiffers(t *testing.T) {
-	notes := []baseline.Note{{Name: baseline.NoteTwice}}
+	notes := []note.Note{{Name: note.Twice}}
 	for range maxDiffers + 3 {
-		notes = append(notes, baseline.Note{Name: baseline.NoteDiffers, Forbidden: true})
+		notes = append(notes, note.Note{Name: note.Differs, Forbidden: true})
 	}
-	kept := LimitDiffers(append(notes, baseline.Note{Name: baseline.NoteStale}))
-	want := baseline.Note{Name: baseline.NoteDiffers, Text: "3 more differences do not count", Forbidden: true}
-	if len(kept) != maxDiffers+3 || kept[maxDiffers+1].Name != baseline.NoteStale || kept[maxDiffers+2] != want {
+	kept := LimitDiffers(append(notes, note.Note{Name: note.Stale}))
+	want := note.Note{Name: note.Differs, Text: "3 more differences do not count", Forbidden: true}
+	if len(kept) != maxDiffers+3 || kept[maxDiffers+1].Name != note.Stale || kept[maxDiffers+2] != want {
 		t.Errorf("got %+v", kept)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -72,7 +73,7 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	if hasFinalAmounts && mayLeaveAmountsOut {
 		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, short.Findings)...)
 	}
-	decision.Notes = slices.Concat(decision.Notes, baseline.NewSinkNotes(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))
+	decision.Notes = slices.Concat(decision.Notes, note.OfNewSinks(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))
 	if isCompleted && comparesAll {
 		wrongFields = fieldsBesideStale(b.Reference.CompareFields(r.Outputs), short.Findings, r, b)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
@@ -55,7 +56,7 @@ func judgeRequests(decision *Decision, r *recording.Recording, b *baseline.Basel
 	decision.Problems = end.problems()
 	diff := &stateDiff{endState: end, Match: end.best.Match}
 	decision.SideSinks = diff.sideSinks(nil)
-	decision.Notes = slices.Concat(decision.Notes, end.notes(), end.ResponseNotes(r.Requests.Exchanges))
+	decision.Notes = slices.Concat(decision.Notes, end.notes(), note.OfResponses(end.Requests, r.Requests.Exchanges))
 }
 
 func newEndState(r *recording.Recording, b *baseline.Baseline, rules *Rules) *endState {
@@ -216,10 +217,10 @@ func (end *endState) halfDone() *Problem {
 }
 
 // notes returns what the user should know about a cell, although it may be on purpose.
-func (end *endState) notes() (all []baseline.Note) {
+func (end *endState) notes() (all []note.Note) {
 	for _, d := range lists.Filter(state.Merge(end.best.Differences), end.isToleratedRepeat) {
-		all = append(all, baseline.Note{
-			Name: baseline.NoteRepeated,
+		all = append(all, note.Note{
+			Name: note.Repeated,
 			Text: fmt.Sprintf("after a fault, %s gets a record again, so its readers have to drop repeats: %s", phrase.PlaceName(d.Sink), end.whyRepeated()),
 		})
 	}
@@ -235,11 +236,11 @@ func (end *endState) notes() (all []baseline.Note) {
 		isNamedByExcuse := slices.ContainsFunc(end.best.excused, func(g excused) bool { return g.sink == sink })
 		isWrittenWithoutFaults := slices.Contains(end.base.Survey.WrittenTables, sink) // such as an outbox, where a further row is no news
 		if !isNamedByExcuse && !isWrittenWithoutFaults {
-			all = append(all, baseline.SideSinkNote(sink))
+			all = append(all, note.OfSideSink(sink))
 		}
 	}
 	if last := len(end.rec.Requests.Exchanges) - 1; end.failsAfterFault(last) {
-		all = append(all, baseline.Note{Name: baseline.NoteStillFailing, Text: fmt.Sprintf("%s still fails some time after %s", end.Requests[last], end.rules.Class)})
+		all = append(all, note.Note{Name: note.StillFailing, Text: fmt.Sprintf("%s still fails some time after %s", end.Requests[last], end.rules.Class)})
 	}
 	return all
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
@@ -195,8 +196,8 @@ func (p *Player) reportObstacles() {
 	for _, sentence := range p.Stage.Kafka.Unserved() {
 		p.at.Obstacle("the broker has rejected a request of the program: " + sentence)
 	}
-	for _, note := range baseline.ExpiredNotes(&p.Rec) {
-		p.at.Obstacle(note.Text)
+	for _, n := range note.OfExpired(&p.Rec) {
+		p.at.Obstacle(n.Text)
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -46,9 +46,9 @@ func limits(r *result.Result) []row {
 }
 
 // withoutTwins keeps one of the notes with the same text, such as real-data and no-copy: a forbidden one, or else the first.
-func withoutTwins(notes []baseline.Note) (kept []baseline.Note) {
+func withoutTwins(notes []note.Note) (kept []note.Note) {
 	for _, n := range notes {
-		i := slices.IndexFunc(kept, func(other baseline.Note) bool { return other.Text == n.Text })
+		i := slices.IndexFunc(kept, func(other note.Note) bool { return other.Text == n.Text })
 		if i < 0 {
 			kept = append(kept, n)
 		} else if n.Forbidden {
@@ -83,7 +83,7 @@ func remarks(r *result.Result) (all rows) {
 	return all
 }
 
-func noteText(n baseline.Note) string {
+func noteText(n note.Note) string {
 	if n.IsExempt {
 		return n.Text
 	}

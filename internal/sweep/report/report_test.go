@@ -12,9 +12,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/google/go-cmp/cmp"
 )
@@ -113,7 +113,7 @@ func TestResultInAllFormats(t *testing.T) {
 // TestJSONIsASCII guards a report that PowerShell redirects to a file, because it decodes the output with the console's code page.
 func TestJSONIsASCII(t *testing.T) {
 	r := results()["failed"]
-	r.Notes = []baseline.Note{{Name: "blocked", Text: "größe 🙂"}}
+	r.Notes = []note.Note{{Name: "blocked", Text: "größe 🙂"}}
 	if got, want := written(t, r, JSON, false), `"gr\u00f6\u00dfe \ud83d\ude42"`; !strings.Contains(got, want) {
 		t.Errorf("the report does not have %s:\n%s", want, got)
 	}

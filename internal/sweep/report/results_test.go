@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -39,7 +39,7 @@ func passing() *result.Result {
 		},
 		Tried:    []string{"kills of the program at 3 of its requests to Kafka", "a second instance", "bad input", "4 calls to DATABASE_URL"},
 		NotTried: []cell.Untried{{What: "brokers that crash", Flag: "--brokers 3"}, {What: "order", Flag: "--ordered"}},
-		Notes:    []baseline.Note{{Name: "blocked", Text: "a record that is not JSON blocks its partition"}},
+		Notes:    []note.Note{{Name: "blocked", Text: "a record that is not JSON blocks its partition"}},
 		Cells:    []result.CellResult{cellResult("fetch/after/kill/first", cell.ExactlyOnce), cellResult("produce/before/kill/first", cell.ExactlyOnce)},
 	}
 }
@@ -129,7 +129,7 @@ func unknownCause() *result.Result {
 func everywhere(s string) *result.Result {
 	r := &result.Result{
 		Command: []string{s}, Input: 1, InputTopics: []string{s}, Compared: []compare.Sink{{Name: s}}, NotCompared: []string{s}, Error: s, NotRun: []string{s},
-		Tried: []string{s}, NotTried: []cell.Untried{{What: s, Why: s, Flag: s}}, Notes: []baseline.Note{{Name: s, Text: s, Forbidden: true}},
+		Tried: []string{s}, NotTried: []cell.Untried{{What: s, Why: s, Flag: s}}, Notes: []note.Note{{Name: s, Text: s, Forbidden: true}},
 	}
 	e := trace.Event{Instance: 2, Text: s, Request: trace.Delivered, Error: s, Fault: s, Dependency: s, Mark: s}
 	c := breakCell(r, s+"/a/"+s+"/b", judge.Problem{Outcome: cell.Lost, Text: s, Because: s, Advice: s}, e)

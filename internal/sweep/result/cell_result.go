@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -38,7 +39,7 @@ type CellResult struct {
 	compared   bool                 // the outcome is that of the comparison
 	addedFault string               // see Recording.AddedFault
 	bugsOfRuns []Bug                // the bugs of each run
-	notes      []baseline.Note      // for the result of the sweep
+	notes      []note.Note          // for the result of the sweep
 	followUps  []string             // the faults that it calls for, see Fault.Follows
 	doubled    []compare.Difference // by the run that delivers all input again
 	sideSinks  []string             // the sinks outside the usual flow that the run has written to
@@ -147,7 +148,7 @@ func (c *CellResult) flakiness() int {
 }
 
 // movedNotes names the cells in which a record is moved.
-func movedNotes(cells []CellResult) []baseline.Note {
+func movedNotes(cells []CellResult) []note.Note {
 	var names []string
 	for _, c := range cells {
 		if slices.ContainsFunc(c.Problems, func(p judge.Problem) bool { return p.Outcome == cell.Moved }) {
@@ -158,7 +159,7 @@ func movedNotes(cells []CellResult) []baseline.Note {
 	case 0:
 		return nil
 	case 1:
-		return []baseline.Note{{Name: baseline.NoteMoved, Text: "good records are moved in " + names[0]}}
+		return []note.Note{{Name: note.Moved, Text: "good records are moved in " + names[0]}}
 	}
-	return []baseline.Note{{Name: baseline.NoteMoved, Text: "good records are moved in " + names[0] + " and " + text.Plural(len(names)-1, "other cell")}}
+	return []note.Note{{Name: note.Moved, Text: "good records are moved in " + names[0] + " and " + text.Plural(len(names)-1, "other cell")}}
 }

@@ -3,9 +3,9 @@ package result
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -146,7 +146,7 @@ func (r *Result) notesGone(earlier *Result) (names []string) {
 		}
 	}
 	for _, n := range earlier.Notes {
-		if !slices.ContainsFunc(r.Notes, func(now baseline.Note) bool { return now.Name == n.Name }) {
+		if !slices.ContainsFunc(r.Notes, func(now note.Note) bool { return now.Name == n.Name }) {
 			names = text.AppendNew(names, n.Name)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -45,11 +46,11 @@ type Result struct {
 
 	Kinds []CoveredKind `json:"kinds,omitempty"` // of records or requests
 
-	Tried    []string        `json:"tried"` // each a phrase, such as: a rebalance
-	NotTried []cell.Untried  `json:"not_tried"`
-	Notes    []baseline.Note `json:"notes"`
-	Untested []string        `json:"untested,omitempty"` // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
-	Remedies Remedies        `json:"-"`
+	Tried    []string       `json:"tried"` // each a phrase, such as: a rebalance
+	NotTried []cell.Untried `json:"not_tried"`
+	Notes    []note.Note    `json:"notes"`
+	Untested []string       `json:"untested,omitempty"` // the processes, topics, tables, kinds and writes that a pass says nothing about, each a phrase
+	Remedies Remedies       `json:"-"`
 
 	Changes *Changes     `json:"baseline,omitempty"` // since the report of sweep.Options.Earlier
 	Listed  []ListedCell `json:"listed,omitzero"`    // with sweep.Options.List
@@ -137,13 +138,13 @@ func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 	if r.Replayed {
 		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
 	}
-	var all []baseline.Note
-	for _, note := range b.Spec.Brokers.Notes() {
-		all = append(all, baseline.Note{Name: baseline.NoteBypass, Text: note})
+	var all []note.Note
+	for _, sentence := range b.Spec.Brokers.Notes() {
+		all = append(all, note.Note{Name: note.Bypass, Text: sentence})
 	}
 	all = append(all, b.Notes...)
 	var strict []CellResult
-	var allowed []baseline.Note // whatever the user forbids
+	var allowed []note.Note // whatever the user forbids
 	for _, c := range r.Cells {
 		if faults.Of(c.Cell).MayGiveUp {
 			allowed = append(allowed, c.notes...)
@@ -152,10 +153,10 @@ func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden [
 		}
 	}
 	r.Undecided = countUndecided(r.Cells)
-	if n := countUndecided(strict); n > 0 && slices.Contains(forbidden, baseline.NoteUndecided) {
-		all = append(all, baseline.Note{Name: baseline.NoteUndecided, Text: text.Plural(n, "cell is undecided", "cells are undecided")})
+	if n := countUndecided(strict); n > 0 && slices.Contains(forbidden, note.Undecided) {
+		all = append(all, note.Note{Name: note.Undecided, Text: text.Plural(n, "cell is undecided", "cells are undecided")})
 	}
-	if slices.Contains(forbidden, baseline.NoteMoved) {
+	if slices.Contains(forbidden, note.Moved) {
 		all = append(all, movedNotes(strict)...)
 	}
 	r.addNotes(all, forbidden)
@@ -176,10 +177,10 @@ func countUndecided(cells []CellResult) (n int) {
 }
 
 // addNotes adds the notes that the result does not have yet.
-func (r *Result) addNotes(all []baseline.Note, forbidden []string) {
+func (r *Result) addNotes(all []note.Note, forbidden []string) {
 	for _, n := range all {
-		isKnown := func(other baseline.Note) bool {
-			return other.Name == n.Name && (other.Text == n.Text || n.Name == baseline.NoteTeardown)
+		isKnown := func(other note.Note) bool {
+			return other.Name == n.Name && (other.Text == n.Text || n.Name == note.Teardown)
 		}
 		n.Forbidden = slices.Contains(forbidden, n.Name)
 		if !slices.ContainsFunc(r.Notes, isKnown) {
@@ -190,7 +191,7 @@ func (r *Result) addNotes(all []baseline.Note, forbidden []string) {
 
 // Passed reports whether the sweep ran to its end, no cell breaks and no note is forbidden.
 func (r *Result) Passed() bool {
-	return r.Broken == 0 && !r.Interrupted && r.Error == "" && !slices.ContainsFunc(r.Notes, func(n baseline.Note) bool { return n.Forbidden })
+	return r.Broken == 0 && !r.Interrupted && r.Error == "" && !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Forbidden })
 }
 
 // A ListedCell is a cell that a sweep would run.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
 
@@ -41,7 +41,7 @@ func TestServices(t *testing.T) {
 		d := designOf(seed)
 		s := sweepDesign(t, d, nil)
 		all := s.score()
-		if !d.StaysBroken && slices.ContainsFunc(s.Notes, func(n baseline.Note) bool { return n.Name == "moved" }) {
+		if !d.StaysBroken && slices.ContainsFunc(s.Notes, func(n note.Note) bool { return n.Name == "moved" }) {
 			all.add(falseNote, "moved")
 		}
 		return s, all

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
@@ -132,7 +132,7 @@ func (s *swept) scoreWrong(all score) {
 
 // notesDamage reports whether a note says that the amount in one of some outputs differs.
 func (s *swept) notesDamage(outputs []string) bool {
-	return slices.ContainsFunc(s.Notes, func(n baseline.Note) bool {
+	return slices.ContainsFunc(s.Notes, func(n note.Note) bool {
 		return slices.ContainsFunc(outputs, func(name string) bool { return strings.HasPrefix(n.Text, name+"."+s.model.word("cents")+" differs") })
 	})
 }

@@ -1,10 +1,11 @@
-package baseline
+package note
 
 import (
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -15,13 +16,13 @@ import (
 
 // This file finds the parts of an application that do not work even without faults. No cell can break there, so a pass says nothing about them.
 
-// notesOf returns what the user should know about the requests of a run without faults.
-func (a *Application) notesOf(s *spec.Spec) []Note {
+// OfRequests returns what the user should know about the requests of a run without faults.
+func OfRequests(s *spec.Spec, r *recording.Recording) []Note {
 	var acts []trace.Act
-	for i := range a.Requests {
-		acts = append(acts, recording.ActsOf(a.Usual, i)...)
+	for i := range s.RequestFile.Requests {
+		acts = append(acts, recording.ActsOf(r, i)...)
 	}
-	return slices.Concat(idleNotes(s, acts, a.Usual.Survey.HasTopics), unwrittenNotes(s, a.Usual), failingNotes(acts))
+	return slices.Concat(idleNotes(s, acts, r.Survey.HasTopics), unwrittenNotes(s, r), failingNotes(acts))
 }
 
 // idleNotes names the processes that do nothing for any request. It skips a process without a connection to the broker, such as a gateway.
@@ -35,7 +36,7 @@ func idleNotes(s *spec.Spec, acts []trace.Act, hasTopics bool) (notes []Note) {
 			return a.Instance == trace.InstanceOf(i) && a.Request != "" && a.Kind != trace.Joined
 		}
 		if s.ProcessCount() > 1 && s.Habits[name].Broker && !slices.ContainsFunc(acts, isOwn) {
-			notes = append(notes, Note{Name: noteIdle, Text: name + " does nothing for any request, so it gets no fault: " + advice})
+			notes = append(notes, Note{Name: Idle, Text: name + " does nothing for any request, so it gets no fault: " + advice})
 		}
 	}
 	return notes
@@ -48,7 +49,7 @@ func unwrittenNotes(s *spec.Spec, r *recording.Recording) (notes []Note) {
 			return slices.Contains(slices.Concat(r.Survey.Written, r.Survey.Skipped, r.Survey.Empty), topic) || naming.MayStayEmpty(topic)
 		}
 		if empty := slices.DeleteFunc(slices.Clone(s.Habits[name].Topics), isKnown); len(empty) > 0 {
-			notes = append(notes, Note{Name: noteEmptyTopic, Text: fmt.Sprintf("%s reads %s, which no request writes to: does a send fail unnoticed?", phrase.NameOf(name), phrase.TopicList(empty))})
+			notes = append(notes, Note{Name: EmptyTopic, Text: fmt.Sprintf("%s reads %s, which no request writes to: does a send fail unnoticed?", phrase.NameOf(name), phrase.TopicList(empty))})
 		}
 	}
 	return notes
@@ -65,7 +66,19 @@ func failingNotes(acts []trace.Act) (notes []Note) {
 			return other.Text == a.Text && other.Instance == a.Instance && other.Error == ""
 		}
 		if isFailedWrite && !slices.ContainsFunc(acts, succeeds) {
-			notes = text.AppendNew(notes, Note{Name: noteFailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(a.Text), phrase.NameOf(a.Process), a.Error)})
+			notes = text.AppendNew(notes, Note{Name: FailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(a.Text), phrase.NameOf(a.Process), a.Error)})
+		}
+	}
+	return notes
+}
+
+// OfResponses names the responses of a cell that have a good status and confirm nothing.
+func OfResponses(requests []httpfile.Request, exchanges []recording.Exchange) (notes []Note) {
+	for i, x := range exchanges {
+		if x.Denial != "" {
+			notes = text.AppendNew(notes, Note{Name: NoConfirmation, Text: fmt.Sprintf(
+				"after a fault %s gets %d, but %s. That counts as an error, so the request may have no effect: check that this response does not promise the work",
+				requests[i].Route, x.Status, x.Denial)})
 		}
 	}
 	return notes

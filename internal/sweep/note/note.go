@@ -1,0 +1,172 @@
+// Package note has the notes of a report: their names, which --forbid takes, and the texts that follow from a recording alone.
+package note
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict"
+)
+
+// The names of notes.
+const (
+	Unserved     = "unserved"
+	UnknownTopic = "unknown-topic"
+	EmptyTopic   = "empty-topic"
+	Uncommitted  = "uncommitted"
+	Blocked      = "blocked"
+	Stale        = "stale"
+	Teardown     = "teardown"
+	Bypass       = "bypass"
+	Outside      = "outside-clone"
+	NoCopy       = "no-copy"
+	RealData     = "real-data"
+	NoRecord     = "no-record"
+	Twice        = "twice"
+	NewTopic     = "new-topic"
+	Repeated     = "repeated"
+	GivenUp      = "given-up"
+	StillFailing = "still-failing"
+	Idle         = "idle"
+	FailingCall  = "failing-call"
+	Moved        = string(cell.Moved)
+	Doubled      = "doubled"
+	Sigterm      = "sigterm"
+	Rebalance    = "rebalance"
+	Order        = "order"
+	Registry     = "registry"
+	Undecided    = string(cell.Undecided) // only if it is forbidden
+
+	Differs        = "differs"
+	Background     = "background"
+	Expired        = "expired"
+	NoEffect       = "no-effect"
+	NoConfirmation = "no-confirmation"
+)
+
+// IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
+func (n Note) IsAboutRealData() bool {
+	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData}, n.Name)
+}
+
+// Names lists the notes that can be forbidden.
+var Names = []string{
+	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
+	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
+	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
+	RealData,
+}
+
+// WithoutFaults returns what the user should know about two runs without faults.
+func WithoutFaults(program spec.ProgramKind, a, b *recording.Recording) (notes []Note) {
+	add := func(name, format string, args ...any) {
+		notes = text.AppendNew(notes, Note{Name: name, Text: fmt.Sprintf(format, args...)})
+	}
+	for _, sentence := range slices.Concat(a.Survey.Unserved, b.Survey.Unserved) {
+		add(Unserved, "%s", sentence)
+	}
+	if topics := a.Survey.Unknown; len(topics) > 0 {
+		add(UnknownTopic, "the program asks for %s, which does not exist: create it with --topic", phrase.TopicList(topics))
+	}
+	if topics := a.Survey.Empty; len(topics) > 0 {
+		add(EmptyTopic, "%s stays empty: does the input reach all of the program, or do outputs come late (--wait)?", phrase.TopicList(topics))
+	}
+	if behind := uncommitted(a); program.KeepsRunning() && behind != "" && uncommitted(b) != "" {
+		add(Uncommitted, "even without faults the group has not committed the end of its input: %s; unless the program stores its position itself or waits for a full batch, each restart repeats work", behind)
+	}
+	if a.Survey.Replays || b.Survey.Replays {
+		add(Uncommitted, "the program has no group, and reads its whole input again at each start")
+	}
+	for _, sentence := range slices.Concat(a.Bypasses, b.Bypasses) {
+		add(Bypass, "%s", sentence)
+	}
+	return slices.Concat(notes, OfExpired(a), OfExpired(b), OfTeardown(a), OfTeardown(b))
+}
+
+// OfRegistry warns if the input has the ids of the run's own registry, and the program asks another one for their schemas.
+func OfRegistry(s *spec.Spec) []Note {
+	isReplaced := slices.ContainsFunc(s.DependencySpecs, func(d dependency.Spec) bool { return d.Name == spec.RegistryVariable })
+	if !isReplaced || len(s.Framed) == 0 {
+		return nil
+	}
+	return []Note{{Name: Registry, Text: fmt.Sprintf(
+		"the input in %s has the schema ids of Fencepost's registry, but the program asks your registry, where these ids may mean other schemas: "+
+			"leave out --dependency %s, or replace --schema with an export that has your ids",
+		phrase.TopicList(s.Framed), spec.RegistryVariable)}}
+}
+
+// OfNewSinks names the topics and tables that get records only with a fault, unless records were moved there.
+func OfNewSinks(sinks []string, findings []compare.Finding) (notes []Note) {
+	for _, sink := range sinks {
+		switch {
+		case slices.ContainsFunc(findings, func(f compare.Finding) bool { return f.Holder.Sink == sink }):
+		case phrase.IsTopic(sink):
+			notes = append(notes, Note{Name: NewTopic, Text: "topic " + phrase.Quote(sink) + " gets records only with a fault, so they are not compared"})
+		default:
+			notes = append(notes, OfSideSink(sink))
+		}
+	}
+	return notes
+}
+
+// OfExpired names the topics in which retention takes records of a run as soon as they arrive.
+func OfExpired(r *recording.Recording) (notes []Note) {
+	for _, topic := range r.Expired {
+		notes = append(notes, Note{Name: Expired, Text: "topic " + phrase.Quote(topic) + " gets records that are " + verdict.ExpiredText})
+	}
+	return notes
+}
+
+// OfTeardown returns the error of a run's Teardown, if it has one.
+func OfTeardown(r *recording.Recording) []Note {
+	if r.Teardown == "" {
+		return nil
+	}
+	return []Note{{Name: Teardown, Text: strings.Join(strings.Fields(r.Teardown), " ")}}
+}
+
+// uncommitted describes the first partition whose end a group has not committed, or returns "".
+func uncommitted(r *recording.Recording) string {
+	ends := map[string]int{} // the last input record, by partition
+	for i, at := range r.Fed {
+		ends[at.Partition.String()] = i
+	}
+	for _, name := range slices.Sorted(maps.Keys(ends)) {
+		at := r.Fed[ends[name]]
+		if recording.ProgressOf(r).IsCommitted(ends[name]) || !r.Trace.UsesGroup() {
+			continue
+		}
+		switch committed := r.Trace.Inputs[at.Partition].Committed; committed {
+		case 0:
+			return naming.PlainName(name, r.Name) + " has no commit"
+		case at.Offset:
+			return fmt.Sprintf("%s is committed at %d, the offset of its last record and not the next one", naming.PlainName(name, r.Name), committed)
+		default:
+			return fmt.Sprintf("%s is committed at %d of %d", naming.PlainName(name, r.Name), committed, at.Offset+1)
+		}
+	}
+	return ""
+}
+
+// A Note is something that the user wants to know, and that may be on purpose.
+type Note struct {
+	Name      string `json:"name"` // for --forbid
+	Text      string `json:"text"`
+	Forbidden bool   `json:"forbidden,omitempty"`
+	IsExempt  bool   `json:"-"` // --forbid does not count it, because only a fault has shown it at which a program may give up
+}
+
+// OfSideSink names a sink that gets more after a fault than without.
+func OfSideSink(sink string) Note {
+	return Note{Name: Differs, Text: phrase.PlaceName(sink) + " gets more after a fault than without, and is not compared"}
+}
