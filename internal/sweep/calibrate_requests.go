@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/plan"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -45,7 +46,16 @@ func (c calibrator) calibrateRequests(ctx context.Context) (*baseline.Baseline, 
 	if early.err != nil {
 		return nil, early.err
 	}
-	return baseline.CalibrateApplication(b, early.x, early.y)
+	return calibrateApplication(b, early.x, early.y)
+}
+
+// calibrateApplication makes the baseline from the runs that have to agree, and chooses the requests that cells send at once.
+func calibrateApplication(learned *baseline.Baseline, x, y *recording.Recording) (*baseline.Baseline, error) {
+	b, err := baseline.CalibrateApplication(learned, x, y)
+	if err == nil {
+		plan.FindOverlaps(b)
+	}
+	return b, err
 }
 
 // A pair is the two runs of an application that have to agree.

@@ -27,7 +27,7 @@ func ResultOf(b *baseline.Baseline, recordings []*recording.Recording) *result.R
 // CalibrateRequests is Calibrate for an application. The runs are its first one, the two that must agree, and those that leave requests out.
 func CalibrateRequests(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, error) {
 	s.Habits = runs[0].Survey.Habits
-	b, err := baseline.CalibrateApplication(baseline.LearnedFrom(s, runs[0]), runs[1], runs[2])
+	b, err := calibrateApplication(baseline.LearnedFrom(s, runs[0]), runs[1], runs[2])
 	if err != nil {
 		return nil, err
 	}

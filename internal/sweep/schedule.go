@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/plan"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
@@ -125,7 +126,7 @@ func (s *scheduler) startOrder(trials []cell.Trial) []int {
 	for i, t := range trials {
 		isEarly := faults.Of(t.Cell).Slow != s.failFast
 		switch {
-		case s.at.Baseline.Suspects(t):
+		case plan.Suspects(s.at.Baseline, t):
 			suspects = append(suspects, i)
 		case t.IsQuick && isEarly:
 			quickAndEarly = append(quickAndEarly, i)
@@ -148,7 +149,7 @@ func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (wait func() (r
 		r, _, err := s.try(ctx, s.at.Baseline, t)
 		return r, err
 	}
-	if s.times > 0 || s.serially || !s.at.Baseline.Suspects(t) || s.hasSuspect.Swap(true) {
+	if s.times > 0 || s.serially || !plan.Suspects(s.at.Baseline, t) || s.hasSuspect.Swap(true) {
 		return playAgain, cancel
 	}
 	var wg sync.WaitGroup

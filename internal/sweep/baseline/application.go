@@ -156,7 +156,6 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if b.Profile.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
-	b.findOverlaps()
 	b.Outputs = a.describe(b.Profile.Requests)
 	b.Notes = slices.Concat(b.Notes, note.OfRequests(s, x), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
 	return b, nil

@@ -47,13 +47,14 @@ type Baseline struct {
 	Outputs   []string           // see Result.WithoutFaults
 
 	Stepwise *Stepwise // nil unless an output has snapshots
-	watched  []string  // the sinks that get them
-	unseen   []unseenSink
+	Unseen   []UnseenSink
+	watched  []string // the sinks that get snapshots
 	replaced []string // see replacedSinks; nil unless the program waits for full batches
 
 	App *Application // in place of those, with --requests
 
 	Expiring      []string     // the tables from which the program deletes rows by their age
+	Finished      compare.Run  // the final rows of each table that the program polls
 	TransitTopics []string     // the topics through which records only pass
 	Tail          map[int]bool // the records that may wait for a full batch at the end of the run that Survey is from
 
@@ -70,7 +71,6 @@ type Baseline struct {
 	kindOf        []int        // see KindOf
 	leftOut       map[int]bool // the Tail of both runs
 	transitTables []string
-	finished      compare.Run                  // see keepFinished
 	groups        map[trace.Partition][]string // that commit, see commonGroups
 }
 

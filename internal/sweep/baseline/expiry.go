@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -51,12 +50,4 @@ func mayBeTime(row compare.Record, column string, clock compare.Clock) bool {
 		}
 	}
 	return true
-}
-
-// LongDowntime names the downtime that no cell has, if rows expire.
-func (b *Baseline) LongDowntime() []cell.Untried {
-	if b.Expiring == nil {
-		return nil
-	}
-	return cell.NotTried("a downtime that is longer than rows stay in "+phrase.PlaceList(b.Expiring), "the program deletes them by their age, and each restart comes at once", "")
 }

@@ -3,7 +3,6 @@ package baseline
 import (
 	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -27,27 +26,4 @@ func (b *Baseline) describeOrder() {
 	}
 	b.Profile.IsOrdered = b.Survey.Ordered
 	b.Profile.ChecksOrder = hasOrder || b.Profile.HasDisorder
-}
-
-// WhyNoOrder returns why --ordered checks nothing in the cells of a service, or nil.
-func (b *Baseline) WhyNoOrder() []cell.Untried {
-	const what, noKey = "order", "no key has several outputs in one order, from input in one partition"
-	switch {
-	case b.Profile.ChecksOrder:
-		return nil
-	case b.Profile.Produces == 0:
-		return cell.NotTried("order after a fault", "only that of records in topics is compared", "")
-	case b.hasInputKeys():
-		return cell.NotTried(what, noKey, "")
-	}
-	return cell.NotTried(what, noKey, "--input-key")
-}
-
-func (b *Baseline) hasInputKeys() bool {
-	for i := range b.Spec.Input.Len() {
-		if b.Spec.Input.Index.Input(i).Key != nil {
-			return true
-		}
-	}
-	return false
 }

@@ -115,3 +115,20 @@ func transitTopics(a, b *recording.Recording) (topics []string) {
 	}
 	return topics
 }
+
+// keepFinished keeps the rows that the polled tables have at the end of a run without faults.
+func (b *Baseline) keepFinished(polled []string, outputs compare.Run) {
+	b.Finished = compare.Run{}
+	for _, sink := range polled {
+		b.Finished[sink] = outputs[sink]
+	}
+}
+
+// HasPolledTables reports whether a relay may take work from any table.
+func (b *Baseline) HasPolledTables() bool { return len(b.Finished) > 0 }
+
+// IsPolled reports whether a relay may take work from a sink.
+func (b *Baseline) IsPolled(sink string) bool {
+	_, isPolled := b.Finished[sink]
+	return isPolled
+}

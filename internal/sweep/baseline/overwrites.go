@@ -30,13 +30,16 @@ type Stepwise struct {
 	IsUnordered bool
 }
 
+// An UnseenSink may be overwritten, and has no snapshots to go by.
+type UnseenSink struct{ Sink, Why string }
+
 // NewSnapshots returns the snapshots that a further run has to take, or nil if no output needs them. x and y are the runs without faults.
 func (b *Baseline) NewSnapshots(x, y *recording.Recording) *compare.Snapshots {
 	sinks := map[string]compare.Doubt{}
 	for _, sink := range b.mayBeOverwritten() {
 		switch {
 		case len(x.Outputs[sink]) > compare.MaxSnapshotRows:
-			b.unseen = append(b.unseen, unseenSink{sink, fmt.Sprintf("it has more than %d rows", compare.MaxSnapshotRows)})
+			b.Unseen = append(b.Unseen, UnseenSink{sink, fmt.Sprintf("it has more than %d rows", compare.MaxSnapshotRows)})
 		case b.IsPolled(sink):
 			sinks[sink] = compare.Polled
 		default:
@@ -108,7 +111,7 @@ func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recordin
 func (b *Baseline) markWatchedUnseen() {
 	for _, sink := range b.watched {
 		if !b.Reference.OnlyGrows(sink) {
-			b.unseen = append(b.unseen, unseenSink{sink, "the program did not write it for records that came one by one; let it write sooner"})
+			b.Unseen = append(b.Unseen, UnseenSink{sink, "the program did not write it for records that came one by one; let it write sooner"})
 		}
 	}
 }
@@ -156,9 +159,9 @@ func (b *Baseline) recordsLike(kind int, r *recording.Recording) (alike []int) {
 	return alike
 }
 
-// outlivesNext reports whether an effect is still there after the next record of its partition. A consumer that logs an error
+// OutlivesNext reports whether an effect is still there after the next record of its partition. A consumer that logs an error
 // and goes on passes the failed record only with the commit of that next one.
-func (s *Stepwise) outlivesNext(record int, e compare.Effect) bool {
+func (s *Stepwise) OutlivesNext(record int, e compare.Effect) bool {
 	isNext := func(at trace.Location) bool { return at.Partition == s.Fed[record].Partition }
 	return slices.ContainsFunc(s.Fed[record+1:e.Until], isNext)
 }
@@ -168,7 +171,7 @@ func (s *Stepwise) outlivesNext(record int, e compare.Effect) bool {
 func (s *Stepwise) mostVisible(records []int) int {
 	rank := func(record int) []int {
 		effects := s.EffectsOf(record)
-		lasting := lists.Filter(effects, func(e compare.Effect) bool { return s.outlivesNext(record, e) })
+		lasting := lists.Filter(effects, func(e compare.Effect) bool { return s.OutlivesNext(record, e) })
 		return []int{len(effects), len(lasting)}
 	}
 	return slices.MaxFunc(records, func(x, y int) int { return slices.Compare(rank(x), rank(y)) })

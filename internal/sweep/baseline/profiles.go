@@ -31,7 +31,7 @@ func (a *Application) profiles(b *Baseline, operations []operation) (all []cell.
 			b.Profile.Kinds = append(b.Profile.Kinds, b.kindOfOperation(o, nil))
 			continue
 		}
-		request := a.profileOf(b, o.hit)
+		request := b.ProfileOfRequest(o.hit)
 		hasSameName := func(other cell.RequestProfile) bool { return other.Route == request.Route }
 		if isFurther {
 			request.Route = cell.OperationName(names[r.Route], o.number)
@@ -54,7 +54,7 @@ func (a *Application) findNewReaders(b *Baseline, all []cell.RequestProfile, ope
 	read, isOpened := map[string]bool{}, map[int]bool{}
 	for i := range all {
 		request := &all[i]
-		opener := a.profileOf(b, operations[i].opener)
+		opener := b.ProfileOfRequest(operations[i].opener)
 		request.Openers = map[int]*cell.RequestProfile{}
 		for n, s := range request.Processes {
 			topics := fmt.Sprint(s.Instance, s.Inputs)
@@ -73,8 +73,9 @@ var notInName = text.Regexp(`[^A-Za-z0-9_]+`)
 // maxRouteName is the length of a route in the name of a cell.
 const maxRouteName = 60
 
-// profileOf returns what each process does for the request i without faults.
-func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
+// ProfileOfRequest returns what each process does for the request i without faults.
+func (b *Baseline) ProfileOfRequest(i int) cell.RequestProfile {
+	a := b.App
 	r := a.Requests[i]
 	route := strings.Trim(notInName().ReplaceAllString(r.Route, "-"), "-")
 	acts := recording.ActsOf(a.Usual, i)
@@ -106,15 +107,15 @@ func (a *Application) profileOf(b *Baseline, i int) cell.RequestProfile {
 		// Find the first write of the process as a consumer. Prefer one that cannot be that of a relay in the same process.
 		isWork := func(i int) bool { return acts[i].Instance == s.Instance && IsByConsumer(acts, i) }
 		request.Processes[n].FirstWork = cmp.Or(
-			request.FirstWrite(acts, a.Usual.Name, func(i int) bool { return isWork(i) && !a.mayBeRelays(acts[i]) }),
+			request.FirstWrite(acts, a.Usual.Name, func(i int) bool { return isWork(i) && !a.MayBeRelays(acts[i]) }),
 			request.FirstWrite(acts, a.Usual.Name, isWork),
 		)
 	}
 	return request
 }
 
-// mayBeRelays reports whether an act names a table that is polled. A relay may share its process with a consumer.
-func (a *Application) mayBeRelays(act trace.Act) bool {
+// MayBeRelays reports whether an act names a table that is polled. A relay may share its process with a consumer.
+func (a *Application) MayBeRelays(act trace.Act) bool {
 	return slices.ContainsFunc(a.Polled, func(table string) bool { return act.Access().Uses(phrase.UserName(table)) })
 }
 
@@ -166,7 +167,7 @@ func IsByConsumer(acts []trace.Act, i int) bool {
 	if !hasFetched {
 		return false
 	}
-	if isAfterResponse(acts, i) {
+	if IsAfterResponse(acts, i) {
 		return true
 	}
 	// One process may have both the handler and a consumer. Until the response, the process of the first write counts as the handler.
@@ -175,8 +176,8 @@ func IsByConsumer(acts []trace.Act, i int) bool {
 	return !isHandler
 }
 
-// isAfterResponse reports whether acts[i] began after the HTTP response. acts are those of one request.
-func isAfterResponse(acts []trace.Act, i int) bool {
+// IsAfterResponse reports whether acts[i] began after the HTTP response. acts are those of one request.
+func IsAfterResponse(acts []trace.Act, i int) bool {
 	return slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Kind == trace.Responded && a.Seconds < acts[i].Seconds })
 }
 

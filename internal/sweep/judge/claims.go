@@ -3,6 +3,7 @@ package judge
 import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/lease"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 )
@@ -13,7 +14,7 @@ func adviseOnClaim(problems []Problem, r *recording.Recording, b *baseline.Basel
 	if len(problems) == 0 || stillLeased(r) != nil { // the claim has a time, and may still run out
 		return
 	}
-	table, isClaimed := b.ClaimedTable(r)
+	table, isClaimed := lease.ClaimedTable(b, r)
 	if !isClaimed {
 		return
 	}

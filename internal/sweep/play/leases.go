@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lease"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -31,16 +31,16 @@ func (p *Player) findLeases(in *stage.Instance) {
 	if in == s.Second { // the runs without faults know only the polls of the first instance
 		number = s.Target.Number
 	}
-	updated := p.Base.UpdatesBy(number, s.Kafka.Trace.Acts())
+	updated := lease.UpdatesBy(p.Base, number, s.Kafka.Trace.Acts())
 	if len(updated) == 0 {
 		return
 	}
 	s.Outputs.Peek()
 	now := time.Now()
 	_, zone := now.Zone()
-	run := baseline.Period{Began: float64(p.Rec.Began), Now: float64(now.Unix() + 1), Zone: float64(zone)}
+	run := lease.Period{Began: float64(p.Rec.Began), Now: float64(now.Unix() + 1), Zone: float64(zone)}
 	for _, sink := range slices.Sorted(maps.Keys(updated)) {
-		found := p.Base.LeasesIn(sink, s.Outputs.Rows(sink), updated[sink], run)
+		found := lease.Find(p.Base, sink, s.Outputs.Rows(sink), updated[sink], run)
 		for _, l := range found[:min(len(found), maxLeases)] {
 			p.leases = text.AppendNew(p.leases, l)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -106,7 +107,7 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	case !b.Survey.Ordered && b.Profile.Produces > 0:
 		left = append(left, cell.Untried{What: "order", Flag: "--ordered"})
 	case b.Survey.Ordered && b.Program.KeepsRunning():
-		left = append(left, b.WhyNoOrder()...)
+		left = append(left, whyNoOrder(b)...)
 	}
 	return left
 }
@@ -121,4 +122,35 @@ func MergeReasons(all []cell.Untried) (merged []cell.Untried) {
 		}
 	}
 	return merged
+}
+
+// whyNoOrder returns why --ordered checks nothing in the cells of a service, or nil.
+func whyNoOrder(b *baseline.Baseline) []cell.Untried {
+	const what, noKey = "order", "no key has several outputs in one order, from input in one partition"
+	switch {
+	case b.Profile.ChecksOrder:
+		return nil
+	case b.Profile.Produces == 0:
+		return cell.NotTried("order after a fault", "only that of records in topics is compared", "")
+	case hasInputKeys(b):
+		return cell.NotTried(what, noKey, "")
+	}
+	return cell.NotTried(what, noKey, "--input-key")
+}
+
+func hasInputKeys(b *baseline.Baseline) bool {
+	for i := range b.Spec.Input.Len() {
+		if b.Spec.Input.Index.Input(i).Key != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// longDowntime names the downtime that no cell has, if rows expire.
+func longDowntime(b *baseline.Baseline) []cell.Untried {
+	if b.Expiring == nil {
+		return nil
+	}
+	return cell.NotTried("a downtime that is longer than rows stay in "+phrase.PlaceList(b.Expiring), "the program deletes them by their age, and each restart comes at once", "")
 }

@@ -53,8 +53,8 @@ func untestedTables(b *baseline.Baseline, remedies Remedies) []string {
 
 // untestedOutputs returns a phrase for each reason why a loss could not have shown.
 func untestedOutputs(b *baseline.Baseline) []string {
-	phrases := b.HiddenLosses()
-	if b.Profile.Records+len(b.Profile.Requests) > 0 && b.HasOnlyDeadLetters() {
+	phrases := hiddenLosses(b)
+	if b.Profile.Records+len(b.Profile.Requests) > 0 && hasOnlyDeadLetters(b) {
 		phrases = append(phrases, "its only outputs without faults are dead letters (give it input that it accepts)")
 	}
 	for _, d := range b.Spec.DependencySpecs {

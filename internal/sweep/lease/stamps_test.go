@@ -1,10 +1,11 @@
-package baseline
+package lease
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -25,19 +26,19 @@ func wallClock(zone *time.Location, after time.Duration) string {
 // leasedColumns returns the leases in a row of the table t, ten seconds into a run. A ? marks one that cannot be moved. poll may be "".
 func leasedColumns(machine *time.Location, poll, write, row string) string {
 	sink := compare.TableSink.Named("t")
-	b := &Baseline{Survey: recording.Survey{Tables: map[string][]compare.Column{sink: nil}}}
+	b := &baseline.Baseline{Survey: recording.Survey{Tables: map[string][]compare.Column{sink: nil}}}
 	if poll != "" {
-		b.finished = compare.Run{sink: nil}
+		b.Finished = compare.Run{sink: nil}
 		b.Profile.Calls = []cell.Calls{{Idle: []dependency.Call{{SQL: summaryOf(poll)}}}}
 	}
-	u := b.UpdatesBy(1, []trace.Act{{Event: trace.Event{Kind: trace.Called, Instance: 1, Text: write}, Writes: true, SQL: summaryOf(write)}})[sink]
+	u := UpdatesBy(b, 1, []trace.Act{{Event: trace.Event{Kind: trace.Called, Instance: 1, Text: write}, Writes: true, SQL: summaryOf(write)}})[sink]
 	if u == nil {
 		return ""
 	}
 	_, zone := runStart.In(machine).Zone()
 	run := Period{Began: float64(runStart.Unix()), Now: float64(runStart.Unix() + 10), Zone: float64(zone)}
 	var columns []string
-	for _, l := range b.LeasesIn(sink, []compare.Record{rowOf(row)}, u, run) {
+	for _, l := range Find(b, sink, []compare.Record{rowOf(row)}, u, run) {
 		if l.Opaque != "" {
 			l.Column += "?"
 		}
@@ -101,16 +102,6 @@ func TestOpaqueClaims(t *testing.T) {
 	} {
 		if got := leasedColumns(time.UTC, c.poll, c.write, c.row); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
-		}
-	}
-}
-
-func TestDeletesByAgeInZones(t *testing.T) {
-	inbox := compare.TableSink.Named("inbox")
-	for _, seen := range []string{wallClock(west, 0), wallClock(east, 0), wallClock(west, 0) + "-05", wallClock(east, 0) + "+05:30"} {
-		r := &recording.Recording{Began: runStart.Unix(), Outputs: compare.Run{inbox: {rowOf("seen=" + seen)}}}
-		if !deletesByAge(summaryOf("DELETE FROM inbox WHERE seen < $1").First(), inbox, r) {
-			t.Errorf("%s is no age", seen)
 		}
 	}
 }

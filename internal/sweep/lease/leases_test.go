@@ -1,4 +1,4 @@
-package baseline
+package lease
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/mysql"
@@ -49,7 +50,7 @@ func rowOf(cells string) (r compare.Record) {
 	return r
 }
 
-func TestLeasesIn(t *testing.T) {
+func TestFind(t *testing.T) {
 	const early, late = "2026-03-01T10:00:00.25+01", "2026-03-01T10:00:01+01"
 	now := float64(time.Date(2026, 3, 1, 9, 0, 2, 0, time.UTC).Unix())
 	sent := rowOf("status=SENT created=" + early + " locked=" + late)
@@ -67,10 +68,10 @@ func TestLeasesIn(t *testing.T) {
 		{"milliseconds", "id=7 until=1772323200123", "SET id = ?, until = ?", nil, []string{"until=1772236800123"}},
 		{"a row that lacks a mark", "sent until=1772323200.5", "SET sent = ?, until = ?", []compare.Record{rowOf("sent=" + late + " until=1772323100.5")}, []string{"until=1772236800.5"}},
 	} {
-		b := &Baseline{finished: compare.Run{"outbox": c.finished}}
+		b := &baseline.Baseline{Finished: compare.Run{"outbox": c.finished}}
 		statements := summaryOf("UPDATE outbox " + c.update).Statements
 		var got []string
-		for _, l := range b.LeasesIn("outbox", []compare.Record{rowOf(c.row)}, updateOf("outbox", statements, statements), Period{Began: now - 10, Now: now}) {
+		for _, l := range Find(b, "outbox", []compare.Record{rowOf(c.row)}, updateOf("outbox", statements, statements), Period{Began: now - 10, Now: now}) {
 			got = append(got, l.Column+"="+l.Past)
 		}
 		if !slices.Equal(got, c.want) {

@@ -1,4 +1,5 @@
-package baseline
+// Package plan derives from the baseline which requests a cell sends at once, and which cells run first. It has no clock and no I/O.
+package plan
 
 import (
 	"maps"
@@ -6,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -31,14 +33,14 @@ type handling struct {
 
 // An overlapSearch finds the pairs of an application.
 type overlapSearch struct {
-	*Application
-	base      *Baseline
+	*baseline.Application
+	base      *baseline.Baseline
 	tables    []string
 	handlings map[int]*handling
 }
 
-// findOverlaps sets RequestProfile.Overlaps: the pairs in which a write of the first request is held while the second is sent.
-func (b *Baseline) findOverlaps() {
+// FindOverlaps sets RequestProfile.Overlaps: the pairs in which a write of the first request is held while the second is sent.
+func FindOverlaps(b *baseline.Baseline) {
 	s := overlapSearch{Application: b.App, base: b, tables: slices.Sorted(maps.Keys(b.Survey.Tables)), handlings: map[int]*handling{}}
 	for i := range b.Profile.Requests {
 		request := &b.Profile.Requests[i]
@@ -57,7 +59,7 @@ func (s *overlapSearch) handlingOf(request int) *handling {
 	}
 	h := &handling{request: request, acts: recording.ActsOf(s.Usual, request)}
 	for n, act := range h.acts {
-		if act.Kind != trace.Called || isAfterResponse(h.acts, n) || IsByConsumer(h.acts, n) {
+		if act.Kind != trace.Called || baseline.IsAfterResponse(h.acts, n) || baseline.IsByConsumer(h.acts, n) {
 			continue
 		}
 		if len(h.calls) > 0 && h.acts[h.calls[0]].Instance != act.Instance {
@@ -120,7 +122,7 @@ func (s *overlapSearch) seconds(first int) (all []int) {
 // overlap returns the overlap that holds the write h.acts[at] and meanwhile sends the request second.
 // It returns nil if another run could not find that write again.
 func (s *overlapSearch) overlap(fault string, h *handling, at, second int) []cell.Overlap {
-	request := s.profileOf(s.base, h.request)
+	request := s.base.ProfileOfRequest(h.request)
 	point := request.FirstWrite(h.acts, s.Usual.Name, func(n int) bool { return n == at })
 	if point == nil {
 		return nil

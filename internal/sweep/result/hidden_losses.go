@@ -1,10 +1,11 @@
-package baseline
+package result
 
 import (
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
@@ -14,30 +15,27 @@ import (
 
 // This file says where the loss of a disturbed record or request would not have shown, so that a pass does not claim it.
 
-// An unseenSink may be overwritten, and has no snapshots to go by.
-type unseenSink struct{ sink, why string }
-
 var doubts = map[compare.Doubt]string{
 	compare.Polled:        "the program also uses it without input; turn that timer off",
 	compare.EndsUnchanged: "it ends as it began; leave out the last records, so that rows stay",
 	compare.EndsOtherwise: "its rows depend on how the input arrives; use --input-key, --wait for a late batch, or --ignore for such a column",
 }
 
-// HiddenLosses returns a phrase for each sink or kind in which a loss can go unnoticed, with what to change.
-func (b *Baseline) HiddenLosses() (phrases []string) {
-	unseen := slices.Clone(b.unseen)
+// hiddenLosses returns a phrase for each sink or kind in which a loss can go unnoticed, with what to change.
+func hiddenLosses(b *baseline.Baseline) (phrases []string) {
+	unseen := slices.Clone(b.Unseen)
 	if b.Stepwise != nil {
 		overwritten := b.Stepwise.Overwritten()
 		for _, sink := range slices.Sorted(maps.Keys(overwritten)) {
 			if why, ok := doubts[overwritten[sink]]; ok {
-				unseen = append(unseen, unseenSink{sink, why})
+				unseen = append(unseen, baseline.UnseenSink{Sink: sink, Why: why})
 			}
 		}
 	}
 	for _, u := range unseen {
-		phrases = append(phrases, fmt.Sprintf("a later record may hide a loss in %s (%s)", phrase.PlaceName(u.sink), u.why))
+		phrases = append(phrases, fmt.Sprintf("a later record may hide a loss in %s (%s)", phrase.PlaceName(u.Sink), u.Why))
 	}
-	return append(phrases, b.hiddenKinds()...)
+	return append(phrases, hiddenKinds(b)...)
 }
 
 // maxHiddenKinds is the number of kinds that one phrase names.
@@ -45,13 +43,13 @@ const maxHiddenKinds = 3
 
 // hiddenKinds returns phrases about the kinds whose loss may not show. Kinds with the same reason in the same sinks share a phrase.
 // A phrase names a kind by its line, because a label may have a whole statement.
-func (b *Baseline) hiddenKinds() (phrases []string) {
+func hiddenKinds(b *baseline.Baseline) (phrases []string) {
 	lines := map[string][]string{} // by the end of the phrase
 	for _, k := range b.Profile.Kinds {
 		if k.IsLeftOut || k.Record == cell.AnyRecord {
 			continue // the kind has no record that a fault hits
 		}
-		for why, sinks := range b.sinksThatHide(k) {
+		for why, sinks := range sinksThatHide(b, k) {
 			end := fmt.Sprintf(" may not show in %s (%s)", phrase.PlaceList(sinks), why)
 			lines[end] = append(lines[end], fmt.Sprint(k.Source, " line ", k.Line))
 		}
@@ -63,14 +61,14 @@ func (b *Baseline) hiddenKinds() (phrases []string) {
 }
 
 // sinksThatHide returns the sinks in which the loss of a kind's record may not show, by the reason.
-func (b *Baseline) sinksThatHide(k cell.Kind) map[string][]string {
+func sinksThatHide(b *baseline.Baseline, k cell.Kind) map[string][]string {
 	written := k.Sinks
 	if len(written) == 0 && b.Stepwise != nil && !slices.Contains(b.Stepwise.Singles(), k.Record) {
 		written = b.Profile.Overwritten // the record has waited for a full batch, so its sinks are not known
 	}
 	byReason, showsSomewhere := map[string][]string{}, false
 	for _, sink := range written {
-		if why := b.whyHidden(k.Record, sink); why != "" {
+		if why := whyHidden(b, k.Record, sink); why != "" {
 			byReason[why] = append(byReason[why], sink)
 			continue
 		}
@@ -86,7 +84,7 @@ func (b *Baseline) sinksThatHide(k cell.Kind) map[string][]string {
 }
 
 // whyHidden returns why the loss of a record or request may not show in a sink that it writes to, or "" if the loss would show.
-func (b *Baseline) whyHidden(unit int, sink string) string {
+func whyHidden(b *baseline.Baseline, unit int, sink string) string {
 	if b.App != nil {
 		isResult := !slices.Contains(b.App.Polled, sink) && slices.Contains(slices.Concat(b.App.Effects...), sink)
 		if isResult && !slices.Contains(b.App.Effects[unit], sink) {
@@ -118,14 +116,14 @@ func (b *Baseline) whyHidden(unit int, sink string) string {
 		return "" // no later record writes the same rows
 	case s.IsUnordered:
 		return "its rows depend on several partitions; use --input-key and one input topic"
-	case !s.outlivesNext(unit, effects[i]):
+	case !s.OutlivesNext(unit, effects[i]):
 		return "the next record overwrites its row; put a record with another key between them"
 	}
 	return ""
 }
 
-// HasOnlyDeadLetters reports whether dead letters are the only output without faults, as when the program cannot read the format of the input.
-func (b *Baseline) HasOnlyDeadLetters() bool {
+// hasOnlyDeadLetters reports whether dead letters are the only output without faults, as when the program cannot read the format of the input.
+func hasOnlyDeadLetters(b *baseline.Baseline) bool {
 	var sinks []compare.Sink
 	if b.App != nil {
 		sinks = b.App.Lens.Sinks()

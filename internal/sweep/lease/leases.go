@@ -1,20 +1,4 @@
-package baseline
-
-import (
-	"maps"
-	"slices"
-	"strings"
-
-	"github.com/fencepostmq/fencepost/internal/sweep/compare"
-	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
-	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
-	"github.com/fencepostmq/fencepost/internal/sweep/recording"
-	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-	"github.com/fencepostmq/fencepost/internal/text"
-)
-
-// This file finds the leases of a relay. A lease is a time in a row that keeps other instances from that row, also after the relay has died.
+// Package lease finds the leases of a relay. A lease is a time in a row that keeps other instances from that row, also after the relay has died.
 // A lease usually holds for minutes, so the sweep sets the time back. It knows three forms:
 //
 //   - The relay writes the time into a waiting row: UPDATE outbox SET claimed_at = now() WHERE id = $1.
@@ -23,23 +7,22 @@ import (
 //   - The lease is a lock in any other row, as with ShedLock: UPDATE shedlock SET lock_until = $1 WHERE name = $2 AND lock_until <= $3.
 //
 // A row of a polled table waits if it lacks something that all rows have at the end of a run without faults, such as the status SENT.
+package lease
 
-// keepFinished keeps the rows that the polled tables have at the end of a run without faults.
-func (b *Baseline) keepFinished(polled []string, outputs compare.Run) {
-	b.finished = compare.Run{}
-	for _, sink := range polled {
-		b.finished[sink] = outputs[sink]
-	}
-}
+import (
+	"maps"
+	"slices"
+	"strings"
 
-// HasPolledTables reports whether a relay may take work from any table.
-func (b *Baseline) HasPolledTables() bool { return len(b.finished) > 0 }
-
-// IsPolled reports whether a relay may take work from a sink.
-func (b *Baseline) IsPolled(sink string) bool {
-	_, isPolled := b.finished[sink]
-	return isPolled
-}
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
 
 // An Update says how a process uses the columns of one table. Their names are in lower case.
 type Update struct {
@@ -51,7 +34,7 @@ type Update struct {
 }
 
 // UpdatesBy returns the tables in which an instance may have taken a lease, in its polls or in the given acts.
-func (b *Baseline) UpdatesBy(instance int, acts []trace.Act) map[string]*Update {
+func UpdatesBy(b *baseline.Baseline, instance int, acts []trace.Act) map[string]*Update {
 	var writes, polls []access.Statement
 	opaque := ""
 	addWrite := func(call *access.Summary, text string) {
@@ -109,14 +92,14 @@ func updateOf(table string, writes, polls []access.Statement) *Update {
 	return u
 }
 
-// LeasesIn returns the times of a table's rows that are leases.
-func (b *Baseline) LeasesIn(sink string, rows []compare.Record, u *Update, run Period) (all []recording.Lease) {
-	usual := usualCellsOf(b.finished[sink], run.clock())
+// Find returns the times of a table's rows that are leases.
+func Find(b *baseline.Baseline, sink string, rows []compare.Record, u *Update, run Period) (all []recording.Lease) {
+	usual := usualCellsOf(b.Finished[sink], run.clock())
 	for _, row := range rows {
 		stamps := run.stampsOf(sink, row)
 		leases := u.locksAmong(stamps, run)
 		// If the relay deletes the rows that it has sent, there are no finished rows, and every row waits.
-		isFinished := len(b.finished[sink]) > 0 && usual.has(row)
+		isFinished := len(b.Finished[sink]) > 0 && usual.has(row)
 		if b.IsPolled(sink) && !isFinished {
 			leases = append(leases, u.claimsAmong(stamps, run)...)
 		}
@@ -241,7 +224,7 @@ func (u usualCells) has(row compare.Record) bool {
 
 // ClaimedTable returns a table in which a row is unfinished at the end of a run, after the death of a relay that claims its rows.
 // A relay claims them if it updates the table before its first Produce, as with SET status = 'SENDING'.
-func (b *Baseline) ClaimedTable(r *recording.Recording) (sink string, ok bool) {
+func ClaimedTable(b *baseline.Baseline, r *recording.Recording) (sink string, ok bool) {
 	for _, death := range r.Acts {
 		if death.Kind != trace.Killed && death.Kind != trace.Exited {
 			continue
@@ -250,9 +233,9 @@ func (b *Baseline) ClaimedTable(r *recording.Recording) (sink string, ok bool) {
 		if send < 0 {
 			continue
 		}
-		updates := b.UpdatesBy(death.Instance, r.Acts[:send])
+		updates := UpdatesBy(b, death.Instance, r.Acts[:send])
 		for _, sink := range slices.Sorted(maps.Keys(updates)) {
-			if b.IsPolled(sink) && b.hasUnfinishedRow(sink, r) {
+			if b.IsPolled(sink) && hasUnfinishedRow(b, sink, r) {
 				return sink, true
 			}
 		}
@@ -260,10 +243,10 @@ func (b *Baseline) ClaimedTable(r *recording.Recording) (sink string, ok bool) {
 	return "", false
 }
 
-func (b *Baseline) hasUnfinishedRow(sink string, r *recording.Recording) bool {
-	if len(b.finished[sink]) == 0 { // the relay deletes what it has sent
+func hasUnfinishedRow(b *baseline.Baseline, sink string, r *recording.Recording) bool {
+	if len(b.Finished[sink]) == 0 { // the relay deletes what it has sent
 		return len(r.Outputs[sink]) > 0
 	}
-	usual := usualCellsOf(b.finished[sink], compare.Clock{Began: float64(r.Began)})
+	usual := usualCellsOf(b.Finished[sink], compare.Clock{Began: float64(r.Began)})
 	return slices.ContainsFunc(r.Outputs[sink], func(row compare.Record) bool { return !usual.has(row) })
 }

@@ -1,8 +1,9 @@
-package baseline
+package plan
 
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -15,19 +16,19 @@ import (
 
 // Suspects reports whether a trial kills a process between a promise and the write that keeps it. A promise is a commit of offsets, a
 // response, or an earlier write outside a transaction.
-func (b *Baseline) Suspects(t cell.Trial) bool {
+func Suspects(b *baseline.Baseline, t cell.Trial) bool {
 	if t.Fault != cell.Kill || b.Program == spec.Ends {
 		return false
 	}
 	if b.Program == spec.Application {
 		process := max(0, slices.Index(b.Spec.InstanceNames(), t.Process)) // the first, if the cell names none
-		return b.App.suspects(t, trace.InstanceOf(process))
+		return suspectsInApplication(b.App, t, trace.InstanceOf(process))
 	}
-	return t.IsFirst() && b.suspectsInService(t)
+	return t.IsFirst() && suspectsInService(b, t)
 }
 
 // suspectsInService guesses whether a kill breaks a service, from the path of its first record with an effect.
-func (b *Baseline) suspectsInService(t cell.Trial) bool {
+func suspectsInService(b *baseline.Baseline, t cell.Trial) bool {
 	record := b.Profile.Leading
 	if b.Usual == nil || record >= len(b.UsualFed) {
 		return false
@@ -56,8 +57,8 @@ func isLasting(a trace.Act) bool {
 	return isOutsideTxn || a.Txn == trace.Commits
 }
 
-// suspects reports whether a trial kills an instance just before a write that the application has promised already.
-func (a *Application) suspects(t cell.Trial, instance int) bool {
+// suspectsInApplication reports whether a trial kills an instance just before a write that the application has promised already.
+func suspectsInApplication(a *baseline.Application, t cell.Trial, instance int) bool {
 	acts := recording.ActsOf(a.Usual, t.RequestIndex)
 	isOwnWrite := func(act trace.Act) bool { return act.Instance == instance && isLasting(act) }
 	at := slices.IndexFunc(acts, func(act trace.Act) bool { return isOwnWrite(act) && isHitBy(act, t) })
@@ -71,14 +72,14 @@ func (a *Application) suspects(t cell.Trial, instance int) bool {
 	if slices.ContainsFunc(earlier, isPlainCommit) {
 		return true // a consumer commits its offset before its write
 	}
-	if slices.ContainsFunc(earlier, func(act trace.Act) bool { return act.Writes && a.mayBeRelays(act) }) {
+	if slices.ContainsFunc(earlier, func(act trace.Act) bool { return act.Writes && a.MayBeRelays(act) }) {
 		return false // an outbox has the work, so a relay can finish it
 	}
 	if slices.ContainsFunc(earlier, isOwnWrite) {
 		return true // the kill parts two writes, such as an INSERT and its Produce
 	}
 	hasResponded := slices.ContainsFunc(earlier, func(act trace.Act) bool { return act.Kind == trace.Responded })
-	return hasResponded && !IsByConsumer(acts, at) // a handler responds before its write
+	return hasResponded && !baseline.IsByConsumer(acts, at) // a handler responds before its write
 }
 
 // isHitBy reports whether a trial's fault is at a Produce or a call like an act.

@@ -1,4 +1,4 @@
-package baseline
+package lease
 
 import (
 	"cmp"
