@@ -22,6 +22,8 @@ type calibrator struct {
 	serially bool
 	recorded func(*recording.Recording) // may be nil
 	notice   func(string)
+	// playScript is play.Run, unless a test replays saved runs.
+	playScript func(context.Context, play.Setting, *play.Script, cell.Trial) (*recording.Recording, error)
 }
 
 // runWithBackground is run. If the program may write without input, it finds what that is, and begins again.
@@ -156,7 +158,7 @@ func (c calibrator) probe(ctx context.Context) (*recording.Recording, error) {
 }
 
 func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial) (*recording.Recording, error) {
-	r, err := play.Run(ctx, c.at, script, t)
+	r, err := c.playScript(ctx, c.at, script, t)
 	switch {
 	case ctx.Err() != nil:
 		return r, &InterruptedError{phrase.WithOutput("interrupted before the first cell", r.Output), ctx.Err()}

@@ -1,41 +1,75 @@
 package sweep
 
 import (
-	"slices"
+	"context"
+	"errors"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
-	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
-// ResultOf returns the result of a sweep that has these recordings.
-func ResultOf(b *baseline.Baseline, recordings []*recording.Recording) *result.Result {
-	r := &result.Result{Command: []string{"billing"}, Planned: len(recordings)}
+// KeepSnapshots makes the recordings of a sweep complete enough for Calibrate.
+func (o *Options) KeepSnapshots() { o.keepsSnapshots = true }
+
+// Calibrate learns a baseline as a sweep does, from the runs without faults that a sweep with --parallel 1 has played, in their order.
+func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, error) {
+	c := calibrator{at: play.Setting{Spec: s}, serially: true, notice: func(string) {}}
+	c.playScript = func(_ context.Context, _ play.Setting, script *play.Script, _ cell.Trial) (*recording.Recording, error) {
+		if len(runs) == 0 {
+			return &recording.Recording{Survey: &recording.Survey{}}, errors.New("a run without faults is not saved; -record saves it")
+		}
+		r := runs[0]
+		runs = runs[1:]
+		for _, snapshot := range r.Survey.Snapshots {
+			if snapshot.Records < s.Input.Len() {
+				script.Snapshots.Add(snapshot.Records, snapshot.Outputs)
+			} else {
+				script.Snapshots.Finish(snapshot.Outputs)
+			}
+		}
+		return r, nil
+	}
+	b, err := c.run(context.Background())
+	if err != nil || b.App == nil {
+		return b, err
+	}
+	for _, r := range runs { // the cells of an application have asked for these
+		err = errors.Join(err, b.App.Need(cell.Trial{LeftOut: r.LeftOut, Pair: r.Pair}, func() (*recording.Recording, error) { return r, nil }))
+	}
+	return b, err
+}
+
+// ResultOf returns the result of a sweep whose cells have these runs.
+func ResultOf(b *baseline.Baseline, cells []*recording.Recording) *result.Result {
+	r := &result.Result{Command: []string{"billing"}, Planned: len(cells)}
 	r.Describe(b)
-	for _, rec := range recordings {
+	for _, rec := range cells {
 		r.Cells = append(r.Cells, result.Judge(rec, b, result.Excuses{}))
 	}
-	_, left := faults.Plan(&b.Profile)
-	r.Conclude(b, left, nil)
+	var topics result.TopicUse
+	watch := topics.Watch(nil)
+	for _, rec := range cells {
+		watch(rec)
+	}
+	var o Options
+	trials, left := o.allTrials(b)
+	o.conclude(r, b, chosenFor(trials, cells), left, &topics)
 	r.Summarize()
 	return r
 }
 
-// CalibrateRequests is Calibrate for an application. The runs are its first one, the two that must agree, and those that leave requests out.
-func CalibrateRequests(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, error) {
-	s.Habits = runs[0].Survey.Habits
-	b, err := calibrateApplication(baseline.LearnedFrom(s, runs[0]), runs[1], runs[2])
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range runs[3:] {
-		leftOut := []int{slices.IndexFunc(r.Requests.Exchanges, func(x recording.Exchange) bool { return x.Sends == 0 })}
-		if err := b.App.Need(cell.Trial{LeftOut: leftOut}, func() (*recording.Recording, error) { return r, nil }); err != nil {
-			return nil, err
+// chosenFor returns the trials that have a run.
+func chosenFor(trials []cell.Trial, runs []*recording.Recording) (chosen []cell.Trial) {
+	for _, t := range trials {
+		for _, r := range runs {
+			if r.Cell.Name() == t.Name() {
+				chosen = append(chosen, t)
+			}
 		}
 	}
-	return b, nil
+	return chosen
 }

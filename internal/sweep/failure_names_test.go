@@ -1,6 +1,7 @@
 package sweep_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -28,6 +29,7 @@ func TestFailureTopicInUse(t *testing.T) {
 			writes(c.topic, `{"id": "o-02"}`)(program, r)
 		}
 		writes(c.topic, `{"id": "o-01", "customer": "bob", "cents": 1}`)(program, runs[len(runs)-1])
+		runs = slices.Insert(runs, 2, runs[0]) // o-02 is now a kind of its own, for which the sweep plays a further run
 		cells := judge(t, program, runs).Cells
 		got, said := cells[len(cells)-1], ""
 		for _, p := range got.Problems {

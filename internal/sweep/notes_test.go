@@ -28,7 +28,7 @@ func TestNoteOnAnotherRegistry(t *testing.T) {
 		{"orders=bare:" + file, "SCHEMA_REGISTRY_URL", false},
 		{"invoices=" + file, "SCHEMA_REGISTRY_URL", false},
 	} {
-		p := recorded.program("service")
+		p := recorded.program("service", "")
 		p.Schemas.Values, p.Dependencies = []string{c.schema}, []string{c.dependency + "=http://127.0.0.1:8081"}
 		program, err := spec.New(p, pace.Timers{}, 0, func(string) {})
 		if err != nil {

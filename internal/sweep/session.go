@@ -158,6 +158,7 @@ func (s *session) calibrateInOrder(ctx context.Context) (*baseline.Baseline, err
 
 func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline.Baseline, error) {
 	c := calibrator{at: s.setting(spec, nil), serially: s.options.Parallel == 1 || spec.WhySerial() != "", notice: s.notice, recorded: s.options.Recorded}
+	c.playScript, c.at.KeepsSnapshots = play.Run, s.options.keepsSnapshots
 	var seen obstacles
 	c.at.Obstacle = seen.add
 	b, err := c.runWithBackground(ctx)

@@ -59,6 +59,8 @@ type Options struct {
 	Progress func(Progress)
 	// Recorded is called for each run that has ended, concurrently. It may be nil.
 	Recorded func(*recording.Recording)
+
+	keepsSnapshots bool // see play.Setting
 }
 
 // Progress is a step of a sweep.
@@ -163,14 +165,19 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	if earlier != nil && !o.List {
 		r.CompareWith(earlier, o.Earlier, o.cellNames(b), err == nil && ctx.Err() == nil && len(r.NotRun) == 0)
 	}
-	plan := result.Plan{Chosen: trials}
+	o.conclude(r, b, trials, left, &topics)
+	return err
+}
+
+// conclude sets what the chosen trials cover, and what the sweep has left out.
+func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []cell.Trial, left []cell.Untried, topics *result.TopicUse) {
+	plan := result.Plan{Chosen: chosen}
 	if b.Program.KeepsRunning() {
 		plan.All, _ = o.allTrials(b)
 		plan.ByDefault = slices.DeleteFunc(slices.Clone(plan.All), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
 	}
-	left = append(left, r.SetCoverage(b, plan, &topics)...)
+	left = append(left, r.SetCoverage(b, plan, topics)...)
 	r.Conclude(b, left, o.Forbid)
-	return err
 }
 
 // allTrials returns all trials that a program has, and what does not apply to it.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -28,6 +29,7 @@ type Script struct {
 	shortfall.Aim
 	Play         func(*Player)
 	TwoInstances bool
+	Snapshots    *compare.Snapshots // that Play fills in, or nil
 }
 
 // surveying returns the script of a run without faults.
@@ -49,6 +51,8 @@ type Setting struct {
 	Obstacle func(sentence string)
 	// AwaitHold returns when a run may start, after a warning about real data. It is nil if the sweep never waits for the user.
 	AwaitHold func(context.Context)
+	// KeepsSnapshots puts the outputs at each snapshot into the recording, so that a test can save them. That takes much memory.
+	KeepsSnapshots bool
 
 	// A single run shows its output, may share its broker with others, and has no time limit for a program that ends.
 	Single         bool
@@ -92,6 +96,7 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 	}
 	began := time.Now()
 	p := &Player{Spec: at.Spec, Base: at.Baseline, script: script, Trial: t, at: at, exits: map[*stage.Instance]int{}, Rec: recording.Recording{Cell: t.Cell, Name: spec.NewRunName(), Began: began.Unix()}}
+	p.Rec.LeftOut, p.Rec.Pair = t.LeftOut, t.Pair
 	p.clock = clock{limit: at.Baseline.Timeout(), waiting: at.Waiting}
 	p.meter.connections = connectionWatch{ctx: ctx, spec: at.Spec, seen: map[string]bool{}}
 	config := p.config(at)

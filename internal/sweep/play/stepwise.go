@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -25,7 +26,7 @@ const maxSinglesTime = 2 * time.Minute
 // TakeSnapshots returns the script of a run without faults that feeds records one by one. It finishes the snapshots, unless the program
 // holds its outputs back. Survey.Pace.Silence is how long a record has waited for its output.
 func TakeSnapshots(snapshots *compare.Snapshots) *Script {
-	return surveying(func(p *Player) {
+	script := surveying(func(p *Player) {
 		p.beginSurvey()
 		p.Rec.Survey.Alone = map[int][]trace.Act{}
 		s, prefixes, began := &stepper{Player: p, snapshots: snapshots, commitsAfterWork: p.Base.Pace.Commits}, p.snapshotPrefixes(), time.Now()
@@ -38,8 +39,11 @@ func TakeSnapshots(snapshots *compare.Snapshots) *Script {
 		s.knowsDelay = false // the last batch is seldom full
 		if outputs, _ := s.feed(p.Spec.Input.Len(), snapshots.IsFinal); !p.Failed() {
 			snapshots.Finish(outputs)
+			s.keep(p.Spec.Input.Len(), outputs)
 		}
 	})
+	script.Snapshots = snapshots
+	return script
 }
 
 // A stepper feeds the input from one snapshot to the next.
@@ -65,9 +69,17 @@ func (s *stepper) takeSnapshot(n int) {
 	case s.Failed(), s.Stage.Outputs.Unreadable() != nil:
 	case hasChanged, v.Settled && !s.Base.Profile.HasSilentGroup: // otherwise the records may wait for a full batch
 		s.snapshots.Add(n, outputs)
+		s.keep(n, outputs)
 	case s.hasOutput, n <= s.Base.Profile.Leading:
 	case !s.Has(pace.Rested, v): // Kafka Streams holds its outputs back for 30 s
 		s.Abandon("")
+	}
+}
+
+// keep puts the outputs after n records into the recording, if the setting asks for that.
+func (s *stepper) keep(n int, outputs compare.Run) {
+	if s.at.KeepsSnapshots {
+		s.Rec.Survey.Snapshots = append(s.Rec.Survey.Snapshots, recording.Snapshot{Records: n, Outputs: outputs})
 	}
 }
 

@@ -47,6 +47,9 @@ type Recording struct {
 
 	Expiries []Expiry `json:",omitempty"` // of the leases of dead processes
 
+	LeftOut []int     `json:",omitempty"` // see cell.Trial
+	Pair    cell.Pair `json:",omitzero"`  // the same
+
 	InputEnd   int `json:",omitempty"` // see cell.Trial
 	ShorterEnd int `json:",omitempty"` // the InputEnd with which damage would stay that the run had on its way; 0 if it had none
 
@@ -79,7 +82,7 @@ type Recording struct {
 	Unfired []string        `json:",omitempty"` // why the rules have not fired
 	Survey  *Survey         `json:",omitempty"` // of a run without faults
 
-	Writes []cell.Point `json:"-"` // each kind of call that has written
+	Writes []cell.Point `json:",omitempty"` // each kind of call that has written
 }
 
 // A Lease is a time that a dead process has written to rows which wait for a relay.
@@ -136,7 +139,7 @@ const (
 type Survey struct {
 	Seed     uint64
 	Workload cell.Workload
-	Criteria verdict.Criteria `json:"-"`
+	Criteria verdict.Criteria `json:",omitzero"`
 	Ordered  bool
 	Attached bool // the program is a test
 
@@ -165,8 +168,15 @@ type Survey struct {
 
 	Calls []cell.Calls `json:",omitempty"`
 
-	Alone     map[int][]trace.Act `json:"-"` // the acts that followed each record of a kind, when it was fed alone
-	LacksActs bool                `json:"-"` // that run has forgotten some to make room
+	Alone     map[int][]trace.Act `json:",omitempty"` // the acts that followed each record of a kind, when it was fed alone
+	LacksActs bool                `json:",omitempty"` // that run has forgotten some to make room
+	Snapshots []Snapshot          `json:",omitempty"` // only with play.Setting.KeepsSnapshots
+}
+
+// A Snapshot is the outputs after the first records of the input.
+type Snapshot struct {
+	Records int
+	Outputs compare.Run
 }
 
 // Life returns the life with an index of trace.State.Lives.

@@ -1,0 +1,193 @@
+package sweep_test
+
+import (
+	"bytes"
+	"cmp"
+	"compress/gzip"
+	"encoding/json"
+	"flag"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/report"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	gocmp "github.com/google/go-cmp/cmp"
+)
+
+// This file loads saved sweeps and judges them.
+
+var (
+	record = flag.Bool("record", false, "run the programs of integration/service again, and save their recordings")
+	update = flag.Bool("update", false, "save the reports")
+)
+
+// A recordedSweep is a sweep of a program of integration/service. testdata/NAME.jsonl.gz has its runs, and testdata/NAME.txt its report.
+type recordedSweep struct {
+	design, bug string
+	as          string // the name of its files, if design and bug are not enough
+	requests    string // the file of an application, in integration/testdata
+	effects     bool
+	last        string
+	ordered     bool
+	only        []string
+	schema      string              // a file of integration/service with the tables of a service
+	with        func(*spec.Program) // sets further flags; it may be nil
+	broker      []fencepost.Option  // such as --expect and --ignore, which the recordings keep; they do not keep --identity
+	// want has the outcome and the cause of each finding, or the name of each note.
+	want []string
+}
+
+func (s *recordedSweep) name() string {
+	return cmp.Or(s.as, strings.TrimSuffix(s.design+"-"+s.bug, "-"))
+}
+
+func (s *recordedSweep) file() string { return "testdata/" + s.name() + ".jsonl.gz" }
+
+// schemaFile returns "" for a program without a database.
+func (s *recordedSweep) schemaFile() string {
+	if s.schema == "" && (s.design == "api" || s.design == "api-worker") {
+		return "api.sql"
+	}
+	return s.schema
+}
+
+// program describes the program, whose executable is service. It uses the URL of the database only if it has a schema.
+func (s *recordedSweep) program(service, database string) spec.Program {
+	p := spec.Program{Command: []string{service, s.design, "{dir}", s.bug}}
+	if s.design == "api-worker" {
+		p.Command, p.Processes = nil, []string{"api=" + service + " api-alone {dir}", "relay=" + service + " api-relay {dir}", "worker=" + strings.Join(p.Command, " ")}
+	}
+	if s.requests != "" {
+		p.Requests, p.Env = "../../integration/testdata/"+s.requests, []string{"PORT={port:web}"}
+	} else {
+		p.Service, p.Inputs = true, []string{"orders=testdata/orders.jsonl"}
+	}
+	if s.schemaFile() != "" {
+		p.Dependencies = []string{"DATABASE_URL=" + database}
+	}
+	if s.effects {
+		p.Effects = "cat {dir}/ledger*"
+	}
+	if s.last != "" {
+		p.Last = []string{s.last}
+	}
+	if s.ordered {
+		p.InputKey = "customer"
+	}
+	if s.with != nil {
+		s.with(&p)
+	}
+	return p
+}
+
+// load returns the runs without faults in the order of the sweep, and then the runs of the cells by their names.
+func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording.Recording) {
+	t.Helper()
+	if process.ErrCannotSupervise != nil {
+		t.Skip(process.ErrCannotSupervise)
+	}
+	data, err := os.ReadFile(s.file())
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for decoder := json.NewDecoder(lines); decoder.More(); {
+		r := new(recording.Recording)
+		if err := decoder.Decode(r); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, r)
+	}
+	if program, err = spec.New(s.program("service", "postgres://127.0.0.1/billing"), pace.Timers{}, 0, func(string) {}); err != nil {
+		t.Fatal(err)
+	}
+	return program, all
+}
+
+// cellsOf returns the runs that have a fault.
+func cellsOf(all []*recording.Recording) []*recording.Recording {
+	return all[len(withoutFaults(all)):]
+}
+
+func withoutFaults(all []*recording.Recording) []*recording.Recording {
+	if n := slices.IndexFunc(all, func(r *recording.Recording) bool { return r.Survey == nil }); n >= 0 {
+		return all[:n]
+	}
+	return all
+}
+
+func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *result.Result {
+	t.Helper()
+	b, err := sweep.Calibrate(program, withoutFaults(all))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sweep.ResultOf(b, cellsOf(all))
+}
+
+// summaryOf returns what recordedSweep.want has.
+func summaryOf(r *result.Result) (lines []string) {
+	for _, f := range r.Findings {
+		lines = append(lines, string(f.Outcome)+": "+f.Cause)
+	}
+	for _, n := range r.Notes {
+		lines = append(lines, n.Name)
+	}
+	return lines
+}
+
+// checkSweeps judges saved sweeps. With -record it runs them first.
+func checkSweeps(t *testing.T, sweeps []recordedSweep) {
+	var r *recorder
+	if *record {
+		r = newRecorder(t, sweeps)
+	}
+	for _, s := range sweeps {
+		t.Run(s.name(), func(t *testing.T) {
+			t.Parallel()
+			if *record {
+				if got := summaryOf(r.record(t, &s)); !slices.Equal(got, s.want) {
+					t.Errorf("the sweep itself has %q, want %q", got, s.want)
+				}
+			}
+			program, all := s.load(t)
+			got := judge(t, program, all)
+			if diff := gocmp.Diff(s.want, summaryOf(got)); diff != "" {
+				t.Errorf("findings and notes (-want +got):\n%s", diff)
+			}
+			checkReport(t, "testdata/"+s.name()+".txt", got)
+		})
+	}
+}
+
+func checkReport(t *testing.T, golden string, r *result.Result) {
+	var text bytes.Buffer
+	r.Verbose = true
+	if err := report.Write(&text, r, report.Text, report.Style{}); err != nil {
+		t.Fatal(err)
+	}
+	if n := len(regexp.MustCompile(`(?m)^  to do( in \S+)?: \w`).FindAll(text.Bytes(), -1)); n != len(r.Findings) {
+		t.Errorf("%d of %d findings have advice", n, len(r.Findings))
+	}
+	if *record || *update {
+		if err := os.WriteFile(golden, text.Bytes(), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(golden)
+	if diff := gocmp.Diff(string(want), text.String()); diff != "" {
+		t.Errorf("%s (-want +got; -update saves it): %v\n%s", golden, err, diff)
+	}
+}
