@@ -80,7 +80,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/process":   nil,
 	"internal/sweep/lifecycle": nil,
 	"internal/sweep/naming":    nil,
-	"internal/sweep/pace":      nil,
+	"internal/sweep/pace":      inSweep("lists lifecycle"),
 	"internal/sweep/trace":     {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
 	"internal/sweep/compare":   {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
 	"internal/sweep/state":     {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},

@@ -15,6 +15,9 @@ const (
 	Finished State = "finished" // it has exited because it had nothing left to do
 )
 
+// IsAlive reports whether an instance in this state has a process, which may be paused.
+func (s State) IsAlive() bool { return s == Running || s == Paused }
+
 // A Life is one process of an instance. Its index in trace.State.Lives is Index.
 type Life struct {
 	Index    int

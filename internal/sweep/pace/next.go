@@ -1,4 +1,4 @@
-// Package pace decides when a run is over, and when a script goes on. It has no clock and no I/O.
+// Package pace decides when a process is ready, when a script goes on, and when a run is over. It has no clock and no I/O.
 package pace
 
 import "time"

@@ -22,6 +22,12 @@ type recovery struct {
 // busyLimit returns how long the processor alone keeps a run waiting after each start, because a program may spin.
 func (p *Player) busyLimit() time.Duration { return min(pace.MaxBusyStart, p.clock.limit/3) }
 
+// isBusy reports whether a process has just used the processor.
+func (p *Player) isBusy(in *stage.Instance) bool {
+	busy, _ := in.LastBusy()
+	return time.Since(busy) < p.Spec.Timers.Polls
+}
+
 // isComputing reports whether any process uses much of the processor.
 func (p *Player) isComputing() (isComputing bool) {
 	for _, in := range p.Stage.Instances { // each takes its sample

@@ -63,13 +63,10 @@ func (p *Player) isAnotherStarting(in *stage.Instance) bool {
 	own, _, _ := in.Times()
 	return slices.ContainsFunc(p.Stage.Processes(), func(other *stage.Instance) bool {
 		started, _, _ := other.Times()
-		hasOutlived := other.IsAlive() && started.Before(own) // of two processes that exit again and again, only one excuses the other
-		switch {
-		case other == in || p.exits[other] > 0 && !hasOutlived || time.Since(started) > pace.MaxBusyStart:
-			return false
-		case p.Spec.Habits == nil:
-			return time.Since(started) < p.Spec.Timers.Polls || hasOutlived && time.Since(started) < p.Spec.Timers.Stalled || p.isBusy(other)
+		peer := pace.Peer{
+			IsAlive: other.IsAlive(), WasReady: other.WasReady(), HasExited: p.exits[other] > 0, IsOlder: started.Before(own),
+			HasHabits: p.Spec.Habits != nil, SinceStart: time.Since(started), IsBusy: func() bool { return p.isBusy(other) },
 		}
-		return !other.WasReady() || !other.IsAlive()
+		return other != in && peer.IsStarting(p.Spec.Timers)
 	})
 }

@@ -16,21 +16,16 @@ import (
 
 // This file learns what the processes of an application do when they start. Later runs wait for the same, also after a restart.
 
-// isBusy reports whether a process has just used the processor.
-func (p *Player) isBusy(in *stage.Instance) bool {
+// firstStart returns the signs that a process gives of its start. h is what it has done so far.
+func (p *Player) firstStart(in *stage.Instance, h pace.Habits, v *stage.Snapshot) pace.FirstStart {
+	life := v.Current(in.Number)
 	busy, _ := in.LastBusy()
-	return time.Since(busy) < p.Spec.Timers.Polls
-}
-
-// waitsForWork reports whether a process listens or fetches. Its loop then needs some CPU time even without work.
-func waitsForWork(h pace.Habits) bool { return h.Ports > 0 || len(h.Topics) > 0 }
-
-// isStillStarting is isBusy without the CPU time that a process needs to wait for work.
-func (p *Player) isStillStarting(in *stage.Instance, h pace.Habits) bool {
-	if waitsForWork(h) {
-		return time.Since(in.LastComputing()) < p.Spec.Timers.Polls
+	return pace.FirstStart{
+		Habits: h, IsUnread: !v.Ready, SinceLog: time.Since(in.LastLog()),
+		SinceBusy: time.Since(busy), SinceComputing: time.Since(in.LastComputing()), IsComputing: in.IsComputing(), BusyLimit: p.busyLimit(),
+		WaitsForGroup: life.Joining > 0, LacksAssignment: len(life.Members) > 0 && life.Assigned == 0, WaitsForDatabase: p.Stage.WaitsForDatabase(in),
+		IsAtWork: func() bool { return p.isAtWork(in, h) },
 	}
-	return p.isBusy(in)
 }
 
 // learnHabits waits until all processes are idle, and records what they have done. closed returns an address at which the application
@@ -43,17 +38,15 @@ func (p *Player) learnHabits(closed func() string) {
 	v := p.Await(func(v *stage.Snapshot) bool {
 		isSilent := false
 		for _, in := range s.Processes() {
-			h, life := s.HabitsOf(in, &v.State), v.Current(in.Number)
+			h := s.HabitsOf(in, &v.State)
 			h.Subscriptions = max(h.Subscriptions, survey.Habits[in.Name].Subscriptions) // a connection may be renewed
 			if h.Count() != survey.Habits[in.Name].Count() {
 				changed = time.Now()
 			}
 			survey.Habits[in.Name], isSilent = h, isSilent || h.Count() == 0
-			mayDoMore := time.Since(changed) < t.Stalled || (h.Count() == 0 || missing != "") && time.Since(began) < pace.MaxBusyStart
-			isJoining := len(life.Members) > 0 && life.Assigned == 0
-			isLogging := (h.Count() == 0 || missing != "" || !v.Ready) && time.Since(in.LastLog()) < t.Polls
-			isComputing := !mayDoMore && in.IsComputing() && time.Since(changed) < p.busyLimit() && !p.isAtWork(in, h)
-			if mayDoMore && (p.isStillStarting(in, h) || isJoining || s.WaitsForDatabase(in)) || isComputing || isLogging || life.Joining > 0 {
+			start := p.firstStart(in, h, v)
+			start.SinceStart, start.SinceHabit, start.IsClosed = time.Since(began), time.Since(changed), missing != ""
+			if start.GoesOn(t) {
 				active = time.Now()
 			}
 		}
@@ -63,7 +56,7 @@ func (p *Player) learnHabits(closed func() string) {
 		at := p.situation(pace.KnownHabits, v)
 		at.Start.SinceHabit, at.Start.SinceSign, at.Start.IsSilent, at.Start.IsClosed = time.Since(changed), time.Since(active), isSilent, missing != ""
 		hasBecomeBusy := func(in *stage.Instance) bool {
-			return time.Since(changed) < t.Stalled && !waitsForWork(survey.Habits[in.Name]) && in.CPUSinceLook() > pace.BusyCPU
+			return survey.Habits[in.Name].HasBecomeBusy(time.Since(changed), in.CPUSinceLook, t)
 		}
 		return p.next(at) == pace.Done && !slices.ContainsFunc(s.Processes(), hasBecomeBusy)
 	})

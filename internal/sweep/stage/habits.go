@@ -9,11 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// This file decides whether a process is ready: it has done what it did at its first start.
-
-func hasAll(list, wanted []string) bool {
-	return !slices.ContainsFunc(wanted, func(s string) bool { return !slices.Contains(list, s) })
-}
+// This file collects what a process has done since its start, from which pace decides whether it is ready.
 
 // HabitsOf returns what the running process of an instance has done so far.
 func (s *Stage) HabitsOf(in *Instance, state *trace.State) (h pace.Habits) {
@@ -23,13 +19,6 @@ func (s *Stage) HabitsOf(in *Instance, state *trace.State) (h pace.Habits) {
 	h = s.trafficOf(in, state)
 	h.Ports = in.listens()
 	return h
-}
-
-// hasHabits reports whether a living instance has done all that it usually does. It looks at the ports last, because that is expensive.
-func (s *Stage) hasHabits(in *Instance, state *trace.State, usual pace.Habits) bool {
-	h := s.trafficOf(in, state)
-	hasTraffic := (h.Broker || !usual.Broker) && hasAll(h.Topics, usual.Topics) && hasAll(h.Servers, usual.Servers) && h.Subscriptions >= usual.Subscriptions
-	return hasTraffic && (usual.Ports == 0 || in.listens() >= usual.Ports)
 }
 
 // A portWatch has the result of the last look.
@@ -99,18 +88,19 @@ func (s *Stage) countOpened(number int) map[string]int {
 	return opened
 }
 
-// unready returns the processes that are down, or have not done all that they usually do at their start. The sweep stops waiting for one
-// that is silent for too long, because a restart may differ from a first start.
+// unready returns the processes that are down, or have not done all that they usually do at their start.
 func (s *Stage) unready(state *trace.State) (all []*Instance) {
 	for _, in := range s.Processes() {
 		usual, isKnown := s.config.Habits[in.Name]
-		if !isKnown || !in.ready.IsZero() && in.IsAlive() || in.State() == lifecycle.Finished || s.IsReplaced(in) {
+		if !isKnown || !pace.IsAwaited(in.State(), in.WasReady(), s.IsReplaced(in)) {
 			continue
 		}
 		started, _, _ := in.Times()
 		busy, _ := in.LastSign()
-		hasStalled := min(time.Since(started), time.Since(busy)) >= s.config.Patience || time.Since(started) >= max(pace.MaxBusyStart, s.config.Patience)
-		if in.IsAlive() && (hasStalled || s.hasHabits(in, state, usual)) {
+		start := pace.LaterStart{
+			IsAlive: in.IsAlive(), Usual: usual, Traffic: s.trafficOf(in, state), Ports: in.listens, SinceStart: time.Since(started), SinceSign: time.Since(busy),
+		}
+		if start.IsReady(s.config.Patience) {
 			in.ready = time.Now()
 		} else {
 			all = append(all, in)

@@ -90,9 +90,7 @@ func (in *Instance) IsAlive() bool {
 	return in.isAliveLocked()
 }
 
-func (in *Instance) isAliveLocked() bool {
-	return in.stateLocked() == lifecycle.Running || in.state == lifecycle.Paused
-}
+func (in *Instance) isAliveLocked() bool { return in.stateLocked().IsAlive() }
 
 // Exited is closed when the process has exited. It is nil if the instance is not alive.
 func (in *Instance) Exited() <-chan struct{} {
