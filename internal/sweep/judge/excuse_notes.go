@@ -22,7 +22,11 @@ func (e *excuse) needsNote(d compare.Difference) bool {
 
 // note returns the note about a difference that does not count.
 func (e *excuse) note(d compare.Difference) note.Note {
-	return note.Note{Name: note.Differs, Text: fmt.Sprintf("%s differs after a fault, which does not count, because %s", compare.FieldName(d.Sink, d.Field), e.why)}
+	what := compare.FieldName(d.Sink, d.Field)
+	if d.Field == "" { // a whole record or row differs
+		what = phrase.PlaceName(d.Sink)
+	}
+	return note.Note{Name: note.Differs, Text: fmt.Sprintf("%s differs after a fault, which does not count, because %s", what, e.why)}
 }
 
 // undoneNotes returns the note that a record or request is given up or moved, and therefore differs in the sinks. e may be nil.
