@@ -37,7 +37,7 @@ func newRecorder(t *testing.T, sweeps []recordedSweep) *recorder {
 	if out, err := exec.Command("go", "build", "-o", r.service, "../../integration/service").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if slices.ContainsFunc(sweeps, func(s recordedSweep) bool { return s.schemaFile() != "" }) {
+	if slices.ContainsFunc(sweeps, func(s recordedSweep) bool { return len(s.schemaFiles()) > 0 }) {
 		r.postgres = servertest.StartPostgres(t)
 	}
 	return r
@@ -45,13 +45,16 @@ func newRecorder(t *testing.T, sweeps []recordedSweep) *recorder {
 
 // record runs a sweep, and saves the runs without faults and one run of each cell.
 func (r *recorder) record(t *testing.T, s *recordedSweep) *result.Result {
-	var database string
-	if s.schemaFile() != "" {
-		schema, err := os.ReadFile("../../integration/service/" + s.schemaFile())
+	var schema, database string
+	for _, file := range s.schemaFiles() {
+		data, err := os.ReadFile("../../integration/service/" + file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		database = r.postgres.NewDatabase(t, string(schema))
+		schema += string(data)
+	}
+	if schema != "" {
+		database = r.postgres.NewDatabase(t, schema)
 	}
 	var runs savedRuns
 	// With one run at a time, the runs without faults come in the order in which sweep.Calibrate asks for them.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -33,17 +34,24 @@ var (
 // A recordedSweep is a sweep of a program of integration/service. testdata/NAME.jsonl.gz has its runs, and testdata/NAME.txt its report.
 type recordedSweep struct {
 	design, bug string
-	as          string // the name of its files, if design and bug are not enough
-	requests    string // the file of an application, in integration/testdata
+	as          string   // the name of its files, if design and bug are not enough
+	requests    string   // the file of an application, in integration/testdata
+	input       string   // the file with the orders, if it is not testdata/orders.jsonl
+	processes   []string // NAME=DESIGN or NAME=DESIGN BUG; then design and bug only name the files
 	effects     bool
 	last        string
 	ordered     bool
 	only        []string
-	schema      string              // a file of integration/service with the tables of a service
+	schema      string              // the files of integration/service with the tables, with spaces between them
 	with        func(*spec.Program) // sets further flags; it may be nil
 	broker      []fencepost.Option  // such as --expect and --ignore, which the recordings keep; they do not keep --identity
 	// want has the outcome and the cause of each finding, or the name of each note.
 	want []string
+
+	// A sweep with an outcome needs no want. Each of its cells has that outcome, unless others has another for the cell's name or fault.
+	outcome cell.Outcome
+	others  map[string]cell.Outcome
+	says    []string // in the report of the sweep or of a cell
 }
 
 func (s *recordedSweep) name() string {
@@ -52,26 +60,32 @@ func (s *recordedSweep) name() string {
 
 func (s *recordedSweep) file() string { return "testdata/" + s.name() + ".jsonl.gz" }
 
-// schemaFile returns "" for a program without a database.
-func (s *recordedSweep) schemaFile() string {
+// schemaFiles returns nothing for a program without a database.
+func (s *recordedSweep) schemaFiles() []string {
 	if s.schema == "" && (s.design == "api" || s.design == "api-worker") {
-		return "api.sql"
+		return []string{"api.sql"}
 	}
-	return s.schema
+	return strings.Fields(s.schema)
 }
 
 // program describes the program, whose executable is service. It uses the URL of the database only if it has a schema.
 func (s *recordedSweep) program(service, database string) spec.Program {
 	p := spec.Program{Command: []string{service, s.design, "{dir}", s.bug}}
+	processes := s.processes
 	if s.design == "api-worker" {
-		p.Command, p.Processes = nil, []string{"api=" + service + " api-alone {dir}", "relay=" + service + " api-relay {dir}", "worker=" + strings.Join(p.Command, " ")}
+		processes = []string{"api=api-alone", "relay=api-relay", "worker=api-worker " + s.bug}
+	}
+	for _, line := range processes {
+		name, line, _ := strings.Cut(line, "=")
+		design, bug, _ := strings.Cut(line, " ")
+		p.Command, p.Processes = nil, append(p.Processes, name+"="+service+" "+design+" {dir} "+bug)
 	}
 	if s.requests != "" {
 		p.Requests, p.Env = "../../integration/testdata/"+s.requests, []string{"PORT={port:web}"}
 	} else {
-		p.Service, p.Inputs = true, []string{"orders=testdata/orders.jsonl"}
+		p.Service, p.Inputs = true, []string{"orders=testdata/" + cmp.Or(s.input, "orders.jsonl")}
 	}
-	if s.schemaFile() != "" {
+	if len(s.schemaFiles()) > 0 {
 		p.Dependencies = []string{"DATABASE_URL=" + database}
 	}
 	if s.effects {
@@ -158,21 +172,35 @@ func checkSweeps(t *testing.T, sweeps []recordedSweep) {
 		t.Run(s.name(), func(t *testing.T) {
 			t.Parallel()
 			if *record {
-				if got := summaryOf(r.record(t, &s)); !slices.Equal(got, s.want) {
-					t.Errorf("the sweep itself has %q, want %q", got, s.want)
-				}
+				s.checkOutcomes(t, "the sweep itself", r.record(t, &s))
 			}
 			program, all := s.load(t)
 			got := judge(t, program, all)
-			if diff := gocmp.Diff(s.want, summaryOf(got)); diff != "" {
-				t.Errorf("findings and notes (-want +got):\n%s", diff)
-			}
-			checkReport(t, "testdata/"+s.name()+".txt", got)
+			s.checkOutcomes(t, "the saved runs", got)
+			s.checkReport(t, got)
 		})
 	}
 }
 
-func checkReport(t *testing.T, golden string, r *result.Result) {
+func (s *recordedSweep) checkOutcomes(t *testing.T, source string, r *result.Result) {
+	if s.outcome == "" {
+		if diff := gocmp.Diff(s.want, summaryOf(r)); diff != "" {
+			t.Errorf("%s: findings and notes (-want +got):\n%s", source, diff)
+		}
+		return
+	}
+	if len(r.Cells) == 0 {
+		t.Errorf("%s: no cell", source)
+	}
+	for _, c := range r.Cells {
+		if want := cmp.Or(s.others[c.Name()], s.others[c.Fault], s.outcome); c.Outcome != want {
+			t.Errorf("%s: %s is %s, want %s:\n%s", source, c.Name(), c.Outcome, want, c.Report)
+		}
+	}
+}
+
+func (s *recordedSweep) checkReport(t *testing.T, r *result.Result) {
+	golden := "testdata/" + s.name() + ".txt"
 	var text bytes.Buffer
 	r.Verbose = true
 	if err := report.Write(&text, r, report.Text, report.Style{}); err != nil {
@@ -180,6 +208,15 @@ func checkReport(t *testing.T, golden string, r *result.Result) {
 	}
 	if n := len(regexp.MustCompile(`(?m)^  to do( in \S+)?: \w`).FindAll(text.Bytes(), -1)); n != len(r.Findings) {
 		t.Errorf("%d of %d findings have advice", n, len(r.Findings))
+	}
+	said := text.String()
+	for _, c := range r.Cells {
+		said += c.Report
+	}
+	for _, words := range s.says {
+		if !strings.Contains(said, words) {
+			t.Errorf("the report does not have %q", words)
+		}
 	}
 	if *record || *update {
 		if err := os.WriteFile(golden, text.Bytes(), 0o644); err != nil {

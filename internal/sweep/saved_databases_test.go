@@ -1,0 +1,94 @@
+package sweep_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+)
+
+// This file has saved sweeps of services with a database. The outcomes are those that integration/sweep wants of the same programs.
+
+const (
+	billing = "schema.sql"
+	loader  = "schema.sql loader.sql"
+	model   = "read_model.sql"
+)
+
+func TestSavedDatabaseLosses(t *testing.T) {
+	t.Parallel()
+	checkSweeps(t, each(cell.Lost, []recordedSweep{
+		{design: "sql-inbox", bug: "swallows-errors", schema: billing, only: list{"DATABASE_URL/before/cut/2"}, says: list{"o-02"}},
+		{design: "sql-outbox", bug: "no-outbox", schema: billing, with: invoicesMayRepeat, only: list{"DATABASE_URL/after/cut/5"}, says: list{"o-02", "invoices"}},
+		{design: "sql-patient", bug: "gives-up", schema: billing, only: list{"outage"}, says: list{`"o-02"`, "after several attempts had failed", "with a backoff"}},
+		{design: "sql-repeats", bug: "drops-rejected", schema: billing, only: list{"deadlock"}, says: list{"committed after a deadlock"}},
+		{design: "recreates", schema: billing, only: list{"offset_commit/after/kill"}, says: list{`ran "DROP TABLE IF EXISTS parcels" when it started again`, "keep the tables"}},
+		{design: "loader", bug: "skips-after-restart", schema: loader, only: list{"tombstone"}, says: list{`"o-01"`}},
+		{design: "sql-expiry", bug: "deletes-the-ledger", schema: loader, only: list{"offset_commit/after/kill"}},
+		{design: "read-model", bug: "continues", input: "amounts.jsonl", schema: model, only: list{"DATABASE_URL/before/cut"}, says: list{"line 2", "retry the record or exit"}},
+		{design: "read-model", bug: "commits-first", input: "amounts.jsonl", schema: model, only: list{"offset_commit/after/kill/first@orders-2"}, says: list{"only after the effect is stored"}},
+		{
+			design: "sql-retries", bug: "side-by-side", input: "orders-12.jsonl", schema: billing, broker: topic("later", 1), only: list{"DATABASE_URL/before/cut/3", "DATABASE_URL/before/retry-*"},
+			others: map[string]cell.Outcome{"cut": cell.ExactlyOnce}, says: list{`"o-02"`, `committed in "later" before its retry was done`, "all earlier records of its partition"},
+		},
+	}))
+}
+
+func TestSavedDatabases(t *testing.T) {
+	t.Parallel()
+	checkSweeps(t, []recordedSweep{
+		{design: "sql-inbox", bug: "two-transactions", schema: billing, only: list{"DATABASE_URL/after/cut/2"}, outcome: cell.Duplicated, says: list{"o-02", "INSERT INTO ledger"}},
+		{design: "sql-inbox", bug: "checks-first", schema: billing, only: list{"DATABASE_URL/before/pause/2"}, outcome: cell.Duplicated, says: list{"o-02", "ledger"}},
+		{design: "sql-balance", bug: "retries-commit", schema: billing, only: list{"DATABASE_URL/after/cut/5"}, outcome: cell.WrongValue, says: list{`accounts.balance of "cem" is 100009, and 100007 without faults`, "o-02"}},
+		{design: "sql-balance", bug: "no-inbox", schema: billing, only: list{"DATABASE_URL/after/kill/1"}, outcome: cell.WrongValue, says: list{"FAILED", "accounts.balance", "o-02"}},
+		{design: "sql-balance", bug: "charges-a-fee", schema: billing, only: list{"DATABASE_URL/after/cut/4"}, outcome: cell.WrongValue, says: list{`"o-02" (line 2) was booked twice`, "make the effect idempotent"}},
+		{design: "sql-transfer", bug: "two-statements", schema: billing, only: list{"DATABASE_URL/before/cut/6"}, outcome: cell.WrongValue, says: list{`accounts.balance of "shop" is 19, and 21`}},
+		{design: "sql-latest", bug: "overwrites", schema: billing, only: list{"DATABASE_URL/before/pause/1"}, outcome: cell.Lost, says: list{`latest.cents of "cem" is 2, and 5 without faults`, "a paused instance wrote"}},
+		{design: "loader", schema: loader, only: list{"tombstone"}, outcome: cell.Blocked},
+		{design: "loader", bug: "lists-its-loads", input: "orders-12.jsonl", schema: loader, only: list{"fetch/after/sigterm"}, outcome: cell.Undecided, says: list{"its rows name no input record", "--ignore loads"}},
+		{design: "charges-or-fails", schema: "api.sql", with: paysAtStub, only: list{"PAYMENTS_URL/before/outage"}, outcome: cell.GivenUp, says: list{"FAILED"}},
+		{design: "sql-balance", schema: billing, only: list{"DATABASE_URL/after/cut/4"}, outcome: cell.ExactlyOnce},
+		{design: "sql-outbox", schema: billing, with: invoicesMayRepeat, only: list{"produce/before/kill", "fatal"}, outcome: cell.ExactlyOnce},
+		{design: "read-model", input: "amounts.jsonl", schema: model, only: list{"DATABASE_URL/before/cut", "late-retry"}, outcome: cell.ExactlyOnce},
+		{
+			design: "sql-events", bug: "no-inbox", input: "events.jsonl", schema: billing, only: list{"DATABASE_URL/after/kill/1@orders-5"}, outcome: cell.Duplicated,
+			says: list{"type=refunded", "line 5"},
+		},
+	})
+}
+
+// The events of an order share its id and its amount, so only the snapshots show which of them is lost.
+func TestLossAmongEventsOfOneOrder(t *testing.T) {
+	t.Parallel()
+	checkSweeps(t, []recordedSweep{{
+		design: "sql-events", bug: "swallows-errors", input: "events.jsonl", schema: billing, only: list{"DATABASE_URL/before/cut/2@orders-3"}, outcome: cell.Lost,
+		says: list{"type=amended", "line 3"},
+	}})
+}
+
+// The service also uses its retry topic without faults. After a failed call, one more order takes that way, and is booked once.
+func TestExtraRecordInRetryTopic(t *testing.T) {
+	t.Parallel()
+	checkSweeps(t, []recordedSweep{{
+		design: "sql-defers", schema: billing, broker: topic("later", 1), only: list{"DATABASE_URL/before/cut/3"}, outcome: cell.ExactlyOnce,
+		says: list{"PASSED", `topic "later" differs after a fault`, "as a retry topic"},
+	}})
+}
+
+// The first two runs always fill the service's batches. Only a record that comes alone shows the timer of two seconds.
+func TestDelayOfPartialBatch(t *testing.T) {
+	t.Parallel()
+	saved := recordedSweep{design: "batched-model", schema: model, only: list{"DATABASE_URL/before/cut"}, outcome: cell.ExactlyOnce}
+	checkSweeps(t, []recordedSweep{saved})
+	t.Cleanup(func() { // after the sweep, which -record saves
+		program, runs := saved.load(t)
+		b, err := sweep.Calibrate(program, withoutFaults(runs))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if first := max(runs[0].Survey.Pace.Silence, runs[1].Survey.Pace.Silence); first > time.Second || b.Pace.Silence < 1500*time.Millisecond {
+			t.Errorf("the first runs were silent for %v, and cells expect %v; want them to wait for the timer", first, b.Pace.Silence)
+		}
+	})
+}
