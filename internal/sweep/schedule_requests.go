@@ -29,7 +29,7 @@ func (s *scheduler) playRequests(ctx context.Context, at play.Setting, script *p
 		return r, nil
 	}
 	<-without
-	run, got := r.Requests, a.Lens.View(r.Outputs)
+	run, got := r.Requests, a.Comparer.View(r.Outputs)
 	sets, _ := a.Combinations(run.Exchanges)
 	for _, plan := range baseline.Plans(sets, t.Pair) {
 		if shortfall.Closest(a, a.Known(run.Exchanges), len(run.Exchanges)-1, got).IsRight() {

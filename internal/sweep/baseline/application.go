@@ -28,7 +28,7 @@ import (
 // An Application is what a program does with its requests without faults. Only its other runs change once a cell runs.
 type Application struct {
 	Requests  []httpfile.Request
-	Lens      *state.Lens
+	Comparer  *state.Comparer
 	Usual     *recording.Recording
 	Whole     *Expected
 	Effects   [][]string             // the sinks that each request changes, in the order of its writes
@@ -130,13 +130,13 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	}
 	rules := b.rules(x)
 	rules.Clock.IsInput = s.RequestFile.Mentions
-	lens, err := state.NewLens(state.Runs{
+	comparer, err := state.NewComparer(state.Runs{
 		Early: x.Survey.Early, Steps: x.Requests.Changes(), Other: y.Outputs, Witness: first.Outputs, Last: rules.Last, Ignores: rules.Ignores, Clock: rules.Clock,
 	})
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, withEvidence(applicationDisagreement(d), x, y)
 	}
-	a := &Application{Requests: s.RequestFile.Requests, Lens: lens, Usual: x, Promise: b.promiseOf, others: &expectedRuns{runs: map[string]*expectedRun{}}}
+	a := &Application{Requests: s.RequestFile.Requests, Comparer: comparer, Usual: x, Promise: b.promiseOf, others: &expectedRuns{runs: map[string]*expectedRun{}}}
 	a.Whole = a.newExpected(x)
 	a.Polled = PolledTables(first.Survey)
 	b.App = a
@@ -147,7 +147,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	b.findExpiring(x)
 	a.findEffects()
 	a.learnResponses(x, y, first)
-	if err := b.checkSinks(lens.Sinks(), x); err != nil {
+	if err := b.checkSinks(comparer.Sinks(), x); err != nil {
 		return nil, err
 	}
 	b.Profile.MaxOperations = cmp.Or(s.MaxKinds, cell.MaxOperations)
@@ -227,7 +227,7 @@ func (a *Application) findEffects() {
 			}
 			return len(acts) // no act shows the write, so the sink comes last
 		}
-		sinks := a.Lens.Changed(a.Before(a.Whole, i), a.Whole.Steps[i])
+		sinks := a.Comparer.Changed(a.Before(a.Whole, i), a.Whole.Steps[i])
 		slices.SortStableFunc(sinks, func(x, y string) int { return cmp.Compare(position(x), position(y)) })
 		a.Effects = append(a.Effects, sinks)
 	}
@@ -236,7 +236,7 @@ func (a *Application) findEffects() {
 // Before returns the state of a run before a request.
 func (a *Application) Before(e *Expected, request int) state.View {
 	if request == 0 {
-		return a.Lens.Early()
+		return a.Comparer.Early()
 	}
 	return e.Steps[request-1]
 }

@@ -29,7 +29,7 @@ type Expected struct {
 
 // newExpected reduces a run without faults to the status of each request and the state after it.
 func (a *Application) newExpected(r *recording.Recording) *Expected {
-	e := &Expected{Steps: a.Lens.Views(r.Requests.Changes())}
+	e := &Expected{Steps: a.Comparer.Views(r.Requests.Changes())}
 	for i, x := range r.Requests.Exchanges {
 		e.Statuses = append(e.Statuses, x.Status)
 		if x.Second != noSecond {

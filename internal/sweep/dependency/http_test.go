@@ -66,7 +66,7 @@ func TestHTTPFaults(t *testing.T) {
 			count.Store(0)
 			trap, response := p.Arm(point, c.phase, c.action), make(chan string, 1)
 			go func() { response <- send(t.Context(), "POST", p.Vars(2)["API"]+"/customers/o-02/charges/18", "{}") }()
-			if <-trap.Sprung(); c.decide != nil {
+			if <-trap.Triggered(); c.decide != nil {
 				c.decide(trap)
 			}
 			if got := <-response; !strings.HasPrefix(got, c.response) || count.Load() != c.count {

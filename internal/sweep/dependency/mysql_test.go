@@ -280,7 +280,7 @@ func testMySQLFaults(t *testing.T, server *Server) {
 			}
 			trap := p.Arm(c.point, c.phase, action)
 			go func() { result <- bookMySQL(conn, c.first, "COMMIT") }()
-			<-trap.Sprung()
+			<-trap.Triggered()
 			if c.decide != nil {
 				c.decide(trap)
 			}

@@ -163,14 +163,14 @@ func testFaults(t *testing.T, server *Server) {
 			if err := c.book(conn, 1); err == nil {
 				t.Error("the client got a response")
 			}
-			<-trap.Sprung()
+			<-trap.Triggered()
 			if call := trap.Call(); call.Instance != 2 || call.Delivered != (c.phase == After) || call.Answered || call.Fault != Cut {
 				t.Errorf("the call is %+v", call)
 			}
 			if got := balance(t, p); got != c.want {
 				t.Errorf("the balance is %s, want %s", got, c.want)
 			}
-			check(t, c.book(begin(t), 1)) // the trap springs once
+			check(t, c.book(begin(t), 1)) // the trap is triggered once
 		})
 	}
 	for _, c := range []struct {
@@ -190,7 +190,7 @@ func testFaults(t *testing.T, server *Server) {
 			conn := begin(t)
 			trap, result := p.Arm(bookPoints[3], c.phase, Hold), make(chan error)
 			go func() { result <- book(conn, 1) }()
-			<-trap.Sprung()
+			<-trap.Triggered()
 			if a := p.Activity(); a.InFlight[2] == 0 {
 				t.Errorf("the held call is not in flight: %+v", a)
 			}

@@ -62,7 +62,7 @@ func TestRedis(t *testing.T) {
 		key := fmt.Sprintf("count:%s1%s", c.phase, c.action)
 		trap := p.Arm(want[1], c.phase, c.action)
 		go func() {
-			<-trap.Sprung()
+			<-trap.Triggered()
 			trap.Release()
 		}()
 		_, err := redis(p.Vars(2), "INCR "+key)

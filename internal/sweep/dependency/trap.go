@@ -35,21 +35,21 @@ func (k Kind) Failure() Action {
 	return Cut
 }
 
-// A Trap is a fault that waits for its call. It springs once, unless it lasts.
+// A Trap is a fault that waits for its call. It is triggered once, unless it lasts.
 type Trap struct {
 	log    *callLog
 	point  Point
 	phase  Phase
 	action Action
 	lasts  bool
-	hits   int   // calls that it has sprung on; the lock of the log guards it
+	hits   int   // calls that have triggered it; the lock of the log guards it
 	seen   int   // calls of its shape; the same
 	call   *call // that it first sprang on; the same
 	conn   int   // 1 + the connection whose commit it waits for; the same
 
-	sprung, decided chan struct{}
-	decide          sync.Once
-	released        bool // is set before decided is closed
+	triggered, decided chan struct{}
+	decide             sync.Once
+	released           bool // is set before decided is closed
 }
 
 // Arm sets a trap for the Nth call of a point's shape from now on.
@@ -63,7 +63,7 @@ func (l *callLog) ArmLasting(point Point, phase Phase, action Action) *Trap {
 }
 
 func (l *callLog) add(t *Trap) *Trap {
-	t.log, t.sprung, t.decided = l, make(chan struct{}), make(chan struct{})
+	t.log, t.triggered, t.decided = l, make(chan struct{}), make(chan struct{})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.traps = append(l.traps, t)
@@ -96,10 +96,10 @@ func (t *Trap) counts(c *Call) bool {
 	return t.conn == c.Conn+1 && c.Txn == database.Commits
 }
 
-// Sprung is closed when the fault has happened, or the call is held.
-func (t *Trap) Sprung() <-chan struct{} { return t.sprung }
+// Triggered is closed when the fault has happened, or the call is held.
+func (t *Trap) Triggered() <-chan struct{} { return t.triggered }
 
-// Call returns the call on which the trap has sprung.
+// Call returns the call on which the trap was triggered.
 func (t *Trap) Call() Call {
 	t.log.mu.Lock()
 	defer t.log.mu.Unlock()
@@ -109,17 +109,17 @@ func (t *Trap) Call() Call {
 	return t.call.Call
 }
 
-// Hits returns the number of calls on which the trap has sprung.
+// Hits returns the number of calls on which the trap was triggered.
 func (t *Trap) Hits() int {
 	t.log.mu.Lock()
 	defer t.log.mu.Unlock()
 	return t.hits
 }
 
-// Release lets a held call or response go on. A trap that has not sprung is disarmed.
+// Release lets a held call or response go on. A trap that was not triggered is disarmed.
 func (t *Trap) Release() { t.settle(true) }
 
-// Drop drops a held call or response, and closes both connections. A trap that has not sprung is disarmed.
+// Drop drops a held call or response, and closes both connections. A trap that was not triggered is disarmed.
 func (t *Trap) Drop() { t.settle(false) }
 
 func (t *Trap) settle(released bool) {
@@ -143,7 +143,7 @@ func (c *call) trapped(phase Phase) bool {
 	return c != nil && c.trap != nil && c.trap.phase == phase && !c.trap.isDecided()
 }
 
-// pass springs the call's trap if it has one in this phase, and reports whether the call or its response goes on.
+// pass triggers the call's trap if it has one in this phase, and reports whether the call or its response goes on.
 // gone is closed when the client has disconnected.
 func (c *call) pass(phase Phase, gone <-chan struct{}) bool {
 	if !c.trapped(phase) {
@@ -155,7 +155,7 @@ func (c *call) pass(phase Phase, gone <-chan struct{}) bool {
 	t.call, t.hits, c.Fault = cmp.Or(t.call, c), t.hits+1, t.action
 	t.log.mu.Unlock()
 	if first {
-		close(t.sprung)
+		close(t.triggered)
 	}
 	if t.action != Hold {
 		return false

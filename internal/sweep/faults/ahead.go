@@ -56,7 +56,7 @@ func playAhead(p *play.Player) {
 	s.Input.Feed(max(p.Base.Profile.Leading+1, p.Spec.Input.Thirds(2)))
 	for looks := 1; ; looks++ {
 		p.AwaitTrap(pace.PastTrap)
-		if !p.Sprung() || p.Failed() {
+		if !p.Triggered() || p.Failed() {
 			break
 		}
 		s.Target.Pause()

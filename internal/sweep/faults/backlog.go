@@ -15,7 +15,7 @@ var backlogFault = &Fault{
 	// Where a share group begins is a config of the user's cluster, which the service cannot set.
 	OnRequest: (*cell.Profile).IsShareConsumer,
 	Lenient:   isInApplication, Breaks: damage,
-	AtRequest: &AtRequest{Moment: "a record was waiting for " + cell.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.Requester).KeepDown},
+	AtRequest: &AtRequest{Moment: "a record was waiting for " + cell.TheProcess + ", whose group had no commit yet", Cells: backlogAtRequest, Before: (*play.RequestPlayer).KeepDown},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		if profile.Records == 0 {
 			return nil, cell.NotTried("a backlog", cell.NoInput, "")

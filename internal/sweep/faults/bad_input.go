@@ -29,7 +29,7 @@ func badInputFault(name string, value []byte) *Fault {
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Class: cell.ClassBadInput,
 		Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses,
-		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.Requester) { q.InjectBad(value) }},
+		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.RequestPlayer) { q.InjectBad(value) }},
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			switch {
 			case profile.Records == 0:

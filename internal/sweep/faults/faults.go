@@ -111,7 +111,7 @@ type Fault struct {
 type AtRequest struct {
 	Moment, Tried  string // if they are "", those of the fault
 	Cells          func(*cell.Profile) ([]cell.Trial, []cell.Untried)
-	Before, AtTrap func(*play.Requester) // see play.Requests
+	Before, AtTrap func(*play.RequestPlayer) // see play.Requests
 }
 
 // cells returns the cells of one process.

@@ -99,7 +99,7 @@ func isBeforeFirstCommit(c cell.Cell) bool {
 }
 
 // killHeld kills the process whose request or call is held.
-func killHeld(q *play.Requester) {
+func killHeld(q *play.RequestPlayer) {
 	if q.Trial.Action != cell.Hold && q.Trial.Action != cell.Withhold {
 		return // nothing is held, because the broker's fault rule does the kill itself
 	}

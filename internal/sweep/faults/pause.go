@@ -30,7 +30,7 @@ var pauseFault = &Fault{
 			}
 			return profile.HitWork(play.SecondInstance, cell.Pause)
 		},
-		AtTrap: func(q *play.Requester) { pauseForSecond(q.Player) },
+		AtTrap: func(q *play.RequestPlayer) { pauseForSecond(q.Player) },
 	},
 }
 

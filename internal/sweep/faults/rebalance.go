@@ -45,7 +45,7 @@ var rebalanceFault = &Fault{
 
 // rebalanceAtWork lets the groups rebalance while a write is held, for longer than the usual interval of heartbeats.
 // A client that joins only between two polls cannot do so before the write goes on.
-func rebalanceAtWork(q *play.Requester) {
+func rebalanceAtWork(q *play.RequestPlayer) {
 	s := q.Stage
 	assigned := s.Snapshot().Current(s.Target.Number).Assigned
 	groups := s.Kafka.Rebalance()

@@ -75,7 +75,7 @@ func playResponse(p *play.Player) {
 	} else {
 		p.Spring()
 	}
-	if !p.Sprung() {
+	if !p.Triggered() {
 		p.Abandon("")
 	}
 	p.AwaitGoal(pace.NextWave)

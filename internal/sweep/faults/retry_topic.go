@@ -138,7 +138,7 @@ func playRetryTopic(p *play.Player) {
 // maxCallsAtOnce is the number of calls that are held while the script looks for the retry among them.
 const maxCallsAtOnce = 16
 
-// arm adds a spare trap for the nth call like that of the cell, in any process. A call springs only the oldest trap.
+// arm adds a spare trap for the nth call like that of the cell, in any process. A call triggers only the oldest trap.
 func (r *heldRetry) arm(nth int) {
 	at := r.Trial.Point
 	at.Call.Nth, at.Call.Instance = nth, dependency.AnyInstance

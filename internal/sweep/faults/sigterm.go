@@ -39,7 +39,7 @@ var sigtermFault = &Fault{
 	},
 	AtRequest: &AtRequest{
 		Moment: cell.TheProcess + " got SIGTERM while a Produce was held", Cells: cell.AtProduce(cell.NewHit(cell.Before, faultSigterm, cell.Withhold, cell.FirstAttempt)),
-		AtTrap: (*play.Requester).TerminateAtTrap,
+		AtTrap: (*play.RequestPlayer).TerminateAtTrap,
 	},
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !e.IsRepeat() || !e.Reread || e.Rec.Trace.IsShareConsumer() {

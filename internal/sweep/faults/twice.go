@@ -22,7 +22,7 @@ var twiceFault = &Fault{
 			r := profile.Request
 			return []cell.Trial{r.Trial(r.Route, cell.NewHit(cell.Before, cell.Twice, cell.Hold, ""), *r.First).Named("request", cell.Before)}, nil
 		},
-		AtTrap: func(q *play.Requester) {
+		AtTrap: func(q *play.RequestPlayer) {
 			q.SendDuplicate()
 			q.Trap.Release()
 		},

@@ -30,11 +30,11 @@ func TestFailureOfACancellation(t *testing.T) {
 	first := compare.Run{"events": {{Value: []byte(`{"ref": "a", "status": "DECLINED"}`)}}}
 	second := compare.Run{"events": {first["events"][0], {Value: []byte(`{"ref": "b", "status": "cancelled", "next": "Refund"}`)}}}
 	steps := []state.Change{state.Diff(nil, first), state.Diff(first, second)}
-	lens, err := state.NewLens(state.Runs{Steps: steps, Other: second})
+	comparer, err := state.NewComparer(state.Runs{Steps: steps, Other: second})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := &baseline.Baseline{Spec: &spec.Spec{Program: spec.Program{GivenUp: []string{"VOID", "9"}}}, App: &baseline.Application{Lens: lens, Whole: &baseline.Expected{Steps: lens.Views(steps)}}}
+	b := &baseline.Baseline{Spec: &spec.Spec{Program: spec.Program{GivenUp: []string{"VOID", "9"}}}, App: &baseline.Application{Comparer: comparer, Whole: &baseline.Expected{Steps: comparer.Views(steps)}}}
 	for status, want := range map[string]bool{
 		"cancelled": false, "CANCELLING": false, "refund": false, "PENDING": false, "the payment has failed again": false,
 		"refund_failed": true, "DECLINED": true, "OrderRejected": true, "VOID": true, "9": true,

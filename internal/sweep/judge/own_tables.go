@@ -124,7 +124,7 @@ func (diff *stateDiff) asDeleted(d state.Difference) *excuse {
 			return nil // something else is wrong, too
 		}
 	}
-	if !deletesFrom(diff.rec, diff.base, d.Sink) || !hasOnlyMarks(diff.Lens.Sinks(), d.Sink) {
+	if !deletesFrom(diff.rec, diff.base, d.Sink) || !hasOnlyMarks(diff.Comparer.Sinks(), d.Sink) {
 		return nil
 	}
 	if w := diff.compareWrites(owners, d.Sink); !w.areKnown || w.fewer {

@@ -64,12 +64,12 @@ func newEndState(r *recording.Recording, b *baseline.Baseline, rules *Rules) *en
 	end := &endState{
 		Application: app, rec: r, base: b, rules: rules,
 		faulty:  story.NewRun(r.Acts, &r.Trace),
-		got:     app.Lens.View(r.Outputs),
+		got:     app.Comparer.View(r.Outputs),
 		allowed: app.Known(r.Requests.Exchanges),
 		hit:     slices.IndexFunc(app.Requests, func(request httpfile.Request) bool { return request.String() == r.Cell.Request }),
 	}
 	if r.Requests.Restarted != nil {
-		end.restarted = app.Lens.View(r.Requests.Restarted)
+		end.restarted = app.Comparer.View(r.Requests.Restarted)
 	}
 	return end
 }
@@ -232,7 +232,7 @@ func (end *endState) notes() (all []note.Note) {
 			}
 		}
 	}
-	for _, sink := range end.Lens.SideSinks(end.best.Want, end.got) {
+	for _, sink := range end.Comparer.SideSinks(end.best.Want, end.got) {
 		isNamedByExcuse := slices.ContainsFunc(end.best.excused, func(g excused) bool { return g.sink == sink })
 		isWrittenWithoutFaults := slices.Contains(end.base.Survey.WrittenTables, sink) // such as an outbox, where a further row is no news
 		if !isNamedByExcuse && !isWrittenWithoutFaults {

@@ -42,7 +42,7 @@ type stateDiff struct {
 // assess looks for an excuse for each difference from an expected state.
 func (end *endState) assess(e *baseline.Expected) assessment {
 	a := assessment{Match: end.closestOf([]*baseline.Expected{e}, end.got)}
-	all := slices.Concat(a.Differences, end.Lens.CompareExtraFields(a.Want, end.got))
+	all := slices.Concat(a.Differences, end.Comparer.CompareExtraFields(a.Want, end.got))
 	all = slices.DeleteFunc(all, end.isToleratedRepeat)
 
 	diff := &stateDiff{endState: end, Match: a.Match, owners: map[string][]int{}, fates: map[int]*excuse{}, covered: map[string]int{}}
@@ -114,7 +114,7 @@ func (diff *stateDiff) ownersOf(d state.Difference) []int {
 		if d.Kind == compare.Unexpected { // the expected state may leave the row's request out, so search the run with all requests
 			steps = diff.Whole.Steps
 		}
-		owners = diff.Lens.Owners(steps, &d)
+		owners = diff.Comparer.Owners(steps, &d)
 		diff.owners[row] = owners
 	}
 	if len(owners) == 0 {
@@ -143,7 +143,7 @@ func (diff *stateDiff) meaningOf(d state.Difference) compare.Kind {
 // amountAdded returns how much a request adds to the field of d: the expected value, minus the value in the state without the request.
 func (diff *stateDiff) amountAdded(d state.Difference, without state.View) float64 {
 	amount, _ := strconv.ParseFloat(d.Want, 64)
-	for _, change := range diff.Lens.Compare(without, diff.Want) {
+	for _, change := range diff.Comparer.Compare(without, diff.Want) {
 		isSameRowAndField := change.Field == d.Field && change.IsAsWanted(&d)
 		if !isSameRowAndField {
 			continue

@@ -111,7 +111,7 @@ func (diff *stateDiff) wasStatusWritten(requests []int, sink string) bool {
 
 // sideSinks returns the sinks that may have got dead letters: they have extra rows, and are unused without faults or are meant for failures.
 func (diff *stateDiff) sideSinks(all []state.Difference) (sinks []string) {
-	for _, sink := range diff.Lens.SideSinks(diff.Want, diff.got) {
+	for _, sink := range diff.Comparer.SideSinks(diff.Want, diff.got) {
 		if phrase.IsEffects(sink) {
 			continue
 		}
@@ -154,7 +154,7 @@ func (diff *stateDiff) holders(all []state.Difference) func(request int) compare
 	if len(sinks) == 0 {
 		return func(int) compare.Holder { return compare.Holder{} }
 	}
-	messages := compare.NewIndex(diff.Lens.Messages(diff.Expected.Steps, diff.rec.Outputs)) // what the dead letter of each request would contain
+	messages := compare.NewIndex(diff.Comparer.Messages(diff.Expected.Steps, diff.rec.Outputs)) // what the dead letter of each request would contain
 	givenUp := diff.base.Spec.GivenUp
 	sideOutputs := compare.NewSideOutputs(messages, sinks, givenUp)
 	sideOutputs.SharesIDs = true

@@ -171,7 +171,7 @@ const (
 
 // fitOf rates the request second for a cell that holds the commit of first. tables are the tables of that commit.
 func (s *overlapSearch) fitOf(first, second int, tables []string) pairFit {
-	sharesRow := func(table string) bool { return s.Lens.Rewrites(s.Whole.Steps, first, second, table) }
+	sharesRow := func(table string) bool { return s.Comparer.Rewrites(s.Whole.Steps, first, second, table) }
 	switch {
 	case len(s.Effects[second]) == 0:
 		return unfit
@@ -198,12 +198,12 @@ func (s *overlapSearch) lostUpdates(firsts []int) (all []cell.Overlap) {
 
 // bothUpdate reports whether two requests change the same existing row, as two payments into one account do.
 func (s *overlapSearch) bothUpdate(first, second int, table string) bool {
-	return s.Lens.Updates(s.Whole.Steps, first, table) && s.Lens.Rewrites(s.Whole.Steps, first, second, table)
+	return s.Comparer.Updates(s.Whole.Steps, first, table) && s.Comparer.Rewrites(s.Whole.Steps, first, second, table)
 }
 
 // firstCreates reports whether two requests of one route write the same row, which the first may have inserted.
 func (s *overlapSearch) firstCreates(first, second int, table string) bool {
-	return s.Requests[second].Route == s.Requests[first].Route && s.Lens.Rewrites(s.Whole.Steps, first, second, table)
+	return s.Requests[second].Route == s.Requests[first].Route && s.Comparer.Rewrites(s.Whole.Steps, first, second, table)
 }
 
 // secondDecides reports whether the second request seems to leave a table unchanged because of what the first has written there.
@@ -229,7 +229,7 @@ func (s *overlapSearch) writerBefore(request int, table string) int {
 	}
 	last := -1
 	for i := request - 1; i >= max(0, request-maxSeconds); i-- {
-		if slices.ContainsFunc(s.Lens.WrittenTo(s.Whole.Steps, i, table), isShared) {
+		if slices.ContainsFunc(s.Comparer.WrittenTo(s.Whole.Steps, i, table), isShared) {
 			return i
 		}
 		if slices.Contains(s.Effects[i], table) {

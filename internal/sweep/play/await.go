@@ -40,13 +40,13 @@ func (p *Player) pause(v *stage.Snapshot) {
 		p.at.Started()
 	}
 	c := &p.clock
-	var sprung <-chan struct{}
+	var triggered <-chan struct{}
 	if p.Trap != nil {
 		if n := p.Trap.Fired(); n > c.faults {
 			c.faults = n
 			c.restart()
 		} else if n == 0 {
-			sprung = p.Trap.Sprung()
+			triggered = p.Trap.Triggered()
 		}
 		if p.Trial.Position == cell.Each && time.Since(c.began) > c.limit { // or else the run might never end
 			p.Trap.Release()
@@ -65,7 +65,7 @@ func (p *Player) pause(v *stage.Snapshot) {
 	if time.Since(v.Active) > p.Spec.Timers.Quiet+pace.SlowTick {
 		interval = pace.SlowTick
 	}
-	p.Stage.SleepUntil(interval, p.Stage.Target.Exited(), sprung)
+	p.Stage.SleepUntil(interval, p.Stage.Target.Exited(), triggered)
 }
 
 // Await waits until done reports true, and returns the last snapshot. Meanwhile it starts each process again that ends.
@@ -151,7 +151,7 @@ func (p *Player) AwaitGoal(g pace.Goal) *stage.Snapshot {
 
 // AwaitTrap waits until the program has come to the trap, or to a goal.
 func (p *Player) AwaitTrap(g pace.Goal) {
-	p.Await(func(v *stage.Snapshot) bool { return p.Sprung() || p.Has(g, v) })
+	p.Await(func(v *stage.Snapshot) bool { return p.Triggered() || p.Has(g, v) })
 }
 
 // follow polls the effects from time to time, and measures a run without faults.

@@ -12,7 +12,7 @@ import (
 
 // KeepDown stops the consumer until the next request has written its record. The process has run once, because others may need its
 // migrations. Its groups are deleted, because a client may commit its position without any record.
-func (q *Requester) KeepDown() {
+func (q *RequestPlayer) KeepDown() {
 	s := q.Stage
 	v := s.Snapshot()
 	s.Target.Kill()
@@ -34,7 +34,7 @@ func (q *Requester) KeepDown() {
 }
 
 // awaitRecord waits until the application has written more to the topics of the trial than in a snapshot, and reports whether it has.
-func (q *Requester) awaitRecord(before *stage.Snapshot) bool {
+func (q *RequestPlayer) awaitRecord(before *stage.Snapshot) bool {
 	isWritten := func(v *stage.Snapshot) bool {
 		for at, end := range v.Written {
 			if end > before.Written[at] && slices.Contains(q.Trial.Topics, q.Stage.Outputs.PlainName(at.Topic)) {
@@ -49,7 +49,7 @@ func (q *Requester) awaitRecord(before *stage.Snapshot) bool {
 }
 
 // runAfterSend calls afterSend once.
-func (q *Requester) runAfterSend() {
+func (q *RequestPlayer) runAfterSend() {
 	if act := q.afterSend; act != nil {
 		q.afterSend = nil
 		act()

@@ -17,7 +17,7 @@ import (
 
 // InjectBad gives a consumer two bad records. The first comes alone, and ends the Fetch that is waiting. The next Fetch is held until the
 // request has written its record behind the second, so that both come in one batch.
-func (q *Requester) InjectBad(value []byte) {
+func (q *RequestPlayer) InjectBad(value []byte) {
 	s, t := q.Stage, q.Spec.Timers
 	hold := s.Arm(cell.Point{Phase: cell.Before, Requests: "fetch" + cell.TopicCondition(q.Trial.Topics) + " times=all"}, cell.Hold)
 	q.injectEverywhere(value)
@@ -45,7 +45,7 @@ func (q *Requester) InjectBad(value []byte) {
 }
 
 // injectEverywhere writes a bad record to each partition from which the process gets the request's records.
-func (q *Requester) injectEverywhere(value []byte) {
+func (q *RequestPlayer) injectEverywhere(value []byte) {
 	s := q.Stage
 	for at := range s.Snapshot().Current(s.Target.Number).Positions {
 		topic := s.Outputs.PlainName(at.Topic)
@@ -62,7 +62,7 @@ func (q *Requester) injectEverywhere(value []byte) {
 }
 
 // isBefore reports whether a group that commits without faults has not committed past a record.
-func (q *Requester) isBefore(v *stage.Snapshot, at trace.Location) bool {
+func (q *RequestPlayer) isBefore(v *stage.Snapshot, at trace.Location) bool {
 	first := q.Base.First
 	for group, offset := range v.Inputs[at.Partition].Groups {
 		isOwn := func(c trace.Commit) bool {
@@ -76,12 +76,12 @@ func (q *Requester) isBefore(v *stage.Snapshot, at trace.Location) bool {
 }
 
 // isPastInjected reports whether all groups have committed past the bad records.
-func (q *Requester) isPastInjected(v *stage.Snapshot) bool {
+func (q *RequestPlayer) isPastInjected(v *stage.Snapshot) bool {
 	return !slices.ContainsFunc(q.injected, func(at trace.Location) bool { return q.isBefore(v, at) })
 }
 
 // awaitUnblocked ends a cell whose request waits behind a bad record. It goes by time, because a process that tries again and again is never silent.
-func (q *Requester) awaitUnblocked() {
+func (q *RequestPlayer) awaitUnblocked() {
 	if q.injected == nil {
 		return
 	}
@@ -105,7 +105,7 @@ func (q *Requester) awaitUnblocked() {
 }
 
 // withoutInjected returns the outputs without the bad records.
-func (q *Requester) withoutInjected(outputs compare.Run) compare.Run {
+func (q *RequestPlayer) withoutInjected(outputs compare.Run) compare.Run {
 	if q.injected == nil {
 		return outputs
 	}

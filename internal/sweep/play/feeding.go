@@ -64,13 +64,13 @@ func (p *Player) Spring() (input int) {
 		pause = pace.Rested
 	}
 	for _, n := range steps {
-		if !p.Sprung() && p.Stage.Input.Fed() < min(n, in.Len()) {
+		if !p.Triggered() && p.Stage.Input.Fed() < min(n, in.Len()) {
 			p.Stage.Input.Feed(n)
 			p.AwaitTrap(pause)
 		}
 	}
 	p.AwaitTrap(pace.PastTrap)
-	if !p.Sprung() {
+	if !p.Triggered() {
 		p.Abandon("")
 	}
 	return input
@@ -87,20 +87,20 @@ func (p *Player) springAtKind() (input int) {
 		p.AwaitTrap(pace.PastTrap)
 	}
 	hitsNoOther := t.Point.Of.IsSet() || t.Point.Call.IsAimed() || t.Record == cell.AnyRecord
-	for wave := 1; wave <= 3 && hitsNoOther && !p.Sprung(); wave++ { // the record may wait for a full batch
+	for wave := 1; wave <= 3 && hitsNoOther && !p.Triggered(); wave++ { // the record may wait for a full batch
 		in.Feed(p.Spec.Input.Thirds(wave))
 		p.AwaitTrap(pace.NextWave)
 	}
 	// A relay or a loader writes after the commit, and a loader may first have to start again.
 	work := p.watchWork()
 	p.AwaitFor(p.Base.Length+p.Base.Pace.StallTime(p.Spec.Timers, false), func(v *stage.Snapshot) bool {
-		if p.Sprung() || v.Idle < p.Base.Pace.Patience(p.Spec.Timers.Flush) {
-			return p.Sprung()
+		if p.Triggered() || v.Idle < p.Base.Pace.Patience(p.Spec.Timers.Flush) {
+			return p.Triggered()
 		}
 		hasWorked, _ := work(v)
 		return hasWorked
 	})
-	if !p.Sprung() {
+	if !p.Triggered() {
 		p.Abandon("")
 	}
 	return t.Record

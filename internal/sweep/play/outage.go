@@ -31,7 +31,7 @@ func (p *Player) AwaitOutage() {
 }
 
 // AwaitOutage lets the outage last until a consumer has committed all records, or until a handler has responded and stays quiet.
-func (q *Requester) AwaitOutage() {
+func (q *RequestPlayer) AwaitOutage() {
 	q.outlast(func(v *stage.Snapshot) bool {
 		if q.Trial.IsAfterFetch {
 			return q.Base.Pace.Commits && !isBehind(&v.State)

@@ -232,7 +232,7 @@ func (p *Player) Abandon(why string) { p.end(recording.Abandoned, why) }
 // Arm sets the trap of the cell.
 func (p *Player) Arm() { p.Trap = p.Stage.Arm(p.Trial.Point, p.Trial.Action) }
 
-func (p *Player) Sprung() bool { return p.Trap != nil && p.Trap.Fired() > 0 }
+func (p *Player) Triggered() bool { return p.Trap != nil && p.Trap.Fired() > 0 }
 
 // Reach states that the script has caused the fault of its cell. It also restarts the run's clock, so a script with several faults calls it after each.
 func (p *Player) Reach() {
@@ -240,7 +240,7 @@ func (p *Player) Reach() {
 	p.clock.restart()
 }
 
-func (p *Player) Reached() bool { return p.Rec.Reached || p.Sprung() }
+func (p *Player) Reached() bool { return p.Rec.Reached || p.Triggered() }
 
 // Note adds the fault of the cell to the timeline.
 func (p *Player) Note(kind trace.Kind, format string, args ...any) {

@@ -19,19 +19,19 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// A Requester is a player that sends the requests of an application, one at a time.
-type Requester struct {
+// A RequestPlayer is a player that sends the requests of an application, one at a time.
+type RequestPlayer struct {
 	*Player
 	run      *recording.RequestRun
 	entrance *stage.Entrance
 	caller   *httpfile.Caller
 	sending  sync.WaitGroup
 
-	onTrap    func(*Requester)   // is called once, when the application has come to the trap; may be nil
-	afterSend func()             // is called once, when the next request is in flight; may be nil
-	current   *preparedRequest   // the request at work
-	duplicate *send              // the same request once more, or nil
-	early     recording.Exchange // of the second request of a pair
+	onTrap    func(*RequestPlayer) // is called once, when the application has come to the trap; may be nil
+	afterSend func()               // is called once, when the next request is in flight; may be nil
+	current   *preparedRequest     // the request at work
+	duplicate *send                // the same request once more, or nil
+	early     recording.Exchange   // of the second request of a pair
 	responded time.Time
 	injected  []trace.Location // bad records, which are no outputs
 
@@ -39,19 +39,19 @@ type Requester struct {
 
 	looked   time.Time
 	views    *state.Series
-	view     state.View       // of the last look, once there is a lens
+	view     state.View       // of the last look, once there is a comparer
 	matched  *shortfall.Match // of the view; nil after the view or the responses have changed
 	compared int              // the number of runs among which matched is the best
 }
 
 // withRequests returns a script that starts the application, and then plays.
-func withRequests(play func(*Requester)) func(*Player) {
+func withRequests(play func(*RequestPlayer)) func(*Player) {
 	return func(p *Player) {
 		s, file := p.Stage, p.Spec.RequestFile
-		q := &Requester{Player: p, run: &recording.RequestRun{}, entrance: s.Entrance(file.Addresses)}
+		q := &RequestPlayer{Player: p, run: &recording.RequestRun{}, entrance: s.Entrance(file.Addresses)}
 		q.caller = file.NewCaller(httpfile.Options{Port: s.Commands.Variables.Port, Dial: q.entrance.Dial, Seed: p.broker.Seed()})
 		if p.Base != nil && p.Base.App != nil {
-			q.views = p.Base.App.Lens.Series()
+			q.views = p.Base.App.Comparer.Series()
 		}
 		p.Rec.Requests = q.run
 		p.clock.start()
@@ -65,11 +65,11 @@ func withRequests(play func(*Requester)) func(*Player) {
 
 // Requests returns how a cell of an application is played. before is called in place of setting the trap, and atTrap when the application
 // has come to it. They may be nil.
-func Requests(before, atTrap func(*Requester)) func(*Player) {
-	return withRequests(func(q *Requester) { q.playCell(before, atTrap) })
+func Requests(before, atTrap func(*RequestPlayer)) func(*Player) {
+	return withRequests(func(q *RequestPlayer) { q.playCell(before, atTrap) })
 }
 
-func (q *Requester) playCell(before, atTrap func(*Requester)) {
+func (q *RequestPlayer) playCell(before, atTrap func(*RequestPlayer)) {
 	q.onTrap = atTrap
 	q.awaitUp()
 	isRight := true
@@ -93,16 +93,16 @@ func (q *Requester) playCell(before, atTrap func(*Requester)) {
 }
 
 // requestCount returns how many requests a cell sends.
-func (q *Requester) requestCount() int {
+func (q *RequestPlayer) requestCount() int {
 	return cmp.Or(q.Trial.InputEnd, len(q.Spec.RequestFile.Requests))
 }
 
 // await is that of a player, but it also causes the fault of the cell at its trap.
-func (q *Requester) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
+func (q *RequestPlayer) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
 	for {
 		isDue := false
 		v := q.Player.Await(func(v *stage.Snapshot) bool {
-			isDue = q.onTrap != nil && q.Sprung()
+			isDue = q.onTrap != nil && q.Triggered()
 			return isDue || done(v)
 		})
 		if !isDue || q.Failed() {
@@ -115,17 +115,17 @@ func (q *Requester) await(done func(*stage.Snapshot) bool) *stage.Snapshot {
 }
 
 // awaitUp waits until all processes are ready, and the application takes requests.
-func (q *Requester) awaitUp() {
+func (q *RequestPlayer) awaitUp() {
 	q.await(func(v *stage.Snapshot) bool { return len(v.Unready) == 0 && q.closed() == "" })
 	if address := q.closed(); address != "" && q.Stage.Err() == ended(recording.TimedOut) {
 		q.Rec.Detail = "nothing listens at " + address
 	}
 }
 
-func (q *Requester) closed() string { return q.entrance.Closed(q.Stage.Context()) }
+func (q *RequestPlayer) closed() string { return q.entrance.Closed(q.Stage.Context()) }
 
 // exchange sends a request, and calls settle to wait for its effects.
-func (q *Requester) exchange(i int, settle func()) {
+func (q *RequestPlayer) exchange(i int, settle func()) {
 	if q.Failed() {
 		return
 	}
@@ -152,7 +152,7 @@ func (q *Requester) exchange(i int, settle func()) {
 
 // deny takes a good status for an error if the rest of the response shows one, and reports whether it has. It comes after the wait for the
 // effects, because the response may also mean that they come late.
-func (q *Requester) deny(i int) bool {
+func (q *RequestPlayer) deny(i int) bool {
 	x := &q.run.Exchanges[i]
 	x.Denial = q.denialOf(i, *x)
 	if x.Denial == "" {
@@ -164,7 +164,7 @@ func (q *Requester) deny(i int) bool {
 }
 
 // denialOf returns "" in a run without faults.
-func (q *Requester) denialOf(i int, x recording.Exchange) string {
+func (q *RequestPlayer) denialOf(i int, x recording.Exchange) string {
 	if q.script.Goal == pace.AnyOutputs {
 		return ""
 	}
@@ -183,7 +183,7 @@ type preparedRequest struct {
 }
 
 // prepare returns nil if a request is left out, or lacks a value.
-func (q *Requester) prepare(i int, x *recording.Exchange) *preparedRequest {
+func (q *RequestPlayer) prepare(i int, x *recording.Exchange) *preparedRequest {
 	call, err := q.caller.Prepare(i)
 	if err != nil {
 		x.Detail = err.Error()
@@ -195,7 +195,7 @@ func (q *Requester) prepare(i int, x *recording.Exchange) *preparedRequest {
 }
 
 // deliver sends a request, and again as a caller may. A refused connection has delivered nothing, so it is always tried again.
-func (q *Requester) deliver(e *preparedRequest) {
+func (q *RequestPlayer) deliver(e *preparedRequest) {
 	if e == nil {
 		return
 	}
@@ -234,7 +234,7 @@ func (q *Requester) deliver(e *preparedRequest) {
 }
 
 // promisesMore compares the responses to two sends of a request.
-func (q *Requester) promisesMore(i int, a, b httpfile.Response) bool {
+func (q *RequestPlayer) promisesMore(i int, a, b httpfile.Response) bool {
 	weigh := func(r httpfile.Response) baseline.Weight {
 		w, _ := q.Base.App.Weigh(i, recording.Exchange{Sends: 1, Status: r.Status, Outline: r.Outline})
 		return w
@@ -257,7 +257,7 @@ func (s *send) isDone() bool {
 	}
 }
 
-func (q *Requester) send(request *preparedRequest) *send {
+func (q *RequestPlayer) send(request *preparedRequest) *send {
 	s, timeline := &send{done: make(chan struct{})}, q.Stage.Kafka.Trace
 	ctx, cancel := context.WithTimeout(q.Stage.Context(), q.Spec.Timers.Silent+q.Spec.Wait)
 	label := ""
@@ -279,7 +279,7 @@ func (q *Requester) send(request *preparedRequest) *send {
 	return s
 }
 
-func (q *Requester) awaitResponse(s *send) httpfile.Response {
+func (q *RequestPlayer) awaitResponse(s *send) httpfile.Response {
 	q.await(func(*stage.Snapshot) bool { return s.isDone() })
 	q.responded = time.Now()
 	if !s.isDone() {
@@ -289,14 +289,14 @@ func (q *Requester) awaitResponse(s *send) httpfile.Response {
 }
 
 // SendDuplicate sends the request at work once more, and gives the response some time to come.
-func (q *Requester) SendDuplicate() {
+func (q *RequestPlayer) SendDuplicate() {
 	q.duplicate = q.send(q.current)
 	q.Stage.SleepUntil(q.Spec.Timers.Quiet, q.duplicate.done, nil)
 }
 
 // ControlOfRequests is Control for an application. It is abandoned unless the application comes to rest in the state that the runs without
 // faults had after Trial.InputEnd requests. Those may have gone on before a slow worker had finished.
-var ControlOfRequests = &Script{Play: withRequests(func(q *Requester) {
+var ControlOfRequests = &Script{Play: withRequests(func(q *RequestPlayer) {
 	q.awaitUp()
 	q.Reach()
 	isRight := true

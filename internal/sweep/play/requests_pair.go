@@ -9,8 +9,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
-// deliverPair sends both requests of the trial's pair. The exchange of the second waits in Requester.early for its place in the file.
-func (q *Requester) deliverPair(x *recording.Exchange) {
+// deliverPair sends both requests of the trial's pair. The exchange of the second waits in RequestPlayer.early for its place in the file.
+func (q *RequestPlayer) deliverPair(x *recording.Exchange) {
 	pair := q.Trial.Pair
 	x.Second = pair.Second
 	first, second := q.prepare(pair.First, x), q.prepare(pair.Second, &q.early)
@@ -28,14 +28,14 @@ func (q *Requester) deliverPair(x *recording.Exchange) {
 }
 
 // overlap begins one request, and another when the first has come to the trap. It lets the first go on when the second is done, or waits for it.
-func (q *Requester) overlap(first, second *preparedRequest) {
+func (q *RequestPlayer) overlap(first, second *preparedRequest) {
 	if first == nil || second == nil {
 		q.Abandon("one of the two requests lacks a value of an earlier response")
 		return
 	}
 	first.begun = q.send(first)
-	q.Await(func(*stage.Snapshot) bool { return q.Sprung() || first.begun.isDone() })
-	if !q.Sprung() {
+	q.Await(func(*stage.Snapshot) bool { return q.Triggered() || first.begun.isDone() })
+	if !q.Triggered() {
 		q.Abandon("")
 		return
 	}

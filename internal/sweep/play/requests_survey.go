@@ -23,7 +23,7 @@ import (
 // This file has the scripts of an application's runs without faults.
 
 // FirstRequests learns when the application is ready, which calls are polls, and how long it may be silent while it works.
-var FirstRequests = surveying(withRequests(func(q *Requester) {
+var FirstRequests = surveying(withRequests(func(q *RequestPlayer) {
 	q.Rec.Survey = &recording.Survey{}
 	q.learnHabits(q.closed)
 	if q.Failed() || len(q.Rec.Survey.Unknown) > 0 && q.Spec.Topics == nil {
@@ -65,12 +65,12 @@ var FirstRequests = surveying(withRequests(func(q *Requester) {
 	q.checkCounts()
 }))
 
-func (q *Requester) longestSilence() time.Duration {
+func (q *RequestPlayer) longestSilence() time.Duration {
 	return max(q.longestPause(), q.longestPoll(), q.longestFirstSend())
 }
 
 // shareSoFar lets other runs begin. They would not get a class archive yet, and must not add to a write that has passed the proxy.
-func (q *Requester) shareSoFar() {
+func (q *RequestPlayer) shareSoFar() {
 	s := q.Stage
 	if q.at.SoFar == nil || q.Failed() || s.IsSaving() {
 		return
@@ -90,7 +90,7 @@ func (q *Requester) shareSoFar() {
 
 // exchangePatiently sends a request of the first run, and waits longer while it has changed a polled table and no record has followed. It
 // returns the tables without those that it has waited for in vain, so that a table which is no outbox costs that time only once.
-func (q *Requester) exchangePatiently(i int, outboxes []string) []string {
+func (q *RequestPlayer) exchangePatiently(i int, outboxes []string) []string {
 	before, written := q.Rec.Outputs, q.Stage.Kafka.Trace.State().Written
 	if i == 0 {
 		before = q.Rec.Survey.Early
@@ -110,7 +110,7 @@ func (q *Requester) exchangePatiently(i int, outboxes []string) []string {
 
 // longestFirstSend returns the longest time from the first request of a route to its record, if later requests have overtaken that. The first
 // record of a topic counts as such if it comes during a later request of the route, and the topic gets as many records as the route has requests.
-func (q *Requester) longestFirstSend() (longest time.Duration) {
+func (q *RequestPlayer) longestFirstSend() (longest time.Duration) {
 	requests, exchanges, seen := q.Spec.RequestFile.Requests, q.run.Exchanges, map[string]bool{}
 	topics := q.Stage.Kafka.Trace.State().Topics
 	for _, a := range q.actsOfInput() {
@@ -136,7 +136,7 @@ func (q *Requester) longestFirstSend() (longest time.Duration) {
 }
 
 // PlainRequests sends the requests of an application whose pace is known.
-var PlainRequests = surveying(withRequests(func(q *Requester) {
+var PlainRequests = surveying(withRequests(func(q *RequestPlayer) {
 	q.Rec.Survey = &recording.Survey{Calls: slices.Clone(q.Base.Profile.Calls)}
 	q.awaitUp()
 	q.Stage.RaiseSequences()
@@ -152,7 +152,7 @@ var PlainRequests = surveying(withRequests(func(q *Requester) {
 }))
 
 // stateAlone compares the last look of a run without faults with what earlier runs have shown.
-func (q *Requester) stateAlone(i int, isLast bool, v *stage.Snapshot) pace.State {
+func (q *RequestPlayer) stateAlone(i int, isLast bool, v *stage.Snapshot) pace.State {
 	switch a := q.Base.App; {
 	case a == nil && !hasAsMany(q.Rec.Outputs, q.Base.First.Requests.Exchanges[i].Change):
 		return pace.Lacking
@@ -168,7 +168,7 @@ func (q *Requester) stateAlone(i int, isLast bool, v *stage.Snapshot) pace.State
 
 // hasBacklog reports whether a record is not committed, or a row waits for a relay. If a relay deletes its rows, the table then has more than
 // the run with all requests has left in it. If it marks them, a row lacks a mark.
-func (q *Requester) hasBacklog(v *stage.Snapshot) bool {
+func (q *RequestPlayer) hasBacklog(v *stage.Snapshot) bool {
 	a := q.Base.App
 	end := a.Whole.Steps[len(a.Whole.Steps)-1]
 	hasMore := func(table string) bool { return q.view.Count(table) > end.Count(table) }
@@ -182,7 +182,7 @@ func hasAsMany(run compare.Run, other state.Change) bool {
 }
 
 // exchangeAlone sends a request, and records its calls and the state after it.
-func (q *Requester) exchangeAlone(i int, g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) {
+func (q *RequestPlayer) exchangeAlone(i int, g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) {
 	marks := q.Stage.Marks()
 	if i > 0 {
 		q.earlier = q.Rec.Outputs
@@ -197,7 +197,7 @@ func (q *Requester) exchangeAlone(i int, g pace.Goal, assess func(*pace.Situatio
 	})
 }
 
-func (q *Requester) concludeAlone() {
+func (q *RequestPlayer) concludeAlone() {
 	if q.Failed() {
 		return
 	}
@@ -211,7 +211,7 @@ func (q *Requester) concludeAlone() {
 }
 
 // shapesSoFar returns the shapes of all calls that the application has made.
-func (q *Requester) shapesSoFar() (shapes []string) {
+func (q *RequestPlayer) shapesSoFar() (shapes []string) {
 	for _, proxy := range q.Stage.Proxies {
 		shapes = append(shapes, baseline.ShapesOf(proxy.Calls.CallsSince(0))...)
 	}
@@ -225,7 +225,7 @@ func mayBePoll(c dependency.Call, atStart []string) bool {
 
 // lastWrite returns when the last call ended that is no poll. A poll may write, as a lease does. So a write is a poll, too, if it comes long
 // after any other sign of work.
-func (q *Requester) lastWrite(v *stage.Snapshot, atStart []string) (last time.Time) {
+func (q *RequestPlayer) lastWrite(v *stage.Snapshot, atStart []string) (last time.Time) {
 	limit := slices.MaxFunc([]time.Time{v.Worked, q.responded}, time.Time.Compare).Add(q.Spec.Timers.Stalled)
 	for i, proxy := range q.Stage.Proxies {
 		for _, c := range proxy.Calls.CallsSince(q.marks[i]) {
@@ -242,7 +242,7 @@ func (q *Requester) lastWrite(v *stage.Snapshot, atStart []string) (last time.Ti
 }
 
 // learnSlowPolls adds the calls to the polls that the application has made since it was done.
-func (q *Requester) learnSlowPolls(v *stage.Snapshot, atStart []string) {
+func (q *RequestPlayer) learnSlowPolls(v *stage.Snapshot, atStart []string) {
 	done := slices.MaxFunc([]time.Time{v.Worked, q.lastWrite(v, atStart), q.responded}, time.Time.Compare).Add(q.Spec.Timers.Wave)
 	for i, proxy := range q.Stage.Proxies {
 		late := slices.DeleteFunc(proxy.Calls.CallsSince(q.marks[i]), func(c dependency.Call) bool { return c.Began.Before(done) })
@@ -251,7 +251,7 @@ func (q *Requester) learnSlowPolls(v *stage.Snapshot, atStart []string) {
 }
 
 // longestPoll returns the longest interval of the polls that may bring work. One request does not show it, because it may come just before a poll.
-func (q *Requester) longestPoll() (longest time.Duration) {
+func (q *RequestPlayer) longestPoll() (longest time.Duration) {
 	for i, proxy := range q.Stage.Proxies {
 		written := writtenTables(q.Stage.Outputs.Tables(), proxy.Calls.CallsSince(q.marks[i]))
 		for _, c := range q.Rec.Survey.Calls[i].Idle {
@@ -264,7 +264,7 @@ func (q *Requester) longestPoll() (longest time.Duration) {
 }
 
 // longestPause returns the longest silence before a write, between two requests. It leaves out commits of offsets, which may come on a timer.
-func (q *Requester) longestPause() (longest time.Duration) {
+func (q *RequestPlayer) longestPause() (longest time.Duration) {
 	acts := q.actsOfInput()
 	slices.SortStableFunc(acts, func(a, b trace.Act) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	isPoll := func(a *trace.Act) bool {

@@ -17,7 +17,7 @@ import (
 // This file gathers what Next needs to decide when an application is done with a request.
 
 // awaitFlow waits for a goal of an application, and returns the silence then. It keeps the last look up to date, and assess adds what that shows.
-func (q *Requester) awaitFlow(g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) (silence time.Duration) {
+func (q *RequestPlayer) awaitFlow(g pace.Goal, assess func(*pace.Situation, *stage.Snapshot)) (silence time.Duration) {
 	situation := func(v *stage.Snapshot, sinceLook time.Duration, isOutdated bool) pace.Situation {
 		s := q.situation(g, v)
 		s.Reached, s.Flow = q.Reached(), pace.Flow{Silence: silence, SinceLook: sinceLook}
@@ -45,7 +45,7 @@ func (q *Requester) awaitFlow(g pace.Goal, assess func(*pace.Situation, *stage.S
 	return silence
 }
 
-func (q *Requester) look() {
+func (q *RequestPlayer) look() {
 	q.Stage.Outputs.Poll()
 	before := q.Rec.Outputs
 	q.Rec.Outputs = q.withoutInjected(q.Stage.Outputs.Look())
@@ -68,26 +68,26 @@ func isBehind(s *trace.State) bool {
 }
 
 // hasUncommitted reports whether a group is behind that commits everything without faults.
-func (q *Requester) hasUncommitted(v *stage.Snapshot) bool {
+func (q *RequestPlayer) hasUncommitted(v *stage.Snapshot) bool {
 	return q.Base.Pace.Commits && isBehind(&v.State)
 }
 
 // awaitCommits waits for the commits of earlier requests, if a trap would take them for those of the next one.
-func (q *Requester) awaitCommits(isNeeded bool) {
+func (q *RequestPlayer) awaitCommits(isNeeded bool) {
 	if isNeeded {
 		q.AwaitFor(q.Base.Pace.CommitPause(q.Spec.Timers), func(v *stage.Snapshot) bool { return !isBehind(&v.State) })
 	}
 }
 
 // AwaitEarlyCommit waits while the write of a consumer is held, because a timer may commit the record that it works on.
-func (q *Requester) AwaitEarlyCommit() {
+func (q *RequestPlayer) AwaitEarlyCommit() {
 	if usual := q.Base.Pace; q.Trial.IsAfterFetch && usual.Commits && usual.CommitLag > q.Spec.Timers.Hold {
 		q.awaitCommits(true)
 	}
 }
 
 // match compares the last look with the states that the responses so far allow.
-func (q *Requester) match() shortfall.Match {
+func (q *RequestPlayer) match() shortfall.Match {
 	a := q.Base.App
 	known := a.Known(q.run.Exchanges)
 	if q.matched == nil || len(known) != q.compared {
@@ -98,12 +98,12 @@ func (q *Requester) match() shortfall.Match {
 }
 
 // isUnderway reports whether the application may still correct a wrong state: a record is not committed, or a row waits in a table that is polled.
-func (q *Requester) isUnderway(v *stage.Snapshot, m shortfall.Match) bool {
+func (q *RequestPlayer) isUnderway(v *stage.Snapshot, m shortfall.Match) bool {
 	waits := func(sink string) bool {
 		isDifferent := func(d state.Difference) bool {
 			return d.Sink == sink && d.Kind != compare.Lost && d.Kind != compare.Duplicated
 		}
-		return slices.ContainsFunc(m.Differences, isDifferent) || slices.Contains(q.Base.App.Lens.SideSinks(m.Want, q.view), sink)
+		return slices.ContainsFunc(m.Differences, isDifferent) || slices.Contains(q.Base.App.Comparer.SideSinks(m.Want, q.view), sink)
 	}
 	if m.IsGivenUp {
 		return false
@@ -112,9 +112,9 @@ func (q *Requester) isUnderway(v *stage.Snapshot, m shortfall.Match) bool {
 }
 
 // assessCell adds to a situation how the state of a cell compares with those without faults.
-func (q *Requester) assessCell(s *pace.Situation, v *stage.Snapshot) {
+func (q *RequestPlayer) assessCell(s *pace.Situation, v *stage.Snapshot) {
 	switch m := q.match(); {
-	case m.IsRight() && len(q.Base.App.Lens.SideSinks(m.Want, q.view)) == 0:
+	case m.IsRight() && len(q.Base.App.Comparer.SideSinks(m.Want, q.view)) == 0:
 		s.Flow.State = pace.Right
 	case m.IsRight():
 		s.Flow.State = pace.HasSideOutputs
@@ -129,13 +129,13 @@ func (q *Requester) assessCell(s *pace.Situation, v *stage.Snapshot) {
 }
 
 // isConfirmed reports whether the response to the request with the fault has said that it is done.
-func (q *Requester) isConfirmed() bool {
+func (q *RequestPlayer) isConfirmed() bool {
 	i := q.Trial.RequestIndex
 	return recording.IsGood(q.run.Exchanges[i].Status) && q.denialOf(i, q.run.Exchanges[i]) == ""
 }
 
 // settle waits for the effects of a request in a cell, and reports whether the state is right.
-func (q *Requester) settle(i int, wasRight bool) bool {
+func (q *RequestPlayer) settle(i int, wasRight bool) bool {
 	q.awaitUnblocked()
 	q.awaitFlow(pace.SameState, func(s *pace.Situation, v *stage.Snapshot) {
 		s.Flow.IsHit, s.Flow.AtCommit, s.Flow.WasWrong = i == q.Trial.RequestIndex, q.Trial.IsAtCommit(), !wasRight
@@ -155,7 +155,7 @@ func (q *Requester) settle(i int, wasRight bool) bool {
 }
 
 // noteWrongState keeps the last request after which the state was wrong, because the next one may have overwritten the damage.
-func (q *Requester) noteWrongState(i int) {
+func (q *RequestPlayer) noteWrongState(i int) {
 	switch {
 	case i < q.Trial.RequestIndex, q.Trial.Pair.Second > 0:
 	case !q.isConfirmed(): // the state without the request may not be known yet
@@ -167,7 +167,7 @@ func (q *Requester) noteWrongState(i int) {
 }
 
 // conclude waits for the end of a cell. If work is missing then, all processes are stopped and started again, which may let them finish it.
-func (q *Requester) conclude() {
+func (q *RequestPlayer) conclude() {
 	q.Rec.Silence = q.awaitEnd(pace.SameEnd)
 	if q.Failed() {
 		return
@@ -192,7 +192,7 @@ func (q *Requester) conclude() {
 }
 
 // awaitEnd waits for the end of a cell, takes a last look, and returns the silence before that.
-func (q *Requester) awaitEnd(g pace.Goal) time.Duration {
+func (q *RequestPlayer) awaitEnd(g pace.Goal) time.Duration {
 	silence := q.awaitFlow(g, q.assessCell)
 	if !q.Failed() {
 		q.Stage.Outputs.PollLast()

@@ -116,7 +116,7 @@ func (p *Player) terminateWithin(grace time.Duration, in *stage.Instance, fault,
 
 // TerminateAtTrap sends SIGTERM while a Produce is withheld. A process that exits without its acknowledgement has lost the record. One that
 // waits for it sees the connection close after some time, and can send the record again.
-func (q *Requester) TerminateAtTrap() {
+func (q *RequestPlayer) TerminateAtTrap() {
 	t, stopped := q.Spec.Timers, make(chan struct{})
 	var dropping sync.WaitGroup
 	dropping.Go(func() {

@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 )
 
-// The files app*.go sweep an application whose input is HTTP requests. This one has the requests, and what became of them in a run.
+// This file has what became of the requests of an application in a run.
 
 // A RequestRun is the part of a Recording that only an application has.
 type RequestRun struct {

@@ -126,7 +126,7 @@ func whyHidden(b *baseline.Baseline, unit int, sink string) string {
 func hasOnlyDeadLetters(b *baseline.Baseline) bool {
 	var sinks []compare.Sink
 	if b.App != nil {
-		sinks = b.App.Lens.Sinks()
+		sinks = b.App.Comparer.Sinks()
 	} else if b.Reference != nil {
 		sinks = b.Reference.Sinks()
 	}

@@ -89,7 +89,7 @@ func (r *Result) Describe(b *baseline.Baseline) {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.Lead > 0
 	}
 	if b.Program == spec.Application {
-		r.Requests, r.Compared, r.NotCompared, r.WithoutFaults = len(b.App.Requests), b.App.Lens.Sinks(), b.Survey.Skipped, b.Outputs
+		r.Requests, r.Compared, r.NotCompared, r.WithoutFaults = len(b.App.Requests), b.App.Comparer.Sinks(), b.Survey.Skipped, b.Outputs
 	}
 	for _, s := range r.Compared {
 		if s.Method != compare.NotAtAll && b.AllowsDuplicates(s.Name) {

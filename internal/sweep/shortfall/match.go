@@ -28,7 +28,7 @@ func (m Match) MayHeal() bool {
 // Closest compares got with the state that each run has after a request, and returns the match with the fewest wrong rows.
 func Closest(a *baseline.Application, all []*baseline.Expected, request int, got state.View) (best Match) {
 	for _, e := range all {
-		m := Match{Expected: e, Want: e.Steps[request], Differences: a.Lens.Compare(e.Steps[request], got)}
+		m := Match{Expected: e, Want: e.Steps[request], Differences: a.Comparer.Compare(e.Steps[request], got)}
 		for _, d := range state.Merge(m.Differences) {
 			if !a.Tolerates(d) {
 				m.Wrong += d.Rows
@@ -48,7 +48,7 @@ func IsUsual(a *baseline.Application, r *recording.Recording) bool {
 			return false
 		}
 	}
-	got := a.Lens.View(r.Outputs)
+	got := a.Comparer.View(r.Outputs)
 	m := Closest(a, []*baseline.Expected{a.Whole}, len(r.Requests.Exchanges)-1, got)
-	return len(m.Differences) == 0 && len(a.Lens.SideSinks(m.Want, got)) == 0
+	return len(m.Differences) == 0 && len(a.Comparer.SideSinks(m.Want, got)) == 0
 }

@@ -16,7 +16,7 @@ func StatusCandidates(a *baseline.Application, d state.Difference, want state.Vi
 	case compare.WrongValue:
 		return []compare.Subject{d.Subject}
 	case compare.Unexpected:
-		return a.Lens.Novelties(&d, want)
+		return a.Comparer.Novelties(&d, want)
 	}
 	return nil
 }
@@ -31,7 +31,7 @@ func IsFailure(b *baseline.Baseline, request int, s compare.Subject) bool {
 		return false
 	}
 	// A word does not count if the request also writes it without faults. To write CANCELLED is the job of a request that cancels an order.
-	for _, value := range b.App.Lens.Written(b.App.Whole.Steps, request) {
+	for _, value := range b.App.Comparer.Written(b.App.Whole.Steps, request) {
 		if compare.IsStatus("", value) {
 			words = slices.DeleteFunc(words, func(word string) bool { return slices.Contains(naming.FailureWords(value), word) })
 		}

@@ -20,8 +20,8 @@ const Outage cell.Action = "outage"
 
 // A Trap waits for the program at a point.
 type Trap interface {
-	// Sprung is closed when the program has come to the point.
-	Sprung() <-chan struct{}
+	// Triggered is closed when the program has come to the point.
+	Triggered() <-chan struct{}
 	// Fired returns how often the program has come to the point.
 	Fired() int
 	// Release and Drop disarm the trap. A call that waits goes on after Release, and fails after Drop.

@@ -66,7 +66,7 @@ func (k *Kafka) Placeholders(instance int) map[string]string {
 
 // Arm adds a fault rule, unless the broker has started with it.
 func (k *Kafka) Arm(at cell.Point, a cell.Action) (Trap, error) {
-	t := &ruleTrap{kafka: k, rule: at.Rule(a), sprung: make(chan struct{})}
+	t := &ruleTrap{kafka: k, rule: at.Rule(a), triggered: make(chan struct{})}
 	if _, err := k.Broker.Fired(t.rule); err != nil {
 		if err := k.Broker.Fault(t.rule); err != nil {
 			return nil, err
@@ -76,7 +76,7 @@ func (k *Kafka) Arm(at cell.Point, a cell.Action) (Trap, error) {
 	ctx, t.stop = context.WithCancel(k.status.Context())
 	go func() {
 		if k.Broker.WaitFired(ctx, t.rule, 1) == nil {
-			close(t.sprung)
+			close(t.triggered)
 		}
 	}()
 	return t, nil
@@ -96,14 +96,14 @@ func (k *Kafka) Close() error { return k.Broker.Close() }
 
 // A ruleTrap is a fault rule.
 type ruleTrap struct {
-	kafka  *Kafka
-	rule   string
-	sprung chan struct{}
-	stop   context.CancelFunc // nil once the rule is removed
-	fired  int
+	kafka     *Kafka
+	rule      string
+	triggered chan struct{}
+	stop      context.CancelFunc // nil once the rule is removed
+	fired     int
 }
 
-func (t *ruleTrap) Sprung() <-chan struct{} { return t.sprung }
+func (t *ruleTrap) Triggered() <-chan struct{} { return t.triggered }
 
 func (t *ruleTrap) Fired() int {
 	if t.stop != nil {

@@ -168,7 +168,7 @@ func (p *Proxy) Close() error { return p.Calls.Close() }
 // A CallTrap is the Trap of a Proxy.
 type CallTrap interface {
 	Trap
-	// Call returns the call on which the trap has sprung.
+	// Call returns the call on which the trap was triggered.
 	Call() dependency.Call
 	// Hits returns the number of calls that it has hit.
 	Hits() int
@@ -178,7 +178,7 @@ type callTrap struct{ *dependency.Trap }
 
 func (t callTrap) Fired() int {
 	select {
-	case <-t.Sprung():
+	case <-t.Triggered():
 		return 1
 	default:
 		return 0

@@ -54,7 +54,7 @@ func TestChanges(t *testing.T) {
 		if err := json.Unmarshal(data, &steps); err != nil {
 			t.Fatal(err)
 		}
-		l, err := NewLens(Runs{Early: runs[0], Steps: steps, Other: runs[len(runs)-1]})
+		l, err := NewComparer(Runs{Early: runs[0], Steps: steps, Other: runs[len(runs)-1]})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestMemoryOfSteps(t *testing.T) {
 			run := rows(lines...)
 			steps, before = append(steps, Diff(before, run)), run
 		}
-		l, _ := NewLens(Runs{Steps: steps, Other: before})
+		l, _ := NewComparer(Runs{Steps: steps, Other: before})
 		views := l.Views(steps)
 		defer runtime.KeepAlive([]any{steps, views})
 		return heap() - began

@@ -26,14 +26,14 @@ func newDifference(kind compare.Kind, sink, key string) Difference {
 }
 
 // Compare returns how a state differs from another, in the order of the sinks' names.
-func (l *Lens) Compare(want, got View) (all []Difference) {
+func (l *Comparer) Compare(want, got View) (all []Difference) {
 	for _, sink := range sortedKeys(l.used) {
 		all = append(all, l.compareSink(sink, want[sink], got[sink])...)
 	}
 	return all
 }
 
-func (l *Lens) compareSink(sink string, want, got bag) (all []Difference) {
+func (l *Comparer) compareSink(sink string, want, got bag) (all []Difference) {
 	var missing, again, unexpected, repeated []string
 	for _, key := range differingKeys(want.rows, got.rows) {
 		w, g := want.rows.of(key), got.rows.of(key)
@@ -66,7 +66,7 @@ func (l *Lens) compareSink(sink string, want, got bag) (all []Difference) {
 const maxPaired = 200
 
 // pair takes each unexpected row for a missing one with wrong values, and returns the rows that are left.
-func (l *Lens) pair(sink string, missing, unexpected []string) (wrong []Difference, restMissing, restUnexpected []string) {
+func (l *Comparer) pair(sink string, missing, unexpected []string) (wrong []Difference, restMissing, restUnexpected []string) {
 	for number := 0; len(missing) > 0 && len(unexpected) > 0; number++ {
 		s, m := mostAlike(unexpected, missing[:min(len(missing), maxPaired)])
 		got, want := fieldsOfKey(unexpected[s]), fieldsOfKey(missing[m])
@@ -152,7 +152,7 @@ func parseExtraField(s string) extraField {
 }
 
 // CompareExtraFields returns the wrong values that Compare leaves out: those of bookkeeping, and of fields that no row has without faults.
-func (l *Lens) CompareExtraFields(want, got View) (all []Difference) {
+func (l *Comparer) CompareExtraFields(want, got View) (all []Difference) {
 	for _, sink := range sortedKeys(l.used) {
 		w, g := want[sink].extraFields, got[sink].extraFields
 		for n, key := range differingKeys(w, g) {
@@ -221,6 +221,6 @@ func (d *Difference) IsRightIn(other View) bool {
 }
 
 // SideSinks returns the sinks that are not compared, and have more rows than they should.
-func (l *Lens) SideSinks(want, got View) []string {
+func (l *Comparer) SideSinks(want, got View) []string {
 	return slices.DeleteFunc(sortedKeys(got), func(sink string) bool { return got.Count(sink) <= want.Count(sink) || l.compares(sink) })
 }

@@ -11,7 +11,7 @@ import (
 // This file chooses the fields that are compared.
 
 // fieldsOf returns the fields of a record that the user does not ignore.
-func (l *Lens) fieldsOf(sink string, r *compare.Record) compare.Fields {
+func (l *Comparer) fieldsOf(sink string, r *compare.Record) compare.Fields {
 	kind, _ := compare.SplitSink(sink)
 	row := compare.FieldsOf(kind, r, l.clock)
 	if l.ignores != nil {
@@ -21,7 +21,7 @@ func (l *Lens) fieldsOf(sink string, r *compare.Record) compare.Fields {
 }
 
 // earlierRows returns the rows that a sink has before the requests or between them, and maybe not in the end.
-func (l *Lens) earlierRows(sink string, r Runs, end compare.Run) (rows []compare.Fields) {
+func (l *Comparer) earlierRows(sink string, r Runs, end compare.Run) (rows []compare.Fields) {
 	_, records := diff(r.Early[sink], end[sink])
 	var before compare.Run
 	for _, c := range r.Steps {
@@ -40,7 +40,7 @@ func (l *Lens) earlierRows(sink string, r Runs, end compare.Run) (rows []compare
 }
 
 // chooseFields sets the fields on which the rows of some runs agree, also together.
-func (l *Lens) chooseFields(sink string, rows []compare.Fields, others [][]compare.Fields, earlier []compare.Fields) {
+func (l *Comparer) chooseFields(sink string, rows []compare.Fields, others [][]compare.Fields, earlier []compare.Fields) {
 	paths := map[string]bool{}
 	for _, row := range rows {
 		for path := range row {

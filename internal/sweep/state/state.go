@@ -12,8 +12,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 )
 
-// A Lens says which fields of which sinks are compared. It does not change.
-type Lens struct {
+// A Comparer says which fields of which sinks are compared. It does not change.
+type Comparer struct {
 	last    func(sink string) compare.Part
 	ignores func(name string) bool
 	clock   compare.Clock
@@ -44,9 +44,9 @@ type Runs struct {
 	Clock   compare.Clock
 }
 
-// NewLens chooses what to compare. The error is a *compare.Disagreement.
-func NewLens(r Runs) (*Lens, error) {
-	l := &Lens{last: r.Last, ignores: r.Ignores, clock: r.Clock, fields: map[string][]field{}, paths: map[string]map[string]bool{}, used: map[string]int{}}
+// NewComparer chooses what to compare. The error is a *compare.Disagreement.
+func NewComparer(r Runs) (*Comparer, error) {
+	l := &Comparer{last: r.Last, ignores: r.Ignores, clock: r.Clock, fields: map[string][]field{}, paths: map[string]map[string]bool{}, used: map[string]int{}}
 	var end compare.Run
 	for _, c := range r.Steps {
 		end = c.Apply(end)
@@ -96,7 +96,7 @@ func keyOf(row compare.Fields, on []field) string {
 }
 
 // compared returns the records of a sink that count.
-func (l *Lens) compared(sink string, records []compare.Record) []compare.Record {
+func (l *Comparer) compared(sink string, records []compare.Record) []compare.Record {
 	if l.last != nil && l.last(sink) != nil {
 		return lastOfEachKey(records, l.last(sink))
 	}
@@ -108,7 +108,7 @@ type content [2]string
 
 func contentOf(r *compare.Record) content { return content{string(r.Key), string(r.Value)} }
 
-func (l *Lens) distinctRows(sink string, run compare.Run) (rows []compare.Fields) {
+func (l *Comparer) distinctRows(sink string, run compare.Run) (rows []compare.Fields) {
 	kind, _ := compare.SplitSink(sink)
 	records, seen := l.compared(sink, run[sink]), map[content]bool{}
 	for i := range records {
@@ -134,10 +134,10 @@ func lastOfEachKey(records []compare.Record, part compare.Part) (all []compare.R
 }
 
 // Early returns the state before the first request.
-func (l *Lens) Early() View { return l.early }
+func (l *Comparer) Early() View { return l.early }
 
 // Changed returns the compared sinks that differ between two states, sorted.
-func (l *Lens) Changed(a, b View) []string { return changed(a, b, l.compares) }
+func (l *Comparer) Changed(a, b View) []string { return changed(a, b, l.compares) }
 
 // changed looks only at the sinks for which matters reports true.
 func changed(a, b View, matters func(sink string) bool) []string {
@@ -146,13 +146,13 @@ func changed(a, b View, matters func(sink string) bool) []string {
 	return slices.DeleteFunc(sortedKeys(both), func(sink string) bool { return !matters(sink) || differingKeys(a[sink].rows, b[sink].rows) == nil })
 }
 
-func (l *Lens) compares(sink string) bool {
+func (l *Comparer) compares(sink string) bool {
 	_, ok := l.used[sink]
 	return ok
 }
 
 // Sinks says how each sink is compared.
-func (l *Lens) Sinks() (all []compare.Sink) {
+func (l *Comparer) Sinks() (all []compare.Sink) {
 	for _, sink := range sortedKeys(l.used) {
 		s := compare.Sink{Name: sink, Method: compare.ByRows, Records: l.used[sink]}
 		for _, path := range sortedKeys(l.paths[sink]) {

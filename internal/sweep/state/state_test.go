@@ -44,9 +44,9 @@ func stepsOf(runs ...compare.Run) (steps []Change) {
 	return steps
 }
 
-func lensOf(t *testing.T, a, b compare.Run) *Lens {
+func comparerOf(t *testing.T, a, b compare.Run) *Comparer {
 	t.Helper()
-	l, err := NewLens(Runs{Steps: stepsOf(a), Other: b, Clock: compare.Clock{Began: 1798288200}})
+	l, err := NewComparer(Runs{Steps: stepsOf(a), Other: b, Clock: compare.Clock{Began: 1798288200}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestCompare(t *testing.T) {
 		"bytes that are the key's mark": {topic("\xffa"), topic("\xffa"), topic("\xffb\xff"), `wrong value 1: value is \xffb\xff, not \xffa (0)`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := lensOf(t, c.a, c.b)
+			l := comparerOf(t, c.a, c.b)
 			var got []string
 			for _, d := range Merge(l.Compare(l.View(c.a), l.View(c.got))) {
 				line := fmt.Sprint(d.Kind, " ", d.Rows)
@@ -105,7 +105,7 @@ func TestCompare(t *testing.T) {
 func TestTimes(t *testing.T) {
 	differences := func(usual, got string) (kinds []compare.Kind) {
 		a := topic(`{"at": ` + usual + `}`)
-		l := lensOf(t, a, a)
+		l := comparerOf(t, a, a)
 		for _, d := range l.Compare(l.View(a), l.View(topic(`{"at": `+got+`}`))) {
 			kinds = append(kinds, d.Kind)
 		}
@@ -139,22 +139,22 @@ func TestTimes(t *testing.T) {
 	}
 }
 
-func TestLens(t *testing.T) {
+func TestComparer(t *testing.T) {
 	t.Run("runs with other numbers of rows", func(t *testing.T) {
-		_, err := NewLens(Runs{Steps: stepsOf(rows("a=1")), Other: rows("a=1", "a=2")})
+		_, err := NewComparer(Runs{Steps: stepsOf(rows("a=1")), Other: rows("a=1", "a=2")})
 		if d, ok := errors.AsType[*compare.Disagreement](err); !ok || d.Sink != table {
 			t.Errorf("got %v", err)
 		}
 	})
 	t.Run("a third run shows chance", func(t *testing.T) {
-		l, _ := NewLens(Runs{Steps: stepsOf(rows("ref=a dice=1")), Other: rows("ref=a dice=1"), Witness: rows("ref=a dice=2")})
+		l, _ := NewComparer(Runs{Steps: stepsOf(rows("ref=a dice=1")), Other: rows("ref=a dice=1"), Witness: rows("ref=a dice=2")})
 		if got := l.Sinks()[0].Values; !slices.Equal(got, []string{"ref"}) {
 			t.Errorf("it compares %q", got)
 		}
 	})
 	t.Run("a table that no request changes", func(t *testing.T) {
 		starts := rows("event=started")
-		l, _ := NewLens(Runs{Early: starts, Steps: stepsOf(starts), Other: starts})
+		l, _ := NewComparer(Runs{Early: starts, Steps: stepsOf(starts), Other: starts})
 		want, got := l.View(starts), l.View(rows("event=started", "event=started"))
 		if l.Sinks() != nil || l.Compare(want, got) != nil || !slices.Equal(l.SideSinks(want, got), []string{table}) {
 			t.Errorf("it compares %v, and the strays are %q", l.Sinks(), l.SideSinks(want, got))
@@ -162,14 +162,14 @@ func TestLens(t *testing.T) {
 	})
 	t.Run("a large table that a run has not read", func(t *testing.T) {
 		after := rows("a=1", "a=2")
-		l, _ := NewLens(Runs{Early: rows("a=1"), Steps: stepsOf(after), Other: after})
+		l, _ := NewComparer(Runs{Early: rows("a=1"), Steps: stepsOf(after), Other: after})
 		if d := l.Compare(l.View(rows("a=1")), l.View(compare.Run{})); d != nil {
 			t.Errorf("got %+v", d)
 		}
 	})
 	t.Run("an aggregate", func(t *testing.T) {
 		last := func(string) compare.Part { return func(r *compare.Record) ([]byte, bool) { return r.Value, true } }
-		l, _ := NewLens(Runs{Steps: stepsOf(topic("1", "3")), Other: topic("3"), Last: last})
+		l, _ := NewComparer(Runs{Steps: stepsOf(topic("1", "3")), Other: topic("3"), Last: last})
 		if want := l.View(topic("1", "3")); l.Compare(want, l.View(topic("2", "3"))) != nil || l.Compare(want, l.View(topic("3", "4"))) == nil {
 			t.Error("it does not compare only the last value")
 		}
@@ -178,7 +178,7 @@ func TestLens(t *testing.T) {
 
 func TestMarks(t *testing.T) {
 	first, both := rows("ref=a sent=t at=12:30"), rows("ref=a sent=t at=12:30", "ref=b sent=t at=12:31")
-	l := lensOf(t, both, both)
+	l := comparerOf(t, both, both)
 	marks := FindMarks(table, []View{l.View(rows()), l.View(first), l.View(both)})
 	for row, want := range map[string]bool{"ref=c sent=t at=12:32": false, "ref=b sent=f at=12:32": true, "ref=b sent=t": true} {
 		if got := marks.AreMissing(l.View(rows("ref=a sent=t at=12:30", row))); got != want {
@@ -190,7 +190,7 @@ func TestMarks(t *testing.T) {
 // TestAsides has the differences that do not count, and are printed.
 func TestAsides(t *testing.T) {
 	usual := rows("ref=a tries=1", "ref=b tries=1")
-	l := lensOf(t, usual, usual)
+	l := comparerOf(t, usual, usual)
 	want, got := l.View(usual), l.View(rows("ref=a tries=1 why=timeout", "ref=b tries=2"))
 	var all []string
 	for _, d := range l.CompareExtraFields(want, got) {
@@ -200,7 +200,7 @@ func TestAsides(t *testing.T) {
 		t.Errorf("got %q", all)
 	}
 	charges := rows(`p={"c":[730]}`)
-	l = lensOf(t, charges, charges)
+	l = comparerOf(t, charges, charges)
 	if d := l.CompareExtraFields(l.View(charges), l.View(rows(`p={"c":[730,730]}`))); len(d) != 1 || d[0].Role != compare.Echo {
 		t.Errorf("an entry twice: got %+v", d)
 	}
@@ -209,7 +209,7 @@ func TestAsides(t *testing.T) {
 // TestOwners has two orders, and a third step that pays the first.
 func TestOwners(t *testing.T) {
 	runs := []compare.Run{rows("ref=a s=new"), rows("ref=a s=new", "ref=b s=new"), rows("ref=a s=paid", "ref=b s=new")}
-	l, err := NewLens(Runs{Steps: stepsOf(runs...), Other: runs[2]})
+	l, err := NewComparer(Runs{Steps: stepsOf(runs...), Other: runs[2]})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -239,7 +239,7 @@ func FuzzCompare(f *testing.F) {
 		reversed := slices.Clone(lines)
 		slices.Reverse(reversed)
 		for again, of := range map[compare.Kind]func(...string) compare.Run{compare.Duplicated: rows, Repeated: topic} {
-			l := lensOf(t, of(lines...), of(reversed...))
+			l := comparerOf(t, of(lines...), of(reversed...))
 			count := func(got []string) map[compare.Kind]int {
 				n := map[compare.Kind]int{}
 				for _, d := range Merge(l.Compare(l.View(of(lines...)), l.View(of(got...)))) {

@@ -11,7 +11,7 @@ import (
 // This file finds the step of a run that a row belongs to.
 
 // made returns the keys of the rows that a step adds to a sink.
-func (l *Lens) made(steps []View, step int, sink string) []string {
+func (l *Comparer) made(steps []View, step int, sink string) []string {
 	before, after := l.early[sink], steps[step][sink]
 	if step > 0 {
 		before = steps[step-1][sink]
@@ -20,7 +20,7 @@ func (l *Lens) made(steps []View, step int, sink string) []string {
 }
 
 // Written returns the values in the rows that a step adds.
-func (l *Lens) Written(steps []View, step int) (values []string) {
+func (l *Comparer) Written(steps []View, step int) (values []string) {
 	for _, sink := range sortedKeys(l.used) {
 		values = append(values, l.WrittenTo(steps, step, sink)...)
 	}
@@ -28,7 +28,7 @@ func (l *Lens) Written(steps []View, step int) (values []string) {
 }
 
 // WrittenTo is Written for one sink.
-func (l *Lens) WrittenTo(steps []View, step int, sink string) (values []string) {
+func (l *Comparer) WrittenTo(steps []View, step int, sink string) (values []string) {
 	for _, key := range l.made(steps, step, sink) {
 		values = append(values, valuesOfRow(key)...)
 	}
@@ -36,7 +36,7 @@ func (l *Lens) WrittenTo(steps []View, step int, sink string) (values []string) 
 }
 
 // Owners returns the steps that write the row of a difference. Those are the steps that add it, or a row with a value that no other row has in the end.
-func (l *Lens) Owners(steps []View, d *Difference) (owners []int) {
+func (l *Comparer) Owners(steps []View, d *Difference) (owners []int) {
 	row, end := fieldsOfKey(d.keys[0]), steps[len(steps)-1][d.Sink]
 	rows := make([]int, len(row)) // that have each field in the end
 	for key, c := range end.rows.all() {
@@ -63,7 +63,7 @@ func (l *Lens) Owners(steps []View, d *Difference) (owners []int) {
 }
 
 // Novelties returns the values of a row that is not expected, as wrong values, if no row of a state has them in that field.
-func (l *Lens) Novelties(d *Difference, want View) (all []compare.Subject) {
+func (l *Comparer) Novelties(d *Difference, want View) (all []compare.Subject) {
 	row := fieldsOfKey(d.keys[0])
 	for key := range want[d.Sink].rows.all() {
 		for i, field := range fieldsOfKey(key) {
@@ -82,7 +82,7 @@ func (l *Lens) Novelties(d *Difference, want View) (all []compare.Subject) {
 
 // Messages returns what a dead letter of each step would have. The value is the first record that the step writes to a topic, or else its largest
 // row. The headers are the values of its other rows. A row is as a run has it, with its ids, or as it should be if the run lacks it.
-func (l *Lens) Messages(steps []View, run compare.Run) []compare.Input {
+func (l *Comparer) Messages(steps []View, run compare.Run) []compare.Input {
 	all := make([]compare.Input, len(steps))
 	isFromTopic := make([]bool, len(steps))
 	for _, sink := range sortedKeys(l.used) {
@@ -117,7 +117,7 @@ func valuesIn(row compare.Fields) (values []string) {
 }
 
 // Updates reports whether a step changes a row that a sink has had before.
-func (l *Lens) Updates(steps []View, step int, sink string) bool {
+func (l *Comparer) Updates(steps []View, step int, sink string) bool {
 	before := l.early
 	if step > 0 {
 		before = steps[step-1]
@@ -126,7 +126,7 @@ func (l *Lens) Updates(steps []View, step int, sink string) bool {
 }
 
 // Rewrites reports whether a later step changes or deletes a row as an earlier step has written it.
-func (l *Lens) Rewrites(steps []View, earlier, later int, sink string) bool {
+func (l *Comparer) Rewrites(steps []View, earlier, later int, sink string) bool {
 	isGone := func(key string) bool {
 		return steps[later][sink].rows.of(key).total < steps[later-1][sink].rows.of(key).total
 	}

@@ -11,7 +11,7 @@ import (
 
 // This file has the states of a run. They share the rows that do not change.
 
-// A View is a state as a Lens sees it, by sink.
+// A View is a state as a Comparer sees it, by sink.
 type View map[string]bag
 
 // Count returns how many rows a sink has.
@@ -21,7 +21,7 @@ func (v View) Count(sink string) int { return v[sink].total }
 type bag struct {
 	rows        tally // by the key of their compared fields
 	total       int
-	extraFields tally    // by the key of a row, a path and a value; see Lens.CompareExtraFields
+	extraFields tally    // by the key of a row, a path and a value; see Comparer.CompareExtraFields
 	added       []string // the keys of the rows that have come with this version
 }
 
@@ -87,8 +87,8 @@ func differingKeys(a, b tally) (keys []string) {
 
 // A Series makes the views of one run, and takes only those rows apart that have changed. Its views are safe for concurrent use after the last Next.
 type Series struct {
-	lens  *Lens
-	sinks map[string]*latest
+	comparer *Comparer
+	sinks    map[string]*latest
 }
 
 // latest is a sink as a Series has last seen it.
@@ -99,13 +99,13 @@ type latest struct {
 }
 
 // Series returns a Series without views.
-func (l *Lens) Series() *Series { return &Series{l, map[string]*latest{}} }
+func (l *Comparer) Series() *Series { return &Series{l, map[string]*latest{}} }
 
 // View returns the state of a run.
-func (l *Lens) View(run compare.Run) View { return l.Series().Next(run) }
+func (l *Comparer) View(run compare.Run) View { return l.Series().Next(run) }
 
 // Views returns the state after each step of a run.
-func (l *Lens) Views(steps []Change) (all []View) {
+func (l *Comparer) Views(steps []Change) (all []View) {
 	var run compare.Run
 	s := l.Series()
 	for _, c := range steps {
@@ -118,13 +118,13 @@ func (l *Lens) Views(steps []Change) (all []View) {
 // Next returns the state that the run has now. A table that it has not read is as it was before the first request.
 func (s *Series) Next(run compare.Run) View {
 	v := View{}
-	maps.Copy(v, s.lens.early)
+	maps.Copy(v, s.comparer.early)
 	maps.DeleteFunc(v, func(sink string, _ bag) bool {
 		kind, _ := compare.SplitSink(sink)
 		return kind != compare.TableSink
 	})
 	for sink, records := range run {
-		v[sink] = s.update(sink, s.lens.compared(sink, records))
+		v[sink] = s.update(sink, s.comparer.compared(sink, records))
 	}
 	return v
 }
@@ -142,28 +142,28 @@ func (s *Series) update(sink string, records []compare.Record) bag {
 	l.extraFields.version++
 	l.added = nil
 	for i := range removed {
-		l.add(s.lens, sink, &removed[i], -1)
+		l.add(s.comparer, sink, &removed[i], -1)
 	}
 	for i := range e.Added {
-		l.added = append(l.added, l.add(s.lens, sink, &e.Added[i], 1))
+		l.added = append(l.added, l.add(s.comparer, sink, &e.Added[i], 1))
 	}
 	return l.bag
 }
 
 // add adds a record if n is 1, and removes it if n is -1. It returns its key.
-func (l *latest) add(lens *Lens, sink string, r *compare.Record, n int) string {
-	row, distinct := lens.fieldsOf(sink, r), n
+func (l *latest) add(comparer *Comparer, sink string, r *compare.Record, n int) string {
+	row, distinct := comparer.fieldsOf(sink, r), n
 	if kind, _ := compare.SplitSink(sink); kind == compare.TopicSink {
 		c := contentOf(r)
 		before := l.copies[c]
 		l.copies[c] += n
 		distinct = min(1, before+n) - min(1, before)
 	}
-	key := keyOf(row, lens.fields[sink])
+	key := keyOf(row, comparer.fields[sink])
 	l.total += n
 	l.rows.add(key, n, distinct)
 	for path, value := range row {
-		if isBookkeeping, isKnown := lens.paths[sink][path]; isBookkeeping || !isKnown && lens.paths[sink] != nil {
+		if isBookkeeping, isKnown := comparer.paths[sink][path]; isBookkeeping || !isKnown && comparer.paths[sink] != nil {
 			l.extraFields.add(extraField{key, path, value}.String(), n, n)
 		}
 	}
