@@ -14,7 +14,7 @@ type Match struct {
 	Expected    *baseline.Expected // nil if there is none to compare with
 	Want        state.View
 	Differences []state.Difference
-	IsGivenUp   bool // see hasGivenUp; only a run that waits sets it
+	IsGivenUp   bool // see HasGivenUp; only a run that waits sets it
 	Wrong       int  // the rows of the differences that the application's promises do not allow
 }
 
