@@ -15,6 +15,7 @@ type design struct {
 	style
 	handlers
 	readModel
+	layout
 
 	Commits     commits
 	CommitEvery time.Duration // on a timer
@@ -268,7 +269,7 @@ func (d *design) orders() (all []order) {
 		return d.events
 	}
 	for i := 1; i <= d.Records; i++ {
-		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: d.amount(i), Test: i%5 == 3 && d.Handlers == 0}
+		o := order{ID: fmt.Sprintf("o-%02d", i), Customer: customers[(i+1)%len(customers)], Cents: d.centsOf(i), Test: i%5 == 3 && d.Handlers == 0}
 		if d.By == byField {
 			o.Type = d.word(eventTypes[d.handler(o)])
 		}

@@ -1,9 +1,9 @@
 package services
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -52,8 +52,8 @@ var handlerFlaws = map[flaw]func(*design) bool{
 }
 
 // number returns the index of an order.
-func (o order) number() (n int) {
-	fmt.Sscanf(o.ID, "o-%d", &n)
+func (o order) number() int {
+	n, _ := strconv.Atoi(strings.TrimPrefix(o.ID, "o-"))
 	return n - 1
 }
 
@@ -181,12 +181,17 @@ func handlersOf(seed uint64) *design {
 	for {
 		d := anyDesign(r).refine(r, styleOf(seed))
 		d.Filters, d.Joins, d.Records = false, false, len(h.handlerOf)
-		flawed := *d
-		if d.flaws() == nil && (h.Flaw == "" || handlerFlaws[h.Flaw](&flawed) && slices.Equal(flawed.flaws(), []flaw{h.Flaw})) {
+		if d.flaws() == nil && (h.Flaw == "" || d.allowsOnly(h.Flaw)) {
 			d.handlers = h
 			return d
 		}
 	}
+}
+
+// allowsOnly reports whether a handler can have a flaw, and then has no other.
+func (d *design) allowsOnly(f flaw) bool {
+	flawed := *d
+	return handlerFlaws[f](&flawed) && slices.Equal(flawed.flaws(), []flaw{f})
 }
 
 const (

@@ -43,7 +43,9 @@ func (out output) of(o order) []order {
 func (w *world) outputs() (unique, last output) {
 	stored, published := output{w.word("ledger"), w.store.written()}, output{name: w.topic(invoicesTopic)}
 	for _, topic := range w.design.ownNames(invoicesTopic) {
-		published.invoices = append(published.invoices, w.ordersIn(topic)...)
+		for _, r := range w.read(topic, 0) {
+			published.invoices = append(published.invoices, w.design.decodeInvoices(r)...)
+		}
 	}
 	switch w.design.Sink {
 	case toTopic:
@@ -79,26 +81,29 @@ func (w *world) auditInput(l *ledger, input string) {
 	for partition := range int32(d.Partitions) {
 		next := w.nextStart(input, partition)
 		for _, r := range w.read(input, partition) {
-			o, ok := w.parse(r)
-			copies := unique.of(o)
-			isWrittenAgain := (r.Offset >= next || slices.ContainsFunc(waiting, o.isSame)) && (len(copies) == 0 || !d.of(o).Key)
-			switch {
-			case !ok && d.OnBad == movesBad && r.Offset < next && !w.hasDeadLetter(r.Value):
+			orders := d.ordersOf(r)
+			if orders == nil && d.OnBad == movesBad && r.Offset < next && !w.hasDeadLetter(r.Value) {
 				l.Lost = append(l.Lost, "a bad record")
-			case !ok || !d.wants(o):
-			case slices.ContainsFunc(copies, func(invoice order) bool { return invoice.Cents != d.price(o) }):
-				l.Wrong = append(l.Wrong, o.ID)
-				l.damage(unique.name, true)
-			case !d.AtLeastOnce && (len(copies) > 1 || len(copies) == 1 && w.isAboutToRepeat(o)):
-				l.Doubled = append(l.Doubled, o.ID)
-				l.damage(unique.name, len(copies) > 1)
-			case len(last.of(o)) > 0 || slices.ContainsFunc(dead, o.isSame):
-			case isWrittenAgain || slices.ContainsFunc(unsent, func(m message) bool { return o.isSame(m.Order) }):
-				l.Pending = append(l.Pending, o.ID)
-			default:
-				l.Lost = append(l.Lost, o.ID)
-				l.damage(last.name, true)
-				l.damage(unique.name, len(copies) == 0)
+			}
+			for _, o := range orders {
+				copies := unique.of(o)
+				isWrittenAgain := (r.Offset >= next || slices.ContainsFunc(waiting, o.isSame)) && (len(copies) == 0 || !d.of(o).Key)
+				switch {
+				case !d.wants(o):
+				case slices.ContainsFunc(copies, func(invoice order) bool { return invoice.Cents != d.price(o) }):
+					l.Wrong = append(l.Wrong, o.ID)
+					l.damage(unique.name, true)
+				case !d.AtLeastOnce && (len(copies) > 1 || len(copies) == 1 && w.isAboutToRepeat(o)):
+					l.Doubled = append(l.Doubled, o.ID)
+					l.damage(unique.name, len(copies) > 1)
+				case len(last.of(o)) > 0 || slices.ContainsFunc(dead, o.isSame):
+				case isWrittenAgain || slices.ContainsFunc(unsent, func(m message) bool { return o.isSame(m.Order) }):
+					l.Pending = append(l.Pending, o.ID)
+				default:
+					l.Lost = append(l.Lost, o.ID)
+					l.damage(last.name, true)
+					l.damage(unique.name, len(copies) == 0)
+				}
 			}
 		}
 	}

@@ -36,16 +36,16 @@ func (c *client) newProducer(txnID *string) *producer {
 
 const transactionalBit = 0x10
 
-func (p *producer) produce(topic string, value []byte) error {
+func (p *producer) produce(topic string, value []byte, headers ...kmsg.Header) error {
 	p.waitUntil(&p.idle, func() bool { return !p.isBusy })
 	p.isBusy = true
-	err := p.write(p.world.topic(topic), value)
+	err := p.write(p.world.topic(topic), value, headers...)
 	p.isBusy = false
 	p.idle.notify()
 	return err
 }
 
-func (p *producer) write(topic string, value []byte) error {
+func (p *producer) write(topic string, value []byte, headers ...kmsg.Header) error {
 	options := []kafkatest.BatchOption{kafkatest.WithProducer(p.id, p.epoch, p.sequences[topic])}
 	if p.txnID != nil {
 		options = append(options, kafkatest.WithAttributes(transactionalBit))
@@ -55,7 +55,7 @@ func (p *producer) write(topic string, value []byte) error {
 		}
 		p.isOpen = true
 	}
-	req := simtest.ProduceRequest(topic, 9, -1, map[int32][]byte{0: kafkatest.NewBatch([]kmsg.Record{{Value: value}}, options...)})
+	req := simtest.ProduceRequest(topic, 9, -1, map[int32][]byte{0: kafkatest.NewBatch([]kmsg.Record{{Value: value, Headers: headers}}, options...)})
 	req.TransactionID = p.txnID
 	_, err := p.request(req)
 	if err == nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A service writes an invoice for each order, as its design says.
@@ -222,6 +223,10 @@ func (s *service) flush() {
 		s.merge(batch)
 		return
 	}
+	if s.Layout == batchedOutputs && len(batch) > 0 {
+		s.publishBatch(batch)
+		return
+	}
 	for _, r := range batch {
 		s.work(r)
 	}
@@ -255,28 +260,37 @@ func (s *service) work(r *kgo.Record) {
 		s.project(r)
 		return
 	}
-	o, _ := s.parse(r)
+	for _, o := range s.ordersOf(r) {
+		s.bill(o)
+	}
+	s.done(r)
+}
+
+func (s *service) bill(o order) {
 	s.sleep(s.WorkTime)
 	d := s.choose(o)
-	cents, attempts := o.Cents*s.rateOf(d, o), 0
+	rate, attempts := s.rateOf(d, o), 0
 	write := func() error {
 		attempts++
-		invoice := o
-		invoice.Cents = cents
-		if d.AddsAtRetry {
-			invoice.Cents *= attempts
-		}
-		if s.Attempts {
-			invoice.Attempts = attempts
-		}
-		return s.write(d, invoice)
+		return s.write(d, d.invoice(o, rate, attempts))
 	}
 	s.attempt(d, o, write)
 	if s.WritesTwice {
 		s.attempt(d, o, write)
 	}
 	s.world.done.Store(o.number(), true)
-	s.done(r)
+}
+
+// invoice returns what the nth attempt writes for an order.
+func (d *design) invoice(o order, rate, attempt int) order {
+	o.Cents *= rate
+	if d.AddsAtRetry {
+		o.Cents *= attempt
+	}
+	if d.Attempts {
+		o.Attempts = attempt
+	}
+	return o
 }
 
 func (s *service) rateOf(d *design, o order) int {
@@ -326,12 +340,13 @@ func (s *service) charge(d *design, o order) error {
 }
 
 func (s *service) publish(o order) error {
-	return s.produce(s.own(invoicesTopic, s.handler(o)), s.encode(o))
+	value, headers := s.encodeInvoice(o)
+	return s.produce(s.own(invoicesTopic, s.handler(o)), value, headers...)
 }
 
 // produce exits if the producer is fenced.
-func (s *service) produce(topic string, value []byte) error {
-	err := s.producer.produce(topic, value)
+func (s *service) produce(topic string, value []byte, headers ...kmsg.Header) error {
+	err := s.producer.produce(topic, value, headers...)
 	if err != nil && !errors.Is(err, kerr.InvalidRecord) {
 		s.logf("produce: %v", err)
 		s.exit(1)

@@ -84,6 +84,7 @@ var synonyms = map[string][]string{
 	"ref":          {"reference", "code"},
 	"type":         {"event_type", "action", "variant", "flow"},
 	"customer":     {"account", "owner"},
+	"items":        {"lines", "positions", "parts"},
 	"cents":        {"amount", "total", "quota_bytes", "duration_minutes", "carbon_offset"},
 	"units":        {"quantity", "on_hand"},
 	"status":       {"state", "phase"},
@@ -153,7 +154,7 @@ func (s style) statement(own string) string {
 }
 
 // members has the names in the JSON of records, requests and responses.
-var members = []string{"id", "ref", "customer", "cents", "test", "type", "at", "attempts", "ok", "error"}
+var members = []string{"id", "ref", "customer", "cents", "test", "type", "at", "attempts", "ok", "error", "items"}
 
 // rename translates the members of a text in JSON, or translates them back.
 func (s style) rename(text string, back bool) string {

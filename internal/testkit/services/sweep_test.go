@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,10 +44,13 @@ func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 	o.Verbose = true
 	s, start := &swept{model: m}, o.Start
 	var runs sync.Map
+	var started atomic.Uint64
 	o.Start = func(l stage.Launch) (play.Broker, error) {
 		b, err := start(l)
 		if err == nil {
-			runs.Store(l.Run, b.(interface{ base() *world }).base())
+			w := b.(interface{ base() *world }).base()
+			w.serial = started.Add(1)
+			runs.Store(l.Run, w)
 		}
 		return b, err
 	}
@@ -109,6 +113,9 @@ func (d *design) program(t *testing.T) spec.Program {
 	p := spec.Program{Command: []string{"billing"}, Inputs: []string{writeInput(t, d.style, d.topic(ordersTopic), d.orders())}}
 	if d.Handlers > 0 {
 		p.Inputs = d.handlerInputs(t)
+	}
+	if d.Layout == itemLists {
+		p.Inputs = []string{writeInput(t, d.style, d.topic(ordersTopic), d.lists)}
 	}
 	if d.Shape != "" {
 		p.InputKey = d.word("customer")

@@ -33,6 +33,7 @@ type world struct {
 	style
 	design *design
 	name   string
+	serial uint64 // of the run in its sweep
 	store  *store
 
 	customersRead atomic.Int64 // by any process
