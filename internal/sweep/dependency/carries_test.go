@@ -35,16 +35,22 @@ func testCarries(t *testing.T, server *Server) {
 			t.Fatal("the statement did not fail")
 		}
 		check(t, exec(conn, "commit"))
+		if exec(conn, "INSERT INTO missing VALUES ($1)", 1) == nil { // a driver that prepares it never executes it
+			t.Fatal("the statement did not fail")
+		}
 		var got []string
 		for _, c := range p.CallsSince(mark) {
 			if got = append(got, fmt.Sprintf("%v %s", c.Inputs, c.Txn)); c.Rows != nil {
 				got[len(got)-1] += fmt.Sprint(" rows=", *c.Rows)
 			}
+			if c.Writes && c.Error != "" {
+				got[len(got)-1] += c.Error
+			}
 			if c.Answer != nil {
 				got[len(got)-1] += fmt.Sprint(" ", *c.Answer)
 			}
 		}
-		want := []string{"[] begins", "[1] inside rows=1", "[0] inside rows=0", "[] commits", "[2]  rows=1", "[]  rows=1 false", "[] begins", "[] inside", "[] aborts"}
+		want := []string{"[] begins", "[1] inside rows=1", "[0] inside rows=0", "[] commits", "[2]  rows=1", "[]  rows=1 false", "[] begins", "[] inside", "[] aborts", "[] SQLSTATE 42P01"}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", mode, diff)
 		}

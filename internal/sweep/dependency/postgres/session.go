@@ -44,8 +44,9 @@ type session struct {
 	isStreaming bool // only the goroutine of the responses uses it
 
 	mu        sync.Mutex
-	waiting   []request       // for their responses, oldest first
-	completed []database.Call // have a response, but the Sync that commits them has none yet
+	waiting   []request           // for their responses, oldest first
+	parsing   []sqltext.Statement // whose Parse has no response yet, oldest first
+	completed []database.Call     // have a response, but the Sync that commits them has none yet
 	copy      copyState
 	answer    *bool // of the last row, until its statement is complete
 }
@@ -72,6 +73,7 @@ const (
 const (
 	msgComplete, msgEmpty, msgSuspended, msgError  = 'C', 'I', 's', 'E'
 	msgReady, msgCopyIn, msgAuthentication, msgRow = 'Z', 'G', 'R', 'D'
+	msgParsed                                      = '1'
 )
 
 // A copyState says where a COPY FROM STDIN is, because the server ignores a Sync during one.
@@ -178,7 +180,9 @@ func (s *session) readRequest(kind byte, body []byte) database.Call {
 		}
 	case msgParse:
 		if m := new(pgproto3.Parse); m.Decode(body) == nil {
-			remember(s.statements, m.Name, readStatement(m.Query, s.clone.readers))
+			statement := readStatement(m.Query, s.clone.readers)
+			remember(s.statements, m.Name, statement)
+			s.expectParse(statement)
 		}
 	case msgBind:
 		if m := new(pgproto3.Bind); m.Decode(body) == nil {
@@ -352,6 +356,7 @@ func withoutChannelBinding(out *bytes.Buffer, body []byte) {
 func (s *session) readResponse(kind byte, body []byte) (ended []database.Call, withhold bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.followParseLocked(kind, body)
 	ready := slices.IndexFunc(s.waiting, func(r request) bool { return r.kind != msgExecute })
 	switch {
 	case len(s.waiting) == 0:
