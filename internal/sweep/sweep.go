@@ -142,6 +142,9 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	for _, warning := range o.idleInSweep(b) {
 		s.notice(warning)
 	}
+	for _, w := range b.FailingWrites {
+		s.notice(w.Note().Text)
+	}
 	r.Describe(b)
 	r.Tuned = s.tuning.Settings()
 	trials, left, err := o.plan(b)

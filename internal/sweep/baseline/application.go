@@ -157,7 +157,9 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
 	b.Outputs = a.describe(b.Profile.Requests)
-	b.Notes = slices.Concat(b.Notes, note.OfRequests(s, x), a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
+	b.Notes = append(b.Notes, note.OfRequests(s, x)...)
+	b.findFailingWrites(x, y)
+	b.Notes = slices.Concat(b.Notes, a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())
 	return b, nil
 }
 

@@ -29,6 +29,7 @@ import (
 type Baseline struct {
 	HasUnnamedOutputs bool     // see hasUnnamedOutputs
 	Unjudged          []string // the sinks of the background in which nothing has a word of the input
+	FailingWrites     []FailingWrite
 
 	Spec    *spec.Spec
 	Program spec.ProgramKind
@@ -98,6 +99,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	if program.KeepsRunning() {
 		base.findWaiting(a, b)
 		base.findExpiring(a)
+		base.findFailingWrites(a, b)
 		base.Notes = append(base.Notes, base.describeBackground(a)...)
 		base.HasUnnamedOutputs = hasUnnamedOutputs(s, a) || hasUnnamedOutputs(s, b)
 	}

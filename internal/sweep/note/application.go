@@ -18,11 +18,7 @@ import (
 
 // OfRequests returns what the user should know about the requests of a run without faults.
 func OfRequests(s *spec.Spec, r *recording.Recording) []Note {
-	var acts []trace.Act
-	for i := range s.RequestFile.Requests {
-		acts = append(acts, recording.ActsOf(r, i)...)
-	}
-	return slices.Concat(idleNotes(s, acts, r.Survey.HasTopics), unwrittenNotes(s, r), failingNotes(acts))
+	return slices.Concat(idleNotes(s, recording.ActsAtWork(r), r.Survey.HasTopics), unwrittenNotes(s, r))
 }
 
 // idleNotes names the processes that do nothing for any request. It skips a process without a connection to the broker, such as a gateway.
@@ -50,23 +46,6 @@ func unwrittenNotes(s *spec.Spec, r *recording.Recording) (notes []Note) {
 		}
 		if empty := slices.DeleteFunc(slices.Clone(s.Habits[name].Topics), isKnown); len(empty) > 0 {
 			notes = append(notes, Note{Name: EmptyTopic, Text: fmt.Sprintf("%s reads %s, which no request writes to: does a send fail unnoticed?", phrase.NameOf(name), phrase.TopicList(empty))})
-		}
-	}
-	return notes
-}
-
-// failingNotes names the writes that never succeed.
-func failingNotes(acts []trace.Act) (notes []Note) {
-	for _, a := range acts {
-		if len(notes) >= phrase.MaxListed {
-			break
-		}
-		isFailedWrite := a.Kind == trace.Called && a.Writes && a.Error != ""
-		succeeds := func(other trace.Act) bool {
-			return other.Text == a.Text && other.Instance == a.Instance && other.Error == ""
-		}
-		if isFailedWrite && !slices.ContainsFunc(acts, succeeds) {
-			notes = text.AppendNew(notes, Note{Name: FailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(a.Text), phrase.NameOf(a.Process), a.Error)})
 		}
 	}
 	return notes

@@ -16,6 +16,18 @@ func ActsOf(r *Recording, request int) []trace.Act {
 	return slices.DeleteFunc(slices.Clone(r.Acts), func(a trace.Act) bool { return a.Seconds < x.Began || a.Seconds >= x.Ended })
 }
 
+// ActsAtWork returns the acts that began during a request of an application, or since the first records reached a service.
+func ActsAtWork(r *Recording) (acts []trace.Act) {
+	if r.Requests != nil {
+		for request := range r.Requests.Exchanges {
+			acts = append(acts, ActsOf(r, request)...)
+		}
+	} else if first := slices.IndexFunc(r.Acts, func(a trace.Act) bool { return a.Kind == trace.Fetched }); first >= 0 {
+		acts = r.Acts[first:]
+	}
+	return acts
+}
+
 // WritesTo returns a function that reports whether a write of a run goes to a sink.
 func WritesTo(sink, run string) func(*trace.Act) bool {
 	kind, name := compare.SplitSink(sink)

@@ -124,6 +124,7 @@ func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) 
 			untestedProcesses(b.Spec, plan.All, r.Remedies),
 			emptyTopics,
 			untestedTables(b, r.Remedies),
+			untestedWrites(b, r.Remedies),
 			r.uncovered(b, slices.Concat(plan.ByDefault, plan.Chosen)),
 		)
 		r.cover(b, plan.Chosen)

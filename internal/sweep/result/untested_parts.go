@@ -51,6 +51,14 @@ func untestedTables(b *baseline.Baseline, remedies Remedies) []string {
 	return []string{remedies.with("the URL's user may not read "+phrase.PlaceList(b.Survey.Unreadable), "grant SELECT, or use --ignore")}
 }
 
+// untestedWrites returns a phrase for each write that fails without faults, too.
+func untestedWrites(b *baseline.Baseline, remedies Remedies) (phrases []string) {
+	for _, w := range b.FailingWrites {
+		phrases = append(phrases, remedies.with(phrase.Quote(w.Text)+" never succeeded", "unless you expect "+w.Error+" there, run your migrations or correct the input"))
+	}
+	return phrases
+}
+
 // untestedOutputs returns a phrase for each reason why a loss could not have shown.
 func untestedOutputs(b *baseline.Baseline) []string {
 	phrases := hiddenLosses(b)

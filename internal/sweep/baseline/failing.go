@@ -1,0 +1,48 @@
+package baseline
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// A FailingWrite is a call that never succeeds, even without faults, such as an INSERT whose migration is missing. No cell can break there.
+type FailingWrite struct{ Text, Process, Error string }
+
+// Note returns the note about it.
+func (w FailingWrite) Note() note.Note {
+	return note.Note{Name: note.FailingCall, Text: fmt.Sprintf("even without faults %s of %s always gets %s", phrase.Quote(w.Text), phrase.NameOf(w.Process), w.Error)}
+}
+
+// findFailingWrites keeps the first of them. It skips the start of a run, where a CREATE TABLE may rightly fail each time.
+func (b *Baseline) findFailingWrites(x, y *recording.Recording) {
+	b.FailingWrites = failingWrites(recording.ActsAtWork(x), recording.ActsAtWork(y))
+	for _, w := range b.FailingWrites {
+		b.Notes = append(b.Notes, w.Note())
+	}
+}
+
+// failingWrites returns the writes that fail in both runs, and succeed in neither.
+func failingWrites(x, y []trace.Act) (all []FailingWrite) {
+	type call struct {
+		instance int
+		shape    string
+	}
+	succeeds, failsInY, isListed := map[call]bool{}, map[call]bool{}, map[call]bool{}
+	for i, a := range slices.Concat(x, y) {
+		c := call{a.Instance, a.Shape}
+		succeeds[c] = succeeds[c] || a.Error == ""
+		failsInY[c] = failsInY[c] || i >= len(x)
+	}
+	for _, a := range x {
+		c := call{a.Instance, a.Shape}
+		if a.Kind == trace.Called && a.Writes && !succeeds[c] && failsInY[c] && !isListed[c] {
+			all, isListed[c] = append(all, FailingWrite{Text: a.Text, Process: a.Process, Error: a.Error}), true
+		}
+	}
+	return all[:min(len(all), phrase.MaxListed)]
+}
