@@ -150,6 +150,13 @@ func keyOf(columns []Column, early, a, b []Record) []Column {
 	if len(key) == 0 || !sameCells(a, b, key) {
 		return nil
 	}
+	ids := map[string]bool{}
+	for i := range a {
+		ids[joinCells(&a[i], key)] = true
+	}
+	if len(ids) < len(a) {
+		return nil // a unique column may be NULL in many rows
+	}
 	isGenerated := slices.ContainsFunc(key, func(c Column) bool { return c.Generated })
 	if isGenerated && !sameCells(early, a, key) {
 		return nil // the input adds rows, and an INSERT that fails uses up an id
