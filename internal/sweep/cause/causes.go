@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -139,6 +140,9 @@ func (e *Evidence) writer() string {
 func (e *Evidence) Missing() string {
 	if s := e.Stale(); s != nil && s.Stale.Keeps {
 		return "not applied to " + phrase.SinkName(e.Finding.Sink)
+	}
+	if len(e.Finding.Subjects) > 0 && lists.Every(e.Finding.Subjects, func(s compare.Subject) bool { return s.IsPartial }) {
+		return "only in part in " + phrase.SinkName(e.Finding.Sink)
 	}
 	return phrase.MissingIn(e.Finding.Sink)
 }

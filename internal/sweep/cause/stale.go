@@ -88,6 +88,8 @@ func (e *Evidence) staleRow() string {
 	case s.Field != "":
 		values := compare.WrongField(s.Field, compare.Counted, s.Got, s.Want)
 		return fmt.Sprintf("%s of %s is %s, and %s without faults", compare.FieldName(e.Finding.Sink, s.Field), row, phrase.ShownValue(values, s.Got), phrase.ShownValue(values, s.Want))
+	case s.Stale.IsBack:
+		return row + " is back, which the second instance had deleted"
 	case s.Stale.IsLostDelete():
 		return row + " is still there, which is deleted without faults"
 	case s.Stale.Keeps:

@@ -83,9 +83,10 @@ type Subject struct {
 	Input  int    // the index of the input record, or NoInput
 	Detail string // for an aggregate or an amount, its two values
 
-	Shared bool   // other input records have the word, too, and Input is the first
-	Holder Holder // of a missing record, or of the records that an amount lacks
-	Stale  *Stale // nil unless the snapshots name the record; it may then have a Field with its values
+	Shared    bool   // other input records have the word, too, and Input is the first
+	IsPartial bool   // the record has some of its outputs, so only the multiset shows its loss
+	Holder    Holder // of a missing record, or of the records that an amount lacks
+	Stale     *Stale // nil unless the snapshots name the record; it may then have a Field with its values
 
 	// Only a wrong value has these.
 	Field     string
@@ -141,6 +142,8 @@ type Sink struct {
 	Traced int `json:"traced,omitempty"`
 	// Twice says that each output has an equal one.
 	Twice bool `json:"twice,omitempty"`
+	// Positions is the number of Values that look like offsets or sequence numbers.
+	Positions int `json:"-"`
 }
 
 // An expectation is what one sink holds without faults.
@@ -182,6 +185,7 @@ type Reference struct {
 	sinks        []Sink
 	expectations map[string]expectation
 	fields       map[string]*ownFields
+	multisets    map[string]*multiset
 	disorders    []Disorder
 }
 
@@ -195,7 +199,7 @@ func (d *Disagreement) Error() string { return fmt.Sprintf("%s: %s", d.Sink, d.D
 
 // NewReference returns the reference for two runs without faults. The error is a *Disagreement.
 func NewReference(rules Rules, a, b Run) (*Reference, error) {
-	r := &Reference{rules: rules, expectations: make(map[string]expectation), fields: make(map[string]*ownFields)}
+	r := &Reference{rules: rules, expectations: make(map[string]expectation), fields: make(map[string]*ownFields), multisets: make(map[string]*multiset)}
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(names)
 	for _, sink := range slices.Compact(names) {
@@ -227,6 +231,12 @@ func (r *Reference) addSink(s Sink, a, b []Record) error {
 	}
 	if r.fields[s.Name] == nil && s.Method != NotAtAll {
 		s.Skipped = unowned(&s, expected, rules.Tables[s.Name])
+	}
+	if m := r.newMultiset(&s, traced, labelsOf(expected), a, b); m != nil {
+		r.multisets[s.Name] = m
+		if s.PerRecord != nil {
+			s.PerRecord = m.perRecord()
+		}
 	}
 	if s.PerRecord != nil && traced != nil {
 		s.Traced = len(traced.records)
@@ -318,6 +328,9 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 		e.compare(run[sink.Name], d)
 		if t, isTable := e.(*table); isTable && d[WrongValue] != nil {
 			t.values.explain(d[WrongValue], dead)
+		}
+		if m := r.multisets[sink.Name]; m != nil {
+			m.addLost(run[sink.Name], d)
 		}
 		r.relocate(d, dead, moreDead, HasValue, Moved)
 		r.relocate(d, waiting, moreWaiting, HasOther, Waiting)

@@ -22,12 +22,13 @@ func (r rowState) equal(other rowState) bool {
 
 // A rowReader reads one sink. It keeps only the fields on which the runs without faults agree.
 type rowReader struct {
-	rules  *Rules
-	sink   string
-	key    []Column            // of a table, or nil
-	last   *last               // of a sink of --last, or nil
-	paths  []string            // of the compared fields, sorted
-	parsed map[string]rowState // by textOf; it saves parsing the rows that the input does not touch
+	rules     *Rules
+	sink      string
+	key       []Column            // of a table, or nil
+	last      *last               // of a sink of --last, or nil
+	isKeyless bool                // the Kafka key of a record is a field like any other
+	paths     []string            // of the compared fields, sorted
+	parsed    map[string]rowState // by textOf; it saves parsing the rows that the input does not touch
 }
 
 func (r *Reference) newRowReader(sink string, a, b Run) *rowReader {
@@ -64,6 +65,9 @@ func (r *rowReader) records(run Run) []Record {
 
 // keyOf returns the Kafka key of a record, or the key columns of a row.
 func (r *rowReader) keyOf(record *Record) string {
+	if r.isKeyless {
+		return ""
+	}
 	return string(record.Key) + joinCells(record, r.key)
 }
 

@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"sort"
 
@@ -20,6 +21,8 @@ type Stale struct {
 	Until int    // the longest prefix in which no record touches the row again
 	Lacks bool   // something that the record writes is missing
 	Keeps bool   // something that it replaces or deletes is still there
+
+	IsBack bool // the row was deleted, and then written again; the record is the one whose version it has, if that is known
 }
 
 // IsLostDelete reports whether nothing is wrong but a row that should be gone.
@@ -57,6 +60,28 @@ func (s *Snapshots) LostIn(sink string, run Run, at Prefix) []Difference {
 		}
 	}
 	return nil
+}
+
+// Back returns the rows that the input deletes, and that are in a later look at a run although they were not in an earlier one.
+func (s *Snapshots) Back(earlier, later Run) (all []Difference) {
+	for _, h := range s.judged(overwritten) {
+		before, after := h.read(earlier), h.read(later)
+		for _, id := range slices.Sorted(maps.Keys(after)) {
+			c := rowComparison{history: h, id: id, versions: h.rows[id], got: after[id]}
+			deleted, hasExisted := c.after(func(v version) bool { return v.count > 0 })
+			if !hasExisted || c.want().count > 0 || before[id].count > 0 {
+				continue
+			}
+			blamed := deleted
+			if next, ok := c.after(func(v version) bool { return v.equal(c.got) }); ok && next > 1 { // no record has written the first version
+				blamed = next - 1
+			}
+			d := c.blame(Unexpected, blamed)
+			d.Stale.Keeps, d.Stale.IsBack = true, true
+			all = append(all, d)
+		}
+	}
+	return all
 }
 
 // compare compares each row of one sink with its snapshot after the prefix. isKnown is false if a row is as in no snapshot.

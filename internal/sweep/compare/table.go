@@ -75,6 +75,17 @@ func joinCells(row *Record, columns []Column) string {
 	return strings.Join(cells, ", ")
 }
 
+// countPositions returns the number of columns whose values look like offsets or sequence numbers.
+func countPositions(columns []Column, rows []Record) int {
+	return len(lists.Filter(columns, func(c Column) bool {
+		values := make([]string, len(rows))
+		for i := range rows {
+			values[i] = string(cell(&rows[i], c.Name))
+		}
+		return len(rows) > 0 && arePositions(slices.Compact(slices.Sorted(slices.Values(values))))
+	}))
+}
+
 // A table expects the words of the input in some columns, and values in others.
 type table struct {
 	words  *words // or nil
@@ -126,7 +137,7 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 		t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	}
 	if !r.OnlyWords {
-		t.values, s.Values = v, v.names()
+		t.values, s.Values, s.Positions = v, v.names(), countPositions(v.amounts, a)
 	}
 	switch {
 	case t.words != nil:

@@ -102,16 +102,26 @@ func pauseForSecond(p *play.Player) {
 
 // causeOfZombie explains a finding by what the paused instance has written after it had lost its partitions.
 func causeOfZombie(e *cause.Evidence) *cause.Cause {
-	const advice = "an instance that was paused does not know that its partitions have moved, so let the store reject its writes: " +
+	const rejectWrites = "an instance that was paused does not know that its partitions have moved, so let the store reject its writes: "
+	const advice = rejectWrites +
 		"with a unique constraint, with a version in the update, or with the group's generation in the transaction (sendOffsetsToTransaction with the group metadata)"
+	sink := phrase.SinkName(e.Finding.Sink)
+	staleWrite := func(text, can string) *cause.Cause {
+		c := &cause.Cause{Text: text, Mistake: cause.Overwrites, Advice: advice}
+		if e.AllowsDuplicates {
+			c.Note = &note.Note{Name: note.Stale, Text: "an instance that was paused can " + can + " in " + sink}
+		}
+		return c
+	}
 	switch {
+	case e.Finding.IsStale() && e.Stale().Stale.IsBack:
+		c := staleWrite("a deleted row is back in "+sink+", because the paused instance went on and wrote it", "bring back a deleted row")
+		c.Advice = rejectWrites + "keep a deleted row with a mark and a version, and let each write check that version"
+		return c
 	case e.IsOverwritten(), e.Reread && isSharedValueWrong(e):
-		c := &cause.Cause{Text: "another value in " + phrase.SinkName(e.Finding.Sink) + ", after both instances had handled the input", Mistake: cause.Overwrites, Advice: advice}
+		c := staleWrite("another value in "+sink+", after both instances had handled the input", "overwrite a newer value")
 		if isAddedAgain(e) {
 			c.Mistake, c.Reach = cause.RepeatsWork, cause.AtThisFault
-		}
-		if e.AllowsDuplicates {
-			c.Note = &note.Note{Name: note.Stale, Text: "an instance that was paused can overwrite a newer value in " + phrase.SinkName(e.Finding.Sink)}
 		}
 		return c
 	case e.IsRepeat() && e.Reread && mayHaveReachedBoth(e):
@@ -119,7 +129,7 @@ func causeOfZombie(e *cause.Evidence) *cause.Cause {
 	case e.IsLoss() && wasWrittenBeforeResume(e):
 		return &cause.Cause{Text: e.Missing() + ", although it was written there before the paused instance went on", Mistake: cause.Overwrites, Advice: advice}
 	case !e.IsRepeat() && wasThereBeforeResume(e):
-		return &cause.Cause{Text: phrase.SinkName(e.Finding.Sink) + " was right until the paused instance went on, and overwrote it", Mistake: cause.Overwrites, Advice: advice}
+		return &cause.Cause{Text: sink + " was right until the paused instance went on, and overwrote it", Mistake: cause.Overwrites, Advice: advice}
 	}
 	return nil
 }

@@ -18,6 +18,9 @@ type classified struct {
 	doubts   []Problem         // that are undecided
 	isBehind bool              // some record is missing that the program has still to handle
 	waitsIn  string            // the transit sink in which records of a blocked program wait, or ""
+
+	outputs compare.Run // that were compared
+	isWhole bool        // the program has handled the usual input to its end, so the outputs should be as without faults
 }
 
 // lacksRecord reports whether some record is lost, or may be.
@@ -52,6 +55,9 @@ func (c *classified) addByFate(short *shortfall.Shortfall, f compare.Finding, r 
 	differences := f.Differences()
 	for i, fate := range short.FatesOf(f) {
 		d := doubtAbout(short, fate, f, r, goal)
+		if d == nil && differences[i].IsPartial && fate.IsUncommitted() && !hasStoppedEarly {
+			d = &uncommittedPart
+		}
 		switch {
 		case fate == shortfall.InBatch && usuallyLeavesBatch: // the last records wait for a full batch without faults, too
 			continue
@@ -85,6 +91,7 @@ var (
 	SilentGroup     = doubt{"but a group that reads it never commits, so it may still be waiting", "let each group commit its offsets"}
 	unfilledBatch   = doubt{"and not committed, also after a restart", "if the program writes only full batches, let it write the rest after some time"}
 	openTransaction = doubt{"but an open transaction hides a part of the outputs", "use --abort-transactions, or raise --timeout above the transaction's timeout"}
+	uncommittedPart = doubt{"but only in part, and the record is not committed", "let the program commit its offsets, so that a run shows when it is done with a record"}
 	storedElsewhere = doubt{"but stored elsewhere, and the program did not run to its end", "let the program get past what has stopped it, so that it can finish its work"}
 )
 

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -47,6 +48,9 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	differences, wrongFields := compareOutputs(decision, r, b, rules)
 	decision.Problems = slices.Concat(
 		Explain(decision, r, b, rules, differences.findings, wrongFields), differences.doubts, problemsOfEnding(decision, r, b, rules, &differences))
+	if differences.isWhole && lists.Every(decision.Problems, isAllowedDuplicate) {
+		decision.Problems = append(decision.Problems, mismatches(b, &differences, wrongFields)...)
+	}
 	if r.Waited > b.Spec.Timers.Lost { // longer than the usual wait for a missing record, so the user may wonder
 		decision.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
 			"--abort-transactions ends it at once", r.Waited.Round(time.Second))
@@ -65,6 +69,9 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	differences = classify(short, r, rules.Goal)
 
 	isCompleted := r.Ending == recording.Completed
+	if isCompleted {
+		differences.findings = withRowsBack(differences.findings, r, b)
+	}
 	comparesAll := rules.Compare == nil // otherwise the fault has its own comparison
 	endsEarlyOnPurpose := rules.EndsAtCommit || hasShorterInput(r)
 	hasFinalAmounts := isCompleted && !differences.isBehind && !endsEarlyOnPurpose
@@ -73,6 +80,7 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	if hasFinalAmounts && mayLeaveAmountsOut {
 		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, short.Findings)...)
 	}
+	differences.outputs, differences.isWhole = short.Outputs, hasFinalAmounts && !mayLeaveAmountsOut
 	decision.Notes = slices.Concat(decision.Notes, note.OfNewSinks(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))
 	if isCompleted && comparesAll {
 		wrongFields = fieldsBesideStale(b.Reference.CompareFields(r.Outputs), short.Findings, r, b)

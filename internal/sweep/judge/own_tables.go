@@ -76,11 +76,11 @@ func isOnlyCounted(b *baseline.Baseline, sink string) bool {
 }
 
 // hasOnlyMarks guesses whether a table only marks records as handled: another output has more compared fields.
-// For example, an inbox has only ids, and the ledger beside it has ids and amounts. Rows that are deleted from the ledger must count as lost.
+// For example, an inbox has only ids and offsets, and the ledger beside it has ids and amounts. Rows that are deleted from the ledger must count as lost.
 func hasOnlyMarks(all []compare.Sink, table string) bool {
 	values := func(s compare.Sink) int { return len(s.Values) + len(s.Fields) }
 	own := slices.IndexFunc(all, func(s compare.Sink) bool { return s.Name == table })
-	return own >= 0 && slices.ContainsFunc(all, func(s compare.Sink) bool { return values(s) > values(all[own]) })
+	return own >= 0 && slices.ContainsFunc(all, func(s compare.Sink) bool { return s.Name != table && values(s) > values(all[own])-all[own].Positions })
 }
 
 // wasStored reports whether the program has written and committed each row that a finding misses.

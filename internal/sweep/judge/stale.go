@@ -49,6 +49,25 @@ func aliasesOf(e *cause.Evidence) []Alias {
 	}
 }
 
+// withRowsBack names the deleted rows that a paused instance has brought back. Words take such a row for a duplicate, or miss it.
+func withRowsBack(findings []compare.Finding, r *recording.Recording, b *baseline.Baseline) []compare.Finding {
+	if r.BeforeResume == nil || b.Stepwise == nil {
+		return findings
+	}
+	var back []compare.Finding
+	for _, d := range b.Stepwise.Back(r.BeforeResume, r.Outputs) {
+		if len(back) == 0 || back[len(back)-1].Sink != d.Sink {
+			back = append(back, compare.Finding{})
+		}
+		back[len(back)-1].Add(d)
+	}
+	others := slices.DeleteFunc(findings, func(f compare.Finding) bool {
+		isSurplus := f.Kind == compare.Duplicated || f.Kind == compare.Unexpected
+		return isSurplus && slices.ContainsFunc(back, func(rows compare.Finding) bool { return rows.Sink == f.Sink && rows.Records >= f.Records })
+	})
+	return append(others, back...)
+}
+
 // fieldsBesideStale returns the wrong fields that neither a stale row nor a shorter input explains.
 func fieldsBesideStale(fields []compare.Difference, findings []compare.Finding, r *recording.Recording, b *baseline.Baseline) []compare.Difference {
 	if !hasShorterInput(r) {

@@ -1,0 +1,56 @@
+package judge
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file is the last check of a cell that would pass: its outputs, as a multiset, must be those without faults.
+
+func isAllowedDuplicate(p Problem) bool { return p.Outcome == cell.Duplicated && !p.Breaks }
+
+// mismatches returns an undecided problem for each sink that differs in a way that no other comparison has found, and so no excuse explains.
+func mismatches(b *baseline.Baseline, differences *classified, wrongFields []compare.Difference) (all []Problem) {
+	known := slices.Clone(wrongFields)
+	for _, f := range differences.findings {
+		known = append(known, f.Differences()...)
+	}
+	for _, m := range b.Reference.Mismatches(differences.outputs, known, b.AllowsDuplicates) {
+		p := Problem{
+			Outcome: cell.Undecided, Sink: phrase.UserName(m.Sink), Records: max(m.Records, 1), Names: NamesOf(&m.Finding),
+			Cause:  "the outputs in " + phrase.SinkName(m.Sink) + " are not those without faults",
+			Advice: "check what the program writes there; if that may differ after a fault, use " + phrase.IgnoreFlag(phrase.UserName(m.Sink)),
+		}
+		if m.Field != "" {
+			field := compare.FieldName(m.Sink, m.Field)
+			p.Cause, p.Advice = field+" is not as without faults", "check that value; if it may differ after a fault, use "+phrase.IgnoreFlag(field)
+		}
+		p.Text = fmt.Sprintf("%s: %s missing and %d extra%s", p.Cause, text.Plural(m.Missing, "output is", "outputs are"), m.Extra, suchAs(m.Example))
+		if m.Records > 0 {
+			p.Text = phrase.RecordsText(b.Spec.Input.Index, &m.Finding) + ": " + p.Text
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+// suchAs shows the first fields of an output that are no secret, or returns "".
+func suchAs(fields compare.Fields) string {
+	var shown []string
+	for _, path := range slices.Sorted(maps.Keys(fields)) {
+		if s := (compare.Subject{Field: path, Got: fields[path]}); len(shown) < phrase.MaxListed && !phrase.IsSecretValue(s) {
+			shown = append(shown, text.Printable(path)+" "+phrase.ShownValue(s, s.Got))
+		}
+	}
+	if shown == nil {
+		return ""
+	}
+	return ", such as " + text.JoinAnd(shown)
+}
