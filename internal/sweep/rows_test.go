@@ -36,7 +36,7 @@ func TestRows(t *testing.T) {
 	checkSweeps(t, []recordedSweep{dropsItem, storesItems, lacksTable, purgesMarks, hasNulls, bringsBack})
 }
 
-func atLeastOnce(sink string) change {
+func mayRepeatIn(sink string) change {
 	return func(s *spec.Spec, _ *recording.Recording) { s.Duplicates = map[string]bool{sink: true} }
 }
 
@@ -57,9 +57,9 @@ func TestDecisionsAboutItems(t *testing.T) {
 		"a missing item":                   {[]change{drops(items, "bolt-169")}, cell.Lost, true, "(line 2): only in part"},
 		"both items are missing":           {[]change{drops(items, "bolt-146"), drops(items, "bolt-169")}, cell.Lost, true, "(line 2): not in"},
 		"a missing item, uncommitted":      {[]change{drops(items, "bolt-169"), commitsUpTo(0)}, cell.Undecided, false, "is not committed"},
-		"an item twice, and a missing one": {[]change{drops(items, "bolt-169"), addsItem("99", "bolt-146"), atLeastOnce("items")}, cell.Undecided, false, `1 output is missing and 0 extra, such as name "bolt-169"`},
+		"an item twice, and a missing one": {[]change{drops(items, "bolt-169"), addsItem("99", "bolt-146"), mayRepeatIn("items")}, cell.Undecided, false, `1 output is missing and 0 extra, such as name "bolt-169"`},
 		"an item twice":                    {[]change{addsItem("99", "bolt-146")}, cell.Undecided, false, "0 outputs are missing and 1 extra"},
-		"an item twice, as is allowed":     {[]change{addsItem("99", "bolt-146"), atLeastOnce("items")}, cell.ExactlyOnce, false, ""},
+		"an item twice, as is allowed":     {[]change{addsItem("99", "bolt-146"), mayRepeatIn("items")}, cell.ExactlyOnce, false, ""},
 	})
 }
 
@@ -70,7 +70,7 @@ func TestRowIsBack(t *testing.T) {
 	if !strings.Contains(p.Because, "is back") || len(p.Aliases) == 0 || p.Aliases[0].Outcome != cell.Duplicated {
 		t.Errorf("%s (%s) has the aliases %v", p.Text, p.Because, p.Aliases)
 	}
-	atLeastOnce("latest")(program, nil)
+	mayRepeatIn("latest")(program, nil)
 	if r := judge(t, program, runs); r.Broken > 0 || len(r.Notes) != 1 || r.Notes[0].Name != note.Stale {
 		t.Errorf("with duplicates allowed, %d cells break, and the notes are %v", r.Broken, r.Notes)
 	}

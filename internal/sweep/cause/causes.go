@@ -261,7 +261,7 @@ func (e *Evidence) CauseOfDifference() *Cause {
 		}
 	case e.Finding.Kind == compare.Reordered:
 		return &Cause{Text: "out of order in " + sink}
-	case e.Finding.Kind == compare.WrongValue && (isWrittenAfterFailure(e.Path, e.Usual) || wentOnAfterFailure):
+	case e.Finding.Kind == compare.WrongValue && (e.Shown == compare.WrongValue || isWrittenAfterFailure(e.Path, e.Usual) || wentOnAfterFailure):
 		return &Cause{
 			Text: "another value in " + sink + ", after a call or a write had failed", Mistake: GoesOnWrongly,
 			Advice: "after a failure, work the record out again from its input, or exit: do not go on with a default, or with what the failed attempt has left",

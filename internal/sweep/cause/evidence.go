@@ -31,7 +31,7 @@ type Evidence struct {
 
 	// The paths of the record with the fault and without. They are nil if a run has too many acts.
 	Path, Usual *story.Path
-	// Shown is Lost or Duplicated if the paths show that as the cause of a wrong value. It is WrongValue if the record was written as usual after a failure.
+	// Shown is Lost or Duplicated if the paths show that as the cause of a wrong value. It is WrongValue if the record was written wrongly after a failure.
 	Shown compare.Kind
 	// IsRetriedLate says that the retry of the record has overwritten the newer records that the finding names.
 	IsRetriedLate bool
@@ -191,7 +191,7 @@ func (e *Evidence) findWriter(run *story.Run) {
 	}
 	suspects := e.suspects()
 	// Try this before counting writes, because a key may have made the repeats of other records harmless.
-	if isAimed && slices.Contains(suspects, aimed) && isWrittenAfterFailure(e.follow(run, aimed)) {
+	if isAimed && slices.Contains(suspects, aimed) && e.isWrittenWrongly(run, aimed) {
 		e.record, e.Shown = aimed, compare.WrongValue
 		return
 	}
@@ -210,7 +210,7 @@ func (e *Evidence) findWriter(run *story.Run) {
 		}
 	}
 	for _, input := range suspects {
-		if isWrittenAfterFailure(e.follow(run, input)) {
+		if e.isWrittenWrongly(run, input) {
 			e.record, e.Shown = input, compare.WrongValue
 			return
 		}
@@ -244,11 +244,25 @@ func (e *Evidence) suspects() []int {
 	return append(likely, others...)
 }
 
-// isWrittenAfterFailure reports whether a record is written as often as without faults, but a step has failed between its fetch and its write.
-// For example, the lookup of a price fails, and the program writes a default.
+// isWrittenWrongly reports whether a record is written after a failure, and the number of its writes does not explain the wrong value.
+func (e *Evidence) isWrittenWrongly(run *story.Run, input int) bool {
+	path, usual := e.follow(run, input)
+	if repeats := path.Written() - usual.Written(); repeats > 0 && usual.Written() == 1 {
+		return e.Finding.Subjects[0].RulesOutRepeats(input, repeats) && failsBeforeWrite(path)
+	}
+	return isWrittenAfterFailure(path, usual)
+}
+
+// isWrittenAfterFailure reports whether a record is written as often as without faults, but after a failure.
 func isWrittenAfterFailure(path, usual *story.Path) bool {
+	return failsBeforeWrite(path) && path.Written() == usual.Written()
+}
+
+// failsBeforeWrite reports whether a step has failed between the fetch of a record and its first write.
+// For example, the lookup of a price fails, and the program writes a default.
+func failsBeforeWrite(path *story.Path) bool {
 	write := path.Find((*story.Step).ChangedSink)
-	if write == nil || path.Written() != usual.Written() {
+	if write == nil {
 		return false
 	}
 	fetch := path.Find(func(s *story.Step) bool { return s.Role == story.Delivery && s.Life == write.Life })

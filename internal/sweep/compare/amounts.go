@@ -168,7 +168,8 @@ func (v *values) explainAmount(s *Subject, exactExcess, exactChange *big.Rat, ho
 	change, _ := exactChange.Float64()
 	inputs := v.inputsOf(s.Name)
 	isHeld := func(input int) bool { return holderOf(input).Has > HasNothing }
-	for _, way := range sharesOf(v.numbers(), inputs, change) {
+	ways := sharesOf(v.numbers(), inputs, change)
+	for _, way := range ways {
 		if isSumOf(-excess, way.of(isHeld), 1) { // a balance lacks only payments that are dead letters
 			s.Means, s.Holder = Lost, weakestHolder(inputs, holderOf)
 			return
@@ -189,10 +190,29 @@ func (v *values) explainAmount(s *Subject, exactExcess, exactChange *big.Rat, ho
 	if s.Means == Lost && s.Input != NoInput { // the amount of this record is missing, so only its holder matters
 		s.Holder = holderOf(s.Input)
 	}
+	if s.Means == Duplicated && !slices.ContainsFunc(inputs, isHeld) {
+		s.excess = &excessOfSum{excess, ways}
+	}
 	fallsShort := excess*change < 0
 	if !s.isExplained() && fallsShort && slices.ContainsFunc(inputs, isHeld) { // no sum fits, but a dead letter may be the reason
 		s.Holder = Holder{Sink: weakestHolder(inputs, holderOf).Sink, Has: HasOther}
 	}
+}
+
+// An excessOfSum is by how much an amount is off, with the guesses at what each record adds.
+type excessOfSum struct {
+	amount float64
+	ways   []shares
+}
+
+// RulesOutRepeats reports whether an amount that seems to have records twice cannot have one of them as often again as it was written again.
+// For example, a balance has every payment twice but one, although that one was written twice, too. So one of its writes had a wrong amount.
+func (s Subject) RulesOutRepeats(input, repeats int) bool {
+	return s.excess != nil && lists.Every(s.excess.ways, func(way shares) bool {
+		own := float64(repeats) * way[input]
+		others := way.of(func(other int) bool { return other != input })
+		return !isClose(own, s.excess.amount) && !isSumOf(s.excess.amount-own, others, maxRepeats)
+	})
 }
 
 func (s Subject) isExplained() bool { return s.Means != "" }

@@ -91,10 +91,11 @@ type Subject struct {
 	// Only a wrong value has these.
 	Field     string
 	Role      Role
-	Got, Want string // "" for null
-	Excess    int    // 1 if an amount is too high, and -1 if it is too low
-	Means     Kind   // Lost or Duplicated, if the amounts of the input explain the difference so
-	IsOwn     bool   // the field is in an output of the record; otherwise the record only fits the difference
+	Got, Want string       // "" for null
+	Excess    int          // 1 if an amount is too high, and -1 if it is too low
+	Means     Kind         // Lost or Duplicated, if the amounts of the input explain the difference so
+	IsOwn     bool         // the field is in an output of the record; otherwise the record only fits the difference
+	excess    *excessOfSum // nil unless the amount seems to have records twice
 }
 
 // A Finding is one kind of difference in one sink.

@@ -210,6 +210,9 @@ func couldRepeat(r *recording.Recording, run *story.Run, b *baseline.Baseline, d
 	if !fitsAmounts && e.Shown == compare.Lost && e.Path.Written() == 0 {
 		return false // a record that was never written explains the value
 	}
+	if e.Shown == compare.WrongValue && e.Path.Written() > e.Usual.Written() {
+		return false // the record was written again, but the amount is not what that gives
+	}
 	if !isWrittenAsUsual(r, run, b, d.Sink) {
 		return mayHaveReadAgain || mayHaveRetried
 	}
