@@ -97,6 +97,9 @@ func (r *Reference) relocate(d differences, sideOutputs *SideOutputs, more int, 
 		case one.Kind == WrongValue: // only a dead letter explains a wrong value
 		case one.Name != "":
 			h = sideOutputs.holderOf(one.Subject, r.rules.Identity)
+			if h.Has == HasNothing && one.IsPartial { // a dead letter with only one item may have no word of its record
+				h = Holder{Sink: sideOutputs.Any().Sink, Has: HasOther}
+			}
 		case more > 0: // only a count shows the loss, and each side output explains one record
 			h = anyInput()
 		}
