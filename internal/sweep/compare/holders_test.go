@@ -63,3 +63,39 @@ func TestAmountOfMovedRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestWeakestHolder(t *testing.T) {
+	holders := []Holder{{"orders.DLT", HasValue}, {}, {"log", HasID}, {"results", HasMark}, {}}
+	if got := weakestHolder([]int{0, 1, 2, 3, 4}, func(input int) Holder { return holders[input] }); got != holders[2] {
+		t.Errorf("got %+v, want the log", got)
+	}
+}
+
+// The first two requests are about one order, and each has an id of its own, too.
+func TestHolderOfSharedID(t *testing.T) {
+	x := index("o-1 placed event-1 500", "o-1 paid event-2 700", "o-2 placed event-3 300", "o-2 paid event-4 100")
+	for _, c := range []struct {
+		output    string
+		sharesIDs bool
+		want      Hold
+	}{{"o-1", true, HasID}, {"o-1", false, HasNothing}, {"o-1 event-1", true, HasNothing}, {"event-2", false, HasID}} {
+		side := NewSideOutputs(x, Run{"log": records(c.output)}, nil)
+		side.SharesIDs = c.sharesIDs
+		if got := side.Holder(1); got.Has != c.want {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
+
+// No output has a word of the input, so one dead letter can explain only one of the missing records.
+func TestDeadLetterOfCountedOutputs(t *testing.T) {
+	x, usual := sixOrders(), Run{"out": records("a", "a", "a", "a", "a", "a")}
+	r, err := NewReference(Rules{Input: x}, usual, usual)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := summary(r.Compare(Run{"out": usual["out"][:3], "orders.DLT": {x.Input(1).Record}}))
+	if want := "lost out 2; moved out 1"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

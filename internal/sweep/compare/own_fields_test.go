@@ -105,3 +105,41 @@ func TestSkippedFields(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+// TestFurtherOutputsAndFields gives the second order other outputs than {"o": "o-2", "v": 437, "state": "SENT", "items": {"a": "book"}}.
+func TestFurtherOutputsAndFields(t *testing.T) {
+	const format = `{"o": "o-%d", "v": %d, "state": %q, "items": {%s}}`
+	usual := Run{}
+	for i, n := range cents {
+		usual["out"] = append(usual["out"], records(fmt.Sprintf(format, i+1, n, "SENT", `"a": "book"`))...)
+	}
+	r, err := NewReference(Rules{Input: sixOrders()}, usual, usual)
+	if err != nil {
+		t.Fatal(err)
+	}
+	right := string(usual["out"][1].Value)
+	for name, c := range map[string]struct {
+		outputs []string
+		want    []Role
+	}{
+		"a duplicate with another amount": {[]string{right, fmt.Sprintf(format, 2, 5, "SENT", `"a": "book"`)}, []Role{Loose}},
+		"a duplicate that is not sent":    {[]string{right, fmt.Sprintf(format, 2, 437, "NEW", `"a": "book"`)}, nil},
+		"an item twice":                   {[]string{fmt.Sprintf(format, 2, 437, "SENT", `"a": "book", "b": "book"`)}, []Role{Echo}},
+		"a new field with a new value":    {[]string{fmt.Sprintf(format, 2, 437, "SENT", `"a": "book", "b": "timeout"`)}, []Role{Unset}},
+	} {
+		var got []Role
+		for _, d := range r.CompareFields(Run{"out": slices.Concat(usual["out"][:1], records(c.outputs...), usual["out"][2:])}) {
+			got = append(got, d.Role)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got the roles %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestFieldUnderAnotherName(t *testing.T) {
+	usual, got := []Fields{{"items.k7": "book", "id": "o-1"}}, []Fields{{"items.x2": "book", "id": "o-1"}}
+	if _, matters := roleOfNewField("book", usual, got); matters {
+		t.Error("a value under another random key matters")
+	}
+}

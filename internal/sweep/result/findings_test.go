@@ -19,3 +19,27 @@ func TestUnknownCauseJoinsOnlyTheSameKindOfFault(t *testing.T) {
 		}
 	}
 }
+
+func TestFindingsOfMistakes(t *testing.T) {
+	at := func(fault, process string, m cause.Mistake, o cell.Outcome) CellResult {
+		p := judge.Problem{Outcome: o, Breaks: true, Sink: "invoices", Mistake: m, Process: process, Cause: fault}
+		return CellResult{Cell: cell.New("produce", cell.Before, fault, cell.First, ""), Problems: []judge.Problem{p}}
+	}
+	first := at(cell.Kill, "billing", cause.CommitsEarly, cell.Lost)
+	for name, c := range map[string]struct {
+		second CellResult
+		want   int
+	}{
+		"the same mistake at another fault":  {at(cell.Fatal, "billing", cause.CommitsEarly, cell.Lost), 1},
+		"the same mistake of any process":    {at(cell.Fatal, "", cause.CommitsEarly, cell.Lost), 1},
+		"the same mistake of another one":    {at(cell.Fatal, "relay", cause.CommitsEarly, cell.Lost), 2},
+		"another mistake with the same harm": {at(cell.Kill, "billing", cause.ForgetsState, cell.Lost), 2},
+	} {
+		if got := FindingsOf([]CellResult{first, c.second}); len(got) != c.want {
+			t.Errorf("%s: %d findings, want %d", name, len(got), c.want)
+		}
+	}
+	if got := FindingsOf([]CellResult{at(cell.Kill, "", "", cell.Lost), at(cell.Fatal, "", "", cell.Duplicated)}); len(got) != 2 {
+		t.Errorf("two unknown causes give %d findings", len(got))
+	}
+}
