@@ -11,7 +11,7 @@ import (
 
 // The designs of this file are right, and do some of their work later or in another way.
 func init() {
-	designs["batched-model"], designs["sql-defers"] = batchedModel, withDatabase(defersOrders)
+	designs["batched-model"], designs["full-batches"], designs["sql-defers"] = batchedModel, fullBatches, withDatabase(defersOrders)
 }
 
 // batchedModel is read-model with batches of two orders. It writes an order that stays alone after two seconds.
@@ -32,6 +32,21 @@ func batchedModel() {
 		}
 		commit(client, batch...)
 		batch = nil
+	}
+}
+
+// fullBatches is read-model with batches of exactly two orders. A last order stays unwritten and uncommitted.
+func fullBatches() {
+	client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+	conn, err := pgx.Connect(ctx, os.Getenv("DATABASE_URL"))
+	check(err)
+	var waiting []*kgo.Record
+	for {
+		for waiting = append(waiting, client.PollFetches(ctx).Records()...); len(waiting) >= 2; waiting = waiting[2:] {
+			check(storeLatest(conn, orderOf(waiting[0])))
+			check(storeLatest(conn, orderOf(waiting[1])))
+			commit(client, waiting[1])
+		}
 	}
 }
 

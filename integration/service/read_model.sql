@@ -1,2 +1,2 @@
--- The table of the designs read-model and batched-model.
+-- The table of the designs read-model, batched-model and full-batches.
 CREATE TABLE latest (customer text PRIMARY KEY, cents int);

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -112,12 +113,15 @@ func TestDecisionsOfService(t *testing.T) {
 	catchesUp := writes("invoices", `{"number": 1, "order": "o-01", "at": "2026-12-26T10:34:29Z"}`)
 	hidesOutputs := func(_ *spec.Spec, r *recording.Recording) { r.Hidden = true }
 	missesFault := func(_ *spec.Spec, r *recording.Recording) { r.Reached = false }
+	missesInput := func(_ *spec.Spec, r *recording.Recording) { r.MissedInput = true }
 	fails := func(_ *spec.Spec, r *recording.Recording) { r.Error = "--effects has failed" }
 	checkDecisions(t, recordedSweep{design: "relay", bug: "logs-errors"}, map[string]decisionCase{
 		"a committed record without an output":        {nil, cell.Lost, true, `orders "o-01" (line 1)`},
 		"all outputs":                                 {[]change{catchesUp}, cell.ExactlyOnce, false, ""},
 		"all outputs, and no fault":                   {[]change{catchesUp, missesFault}, cell.NotReached, false, ""},
 		"a run that was abandoned":                    {[]change{ends(recording.Abandoned)}, cell.NotReached, false, ""},
+		"a fault that has hit only a timer's record":  {[]change{catchesUp, missesInput}, cell.NotReached, false, "turn its timer off"},
+		"such a fault, and a loss":                    {[]change{missesInput}, cell.Lost, true, `orders "o-01"`},
 		"an error of the sweep":                       {[]change{fails}, cell.CouldNotRun, true, "--effects has failed"},
 		"an output twice":                             {[]change{catchesUp, catchesUp}, cell.Duplicated, true, `orders "o-01"`},
 		"an output twice, in a run that hangs":        {[]change{catchesUp, catchesUp, ends(recording.TimedOut)}, cell.Duplicated, true, "did not finish"},
@@ -175,4 +179,108 @@ func TestDecisionsOfApplication(t *testing.T) {
 		"a run that hangs":                   {[]change{ends(recording.TimedOut)}, cell.Hung, true, "did not finish"},
 		"a run that was abandoned":           {[]change{ends(recording.Abandoned)}, cell.NotReached, false, ""},
 	})
+}
+
+// The saved application has confirmed three orders. A request that it gives up or moves excuses only its own missing work.
+func TestDecisionsBesideUndoneRequest(t *testing.T) {
+	fails := func(order, status string) change {
+		return together(drops("orders", order), updates("orders", order, "status", status))
+	}
+	moves := func(topic, order, cents string) change {
+		return together(drops("orders", order), writes(topic, `{"ref": "`+order+`", "cents": `+cents+`}`))
+	}
+	givesUp := fails("o-02", "FAILED")
+	checkDecisions(t, apiWithOutbox, map[string]decisionCase{
+		"another event is missing, too":      {[]change{givesUp, drops("orders", "o-03")}, cell.Lost, true, "(line 15)"},
+		"an earlier event is missing, too":   {[]change{givesUp, drops("orders", "o-01")}, cell.Lost, true, "(line 3)"},
+		"two requests are given up":          {[]change{givesUp, fails("o-03", "REJECTED")}, cell.GivenUp, false, `(line 15) got 201, and`},
+		"another request has a wrong amount": {[]change{givesUp, updates("orders", "o-03", "cents", "7")}, cell.WrongValue, true, "cents"},
+		"its own amount is cleared":          {[]change{givesUp, updates("orders", "o-02", "cents", "7")}, cell.GivenUp, false, `"FAILED"`},
+		"its own amount is doubled":          {[]change{givesUp, updates("orders", "o-02", "cents", "1660")}, cell.WrongValue, true, "1660"},
+		"its row is there twice":             {[]change{repeatsRow("orders", "o-02"), moves("orders.dlq", "o-02", "830")}, cell.Duplicated, true, `table "orders"`},
+		"a dead letter, and another loss":    {[]change{moves("orders.dlq", "o-02", "830"), drops("orders", "o-03")}, cell.Lost, true, "(line 15)"},
+		"a copy in a topic of any name":      {[]change{moves("parked", "o-02", "830")}, cell.Moved, false, `"parked"`},
+		"a record without its id":            {[]change{drops("orders", "o-02"), writes("parked", "timeout")}, cell.Undecided, false, `"parked"`},
+		"a word of failure in an amount":     {[]change{drops("orders", "o-02"), updates("orders", "o-02", "ref", "see the error log of o-02")}, cell.Lost, true, `topic "orders"`},
+	})
+}
+
+// together combines changes.
+func together(changes ...change) change {
+	return func(s *spec.Spec, r *recording.Recording) {
+		for _, change := range changes {
+			change(s, r)
+		}
+	}
+}
+
+// repeatsRow adds a copy of the row of a table that has a word.
+func repeatsRow(table, word string) change {
+	return func(_ *spec.Spec, r *recording.Recording) {
+		sink := compare.TableSink.Named(table)
+		rows := r.Outputs[sink]
+		r.Outputs[sink] = append(rows, rows[slices.IndexFunc(rows, func(row compare.Record) bool { return hasWord(row, word) })])
+	}
+}
+
+// A request that fails long after the fault gets a note, although it may have all its effects.
+func TestRequestThatStillFails(t *testing.T) {
+	for status, want := range map[int]bool{503: true, 201: false} {
+		program, runs := apiWithOutbox.load(t)
+		runs[len(runs)-1].Requests.Exchanges[2].Status = status
+		if got := summaryOf(judge(t, program, runs)); slices.Contains(got, note.StillFailing) != want {
+			t.Errorf("with status %d: got %q", status, got)
+		}
+	}
+}
+
+// The saved service has booked each order once. It sends the orders of ana through its retry topic, and o-02 after a failed call.
+func TestDecisionsAboutRetryTopic(t *testing.T) {
+	ledger := compare.TableSink.Named("ledger")
+	meetsNoError := func(_ *spec.Spec, r *recording.Recording) { r.FailedCalls, r.Events = nil, nil }
+	checkDecisions(t, recordedSweep{design: "sql-defers", schema: billing}, map[string]decisionCase{
+		"a retry after an error":        {nil, cell.ExactlyOnce, false, ""},
+		"a retry without an error":      {[]change{meetsNoError}, cell.Unexpected, true, `"later"`},
+		"a retry that books nothing":    {[]change{drops(ledger, "o-02"), drops(compare.TableSink.Named("inbox"), "o-02")}, cell.Lost, true, `not expected  orders "o-02"`},
+		"a record twice in that topic":  {[]change{writes("later", `{"id":"o-03","customer":"ana","cents":3}`)}, cell.Duplicated, true, `"o-03"`},
+		"a missing record of the topic": {[]change{drops("later", "o-03")}, cell.Lost, true, `"o-03"`},
+	})
+}
+
+// The saved service has charged each order, and has stored the status FAILED for those that met the outage.
+func TestDecisionsAboutStatuses(t *testing.T) {
+	hasStatus := func(status string) change {
+		return func(_ *spec.Spec, r *recording.Recording) {
+			for _, row := range r.Outputs[compare.TableSink.Named("orders")] {
+				for i, column := range row.Headers {
+					if string(column.Value) == "FAILED" {
+						row.Headers[i].Value = []byte(status)
+					}
+				}
+			}
+		}
+	}
+	checkDecisions(t, recordedSweep{design: "charges-or-fails", schema: "api.sql", with: paysAtStub}, map[string]decisionCase{
+		"a word for a failure":         {nil, cell.GivenUp, false, `"FAILED"`},
+		"another word":                 {[]change{hasStatus("VOID")}, cell.Undecided, false, "--given-up VOID"},
+		"a word that --given-up names": {[]change{hasStatus("VOID"), givenUp("VOID")}, cell.GivenUp, false, `"VOID"`},
+		"a text that is no status":     {[]change{hasStatus("failed at attempt 3 of 5, see the log")}, cell.Lost, true, "POST /charges"},
+	})
+}
+
+// The saved service has stopped at a record without a value, and has billed the orders before it.
+func TestDecisionsAtBadRecord(t *testing.T) {
+	exits := func(restarts, code int) change {
+		return func(_ *spec.Spec, r *recording.Recording) { r.Restarts, r.ExitCode = restarts, code }
+	}
+	for want, change := range map[string]change{
+		"a record without a value blocks its partition: the program exits with code 1 again and again": exits(3, 1),
+		"a record without a value blocks its partition":                                                exits(1, 0),
+	} {
+		program, runs := (&recordedSweep{design: "loader", schema: loader}).load(t)
+		change(program, runs[len(runs)-1])
+		if c := judge(t, program, runs).Cells[0]; c.Problems[0].Text != want {
+			t.Errorf("got %q, want %q", c.Problems[0].Text, want)
+		}
+	}
 }

@@ -16,6 +16,11 @@ const (
 	model   = "read_model.sql"
 )
 
+// fullBatches never writes the last of its nine records.
+var fullBatches = recordedSweep{
+	design: "full-batches", input: "prices.jsonl", schema: model, only: list{"offset_commit/before/kill/first"}, outcome: cell.ExactlyOnce,
+}
+
 func TestSavedDatabaseLosses(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, each(cell.Lost, []recordedSweep{
@@ -50,6 +55,7 @@ func TestSavedDatabases(t *testing.T) {
 		{design: "charges-or-fails", schema: "api.sql", with: paysAtStub, only: list{"PAYMENTS_URL/before/outage"}, outcome: cell.GivenUp, says: list{"FAILED"}},
 		{design: "sql-balance", schema: billing, only: list{"DATABASE_URL/after/cut/4"}, outcome: cell.ExactlyOnce},
 		{design: "sql-outbox", schema: billing, with: invoicesMayRepeat, only: list{"produce/before/kill", "fatal"}, outcome: cell.ExactlyOnce},
+		fullBatches,
 		{design: "read-model", input: "amounts.jsonl", schema: model, only: list{"DATABASE_URL/before/cut", "late-retry"}, outcome: cell.ExactlyOnce},
 		{
 			design: "sql-events", bug: "no-inbox", input: "events.jsonl", schema: billing, only: list{"DATABASE_URL/after/kill/1@orders-5"}, outcome: cell.Duplicated,
