@@ -11,6 +11,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/postgres"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -196,5 +198,60 @@ func TestErrorsWithoutFaults(t *testing.T) {
 		if _, err := sweep.Calibrate(program, withoutFaults(runs)); err == nil || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), c.omits) {
 			t.Errorf("%s: got %v, want %q and not %q", name, err, c.says, c.omits)
 		}
+	}
+}
+
+// The program writes a status of its own for the orders of ana, and a counter for each order.
+func TestKindsByResult(t *testing.T) {
+	hasStatus := func(_ *spec.Spec, r *recording.Recording) {
+		for i, invoice := range r.Outputs["invoices"] {
+			status := "PAID"
+			if hasWord(invoice, "o-03") || hasWord(invoice, "o-06") {
+				status = "DECLINED"
+			}
+			r.Outputs["invoices"][i].Value = append([]byte(`{"status": "`+status+`", `), invoice.Value[1:]...)
+		}
+	}
+	program, runs := relayThatLogs.load(t)
+	hasStatus(program, runs[0])
+	hasStatus(program, runs[1])
+	b, err := baseline.Calibrate(program, spec.Service, runs[0], runs[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if b.FindKinds(runs[0], runs[1]); len(b.Profile.Kinds) != 2 || b.KindOf(2) != b.KindOf(5) || b.KindOf(2) == b.KindOf(1) {
+		t.Errorf("got %+v, want a kind for each status", b.Profile.Kinds)
+	}
+}
+
+func TestWritesOfBothRuns(t *testing.T) {
+	b, _ := recordedSweep{design: "sql-inbox", bug: "swallows-errors", schema: billing}.learn(t)
+	var got []string
+	for _, w := range b.Profile.Writes {
+		got = append(got, strings.Fields(w.Text + " - -")[2])
+	}
+	if !slices.Equal(got, []string{"inbox", "ledger"}) {
+		t.Errorf("got writes to %q, want the two inserts without their commit", got)
+	}
+}
+
+func TestExpiringTable(t *testing.T) {
+	deletesOldMarks := func(_ *spec.Spec, r *recording.Recording) {
+		r.Writes = append(r.Writes, cell.Point{Call: dependency.Point{SQL: postgres.Dialect.Read("DELETE FROM inbox WHERE seen < $1").SQL}})
+	}
+	program, runs := (&recordedSweep{design: "sql-inbox", bug: "swallows-errors", schema: billing}).load(t)
+	deletesOldMarks(program, runs[0])
+	if b, err := baseline.Calibrate(program, spec.Service, runs[0], runs[1]); err != nil || !slices.Equal(b.Expiring, []string{inboxRows}) {
+		t.Errorf("got %q and %v, want the inbox", b.Expiring, err)
+	}
+}
+
+// A run in which the second request of a pair comes first is no right state for a cell that has sent its requests in turn.
+func TestStatesOfPair(t *testing.T) {
+	b, cells := recordedSweep{design: "api-locks", bug: "checks-then-takes", requests: ofItems, schema: "api.sql"}.learn(t)
+	isOfPair := func(e *baseline.Expected) bool { return e.Pair != cell.Pair{} }
+	asPair, inTurn := b.App.Known(cells[0].Requests.Exchanges), b.App.Known(b.App.Usual.Requests.Exchanges)
+	if !slices.ContainsFunc(asPair, isOfPair) || slices.ContainsFunc(inTurn, isOfPair) || len(inTurn) == 0 {
+		t.Errorf("%d states are right for the pair, and %d without it", len(asPair), len(inTurn))
 	}
 }

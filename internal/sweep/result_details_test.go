@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -91,5 +92,92 @@ func TestKindsBeyondLimit(t *testing.T) {
 	b.Profile.Kinds = append(b.Profile.Kinds, cell.Kind{IsLeftOut: true})
 	if r := sweep.ResultOf(b, cells); !slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.Flag == "--max-kinds 2" }) {
 		t.Errorf("not tried are %+v, want the second kind", r.NotTried)
+	}
+}
+
+func TestCellsOfKinds(t *testing.T) {
+	for _, c := range []struct {
+		saved      recordedSweep
+		kind, step string
+	}{
+		{relayThatLogs, "orders", "Produce"},
+		{recordedSweep{design: "api", bug: "commits-first", as: "api-pays", requests: "orders-with-login.http"}, "POST /orders/{id}/pay", "Produce"},
+		{recordedSweep{design: "sql-events", bug: "swallows-errors", input: "events.jsonl", schema: billing}, "orders type=amended", "INSERT INTO inbox"},
+	} {
+		var got []string
+		for _, k := range c.saved.result(t).Kinds {
+			for _, s := range k.Steps {
+				if len(s.Cells) > 0 {
+					got = append(got, k.Label+": "+s.Text)
+				}
+			}
+		}
+		if len(got) != 1 || !strings.HasPrefix(got[0], c.kind+": "+c.step) {
+			t.Errorf("%s has cells at %q, want one at %s of %s", c.saved.name(), got, c.step, c.kind)
+		}
+	}
+}
+
+// The saved service has lost an amendment. Only refunds have rows in its ledger, so a row that is missing there is about them.
+func TestKindOfProblem(t *testing.T) {
+	b, cells := recordedSweep{design: "sql-events", bug: "swallows-errors", input: "events.jsonl", schema: billing}.learn(t)
+	drops(ledgerRows, "o-03")(b.Spec, cells[0])
+	kinds := map[string]string{}
+	for _, p := range sweep.ResultOf(b, cells).Cells[0].Problems {
+		kinds[p.Sink] = p.Kind
+	}
+	if kinds["inbox"] != "orders type=amended" || kinds["ledger"] != "orders type=refunded" {
+		t.Errorf("got %q", kinds)
+	}
+}
+
+func TestHiddenLosses(t *testing.T) {
+	hasNoSinks := func(b *baseline.Baseline) { b.Profile.Kinds[0].Sinks = nil }
+	changesNoLedger := func(b *baseline.Baseline) {
+		hit := b.Profile.Kinds[0].Record
+		b.App.Effects[hit] = slices.DeleteFunc(slices.Clone(b.App.Effects[hit]), func(sink string) bool { return sink == ledgerRows })
+	}
+	for name, c := range map[string]struct {
+		saved recordedSweep
+		edit  func(*baseline.Baseline)
+		want  string
+	}{
+		"a record that waits for a batch": {fullBatches, hasNoSinks, `may not show in table "latest" (the program did not write the record when it came alone`},
+		"a record that is filtered out":   {readModel, hasNoSinks, ""},
+		"a kind that gets no fault":       {fullBatches, func(b *baseline.Baseline) { b.Profile.Kinds[0].IsLeftOut = true }, ""},
+		"a request that changes no row":   {rightWorker, changesNoLedger, `may not show in table "ledger" (the request changes no row there`},
+		"the same in one transaction": {rightWorker, func(b *baseline.Baseline) {
+			changesNoLedger(b)
+			k := &b.Profile.Kinds[0]
+			k.Steps = k.Steps[len(k.Steps)-1:]
+			k.Steps[0].Writes, k.Steps[0].InTxn = true, false
+		}, ""},
+	} {
+		b, cells := c.saved.learn(t)
+		c.edit(b)
+		got := strings.Join(sweep.ResultOf(b, cells).Untested, "\n")
+		if !strings.Contains(got, c.want) || c.want == "" && strings.Contains(got, "may not show") {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestProcessWithoutCell(t *testing.T) {
+	b, cells := rightWorker.learn(t)
+	b.Spec.Members = append(b.Spec.Members, spec.Member{Name: "mailer"})
+	if got := sweep.ResultOf(b, cells).Untested; !slices.Equal(got, []string{"mailer got no cell"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestOrderIsNotTried(t *testing.T) {
+	for key, want := range map[string]string{"": "--input-key", "id": ""} {
+		saved := relayThatLogs
+		saved.with = func(p *spec.Program) { p.InputKey = key }
+		b, cells := saved.learn(t, func(_ *spec.Spec, r *recording.Recording) { r.Survey.Ordered = true })
+		left := sweep.ResultOf(b, cells).NotTried
+		if i := slices.IndexFunc(left, func(u cell.Untried) bool { return u.What == "order" }); i < 0 || left[i].Flag != want {
+			t.Errorf("with the key %q: got %+v, want the order and the flag %q", key, left, want)
+		}
 	}
 }

@@ -64,6 +64,7 @@ func TestSavedApplications(t *testing.T) {
 		},
 		{design: "api", as: "api-with-keys", requests: withKeys, only: list{"twice", "DATABASE_URL/after/kill/POST-orders.1"}, outcome: cell.ExactlyOnce},
 		withRelay(""),
+		rightWorker,
 	})
 }
 
@@ -82,3 +83,6 @@ func TestSavedOverlaps(t *testing.T) {
 	}
 	checkSweeps(t, sweeps)
 }
+
+// rightWorker gets the second order again, and books it once.
+var rightWorker = recordedSweep{design: "api-worker", requests: plainOrders, only: list{"worker:offset_commit/before/kill"}, outcome: cell.ExactlyOnce}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
+	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -113,5 +114,31 @@ func TestClosestState(t *testing.T) {
 	}
 	if len(b.App.StatesWithout(1)) != 1 || b.App.StatesWithout(0) != nil {
 		t.Error("want a state without the second request, and none without the first")
+	}
+}
+
+func TestWhatMayHeal(t *testing.T) {
+	b, _ := readModel.learn(t)
+	m := &shortfall.Shortfall{Base: b}
+	for kind, want := range map[compare.Kind]bool{compare.Duplicated: true, compare.Moved: false} { // a later record may delete a surplus row
+		if got := m.MayHeal(compare.Finding{Kind: kind, Sink: compare.TableSink.Named("latest")}); got != want {
+			t.Errorf("%s: got %v", kind, got)
+		}
+	}
+}
+
+// The invoices name no order here, so the missing one may be that of any order which is not committed.
+func TestLossAmongCountedOutputs(t *testing.T) {
+	namesNoOrder := func(_ *spec.Spec, r *recording.Recording) {
+		for i := range r.Outputs["invoices"] {
+			r.Outputs["invoices"][i] = compare.Record{Value: []byte("billed")}
+		}
+	}
+	for committed, want := range map[int64]cell.Outcome{6: cell.Lost, 5: cell.Hung} {
+		b, cells := relayThatLogs.learn(t, namesNoOrder)
+		together(namesNoOrder, commitsUpTo(committed), ends(recording.TimedOut))(b.Spec, cells[0])
+		if got := sweep.ResultOf(b, cells).Cells[0]; got.Outcome != want {
+			t.Errorf("with a commit at %d: got %s, want %s", committed, got.Report, want)
+		}
 	}
 }
