@@ -79,6 +79,7 @@ var allowedImports = map[string][]string{
 	// The sweep knows the broker only through an interface. The comparison is pure, and takes only the type of a record.
 	"internal/sweep/process":   nil,
 	"internal/sweep/lifecycle": nil,
+	"internal/sweep/logs":      nil,
 	"internal/sweep/naming":    nil,
 	"internal/sweep/pace":      inSweep("lists lifecycle"),
 	"internal/sweep/trace":     {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
@@ -94,18 +95,18 @@ var allowedImports = map[string][]string{
 	"internal/sweep/spec":        inSweep("compare dependency httpfile otherserver pace phrase process realdata", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
 	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle naming pace process state trace", "internal/verdict"),
+	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/verdict"),
 	"internal/sweep/note":        inSweep("cell compare dependency httpfile naming phrase recording spec trace", "internal/verdict"),
-	"internal/sweep/baseline":    inSweep("lists cell compare dependency dependency/access httpfile kinds naming note pace phrase process recording spec state story trace", "internal/verdict"),
+	"internal/sweep/baseline":    inSweep("lists cell compare dependency dependency/access httpfile kinds logs naming note pace phrase process recording spec state story trace", "internal/verdict"),
 	"internal/sweep/shortfall":   inSweep("lists baseline compare naming pace recording state trace"),
 	"internal/sweep/lease":       inSweep("lists baseline compare dependency/access phrase recording trace"),
 	"internal/sweep/plan":        inSweep("lists baseline cell phrase recording spec story trace"),
-	"internal/sweep/stage":       inSweep("cell compare dependency lifecycle naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
+	"internal/sweep/stage":       inSweep("cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
 	"internal/sweep/play":        inSweep("lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/cause":       inSweep("baseline cell compare dependency lifecycle naming note phrase recording story trace", "internal/verdict"),
-	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
+	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
-	"internal/sweep/result":      inSweep("lists baseline cell compare dependency faults judge naming note phrase recording spec trace", "internal/verdict"),
+	"internal/sweep/result":      inSweep("lists baseline cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
 	"internal/sweep":             inSweep("baseline cell compare dependency faults judge note pace phrase plan play process recording result shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 
@@ -241,7 +242,7 @@ func listPackages(t *testing.T) (all []goPackage) {
 
 // TestPurePackages checks the packages that have no clock and no I/O. They do not depend on stage, not even through another package.
 func TestPurePackages(t *testing.T) {
-	pure := inSweep("lists naming phrase lifecycle pace compare state story kinds cell recording note baseline shortfall lease plan cause judge")
+	pure := inSweep("lists logs naming phrase lifecycle pace compare state story kinds cell recording note baseline shortfall lease plan cause judge")
 	for _, p := range listPackages(t) {
 		if name := packageName(p.ImportPath); slices.Contains(pure, name) && slices.Contains(p.Deps, module+"/internal/sweep/stage") {
 			t.Errorf("%s depends on stage, directly or through one of its imports", name)

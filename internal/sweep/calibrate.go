@@ -142,6 +142,11 @@ func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Record
 			base.Profile.Calls[i].Points, base.Profile.Calls[i].Record = calls.Points, calls.Record
 		}
 	}
+	for _, r := range []*recording.Recording{probe, stepwise} {
+		if r != nil {
+			base.UsualLog.Add(r.Log)
+		}
+	}
 	base.FindSteps(probe)
 	if snapshots != nil {
 		base.UseSnapshots(snapshots, stepwise, a)

@@ -122,7 +122,7 @@ func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording
 		if err := decoder.Decode(r); err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, r)
+		all = append(all, withLog(r))
 	}
 	if program, err = spec.New(s.program("service", "postgres://127.0.0.1/billing"), pace.Timers{}, 0, func(string) {}); err != nil {
 		t.Fatal(err)

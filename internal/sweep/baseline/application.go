@@ -124,6 +124,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 		Profile: profileOf(s, spec.Application, x), Pace: learned.Pace, Notes: note.WithoutFaults(spec.Application, x, first), First: first, Usual: story.NewRun(x.Acts, &x.Trace),
 	}
 	b.Profile.Calls = first.Survey.Calls
+	b.UsualLog.Add(first.Log, x.Log, y.Log)
 	b.Survey.OtherServers = slices.DeleteFunc(first.Survey.OtherServers, func(a string) bool { return strings.Contains(a, "{port") })
 	if err := errors.Join(CheckResponses(s, x), checkStatuses(s, x, y)); err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -40,6 +41,8 @@ type Baseline struct {
 	Pace    pace.Pace
 	Cost    process.Usage
 	Notes   []note.Note
+
+	UsualLog logs.Usual // what the runs without faults have printed
 
 	// These are nil if outputs are not compared.
 	Reference *compare.Reference
@@ -91,6 +94,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 		base.Survey.OtherServers = text.AppendNew(slices.Clip(base.Survey.OtherServers), address)
 	}
 	base.Usual, base.UsualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
+	base.UsualLog.Add(a.Log, b.Log)
 	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
 	base.groups, base.Profile.HasSilentGroup = commonGroups(a, b)
 	if a == b {

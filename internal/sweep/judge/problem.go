@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 )
@@ -34,6 +35,7 @@ type Problem struct {
 
 	Direction string       `json:"direction,omitempty"` // of a wrong amount: too high or too low
 	Story     *story.Story `json:"story,omitempty"`     // of its first record
+	Log       *logs.Quote  `json:"log,omitempty"`       // nil if the program has printed nothing new after the fault
 
 	// With an earlier report, a problem breaks nothing if that has it, or if only one run has shown it.
 	Known       bool `json:"known,omitempty"`
@@ -90,6 +92,11 @@ func (p *Problem) CauseKey() string {
 		return fmt.Sprint(p.IsBug(), p.Process, "\n", p.Mistake)
 	}
 	return fmt.Sprint(p.Outcome, "\n", p.Breaks, p.Known, p.Unconfirmed, "\n", cmp.Or(p.Key, p.Cause+"\n"+p.Advice))
+}
+
+// IsWithoutRecovery reports whether the program has failed or hung.
+func (p *Problem) IsWithoutRecovery() bool {
+	return p.Outcome == cell.Hung || p.Outcome == cell.ProgramFailed
 }
 
 // IsBug reports whether a problem is a bug of the program: it breaks its cell, or would without --baseline.

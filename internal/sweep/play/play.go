@@ -177,7 +177,7 @@ func (p *Player) record() error {
 	r.Reached, r.Trace, r.Events, r.Fed = p.Reached(), s.Kafka.Trace.State(), s.Kafka.Trace.Events(), s.Input.Locations()
 	r.Acts, r.FedAt = p.actsOfInput(), s.Input.Times()
 	r.MissedInput = p.hasMissedInput(s.Kafka.Trace.Acts())
-	r.Output, r.Writes = s.Commands.Output(), p.WritesSince(nil)
+	r.Output, r.Log, r.Writes = s.Commands.Output(), s.Commands.Log(), p.WritesSince(nil)
 	for _, in := range s.Instances {
 		r.Lives = append(r.Lives, in.Lives()...)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -73,6 +74,7 @@ type Recording struct {
 	Output      string    // the end of what the program printed
 	FirstOutput string    `json:",omitempty"` // the same of its first process
 	Printed     []Printed `json:"-"`          // by each process
+	Log         logs.Log  `json:",omitzero"`  // of all processes, from their first start
 	Teardown    string    `json:",omitempty"` // its error
 
 	Expired  []string `json:",omitempty"` // the topics that have got records older than their retention.ms
@@ -200,6 +202,14 @@ func (r *Recording) AddedFault() string {
 		return ""
 	}
 	return ", and the sweep killed it " + r.KilledAfter.String() + " later"
+}
+
+// StartOfFault returns the time in the timeline of the first fault, or 0 if there is none.
+func (r *Recording) StartOfFault() (seconds float64) {
+	if i := slices.IndexFunc(r.Events, func(e trace.Event) bool { return e.Fault != "" }); i >= 0 {
+		return r.Events[i].Seconds
+	}
+	return 0
 }
 
 // EndOfFault returns the time in the timeline at which the program has last met a fault.

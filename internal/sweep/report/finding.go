@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -144,21 +143,29 @@ func (w *textWriter) course(f *result.Finding, c *result.CellResult) {
 	w.line("")
 }
 
-// log writes the last lines of the process that has met the fault. If the program has not recovered, its last process says more.
+// log writes the lines of logLines.
 func (w *textWriter) log(f *result.Finding, c *result.CellResult) {
-	printed := cmp.Or(c.FirstOutput, c.Output)
-	if f.Outcome == cell.Hung || f.Outcome == cell.ProgramFailed {
-		printed = c.Output
-	}
-	lines := strings.Split(strings.TrimSpace(printed), "\n")
-	if lines[0] == "" || f.Outcome == cell.CouldNotRun { // its error has the log
-		return
-	}
-	lines = lines[max(0, len(lines)-outputLines):]
+	lines := logLines(f, c)
 	for i, line := range lines {
-		lines[i] = w.paint(faint, shorten(text.Printable(strings.TrimSuffix(line, "\r"))))
+		lines[i] = w.paint(faint, line)
 	}
-	w.prose("  its log: ", strings.Join(lines, "\n"))
+	if len(lines) > 0 {
+		w.prose("  its log: ", strings.Join(lines, "\n"))
+	}
+}
+
+// logLines returns what is new in the program's log. If the program has failed or hung without a new error, it returns its last lines.
+func logLines(f *result.Finding, c *result.CellResult) (lines []string) {
+	if f.Log != nil {
+		lines = slices.Clone(f.Log.Lines)
+	} else if printed := strings.TrimSpace(c.Output); printed != "" && f.IsWithoutRecovery() {
+		lines = strings.Split(printed, "\n")
+		lines = lines[max(0, len(lines)-outputLines):]
+	}
+	for i, line := range lines {
+		lines[i] = shorten(text.Printable(strings.TrimSuffix(line, "\r")))
+	}
+	return lines
 }
 
 // The text of a finding has these events. Without a known cause, it has more.
@@ -167,7 +174,7 @@ var (
 	textWideWindow = window{10, 20}
 )
 
-// outputLines is the number of lines of the program's output that the text of a finding has.
+// outputLines is the number of last lines that a finding has of a program that has failed or hung.
 const outputLines = 4
 
 // causeUnknown reports whether the reader has to find the cause in the timeline.

@@ -143,6 +143,9 @@ func findingsOfCell(r *result.Result, c *result.CellResult) string {
 			continue
 		}
 		lines = append(lines, heading(r, i))
+		if f.Cells[0] == c.Name() && f.Log != nil {
+			lines = append(lines, "  its log: "+strings.Join(logLines(f, c), "\n           "))
+		}
 		if !strings.Contains(c.Report, "to do:") {
 			lines = append(lines, "  "+toDo(f)+": "+advice(f))
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -95,6 +96,7 @@ func zombie() *result.Result {
 		request(2, trace.Committed, "commits orders at 6"), request(2, trace.Request, "LeaveGroup"),
 		trace.Event{Instance: 1, Kind: trace.Resumed, Text: "SIGCONT"}, late, request(1, trace.Called, "COMMIT"))
 	c.Call, c.BrokeAgain, c.Output = insert, new(true), "billed o-02\n"
+	r.Findings[0].Log = &logs.Quote{Lines: []string{"billed o-02"}, Entries: []logs.Entry{{Text: "billed o-02"}}}
 	for name, note := range []string{"the second instance could not start: use {instance} in its port", "the group has one partition"} {
 		for position := range 2 - name {
 			c := cellResult(fmt.Sprintf("fetch/after/handover/%d", 2*name+position+1), cell.NotReached)
@@ -132,7 +134,8 @@ func everywhere(s string) *result.Result {
 		Tried: []string{s}, NotTried: []cell.Untried{{What: s, Why: s, Flag: s}}, Notes: []note.Note{{Name: s, Text: s, Forbidden: true}},
 	}
 	e := trace.Event{Instance: 2, Text: s, Request: trace.Delivered, Error: s, Fault: s, Dependency: s, Mark: s}
-	c := breakCell(r, s+"/a/"+s+"/b", judge.Problem{Outcome: cell.Lost, Text: s, Because: s, Advice: s}, e)
+	quote := &logs.Quote{Lines: []string{s}, Entries: []logs.Entry{{Process: s, Text: s}}}
+	c := breakCell(r, s+"/a/"+s+"/b", judge.Problem{Outcome: cell.Lost, Text: s, Because: s, Advice: s, Log: quote}, e)
 	c.Call, c.Note, c.Output = s, s, s
 	return r
 }

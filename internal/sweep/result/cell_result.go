@@ -65,6 +65,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 		c.doubled = faults.DoubledIn(r, b)
 	}
 	c.findHandlers(r, b)
+	c.quoteLog(r, b)
 	if rules.IsLenient {
 		excused.Allowed = allowancesFor(&b.Profile, r.Cell, excused.Allowed)
 	}

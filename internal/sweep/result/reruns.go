@@ -121,7 +121,7 @@ func BlameOrder(c CellResult, why string) CellResult {
 	for i, p := range c.Problems {
 		if DependsOnOrder(p) {
 			c.Problems[i] = judge.Problem{
-				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Key: "order", Text: p.Text + "; " + why,
+				Outcome: cell.Undecided, Sink: p.Sink, Records: p.Records, Names: p.Names, Log: p.Log, Key: "order", Text: p.Text + "; " + why,
 				Advice: "if a record may arrive before the one that it needs from another topic, keep it until then; if it cannot, this cell is no concern",
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/ports"
+	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 )
@@ -21,7 +22,8 @@ type Commands struct {
 	config  *Config
 	machine Machine
 	output  process.Tail
-	helpers []Process // of Setup and the like, whose children live until the run ends
+	log     logs.Collector // of the program alone
+	helpers []Process      // of Setup and the like, whose children live until the run ends
 }
 
 func newCommands(s *Status, c *Config, k *Kafka) *Commands {
@@ -54,13 +56,15 @@ func (c *Commands) command(args []string, instance int, own map[string]string) p
 // program returns the commands of an instance, after it has written the templates for that.
 func (c *Commands) program(in *Instance) (all []process.Command) {
 	c.writeTemplates(in.Number)
+	now := func() float64 { return in.kafka.Trace.Seconds(time.Now()) }
 	for _, m := range in.members {
 		cmd := c.command(m.Args, in.Number, nil)
 		if m.Name != "" {
-			output := &labelWriter{to: io.MultiWriter(&c.output, &in.output, &in.log), label: m.Name + " | "}
+			labelled := &labelWriter{to: io.MultiWriter(&c.output, &in.output, &in.log), label: m.Name + " | "}
+			output := io.MultiWriter(labelled, c.log.Stream(m.Name, now))
 			cmd.Stdout, cmd.Stderr, cmd.Env = output, output, append(cmd.Env, "FENCEPOST_PROCESS="+m.Name)
 		} else if c.config.Stdout == nil && c.config.Stderr == nil {
-			output := io.MultiWriter(&c.output, &in.log)
+			output := io.MultiWriter(&c.output, &in.log, c.log.Stream("", now))
 			cmd.Stdout, cmd.Stderr = output, output
 		}
 		tuned, env := c.config.Tuning.begin(m.Name, cmd.Args, cmd.Env)
@@ -184,6 +188,9 @@ func (c *Commands) close() {
 
 // Output returns the end of what the commands have printed.
 func (c *Commands) Output() string { return c.output.String() }
+
+// Log returns the entries that the processes of the program have printed.
+func (c *Commands) Log() logs.Log { return c.log.Log() }
 
 // Errorf returns an error that ends with the output of the commands.
 func (c *Commands) Errorf(format string, args ...any) error {
