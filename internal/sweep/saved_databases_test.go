@@ -69,7 +69,7 @@ func TestLossAmongEventsOfOneOrder(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, []recordedSweep{{
 		design: "sql-events", bug: "swallows-errors", input: "events.jsonl", schema: billing, only: list{"DATABASE_URL/before/cut/2@orders-3"}, outcome: cell.Lost,
-		says: list{"type=amended", "line 3"},
+		says: list{"1 record was lost", `lost  orders "o-02" (line 3):`, "type=amended"},
 	}})
 }
 
