@@ -107,7 +107,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
 	"internal/sweep/result":      inSweep("lists baseline cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
-	"internal/sweep":             inSweep("baseline cell compare dependency faults judge note pace phrase plan play process recording result shortfall spec stage"),
+	"internal/sweep":             inSweep("baseline cell compare dependency faults httpfile judge note pace phrase plan play process recording result shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.

@@ -14,6 +14,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
@@ -142,13 +143,18 @@ func withoutFaults(all []*recording.Recording) []*recording.Recording {
 	return all
 }
 
-func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *result.Result {
+func calibrate(t *testing.T, program *spec.Spec, all []*recording.Recording) *baseline.Baseline {
 	t.Helper()
 	b, err := sweep.Calibrate(program, withoutFaults(all))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return sweep.ResultOf(b, cellsOf(all))
+	return b
+}
+
+func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *result.Result {
+	t.Helper()
+	return sweep.ResultOf(calibrate(t, program, all), cellsOf(all))
 }
 
 // summaryOf returns what recordedSweep.want has.
@@ -178,6 +184,7 @@ func checkSweeps(t *testing.T, sweeps []recordedSweep) {
 			got := judge(t, program, all)
 			s.checkOutcomes(t, "the saved runs", got)
 			s.checkReport(t, got)
+			sweep.CheckRepeats(t, calibrate(t, program, all))
 		})
 	}
 }

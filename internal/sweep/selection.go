@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -55,6 +56,14 @@ func (s Selection) requests(c cell.Cell, word string) bool {
 	return slices.ContainsFunc(s.Only, func(p string) bool {
 		return c.Matches(p) && slices.Contains(strings.Split(cell.WithoutKind(p), "/"), word)
 	})
+}
+
+// includesTrial reports whether a cell of any program runs, whatever the other cells show.
+func (s Selection) includesTrial(b *baseline.Baseline, t cell.Trial) bool {
+	if b.Program.KeepsRunning() {
+		return s.includesService(&b.Profile, t)
+	}
+	return s.Includes(t.Cell)
 }
 
 // includesService reports whether a cell of a service runs, whatever the other cells show.
@@ -146,7 +155,7 @@ func ParseShard(text string) (Shard, error) {
 
 // CheckPattern returns an error if a pattern matches no cell that a program with these flags may have.
 func CheckPattern(p *spec.Program, pattern string) error {
-	trials, want := slices.Concat(cell.EndedTrials(cell.PossibleCells(2, false)), faults.PossibleServiceTrials(2, false, p.DependencyNames()...)), "produce/after/disconnect/first"
+	want := "produce/after/disconnect/first"
 	anyTopic, _, hasTopic := strings.Cut(pattern, cell.FirstIn)
 	general := cell.WithoutKind(pattern)
 	if general == "" && pattern != "" {
@@ -156,9 +165,9 @@ func CheckPattern(p *spec.Program, pattern string) error {
 		general = anyTopic + cell.First
 	}
 	if p.Requests != "" {
-		trials, want, general = faults.PossibleRequestTrials(p.DependencyNames()), "produce/after/kill/POST-orders", withAnyRoute(pattern)
+		want, general = "produce/after/kill/POST-orders", withAnyRoute(pattern)
 	}
-	for _, t := range trials {
+	for _, t := range possibleTrials(p) {
 		for _, t.Process = range append(p.ProcessNames(), "") {
 			if t.Matches(pattern) || t.Matches(general) {
 				return nil
@@ -171,8 +180,16 @@ func CheckPattern(p *spec.Program, pattern string) error {
 	return fmt.Errorf("%q matches no cell: want API/PHASE/FAULT/POSITION such as %s, with * for any, or one part such as kill; see fencepost docs cells#select-and-allow-cells", pattern, want)
 }
 
+// possibleTrials returns the trials that a program with these flags may have.
+func possibleTrials(p *spec.Program) []cell.Trial {
+	if p.Requests != "" {
+		return faults.PossibleRequestTrials(p.DependencyNames())
+	}
+	return slices.Concat(cell.EndedTrials(cell.PossibleCells(2, false)), faults.PossibleServiceTrials(2, false, p.DependencyNames()...))
+}
+
 // routePattern matches the last part of a pattern if that begins with a method, as a route does.
-var routePattern = text.Regexp(`(^|[/:])(GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS|\*)[^/:]*$`)
+var routePattern = text.Regexp(`(^|[/:])(` + strings.Join(httpfile.Methods, "|") + `|\*)[^/:]*$`)
 
 func withAnyRoute(pattern string) string { return routePattern().ReplaceAllString(pattern, "${1}POST") }
 

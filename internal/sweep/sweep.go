@@ -209,9 +209,9 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 	profile, w := &b.Profile, b.Profile.Workload
 	all, left := o.allTrials(b)
 	possible := cell.EndedTrials(cell.PossibleCells(w.Brokers, w.Upstream))
-	includes, includesService := func(t cell.Trial) bool { return o.Includes(t.Cell) }, func(t cell.Trial) bool { return o.includesService(profile, t) }
+	includes, includesService := func(t cell.Trial) bool { return o.includesTrial(b, t) }, func(t cell.Trial) bool { return o.includesService(profile, t) }
 	if b.Program.KeepsRunning() {
-		possible, includes = faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService
+		possible = faults.PossibleServiceTrials(w.Brokers, w.Upstream)
 	}
 	if b.Program == spec.Application || len(profile.Processes) > 1 { // their cells depend on the program, so a shard goes by their names alone
 		possible = nil

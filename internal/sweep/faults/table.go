@@ -83,19 +83,24 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 	}
 	shared, withoutInput := profile, profile
 	shared.Acknowledges, withoutInput.Records = 3, 0
-	names := make(map[string]bool)
+	var trials []cell.Trial
 	for _, profile := range []*cell.Profile{&profile, &shared, &withoutInput} {
-		trials, _ := Plan(profile)
-		for _, t := range trials {
-			if !names[t.Name()] {
-				names[t.Name()] = true
-				all = append(all, t)
-			}
+		planned, _ := Plan(profile)
+		trials = append(trials, planned...)
+	}
+	// The plans above have no late retry and no deadlock, because those need two records for one row, or real SQL. They have an outage only at the first call.
+	trials = append(trials, cell.Scripted("produce", cell.Before, faultLateRetry)...)
+	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage} {
+		trials = append(trials, atAnyCall(fault, dependencies)...)
+	}
+	names := make(map[string]bool)
+	for _, t := range trials {
+		if !names[t.Name()] {
+			names[t.Name()] = true
+			all = append(all, t)
 		}
 	}
-	// The plan above has no late retry and no deadlock, because those need two records for one row, or real SQL.
-	all = append(all, cell.Scripted("produce", cell.Before, faultLateRetry)...)
-	return slices.Concat(all, atAnyCall(faultLateRetry, dependencies), atAnyCall(cell.Deadlock, dependencies))
+	return all
 }
 
 // atAnyCall returns the cells that a fault can have if it chooses one call.

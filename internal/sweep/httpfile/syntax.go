@@ -51,10 +51,10 @@ var (
 	nextRequest    = text.Regexp(`^(?:GET|POST|PUT|PATCH|DELETE)[\s\pZ]+(?:https?://|\{\{)`)
 )
 
-var (
-	readingMethods = []string{"GET", "HEAD", "OPTIONS", "TRACE"}
-	methods        = append([]string{"POST", "PUT", "PATCH", "DELETE", "QUERY", "COPY", "MOVE", "LOCK", "UNLOCK", "MKCOL", "PROPFIND", "PROPPATCH"}, readingMethods...)
-)
+var readingMethods = []string{"GET", "HEAD", "OPTIONS", "TRACE"}
+
+// Methods are those that a request may have.
+var Methods = append([]string{"POST", "PUT", "PATCH", "DELETE", "QUERY", "COPY", "MOVE", "LOCK", "UNLOCK", "MKCOL", "PROPFIND", "PROPPATCH"}, readingMethods...)
 
 const graphQLProblem = `the GraphQL form is not supported: write a POST with the JSON body {"query": "..."}`
 
@@ -204,8 +204,8 @@ func (r *sourceRequest) readRequestLine(l line) error {
 	case "GRPC", "WEBSOCKET", "CURL":
 		return errorAt(l.number, "%s is not supported: write an HTTP request such as POST %s/orders", m[1], exampleURL)
 	}
-	if !slices.Contains(methods, r.method) {
-		return errorAt(l.number, "unknown method%s: want a request such as POST %s/orders", didYouMean(r.method, methods), exampleURL)
+	if !slices.Contains(Methods, r.method) {
+		return errorAt(l.number, "unknown method%s: want a request such as POST %s/orders", didYouMean(r.method, Methods), exampleURL)
 	}
 	r.addToURL(l.number, m[2])
 	return nil
