@@ -3,6 +3,7 @@ package baseline
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -35,7 +36,7 @@ func failingWrites(x, y []trace.Act) (all []FailingWrite) {
 	succeeds, failsInY, isListed := map[call]bool{}, map[call]bool{}, map[call]bool{}
 	for i, a := range slices.Concat(x, y) {
 		c := call{a.Instance, a.Shape}
-		succeeds[c] = succeeds[c] || a.Error == ""
+		succeeds[c] = succeeds[c] || a.Error == "" || isConflict(a.Error)
 		failsInY[c] = failsInY[c] || i >= len(x)
 	}
 	for _, a := range x {
@@ -45,4 +46,9 @@ func failingWrites(x, y []trace.Act) (all []FailingWrite) {
 		}
 	}
 	return all[:min(len(all), phrase.MaxListed)]
+}
+
+// isConflict reports whether an error says that the row exists. A program may expect that, and then update the row.
+func isConflict(err string) bool {
+	return strings.HasSuffix(err, " 23505") || strings.Contains(err, " 1062")
 }

@@ -238,17 +238,19 @@ type sample struct {
 	values []string
 }
 
-// hasNamesake reports whether the input has the value in a field with the same name.
+// hasNamesake reports whether the input has each value in a field with the same name.
 func (s sample) hasNamesake(path string) bool {
 	if strings.HasPrefix(path, "word ") {
 		return false // the words of a line have positions, and no names
 	}
-	for other, value := range s.input {
-		if value == s.values[0] && lastName(other) == lastName(path) {
-			return true
+	return lists.Every(s.values, func(own string) bool {
+		for other, value := range s.input {
+			if value == own && lastName(other) == lastName(path) {
+				return true
+			}
 		}
-	}
-	return false
+		return false
+	})
 }
 
 // isCopy reports whether each value is in some field of the input record.
@@ -281,7 +283,7 @@ func followsInput(path string, samples []sample) bool {
 	}
 	if arePositions(values) {
 		// Invoice numbers 1, 2, 3 may equal the ids of the input. Only an equal name tells a copy from a sequence number.
-		return lists.Every(samples, func(s sample) bool { return len(s.values) <= 1 && s.hasNamesake(path) })
+		return lists.Every(samples, func(s sample) bool { return s.hasNamesake(path) })
 	}
 	if lists.Every(samples, sample.isCopy) {
 		return true

@@ -32,7 +32,7 @@ func mismatches(b *baseline.Baseline, differences *classified, wrongFields []com
 			field := compare.FieldName(m.Sink, m.Field)
 			p.Cause, p.Advice = field+" is not as without faults", "check that value; if it may differ after a fault, use "+phrase.IgnoreFlag(field)
 		}
-		p.Text = fmt.Sprintf("%s: %s missing and %d extra%s", p.Cause, text.Plural(m.Missing, "output is", "outputs are"), m.Extra, suchAs(m.Example))
+		p.Text = fmt.Sprintf("%s: %s missing and %d extra%s", p.Cause, text.Plural(m.Missing, "output is", "outputs are"), m.Extra, exampleOf(m))
 		if m.Records > 0 {
 			p.Text = phrase.RecordsText(b.Spec.Input.Index, &m.Finding) + ": " + p.Text
 		}
@@ -41,8 +41,12 @@ func mismatches(b *baseline.Baseline, differences *classified, wrongFields []com
 	return all
 }
 
-// suchAs shows the first fields of an output that are no secret, or returns "".
-func suchAs(fields compare.Fields) string {
+// exampleOf shows the first fields of an output that are no secret, or returns "".
+func exampleOf(m compare.Mismatch) string {
+	fields, which := m.Example, "an extra"
+	if m.Extra == 0 {
+		which = "a missing"
+	}
 	var shown []string
 	for _, path := range slices.Sorted(maps.Keys(fields)) {
 		if s := (compare.Subject{Field: path, Got: fields[path]}); len(shown) < phrase.MaxListed && !phrase.IsSecretValue(s) {
@@ -52,5 +56,5 @@ func suchAs(fields compare.Fields) string {
 	if shown == nil {
 		return ""
 	}
-	return ", such as " + text.JoinAnd(shown)
+	return "; " + which + " one has " + text.JoinAnd(shown)
 }

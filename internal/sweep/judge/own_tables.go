@@ -87,9 +87,12 @@ func hasOnlyMarks(all []compare.Sink, table string) bool {
 // It examines only the first cause.MaxSuspects rows.
 func wasStored(r *recording.Recording, run *story.Run, b *baseline.Baseline, f compare.Finding) bool {
 	missing := f.Differences()
+	stored := func(p *story.Path) int { // the cleanup may run during the work on any record
+		return len(lists.Filter(p.Steps, func(s story.Step) bool { return s.ChangedSink() && !s.Access().DeletesFrom(phrase.UserName(f.Sink)) }))
+	}
 	return lists.Every(missing[:min(len(missing), cause.MaxSuspects)], func(d compare.Difference) bool {
 		e := evidenceAbout(r, run, b, d)
-		return e.Path != nil && e.Path.Written() > 0 && e.Path.Written() >= e.Usual.Written()
+		return e.Path != nil && stored(e.Path) > 0 && stored(e.Path) >= stored(e.Usual)
 	})
 }
 
