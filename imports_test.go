@@ -85,7 +85,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/trace":     {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
 	"internal/sweep/compare":   {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
 	"internal/sweep/state":     {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
-	"internal/sweep/story":     {"internal/sweep/trace"},
+	"internal/sweep/story":     {"internal/sweep/naming", "internal/sweep/trace"},
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/lists":       nil,
@@ -103,10 +103,10 @@ var allowedImports = map[string][]string{
 	"internal/sweep/plan":        inSweep("lists baseline cell phrase recording spec story trace"),
 	"internal/sweep/stage":       inSweep("cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
 	"internal/sweep/play":        inSweep("lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
-	"internal/sweep/cause":       inSweep("baseline cell compare dependency lifecycle naming note phrase recording story trace", "internal/verdict"),
+	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
 	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
-	"internal/sweep/result":      inSweep("lists baseline cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
+	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
 	"internal/sweep":             inSweep("baseline cell compare dependency faults httpfile judge note pace phrase plan play process recording result shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 

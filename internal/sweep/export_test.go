@@ -3,6 +3,7 @@ package sweep
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -12,8 +13,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
-// KeepSnapshots makes the recordings of a sweep complete enough for Calibrate.
-func (o *Options) KeepSnapshots() { o.keepsSnapshots = true }
+// KeepSnapshots makes the recordings of a sweep complete enough for Calibrate and ResultOf.
+func (o *Options) KeepSnapshots() { o.keepsSnapshots, o.experimented = true, o.Recorded }
 
 // Calibrate learns a baseline as a sweep does, from the runs without faults that a sweep with --parallel 1 has played, in their order.
 func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, error) {
@@ -44,7 +45,7 @@ func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, e
 }
 
 // ResultOf returns the result of a sweep whose cells have these runs.
-func ResultOf(b *baseline.Baseline, cells []*recording.Recording) *result.Result {
+func ResultOf(b *baseline.Baseline, cells []*recording.Recording, experiments ...*recording.Recording) *result.Result {
 	r := &result.Result{Command: []string{"billing"}, Planned: len(cells)}
 	r.Describe(b)
 	for _, rec := range cells {
@@ -57,6 +58,15 @@ func ResultOf(b *baseline.Baseline, cells []*recording.Recording) *result.Result
 	}
 	var o Options
 	trials, left := o.allTrials(b)
+	explain(r.Cells, trials, b, func(all []experiment) []*recording.Recording {
+		runs := make([]*recording.Recording, len(all))
+		for i, x := range all {
+			if n := slices.IndexFunc(experiments, func(r *recording.Recording) bool { return r.Cell.Name() == x.trial.Name() }); n >= 0 {
+				runs[i] = experiments[n]
+			}
+		}
+		return runs
+	})
 	o.conclude(r, b, chosenFor(trials, cells), left, &topics)
 	r.Summarize()
 	return r

@@ -84,8 +84,8 @@ func (s *recordedSweep) startBroker(l stage.Launch) (play.Broker, error) {
 
 // savedRuns collects the runs of one sweep.
 type savedRuns struct {
-	mu                   sync.Mutex
-	withoutFaults, cells []*recording.Recording
+	mu                                sync.Mutex
+	withoutFaults, experiments, cells []*recording.Recording
 }
 
 // add keeps the first run of a cell. If a later record has hidden the damage of that run, it keeps the run with the shorter input.
@@ -96,6 +96,8 @@ func (s *savedRuns) add(r *recording.Recording) {
 	switch {
 	case r.Survey != nil:
 		s.withoutFaults = append(s.withoutFaults, r)
+	case r.IsExperiment:
+		s.experiments = append(s.experiments, r)
 	case r.Cell.Fault == cell.Replay:
 	case earlier < 0:
 		s.cells = append(s.cells, r)
@@ -108,7 +110,7 @@ func (s *savedRuns) save(t *testing.T, file string) {
 	slices.SortFunc(s.cells, func(a, b *recording.Recording) int { return strings.Compare(a.Cell.Name(), b.Cell.Name()) })
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
-	for _, r := range slices.Concat(s.withoutFaults, s.cells) {
+	for _, r := range slices.Concat(s.withoutFaults, s.experiments, s.cells) {
 		line, err := json.Marshal(r)
 		if err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ var recordedSweeps = []recordedSweep{
 	{design: "relay", bug: "no-idempotence", only: []string{"disconnect", "fatal"}, want: []string{`duplicated: written to "invoices" again after an error or a lost response`, "differs"}},
 	{design: "timer", bug: "does-not-flush", only: []string{"overtaken", "fatal"}, want: []string{`lost: committed before "invoices" had the output`, "differs"}},
 	{design: "position", bug: "stores-first", effects: true, only: []string{"kill"}, want: []string{"lost: no effect, because the consumer began at a later offset after the restart"}},
-	{design: "totals", bug: "forgets", last: "totals", only: []string{"produce/before/kill"}, want: []string{`lost: smaller in "totals" after the program went on from its committed offsets`}},
+	{design: "totals", bug: "forgets", last: "totals", only: []string{"produce/before/kill"}, want: []string{`lost: committed while the work for "totals" was only in memory`}},
 	{design: "batch", bug: "skips-the-rest", effects: true, only: []string{"garbage"}, want: []string{"lost: no effect, and committed together with a bad record"}},
 	{design: "forward", bug: "retries-later", ordered: true, only: []string{"fatal"}, want: []string{`reordered: out of order in "invoices", after a write had failed`}},
 	{design: "txn", only: []string{"end_txn/before/*"}},

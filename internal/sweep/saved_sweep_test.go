@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -104,7 +105,7 @@ func (s *recordedSweep) program(service, database string) spec.Program {
 	return p
 }
 
-// load returns the runs without faults in the order of the sweep, and then the runs of the cells by their names.
+// load returns the runs without faults in the order of the sweep, then those that explain, and then the runs of the cells by their names.
 func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording.Recording) {
 	t.Helper()
 	if process.ErrCannotSupervise != nil {
@@ -133,7 +134,11 @@ func (s *recordedSweep) load(t *testing.T) (program *spec.Spec, all []*recording
 
 // cellsOf returns the runs that have a fault.
 func cellsOf(all []*recording.Recording) []*recording.Recording {
-	return all[len(withoutFaults(all)):]
+	return all[len(withoutFaults(all))+len(experimentsOf(all)):]
+}
+
+func experimentsOf(all []*recording.Recording) []*recording.Recording {
+	return lists.Filter(all, func(r *recording.Recording) bool { return r.IsExperiment })
 }
 
 func withoutFaults(all []*recording.Recording) []*recording.Recording {
@@ -154,7 +159,7 @@ func calibrate(t *testing.T, program *spec.Spec, all []*recording.Recording) *ba
 
 func judge(t *testing.T, program *spec.Spec, all []*recording.Recording) *result.Result {
 	t.Helper()
-	return sweep.ResultOf(calibrate(t, program, all), cellsOf(all))
+	return sweep.ResultOf(calibrate(t, program, all), cellsOf(all), experimentsOf(all)...)
 }
 
 // summaryOf returns what recordedSweep.want has.

@@ -60,7 +60,8 @@ type Options struct {
 	// Recorded is called for each run that has ended, concurrently. It may be nil.
 	Recorded func(*recording.Recording)
 
-	keepsSnapshots bool // see play.Setting
+	keepsSnapshots bool                       // see play.Setting
+	experimented   func(*recording.Recording) // is Recorded for the runs that only explain; it may be nil
 }
 
 // Progress is a step of a sweep.
@@ -339,6 +340,9 @@ func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []c
 		})
 	}
 	r.FailedFast = errors.Is(err, errFailFast) && len(r.NotRun) > 0
+	if (err == nil || errors.Is(err, errFailFast)) && ctx.Err() == nil {
+		explain(r.Cells, trials, b, s.playExperiments(ctx, cells, parallel))
+	}
 	if errors.Is(err, errFailFast) || ctx.Err() != nil {
 		return trials, nil
 	}

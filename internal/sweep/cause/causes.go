@@ -17,6 +17,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A Cause is why a finding has come about. Its text names no number of records, because findings are grouped by it.
@@ -86,15 +87,25 @@ func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
 	if c := cmp.Or(e.partialTransaction(), e.droppedAtFailure(), e.neverHandled()); c != nil {
 		return c
 	}
-	if special == nil || e.Finding.Kind == compare.Moved {
-		return nil
+	var c *Cause
+	if special != nil && e.Finding.Kind != compare.Moved {
+		c = special(e)
 	}
-	return special(e)
+	if kept := e.keptPosition(); kept != nil {
+		if c != nil && c.Note != nil { // the fault still decides whether the repeat is a note, and which
+			kept.Note = &note.Note{Name: c.Note.Name, Text: "the program repeats work when it gets a partition back: it reads records again that are committed"}
+		}
+		return kept
+	}
+	return c
 }
 
 // withContext completes a cause with the details for its report, and with the process that has to change.
 func (e *Evidence) withContext(c *Cause) *Cause {
 	c.Because = phrase.JoinClauses(e.atDependency(), e.staleRow())
+	if e.Shown == compare.Lost && c.Mistake != "" { // the text of a wrong value has only its values and its record
+		c.Because = phrase.JoinClauses(c.Because, "that record: "+c.Text)
+	}
 	if !e.wouldIgnoreHideBug(c) {
 		c.Because = phrase.JoinClauses(c.Because, e.offerIgnore())
 	}
@@ -140,6 +151,9 @@ func (e *Evidence) writer() string {
 func (e *Evidence) Missing() string {
 	if s := e.Stale(); s != nil && s.Stale.Keeps {
 		return "not applied to " + phrase.SinkName(e.Finding.Sink)
+	}
+	if e.IsAggregate && len(e.Finding.Subjects) > 0 && e.Finding.Subjects[0].Detail != "" { // it has both values
+		return "too small in " + phrase.SinkName(e.Finding.Sink)
 	}
 	if len(e.Finding.Subjects) > 0 && lists.Every(e.Finding.Subjects, func(s compare.Subject) bool { return s.IsPartial }) {
 		return "only in part in " + phrase.SinkName(e.Finding.Sink)
@@ -204,6 +218,9 @@ func (e *Evidence) causeOfRepeat() *Cause {
 		writer := r.Trace.Topics[naming.InRun(e.Finding.Sink, r.Name)]
 		c.Text = e.Again() + " after an error or a lost response"
 		c.Advice = verdict.IdempotenceAdvice(writer.Software, writer.Client, writer.WeakAcks) + ", and leave retries to the producer"
+		if writer.HasIDs {
+			c.Advice = "leave retries to the producer: idempotence covers only its own, and a record that the program sends again is a new one"
+		}
 		c.Mistake = Resends
 	case slices.ContainsFunc(r.Events, hasFailed):
 		c.Text = e.Again() + " after an error"
@@ -223,6 +240,8 @@ func (e *Evidence) adviceForReread() string {
 		return "a share group cannot acknowledge in a transaction, so make the output idempotent"
 	case !e.IsInTopic():
 		return e.adviceForIdempotence()
+	case e.Rec.Trace.Requests[kmsg.TxnOffsetCommit].Arrived > 0: // it has such a transaction
+		return "write this output only in the transaction that commits the offsets"
 	case slices.ContainsFunc(e.Base.Survey.Skipped, naming.IsStreamsChangelog):
 		return "commit the offsets in the transaction that writes the output: in Kafka Streams, processing.guarantee=exactly_once_v2"
 	}

@@ -39,11 +39,7 @@ type Evidence struct {
 
 // NewEvidence chooses one input record of a finding, and gathers what has happened to it. run has the acts of the recording, and may be nil.
 func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding) *Evidence {
-	kind, name := compare.SplitSink(f.Sink)
-	e := &Evidence{
-		Rec: r, Base: b, Finding: f, sink: kind, record: firstFedRecord(r, f),
-		IsAggregate: b.Spec.Aggregates[name] != nil, AllowsDuplicates: b.AllowsDuplicates(f.Sink),
-	}
+	e := newEvidence(r, b, f)
 	e.Reread = slices.ContainsFunc(r.Fed, func(at trace.Location) bool { return len(r.Trace.Inputs[at.Partition].Repeated) > 0 })
 	e.findLateRetry()
 	beforeGuess := *e
@@ -69,6 +65,14 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 		return &beforeGuess
 	}
 	return e
+}
+
+func newEvidence(r *recording.Recording, b *baseline.Baseline, f *compare.Finding) *Evidence {
+	kind, name := compare.SplitSink(f.Sink)
+	return &Evidence{
+		Rec: r, Base: b, Finding: f, sink: kind, record: firstFedRecord(r, f),
+		IsAggregate: b.Spec.Aggregates[name] != nil, AllowsDuplicates: b.AllowsDuplicates(f.Sink),
+	}
 }
 
 // firstFedRecord returns the first input record that a finding names and that the run was fed, or compare.NoInput.
@@ -149,10 +153,10 @@ func (e *Evidence) findSibling(aimed int) {
 func (e *Evidence) follow(run *story.Run, input int) (path, usual *story.Path) {
 	b := e.Base
 	sinkIn := func(runName string) func(*trace.Act) bool { return recording.WritesTo(e.Finding.Sink, runName) }
-	record := e.locate(input, e.Rec.Fed)
+	record := e.locate(input, e.Rec.Fed, e.Rec.Name)
 	if e.goesBySnapshots(input) {
 		record.CameAlone = e.isAimedAt(input)
-		usualRecord := e.locate(input, b.Stepwise.Fed)
+		usualRecord := e.locate(input, b.Stepwise.Fed, b.Stepwise.Name)
 		usualRecord.CameAlone = true
 		return run.Follow(record, sinkIn(e.Rec.Name)), b.Stepwise.Acts.Follow(usualRecord, sinkIn(b.Stepwise.Name))
 	}
@@ -161,15 +165,15 @@ func (e *Evidence) follow(run *story.Run, input int) (path, usual *story.Path) {
 	// If the record shares its id, or the cell is for one kind of record, prefer the run that was fed the record alone.
 	prefersAlone := e.siblings != nil || e.Rec.Cell.Kind != ""
 	if prefersAlone && b.Alone != nil && slices.Contains(b.Probed(), input) {
-		return path, b.Alone.Follow(e.locate(input, b.AloneFed), sinkIn(b.AloneRun))
+		return path, b.Alone.Follow(e.locate(input, b.AloneFed, b.AloneRun), sinkIn(b.AloneRun))
 	}
-	return path, b.Usual.Follow(e.locate(input, b.UsualFed), sinkIn(b.Run))
+	return path, b.Usual.Follow(e.locate(input, b.UsualFed, b.Run), sinkIn(b.Run))
 }
 
 // locate returns an input record and its siblings with the partitions and offsets that they have in one run.
-func (e *Evidence) locate(input int, fed []trace.Location) story.Record {
+func (e *Evidence) locate(input int, fed []trace.Location, runName string) story.Record {
 	at := func(i int) story.Record {
-		return story.Record{Input: i, Partition: fed[i].Partition, Offset: fed[i].Offset}
+		return story.Record{Input: i, Partition: fed[i].Partition, Offset: fed[i].Offset, Run: runName}
 	}
 	record := at(input)
 	for _, sibling := range e.siblings {
@@ -273,7 +277,7 @@ func failsBeforeWrite(path *story.Path) bool {
 		if s.Writes && !s.ToSink {
 			return false // a failed write elsewhere, such as to an audit table, supplies no value for this output
 		}
-		isBetween := s.Life == write.Life && fetch.Ended <= s.Seconds && s.Ended <= write.Seconds
+		isBetween := s != write && s.Life == write.Life && fetch.Ended <= s.Seconds && s.Ended <= write.Seconds
 		return s.Failed() && isBetween
 	})
 }

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -162,83 +163,6 @@ func (e *Evidence) WasSkippedLater() bool {
 	return first != e.Commit.Life && hasEnded
 }
 
-// beforeCommit returns the last request for the record before its commit, or nil.
-func (e *Evidence) beforeCommit() (last *story.Step) {
-	if e.Path == nil {
-		return nil
-	}
-	for i, s := range e.Path.Steps {
-		if s.Role == story.Commit {
-			break
-		}
-		if s.Role == story.Request {
-			last = &e.Path.Steps[i]
-		}
-	}
-	return last
-}
-
-// tookForDone reports whether the program has skipped the record in a second attempt, because the first attempt had marked it as done.
-// For example, it inserts the id into an inbox table, and is killed before the work. The next process finds the id, and commits.
-func (e *Evidence) tookForDone() bool {
-	last := e.beforeCommit()
-	if e.Commit == nil || last == nil {
-		return false
-	}
-	mark := e.Path.Find(func(s *story.Step) bool { return s.Took && !s.ToSink && s.Kind == trace.Called })
-	if mark == nil || mark.Settled > e.Commit.Seconds {
-		return false // nothing was stored before the commit
-	}
-	if last.Fault != "" && last.Failed() && last.Life == e.Commit.Life {
-		return false // the commit follows the fault directly, without a second attempt
-	}
-	return e.WasSkippedLater() || e.wasRetriedUpTo(last)
-}
-
-// wasRetriedUpTo reports whether the program has repeated a request for the record between its first failure and the step last.
-func (e *Evidence) wasRetriedUpTo(last *story.Step) bool {
-	failed := e.Path.Find((*story.Step).IsFailedRequest)
-	if failed == nil {
-		return false
-	}
-	wasSentBefore := func(s *story.Step) bool {
-		return e.Path.Has(func(first *story.Step) bool { return first != s && first.Text == s.Text && first.Ended <= failed.Ended })
-	}
-	return e.Path.Has(func(s *story.Step) bool {
-		isBetween := failed.Ended <= s.Seconds && s.Seconds <= last.Seconds
-		return s.Role == story.Request && isBetween && wasSentBefore(s)
-	})
-}
-
-// lostItsTable returns the cause if a restart may have emptied the table of a join in memory, or nil.
-// For example, a program joins orders with customers. After a restart it reads customers from the committed offset, and drops the orders of earlier customers.
-func (e *Evidence) lostItsTable() *Cause {
-	if e.Commit == nil || e.Path == nil {
-		return nil
-	}
-	committer := e.Commit.Life
-	if committer == 0 {
-		return nil // the first process of the run has forgotten nothing
-	}
-	if e.Path.Has(func(s *story.Step) bool { return s.ToSink && s.Life == committer }) {
-		return nil // the process has tried to write the output
-	}
-	for _, at := range e.Rec.Fed {
-		if at.Partition.Topic == e.Input.Partition.Topic || !wasFed(at) {
-			continue
-		}
-		position, isRead := e.Rec.Trace.Lives[committer].Positions[at.Partition]
-		if isRead && position.First > at.Offset {
-			topic := phrase.Quote(naming.PlainName(at.Partition.Topic, e.Rec.Name))
-			return &Cause{
-				Text: e.Missing() + ", and dropped by a process that has not read " + topic + " from its start", Mistake: ForgetsState,
-				Advice: "if the program joins with " + topic + " in memory, read that topic from its start after each restart, or store the table",
-			}
-		}
-	}
-	return nil
-}
-
 // endedAfterCommit reports whether the first process that got the record has committed it, and has ended before it wrote the output.
 func (e *Evidence) endedAfterCommit() bool {
 	if !e.committerGotRecord() {
@@ -328,17 +252,11 @@ func (e *Evidence) causeOfLoss() *Cause {
 	if c := e.ofRelay(); c != nil {
 		return c
 	}
-	if e.tookForDone() {
-		return &Cause{
-			Text: e.Missing() + ", although the record was tried again", Mistake: MarksBeforeWork, Mark: "without the work",
-			Advice: "the program takes the record for done: mark work as done in the same database transaction as the work, and send outputs from an outbox",
-		}
+	if c := e.tookForDone(); c != nil {
+		return c
 	}
 	if e.CommitsEarly() {
 		return e.committedEarly()
-	}
-	if c := e.lostItsTable(); c != nil {
-		return c
 	}
 	if e.WasSkippedLater() {
 		return &Cause{Text: e.Missing() + ", although another process has fetched the record again", Mark: "without the work"}
@@ -349,14 +267,7 @@ func (e *Evidence) causeOfLoss() *Cause {
 	if e.endedAfterCommit() {
 		return e.committedEarly()
 	}
-	wasRestarted := e.Rec.Restarts > 0
-	if wasRestarted && e.IsAggregate && len(e.Rec.Trace.Commits) > 0 { // such as a total in memory that begins again at 0
-		return &Cause{
-			Text: "smaller in " + phrase.SinkName(e.Finding.Sink) + " after the program went on from its committed offsets", Mistake: ForgetsState,
-			Advice: "keep no state only in memory: store it before the commit, or build it again from the start of the input",
-		}
-	}
-	if wasRestarted && len(e.Rec.Fed) == 0 { // a program without input records, such as the relay of an outbox
+	if e.Rec.Restarts > 0 && len(e.Rec.Fed) == 0 { // a program without input records, such as the relay of an outbox
 		return &Cause{Text: e.Missing() + ", and not written after the restart", Mistake: RelayDrops, Advice: "mark work as done only after the output is acknowledged"}
 	}
 	return &Cause{Text: e.Missing()}
@@ -374,7 +285,7 @@ func (e *Evidence) afterFailure() *Cause {
 	case writeFailed && e.IsInTopic():
 		return e.wentOn()
 	case callFailed:
-		return &Cause{Text: e.Missing() + ", and committed after a call had failed", Mistake: CommitsPastFailure, Mark: "after the failure", Advice: RetryOrExit}
+		return cmp.Or(e.givesUp(), &Cause{Text: e.Missing() + ", and committed after a call had failed", Mistake: CommitsPastFailure, Mark: "after the failure", Advice: RetryOrExit})
 	case e.relayWentOn():
 		return &Cause{
 			Text: e.Missing() + ", and not written again after its write had failed", Mistake: RelayDrops, Process: e.writer(),

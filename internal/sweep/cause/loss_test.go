@@ -67,37 +67,16 @@ func TestTookForDone(t *testing.T) {
 	fetch, commit := stepAt(0, story.Delivery), stepAt(5, story.Commit)
 	mark := func(seconds float64) story.Step { return stored(seconds, "INSERT INTO inbox") }
 	secondGetsIt := func(e *Evidence) { e.GotBy = []int{0, 1} }
-	check(t, (*Evidence).tookForDone, cases[bool]{
+	check(t, func(e *Evidence) bool { return e.tookForDone() != nil }, cases[bool]{
 		"the next process finds the mark": {
-			[]edit{takes(fetch, mark(1), failed(sent(2)), by(1, stepAt(3, story.Delivery)), commit), firstEnds(lifecycle.Killed), restartsAt(1), secondGetsIt, secondCommits}, true,
+			[]edit{takes(fetch, mark(1), failed(sent(2)), by(1, stepAt(3, story.Delivery)), by(1, commit)), firstEnds(lifecycle.Killed), restartsAt(1), secondGetsIt, secondCommits}, true,
 		},
 		"a retry finds the mark":          {[]edit{takes(fetch, mark(1), failed(sent(2)), mark(3), commit)}, true},
 		"the commit follows the failure":  {[]edit{takes(fetch, mark(1), failed(sent(2)), commit)}, false},
 		"the retry fails, too":            {[]edit{takes(fetch, mark(1), failed(sent(2)), failed(sent(3)), commit)}, false},
 		"a retry, but nothing was stored": {[]edit{takes(fetch, failed(mark(1)), failed(mark(3)), commit)}, false},
+		"a second send is usual":          {[]edit{usuallyTakes(fetch, sent(1), mark(2), sent(3), commit), takes(fetch, failed(sent(1)), mark(2), sent(3), commit)}, false},
 		"no commit":                       {[]edit{takes(fetch, mark(1), failed(sent(2)), mark(3)), uncommitted}, false},
-	})
-}
-
-// The program joins each order with a customer, which is at offset 0 of another topic.
-func TestLostItsTable(t *testing.T) {
-	customers := trace.Partition{Topic: "customers"}
-	readsCustomersFrom := func(offset int64) edit {
-		return func(e *Evidence) {
-			restartsAt(1)(e)
-			e.Rec.Fed = append(e.Rec.Fed, trace.Location{Partition: customers})
-			for _, life := range e.Rec.Trace.Lives {
-				life.Positions[customers] = trace.Position{First: offset}
-			}
-		}
-	}
-	checkMistakes(t, (*Evidence).lostItsTable, cases[Mistake]{
-		"the second process lacks the customer": {[]edit{readsCustomersFrom(1), secondCommits}, ForgetsState},
-		"it has read the customer":              {[]edit{readsCustomersFrom(0), secondCommits}, ""},
-		"it has tried to write the invoice":     {[]edit{readsCustomersFrom(1), secondCommits, takes(by(1, failed(sent(2))))}, ""},
-		"the first process has committed":       {[]edit{readsCustomersFrom(1)}, ""},
-		"there is only one topic":               {[]edit{restartsAt(1), secondCommits}, ""},
-		"no commit":                             {[]edit{readsCustomersFrom(1), uncommitted}, ""},
 	})
 }
 

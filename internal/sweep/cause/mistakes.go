@@ -9,6 +9,7 @@ const (
 	CommitsPastFailure Mistake = "commits-past-failure"
 	CommitsRetryEarly  Mistake = "commits-retry-early"
 	CommitsOneShort    Mistake = "commits-one-short"
+	KeepsPosition      Mistake = "keeps-position"
 	BeginsLate         Mistake = "begins-late"
 	MarksBeforeWork    Mistake = "marks-before-work"
 	RepeatsWork        Mistake = "repeats-work"

@@ -16,12 +16,15 @@ func ProblemText(e *Evidence, cause string) string {
 		return fmt.Sprintf("%s was written after %s: %s", e.recordLabel(), phrase.RecordsText(index, f), cause)
 	}
 	if f.Kind == compare.WrongValue {
-		return firstWrongValue(e) + otherWrongValues(f)
+		return firstWrongValue(e) + blamed(e) + otherWrongValues(f)
 	}
 	return phrase.RecordsText(index, f) + ": " + cause
 }
 
-// firstWrongValue names the field, the row and both values of a finding's first wrong value, and the record to blame.
+// WrongValues is ProblemText for a wrong value, without the record to blame.
+func WrongValues(e *Evidence) string { return firstWrongValue(e) + otherWrongValues(e.Finding) }
+
+// firstWrongValue names the field, the row and both values of a finding's first wrong value.
 func firstWrongValue(e *Evidence) string {
 	f, s := e.Finding, e.Finding.Subjects[0]
 	row, _, _ := strings.Cut(s.Detail, " is ") // Detail names the row, and then has the values
@@ -33,11 +36,15 @@ func firstWrongValue(e *Evidence) string {
 	if phrase.IsSecretValue(s) {
 		values = " is not as without faults"
 	}
-	line := compare.FieldName(f.Sink, s.Field) + row + values
-	if e.record != compare.NoInput && !s.IsOwn {
-		line += ": " + fmt.Sprintf(blame(e), e.recordLabel())
+	return compare.FieldName(f.Sink, s.Field) + row + values
+}
+
+// blamed returns a clause about the record to blame for a wrong value, or "".
+func blamed(e *Evidence) string {
+	if e.record == compare.NoInput || e.isOwn() {
+		return ""
 	}
-	return line
+	return ": " + fmt.Sprintf(blame(e), e.recordLabel())
 }
 
 // otherWrongValues counts the further rows of a finding, and names its further fields.

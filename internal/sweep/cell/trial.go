@@ -27,6 +27,7 @@ type Trial struct {
 
 	IsProven    bool // the runs without faults have shown its bug, so it counts whatever --only selects
 	InputEnd    int  // the number of records or requests that the run gets; 0 for all
+	AloneUntil  int  // if it is not 0, the run gets Record alone, and then only the records up to this number; see play.Alone
 	AwaitsRetry bool // see Player.awaitsRetry
 
 	RequestIndex int      // the index of the request that the fault is at

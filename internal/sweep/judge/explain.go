@@ -74,10 +74,13 @@ func problemOf(e *cause.Evidence, why *cause.Cause) Problem {
 		Outcome: cell.Outcome(f.Kind), Sink: phrase.UserName(f.Sink), Records: f.Records, Names: NamesOf(f),
 		Text: cause.ProblemText(e, why.Text), Cause: why.Text, Because: why.Because, Advice: why.Advice,
 		Mistake: why.Mistake, Process: why.Process, Reach: why.Reach, Aliases: aliasesOf(e),
-		Record: lists.At(e.Record()),
+		Record: lists.At(e.Record()), Finding: f, HasHoles: e.Path.HasHoles(),
 	}
 	if f.Kind != compare.Moved {
 		p.Story = e.Story()
+	}
+	if f.Kind == compare.WrongValue {
+		p.unblamed = cause.WrongValues(e)
 	}
 	if f.Kind == compare.WrongValue && isWrongAmount(f.Subjects[0]) {
 		p.Direction = phrase.Direction(f.Subjects[0].Excess > 0)

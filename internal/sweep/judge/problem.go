@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -41,13 +42,16 @@ type Problem struct {
 	Known       bool `json:"known,omitempty"`
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 
-	Key             string         `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
-	Reach           cause.Reach    `json:"-"`
-	MayBeOnlyLogged bool           `json:"-"` // see failFailureRecords
-	Record          lists.Position `json:"-"` // the input record that it is about, if that is known
-	Aliases         []Alias        `json:"-"`
-	KnownAs         *Alias         `json:"-"` // in the earlier report, or nil
-	Handler         Handler        `json:"-"`
+	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
+	Reach           cause.Reach      `json:"-"`
+	MayBeOnlyLogged bool             `json:"-"` // see failFailureRecords
+	Record          lists.Position   `json:"-"` // the input record that it is about, if that is known
+	Finding         *compare.Finding `json:"-"` // of a service, that it is made from
+	HasHoles        bool             `json:"-"` // it has no story, or one with calls of unknown records
+	Aliases         []Alias          `json:"-"`
+	KnownAs         *Alias           `json:"-"` // in the earlier report, or nil
+	unblamed        string           // Text of a wrong value, without the record to blame
+	Handler         Handler          `json:"-"`
 }
 
 // A Handler says in which part of the program a problem is. Each field is a position in Profile.Kinds, if that is known.

@@ -30,6 +30,7 @@ type finisher struct {
 func (p *Player) Finish() {
 	p.revive()
 	p.lookForStale()
+	p.admitNext()
 	p.Stage.Input.FeedRest()
 	f := &finisher{player: p, flushed: -1, progress: time.Now()}
 	for interrupted := 0; !p.Failed(); p.Restart(p.Stage.Reader) {
@@ -92,7 +93,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	}
 	s.SinceInput, s.SinceCommit = sinceInput(p.Stage, v), min(time.Since(f.progress), time.Since(started), time.Since(v.Starting))
 	s.Unassigned, s.MayFlush, s.Stalled = assignments(v) < p.dueAssignments, f.flushed != v.Fired, p.Rec.Stalled
-	s.FirstPass = s.SinceCommit < patience && !hasReadAgain(&v.State)
+	s.FirstPass = s.SinceCommit < patience && !v.HasReadAgain()
 	s.MayKill = p.Trial.MayKill && !p.Rec.Killed
 	if f.lookedAt.After(v.Active) {
 		s.Outputs = f.outputs
@@ -105,16 +106,6 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 		}
 	}
 	return s
-}
-
-// hasReadAgain reports whether any record was delivered more than once.
-func hasReadAgain(s *trace.State) bool {
-	for _, in := range s.Inputs {
-		if len(in.Repeated) > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // lastFailure returns how long ago a call or a write of the running process has failed, and reports whether one has.

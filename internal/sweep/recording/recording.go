@@ -66,6 +66,7 @@ type Recording struct {
 	FedAt       []float64        `json:",omitempty"` // when each was written, as in the timeline
 	Outputs     compare.Run
 
+	IsExperiment bool        `json:",omitempty"` // the run only explains the bug of a cell
 	Requests     *RequestRun `json:",omitempty"` // with --requests
 	DeadLetter   *DeadLetter `json:",omitempty"` // in the cell dead-letter
 	BeforeResume compare.Run `json:",omitempty"` // the outputs in the cell pause, if there are effects

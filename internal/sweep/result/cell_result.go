@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -35,6 +36,8 @@ type CellResult struct {
 	Output      string          `json:"output"`                 // the end of what the program printed
 	FirstOutput string          `json:"first_output,omitempty"` // the same of its first process, which met the fault
 
+	handedOver bool                 // see isHandedOver
+	aimed      lists.Position       // see Recording
 	outlasted  bool                 // see Recording.OutlastedOutage
 	compared   bool                 // the outcome is that of the comparison
 	addedFault string               // see Recording.AddedFault
@@ -59,7 +62,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	c := CellResult{
 		Cell: r.Cell, Call: faults.CallOf(&b.Profile, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
 		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, sideSinks: v.SideSinks, compared: v.Compared,
-		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage,
+		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed,
 	}
 	if r.Cell.Fault == cell.Replay {
 		c.doubled = faults.DoubledIn(r, b)

@@ -3,6 +3,7 @@ package story
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -30,6 +31,8 @@ type Step struct {
 	ToSink  bool    // it writes to the output that the story is about
 	Took    bool    // a write has had its effect, also in the end of its transaction
 	Settled float64 // when the program could know that
+
+	plainTopic string // of a Produce, without the name of the run
 
 	mayBeToSink bool // an Unknown step has written to that output
 	isMeanwhile bool // see SetAsideMeanwhile
@@ -113,7 +116,10 @@ func (f *follower) stepAt(i int) (step Step, ok bool) {
 	if isRequest(act) && f.hasOnlyRecord[act.Life] {
 		owner, others = thisRecord, 0
 	}
-	step = Step{Act: act}
+	step = Step{Act: act, plainTopic: act.Topic}
+	if f.record.Run != "" {
+		step.plainTopic = naming.PlainName(act.Topic, f.record.Run)
+	}
 	isInFlight := f.hasRecord[act.Life] && !f.isCommitted
 	switch {
 	case delivers(act, f.record):

@@ -32,6 +32,7 @@ type Record struct {
 	Input     int
 	Partition trace.Partition
 	Offset    int64
+	Run       string   // the name of the run, which those of its topics may have
 	Siblings  []Record // all records with its id in their order, if it shares that
 	CameAlone bool     // the program had no other work, so all that a process does until its next fetch is for this record
 }

@@ -337,10 +337,8 @@ func (p *Path) name(s *Step) string {
 		return "commit of its offset"
 	case s.Role == Unknown:
 		return "unknown"
-	case s.Kind == trace.Written:
-		return "Produce to " + s.Topic
-	case s.Kind == trace.Called:
-		return brief(s.Act)
+	case isRequest(s.Act):
+		return s.Name()
 	case s.Kind == trace.Started:
 		return p.start(s)
 	case s.Kind == trace.Fed:

@@ -176,6 +176,7 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 		topic.Produces, topic.Records, topic.Active = topic.Produces+min(1, first[name]), topic.Records+first[name], time.Now()
 		topic.Client, topic.Software = cmp.Or(topic.Client, x.req.Client), cmp.Or(topic.Software, x.req.Software)
 		topic.WeakAcks = topic.WeakAcks || req.Acks != wire.AcksAll
+		topic.HasIDs = topic.HasIDs || len(x.req.Batches) > 0 && x.req.Batches[0].Header.ProducerID >= 0
 		topic.Together = addTogether(topic.Together, name, x.req.Batches)
 		put(t.state.Topics, name, topic)
 		texts = append(texts, fmt.Sprintf("%s to %s", text.Plural(records[name], "record"), name))

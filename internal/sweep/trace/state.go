@@ -145,6 +145,7 @@ type Topic struct {
 	Records  int             // in those batches
 	Client   string          // that first wrote to it
 	Software string          `json:",omitempty"` // the library of a client that wrote to it
+	HasIDs   bool            `json:",omitempty"` // its batches have a producer id, as with idempotence
 	WeakAcks bool            `json:",omitempty"` // a Produce did not have acks=all
 	Starts   map[int32]int64 // the lowest offset that the program wrote, by partition; never changed
 	Together []int32         `json:",omitempty"` // the partitions whose batches have shared a Produce with others; never changed
@@ -239,4 +240,14 @@ func add[V any](all []V, value V) []V {
 		return append(all, value)
 	}
 	return all
+}
+
+// HasReadAgain reports whether any record was delivered more than once.
+func (s *State) HasReadAgain() bool {
+	for _, in := range s.Inputs {
+		if len(in.Repeated) > 0 {
+			return true
+		}
+	}
+	return false
 }

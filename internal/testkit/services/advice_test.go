@@ -14,6 +14,8 @@ var advice = []struct {
 	helps  func(*design) bool
 }{
 	{"commit offsets only after the", commitsTooEarly},
+	{"commit offsets only after the work of their records is stored", func(d *design) bool { return d.ForgetsTable }},
+	{"retry with a backoff and without a limit", commitsPastFailure},
 	{"set auto.offset.reset=earliest", func(d *design) bool { return d.Latest }},
 	{"retry the record or exit, and do not commit past it", commitsPastFailure},
 	{"an outage outlasts a few attempts", commitsPastFailure},
@@ -131,7 +133,7 @@ func TestAdvice(t *testing.T) {
 		says, not  string
 	}{
 		{"a stall after an error", "STORE/before/cut/1", design{OnFailure: staysStuck, Key: true}, "it got an error before", "waits in a call"},
-		{"a join that has lost its table", "offset_commit/after/kill", design{Joins: true, ForgetsTable: true, Key: true}, `has not read "customers" from its start`, "committed before"},
+		{"a join that has lost its table", "offset_commit/after/kill", design{Joins: true, ForgetsTable: true, Key: true}, "For a join, read the topic of its table from the start", "committed before"},
 		{"a relay that goes on", "fatal", design{Sink: toMarkedOutbox, RelayEvery: fetchWait, Commits: timerDone, CommitEvery: 10 * fetchWait, OnFailure: skipsFailure, Key: true}, "lost", "for done"},
 		{"a second instance that begins at the end", "txn_offset_commit/before/pause", design{Latest: true, Commits: inTransaction, Sink: toTopic}, "auto.offset.reset=earliest", "committed before"},
 		{"a second group that commits first", "garbage", design{Counts: true, OnBad: dropsBatch, Key: true}, "each record on its own", "committed before"},

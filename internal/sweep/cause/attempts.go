@@ -1,0 +1,120 @@
+package cause
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// This file has the causes that follow from a second attempt at a record.
+
+// tookForDone returns the cause if the first attempt has stored a part of the work, and the second has then skipped the rest, or nil.
+// For example, a program inserts the id into an inbox, and is killed before the work. The next process finds the id, and commits.
+func (e *Evidence) tookForDone() *Cause {
+	if e.Commit == nil || e.Path == nil {
+		return nil
+	}
+	a := e.Path.Attempts(e.Usual)
+	if !a.IsRepeated || !a.WritesNothingNew() {
+		return nil
+	}
+	if slices.ContainsFunc(a.Last, func(s *story.Step) bool { return s.FailedAtSink() || s.Fault != "" && s.Failed() }) {
+		return nil // the last attempt has not skipped the work, but has failed, too
+	}
+	mark := markIn(a)
+	if mark == nil {
+		return nil
+	}
+	return &Cause{
+		Text: e.Missing() + ", because the next attempt skipped that work once " + e.quote(mark) + " was stored", Mistake: MarksBeforeWork, Mark: "without the work",
+		Advice: "the program takes the record for done: " + e.adviceForMark(mark, a.Missing),
+	}
+}
+
+// markIn returns the write of an earlier attempt by which the last one may have taken the record for done, or nil.
+// It prefers a call that the last attempt has repeated, or whose table that has read.
+func markIn(a story.Attempts) (mark *story.Step) {
+	for _, s := range a.First {
+		isRepeated := slices.ContainsFunc(a.Last, s.IsLike)
+		switch {
+		case !s.Took || s.ToSink || s.Txn == trace.Commits:
+		case isRepeated && s.Kind == trace.Called, slices.ContainsFunc(a.Last, func(later *story.Step) bool { return readsTableOf(later, s) }):
+			return s
+		case !isRepeated: // a record that is sent again has marked nothing
+			mark = s
+		}
+	}
+	return mark
+}
+
+func readsTableOf(read, write *story.Step) bool {
+	return read.SQL != nil && write.SQL != nil && read.SQL.Any(func(s access.Statement) bool { return slices.ContainsFunc(s.Reads, write.SQL.WritesTo) })
+}
+
+// adviceForMark says how to keep a mark together with the write that is missing, which is nil if no request shows it.
+func (e *Evidence) adviceForMark(mark, missing *story.Step) string {
+	if missing == nil {
+		return "run " + e.quote(mark) + " only after the work, and make the work idempotent"
+	}
+	both, markLast := e.quote(mark)+" and "+e.quote(missing), e.quote(mark)+" only after "+e.quote(missing)
+	switch {
+	case mark.Kind == trace.Written && missing.Kind == trace.Written:
+		return "put " + both + " into one transaction, or send " + markLast + " is acknowledged"
+	case mark.Kind == missing.Kind && mark.Dependency == missing.Dependency:
+		return "put " + both + " into one transaction"
+	case missing.Kind == trace.Written && mark.SQL != nil:
+		return "write the output to an outbox in the transaction of " + e.quote(mark) + ", or run " + markLast + " is acknowledged"
+	}
+	return "run " + markLast + ", and make that idempotent"
+}
+
+// quote names a request as the story does.
+func (e *Evidence) quote(s *story.Step) string { return phrase.Quote(s.Name()) }
+
+// givesUp returns the cause if the program has committed a record after a call and its repeats had failed, or nil.
+func (e *Evidence) givesUp() *Cause {
+	a := e.Path.Attempts(e.Usual)
+	isFailedCall := func(s *story.Step) bool { return s.Kind == trace.Called && s.Failed() && s.Life == e.Commit.Life }
+	if !slices.ContainsFunc(a.First, isFailedCall) || !slices.ContainsFunc(a.Last, isFailedCall) {
+		return nil
+	}
+	return &Cause{
+		Text: e.Missing() + ", and committed after several attempts had failed", Mistake: CommitsPastFailure, Mark: "after the last attempt",
+		Advice: "retry with a backoff and without a limit, or exit or write a dead letter after the last attempt",
+	}
+}
+
+// keptPosition returns the cause if a process has fetched the record after its commit was stored, or nil.
+// For example, a consumer gets a partition back, and seeks to the position that it remembers.
+func (e *Evidence) keptPosition() *Cause {
+	if !e.IsRepeat() || e.Commit == nil || e.hasSeveralGroups() || e.Path.Has(func(s *story.Step) bool { return s.Kind == trace.Resumed }) {
+		return nil // the fetch may be that of another group, or of an instance that does not know of the commit
+	}
+	if !e.Path.Has(func(s *story.Step) bool { return s.Role == story.Delivery && e.wasCommittedAtJoin(s) }) {
+		return nil
+	}
+	return &Cause{
+		Text: e.Again() + ", because the input was read again although it was committed", Mistake: KeepsPosition,
+		Advice: "when a partition is assigned, go on from the group's committed offset, and not from a position that the program has kept" + e.OrAllow(),
+	}
+}
+
+// wasCommittedAtJoin reports whether the group's offset was past the record when a process got the assignment for one of its fetches.
+// An earlier commit proves nothing, because a pool of workers may commit a lower offset later.
+func (e *Evidence) wasCommittedAtJoin(fetch *story.Step) (isPast bool) {
+	joined := 0.0
+	for _, a := range e.Rec.Acts {
+		if a.Kind == trace.Joined && a.Life == fetch.Life && a.Seconds <= fetch.Seconds {
+			joined = a.Seconds
+		}
+	}
+	for _, c := range e.Rec.Trace.Commits {
+		if c.Partition == e.Input.Partition && c.Seconds < joined {
+			isPast = c.Offset > e.Input.Offset
+		}
+	}
+	return isPast
+}

@@ -1,0 +1,62 @@
+package sweep_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+)
+
+var (
+	keepsWindow = recordedSweep{design: "window", schema: "schema.sql", only: []string{"offset_commit/after/kill/first", "fetch/after/pause"}, want: []string{
+		`wrong value: committed while the work for table "accounts" was only in memory`,
+	}}
+	marksByHash = recordedSweep{design: "hashes", schema: "schema.sql", only: []string{"DATABASE_URL/after/kill/1"}, want: []string{
+		`wrong value: not in table "accounts", because the next attempt skipped that work once "INSERT INTO inbox" was stored`,
+	}, says: []string{"in which that record came alone"}}
+)
+
+func TestCausesFromEvidence(t *testing.T) {
+	checkSweeps(t, []recordedSweep{
+		keepsWindow, marksByHash,
+		{design: "statuses", schema: "schema.sql", only: []string{"produce/before/fatal/first"}, want: []string{`lost: not in "invoices", and committed after a write had failed`}},
+		{
+			design: "remembers", only: []string{"join"}, input: "orders-12.jsonl", broker: []fencepost.Option{fencepost.Topic("orders", 2)}, with: func(p *spec.Program) { p.InputKey = "id" },
+			want: []string{`duplicated: written to "invoices" again, because the input was read again although it was committed`},
+		},
+	})
+}
+
+// TestExperimentsOnlyExplain judges two sweeps with their further runs, and without.
+func TestExperimentsOnlyExplain(t *testing.T) {
+	for _, s := range []recordedSweep{keepsWindow, marksByHash} {
+		program, runs := s.load(t)
+		with := judge(t, program, runs)
+		without := judge(t, program, slices.DeleteFunc(runs, func(r *recording.Recording) bool { return r.IsExperiment }))
+		for i, c := range with.Cells {
+			if other := without.Cells[i]; c.Outcome != other.Outcome || c.Breaks != other.Breaks || c.IsConfirmed() != other.IsConfirmed() {
+				t.Errorf("%s is %s, and %s without the further runs", c.Name(), c.Outcome, other.Outcome)
+			}
+		}
+		if without.Findings[0].Mistake == cause.ForgetsState || strings.Contains(without.Findings[0].Evidence, "came alone") {
+			t.Errorf("%s: no run shows %q", s.name(), without.Findings[0].Cause)
+		}
+	}
+}
+
+// TestExperimentWithoutDamage gives each further run the outputs of a run without faults. It must then explain nothing.
+func TestExperimentWithoutDamage(t *testing.T) {
+	for _, s := range []recordedSweep{keepsWindow, marksByHash} {
+		program, runs := s.load(t)
+		for _, r := range experimentsOf(runs) {
+			r.Outputs = runs[0].Outputs
+		}
+		if f := judge(t, program, runs).Findings[0]; f.Mistake == cause.ForgetsState || strings.Contains(f.Evidence, "came alone") {
+			t.Errorf("%s: %s; %s", s.name(), f.Cause, f.Evidence)
+		}
+	}
+}
