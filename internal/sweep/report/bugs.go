@@ -19,10 +19,37 @@ import (
 func bugs(r *result.Result) (lines []string) {
 	for i := range r.Findings {
 		if f := &r.Findings[i]; f.IsBug() {
-			lines = append(lines, harm(r, f)+" "+whenAll(r, f)+standing(f))
+			lines = append(lines, summary(r, f)+standing(f))
 		}
 	}
 	return lines
+}
+
+// maxSinks is the number of further outputs that the summary of a bug names.
+const maxSinks = 3
+
+// summary names the output and the mistake of a bug. If the mistake is unknown, it names the fault.
+func summary(r *result.Result, f *result.Finding) string {
+	line := harm(r, f) + inSink(f.Sink)
+	if r.Requests > 0 && len(f.Names) > 0 {
+		line = f.Names[0] + ": " + line
+	}
+	others := slices.DeleteFunc(slices.Clone(f.Sinks), func(sink string) bool { return sink == f.Sink })
+	if len(others) > 0 {
+		line += " (with damage in " + text.JoinSome(others, maxSinks, "more output") + ")"
+	}
+	if mistake := f.Mistake.Phrase(); mistake != "" {
+		return text.Printable(line + ", because " + phrase.NameOf(f.Process) + " " + mistake)
+	}
+	return text.Printable(line + " when " + r.Cell(f).WhenBriefly())
+}
+
+// inSink names an output after a space. It is "" for a problem without one.
+func inSink(sink string) string {
+	if sink == phrase.UserName(compare.Effects) {
+		return " in what --effects prints"
+	}
+	return after(" in ", sink)
 }
 
 // Found tells the user of a bug while the sweep goes on. On a terminal it is one line, because the report follows there.
@@ -100,11 +127,7 @@ func changeLines(all *result.Changes, f result.ChangedFinding) (lines []string) 
 		if b.Direction != "" {
 			harm += " (" + b.Direction + ")"
 		}
-		if b.Sink == phrase.UserName(compare.Effects) {
-			harm += " in what --effects prints"
-		} else if b.Sink != "" {
-			harm += " in " + b.Sink
-		}
+		harm += inSink(b.Sink)
 		harms, classes, isUntried = text.AppendNew(harms, harm), text.AppendNew(classes, string(b.Class)), isUntried && all.Of(b).Untried
 	}
 	line := text.JoinAnd(harms) + ", after " + strings.Join(classes, ", or ")

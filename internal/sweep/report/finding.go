@@ -112,8 +112,10 @@ func (w *textWriter) finding(r *result.Result, i int) {
 	for _, line := range details(r, f) {
 		w.prose("  - ", line)
 	}
-	w.course(f, r.Cell(f))
-	w.log(f, r.Cell(f))
+	if f.Breaks || f.IsBug() || r.Verbose || len(bugs(r)) == 0 { // beside a bug, a warning is short
+		w.course(f, r.Cell(f))
+		w.log(f, r.Cell(f))
+	}
 	w.prose("  "+w.paint(bold, toDo(f)+":")+" ", text.PrintableLines(advice(f)))
 	if f.Repeat != "" {
 		w.line("  repeat with: " + text.Printable(f.Repeat))

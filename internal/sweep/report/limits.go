@@ -13,6 +13,12 @@ import (
 
 // This file has the rows directly above the result: all that weakens a pass, or fails a sweep without a bug.
 
+// The row of a note about real data.
+const (
+	warningLabel = "WARNING"
+	warningColor = bold + ";" + yellow
+)
+
 // limits returns those rows, the most important last.
 func limits(r *result.Result) []row {
 	var all rows
@@ -24,14 +30,14 @@ func limits(r *result.Result) []row {
 	}
 	all.add("left out", yellow, deselected(r)...)
 	if passed(r) {
-		all.add("UNTESTED", bold+";"+yellow, untestedParts(r)...)
+		all.add("UNTESTED", warningColor, untestedParts(r)...)
 	}
 	all = append(all, changes(r)...)
 	for _, n := range withoutTwins(r.Notes) {
 		if n.Forbidden {
 			all.add("forbidden", red, n.Text+" (this fails because of --forbid "+n.Name+")")
 		} else if n.IsAboutRealData() {
-			all.add("WARNING", bold+";"+yellow, noteText(n))
+			all.add(warningLabel, warningColor, noteText(n))
 		}
 	}
 	if cells := counted(len(r.NotRun), "cell"); cells != "" && r.FailedFast {

@@ -35,10 +35,13 @@ func (w *textWriter) report(r *result.Result) {
 		w.prose("", w.paint(bold, title(r)+": "+whyFailed(r, "it"))) // the summary of pytest or JUnit has only this line
 		w.block(remarks(r))
 	}
+	bugCount, lastRows := len(bugs(r)), limits(r)
+	if bugCount > 0 && !passed(r) {
+		lastRows = w.warnFirst(lastRows)
+	}
 	if r.Verbose {
 		w.cells(r)
 	}
-	bugCount := len(bugs(r))
 	for i := bugCount; i < len(r.Findings); i++ { // warnings must not push the bugs off the screen
 		w.finding(r, i)
 	}
@@ -48,7 +51,7 @@ func (w *textWriter) report(r *result.Result) {
 	if hasCoverage(r) {
 		w.block(coverage(r))
 	}
-	w.block(limits(r))
+	w.block(lastRows)
 	w.line("")
 	w.result(r)
 	hasStoppedEarly := len(r.Cells) == 0 && (r.Interrupted || r.Error != "")
@@ -57,6 +60,23 @@ func (w *textWriter) report(r *result.Result) {
 	} else if !hasStoppedEarly {
 		w.line(lastLine(r))
 	}
+}
+
+// warnFirst writes the warnings among some rows. It returns the rows with one short warning in their place, which leaves the screen to the bugs.
+func (w *textWriter) warnFirst(all []row) (rest rows) {
+	var warnings []row
+	for _, row := range all {
+		if row.Label == warningLabel {
+			warnings = append(warnings, row)
+		} else {
+			rest = append(rest, row)
+		}
+	}
+	w.block(warnings)
+	if warnings != nil {
+		rest.add(warningLabel, warningColor, "the program may have reached real data; the top of this report says where")
+	}
+	return rest
 }
 
 // hasCoverage is false for a failed sweep, whose reader has a bug to fix first.

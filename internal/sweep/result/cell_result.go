@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -134,6 +135,11 @@ func (c *CellResult) setOutcome() {
 
 // When says what has happened in the cell, as a clause that can follow "when".
 func (c *CellResult) When() string { return faults.ClauseOf(c.Cell, c.Call) + c.addedFault }
+
+// WhenBriefly is When without the text of a call.
+func (c *CellResult) WhenBriefly() string {
+	return strings.Replace(c.When(), phrase.Quote(c.Call), "a call to "+c.API, 1)
+}
 
 // flakiness orders cells by how likely they break again.
 func (c *CellResult) flakiness() int {

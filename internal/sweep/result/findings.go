@@ -14,7 +14,7 @@ import (
 
 // This file groups the problems of all cells by what has to change.
 
-// A Finding is one mistake of one process or handler, with the problems of all cells that it explains. Its Problem is that of the first cell.
+// A Finding is one mistake in one place of a process, with the problems of all cells that it explains. Its Problem is that of the first cell.
 type Finding struct {
 	judge.Problem
 	Cells   []string `json:"cells"`
@@ -31,6 +31,8 @@ type cellProblem struct {
 	*judge.Problem
 	cell    *CellResult
 	handler lists.Position // the same for problems in one handler; none if it may be any
+
+	isInEveryKind bool // see showsInEveryKind
 }
 
 // Cell returns the result of the first cell of a finding.
@@ -51,6 +53,7 @@ func FindingsOf(cells []CellResult) []Finding {
 		}
 		all[i].add(s)
 	}
+	all = joinSharedCode(all)
 	order := append([]string{string(cell.Lost), string(cell.HalfDone), string(cell.Unexpected), string(cell.WrongValue)}, cell.OutcomeNames()...)
 	const (
 		breakingBug = iota
@@ -85,6 +88,9 @@ func sightingsOf(cells []CellResult) (all []cellProblem) {
 		}
 	}
 	setHandlers(all)
+	for i, s := range all {
+		all[i].isInEveryKind = s.handler.IsSet() && showsInEveryKind(s, cells)
+	}
 	const (
 		explainedBreak = iota
 		explained
@@ -133,7 +139,7 @@ func (s cellProblem) follows(other cellProblem) bool {
 		return false
 	}
 	isAlike := s.Sink == other.Sink && harmOf(s.Problem) == harmOf(other.Problem) && s.kindOfFault() == other.kindOfFault()
-	return s.cell == other.cell || isAlike && !s.isApartFrom(other)
+	return s.cell == other.cell || isAlike && !s.isInOtherHandlerThan(other)
 }
 
 // kindOfFault takes a pause for a stop, because in both another process goes on from the commits of the first.

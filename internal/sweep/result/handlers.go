@@ -12,7 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// This file tells the problems of different handlers apart, so that each handler gets a finding of its own.
+// This file tells the problems of different handlers apart.
 
 // findHandlers gives each problem the kind of its record, or else of the record or request that the fault was aimed at.
 func (c *CellResult) findHandlers(r *recording.Recording, b *baseline.Baseline) {
@@ -85,11 +85,6 @@ func setHandlers(all []cellProblem) {
 	}
 }
 
-func (s cellProblem) isApartFrom(other cellProblem) bool {
+func (s cellProblem) isInOtherHandlerThan(other cellProblem) bool {
 	return s.handler.IsSet() && other.handler.IsSet() && s.handler != other.handler
-}
-
-// mayBeIn reports whether a problem may be in the handler of a finding.
-func (f *Finding) mayBeIn(s cellProblem) bool {
-	return !slices.ContainsFunc(f.members, func(m cellProblem) bool { return m.Mistake == s.Mistake && s.isApartFrom(m) })
 }

@@ -1,0 +1,38 @@
+package cause
+
+// phrases say what a process does wrong. Each follows the name of the process, and must be true of every cause with its mistake.
+var phrases = map[Mistake]string{
+	CommitsEarly:       "commits offsets before the work is stored",
+	CommitsPastFailure: "goes on after a failed call or write",
+	CommitsRetryEarly:  "commits in a retry topic before the retry is done",
+	CommitsOneShort:    "commits one offset too low",
+	BeginsLate:         "begins to read after records that it has not handled",
+	MarksBeforeWork:    "takes unfinished work for done",
+	RepeatsWork:        "repeats work that is not idempotent",
+	Overwrites:         "overwrites newer work after a pause",
+	RetriesLate:        "retries a record after a newer one",
+	DropsBatch:         "drops good records together with a bad one",
+	DropsDeadLetter:    "goes on when a dead letter is not stored",
+	RejectsRecord:      "rejects a record after a failure",
+	ReadsAborted:       "reads aborted transactions",
+	ForgetsState:       "keeps state only in memory",
+	GoesOnWrongly:      "works out another value after a failure",
+	SharesKey:          "handles the records of one key at the same time",
+
+	WeakAcks:     "does not wait until all replicas have a record",
+	Resends:      "sends a record again that the broker has stored",
+	Reorders:     "lets later records overtake a failed one",
+	RelayDrops:   "does not make up for a send that has not worked",
+	RelayPasses:  "passes over rows that are committed late",
+	SharesOutbox: "does the same work in two instances",
+
+	RespondsEarly:    "responds before the work is stored",
+	WritesApart:      "stores its work and sends its event without an outbox",
+	LacksTransaction: "writes the rows of a request in several transactions",
+	WeakKey:          "does not handle a repeated request exactly once",
+	LosesUpdate:      "acts on a value that another request has changed",
+	WipesTables:      "wipes its tables at a start",
+}
+
+// Phrase returns the mistake in a few words, such as "commits one offset too low". It is "" if the cause is unknown.
+func (m Mistake) Phrase() string { return phrases[m] }
