@@ -199,8 +199,10 @@ func TestDecisionsBesideUndoneRequest(t *testing.T) {
 		"its own amount is doubled":          {[]change{givesUp, updates("orders", "o-02", "cents", "1660")}, cell.WrongValue, true, "1660"},
 		"its row is there twice":             {[]change{repeatsRow("orders", "o-02"), moves("orders.dlq", "o-02", "830")}, cell.Duplicated, true, `table "orders"`},
 		"a dead letter, and another loss":    {[]change{moves("orders.dlq", "o-02", "830"), drops("orders", "o-03")}, cell.Lost, true, "(line 15)"},
-		"a copy in a topic of any name":      {[]change{moves("parked", "o-02", "830")}, cell.Moved, false, `"parked"`},
-		"a record without its id":            {[]change{drops("orders", "o-02"), writes("parked", "timeout")}, cell.Undecided, false, `"parked"`},
+		"a copy in a topic of any name":      {[]change{moves("sink-2", "o-02", "830")}, cell.Moved, false, `"sink-2"`},
+		"a copy in a table that is unused":   {[]change{moves(compare.TableSink.Named("jobs"), "o-02", "830")}, cell.Moved, false, `table "jobs"`},
+		"a row without its id in that table": {[]change{drops("orders", "o-02"), writes(compare.TableSink.Named("jobs"), "timeout")}, cell.Lost, true, `topic "orders"`},
+		"a record without its id":            {[]change{drops("orders", "o-02"), writes("sink-2", "timeout")}, cell.Undecided, false, `"sink-2"`},
 		"a word of failure in an amount":     {[]change{drops("orders", "o-02"), updates("orders", "o-02", "ref", "see the error log of o-02")}, cell.Lost, true, `topic "orders"`},
 	})
 }

@@ -181,3 +181,15 @@ func TestOrderIsNotTried(t *testing.T) {
 		}
 	}
 }
+
+func TestBrokersThatProducerHasNotTried(t *testing.T) {
+	for brokers, want := range map[int]bool{1: true, 3: false} {
+		b, _ := relayThatLogs.learn(t)
+		b.Program, b.Profile.Brokers = spec.Ends, brokers
+		r := &result.Result{}
+		r.Conclude(b, nil, nil)
+		if got := slices.ContainsFunc(r.NotTried, func(u cell.Untried) bool { return u.Flag == "--brokers 3" }); got != want {
+			t.Errorf("with %d brokers, not tried are %+v", brokers, r.NotTried)
+		}
+	}
+}

@@ -2,12 +2,14 @@ package baseline
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -161,5 +163,22 @@ func TestCallsThatRunsAgreeOn(t *testing.T) {
 		if slices.Sort(got[record]); !slices.Equal(got[record], want) {
 			t.Errorf("record %d has %q, want %q", record, got[record], want)
 		}
+	}
+}
+
+func TestFailedCallsOfRun(t *testing.T) {
+	works, fails, rejected := actFor(trace.Called, true), actFor(trace.Called, true), actFor(trace.Written, true)
+	fails.Error, rejected.Error = "42P01", "INVALID_RECORD"
+	if got := failedCallsOf(&recording.Recording{Acts: []trace.Act{works, fails, rejected}}); len(got) != 1 || !strings.Contains(got[0], "42P01") {
+		t.Errorf("got %q, want only the call that has failed", got)
+	}
+}
+
+func TestTransitTables(t *testing.T) {
+	outbox, ledger, unused := compare.TableSink.Named("outbox"), compare.TableSink.Named("ledger"), compare.TableSink.Named("jobs")
+	survey := &recording.Survey{Tables: map[string][]compare.Column{outbox: nil, ledger: nil, unused: nil}, WrittenTables: []string{outbox, ledger}}
+	empty, booked := &recording.Recording{Survey: survey}, &recording.Recording{Survey: survey, Outputs: compare.Run{ledger: {{}}}}
+	if got := transitTables(empty, booked); !slices.Equal(got, []string{outbox}) {
+		t.Errorf("got %q, want the written table that both runs leave empty", got)
 	}
 }

@@ -154,3 +154,24 @@ func TestExplainsCount(t *testing.T) {
 		"too many, with only a failed step": {[]edit{isA(compare.Duplicated), fails}, false},
 	})
 }
+
+// The finding only counts outputs, and both events have the id o-1.
+func TestSiblingOfCountedLoss(t *testing.T) {
+	events := func(values ...string) edit {
+		return func(e *Evidence) {
+			e.Base.Spec.Input.Index = compare.NewIndex([]compare.Input{
+				{Record: compare.Record{Value: []byte(values[0])}}, {Record: compare.Record{Value: []byte(values[1])}}, {Record: compare.Record{Value: []byte("o-9")}},
+			})
+			e.record, e.Finding.Subjects = compare.NoInput, nil
+		}
+	}
+	siblings := func(e *Evidence) int {
+		e.findSibling(1)
+		return len(e.siblings)
+	}
+	check(t, siblings, cases[int]{
+		"the events share an id":   {[]edit{events("o-1", "o-1")}, 2},
+		"each has its own":         {[]edit{events("o-1", "o-2")}, 0},
+		"the finding is an amount": {[]edit{events("o-1", "o-1"), isA(compare.WrongValue)}, 0},
+	})
+}
