@@ -189,7 +189,9 @@ func checkSweeps(t *testing.T, sweeps []recordedSweep) {
 			got := judge(t, program, all)
 			s.checkOutcomes(t, "the saved runs", got)
 			s.checkReport(t, got)
-			sweep.CheckRepeats(t, calibrate(t, program, all))
+			b := calibrate(t, program, all)
+			sweep.CheckRepeats(t, b)
+			checkRemedies(t, b, cellsOf(all))
 		})
 	}
 }

@@ -211,6 +211,8 @@ func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (lef
 		switch {
 		case slices.ContainsFunc(chosen, func(c cell.Trial) bool { return c.Name() == t.Name() }) || b.Program.KeepsRunning() && !t.IsFirst():
 		case f.Follows != nil, t.IsRedundant: // it may not apply
+		case s.includesTrial(b, t): // it is in another shard
+			deselected++
 		case t.Kind != "" && b.Profile.Upstream:
 			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Profile):

@@ -1,8 +1,11 @@
 package sweep
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
@@ -52,5 +55,17 @@ func TestPatternOfStream(t *testing.T) {
 	p := &spec.Program{Processes: []string{"billing=./billing", "relay=./relay"}, Dependencies: []string{"DB=postgres://localhost/shop"}}
 	if err := CheckPattern(p, "relay:DB/after/cut/stream"); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestOtherShardIsNotAdvised(t *testing.T) {
+	profile := cell.Profile{Workload: cell.Workload{Commits: 1}, Inputs: []string{"orders"}, Records: 3, HasWords: true}
+	b := &baseline.Baseline{Spec: &spec.Spec{Input: &spec.Input{}}, Program: spec.Service, Profile: profile}
+	for index := 1; index <= 2; index++ {
+		o := Options{Selection: Selection{Only: []string{"*", "aborted"}, Shard: Shard{index, 2}}}
+		_, left, err := o.plan(b)
+		if err != nil || slices.ContainsFunc(left, func(u cell.Untried) bool { return strings.Contains(u.Flag, "--only aborted") }) {
+			t.Errorf("shard %d has not tried %v: %v", index, left, err)
+		}
 	}
 }

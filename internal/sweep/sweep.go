@@ -231,7 +231,7 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
 		hint = "; the cells of a service need --service"
 	}
-	for _, u := range result.MergeReasons(left) {
+	for _, u := range result.MergeReasons(result.WithoutGivenFlags(b.Spec, left)) {
 		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))
 	}
 	switch {

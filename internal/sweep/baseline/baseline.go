@@ -240,6 +240,11 @@ func (e DisagreementError) Unwrap() error { return e.error }
 
 // disagreement returns the error for two runs without faults that differ in a sink, with the flags that may help.
 func (b *Baseline) disagreement(d *compare.Disagreement, x, y *recording.Recording) error {
+	for _, r := range []*recording.Recording{x, y} {
+		if r.SharedKey != nil && d.Sink == compare.CallsSink.Named(r.SharedKey.Pattern) {
+			return fmt.Errorf("two runs without faults disagree, because %s", note.OfSharedKey(r)[0].Text)
+		}
+	}
 	if dropped := b.droppedInOneRun(x, y); len(dropped) > 0 {
 		return fmt.Errorf("two runs without faults disagree about %s: %s: committed in both, but with an output in only one. The program either loses records "+
 			"without any fault, or chooses them by time, by chance, or by their order within a batch; %s", phrase.SinkName(d.Sink), b.inputsText(dropped), phrase.See("two-runs-disagree"))

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
@@ -171,6 +172,15 @@ func (pr *Profile) PointsOf(c Cell) ([]dependency.Point, int) {
 		}
 	}
 	return nil, 0
+}
+
+// WhyNoHold says why the sweep has no write to hold.
+func (pr *Profile) WhyNoHold(what string) []Untried {
+	if slices.ContainsFunc(pr.Calls, func(c Calls) bool { return c.Dependency != spec.RegistryVariable }) {
+		// For example, the program writes only when a window closes.
+		return NotTried(what, "no single record has caused a write to a dependency", "")
+	}
+	return NotTried(what, "the sweep cannot hold writes that go through no proxy", "--dependency")
 }
 
 // HiddenCalls names the dependencies with calls that the proxy cannot read, also if other calls have cells.

@@ -160,7 +160,7 @@ func (pr *Profile) HitWork(what, fault string) ([]Trial, []Untried) {
 		return nil, NotTried(what+pr.OfProcess(), "it writes before the response, so its consumer cannot be told from its handler", "")
 	}
 	if pr.Process.FirstWork == nil {
-		return nil, NotTried(what+pr.OfProcess(), "the sweep cannot hold writes that go through no proxy", "--dependency")
+		return nil, pr.WhyNoHold(what + pr.OfProcess())
 	}
 	return []Trial{pr.Request.Trial(pr.Request.Route, Hit{Before, fault, Hold, ""}, *pr.Process.FirstWork).Named("fetch", After)}, nil
 }

@@ -72,6 +72,7 @@ type accepted struct {
 	calls        map[string][]string // by pattern
 	known        map[[2]string]int   // the index in calls, by pattern and identity
 	count, bytes int
+	sharedKey    *SharedKey
 }
 
 func newAccepted(options Options, base string, run Run) *accepted {
@@ -99,6 +100,9 @@ func (a *accepted) add(r *http.Request, body []byte, status int) error {
 			a.bytes += len(call) - len(a.calls[name][at])
 			a.calls[name][at] = call
 		}
+		if header, key := a.keyOf(r); key != "" && a.sharedKey == nil && a.run.areOfDifferentRecords(a.calls[name][at], call) {
+			a.sharedKey = &SharedKey{name, header, key}
+		}
 		return nil
 	}
 	if a.count++; a.count > maxAccepted || a.bytes > maxAcceptedBytes {
@@ -115,17 +119,30 @@ func (a *accepted) add(r *http.Request, body []byte, status int) error {
 // identity is the same for two calls that count once. It is "" for a call that counts each time.
 func (a *accepted) identity(r *http.Request, content string) string {
 	target := r.Method + " " + r.URL.RequestURI() + " "
-	if r.Method == http.MethodPut || r.Method == http.MethodDelete {
+	if isIdempotent(r) {
 		// A repeated body may have a new time in it, so only the words of the input tell two bodies apart.
 		isOther := func(w string) bool { return strings.Trim(w, "0123456789.") == "" || !a.run.isInputWord(w) }
 		return target + strings.Join(slices.Sorted(slices.Values(slices.DeleteFunc(words(content), isOther))), " ")
 	}
-	for _, header := range []string{a.key, "Idempotency-Key"} {
-		if key := r.Header.Get(header); key != "" {
-			return r.Method + " " + r.URL.Path + " " + key
-		}
+	if _, key := a.keyOf(r); key != "" {
+		return r.Method + " " + r.URL.Path + " " + key
 	}
 	return ""
+}
+
+// isIdempotent reports whether a repeat of a request counts once without any key.
+func isIdempotent(r *http.Request) bool {
+	return r.Method == http.MethodPut || r.Method == http.MethodDelete
+}
+
+// keyOf returns the idempotency key by which a request counts once, or "".
+func (a *accepted) keyOf(r *http.Request) (header, key string) {
+	for _, header := range []string{a.key, "Idempotency-Key"} {
+		if key := r.Header.Get(header); key != "" && !isIdempotent(r) {
+			return header, key
+		}
+	}
+	return "", ""
 }
 
 // readable returns a body so that the words of the input can be found in it.

@@ -45,7 +45,7 @@ func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) 
 		return nil, cell.NotTried(overtakenWrite, hidden[0].Why, "")
 	}
 	if all == nil {
-		return nil, cell.NotTried(overtakenWrite, "the sweep cannot hold writes that go through no proxy", "--dependency")
+		return nil, profile.WhyNoHold(overtakenWrite)
 	}
 	return all, nil
 }

@@ -44,7 +44,7 @@ type Decision struct {
 
 // Decide judges a run.
 func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decision {
-	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: append(note.OfExpired(r), note.OfTeardown(r)...)}
+	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: slices.Concat(note.OfExpired(r), note.OfTeardown(r), note.OfSharedKey(r))}
 	switch {
 	case r.Error != "":
 		judgeError(decision, r, rules.IsLenient)
@@ -66,6 +66,9 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 		p := &decision.Problems[i]
 		p.Evidence = phrase.JoinClauses(p.Evidence, shorterInput(r, b))
 		p.fitFlags(b.Spec)
+		if r.SharedKey != nil && p.Sink == r.SharedKey.Pattern {
+			p.Evidence = phrase.JoinClauses(note.OfSharedKey(r)[0].Text, p.Evidence)
+		}
 	}
 	return decision
 }

@@ -52,6 +52,7 @@ const (
 	Expired        = "expired"
 	NoEffect       = "no-effect"
 	NoConfirmation = "no-confirmation"
+	SharedKey      = "shared-key"
 )
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
@@ -64,7 +65,7 @@ var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData,
+	RealData, SharedKey,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.
@@ -90,7 +91,7 @@ func WithoutFaults(program spec.ProgramKind, a, b *recording.Recording) (notes [
 	for _, sentence := range slices.Concat(a.Bypasses, b.Bypasses) {
 		add(Bypass, "%s", sentence)
 	}
-	return slices.Concat(notes, OfExpired(a), OfExpired(b), OfTeardown(a), OfTeardown(b))
+	return slices.Concat(notes, OfExpired(a), OfExpired(b), OfTeardown(a), OfTeardown(b), OfSharedKey(a), OfSharedKey(b))
 }
 
 // OfRegistry warns if the input has the ids of the run's own registry, and the program asks another one for their schemas.
@@ -133,6 +134,16 @@ func OfTeardown(r *recording.Recording) []Note {
 		return nil
 	}
 	return []Note{{Name: Teardown, Text: strings.Join(strings.Fields(r.Teardown), " ")}}
+}
+
+// OfSharedKey says if calls for different records have counted as one.
+func OfSharedKey(r *recording.Recording) []Note {
+	k := r.SharedKey
+	if k == nil {
+		return nil
+	}
+	const format = "calls %s for different records have the same %s, such as %s, so only the first counts; give each record a key of its own, such as its id"
+	return []Note{{Name: SharedKey, Text: fmt.Sprintf(format, phrase.Quote(k.Pattern), k.Header, phrase.Quote(k.Key))}}
 }
 
 // uncommitted describes the first partition whose end a group has not committed, or returns "".

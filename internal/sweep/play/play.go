@@ -186,6 +186,7 @@ func (p *Player) record() error {
 	}
 	for _, proxy := range s.Proxies {
 		r.FailedCalls = append(r.FailedCalls, proxy.Failed()...)
+		r.SharedKey = cmp.Or(r.SharedKey, proxy.Calls.SharedKey())
 	}
 	for _, topic := range s.Kafka.Expired() {
 		r.Expired = append(r.Expired, s.Outputs.PlainName(topic))

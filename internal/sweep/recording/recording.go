@@ -81,6 +81,8 @@ type Recording struct {
 	Expired  []string `json:",omitempty"` // the topics that have got records older than their retention.ms
 	Bypasses []string `json:",omitempty"` // what has reached the user's databases so far, see checkDatabases
 
+	SharedKey *dependency.SharedKey `json:",omitempty"`
+
 	Verdict *verdict.Report `json:"-"`          // of a program that ends
 	Unfired []string        `json:",omitempty"` // why the rules have not fired
 	Survey  *Survey         `json:",omitempty"` // of a run without faults

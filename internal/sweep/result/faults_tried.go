@@ -73,7 +73,7 @@ func longerOutage(cells []CellResult) []cell.Untried {
 func unseen(b *baseline.Baseline) (left []cell.Untried) {
 	for _, address := range b.Survey.OtherServers {
 		if !b.Spec.Brokers.Has(address) {
-			left = append(left, cell.Untried{What: address + ", to which it connects", Flag: "--dependency"})
+			left = append(left, cell.Untried{What: address + ", to which it connects", Flag: further(b.Spec, "another", "--dependency")})
 		}
 	}
 	if b.Spec.Background.Exists() && len(b.Spec.DependencySpecs) > 0 {

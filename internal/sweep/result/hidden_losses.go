@@ -10,15 +10,23 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file says where the loss of a disturbed record or request would not have shown, so that a pass does not claim it.
 
-var doubts = map[compare.Doubt]string{
-	compare.Polled:        "the program also uses it without input; turn that timer off",
-	compare.EndsUnchanged: "it ends as it began; leave out the last records, so that rows stay",
-	compare.EndsOtherwise: "its rows depend on how the input arrives; use --input-key, --wait for a late batch, or --ignore for such a column",
+// doubtsOf returns what to change for each doubt.
+func doubtsOf(s *spec.Spec) map[compare.Doubt]string {
+	flags := further(s, "a longer", "--wait") + " for a late batch, or --ignore for such a column"
+	if !isGiven(s, "--input-key") {
+		flags = "--input-key, " + flags
+	}
+	return map[compare.Doubt]string{
+		compare.Polled:        "the program also uses it without input; turn that timer off",
+		compare.EndsUnchanged: "it ends as it began; leave out the last records, so that rows stay",
+		compare.EndsOtherwise: "its rows depend on how the input arrives; use " + flags,
+	}
 }
 
 // hiddenLosses returns a phrase for each sink or kind in which a loss can go unnoticed, with what to change.
@@ -27,7 +35,7 @@ func hiddenLosses(b *baseline.Baseline) (phrases []string) {
 	if b.Stepwise != nil {
 		overwritten := b.Stepwise.Overwritten()
 		for _, sink := range slices.Sorted(maps.Keys(overwritten)) {
-			if why, ok := doubts[overwritten[sink]]; ok {
+			if why, ok := doubtsOf(b.Spec)[overwritten[sink]]; ok {
 				unseen = append(unseen, baseline.UnseenSink{Sink: sink, Why: why})
 			}
 		}
@@ -114,6 +122,8 @@ func whyHidden(b *baseline.Baseline, unit int, sink string) string {
 	switch {
 	case !isOverwritten, effects[i].Until == len(s.Fed):
 		return "" // no later record writes the same rows
+	case s.IsUnordered && isGiven(b.Spec, "--input-key"):
+		return "its rows depend on several partitions; give the records of a row one key and one topic"
 	case s.IsUnordered:
 		return "its rows depend on several partitions; use --input-key and one input topic"
 	case !s.OutlivesNext(unit, effects[i]):

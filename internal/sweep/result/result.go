@@ -133,9 +133,10 @@ func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) 
 	return left
 }
 
-// Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown, one is enough.
+// Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown or SharedKey, one is enough.
 func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
-	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, longerOutage(r.Cells), longDowntime(b)))
+	left = slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, longerOutage(r.Cells), longDowntime(b))
+	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(WithoutGivenFlags(b.Spec, left))
 	if r.Replayed {
 		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
 	}
@@ -181,7 +182,8 @@ func countUndecided(cells []CellResult) (n int) {
 func (r *Result) addNotes(all []note.Note, forbidden []string) {
 	for _, n := range all {
 		isKnown := func(other note.Note) bool {
-			return other.Name == n.Name && (other.Text == n.Text || n.Name == note.Teardown)
+			variesByRun := n.Name == note.Teardown || n.Name == note.SharedKey
+			return other.Name == n.Name && (other.Text == n.Text || variesByRun)
 		}
 		n.Forbidden = slices.Contains(forbidden, n.Name)
 		if !slices.ContainsFunc(r.Notes, isKnown) {

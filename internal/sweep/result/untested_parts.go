@@ -25,7 +25,10 @@ func (all Remedies) with(phrase, remedy string) string {
 
 // untestedProcesses returns a phrase for each process that no fault is aimed at. all has the trials that --only and --shard leave out, too.
 func untestedProcesses(s *spec.Spec, all []cell.Trial, remedies Remedies) (phrases []string) {
-	const remedy = "add input that gives it work, and name its database or API with --dependency"
+	remedy := "add input that gives it work"
+	if !isGiven(s, "--dependency") {
+		remedy += ", and name its database or API with --dependency"
+	}
 	names := s.InstanceNames()
 	if len(names) < 2 { // a sweep without any cell is an error
 		return nil
