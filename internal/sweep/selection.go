@@ -216,7 +216,7 @@ func (s Selection) leftOut(b *baseline.Baseline, plan, chosen []cell.Trial) (lef
 		case t.Kind != "" && b.Profile.Upstream:
 			left = text.AppendNew(left, cell.Untried{What: "further kinds", Why: "the cluster is a real one", Flag: "--only '*' --only '@*'"})
 		case f.OnRequest != nil && f.OnRequest(&b.Profile):
-			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name})
+			left = text.AppendNew(left, cell.Untried{What: f.Tried, Flag: "--only '*' --only " + f.Name, IsUsual: true})
 		case b.Program.KeepsRunning() && f.IsLenient(t.Cell) && b.Profile.Upstream:
 			left = text.AppendNew(left, cell.Untried{What: f.Tried, Why: "the cluster is a real one", Flag: "--only '*' --only " + f.Name})
 		default:

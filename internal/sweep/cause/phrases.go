@@ -18,7 +18,7 @@ var phrases = map[Mistake]string{
 	ForgetsState:       "keeps state only in memory",
 	GoesOnWrongly:      "works out another value after a failure",
 	SharesKey:          "handles the records of one key at the same time",
-	KeepsPosition:      "reads again from a position of its own, although that input is committed",
+	KeepsPosition:      "goes on from an old position instead of the committed offset",
 
 	WeakAcks:     "does not wait until all replicas have a record",
 	Resends:      "sends a record again that the broker has stored",

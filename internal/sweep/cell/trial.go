@@ -52,9 +52,15 @@ type Untried struct {
 
 	Process   string `json:"-"` // that it is about, if the same may be tried in another
 	LeftOutBy string `json:"-"` // the flags of the user that have deselected it, or ""
+	IsUsual   bool   `json:"-"` // almost every sweep of such a program leaves it out, so a short report only counts it
 }
 
 func NotTried(what, why, flag string) []Untried { return []Untried{{What: what, Why: why, Flag: flag}} }
+
+// UsuallyNotTried is NotTried for an entry that IsUsual.
+func UsuallyNotTried(what, why, flag string) []Untried {
+	return []Untried{{What: what, Why: why, Flag: flag, IsUsual: true}}
+}
 
 // Deselected returns the entry for the cells that some flags have left out.
 func Deselected(cells int, flags string) Untried {

@@ -23,7 +23,7 @@ func overlapFault(name, tried, moment, whyNot string) *Fault {
 	cells := func(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 		hasAny := slices.ContainsFunc(profile.Requests, func(r cell.RequestProfile) bool { return slices.ContainsFunc(r.Overlaps, isOwn) })
 		if !hasAny && slices.ContainsFunc(profile.Calls, func(c cell.Calls) bool { return c.Kind.IsDatabase() }) {
-			return nil, cell.NotTried(tried, whyNot, "")
+			return nil, cell.UsuallyNotTried(tried, whyNot, "")
 		}
 		own := lists.Filter(profile.Request.Overlaps, isOwn)
 		for n, o := range own {

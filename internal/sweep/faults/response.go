@@ -40,7 +40,7 @@ func whyNoResponse(profile *cell.Profile) []cell.Untried {
 	if len(profile.Responses) > 0 || !hasCall(profile, cell.After, cell.IsHTTP) {
 		return nil
 	}
-	return cell.NotTried("an error inside status 200", "", "--response")
+	return cell.UsuallyNotTried("an error inside status 200", "", "--response")
 }
 
 // getsResponse returns a test for the calls that get the user's response: the effects at a dependency that --response names.

@@ -27,7 +27,7 @@ var sideBySideFault = &Fault{
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		switch {
 		case profile.Instances == instancesNotSet:
-			return nil, cell.NotTried(sideBySide, "", "--instances 2")
+			return nil, cell.UsuallyNotTried(sideBySide, "", "--instances 2")
 		case profile.Instances != 2:
 			return nil, nil
 		case profile.FixedAddress:

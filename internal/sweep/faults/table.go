@@ -59,7 +59,7 @@ const noReader = "it does not read the input"
 // leftForAll returns the entries for "not tried" that no single fault reports, because they are about the program as a whole.
 func leftForAll(profile *cell.Profile) (left []cell.Untried) {
 	if profile.Requests != nil {
-		return append(whyNotTwice(profile), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults"})
+		return append(whyNotTwice(profile), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults", IsUsual: true})
 	}
 	// Only the first process gets a second instance. For a further process that reads a topic, the function omitted says so.
 	for _, s := range profile.Processes[min(1, len(profile.Processes)):] {

@@ -43,6 +43,7 @@ func whyOmitted(f *Fault, profile *cell.Profile) cell.Untried {
 	readsInput := profile.Request == nil && profile.Has(cell.NeedsInput)
 	if profile.Reads() && !readsInput { // such as the worker of an application
 		u.Why, u.Flag = phrase.NameOf(profile.Process.Name)+" gets such faults only if it reads the input of a sweep", "--input"
+		u.IsUsual = true
 	}
 	return u
 }
@@ -63,7 +64,7 @@ func whyOneBroker(profile *cell.Profile, what string, needsOwnBrokers bool) []ce
 	case profile.Upstream && (needsOwnBrokers || profile.Brokers <= 1):
 		return cell.NotTried(what, "the cluster is a real one", "")
 	case profile.Brokers <= 1:
-		return cell.NotTried(FailedBrokers, "", "--brokers 3")
+		return cell.UsuallyNotTried(FailedBrokers, "", "--brokers 3")
 	}
 	return nil
 }

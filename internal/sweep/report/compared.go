@@ -12,7 +12,9 @@ import (
 
 // This file says what a sweep has compared, and what it has not.
 
-func compared(r *result.Result) []string {
+func compared(r *result.Result) []string { return append(comparedSinks(r), withoutFaults(r)...) }
+
+func comparedSinks(r *result.Result) []string {
 	var sinks sinkGroups
 	for _, s := range r.Compared {
 		if s.Method != compare.NotAtAll {
@@ -28,7 +30,7 @@ func compared(r *result.Result) []string {
 	} else if len(r.MayRepeat) > 0 {
 		items = append(items, "duplicates are allowed in "+text.JoinAnd(r.MayRepeat))
 	}
-	return append(items, withoutFaults(r)...)
+	return items
 }
 
 // withoutFaults says what else the runs without faults have shown.

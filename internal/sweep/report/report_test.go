@@ -5,6 +5,7 @@ import (
 	"encoding/xml"
 	"flag"
 	"fmt"
+	"html"
 	"os"
 	"path/filepath"
 	"slices"
@@ -62,11 +63,13 @@ func TestResultInAllFormats(t *testing.T) {
 		{func(r *result.Result) { r.AtLeastOnce, r.Cells[0].Outcome = true, cell.Duplicated }, "billing kept its promise, at least once, in 2 cells",
 			"PASSED in 14 s: no record was lost under 2 faults", "good"},
 		{func(r *result.Result) { r.Cells[0].Outcome = cell.Lost }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 has another outcome, which is allowed: lost",
-			"PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see the details", "good"},
+			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "allowed"`, "good"},
 		{func(r *result.Result) { r.Cells[0].Outcome, r.Cells[1].Outcome = cell.NotReached, cell.NotReached }, "billing broke 0 of 2 cells; 2 were not reached",
 			"PASSED in 14 s: nothing fails the sweep, but no fault has shown that the outputs stay right", "warn"},
 		{func(r *result.Result) { r.Undecided, r.Cells[0].Outcome = 1, cell.Undecided }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 is undecided",
-			"PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see the details", "warn"},
+			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "undecided"`, "warn"},
+		{func(r *result.Result) { r.Cells[0].Outcome = cell.NotReached }, "billing kept its promise, exactly once, in 1 of 2 cells; 1 was not reached",
+			`PASSED in 14 s: no record was lost or duplicated under 1 fault; for the other 1, see "note"`, "good"},
 		{func(r *result.Result) { r.Untested = []string{"relay got no cell", "mailer got no cell"} }, "billing kept its promise, exactly once, in 2 cells; but relay got no cell, and mailer got no cell",
 			"PASSED in 14 s, with 2 untested parts: no record was lost or duplicated under 2 faults", "warn"},
 		{func(r *result.Result) { r.Cells = nil }, "the sweep of billing has no cell to run",
@@ -96,7 +99,7 @@ func TestResultInAllFormats(t *testing.T) {
 			if got := written(t, r, JSON, false); !strings.HasPrefix(got, fmt.Sprintf("{\n  \"result\": %q,\n  \"passed\": %v,", c.inJSON+" (14 s)", !fails)) {
 				t.Errorf("JSON: %s", got)
 			}
-			if got := written(t, r, HTML, false); !strings.Contains(got, `<h1 class="`+c.tone+`">`+want+"<") {
+			if got := written(t, r, HTML, false); !strings.Contains(got, `<h1 class="`+c.tone+`">`+html.EscapeString(want)+"<") {
 				t.Errorf("HTML: %s", got)
 			}
 			var suite junitSuite
@@ -191,7 +194,7 @@ func TestLimitsOfPass(t *testing.T) {
   left out  9 other cells, each a run with one fault; to try them, leave out --quick
   UNTESTED  relay got no cell; add input
 
-PASSED in 14 s, with 1 untested part and only some of the faults: no record was lost or duplicated under 1 fault; for the other 1, see the details
+PASSED in 14 s, with 1 untested part and only some of the faults: no record was lost or duplicated under 1 fault; for the other 1, see "allowed"
 0 of 2 cells break (seed 42)
 `
 	if got := written(t, r, Text, false); !strings.HasSuffix(got, want) {

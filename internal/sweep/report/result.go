@@ -90,7 +90,7 @@ func whatWasShown(r *result.Result) string {
 	case right == 0:
 		return "nothing fails the sweep, but no fault has shown that the outputs stay right"
 	case right < len(r.Cells):
-		faults = fmt.Sprintf("%s; for the other %d, see the details", text.Plural(right, "fault"), len(r.Cells)-right)
+		faults = fmt.Sprintf("%s; for the other %d, see %s", text.Plural(right, "fault"), len(r.Cells)-right, rowsOfOthers(r))
 	}
 	harms, repeat := []string{"no record was lost"}, "duplicated"
 	if r.Requests > 0 {
@@ -100,6 +100,23 @@ func whatWasShown(r *result.Result) string {
 		harms = append(harms, repeat)
 	}
 	return text.JoinOr(harms) + " under " + faults
+}
+
+// rowsOfOthers returns the labels of the rows that have the cells of a pass whose outputs are not shown to be right.
+func rowsOfOthers(r *result.Result) string {
+	var labels []string
+	for i := range r.Cells {
+		switch c := &r.Cells[i]; {
+		case isRight(r, c):
+		case c.Outcome == cell.NotReached:
+			labels = text.AppendNew(labels, `"note"`)
+		case c.Outcome == cell.Undecided:
+			labels = text.AppendNew(labels, `"undecided"`)
+		default:
+			labels = text.AppendNew(labels, `"allowed"`)
+		}
+	}
+	return text.JoinAnd(labels)
 }
 
 func countRight(r *result.Result) (n int) {

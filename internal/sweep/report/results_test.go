@@ -39,7 +39,7 @@ func passing() *result.Result {
 			{Name: compare.TableSink.Named("accounts"), Method: compare.ByWords, Values: []string{"balance"}},
 		},
 		Tried:    []string{"kills of the program at 3 of its requests to Kafka", "a second instance", "bad input", "4 calls to DATABASE_URL"},
-		NotTried: []cell.Untried{{What: "brokers that crash", Flag: "--brokers 3"}, {What: "order", Flag: "--ordered"}},
+		NotTried: []cell.Untried{{What: "brokers that crash", Flag: "--brokers 3", IsUsual: true}, {What: "order", Flag: "--ordered", IsUsual: true}},
 		Notes:    []note.Note{{Name: "blocked", Text: "a record that is not JSON blocks its partition"}},
 		Cells:    []result.CellResult{cellResult("fetch/after/kill/first", cell.ExactlyOnce), cellResult("produce/before/kill/first", cell.ExactlyOnce)},
 	}

@@ -48,9 +48,7 @@ func (w *textWriter) report(r *result.Result) {
 	for i := range bugCount {
 		w.finding(r, i)
 	}
-	if hasCoverage(r) {
-		w.block(coverage(r))
-	}
+	w.block(coverageInText(r))
 	w.block(lastRows)
 	w.line("")
 	w.result(r)
@@ -79,8 +77,17 @@ func (w *textWriter) warnFirst(all []row) (rest rows) {
 	return rest
 }
 
-// hasCoverage is false for a failed sweep, whose reader has a bug to fix first.
-func hasCoverage(r *result.Result) bool { return passed(r) || r.Verbose }
+func coverageInText(r *result.Result) rows {
+	switch {
+	case r.Verbose:
+		return coverage(r)
+	case !passed(r):
+		return nil // the reader has a bug to fix first
+	case r.Listed != nil:
+		return coverage(r) // the reader checks the description of the program
+	}
+	return briefCoverage(r)
+}
 
 func (w *textWriter) result(r *result.Result) {
 	w.prose("", w.paint(bold+";"+colorOfSweep(r), resultLine(r)))

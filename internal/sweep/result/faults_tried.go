@@ -41,6 +41,30 @@ func tried(cells []CellResult) (phrases []string) {
 	return phrases
 }
 
+// CountTried returns a phrase with a number for each sort of fault that has happened, such as: 5 kills.
+func (r *Result) CountTried() (phrases []string) {
+	var nouns []faults.Noun
+	count := map[faults.Noun]int{}
+	for _, c := range r.Cells {
+		if c.Outcome != cell.NotReached && c.Outcome != cell.CouldNotRun {
+			noun := faults.NounOf(c.Cell, c.Call)
+			nouns = text.AppendNew(nouns, noun)
+			count[noun]++
+		}
+	}
+	for _, noun := range nouns {
+		if count[noun] == 1 {
+			phrases = append(phrases, noun.One)
+		} else {
+			phrases = append(phrases, fmt.Sprint(count[noun], " ", noun.Many))
+		}
+	}
+	if r.Replayed {
+		phrases = append(phrases, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
+	}
+	return phrases
+}
+
 // placeName is the same for the same call or request of several kinds of records.
 func placeName(c CellResult) string {
 	if c.Request != "" {
@@ -100,12 +124,12 @@ func unseen(b *baseline.Baseline) (left []cell.Untried) {
 		}
 	}
 	if b.Program == spec.Ends && b.Profile.Brokers <= 1 && b.Profile.Produces+b.Profile.Commits > 0 && !b.Profile.Upstream {
-		left = append(left, cell.Untried{What: faults.FailedBrokers, Flag: "--brokers 3"})
+		left = append(left, cell.Untried{What: faults.FailedBrokers, Flag: "--brokers 3", IsUsual: true})
 	}
 	switch {
 	case b.Program == spec.Application, b.Program == spec.Ends && b.Compares():
 	case !b.Survey.Ordered && b.Profile.Produces > 0:
-		left = append(left, cell.Untried{What: "order", Flag: "--ordered"})
+		left = append(left, cell.Untried{What: "order", Flag: "--ordered", IsUsual: true})
 	case b.Survey.Ordered && b.Program.KeepsRunning():
 		left = append(left, whyNoOrder(b)...)
 	}
