@@ -87,6 +87,12 @@ func (e *Evidence) givesUp() *Cause {
 	}
 }
 
+// hasRecoveredFrom reports whether the last attempt has repeated a failed request, and nothing has failed in that attempt.
+func (e *Evidence) hasRecoveredFrom(failed *story.Step) bool {
+	a := e.Path.Attempts(e.Usual)
+	return slices.ContainsFunc(a.Last, failed.IsLike) && !slices.ContainsFunc(a.Last, (*story.Step).Failed)
+}
+
 // keptPosition returns the cause if a process has fetched the record after its commit was stored, or nil.
 // For example, a consumer gets a partition back, and seeks to the position that it remembers.
 func (e *Evidence) keptPosition() *Cause {

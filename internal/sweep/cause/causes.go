@@ -199,12 +199,13 @@ func (e *Evidence) causeOfRepeat() *Cause {
 	if e.IsInTopic() {
 		c.Reach = InTopics
 	}
-	if !e.Reread {
+	isReadAgain := e.isReadAgain()
+	if !isReadAgain {
 		c.Process = e.writer()
 	}
 	wasCallCut := e.Path.Has(func(s *story.Step) bool { return s.Role == story.Request && s.Fault == string(dependency.Cut) })
 	switch {
-	case e.Reread:
+	case isReadAgain:
 		c.Text = e.Again() + ", because the input was read again"
 		c.Advice = e.adviceForReread()
 	case r.Restarts > 0 && !wasCallCut:
@@ -257,13 +258,26 @@ func (e *Evidence) adviceForIdempotence() string {
 
 // OneShort returns the cause of a repeat after an orderly stop, if the program commits the offset of a record instead of the next one.
 func (e *Evidence) OneShort() *Cause {
-	if !e.Base.CommitsOneShort {
+	if !e.Base.CommitsOneShort || !slices.ContainsFunc(e.Rec.Trace.Commits, e.isRepeatedAt) {
 		return nil
 	}
 	return &Cause{
 		Text: e.Again() + ", because the last record of each commit is read again", Mistake: CommitsOneShort,
 		Advice: "commit the offset after the last record that is done, not the offset of that record" + e.OrAllow(),
 	}
+}
+
+// isRepeatedAt reports whether the record at the offset of a commit was delivered again, and may be one of the finding.
+// The runs without faults are not enough: a program that leaves its last record for a full batch also ends one short.
+func (e *Evidence) isRepeatedAt(c trace.Commit) bool {
+	if in := e.Rec.Trace.Inputs[c.Partition]; !in.WasRepeated(c.Offset) {
+		return false
+	}
+	named := lists.Filter(e.Finding.Subjects, compare.IsOfOneRecord)
+	isAtCommit := func(s compare.Subject) bool {
+		return e.Rec.Fed[s.Input] == trace.Location{Partition: c.Partition, Offset: c.Offset}
+	}
+	return len(named) == 0 || e.Finding.Kind == compare.WrongValue || slices.ContainsFunc(named, isAtCommit)
 }
 
 func hasFailed(e trace.Event) bool { return e.Error != "" || e.Response == trace.NotDelivered }
@@ -274,10 +288,14 @@ func (e *Evidence) CauseOfDifference() *Cause {
 	wentOnAfterFailure := e.Path.Has((*story.Step).IsFailedRequest) && !e.Reread
 	switch {
 	case e.Finding.Kind == compare.Reordered && len(r.Trace.Failures) > 0:
-		return &Cause{
+		c := &Cause{
 			Text: "out of order in " + sink + ", after a write had failed", Mistake: Reorders, Process: e.writer(),
-			Advice: "after a failed send, hold the later records of its key back until it has succeeded; with retries in the producer, turn on its idempotence",
+			Advice: "after a failed send, hold the later records of its key back until it has succeeded",
 		}
+		if !r.Trace.Topics[naming.InRun(e.Finding.Sink, r.Name)].HasIDs {
+			c.Advice += "; with retries in the producer, turn on its idempotence"
+		}
+		return c
 	case e.Finding.Kind == compare.Reordered:
 		return &Cause{Text: "out of order in " + sink}
 	case e.Finding.Kind == compare.WrongValue && (e.Shown == compare.WrongValue || isWrittenAfterFailure(e.Path, e.Usual) || wentOnAfterFailure):
@@ -285,7 +303,7 @@ func (e *Evidence) CauseOfDifference() *Cause {
 			Text: "another value in " + sink + ", after a call or a write had failed", Mistake: GoesOnWrongly,
 			Advice: "after a failure, work the record out again from its input, or exit: do not go on with a default, or with what the failed attempt has left",
 		}
-	case e.Finding.Kind == compare.WrongValue && e.Reread:
+	case e.Finding.Kind == compare.WrongValue && e.isReadAgain():
 		return &Cause{Text: "another value in " + sink + ", after input was read again"}
 	case e.Finding.Kind == compare.WrongValue:
 		return &Cause{Text: "another value in " + sink}

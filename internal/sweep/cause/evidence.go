@@ -5,6 +5,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
@@ -330,6 +331,31 @@ func (e *Evidence) CommitsEarly() bool { return e.Path.CommitsEarly() || e.Usual
 // hasSeveralGroups reports whether more than one group reads the record. Nothing shows which of them has sent a fetch, or does the work.
 func (e *Evidence) hasSeveralGroups() bool {
 	return e.Input != nil && len(e.Rec.Trace.Inputs[e.Input.Partition].Groups) > 1
+}
+
+// isReadAgain reports whether one group has got the record twice, or any record if none is chosen.
+// Reread does not show that if several groups read the input, because each of them gets each record.
+func (e *Evidence) isReadAgain() bool {
+	if !e.Reread {
+		return false
+	}
+	if e.Input != nil {
+		return e.isReadAgainAt(*e.Input)
+	}
+	return slices.ContainsFunc(e.Rec.Fed[:min(len(e.Rec.Fed), MaxSuspects)], e.isReadAgainAt)
+}
+
+func (e *Evidence) isReadAgainAt(at trace.Location) bool {
+	in := e.Rec.Trace.Inputs[at.Partition]
+	if len(in.Groups) <= 1 {
+		return in.WasRepeated(at.Offset)
+	}
+	fetches := lists.Filter(e.Rec.Acts, func(a trace.Act) bool {
+		got := a.Ranges[at.Partition]
+		return got.First <= at.Offset && at.Offset < got.End
+	})
+	isOfAnotherProcess := func(a trace.Act) bool { return a.Life != fetches[0].Life && a.Process == fetches[0].Process }
+	return len(fetches) > len(in.Groups) || slices.ContainsFunc(fetches, isOfAnotherProcess)
 }
 
 // Story returns the steps of the record beside its steps without faults, or nil if they would explain nothing.

@@ -2,6 +2,7 @@ package cause
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -229,17 +230,34 @@ const (
 
 // GivesUp returns the cause of a loss in an outage, without its text. It is nil if the program has not tried again.
 func GivesUp(r *recording.Recording) *Cause {
-	if r.Cell.Fault != cell.Outage || len(r.FailedCalls) < minAttempts {
+	if r.Cell.Fault != cell.Outage {
+		return nil
+	}
+	attempts := mostFailures(r.Acts)
+	if attempts < minAttempts {
 		return nil
 	}
 	c := &Cause{
 		Mistake: CommitsPastFailure, Reach: AtThisFault, Mark: "after the last attempt",
 		Advice: "an outage outlasts a few attempts: retry with a backoff and without a limit, or exit or write a dead letter after the last one",
 	}
-	if len(r.FailedCalls)%springAttempts == 0 {
+	if attempts%springAttempts == 0 {
 		c.Advice += ". Spring Kafka skips a record after ten attempts, unless its DefaultErrorHandler has a BackOff without a limit or a DeadLetterPublishingRecoverer"
 	}
 	return c
+}
+
+// mostFailures returns how often one call has failed for the same records. An outage also fails the first attempts of later records.
+func mostFailures(acts []trace.Act) (most int) {
+	failures := map[string]int{}
+	for _, a := range acts {
+		if a.Kind == trace.Called && a.Fault != "" {
+			call := fmt.Sprint(a.Shape, a.Inputs)
+			failures[call]++
+			most = max(most, failures[call])
+		}
+	}
+	return most
 }
 
 // DropsBatchAdvice is for a consumer that loses good records together with a bad one.
@@ -296,13 +314,14 @@ func (e *Evidence) afterFailure() *Cause {
 }
 
 // callFailedBeforeCommit reports whether a process has committed the record after one of its calls to a dependency had failed.
+// A call that the program has retried with success does not count.
 func (e *Evidence) callFailedBeforeCommit() bool {
 	if e.Commit == nil {
 		return false
 	}
 	return e.Path.Has(func(s *story.Step) bool {
 		isBeforeCommit := s.Life == e.Commit.Life && s.Ended <= e.Commit.Seconds
-		return s.Kind == trace.Called && s.Failed() && isBeforeCommit
+		return s.Kind == trace.Called && s.Failed() && isBeforeCommit && !e.hasRecoveredFrom(s)
 	})
 }
 

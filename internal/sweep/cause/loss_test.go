@@ -105,13 +105,32 @@ func TestPassedInRetryTopic(t *testing.T) {
 }
 
 func TestGivesUp(t *testing.T) {
-	calls := func(fault string, n int) []edit {
-		return []edit{func(e *Evidence) { e.Rec.Cell.Fault, e.Rec.FailedCalls = fault, make([]recording.FailedCall, n) }}
+	calls := func(fault string, records ...int) []edit {
+		return []edit{func(e *Evidence) {
+			e.Rec.Cell.Fault = fault
+			for _, record := range records {
+				call := failed(stored(1, "INSERT INTO ledger"))
+				call.Inputs = []int{record}
+				e.Rec.Acts = append(e.Rec.Acts, *call.Act)
+			}
+		}}
 	}
 	checkMistakes(t, func(e *Evidence) *Cause { return GivesUp(e.Rec) }, cases[Mistake]{
-		"three attempts in an outage": {calls(cell.Outage, 3), CommitsPastFailure},
+		"three attempts in an outage": {calls(cell.Outage, 1, 1, 1), CommitsPastFailure},
 		"one attempt":                 {calls(cell.Outage, 1), ""},
-		"no outage":                   {calls("cut", 3), ""},
+		"one attempt for each record": {calls(cell.Outage, 0, 1), ""},
+		"no outage":                   {calls("cut", 1, 1, 1), ""},
+	})
+}
+
+func TestCallFailedBeforeCommit(t *testing.T) {
+	fetch, commit := stepAt(0, story.Delivery), stepAt(5, story.Commit)
+	insert := func(seconds float64) story.Step { return stored(seconds, "INSERT INTO ledger") }
+	check(t, (*Evidence).callFailedBeforeCommit, cases[bool]{
+		"no retry":               {[]edit{takes(fetch, failed(insert(1)), commit)}, true},
+		"the retry fails, too":   {[]edit{takes(fetch, failed(insert(1)), failed(insert(2)), commit)}, true},
+		"the retry succeeds":     {[]edit{takes(fetch, failed(insert(1)), insert(2), commit)}, false},
+		"a second call is usual": {[]edit{usuallyTakes(fetch, insert(1), insert(2), commit), takes(fetch, failed(insert(1)), insert(2), commit)}, true},
 	})
 }
 

@@ -53,7 +53,7 @@ func badInputFault(name string, value []byte) *Fault {
 			p.Finish()
 		},
 		Cause: func(e *cause.Evidence) *cause.Cause {
-			if e.Commit == nil || e.CommitsEarly() {
+			if !e.IsLoss() || e.Commit == nil || e.CommitsEarly() {
 				return nil
 			}
 			if slices.ContainsFunc(e.GotBy, func(life int) bool { return e.Rec.Life(life).End == lifecycle.Exited }) {
