@@ -72,8 +72,8 @@ func (s *session) playExperiments(ctx context.Context, cells *scheduler, paralle
 					return
 				}
 				runs[i], r.IsExperiment = r, true
-				if s.options.experimented != nil {
-					s.options.experimented(r)
+				if s.options.Experimented != nil {
+					s.options.Experimented(r)
 				}
 			})
 		}

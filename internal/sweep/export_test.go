@@ -14,7 +14,7 @@ import (
 )
 
 // KeepSnapshots makes the recordings of a sweep complete enough for Calibrate and ResultOf.
-func (o *Options) KeepSnapshots() { o.keepsSnapshots, o.experimented = true, o.Recorded }
+func (o *Options) KeepSnapshots() { o.keepsSnapshots, o.Experimented = true, o.Recorded }
 
 // Calibrate learns a baseline as a sweep does, from the runs without faults that a sweep with --parallel 1 has played, in their order.
 func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, error) {

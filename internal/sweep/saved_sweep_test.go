@@ -189,6 +189,7 @@ func checkSweeps(t *testing.T, sweeps []recordedSweep) {
 			got := judge(t, program, all)
 			s.checkOutcomes(t, "the saved runs", got)
 			s.checkReport(t, got)
+			checkCauses(t, program, all, got)
 			b := calibrate(t, program, all)
 			sweep.CheckRepeats(t, b)
 			checkRemedies(t, b, cellsOf(all))

@@ -59,9 +59,10 @@ type Options struct {
 	Progress func(Progress)
 	// Recorded is called for each run that has ended, concurrently. It may be nil.
 	Recorded func(*recording.Recording)
+	// Experimented is Recorded for the runs that only explain. It may be nil.
+	Experimented func(*recording.Recording)
 
-	keepsSnapshots bool                       // see play.Setting
-	experimented   func(*recording.Recording) // is Recorded for the runs that only explain; it may be nil
+	keepsSnapshots bool // see play.Setting
 }
 
 // Progress is a step of a sweep.

@@ -15,10 +15,12 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/report"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/testkit/causecheck"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 )
 
@@ -36,6 +38,7 @@ type swept struct {
 	*result.Result
 	model   model
 	ledgers []*ledger
+	causes  causecheck.Report
 }
 
 // sweepModel runs the real sweep in virtual time. It fails the test if a cell has no ledger.
@@ -54,10 +57,22 @@ func sweepModel(t *testing.T, m model, o sweep.Options) *swept {
 		}
 		return b, err
 	}
+	recorded, watch := &causecheck.Sweep{Flags: o.Program}, o.Recorded
+	o.Experimented = recorded.Add
+	o.Recorded = func(r *recording.Recording) {
+		recorded.Add(r)
+		if watch != nil {
+			watch(r)
+		}
+	}
 	synctest.Test(t, func(*testing.T) {
 		s.Result, _ = sweep.Run(context.Background(), o) // the result has the error
 		simtest.Pause(time.Minute)                       // for the timers of the proxies
 	})
+	s.causes = recorded.Check(s.Result)
+	for _, line := range s.causes.False {
+		t.Errorf("%s: %s", line, m)
+	}
 	var printed strings.Builder
 	report.Write(&printed, s.Result, report.Text, report.Style{})
 	if n := len(toDoLine.FindAllString(printed.String(), -1)); n != len(s.Findings) {

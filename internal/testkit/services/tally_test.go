@@ -35,6 +35,7 @@ const (
 	wrongAdvice      mistake = "findings with wrong advice"
 	noAdvice         mistake = "findings without advice"
 	extraFinding     mistake = "findings beyond the first of a wrong program"
+	falseClaim       mistake = "claims of a cause or an advice that are not true of the run"
 	wrongProcess     mistake = "findings that blame a correct process"
 	falseNote        mistake = "services that recover and get the note moved"
 	wrongLabel       mistake = "correct programs whose ledger has damage"
@@ -49,6 +50,8 @@ const (
 	wrongPrograms   unit = "wrong programs"
 	failingPrograms unit = "wrong programs that fail"
 	cells           unit = "cells"
+	bugs            unit = "bugs"     // of all cells
+	claims          unit = "claims"   // about those
 	findings        unit = "findings" // that break a cell of a wrong program
 )
 
@@ -65,7 +68,10 @@ func (s score) add(m mistake, what string) {
 }
 
 func (s *swept) score() score {
-	all := score{map[mistake][]string{}, map[unit]int{programs: 1, cells: len(s.Cells)}}
+	all := score{map[mistake][]string{}, map[unit]int{programs: 1, cells: len(s.Cells), bugs: s.causes.Bugs, claims: s.causes.Claims}}
+	for _, line := range s.causes.False {
+		all.add(falseClaim, line)
+	}
 	for i := range s.Cells {
 		all.add(s.ledgers[i].mistakeIn(&s.Cells[i]), s.Cells[i].Name()+"="+string(s.Cells[i].Outcome))
 	}
@@ -230,8 +236,9 @@ func countMistakes(t *testing.T, usual, fullRun int, ceilings []ceiling, play fu
 	slices.SortFunc(all.sweeps, func(a, b timed) int { return cmp.Compare(b.seconds, a.seconds) })
 	t.Logf("%d sweeps; one takes %.0f s in the median, and %.0f s at the 90th percentile; the slowest seeds: %v",
 		n, all.sweeps[n/2].seconds, all.sweeps[n/10].seconds, all.sweeps[:min(n, 8)])
+	t.Logf("their cells have %d bugs", all.units[bugs].total())
 	t.Logf("%14s  %14s  %14s", "all", "English", "nonsense")
-	for _, c := range ceilings {
+	for _, c := range append(slices.Clip(ceilings), ceiling{falseClaim, claims, 0, 0}) {
 		got, of := all.mistakes[c.mistake], all.units[c.among]
 		t.Logf("%5d of %5d  %5d of %5d  %5d of %5d  %s", got.total(), of.total(), got.english, of.english, got.nonsense, of.nonsense, c.mistake)
 		if limit := max(c.inShortRun, c.inFullRun*n/fullRun); got.total() > limit && !simtest.OneSeed() {
