@@ -121,7 +121,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/dependency/access":   nil,
 	"internal/sweep/dependency/sqltext":  inSweep("dependency/access dependency/database"),
 	"internal/sweep/dependency/postgres": inSweep("dependency/address dependency/database dependency/sqltext"),
-	"internal/testkit/causecheck":        append(inSweep("cell", "faults", "judge", "lifecycle", "naming", "phrase", "recording", "result", "spec", "trace"), "internal/verdict"),
+	"internal/testkit/causecheck":        inSweep("cell faults judge lifecycle naming phrase recording result spec trace", "internal/verdict"),
 	"internal/testkit/databasetest":      inSweep("dependency/database"),
 	"internal/testkit/servertest":        {"internal/ports", "internal/testkit/tier"},
 

@@ -87,6 +87,18 @@ func (e *Evidence) givesUp() *Cause {
 	}
 }
 
+// committedBeforeRetry returns the cause if the program has committed a record after a failed call, and has repeated the call later, or nil.
+// For example, a timer retries failed records from a list in memory.
+func (e *Evidence) committedBeforeRetry() *Cause {
+	if !e.Path.RetriesAfterCommit(e.Usual) {
+		return nil
+	}
+	return &Cause{
+		Text: e.Missing() + ", and committed between a failed call and its retry", Mistake: CommitsPastFailure, Mark: "before the retry",
+		Advice: "do not commit past a record that waits for its retry: hold the offset back until the retry has succeeded",
+	}
+}
+
 // hasRecoveredFrom reports whether the last attempt has repeated a failed request, and nothing has failed in that attempt.
 func (e *Evidence) hasRecoveredFrom(failed *story.Step) bool {
 	a := e.Path.Attempts(e.Usual)

@@ -9,6 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -228,12 +229,12 @@ const (
 	springAttempts = 10 // of Spring Kafka's default error handler, for each record
 )
 
-// GivesUp returns the cause of a loss in an outage, without its text. It is nil if the program has not tried again.
-func GivesUp(r *recording.Recording) *Cause {
+// GivesUp returns the cause of a loss in an outage, without its text. It is nil if the program has not tried again until a time.
+func GivesUp(r *recording.Recording, until float64) *Cause {
 	if r.Cell.Fault != cell.Outage {
 		return nil
 	}
-	attempts := mostFailures(r.Acts)
+	attempts := mostFailures(lists.Filter(r.Acts, func(a trace.Act) bool { return a.Seconds <= until }))
 	if attempts < minAttempts {
 		return nil
 	}
@@ -303,7 +304,7 @@ func (e *Evidence) afterFailure() *Cause {
 	case writeFailed && e.IsInTopic():
 		return e.wentOn()
 	case callFailed:
-		return cmp.Or(e.givesUp(), &Cause{Text: e.Missing() + ", and committed after a call had failed", Mistake: CommitsPastFailure, Mark: "after the failure", Advice: RetryOrExit})
+		return cmp.Or(e.givesUp(), e.committedBeforeRetry(), &Cause{Text: e.Missing() + ", and committed after a call had failed", Mistake: CommitsPastFailure, Mark: "after the failure", Advice: RetryOrExit})
 	case e.relayWentOn():
 		return &Cause{
 			Text: e.Missing() + ", and not written again after its write had failed", Mistake: RelayDrops, Process: e.writer(),

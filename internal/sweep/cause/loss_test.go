@@ -115,10 +115,11 @@ func TestGivesUp(t *testing.T) {
 			}
 		}}
 	}
-	checkMistakes(t, func(e *Evidence) *Cause { return GivesUp(e.Rec) }, cases[Mistake]{
+	checkMistakes(t, func(e *Evidence) *Cause { return GivesUp(e.Rec, e.Commit.Seconds) }, cases[Mistake]{
 		"three attempts in an outage": {calls(cell.Outage, 1, 1, 1), CommitsPastFailure},
 		"one attempt":                 {calls(cell.Outage, 1), ""},
 		"one attempt for each record": {calls(cell.Outage, 0, 1), ""},
+		"attempts after the commit":   {append(calls(cell.Outage, 1, 1), func(e *Evidence) { e.Commit.Seconds = 0 }), ""},
 		"no outage":                   {calls("cut", 1, 1, 1), ""},
 	})
 }
@@ -131,6 +132,17 @@ func TestCallFailedBeforeCommit(t *testing.T) {
 		"the retry fails, too":   {[]edit{takes(fetch, failed(insert(1)), failed(insert(2)), commit)}, true},
 		"the retry succeeds":     {[]edit{takes(fetch, failed(insert(1)), insert(2), commit)}, false},
 		"a second call is usual": {[]edit{usuallyTakes(fetch, insert(1), insert(2), commit), takes(fetch, failed(insert(1)), insert(2), commit)}, true},
+	})
+}
+
+func TestCommittedBeforeRetry(t *testing.T) {
+	fetch, commit := stepAt(0, story.Delivery), stepAt(5, story.Commit)
+	insert := func(seconds float64) story.Step { return stored(seconds, "INSERT INTO ledger") }
+	checkMistakes(t, (*Evidence).committedBeforeRetry, cases[Mistake]{
+		"a retry follows the commit": {[]edit{takes(fetch, failed(insert(1)), commit, failed(insert(6)))}, CommitsPastFailure},
+		"no retry":                   {[]edit{takes(fetch, failed(insert(1)), commit)}, ""},
+		"another process calls":      {[]edit{takes(fetch, failed(insert(1)), commit, by(1, insert(6)))}, ""},
+		"the later call is usual":    {[]edit{usuallyTakes(fetch, insert(1), commit, insert(6)), takes(fetch, failed(insert(1)), commit, insert(6))}, ""},
 	})
 }
 

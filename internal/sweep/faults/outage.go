@@ -26,8 +26,8 @@ var callOutageFault = &Fault{
 		if !isCommittedPastFailure(e) || e.Rec.Life(e.Commit.Life).End == lifecycle.Exited {
 			return nil
 		}
-		c := cause.GivesUp(e.Rec)
-		if c == nil || e.Commit.Seconds < e.Rec.FailedCalls[0].Seconds {
+		c := cause.GivesUp(e.Rec, e.Commit.Seconds)
+		if c == nil {
 			return nil
 		}
 		c.Text = e.Missing() + ", and committed after several attempts had failed"

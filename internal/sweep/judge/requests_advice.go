@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"math"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -78,7 +79,7 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	hasExited := slices.ContainsFunc(end.rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Exited && a.Instance == w.instance })
 	survivedFault := end.rec.Cell.Process == w.process && !hasExited
 	skippedFailure := survivedFault && end.rules.Class == cell.ClassFailure
-	givesUp := cause.GivesUp(end.rec)
+	givesUp := cause.GivesUp(end.rec, math.Inf(1))
 	hasGroup := end.base.First.Trace.UsesGroup()
 	switch {
 	case skippedFailure && givesUp != nil:

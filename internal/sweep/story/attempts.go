@@ -67,6 +67,21 @@ func (p *Path) Attempts(usual *Path) Attempts {
 	return a
 }
 
+// RetriesAfterCommit reports whether a call has failed before the commit, and the same process has repeated it after the commit.
+func (p *Path) RetriesAfterCommit(usual *Path) bool {
+	commit := p.Commit()
+	if commit == nil {
+		return false
+	}
+	return p.Has(func(failed *Step) bool {
+		if failed.Kind != trace.Called || !failed.IsFailedRequest() || failed.Ended > commit.Seconds {
+			return false
+		}
+		isLater := func(s *Step) bool { return s.Life == failed.Life && s.Seconds > commit.Seconds }
+		return p.count(failed, isLater) > 0 && p.count(failed, anyStep) > usual.count(failed, anyStep)
+	})
+}
+
 // WritesNothingNew reports whether the last attempt has stored none of the usual writes that the earlier ones have not.
 func (a Attempts) WritesNothingNew() bool {
 	return !slices.ContainsFunc(a.Last, func(s *Step) bool {

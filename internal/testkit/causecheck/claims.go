@@ -73,6 +73,11 @@ var causes = []claim{
 		return r.fetches != nil && !r.has(r.isToSink, r.owns, r.isStored, func(a trace.Act) bool { return a.Ended < c.Seconds })
 	})),
 	says(`committed after several attempts had failed`, ofCommit(func(r record, c trace.Commit) bool { return hasRepeat(r.failuresBefore(c)) })),
+	says(`committed between a failed call and its retry`, ofCommit(func(r record, c trace.Commit) bool {
+		return slices.ContainsFunc(r.failuresBefore(c), func(a trace.Act) bool {
+			return r.has(r.mayOwn, after(c.Seconds), func(retry trace.Act) bool { return retry.Shape == a.Shape && retry.Event != a.Event })
+		})
+	})),
 	says(`committed (after a call had failed|after a deadlock|although the response had rejected it)`, committedAfter(trace.Called)),
 	says(`committed after a write had failed`, committedAfter(trace.Written)),
 	says(`committed after the write of its dead letter had failed`, func(e *evidence) bool {
@@ -210,7 +215,7 @@ var advice = []claim{
 	}),
 	says(`all rows of a request in one transaction|(key|handled) in the same transaction as`, func(e *evidence) bool { return e.writesApart(is(trace.Called)) }),
 	says(`commit the offsets in the transaction`, func(e *evidence) bool { return e.Trace.Requests[kmsg.TxnOffsetCommit].Arrived == 0 }),
-	says(`^retry the record or exit|after an error, retry the record`, not(func(e *evidence) bool { return e.problem.Record.IsSet() && ofCommit(record.isRetriedBefore)(e) })),
+	says(`^retry the record or exit|after an error, retry the record`, not(func(e *evidence) bool { return e.problem.Record.IsSet() && ofRecord(record.isRetried)(e) })),
 	says(`outlasts a few attempts|after the last attempt`, func(e *evidence) bool { return hasRepeat(e.failed(trace.Called)) }),
 	says(`a call that fails may have had its effect`, hasAct(is(trace.Called), hasFailed, func(a trace.Act) bool { return a.Request != trace.NotDelivered })),
 	says(`auto.offset.reset=earliest|give the consumer a group`, func(e *evidence) bool { // a process has begun after offset 0, where nothing was committed

@@ -151,8 +151,10 @@ func ofCommit(holds func(record, trace.Commit) bool) func(*evidence) bool {
 	})
 }
 
-// mayOwn reports whether an act may be for the record, because it names that record or none.
-func (r record) mayOwn(a trace.Act) bool { return len(a.Inputs) == 0 || r.owns(a) }
+// mayOwn reports whether an act may be for the record, because it names that record or none, or has met the fault that was aimed at it.
+func (r record) mayOwn(a trace.Act) bool {
+	return len(a.Inputs) == 0 || r.owns(a) || a.Fault != "" && r.Aimed.Index() == r.index
+}
 
 func (r record) owns(a trace.Act) bool { return slices.Contains(a.Inputs, r.index) }
 
@@ -194,15 +196,15 @@ func hasWeakAcks(e *evidence) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(e.Trace.Topics)), func(t trace.Topic) bool { return t.WeakAcks })
 }
 
-// isRetriedBefore reports whether a process has repeated a failed request that names the record, before a commit.
-func (r record) isRetriedBefore(c trace.Commit) bool {
-	return slices.ContainsFunc(r.failuresBefore(c), func(a trace.Act) bool {
-		isLike := func(b trace.Act) bool { return b.Life == a.Life && b.Shape == a.Shape && b.Topic == a.Topic }
+// isRetried reports whether a process has repeated a failed call that names the record, more often than without faults.
+func (r record) isRetried() bool {
+	return slices.ContainsFunc(r.failed(trace.Called), func(a trace.Act) bool {
+		isLike := func(b trace.Act) bool { return b.Life == a.Life && b.Shape == a.Shape }
 		usually := 0
 		for _, usual := range r.usual {
 			usually = max(usually, len(actsOf(usual, r.owns, func(b trace.Act) bool { return b.Kind == a.Kind && b.Shape == a.Shape })))
 		}
-		return r.owns(a) && len(actsOf(r.Recording, isLike, r.owns, between(0, c.Seconds))) > max(1, usually)
+		return r.owns(a) && len(actsOf(r.Recording, isLike, r.owns)) > max(1, usually)
 	})
 }
 

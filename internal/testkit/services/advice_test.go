@@ -18,6 +18,7 @@ var advice = []struct {
 	{"retry with a backoff and without a limit", commitsPastFailure},
 	{"set auto.offset.reset=earliest", func(d *design) bool { return d.Latest }},
 	{"retry the record or exit, and do not commit past it", commitsPastFailure},
+	{"do not commit past a record that waits for its retry", commitsPastFailure},
 	{"an outage outlasts a few attempts", commitsPastFailure},
 	{"wait for the result of each send and do not commit past a failure", commitsPastFailure},
 	{"check the result of each send before the commit", goesOnAfterFailure},
