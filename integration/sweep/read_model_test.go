@@ -35,7 +35,13 @@ func TestReadModel(t *testing.T) {
 	t.Run("a service that goes on after an error", func(t *testing.T) {
 		t.Parallel()
 		r := sweepCommand(t, nil, flags, service(t, "read-model", "continues"))
-		wantFinding(t, r, cell.Lost, "line 2", "retry the record or exit")
+		if len(r.Findings) != 1 || r.Broken != 2 {
+			t.Fatalf("%d cells break, with %d findings; want one finding for the INSERT and the DELETE", r.Broken, len(r.Findings))
+		}
+		wantFinding(t, r, cell.Lost, "retry the record or exit") // either cell may stand for it
+		if c := r.Cells[0]; c.Outcome != cell.Lost || !strings.Contains(c.Report, "line 2") {
+			t.Errorf("%s has not lost line 2:\n%s", c.Name(), c.Report)
+		}
 	})
 	t.Run("a right service", func(t *testing.T) {
 		t.Parallel()
