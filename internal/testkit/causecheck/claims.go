@@ -47,7 +47,7 @@ func not(holds func(*evidence) bool) func(*evidence) bool {
 	return func(e *evidence) bool { return !holds(e) }
 }
 
-// committedAfter is the claim that the record was committed after one of its requests had failed.
+// committedAfter is the claim that the record was committed after a request had failed.
 func committedAfter(kind trace.Kind) func(*evidence) bool {
 	return ofCommit(func(r record, c trace.Commit) bool { return slices.ContainsFunc(r.failuresBefore(c), is(kind)) })
 }

@@ -169,12 +169,12 @@ func (r record) isReadAgainAfter(kind trace.Kind) bool {
 	return r.isReadAgain() && r.has(is(kind), between(r.fetches[0].Seconds, r.fetches[len(r.fetches)-1].Ended))
 }
 
-// failuresBefore returns the requests that may be for the record, and that have failed between its first delivery and a commit.
+// failuresBefore returns the requests that have failed between the first delivery of the record and a commit. They may be for another record of its batch.
 func (r record) failuresBefore(c trace.Commit) []trace.Act {
 	if r.fetches == nil {
 		return nil
 	}
-	return actsOf(r.Recording, isRequest, hasFailed, r.mayOwn, between(r.fetches[0].Ended, c.Seconds))
+	return actsOf(r.Recording, isRequest, hasFailed, between(r.fetches[0].Ended, c.Seconds))
 }
 
 // isWrittenAfter reports whether the output may have got a write for the record after one of some acts. No act shows a write to --effects.
@@ -208,7 +208,7 @@ func (r record) isRetried() bool {
 	})
 }
 
-// hasOutbox reports whether the program polls a table without any input, and writes to that table before it sends to the problem's topic.
+// hasOutbox reports whether the program polls a table without any input, and writes to that table.
 func (e *evidence) hasOutbox() bool {
 	for _, r := range e.usual {
 		for table := range r.Survey.Tables {
@@ -216,7 +216,8 @@ func (e *evidence) hasOutbox() bool {
 			fills := func(a trace.Act) bool { return a.Writes && a.Access().WritesTo(name) }
 			for _, calls := range r.Survey.Calls {
 				for _, poll := range calls.Idle {
-					if poll.Access().Uses(name) && e.has(fills) {
+					changesNothing := !poll.Writes || poll.Rows != nil && *poll.Rows == 0 // a timer may also make rows of its own
+					if changesNothing && poll.Access().Uses(name) && e.has(fills) {
 						return true
 					}
 				}
