@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -213,7 +214,10 @@ func (e *Evidence) causeOfRepeat() *Cause {
 		c.Advice = "after a start, look at what is already written, or let readers drop repeated ids"
 	case len(r.FailedCalls) > 0:
 		c.Text = e.Again() + " after a call had failed"
-		c.Advice = "a call that fails may have had its effect: " + e.adviceForIdempotence()
+		c.Advice = e.adviceForIdempotence()
+		if slices.ContainsFunc(r.FailedCalls, func(call recording.FailedCall) bool { return call.Delivered }) {
+			c.Advice = "a call that fails may have had its effect: " + c.Advice
+		}
 		c.Reach = AtThisFault
 	case len(r.Trace.Failures) > 0 && e.IsInTopic():
 		writer := r.Trace.Topics[naming.InRun(e.Finding.Sink, r.Name)]
