@@ -35,6 +35,7 @@ func TestAgentsPageSize(t *testing.T) {
 // standInJava runs a program of integration/service in place of each jar of the page. Its API commits, and then sends.
 const standInJava = `#!/bin/sh
 export DATABASE_URL="${SPRING_DATASOURCE_URL#jdbc:}" PORT="$SERVER_PORT"
+mkdir "$FENCEPOST_DIR/started-$FENCEPOST_PROCESS" 2>/dev/null || echo "warning: the last shutdown was not clean"
 case $2 in
   */api.jar) exec ./service api-alone "$FENCEPOST_DIR" commits-first ;;
   */worker.jar) exec ./service api-worker ;;
