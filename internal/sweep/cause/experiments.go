@@ -1,6 +1,8 @@
 package cause
 
 import (
+	"slices"
+
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -33,7 +35,7 @@ func (m Mistake) MayBeMemory() bool {
 }
 
 // EvidenceOfAlone returns the evidence about a finding from a run in which one record came alone, and from a control with the same input.
-// It returns nil if a run has too many acts.
+// It returns nil if a run has too many acts, or cannot show which record is to blame for a wrong value.
 func EvidenceOfAlone(r, control *recording.Recording, b *baseline.Baseline, f *compare.Finding, record int) *Evidence {
 	e := newEvidence(r, b, f)
 	e.record = record
@@ -50,6 +52,10 @@ func EvidenceOfAlone(r, control *recording.Recording, b *baseline.Baseline, f *c
 	e.findDeliveriesAndCommit()
 	if f.Kind != compare.WrongValue || e.isOwn() {
 		return e
+	}
+	// A program that waits for a full batch also writes earlier records now, so the number of writes says nothing about this one.
+	if e.Usual.Has(func(s *story.Step) bool { return s.ToSink && len(s.Inputs) > 0 && !slices.Contains(s.Inputs, record) }) {
+		return nil
 	}
 	switch written, usually := e.Path.Written(), e.Usual.Written(); {
 	case written < usually:
