@@ -37,7 +37,7 @@ func ExplainAlone(p *Problem, r, control *recording.Recording, b *baseline.Basel
 	isWhole := func(r *recording.Recording) bool {
 		return r.Reached && r.Ending == recording.Completed && r.Outputs != nil
 	}
-	if !isWhole(r) || !isWhole(control) || !isDamaged(p.Finding, b.Reference.Compare(r.Outputs), b.Reference.Compare(control.Outputs)) {
+	if !isWhole(r) || !isWhole(control) || !isDamaged(p.Finding, b.Reference, r.Outputs, control.Outputs) {
 		return false
 	}
 	e := cause.EvidenceOfAlone(r, control, b, p.Finding, record)
@@ -59,7 +59,10 @@ func ExplainAlone(p *Problem, r, control *recording.Recording, b *baseline.Basel
 
 // isDamaged reports whether a run has the damage of a finding. Both the run and its control lack the rest of the input, so each has findings
 // of its own, and only their difference counts.
-func isDamaged(f *compare.Finding, ofRun, ofControl []compare.Finding) bool {
+func isDamaged(f *compare.Finding, reference *compare.Reference, outputs, ofControl compare.Run) bool {
+	if surplus := len(outputs[f.Sink]) - len(ofControl[f.Sink]); f.Kind == compare.Lost && surplus < 0 || f.Kind == compare.Duplicated && surplus > 0 {
+		return true // also if no word names the record
+	}
 	in := func(findings []compare.Finding) (all []compare.Difference) {
 		for _, other := range findings {
 			isSameKind := other.Kind == f.Kind || f.Kind != compare.Duplicated && other.Kind != compare.Duplicated // a short sum may be lost or wrong
@@ -69,7 +72,7 @@ func isDamaged(f *compare.Finding, ofRun, ofControl []compare.Finding) bool {
 		}
 		return all
 	}
-	run, control := in(ofRun), in(ofControl)
+	run, control := in(reference.Compare(outputs)), in(reference.Compare(ofControl))
 	return len(run) > len(control) || slices.ContainsFunc(run, func(d compare.Difference) bool {
 		return !slices.ContainsFunc(control, func(c compare.Difference) bool { return c.Name == d.Name && c.Detail == d.Detail })
 	})

@@ -94,7 +94,7 @@ func (p *Problem) fitFlags(s *spec.Spec) {
 func (p *Problem) CauseKey() string {
 	isWarning := !p.Breaks && !p.IsBug()
 	if isWarning && p.Advice != "" { // the text names the output, and one doubt may be about several
-		return fmt.Sprint(p.Outcome, "\n", p.Process, "\n", p.Advice)
+		return fmt.Sprint(p.Outcome, "\n", p.Process, "\n", cmp.Or(p.Key, p.Advice))
 	}
 	if p.Outcome == cell.Lost && p.Mistake != "" && p.Mistake.IsOfHandler() { // the write of each output may have the mistake on its own
 		return fmt.Sprint(p.IsBug(), p.Process, "\n", p.Mistake, "\n", p.Sink)

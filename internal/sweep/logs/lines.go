@@ -112,7 +112,7 @@ func summary(entry string) (lines []string) {
 		if i == own {
 			lines = append(lines, "  "+strings.TrimSpace(line))
 		} else if i == first || i == last {
-			lines = append(lines, line)
+			lines = append(lines, strings.ReplaceAll(line, "\t", "  "))
 		}
 	}
 	return lines

@@ -136,7 +136,7 @@ func saved(t *testing.T, r *swept) string {
 	return file
 }
 
-func TestFindingForEachHandler(t *testing.T) {
+func TestOneFindingForAllHandlers(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	const pattern = "STORE/before/cut"
 	skipping := table
@@ -147,8 +147,8 @@ func TestFindingForEachHandler(t *testing.T) {
 	d := withHandlers(skipping, byField, true, 0, "")
 	earlier := sweepDesign(t, d, only(pattern+firstKind))
 	r := sweepDesign(t, d, only(pattern))
-	if len(r.Findings) != 3 || slices.ContainsFunc(r.Findings, func(f result.Finding) bool { return f.Story == nil || len(f.Kinds) != 1 }) {
-		t.Errorf("want a finding with a story for each handler:\n%s", r)
+	if len(r.Findings) != 1 || r.Findings[0].Story == nil || len(r.Findings[0].Kinds) != 3 {
+		t.Errorf("want one finding that names all handlers, because the loop around them skips each failure:\n%s", r)
 	}
 	r.Findings = earlier.Findings // as a report had them that did not tell handlers apart
 	if again := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Earlier = []string{pattern}, saved(t, r) }); !again.Passed() || again.Changes.Count(result.BugNew) > 0 {
