@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -52,10 +53,11 @@ func Open(t testing.TB) *Browser {
 	return b
 }
 
-// startDriver starts chromedriver on a free port and returns its URL.
+// startDriver starts chromedriver on a free port and returns its URL. With --port=0 it would take a port that is free for IPv6, and
+// end if another test has that port for IPv4.
 func startDriver(t testing.TB, path string) string {
 	t.Helper()
-	cmd := exec.Command(path, "--port=0")
+	cmd := exec.Command(path, "--port="+servertest.FreePort(t))
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -68,12 +70,14 @@ func startDriver(t testing.TB, path string) string {
 		cmd.Wait()         //nolint:errcheck // killed
 	})
 	port := regexp.MustCompile(`successfully on port (\d+)`)
+	var printed []string
 	for lines := bufio.NewScanner(out); lines.Scan(); {
+		printed = append(printed, lines.Text())
 		if m := port.FindStringSubmatch(lines.Text()); m != nil {
 			return "http://127.0.0.1:" + m[1]
 		}
 	}
-	t.Fatal("chromedriver did not print its port")
+	t.Fatalf("chromedriver did not print its port: %q", printed)
 	return ""
 }
 
