@@ -142,7 +142,7 @@ func TestServiceBugs(t *testing.T) {
 		{"txn", "offsets-outside", "end_txn/after/kill/first", nil, cell.Duplicated, "o-01", "in the transaction"},
 		{"queue", "pool", "share_acknowledge/after/kill/first", nil, cell.Lost, "o-01", "only after its work is done"},
 		{"queue", "rejects-retries", "share_acknowledge/before/kill/first", nil, cell.Lost, "o-04", "reject only"},
-		{"totals", "forgets", "produce/before/kill/first", nil, cell.Lost, "bob", "no state only in memory"},
+		{"totals", "forgets", "produce/before/kill/first", nil, cell.Lost, "bob", "only after the work of their records is stored"},
 
 		{"relay", "logs-errors", "produce/before/fatal/first", nil, cell.Lost, "o-01", "do not commit past a failure"},
 		{"txn", "no-rewind", "produce/before/fatal/first", nil, cell.Lost, "o-01", "seek back"},
