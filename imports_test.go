@@ -155,7 +155,7 @@ var allowedImports = map[string][]string{
 	"integration/kafka":            {""},
 	"internal/testkit/histories":   nil,
 	"internal/testkit/kafkatest":   nil,
-	"internal/testkit/webdriver":   {"internal/testkit/tier"},
+	"internal/testkit/webdriver":   {"internal/testkit/servertest", "internal/testkit/tier"},
 	"internal/testkit/tier":        nil,
 	"internal/testkit/results":     nil,
 	"internal/testkit/commandtest": {"internal/testkit/kafkatest", "internal/testkit/tier"},
