@@ -45,7 +45,7 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.C
 	case isInLead && slices.ContainsFunc(first.Problems, isOwn) && hasHadAllItNeeds(b, record, rec):
 		return first, nil
 	case isInLead && t.Kind != "":
-		return result.BlameOrder(first, "the fault may only have delayed a record that another one needs"), nil
+		return result.BlameOrder(first, b.Spec.Input.Topics, "the fault may only have delayed a record that another one needs"), nil
 	case isAimed && t.Kind != "":
 		t = t.For(record)
 	case t.Kind == "":
@@ -58,7 +58,14 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.C
 		t = trials[i]
 	}
 	again, _, err := s.try(ctx, b, t)
-	return result.JudgeInOrder(first, again), err
+	return result.JudgeInOrder(first, again, b.Spec.Input.Topics), err
+}
+
+// isBacklogOutOfOrder reports whether only the order of the topics explains the cell backlog. Another run would not tell more, because records
+// that wait in several topics have no order.
+func isBacklogOutOfOrder(b *baseline.Baseline, c *result.CellResult) bool {
+	hasNoOtherCause := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Mistake == "" }
+	return len(b.Spec.Input.Topics) > 1 && c.Fault == faults.FaultBacklog && slices.ContainsFunc(c.Problems, hasNoOtherCause)
 }
 
 // hasHadAllItNeeds reports whether the order of the input files cannot explain the loss of a record that a fault was aimed at. The record must

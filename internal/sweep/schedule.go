@@ -195,6 +195,8 @@ func (s *scheduler) runCell(ctx context.Context, t cell.Trial) (result.CellResul
 		if r.Breaks {
 			r.BrokeAgain = new(first.Breaks)
 		}
+	case isBacklogOutOfOrder(s.at.Baseline, &r):
+		return result.BlameOrder(r, s.at.Baseline.Spec.Input.Topics, "records of several topics were waiting, and the program may read them in any order"), nil
 	case s.inOrder != nil && slices.ContainsFunc(r.Problems, result.DependsOnOrder):
 		return s.tryInOrder(ctx, t, r, rec)
 	case s.times == 0 && r.NeedsRepeat() && s.claim(&r):

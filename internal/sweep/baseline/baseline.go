@@ -143,6 +143,12 @@ func (b *Baseline) AllowsDuplicates(sink string) bool {
 	return b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
 }
 
+// ForbidsDuplicatesIn reports whether a sink is compared, and must have the work of an event only once. A copy may rightly become a dead letter.
+func (b *Baseline) ForbidsDuplicatesIn(sink string) bool {
+	isCompared := slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.Method != compare.NotAtAll })
+	return isCompared && !b.AllowsDuplicates(sink) && !b.Reference.MayTakeDeadLetters(sink)
+}
+
 // Polls returns the shapes of the calls that the program makes without input, by dependency.
 func (b *Baseline) Polls() map[string][]string {
 	all := make(map[string][]string)
@@ -187,11 +193,17 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 		b.Effective = b.Effective[i:]
 	}
 	b.Outputs = b.describeOutputs(x)
+	b.describeResent()
+	if b.Spec.Input.Lead > 0 {
+		b.Notes = append(b.Notes, note.OfTopicOrder(b.Spec.Input.Topics))
+	}
 	b.Notes = append(b.Notes, twiceNotes(reference.Sinks())...)
 	if len(b.Effective) > 0 {
 		b.Profile.Leading = b.Effective[0]
 	}
 	b.Profile.HasTotals = hasMethod(reference, compare.ByLast) || hasMethod(reference, compare.ByCount)
+	b.Profile.ForbidsDuplicates = slices.ContainsFunc(reference.Sinks(), func(s compare.Sink) bool { return b.ForbidsDuplicatesIn(s.Name) })
+	b.Profile.LeavesBatch = len(b.leftOut) > 0 && len(x.Trace.Commits) > 0
 	b.describeOrder()
 
 	// A cell that adds a record changes the offsets of the input, so it needs a second reference that goes only by words.

@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/kinds"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -36,10 +37,24 @@ func (b *Baseline) FindKinds(x, y *recording.Recording) {
 	for n, k := range choice.Kinds {
 		in := b.Spec.Input.Index.Input(k.Unit)
 		b.Profile.Kinds = append(b.Profile.Kinds, cell.Kind{
-			Name: b.NameOf(k.Unit), Label: strings.TrimSpace(in.Topic + " " + k.Label), Source: in.Topic, Record: k.Unit, Line: in.Line, Count: len(k.Members),
+			Name: b.NameOf(k.Unit), Label: strings.TrimSpace(in.Topic + " " + k.Label), Source: in.Topic, Record: k.Unit, Line: in.Line, Count: len(k.Members) + b.countEqual(choice.Kinds, in.Topic),
 			Sinks: sinks[k.Unit], IsLeftOut: n >= cmp.Or(b.Spec.MaxKinds, cell.DefaultMaxKinds),
 		})
 	}
+}
+
+// countEqual returns how many records of a topic have an equal one, if the topic has a single kind. Otherwise their kind is not known.
+func (b *Baseline) countEqual(all []kinds.Kind, topic string) (n int) {
+	x := b.Spec.Input.Index
+	if len(lists.Filter(all, func(k kinds.Kind) bool { return x.Input(k.Unit).Topic == topic })) > 1 {
+		return 0
+	}
+	for i := range x.Len() {
+		if x.HasEqual(i) && x.Input(i).Topic == topic {
+			n++
+		}
+	}
+	return n
 }
 
 // unitsOf describes each input record for kinds.Choose. sinks has the sinks of each record, and first is the record of the first kind.
@@ -50,6 +65,9 @@ func (b *Baseline) unitsOf(x, y *recording.Recording, sinks [][]string, first in
 	for i := range units {
 		if b.leftOut[i] && i != first {
 			continue // the record may wait for a full batch, so it gets no kind
+		}
+		if index.HasEqual(i) {
+			continue // its equal record would hide the damage of a fault
 		}
 		// A result counts only if both runs have it, so that chance makes no kind.
 		maps.DeleteFunc(results[i], func(field, value string) bool { return otherResults[i][field] != value })

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -37,6 +39,7 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 	}
 	none := withoutOutput(unnamedIn(recording.ProgressOf(r), b.Spec.Input.Index), b.Spec.Input.Index)
 	none = slices.DeleteFunc(none, func(input int) bool { return b.leftOut[input] })
+	none = slices.DeleteFunc(none, b.Spec.Input.Index.HasEqual) // describeResent has them
 	sharesID := func(input int) bool { return !b.Spec.Input.Index.HasOwnWord(input) }
 	if slices.ContainsFunc(none, sharesID) {
 		phrases = append(phrases, "some records share an id, so their outputs cannot be told apart")
@@ -49,6 +52,26 @@ func (b *Baseline) describeOutputs(r *recording.Recording) (phrases []string) {
 		phrases = append(phrases, "not compared, because they are not committed and may wait for a full batch: "+b.inputsText(slices.Sorted(maps.Keys(b.leftOut))))
 	}
 	return phrases
+}
+
+// describeResent says what the program does with the events that are in the input more than once.
+func (b *Baseline) describeResent() {
+	resent := b.Spec.Input.Index.Resent()
+	if resent == nil {
+		return
+	}
+	once, again := b.Reference.SinksOfResent()
+	clauses := []string{"the input repeats " + b.inputsText(resent)}
+	if once != nil {
+		clauses = append(clauses, "a copy has no effect in "+phrase.PlaceList(once))
+	}
+	if again != nil {
+		clauses = append(clauses, "a copy has a second effect in "+phrase.PlaceList(again))
+	}
+	b.Outputs = append(b.Outputs, strings.Join(clauses, "; "))
+	if again = lists.Filter(again, b.ForbidsDuplicatesIn); len(again) > 0 {
+		b.Notes = append(b.Notes, note.OfSecondEffect(again))
+	}
 }
 
 // inputsText names some input records.

@@ -37,7 +37,7 @@ type Cause struct {
 // special finds the causes that are special to the cell's fault, and may be nil. moment describes that fault in words.
 func (e *Evidence) Find(special func(*Evidence) *Cause, moment string) *Cause {
 	e.moment = moment
-	if c := e.seenDirectly(); c != nil {
+	if c := cmp.Or(e.cached, e.seenDirectly()); c != nil {
 		return c
 	}
 	if c := e.specificCause(special); c != nil {

@@ -28,7 +28,7 @@ func OnlyInMemory(b *baseline.Baseline, sink string) *Cause {
 // MayBeMemory reports whether state in memory can look like a mistake. It cannot look like an error that the program is seen to ignore.
 func (m Mistake) MayBeMemory() bool {
 	switch m {
-	case "", CommitsEarly, MarksBeforeWork, Overwrites, GoesOnWrongly, RepeatsWork:
+	case "", CommitsEarly, MarksBeforeWork, Overwrites, GoesOnWrongly, RepeatsWork, KeepsCache:
 		return true
 	}
 	return false

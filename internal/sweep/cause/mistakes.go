@@ -20,6 +20,8 @@ const (
 	RejectsRecord      Mistake = "rejects-record"
 	ReadsAborted       Mistake = "reads-aborted"
 	ForgetsState       Mistake = "forgets-state"
+	ForgetsIDs         Mistake = "forgets-ids"
+	KeepsCache         Mistake = "keeps-cache"
 	GoesOnWrongly      Mistake = "goes-on-wrongly"
 	SharesKey          Mistake = "shares-key"
 )

@@ -16,6 +16,8 @@ var phrases = map[Mistake]string{
 	RejectsRecord:      "rejects a record after a failure",
 	ReadsAborted:       "reads aborted transactions",
 	ForgetsState:       "keeps state only in memory",
+	ForgetsIDs:         "keeps the ids of handled events only in memory",
+	KeepsCache:         "keeps a cache through a rebalance",
 	GoesOnWrongly:      "works out another value after a failure",
 	SharesKey:          "handles the records of one key at the same time",
 	KeepsPosition:      "goes on from an old position instead of the committed offset",

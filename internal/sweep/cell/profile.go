@@ -32,6 +32,9 @@ type Profile struct {
 	HasWords  bool // some output is traced to the input by its words
 	HasTotals bool // some output is an aggregate, or is only counted
 
+	ForbidsDuplicates bool // in some output that is compared
+	LeavesBatch       bool // the last records wait for a full batch
+
 	HasSilentGroup bool // a group reads the input and commits nothing, while another commits
 	// DependsOnBatches says that the program waits for full batches, leaves the last one uncommitted, and may overwrite rows.
 	// Its final rows then depend on where that batch begins.

@@ -187,6 +187,7 @@ type Reference struct {
 	expectations map[string]expectation
 	fields       map[string]*ownFields
 	multisets    map[string]*multiset
+	traced       map[string]*words // nil for a sink without words
 	disorders    []Disorder
 }
 
@@ -200,7 +201,7 @@ func (d *Disagreement) Error() string { return fmt.Sprintf("%s: %s", d.Sink, d.D
 
 // NewReference returns the reference for two runs without faults. The error is a *Disagreement.
 func NewReference(rules Rules, a, b Run) (*Reference, error) {
-	r := &Reference{rules: rules, expectations: make(map[string]expectation), fields: make(map[string]*ownFields), multisets: make(map[string]*multiset)}
+	r := &Reference{rules: rules, expectations: make(map[string]expectation), fields: make(map[string]*ownFields), multisets: make(map[string]*multiset), traced: make(map[string]*words)}
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(names)
 	for _, sink := range slices.Compact(names) {
@@ -244,7 +245,7 @@ func (r *Reference) addSink(s Sink, a, b []Record) error {
 	}
 	s.Twice = s.PerRecord != nil && areAllRepeated(rules.readable(s.Name, a))
 	r.sinks = append(r.sinks, s)
-	r.expectations[s.Name] = expected
+	r.expectations[s.Name], r.traced[s.Name] = expected, traced
 	return nil
 }
 
@@ -359,7 +360,7 @@ func (r *Reference) CompareAborted(run Run, input int) []Finding {
 }
 
 // Effective returns the input records that have outputs in most sinks, in their order. If no output can be traced to
-// its input, these are all.
+// its input, these are all. A record with an equal one is none of them, because that may hide its loss.
 func (r *Reference) Effective() (inputs []int) {
 	sinks := make([]int, r.rules.Input.Len()) // in how many each input record has outputs
 	// An empty run has lost every output, so its findings name all records that have one.
@@ -372,6 +373,9 @@ func (r *Reference) Effective() (inputs []int) {
 				sinks[s.Input]++
 			}
 		}
+	}
+	for i := range r.rules.Input.firstOf {
+		sinks[i] = -1
 	}
 	most := slices.Max(append(sinks, 0))
 	for i, n := range sinks {

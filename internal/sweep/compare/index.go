@@ -37,16 +37,23 @@ type Index struct {
 	ids       map[string]int32 // of the words that have a tier, in lower case
 	bestWords []int32          // the best word of each input record, or noWord
 
-	common map[string]bool // the words that each of several records has, in lower case
+	common  map[string]bool // the words that each of several records has, in lower case
+	firstOf map[int]int     // see findEqual
+	events  int             // the records that are no copies
 }
 
 // NewIndex finds the words of the input, which may be empty.
 func NewIndex(input []Input) *Index {
-	x := &Index{input: input, ids: make(map[string]int32, len(input)), bestWords: make([]int32, len(input))}
+	x := &Index{input: input, ids: make(map[string]int32, len(input)), bestWords: make([]int32, len(input)), firstOf: findEqual(input)}
 	var all []int32                 // the words of all records
 	ends := make([]int, len(input)) // where the words of each record end in all
 	var folded []byte
 	for i := range input {
+		if x.IsCopy(i) {
+			ends[i] = len(all)
+			continue
+		}
+		x.events++
 		eachField(&input[i].Record, func(_ int, field []byte) {
 			eachWord(field, func(text []byte) {
 				folded = appendFolded(folded[:0], text)
@@ -63,9 +70,12 @@ func NewIndex(input []Input) *Index {
 		start = end
 	}
 	x.findNumberedIDs()
+	for i, first := range x.firstOf {
+		x.bestWords[i] = x.bestWords[first]
+	}
 	x.common = map[string]bool{}
 	for text, id := range x.ids {
-		if len(input) > 1 && int(x.words[id].records) == len(input) {
+		if x.events > 1 && int(x.words[id].records) == x.events {
 			x.common[text] = true
 		}
 		if x.words[id].tier == unused {
@@ -94,7 +104,7 @@ func (x *Index) add(folded, text []byte, input int32) (id int32, isNew bool) {
 
 // rank sets the tiers of the words of one record, and returns its best word.
 func (x *Index) rank(ids []int32) (best int32) {
-	rarest := int32(len(x.input)) // the fewest records that share one of its words
+	rarest := int32(x.events) // the fewest records that share one of its words
 	for _, id := range ids {
 		if w := &x.words[id]; w.records > 1 && !isNumeric(w.text) {
 			rarest = min(rarest, w.records)
@@ -107,7 +117,7 @@ func (x *Index) rank(ids []int32) (best int32) {
 			w.tier = numeric
 		case w.records == 1:
 			w.tier = distinct
-		case w.records == rarest && int(rarest) < len(x.input) && !isNumeric(w.text):
+		case w.records == rarest && int(rarest) < x.events && !isNumeric(w.text):
 			w.tier = shared
 		default:
 			continue // such as the name of a JSON field, which all records have
@@ -135,7 +145,7 @@ func (x *Index) Name(i int) string {
 
 // HasOwnWord reports whether an input record has a word that no other has. Only then can an output or a call name it.
 func (x *Index) HasOwnWord(i int) bool {
-	return x.bestWords[i] != noWord && x.words[x.bestWords[i]].tier != shared
+	return x.bestWords[i] != noWord && x.words[x.bestWords[i]].tier != shared && !x.HasEqual(i)
 }
 
 // Find returns the input record that an identity belongs to, or NoInput.
@@ -172,6 +182,9 @@ func (x *Index) Trace(run Run) (t Traces) {
 		}
 	}
 	for i := range found {
+		if x.IsCopy(i) { // the first record of its event has the outputs
+			found[i], once[i] = found[x.firstOf[i]], once[x.firstOf[i]]
+		}
 		if !found[i] {
 			t.None = append(t.None, Subject{Name: x.Name(i), Input: i})
 		} else if once[i] == usedSinks {

@@ -229,5 +229,5 @@ func (w *words) addUnexpected(t tally, d differences) {
 
 func (w *words) subjectOf(s wordMatch) Subject {
 	word := &w.index.words[s.word]
-	return Subject{Name: word.text, Input: int(word.input), Shared: word.tier == shared}
+	return Subject{Name: word.text, Input: int(word.input), Shared: word.tier == shared || w.index.HasEqual(int(word.input))}
 }

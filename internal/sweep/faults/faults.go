@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -46,6 +47,7 @@ var table = []*Fault{
 	garbageFault,
 	deadLetterFault,
 	gapsFault,
+	resentFault,
 	cutFault,
 	unavailableFault,
 	responseFault,
@@ -105,6 +107,8 @@ type Fault struct {
 	Follows func(*recording.Recording, *baseline.Baseline) bool
 	// Judge returns the problems of a run in place of the comparison. It may be nil.
 	Judge func(*recording.Recording, *baseline.Baseline) []judge.Problem
+	// Notes returns the notes of a run that Judge decides about. It may be nil.
+	Notes func(*recording.Recording, *baseline.Baseline) []note.Note
 }
 
 // An AtRequest is the part of a Fault that differs if requests are the input.
@@ -174,7 +178,7 @@ func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 	f := Of(c)
 	rules := &judge.Rules{Moment: MomentOf(c, CallOf(&b.Profile, c)), Class: f.Class, MayGiveUp: f.MayGiveUp}
 	if b.Program.KeepsRunning() { // for a program that ends, judge.JudgeVerdict has the rules
-		rules.Aim, rules.Cause, rules.Judge = f.Aim, f.Cause, f.Judge
+		rules.Aim, rules.Cause, rules.Judge, rules.Notes = f.Aim, f.Cause, f.Judge, f.Notes
 		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks
 	}
 	if isOfFurtherKind(c) {

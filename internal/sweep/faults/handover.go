@@ -6,6 +6,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -55,10 +56,14 @@ func playHandover(p *play.Player) {
 	limit := p.Base.Pace.MoveTime(p.Spec.Timers)
 	p.Begin()
 
-	// Partitions move to the second instance, and the two handle a quarter of the input.
+	// The first instance works alone, so that it has something to forget.
+	alone, together := sharesOfHandover(p.Spec.Input, s.Input.Locations())
+	p.FeedCalmly(alone)
+
+	// Partitions move to the second instance, and both work.
 	p.StartSecond()
 	awaitSecondReads(p)
-	s.Input.Feed(records / 4)
+	s.Input.Feed(together)
 	v := p.Await(func(v *stage.Snapshot) bool {
 		return p.Has(pace.Handled, v) || !s.Second.IsAlive() || !s.Target.IsAlive()
 	})
@@ -72,9 +77,30 @@ func playHandover(p *play.Player) {
 	})
 
 	// The group rebalances while records of those partitions are in memory.
-	rebalance(p, max(1, records*3/4))
+	rebalance(p, max(1, min(together+records/2, records*9/10)))
 	p.AwaitGoal(pace.Handled)
 	p.Finish()
+}
+
+// sharesOfHandover returns after how many records the partitions leave, and after how many they come back. Each share is a fifth of the input. It
+// grows up to a third until each partition has had a record, and then one of the same keys again: only such a key is stale in a cache.
+func sharesOfHandover(in *spec.Input, at []trace.Location) (alone, together int) {
+	lacks, seen := map[trace.Partition]bool{}, map[string]bool{}
+	share := func(from int, counts func(key string) bool) (end int) {
+		for i := from; i < in.Len(); i++ {
+			lacks[at[i].Partition] = true
+		}
+		records := in.Len() - in.Lead
+		for end = from; end < from+records/3 && (end < from+records/5 || len(lacks) > 0); end++ {
+			if counts(string(in.Records[end].Key)) {
+				delete(lacks, at[end].Partition)
+			}
+		}
+		clear(lacks)
+		return end
+	}
+	alone = share(in.Lead, func(key string) bool { seen[key] = true; return true })
+	return alone, share(alone, func(key string) bool { return seen[key] })
 }
 
 // awaitSecondReads waits until a partition has moved to the second instance. Otherwise it abandons the cell.

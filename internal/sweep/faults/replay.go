@@ -15,7 +15,7 @@ import (
 // replayFault delivers all input again, after a kill and a reset of the group. No real fault does that, so its run is no cell and accuses
 // nobody. It shows at which records a kill before the commit is worth a cell.
 var replayFault = &Fault{
-	Name: cell.Replay, Class: cell.ClassStop, Tried: "a second delivery of every record", Script: play.Replay, Lenient: always, Applies: never,
+	Name: cell.Replay, Class: cell.ClassStop, Tried: "a rewind to the first offset", Script: play.Replay, Lenient: always, Applies: never,
 	Judge: func(*recording.Recording, *baseline.Baseline) []judge.Problem { return nil },
 }
 

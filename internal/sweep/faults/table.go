@@ -75,7 +75,7 @@ func leftForAll(profile *cell.Profile) (left []cell.Untried) {
 func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (all []cell.Trial) {
 	profile := cell.Profile{
 		Workload: cell.Workload{Produces: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}, TxnCommits: 3,
-		Inputs: []string{"*"}, Group: cell.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, Disturbs: true, Instances: 2, Responses: dependencies,
+		Inputs: []string{"*"}, Group: cell.DynamicGroup, Records: 1, Partitions: 2, HasWords: true, ForbidsDuplicates: true, Disturbs: true, Instances: 2, Responses: dependencies,
 		Outputs: []string{"*"}, SentTogether: map[string]int32{"*": 1}, IsOrdered: true,
 	}
 	for _, name := range dependencies {

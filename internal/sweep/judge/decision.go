@@ -21,8 +21,9 @@ type Rules struct {
 	Moment string // what happens in the cell, in words
 	Class  cell.FaultClass
 
-	Cause func(*cause.Evidence) *cause.Cause                       // that is special to the fault; it may be nil, or return nil
-	Judge func(*recording.Recording, *baseline.Baseline) []Problem // in place of the comparison; it may be nil
+	Cause func(*cause.Evidence) *cause.Cause                         // that is special to the fault; it may be nil, or return nil
+	Judge func(*recording.Recording, *baseline.Baseline) []Problem   // in place of the comparison; it may be nil
+	Notes func(*recording.Recording, *baseline.Baseline) []note.Note // that go with those of Judge; it may be nil
 
 	MayGiveUp bool // the fault outlasts the retries of a correct program
 	IsLenient bool

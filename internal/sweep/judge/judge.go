@@ -41,6 +41,9 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if !r.Reached { // a run can have problems without its fault, and those replace this outcome
 		decision.Outcome = cell.NotReached
 	}
+	if rules.Notes != nil {
+		decision.Notes = append(decision.Notes, rules.Notes(r, b)...)
+	}
 	if rules.Judge != nil {
 		decision.Problems = rules.Judge(r, b)
 		return

@@ -53,6 +53,8 @@ const (
 	NoEffect       = "no-effect"
 	NoConfirmation = "no-confirmation"
 	SharedKey      = "shared-key"
+	Resent         = "resent"
+	TopicOrder     = "topic-order"
 )
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
@@ -65,7 +67,7 @@ var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData, SharedKey,
+	RealData, SharedKey, Resent, TopicOrder,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.
@@ -144,6 +146,23 @@ func OfSharedKey(r *recording.Recording) []Note {
 	}
 	const format = "calls %s for different records have the same %s, such as %s, so only the first counts; give each record a key of its own, such as its id"
 	return []Note{{Name: SharedKey, Text: fmt.Sprintf(format, phrase.Quote(k.Pattern), k.Header, phrase.Quote(k.Key))}}
+}
+
+// OfResent says what an event does that comes twice.
+func OfResent(what string) Note {
+	return Note{Name: Resent, Text: "an event that is sent again at a new offset " + what + ". An upstream that delivers at least once, such as an outbox relay, " +
+		"does that after a crash: drop the copy by the id of the event, and store that id together with the work"}
+}
+
+// OfSecondEffect is OfResent for a copy that changes some sinks.
+func OfSecondEffect(sinks []string) Note {
+	return OfResent("has a second effect in " + phrase.PlaceList(sinks))
+}
+
+// OfTopicOrder says that the outputs depend on the order between the input topics.
+func OfTopicOrder(topics []string) Note {
+	return Note{Name: TopicOrder, Text: "the outputs seem to depend on the order in which " + phrase.TopicList(topics) + " are read, and Kafka keeps no order between topics: " +
+		"keep a record until the one that it needs has come, or complete its output then"}
 }
 
 // uncommitted describes the first partition whose end a group has not committed, or returns "".

@@ -159,7 +159,7 @@ func hasComeTo(s Situation, p Pace, t Timers) bool {
 	case PastTrap:
 		return s.Settled && s.HasInput && s.Idle >= t.Quiet || s.Idle >= p.Patience(t.Flush)
 	case HeldBack:
-		return s.Fetched && !s.Settled && p.holdsBack(t) && s.Idle >= t.Flush
+		return s.Fetched && !s.Settled && p.HoldsBack(t) && s.Idle >= t.Flush
 	case TakenOver: // a call that waits for a lock is no work
 		limit := 2 * t.Quiet
 		if s.Start.SecondConnects { // on a busy machine that takes seconds
@@ -212,7 +212,7 @@ func nextCompared(s Situation, p Pace, t Timers) Step {
 	switch {
 	case atEnd && isDone && !awaitsFault:
 		return Done
-	case atEnd && p.holdsBack(t) && s.MayFlush && s.Quiet >= t.Flush:
+	case atEnd && p.HoldsBack(t) && s.MayFlush && s.Quiet >= t.Flush:
 		return Flush
 	case atEnd && s.Outputs == Gone && s.HadFailure && s.MayKill:
 		return Kill

@@ -111,5 +111,5 @@ func (p Pace) CommitTime() time.Duration { return p.CommitLag * 3 / 2 }
 // MoveTime returns how long partitions may take to reach another instance. A cooperative group needs two rebalances.
 func (p Pace) MoveTime(t Timers) time.Duration { return 2 * p.StallTime(t, false) }
 
-// holdsBack reports whether the program keeps its outputs for a long time, and probably writes them when it is stopped.
-func (p Pace) holdsBack(t Timers) bool { return p.Silence > t.Stalled }
+// HoldsBack reports whether the program keeps its outputs for a long time, and probably writes them when it is stopped.
+func (p Pace) HoldsBack(t Timers) bool { return p.Silence > t.Stalled }

@@ -170,6 +170,15 @@ func (p *Player) lookLast() {
 	}
 }
 
+// StopAndLook stops the program without waiting for any output, and reads what it has written. v is the last snapshot.
+func (p *Player) StopAndLook(v *stage.Snapshot, reason string) {
+	if !p.Failed() {
+		p.Rec.Failing = p.failing(v)
+	}
+	p.Stop(reason)
+	p.lookLast()
+}
+
 // LookAtRemains stops a program that has not come to its end, and reads its outputs, because they may prove a loss. If they cannot be
 // read, the ending says enough.
 func (p *Player) LookAtRemains() {

@@ -70,6 +70,7 @@ type Recording struct {
 	Requests     *RequestRun `json:",omitempty"` // with --requests
 	DeadLetter   *DeadLetter `json:",omitempty"` // in the cell dead-letter
 	BeforeResume compare.Run `json:",omitempty"` // the outputs in the cell pause, if there are effects
+	Resent       *Resent     `json:",omitempty"` // in the cell resent
 	Retry        Retry       `json:",omitzero"`  // in the cell retry-topic
 
 	Output      string    // the end of what the program printed
@@ -119,6 +120,16 @@ type Printed struct{ Process, Output string }
 type DeadLetter struct {
 	trace.Location        // in the input
 	Sink           string // that the program writes such records to
+}
+
+// A Resent is an input record that is sent again, with the outputs at each step.
+type Resent struct {
+	Record int
+	Copies []trace.Location
+
+	Before       compare.Run // the first copy
+	AfterCopy    compare.Run // and after the stop that follows it; nil if the run has ended before
+	AfterRestart compare.Run // and before any second copy; nil without that restart
 }
 
 // A Retry is the second call for a record, which has come by way of a topic and was held.

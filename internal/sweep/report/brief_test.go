@@ -36,7 +36,7 @@ func TestBriefPass(t *testing.T) {
   compared      table ledger, by number (1 for each record)
   not compared  table settings; ledger.id
   kinds         orders type=placed; orders type=refund
-  tried         2 kills, 2 failed calls to DB, SIGTERM and a second delivery of every record
+  tried         2 kills, 2 failed calls to DB, SIGTERM and a rewind to the first offset
   not tried     - faults at CACHE: TLS hides the calls
                 - 2 cases that most sweeps leave out; see --verbose
 

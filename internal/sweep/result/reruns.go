@@ -3,9 +3,11 @@ package result
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 )
 
 // This file has what the scheduler asks before it runs a cell again, and combines the runs of one cell.
@@ -105,7 +107,7 @@ func (c CellResult) Join(other CellResult) CellResult {
 }
 
 // JudgeInOrder decides about a cell that has lacked a record with its files side by side, and has run again with each file whole before the next.
-func JudgeInOrder(first, again CellResult) CellResult {
+func JudgeInOrder(first, again CellResult, topics []string) CellResult {
 	first.Seconds += again.Seconds
 	if len(again.bugsOfRuns) > 0 {
 		first.BrokeAgain, first.bugsOfRuns = new(true), append(first.bugsOfRuns, again.bugsOfRuns...)
@@ -113,11 +115,12 @@ func JudgeInOrder(first, again CellResult) CellResult {
 	if len(again.bugsOfRuns) > 0 || again.Outcome == cell.NotReached {
 		return first
 	}
-	return BlameOrder(first, "the cell passes if each input file is whole before the next")
+	return BlameOrder(first, topics, "the cell passes if each input file is whole before the next")
 }
 
 // BlameOrder makes the problems of a cell undecided that the order of several inputs can explain.
-func BlameOrder(c CellResult, why string) CellResult {
+func BlameOrder(c CellResult, topics []string, why string) CellResult {
+	c.notes = append(slices.Clip(c.notes), note.OfTopicOrder(topics))
 	for i, p := range c.Problems {
 		if DependsOnOrder(p) {
 			c.Problems[i] = judge.Problem{
@@ -134,5 +137,9 @@ func BlameOrder(c CellResult, why string) CellResult {
 
 // DependsOnOrder reports whether the order of several inputs can explain a problem.
 func DependsOnOrder(p judge.Problem) bool {
-	return p.IsBug() && (p.Outcome == cell.Lost || p.Outcome == cell.Unexpected)
+	if !p.IsBug() || p.Mistake == cause.BeginsLate {
+		return false
+	}
+	mayBeEmptyJoin := p.Outcome == cell.WrongValue && p.Direction == "" && p.Mistake == "" // an amount has no such excuse
+	return p.Outcome == cell.Lost || p.Outcome == cell.Unexpected || mayBeEmptyJoin
 }

@@ -85,7 +85,7 @@ func TestJudgeInOrder(t *testing.T) {
 		"the order explains it":    {killed(), cell.Undecided, false},
 		"the fault is not reached": {notReachedRun(), cell.Lost, false},
 	} {
-		if got := JudgeInOrder(killed(cell.Lost), c.again); got.Outcome != c.outcome || (got.BrokeAgain != nil) != c.brokeAgain {
+		if got := JudgeInOrder(killed(cell.Lost), c.again, []string{"customers", "orders"}); got.Outcome != c.outcome || (got.BrokeAgain != nil) != c.brokeAgain {
 			t.Errorf("%s: got %s, and broke again is %v", name, got.Outcome, got.BrokeAgain)
 		}
 	}

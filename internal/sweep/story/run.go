@@ -51,6 +51,16 @@ func NewRun(acts []trace.Act, state *trace.State) *Run {
 	return r
 }
 
+// Changes returns the writes to a sink that have had their effect.
+func (r *Run) Changes(isSink func(*trace.Act) bool) (all []*trace.Act) {
+	for i := range r.acts {
+		if a := &r.acts[i]; a.Writes && r.facts[i].applied && isSink(a) {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
 // HasEffect reports whether the server has applied an act. A statement that reports 0 rows has no effect. A later rollback is not considered.
 func HasEffect(a *trace.Act) bool { return a.Applied && (a.Rows == nil || *a.Rows > 0) }
 

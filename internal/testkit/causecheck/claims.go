@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -127,6 +128,23 @@ var causes = []claim{
 	says(`the leader had acknowledged the output before a follower had it`, hasWeakAcks),
 	says(`(?:the program|\S+) ran NAME when it started again`, func(e *evidence) bool {
 		return e.has(named(e.name(1)), func(a trace.Act) bool { return a.Applied && a.Life > 0 })
+	}),
+
+	// State in memory.
+	says(`its copy was dropped, but after a restart a copy had a second effect in SINK`, func(e *evidence) bool {
+		restarts := e.restarts()
+		hasGrown := func(before, after compare.Run) bool { return len(after[e.problem.Sink]) > len(before[e.problem.Sink]) }
+		return e.then(restarts, is(trace.Fetched)) && !hasGrown(e.Resent.Before, e.Resent.AfterCopy) && (e.problem.Sink == "effects" || e.then(restarts, e.isToSink, e.isStored))
+	}),
+	says(`after partitions had come back from a second instance`, func(e *evidence) bool {
+		isSecond := func(a trace.Act) bool { return a.Instance == trace.SecondInstance }
+		return e.then(actsOf(e.Recording, isSecond, is(trace.Fetched)), is(trace.Joined), func(a trace.Act) bool { return !isSecond(a) })
+	}),
+	says(`no write to SINK is missing or repeated, so the program has kept a cache through the rebalance`, func(e *evidence) bool {
+		return slices.ContainsFunc(e.usual, func(r *recording.Recording) bool {
+			usual := &evidence{Recording: r, problem: e.problem}
+			return len(actsOf(r, usual.isToSink, usual.isStored)) == len(actsOf(e.Recording, e.isToSink, e.isStored))
+		})
 	}),
 
 	// Repeats.

@@ -16,6 +16,7 @@ type design struct {
 	handlers
 	readModel
 	layout
+	memory
 
 	Commits     commits
 	CommitEvery time.Duration // on a timer

@@ -139,7 +139,8 @@ func TestInputOrder(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Run("a cell feeds an order before its customer", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Joins: true, Key: true, LateCustomer: true, Partitions: 2}), only("handover"))
-		if !r.Passed() || r.InOrder || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.String(), "passes if each input file is whole before the next") {
+		if !r.Passed() || r.InOrder || r.Cells[0].Outcome != cell.Undecided || !strings.Contains(r.String(), "passes if each input file is whole before the next") ||
+			!hasNote(r, "topic-order") {
 			t.Error(r)
 		}
 	})

@@ -14,6 +14,8 @@ type producer struct {
 	*client
 	txnID *string // nil without transactions
 
+	key []byte // of the next records
+
 	id        int64
 	epoch     int16
 	sequences map[string]int32
@@ -55,7 +57,7 @@ func (p *producer) write(topic string, value []byte, headers ...kmsg.Header) err
 		}
 		p.isOpen = true
 	}
-	req := simtest.ProduceRequest(topic, 9, -1, map[int32][]byte{0: kafkatest.NewBatch([]kmsg.Record{{Value: value, Headers: headers}}, options...)})
+	req := simtest.ProduceRequest(topic, 9, -1, map[int32][]byte{0: kafkatest.NewBatch([]kmsg.Record{{Key: p.key, Value: value, Headers: headers}}, options...)})
 	req.TransactionID = p.txnID
 	_, err := p.request(req)
 	if err == nil {

@@ -38,6 +38,8 @@ type service struct {
 	known     map[string]bool // the customers of a join
 	knownUpTo offsets
 
+	state state
+
 	retrying  map[string]int // the orders whose write it is going to repeat
 	locksFile atomic.Int32
 }
@@ -135,6 +137,7 @@ func (s *service) revoke() {
 		s.buffer = s.buffer[:maxKept]
 	}
 	s.release()
+	s.forget()
 }
 
 // release gives the partitions up. It finishes what it has begun, and drops a batch that has to be full.
@@ -258,6 +261,10 @@ func (s *service) writeBad(value []byte) error {
 func (s *service) work(r *kgo.Record) {
 	if s.Shape != "" {
 		s.project(r)
+		return
+	}
+	if s.Keeps != "" {
+		s.remember(r)
 		return
 	}
 	for _, o := range s.ordersOf(r) {

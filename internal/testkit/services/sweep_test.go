@@ -132,8 +132,11 @@ func (d *design) program(t *testing.T) spec.Program {
 	if d.Layout == itemLists {
 		p.Inputs = []string{writeInput(t, d.style, d.topic(ordersTopic), d.lists)}
 	}
-	if d.Shape != "" {
+	if d.Shape != "" || d.Keeps == keepsCache {
 		p.InputKey = d.word("customer")
+	}
+	if d.Keeps == keepsCache {
+		p.Last = []string{d.topic(invoicesTopic) + "=" + d.word("cents")}
 	}
 	if d.Shape != "" && !d.Versions { // a paused instance would overwrite newer rows
 		p.Instances = 1

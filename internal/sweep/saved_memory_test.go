@@ -1,0 +1,25 @@
+package sweep_test
+
+import (
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+)
+
+func TestSavedMemory(t *testing.T) {
+	t.Parallel()
+	const input = "orders-12.jsonl"
+	checkSweeps(t, []recordedSweep{
+		{design: "memory-filter", bug: "forgets", input: input, schema: billing, only: list{"resent"}, outcome: cell.Duplicated, says: list{`"o-12"`, "only in memory"}},
+		{design: "memory-filter", input: input, schema: billing, only: list{"resent"}, outcome: cell.ExactlyOnce},
+		{
+			design: "sql-balance", bug: "no-inbox", as: "resent-amount", input: input, schema: billing, only: list{"resent"}, outcome: cell.ExactlyOnce,
+			says: list{`has a second effect in table "accounts"`},
+		},
+		{
+			design: "memory-cache", bug: "keeps", input: "regions.jsonl", schema: billing, broker: topic("orders", 2), with: func(p *spec.Program) { p.InputKey = "region" },
+			only: list{"handover"}, outcome: cell.WrongValue, says: list{"keeps a cache through a rebalance", "clear the cache"},
+		},
+	})
+}
