@@ -8,9 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// These designs keep state in memory, and have the tables of schema.sql. Each is right without the bug "forgets", or "keeps" for the cache.
+// These designs keep state in memory, and have the tables of schema.sql and memory.sql. Each is right without the bug "forgets", or "keeps" for the cache.
 func init() {
 	designs["memory-filter"] = filterInMemory
+	designs["memory-shortcut"] = shortcutInMemory
 	designs["memory-cache"] = cacheInMemory
 	designs["memory-join"] = joinInMemory
 	designs["memory-window"] = windowInMemory
@@ -32,6 +33,23 @@ func filterInMemory() {
 			mark.ID = fmt.Sprintf("partition%d-offset%d", r.Partition, r.Offset)
 		}
 		return once(mark, addRow(o))
+	})
+}
+
+// shortcutInMemory only saves calls by its memory. When an order gets past that again, it counts the delivery and logs the order as a duplicate.
+func shortcutInMemory() {
+	seen := map[string]bool{}
+	handleRecords(func(r *kgo.Record) error {
+		o := orderOf(r)
+		if seen[o.ID] {
+			return nil
+		}
+		seen[o.ID] = true
+		err := transact(markSeen(o), addRow(o), statement{"INSERT INTO results VALUES ($1, 'stored', 1)", o.ID})
+		if !isDuplicateKey(err) {
+			return err
+		}
+		return transact(statement{"UPDATE results SET deliveries = deliveries + 1 WHERE order_id = $1", o.ID}, statement{"INSERT INTO results VALUES ($1, 'duplicate', 1)", o.ID})
 	})
 }
 

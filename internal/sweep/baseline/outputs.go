@@ -63,7 +63,7 @@ func (b *Baseline) describeResent() {
 	once, again := b.Reference.SinksOfResent()
 	clauses := []string{"the input repeats " + b.inputsText(resent)}
 	if once != nil {
-		clauses = append(clauses, "a copy has no effect in "+phrase.PlaceList(once))
+		clauses = append(clauses, "a copy adds no output to "+phrase.PlaceList(once))
 	}
 	if again != nil {
 		clauses = append(clauses, "a copy has a second effect in "+phrase.PlaceList(again))

@@ -38,11 +38,17 @@ func changesOf(r *recording.Recording, b *baseline.Baseline, before, after compa
 	}
 	return lists.Filter(differencesIn(after), func(d compare.Difference) bool {
 		earlier[keyOf(d)]--
-		return earlier[keyOf(d)] < 0 && b.ForbidsDuplicatesIn(d.Sink) && !isOffset(d, r.Resent.Copies)
+		switch {
+		case earlier[keyOf(d)] >= 0, !b.ForbidsDuplicatesIn(d.Sink):
+			return false
+		case d.Kind == compare.WrongValue: // a copy rightly changes a count of deliveries, or a table of offsets
+			return (d.Role == compare.Counted || d.Role == compare.Loose) && !isOffset(d, r.Resent.Copies)
+		}
+		return d.Kind != compare.Duplicated || b.Reference.MayRepeatIn(d.Sink, after) // another output may say that the copy was dropped
 	})
 }
 
-// isOffset reports whether a value has become the offset of a copy, or the next one, as in a table of offsets.
+// isOffset reports whether a value has become the offset of a copy, or the next one.
 func isOffset(d compare.Difference, copies []trace.Location) bool {
 	got, err := strconv.ParseInt(d.Got, 10, 64)
 	return err == nil && slices.ContainsFunc(copies, func(at trace.Location) bool { return got == at.Offset || got == at.Offset+1 })

@@ -198,16 +198,16 @@ func repeatLines(t *testing.T, o *sweep.Options) {
 }
 
 func TestEqualRecords(t *testing.T) {
-	const repeats = `the input repeats orders "o-04" (line 4), "o-05" (line 5); a copy has `
+	const repeats = `the input repeats orders "o-04" (line 4), "o-05" (line 5); a copy `
 	for _, c := range []struct {
 		name, cell      string
 		design          design
 		passes, hasNote bool
 		says            string
 	}{
-		{"once", "kill", design{Sink: toTable, Key: true}, true, false, repeats + `no effect in table "ledger"`},
-		{"twice", "kill", design{Sink: toTopic, Commits: inTransaction}, true, true, repeats + `a second effect in topic "invoices"`},
-		{"twice, as is allowed", "kill", design{Sink: toTopic, AtLeastOnce: true}, true, false, repeats + "a second effect"},
+		{"once", "kill", design{Sink: toTable, Key: true}, true, false, repeats + `adds no output to table "ledger"`},
+		{"twice", "kill", design{Sink: toTopic, Commits: inTransaction}, true, true, repeats + `has a second effect in topic "invoices"`},
+		{"twice, as is allowed", "kill", design{Sink: toTopic, AtLeastOnce: true}, true, false, repeats + "has a second effect"},
 		{"the copy waits behind a bad record", "garbage", design{Sink: toTopic, Commits: inTransaction, OnBad: stopsAtBad}, true, true, "blocks its partition"},
 		{"a duplicate is named", "offset_commit/before/kill" + firstKind, design{Sink: toTopic, Commits: timerDone, CommitEvery: 10 * fetchWait}, false, true, `"o-04"`},
 	} {
