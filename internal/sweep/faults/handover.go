@@ -58,6 +58,10 @@ func playHandover(p *play.Player) {
 
 	// The first instance works alone, so that it has something to forget.
 	alone, together := sharesOfHandover(p.Spec.Input, s.Input.Locations())
+	inMemory := min(together+records/2, records*9/10)
+	if profile := &p.Base.Profile; profile.HasSilentGroup || profile.DependsOnBatches { // earlier work would shift the batches, see joinFault
+		alone, together, inMemory = 0, records/4, records*3/4
+	}
 	p.FeedCalmly(alone)
 
 	// Partitions move to the second instance, and both work.
@@ -77,7 +81,7 @@ func playHandover(p *play.Player) {
 	})
 
 	// The group rebalances while records of those partitions are in memory.
-	rebalance(p, max(1, min(together+records/2, records*9/10)))
+	rebalance(p, max(1, inMemory))
 	p.AwaitGoal(pace.Handled)
 	p.Finish()
 }

@@ -85,7 +85,9 @@ var causes = []claim{
 		return e.then(actsOf(e.Recording, isRequest, hasFailed), is(trace.Committed)) && e.Trace.Inputs[e.DeadLetter.Partition].Committed > e.DeadLetter.Offset
 	}),
 	says(`committed although a dependency was broken`, committedAfterAct(is(trace.Disturbed))),
-	says(`committed after a rebalance`, committedAfterAct(func(a trace.Act) bool { return a.Kind == trace.Joined && a.Instance == trace.SecondInstance })),
+	says(`committed after a rebalance`, committedAfterAct(func(a trace.Act) bool {
+		return a.Kind == trace.Joined && a.Instance == trace.SecondInstance || a.Kind == trace.Disturbed && strings.HasSuffix(a.Text, " rebalances")
+	})),
 	says(`committed while the program exited after a failure`, ofCommit(func(r record, c trace.Commit) bool {
 		return r.failuresBefore(c) != nil && r.Life(c.Life).End == lifecycle.Exited
 	})),
