@@ -70,7 +70,7 @@ func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f
 	if isGuessedFromCount && !e.explainsCount() {
 		return &beforeGuess
 	}
-	isHandledAsUsual := e.Path != nil && !e.Reread && e.Path.Written() <= e.Usual.Written() && !e.Path.Has((*story.Step).Failed)
+	isHandledAsUsual := e.Path != nil && !e.Reread && e.Path.Written() <= e.Usual.Written() && !e.Path.Has((*story.Step).IsFailedRequest)
 	if f.Kind == compare.Duplicated && e.siblings != nil && isHandledAsUsual { // the duplicate is of another record with that id
 		return &beforeGuess
 	}

@@ -115,6 +115,13 @@ func ProblemsOfResent(r *recording.Recording, b *baseline.Baseline) (all []Probl
 	if r.Resent == nil || r.Resent.AfterRestart == nil || r.Outputs == nil || r.Ending != recording.Completed {
 		return nil
 	}
+	later := lists.Filter(changesOf(r, b, r.Resent.AfterCopy, r.Outputs), func(d compare.Difference) bool { return isSecondEffect(d, b) })
+	if len(later) > 0 && slices.ContainsFunc(r.Fed, wasRepeatedIn(r)) {
+		return []Problem{{
+			Outcome: cell.Undecided, Sink: phrase.UserName(later[0].Sink), Advice: "commit the offset after the last record that is done, or make its work idempotent",
+			Text: phrase.SinkName(later[0].Sink) + " has changed after the restart, but the program has also read its input again",
+		}}
+	}
 	repeats := repeatsAfterRestart(r, b)
 	for _, sink := range changedSinks(repeats) {
 		d := repeats[slices.IndexFunc(repeats, func(d compare.Difference) bool { return d.Sink == sink })]
@@ -136,14 +143,13 @@ func ProblemsOfResent(r *recording.Recording, b *baseline.Baseline) (all []Probl
 func repeatsAfterRestart(r *recording.Recording, b *baseline.Baseline) (all []compare.Difference) {
 	looks := r.Resent
 	unfiltered := changedSinks(changesOf(r, b, looks.Before, looks.AfterCopy))
-	switch {
-	case len(looks.Copies) > 1:
+	if len(looks.Copies) > 1 {
 		atStart := changedSinks(changesOf(r, b, looks.AfterCopy, looks.AfterRestart))
 		all = lists.Filter(changesOf(r, b, looks.AfterRestart, r.Outputs), func(d compare.Difference) bool {
 			isHigher := d.Kind == compare.Duplicated || d.Means == compare.Duplicated || d.Excess > 0 // a total that begins at 0 again is another mistake
 			return isHigher && isSecondEffect(d, b) && !slices.Contains(atStart, d.Sink)
 		})
-	case hasReadOnlyCopyAgain(r): // no look separates the start from the copy, so only a change counts that fits the record
+	} else { // the new process has read the first copy again. No look separates that from its start, so only a change counts that fits the record
 		all = lists.Filter(changesOf(r, b, looks.AfterCopy, r.Outputs), func(d compare.Difference) bool {
 			return d.Input == looks.Record && (d.Kind == compare.Duplicated || d.Means == compare.Duplicated)
 		})
@@ -151,12 +157,7 @@ func repeatsAfterRestart(r *recording.Recording, b *baseline.Baseline) (all []co
 	return lists.Filter(all, func(d compare.Difference) bool { return !slices.Contains(unfiltered, d.Sink) })
 }
 
-// hasReadOnlyCopyAgain reports whether the first copy, and no record of the input, was delivered twice. A filter that does not commit what it
-// drops gets that copy again at its restart.
-func hasReadOnlyCopyAgain(r *recording.Recording) bool {
-	wasRepeated := func(at trace.Location) bool {
-		in := r.Trace.Inputs[at.Partition]
-		return in.WasRepeated(at.Offset)
-	}
-	return wasRepeated(r.Resent.Copies[0]) && !slices.ContainsFunc(r.Fed, wasRepeated)
+// wasRepeatedIn returns a function that reports whether a run has delivered a record twice.
+func wasRepeatedIn(r *recording.Recording) func(trace.Location) bool {
+	return func(at trace.Location) bool { return new(r.Trace.Inputs[at.Partition]).WasRepeated(at.Offset) }
 }

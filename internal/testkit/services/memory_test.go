@@ -163,6 +163,7 @@ func TestResent(t *testing.T) {
 		{"the effect waits for the stop", design{Sink: toTable, Works: timedBatches, BatchSize: 4, FlushAfter: 99 * fetchWait, Graceful: true}, true, false, ""},
 		{"the copy does not fill a batch", design{Sink: toTable, Works: fullBatches, BatchSize: 2}, false, true, ""},
 		{"the program holds its commit back", design{Sink: toTable, Key: true, Commits: timerDone, CommitEvery: 60 * fetchWait}, false, false, ""},
+		{"the restart repeats the input", design{Sink: toBalance, Key: true, AddsAgain: true, Commits: never}, true, true, "has also read its input again"},
 		{"the copy blocks it", design{Sink: toTable, Key: true, RejectsRepeat: true, OnFailure: exitsAtFailure}, true, true, "blocks its partition"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
