@@ -203,12 +203,12 @@ func TestRightServices(t *testing.T) {
 		cells        int
 		others       map[string]cell.Outcome // than exactly once
 	}{
-		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 16, blocked},
-		{"a position in a file", "position", nil, 6, blocked},
+		{"an idempotent effect", "ledger", append(only("*", "aborted"), disturb...), 17, blocked},
+		{"a position in a file", "position", nil, 7, blocked},
 		{"a buffer", "buffer", only("rebalance", "sigterm"), 2, nil},
-		{"transactions", "txn", []string{"--topic", "orders:3"}, 24, blocked},
-		{"a share group", "queue", nil, 10, blocked},
-		{"an aggregate", "totals", nil, 8, nil},
+		{"transactions", "txn", []string{"--topic", "orders:3"}, 25, blocked},
+		{"a share group", "queue", nil, 11, blocked},
+		{"an aggregate", "totals", nil, 9, nil},
 		{"idempotence and a dead letter topic", "guarded", append(only("fatal", "outage", "disconnect", "crash", "move"), threeBrokers...), 7,
 			map[string]cell.Outcome{"produce/before/fatal/first": cell.Moved}},
 		{"at least once", "relay", append(only("produce/*/kill/first", "produce/after/kill/last"), "--expect", "at-least-once"), 3,
