@@ -48,13 +48,14 @@ type Program struct {
 	Timeout           time.Duration // of one run; 0 for the default
 	Parallel          int           // runs at a time; 0 for the default
 
-	Dependencies map[string]string // the URL of each variable, see docs/program.md#databases-and-apis
+	Dependencies map[string]string // the URL of each variable, or "" for its value; see docs/program.md#databases-and-apis
 	Calls        []string          // the HTTP requests that are effects, such as "POST /charges"
 	CallsKey     string            // the header by which a server recognizes a repeated request
 	Expect       map[string]string // "at-least-once" or "exactly-once", for single topics, tables or calls
 	Responses    map[string]string // the file with a response by which an HTTP dependency rejects a call, for each variable
 
 	Env         map[string]string // variables, such as "BROKERS": "{brokers}"
+	EnvFile     string            // a dotenv file with further variables
 	Templates   []string          // files that are copied to {dir}
 	Listen      string            // the address of the broker, if the program has it in its code
 	InputFormat string            // of InputFiles, if they are exports of another tool
@@ -194,12 +195,17 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 // values returns the program as the values of the command's flags, without its input.
 func (p *Program) values(c *sweepConfig) *flagtable.Values {
 	program := spec.Program{
-		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), Templates: p.Templates, Listen: p.Listen,
+		Command: p.Command, Dir: p.Dir, Service: p.Service, Instances: p.Instances, Env: pairs(p.Env), EnvFile: p.EnvFile, Templates: p.Templates, Listen: p.Listen,
 		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, KeySeparator: p.KeySeparator, InputFormat: p.InputFormat, MaxKinds: p.MaxKinds,
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
 		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,
 		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
+	}
+	for i, name := range slices.Sorted(maps.Keys(p.Dependencies)) {
+		if p.Dependencies[name] == "" {
+			program.Dependencies[i] = name
+		}
 	}
 	selection := c.Selection
 	selection.Quick = p.Quick

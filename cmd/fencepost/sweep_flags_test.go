@@ -48,7 +48,7 @@ var flagUses = map[string]string{
 
 	"requests=DIR/in.http": ">xx+xx", "requests-env": "xxx+xx", "requests-var=path=orders": "xxx+xx", "requests-key": "xxx+xx", "retry": "xxx+xx",
 
-	"process": ">>++xx", "env=PORT={port:web}": "++++++", "template=DIR/in.jsonl": "++++++", "setup=true": "++++++", "teardown=true": "++++++",
+	"process": ">>++xx", "env=PORT={port:web}": "++++++", "env-file=DIR/in.env": "++++++", "template=DIR/in.jsonl": "++++++", "setup=true": "++++++", "teardown=true": "++++++",
 	"signal": "++++++", "instances=2": "ww+xxx", "listen": "++++++", "scenario": "++++++", "exit-on-eof": "++++xx",
 
 	"dependency=API=stub": ">+++++", "calls=POST /charges": "x+++w+", "calls-key=Key": "x+++w+", "effects=echo done": ">+++w+",
@@ -83,7 +83,7 @@ type flagUse struct {
 func readFlagUses(t *testing.T) map[string]flagUse {
 	dir := t.TempDir()
 	const request = "\n###\nPOST http://127.0.0.1:{port:web}/{{path}}\nContent-Type: application/json\n\n"
-	for name, content := range map[string]string{"in.jsonl": strings.Join(testOrders, "\n"), "in.http": "@path = bills" + request + strings.Join(testOrders, request)} {
+	for name, content := range map[string]string{"in.env": "A=1", "in.jsonl": strings.Join(testOrders, "\n"), "in.http": "@path = bills" + request + strings.Join(testOrders, request)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}

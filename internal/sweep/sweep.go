@@ -99,8 +99,11 @@ func (o *Options) check() error {
 func Run(ctx context.Context, o Options) (*result.Result, error) {
 	began := time.Now()
 	r := &result.Result{Command: slices.Concat(o.Command, o.Processes), Processes: o.ProcessNames(), Verbose: o.Verbose, Cells: []result.CellResult{}, Findings: []result.Finding{}}
+	err := o.Resolve()
 	r.SetSecrets(o.Redactor())
-	err := run(ctx, o, r)
+	if err == nil {
+		err = run(ctx, o, r)
+	}
 	r.Interrupted = ctx.Err() != nil
 	if err != nil && !r.Interrupted {
 		r.Error = err.Error()

@@ -137,6 +137,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   response?: Pairs
   /** Further environment variables of the program. */
   env?: Pairs
+  /** A dotenv file with further variables. */
+  envFile?: string
   /** Files in which the placeholders are replaced for each run. */
   template?: string | string[]
   /** The address of the broker, for a program that cannot be given another one. */

@@ -63,6 +63,7 @@ func (v *Values) Flags() []Flag {
 
 		{Name: "process", Group: Program, Field: &v.Processes, Usage: "run one of several processes, as `NAME=COMMAND`, in place of a program after --; repeatable"},
 		{Name: "env", Group: Program, Field: &v.Env, Single: true, ByName: true, Usage: "give the program the variable `NAME=VALUE`, such as 'BROKERS={brokers}' for the broker's address; repeatable"},
+		{Name: "env-file", Group: Program, Field: &v.EnvFile, Single: true, Path: whole, Usage: "give the program the variables of the dotenv `FILE` that are not set otherwise"},
 		{Name: "template", Group: Program, Field: &v.Templates, Single: true, Path: whole, Usage: "copy the config `FILE` to {dir}, the directory of each run, and replace its placeholders; repeatable"},
 		{Name: "setup", Group: Program, Field: &v.Setup, Single: true, Usage: "run `COMMAND` before each run"},
 		{Name: "teardown", Group: Program, Field: &v.Teardown, Single: true, Usage: "run `COMMAND` after each run, also after Ctrl-C"},
@@ -70,7 +71,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "instances", Group: Program, Field: &v.Instances, Max: 2, Usage: "run at most `N` instances of a consumer at a time, 1 or 2 (default: 2 if it joins a group)"},
 		{Name: "listen", Group: Program, Field: &v.Listen, Usage: "serve Kafka at the fixed address `HOST:PORT`, which allows only one run at a time"},
 
-		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "put a proxy in front of a database or an API, as `NAME=URL`; the program finds the proxy's URL in the variable NAME; repeatable"},
+		{Name: "dependency", Group: Dependencies, Field: &v.Dependencies, Single: true, Path: afterStub, Absolute: true, ByName: true, Usage: "put a proxy in front of a database or an API, as `NAME=URL`; the program finds the proxy's URL in the variable NAME. NAME alone takes the URL from that variable; repeatable"},
 		{Name: "calls", Group: Dependencies, Field: &v.Calls, Single: true, Usage: "check that the program's HTTP calls that match `PATTERN`, such as 'POST /charges', are neither lost nor repeated; repeatable"},
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
 		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "read what the program has written outside Kafka with `COMMAND`, which prints one line for each write"},

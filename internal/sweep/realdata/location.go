@@ -34,6 +34,7 @@ func locate(url string) (l location, ok bool) {
 	if len(url) > maxURL {
 		return l, false
 	}
+	url = address.FromKeywords(url)
 	if file := fileURL().FindString(url); file != "" {
 		return location{product: inFile, database: file, url: file}, !strings.Contains(url, "memory")
 	}

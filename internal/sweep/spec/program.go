@@ -24,6 +24,8 @@ type Program struct {
 	Service   bool     // it does not end by itself
 	Instances int      // that may run at a time: 1 or 2; 0 if the user has not said it
 	Env       []string // NAME=VALUE
+	EnvFile   string   // with further variables, which all others win over
+	FileEnv   []string // NAME=VALUE of that file, see Resolve
 	Templates []string // files that are copied to {dir}
 	Listen    string   // the address of the broker; "" for a free port
 
@@ -48,7 +50,7 @@ type Program struct {
 	Disturb  string // breaks a dependency for a moment
 	Signal   string // sends {signal} to a service that is no child of Command
 
-	Dependencies []string // NAME=URL
+	Dependencies []string // NAME=URL, or NAME until Resolve
 	Calls        []string // patterns of the HTTP requests that are effects
 	CallsKey     string   // the header by which a server recognizes a repeated request
 	Responses    []string // NAME=FILE, with a response by which a dependency rejects a call
@@ -67,7 +69,7 @@ type Program struct {
 // command line may have braces.
 func (p *Program) Managed() bool {
 	lists := len(p.Inputs) + len(p.Last) + len(p.Env) + len(p.Templates) + len(p.Dependencies)
-	return p.MayServe() || lists > 0 || p.Instances > 0 || p.Setup+p.Teardown+p.Effects+p.Disturb+p.Signal != ""
+	return p.MayServe() || lists > 0 || p.Instances > 0 || p.EnvFile+p.Setup+p.Teardown+p.Effects+p.Disturb+p.Signal != ""
 }
 
 // MayServe reports whether the program is first run as a service.
@@ -202,7 +204,7 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 	for _, spec := range p.Dependencies {
 		d, err := dependency.Parse(spec)
 		if err != nil {
-			return nil, err
+			return nil, explainVariable(err, spec)
 		}
 		if slices.ContainsFunc(all, func(other dependency.Spec) bool { return other.Name == d.Name }) {
 			return nil, fmt.Errorf("--dependency %s is given twice", d.Name)

@@ -32,7 +32,7 @@ var passwordInSQL = text.Regexp(`(?i)\b(?:password|identified\s+by)\s+[\\"]*'[\\
 // secretsInSettings returns the values that are secrets by their place in a command or in a variable.
 func (p *Program) secretsInSettings() (secrets []string) {
 	lines := slices.Concat(p.Command, []string{text.ShellLine(p.Command...), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
-	for _, entry := range slices.Concat(p.Env, p.Processes) {
+	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.Processes) {
 		_, value, _ := strings.Cut(entry, "=")
 		lines = append(lines, value)
 	}
@@ -67,14 +67,16 @@ func labelledSecrets(line string) (secrets []string) {
 }
 
 // assignment matches NAME=VALUE in a shell line, with a value that may be in quotes and is no other variable.
-var assignment = text.Regexp(`(?:^|[\s;&(])(\w+)=(?:'([^']*)'|"([^"$]*)"|([^\s;&|'"$]+))`)
+var assignment = text.Regexp(`(?:^|[\s;&(])(\w+)=(?:'([^']*)'|"([^"$]*)"|([^\s;&|'"$]+)(\$?))`)
 
 // assignmentsIn returns the variables that the commands of some processes set, as NAME=VALUE.
 func assignmentsIn(processes []string) (entries []string) {
 	for _, spec := range processes {
 		_, line, _ := strings.Cut(spec, "=")
 		for _, m := range assignment().FindAllStringSubmatch(line, -1) {
-			entries = append(entries, m[1]+"="+m[2]+m[3]+m[4])
+			if m[5] == "" { // otherwise that is only the beginning of its value
+				entries = append(entries, m[1]+"="+m[2]+m[3]+m[4])
+			}
 		}
 	}
 	return entries
@@ -93,7 +95,7 @@ func pathTokens(url string) []string {
 // Redactor removes the secrets that the program, PGPASSWORD and MYSQL_PWD have, and some known ones.
 func (p *Program) Redactor(known ...string) *text.Redactor {
 	secrets, public := slices.Clone(known), []string{"password", "postgres", os.Getenv("PGUSER")}
-	for _, entry := range slices.Concat(p.Env, p.RequestsVars, assignmentsIn(p.Processes), []string{"PGPASSWORD=" + os.Getenv("PGPASSWORD"), "MYSQL_PWD=" + os.Getenv("MYSQL_PWD")}) {
+	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.RequestsVars, assignmentsIn(p.Processes), []string{"PGPASSWORD=" + os.Getenv("PGPASSWORD"), "MYSQL_PWD=" + os.Getenv("MYSQL_PWD")}) {
 		name, value, _ := strings.Cut(entry, "=")
 		if text.IsSecretName(name) && !hasPlaceholder().MatchString(value) {
 			secrets = append(secrets, value)

@@ -110,7 +110,7 @@ func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 		options.Response = s.ResponseOf[spec.Name]
 		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {
-			return fmt.Errorf("%w\n%s", err, phrase.See("a-dependency-fails"))
+			return fmt.Errorf("%w\n%s", explainVariable(err, spec.Name+"="+spec.URL), phrase.See("a-dependency-fails"))
 		}
 		same := slices.IndexFunc(s.Servers, server.SharesDatabase)
 		if s.Servers = append(s.Servers, server); same >= 0 { // each would get a clone of its own

@@ -61,7 +61,8 @@ func (k *Kafka) Env(instance int) []string { return brokerEnv(k.Broker, k.bootst
 
 // Placeholders implements Dependency.
 func (k *Kafka) Placeholders(instance int) map[string]string {
-	return map[string]string{"brokers": k.bootstrap(instance)}
+	first, _, _ := strings.Cut(k.bootstrap(instance), ",")
+	return map[string]string{"brokers": k.bootstrap(instance), "brokers.port": first[strings.LastIndexByte(first, ':')+1:]}
 }
 
 // Arm adds a fault rule, unless the broker has started with it.

@@ -26,7 +26,7 @@ func (c *Config) nearMisses(hasRegistry bool) (warnings []string) {
 	if !c.Managed {
 		return nil
 	}
-	known := []string{"brokers"}
+	known := []string{"brokers", "brokers.port"}
 	for _, server := range c.Servers {
 		name := server.Spec().Name
 		known = append(known, name, name+".host", name+".port", name+".database")

@@ -26,7 +26,8 @@ type Config struct {
 	Dir     string        // in which the commands run; "" for the current directory
 	Managed bool          // placeholders are replaced, and the run has a directory
 	Env     []string
-	Tuning  *Tuning // nil with Stdout or Stderr
+	FileEnv []string // NAME=VALUE, unless the run sets that variable
+	Tuning  *Tuning  // nil with Stdout or Stderr
 
 	Together    bool                   // the processes share one address of the broker, and so start and end as one instance
 	SharesPorts bool                   // a second instance has ports of its own only for the names that no other process gets

@@ -140,6 +140,11 @@ func (v *Variables) Env(instance int) (env []string) {
 		env = append(env, v.Expand(entry, instance))
 	}
 	env = withSpring(env, v.kafka.bootstrap(instance))
+	for _, entry := range v.config.FileEnv {
+		if name, _, _ := strings.Cut(entry, "="); !sets(env, name) {
+			env = append(env, entry)
+		}
+	}
 	if instance == 0 {
 		return env
 	}

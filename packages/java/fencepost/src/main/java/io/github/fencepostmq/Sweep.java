@@ -131,6 +131,11 @@ public final class Sweep {
     return flags("--dependency=" + variable + "=" + url);
   }
 
+  /** Adds a server whose URL is in a variable of the environment, or of {@link #envFile}. */
+  public Sweep dependency(String variable) {
+    return flags("--dependency=" + variable);
+  }
+
   /** Copies a dependency on MySQL also with {@code --effects}, {@code --setup} or a placeholder. */
   public Sweep copy(String variable) {
     return flags("--copy=" + variable);
@@ -159,6 +164,11 @@ public final class Sweep {
   /** Sets an environment variable of the program. The value may have placeholders, such as <code>{brokers}</code>. */
   public Sweep env(String name, String value) {
     return flags("--env=" + name + "=" + value);
+  }
+
+  /** Gives the program the variables of a dotenv file that are not set otherwise. */
+  public Sweep envFile(Path file) {
+    return flags("--env-file=" + file);
   }
 
   /** Names a status, topic or table by which the program records that it has given up a record or a request. */

@@ -1,0 +1,81 @@
+// Package dotenv reads a file such as .env. No error quotes the file, because it has passwords.
+package dotenv
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/joho/godotenv"
+)
+
+// Limits of a file.
+const (
+	MaxSize  = 1 << 20 // of the file, and of all that its references add, in bytes
+	maxDepth = 10      // of references to references
+	maxLines = 10_000
+)
+
+// dollar stands for $ while godotenv reads, which would take the $x of a password for a variable. Unicode never assigns it.
+const dollar = "\uFDD0"
+
+var reference = text.Regexp(`\$\{(\w+)(?::-([^}]*))?\}`)
+
+// Read returns the variables of a file. It replaces ${NAME} and ${NAME:-DEFAULT} from the environment, or else from the file.
+func Read(path string) (map[string]string, error) {
+	data, err := text.ReadFile(path, MaxSize)
+	if err != nil {
+		return nil, err
+	}
+	content, err := text.Normalize(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	values, err := parse(strings.ReplaceAll(content, "$", dollar))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	expanded, room := make(map[string]string, len(values)), MaxSize
+	for name, value := range values {
+		expanded[name] = expand(value, values, maxDepth, &room)
+	}
+	if room < 0 {
+		return nil, fmt.Errorf("%s: its references add more than %d bytes", path, MaxSize)
+	}
+	return expanded, nil
+}
+
+func parse(content string) (map[string]string, error) {
+	lines := strings.Split(content, "\n")
+	if len(lines) > maxLines {
+		return nil, fmt.Errorf("want at most %d lines", maxLines)
+	}
+	if strings.Contains(content, "\x00") {
+		return nil, errors.New("it is no text")
+	}
+	values, err := godotenv.Unmarshal(content + "\n")
+	if _, hasNoName := values[""]; err == nil && !hasNoName {
+		return values, nil
+	}
+	for i, line := range lines {
+		if one, err := godotenv.Unmarshal(line + "\n"); err != nil || one[""] != "" {
+			return nil, fmt.Errorf("line %d: want NAME=VALUE", i+1)
+		}
+	}
+	return nil, errors.New("want NAME=VALUE in each line")
+}
+
+func expand(value string, values map[string]string, depth int, room *int) string {
+	return reference().ReplaceAllStringFunc(strings.ReplaceAll(value, dollar, "$"), func(found string) string {
+		m := reference().FindStringSubmatch(found)
+		replacement := os.Getenv(m[1])
+		if replacement == "" && depth > 0 && *room >= 0 {
+			replacement = expand(values[m[1]], values, depth-1, room)
+		}
+		*room -= 1 + len(replacement)
+		return cmp.Or(replacement, m[2])
+	})
+}

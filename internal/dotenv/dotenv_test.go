@@ -1,0 +1,40 @@
+package dotenv
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func read(t *testing.T, content string) (map[string]string, error) {
+	path := filepath.Join(t.TempDir(), ".env")
+	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return Read(path)
+}
+
+func TestRead(t *testing.T) {
+	t.Setenv("DOTENV_HOST", "outside")
+	got, err := read(t, "\ufeff# a comment\r\nexport A=pa$SWORD # why\r\nB=\"two\nlines\"\nC=${D}/${DOTENV_HOST}/${NONE:-x}\nD='${A}'\nE=")
+	want := map[string]string{"A": "pa$SWORD", "B": "two\nlines", "C": "pa$SWORD/outside/x", "D": "pa$SWORD", "E": ""}
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Errorf("%v (-want +got):\n%s", err, diff)
+	}
+}
+
+func TestErrors(t *testing.T) {
+	for content, want := range map[string]string{
+		"A=1\nB=\"s3cret\n":                 "line 2: want NAME=VALUE",
+		"s3cret!\n":                         "line 1",
+		"A=" + strings.Repeat("${A}x", 100): "its references add more than",
+		strings.Repeat("A=1\n", maxLines+1): "at most",
+	} {
+		if _, err := read(t, content); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%.20q: got %v, want %q", content, err, want)
+		}
+	}
+}
