@@ -68,6 +68,8 @@ var allowedImports = map[string][]string{
 	"internal/gateway/upstream": {"internal/wire"},
 
 	"internal/schema":     {"internal/readback"},
+	"internal/dotenv":     {},
+	"internal/project":    inSweep("dependency/address lists naming realdata spec", "internal/dotenv", "internal/sweep"),
 	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.
@@ -92,7 +94,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/realdata":    inSweep("lists dependency dependency/address"),
 	"internal/sweep/phrase":      inSweep("compare"),
 	"internal/sweep/otherserver": inSweep("phrase"),
-	"internal/sweep/spec":        inSweep("compare dependency httpfile otherserver pace phrase process realdata", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/spec":        inSweep("compare dependency httpfile otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
 	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/verdict"),
@@ -107,7 +109,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
 	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
-	"internal/sweep":             inSweep("baseline cell compare dependency faults httpfile judge note pace phrase plan play process recording result shortfall spec stage"),
+	"internal/sweep":             inSweep("baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.
@@ -121,7 +123,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/dependency/access":   nil,
 	"internal/sweep/dependency/sqltext":  inSweep("dependency/access dependency/database"),
 	"internal/sweep/dependency/postgres": inSweep("dependency/address dependency/database dependency/sqltext"),
-	"internal/testkit/causecheck":        inSweep("cell faults judge lifecycle naming phrase recording result spec trace", "internal/verdict"),
+	"internal/testkit/causecheck":        inSweep("cell compare faults judge lifecycle naming phrase recording result spec trace", "internal/verdict"),
 	"internal/testkit/databasetest":      inSweep("dependency/database"),
 	"internal/testkit/servertest":        {"internal/ports", "internal/testkit/tier"},
 

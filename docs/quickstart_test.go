@@ -9,7 +9,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
-// TestQuickstart runs the commands of quickstart.md with its scenario, and looks for its excerpts in their output.
+// TestQuickstart runs the commands of quickstart.md with its .env, and looks for its excerpts in their output.
 func TestQuickstart(t *testing.T) {
 	t.Parallel()
 	const shownURL = "postgres://billing:secret@localhost/billing"
@@ -27,11 +27,11 @@ func TestQuickstart(t *testing.T) {
 			excerpts = append(excerpts, b.text())
 		}
 	}
-	if !strings.Contains(s.files["billing.yaml"], database) {
-		t.Fatal("the scenario has another database than the test replaces")
+	if !strings.Contains(s.files[".env"], database) {
+		t.Fatal(".env has another database than the test replaces")
 	}
-	if len(commands) != 2 || len(excerpts) != 2 {
-		t.Fatalf("got the commands %q and %d excerpts, want one of each for the list and for the sweep", commands, len(excerpts))
+	if len(commands) != 3 || len(excerpts) != 3 {
+		t.Fatalf("got the commands %q and %d excerpts, want one of each for init, the list and the sweep", commands, len(excerpts))
 	}
 	addWrongConsumer(t, s)
 
@@ -40,7 +40,8 @@ func TestQuickstart(t *testing.T) {
 		code             int
 	}{
 		{commands[0], excerpts[0], 0},
-		{commands[1] + " --only DATABASE_URL/after/kill", excerpts[1], 1},
+		{commands[1], excerpts[1], 0},
+		{commands[2] + " --only DATABASE_URL/after/kill", excerpts[2], 1},
 	} {
 		output, code := s.bash(t, run.command)
 		if diff := mismatch("...\n"+run.excerpt+"...\n", output); diff != "" || code != run.code {

@@ -12,7 +12,8 @@ import (
 // usualCommands begin the help of the root command.
 var usualCommands = []struct{ command, use string }{
 	{"fencepost demo", "see it find a bug"},
-	{"fencepost sweep --input orders=orders.jsonl -- ./billing", "run your program once for each fault"},
+	{"fencepost init -- ./billing", "describe your program in fencepost.yaml"},
+	{"fencepost sweep", "run it once for each fault"},
 	{"fencepost --fault RULE -- ./producer", "run it once, with a fault of your choice"},
 	{"fencepost", "serve Kafka at 127.0.0.1:9092"},
 }

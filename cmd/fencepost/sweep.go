@@ -12,6 +12,7 @@ import (
 
 	"github.com/fencepostmq/fencepost"
 	configs "github.com/fencepostmq/fencepost/internal/broker/config"
+	"github.com/fencepostmq/fencepost/internal/project"
 	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/flagtable"
@@ -50,7 +51,8 @@ Each run has its own broker, at KAFKA_BOOTSTRAP_SERVERS. With any flag that
 describes the program, {brokers}, a free {port:NAME}, a new directory {dir} and a
 unique name {run} are replaced in all commands.
 
-Start with fencepost docs quickstart.
+Without a program it reads fencepost.yaml, which fencepost init writes. Start
+with fencepost docs quickstart.
 
 Exit codes:
   0  no cell breaks
@@ -63,9 +65,16 @@ Exit codes:
   fencepost sweep --scenario billing.yaml --list
   fencepost sweep --report sweep.xml -- ./my-producer`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 || len(args)+len(f.program.Processes) == 0 && f.scenario == "" {
+			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
 				return errMissingProgram
 			}
+			if len(args)+len(f.program.Processes) > 0 || f.scenario != "" {
+				return nil
+			}
+			if _, err := os.Stat(project.FileName); err != nil {
+				return fmt.Errorf("%w; or write %s with: fencepost init -- ./my-consumer", errMissingProgram, project.FileName)
+			}
+			f.scenario = project.FileName
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return f.sweep(cmd, args) },

@@ -64,7 +64,9 @@ func bySocket(socket string) *product {
 // byVariable returns the product in the name of a variable such as REDIS_PORT or MONGO_PORT. It knows only those without copies, because the
 // others show themselves in a response.
 func byVariable(name string) *product {
-	return find(func(p *product) bool {
-		return p.recipe != "" && strings.Contains(strings.ToLower(name), strings.TrimSuffix(p.schemes[0], "db"))
-	})
+	return find(func(p *product) bool { return p.recipe != "" && p.isNamedIn(name) })
+}
+
+func (p *product) isNamedIn(name string) bool {
+	return strings.Contains(strings.ToLower(name), strings.TrimSuffix(p.schemes[0], "db"))
 }

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/project"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/spf13/cobra"
+)
+
+func newInit() *cobra.Command {
+	var envFile string
+	cmd := &cobra.Command{
+		Use:   "init [flags] -- PROGRAM ARG...",
+		Short: "Write fencepost.yaml for a first sweep of a consumer",
+		Long: `Write fencepost.yaml for a first sweep of a consumer.
+
+It finds brokers, databases and ports in the environment, in .env, and in Spring's
+application.properties or application.yml. Then it starts the program once, without
+input and on copies of its databases, to learn which topics it reads. If it
+looks for Kafka at a fixed address of this machine, it is started once more.
+
+It does not start the program if a database would have no copy, or if a setting
+names another host, which may be production. It never overwrites a file.
+
+Exit codes:
+  0  the file is written
+  2  it exists already, or a file with settings cannot be read`,
+		Example: `  fencepost init -- ./billing
+  fencepost init --env-file .env.test -- python billing.py`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 || cmd.ArgsLenAtDash() != 0 {
+				return errors.New("missing program after --, as in: fencepost init -- ./billing")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, stop := untilHangup(cmd.Context())
+			defer stop()
+			return writeScenario(ctx, cmd.OutOrStdout(), args, envFile)
+		},
+	}
+	cmd.Flags().StringVar(&envFile, "env-file", "", "take the program's variables from `FILE` (default: .env)")
+	return cmd
+}
+
+var errScenarioExists = errors.New(project.FileName + " exists already: edit it, or remove it to begin again")
+
+func writeScenario(ctx context.Context, out io.Writer, command []string, envFile string) error {
+	say := func(format string, args ...any) { fmt.Fprintln(out, text.PrintableLines(fmt.Sprintf(format, args...))) }
+	if _, err := os.Lstat(project.FileName); err == nil {
+		return errScenarioExists
+	}
+	p, err := project.Read(command, envFile)
+	if err != nil {
+		return err
+	}
+	say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
+	var start *sweep.Start
+	if p.Obstacles == nil {
+		say("Starting the program once, without input.")
+		start = startOnce(ctx, p)
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	p.Learn(start)
+	if err := createFile(project.FileName, p.Scenario()); err != nil {
+		return err
+	}
+	say("\nWrote %s. Check its choices:\n%s", project.FileName, phrase.Indent(strings.TrimSpace(p.Scenario())))
+	if p.Obstacles != nil {
+		say("\nThe file may lack something, because the program was not started, or has not come to its input:")
+	}
+	for _, sentence := range p.Obstacles {
+		say("%s", phrase.Indent("- "+sentence))
+	}
+	say("\nBefore you run fencepost sweep:")
+	for _, sentence := range p.Missing {
+		say("  - %s", sentence)
+	}
+	if p.Inputs == nil {
+		say("  - name each topic that the program reads under input, and save its records, as with\n    %s", p.Export("orders"))
+	}
+	for _, topic := range p.Inputs {
+		say("  - save about 50 records of %s as %s.jsonl, one in each line, or export them:\n    %s", topic, topic, p.Export(topic))
+	}
+	return nil
+}
+
+// startOnce returns nil if the program was not started, or was stopped. It adds what has gone wrong to the obstacles.
+func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
+	var f sweepFlags
+	f.register(&cobra.Command{})
+	f.program.Program = p.Program
+	o, err := f.sweepOptions(func(string) bool { return false })
+	var start *sweep.Start
+	if err == nil {
+		start, err = sweep.StartOnce(ctx, o)
+	}
+	switch {
+	case err == nil && start.RealData == nil && !start.HasConnected && p.ListenInstead(start.UsualBroker):
+		return startOnce(ctx, p)
+	case err != nil:
+		p.Obstacles = append(p.Obstacles, err.Error())
+		return nil
+	case start.RealData != nil:
+		p.Obstacles = append(p.Obstacles, start.RealData...)
+		return nil
+	case start.HasExited:
+		p.Obstacles = append(p.Obstacles, phrase.WithOutput("it exits, although it has got no input", start.Output).Error())
+	case !start.HasConnected && start.UsualBroker != "":
+		p.Obstacles = append(p.Obstacles, "it has not connected to the broker, and its output names "+start.UsualBroker+": see env and listen in the file")
+	case !start.HasConnected:
+		p.Obstacles = append(p.Obstacles, phrase.WithOutput("it has not connected to the broker: see env and listen in the file", start.Output).Error())
+	}
+	return start
+}
+
+func createFile(path, content string) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if errors.Is(err, os.ErrExist) {
+		return errScenarioExists
+	} else if err != nil {
+		return err
+	}
+	_, err = file.WriteString(content)
+	return errors.Join(err, file.Close())
+}

@@ -1,0 +1,63 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+)
+
+// inProject runs the command in a folder, with an environment that names no server.
+func inProject(t *testing.T, dir string, args ...string) (output string, code int) {
+	t.Helper()
+	p := commandtest.Start(t, nil, "", "env", slices.Concat([]string{"-i", "PATH=" + os.Getenv("PATH"), "sh", "-c", `cd "$0" && exec "$@"`, dir, commandtest.Path(t)}, args)...)
+	<-p.Ended
+	return p.Stdout.String() + p.Stderr.String(), p.Wait(t)
+}
+
+func projectWith(t *testing.T, dotEnv string) (dir string) {
+	return filepath.Dir(commandtest.WriteFile(t, ".env", dotEnv))
+}
+
+func TestInitStartsNothing(t *testing.T) {
+	t.Parallel()
+	for dotEnv, want := range map[string]string{
+		"DATABASE_URL=postgres://app:s3cret@db.invalid/billing": "Another host may be production",
+		"DATABASE_URL=sqlite:///billing.db":                     "the runs get no copy",
+	} {
+		dir := projectWith(t, dotEnv)
+		output, code := inProject(t, dir, "init", "--", "touch", "started")
+		if _, err := os.Stat(filepath.Join(dir, "started")); err == nil || code != 0 || !strings.Contains(output, want) || strings.Contains(output, "s3cret") {
+			t.Errorf("want %q and no start; got exit code %d, %v:\n%s", want, code, err, output)
+		}
+		first, _ := os.ReadFile(filepath.Join(dir, "fencepost.yaml"))
+		output, code = inProject(t, dir, "init", "--", "./other")
+		if now, _ := os.ReadFile(filepath.Join(dir, "fencepost.yaml")); len(first) == 0 || string(now) != string(first) || code != 2 {
+			t.Errorf("a second init has exit code %d, and leaves %q:\n%s", code, now, output)
+		}
+	}
+}
+
+// TestDependencyInit has a program that also reads its broker from a variable of its own.
+func TestDependencyInit(t *testing.T) {
+	command := service(t, "sql-inbox", "")
+	t.Parallel()
+	database := newBilling(t, postgres.Get(t))
+	dir := projectWith(t, "DATABASE_URL="+database+"\nQUEUE=localhost:9092\nKAFKA_BOOTSTRAP_SERVERS=localhost:9092\n")
+	script := `test "$QUEUE" = "$KAFKA_BOOTSTRAP_SERVERS" && exec "$0" sql-inbox`
+	if output, code := inProject(t, dir, "init", "--", "sh", "-c", script, command[1]); code != 0 || !strings.Contains(output, "orders=orders.jsonl  # the program reads this topic") {
+		t.Fatalf("exit code %d:\n%s", code, output)
+	}
+	if err := os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl")); err != nil {
+		t.Fatal(err)
+	}
+	if output, code := inProject(t, dir, "sweep", "--only", "offset_commit/before/kill"); code != 0 || !strings.Contains(output, "ledger") || strings.Contains(output, "WARNING") {
+		t.Errorf("exit code %d:\n%s", code, output)
+	}
+	wantRows(t, database, "0")
+}

@@ -1,0 +1,230 @@
+package project
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// A copied is a database of which each run gets a copy.
+type copied struct {
+	realdata.Database
+	dependency string
+}
+
+// parts are the settings that describe one server together, such as DB_HOST and DB_PORT. Each may be the zero value.
+type parts struct {
+	prefix                           string
+	host, port, name, user, password setting
+}
+
+func (p *Project) partsOf(prefix string) parts {
+	get := func(suffixes ...string) setting {
+		var names []string
+		for _, suffix := range suffixes {
+			names = append(names, prefix+suffix)
+		}
+		return p.settings.get(names...)
+	}
+	all := parts{prefix: prefix, host: get("HOST", "HOSTNAME", "SERVER", "ADDR", "ADDRESS"), port: get("PORT")}
+	if prefix != "" { // USER and PWD are those of the shell
+		all.name, all.user, all.password = get("DATABASE", "DB", "DB_NAME", "DBNAME", "NAME"), get("USER", "USERNAME"), get("PASSWORD", "PASS", "PWD")
+	}
+	return all
+}
+
+var databasePrefix = text.Regexp(`(?:^|_)(?:DB|DATABASE|PG|SQL)_?$`)
+
+func (all parts) isDatabase() bool {
+	return realdata.SchemeOf(all.prefix, all.port.value) != "" || databasePrefix().MatchString(all.prefix)
+}
+
+func (p *Project) findDatabases() {
+	for _, s := range p.unused() {
+		at, isAddress := realdata.Locate(s.value)
+		isPart := hostName().MatchString(s.name) && !strings.Contains(s.value, "://") // as DB_HOST=localhost:5432
+		switch {
+		case isAddress && !isPart && (at.Product != "" || at.IsFile):
+			p.addURL(s, at)
+		case !isAddress && inDSN().MatchString(s.value):
+			p.isUsed[s.name] = true
+			p.Obstacles = append(p.Obstacles, s.String()+" names a database as a list of settings, which the sweep cannot replace by itself")
+			p.suggest("dependency", "DATABASE_URL", "put the URL of the database of "+s.name+" into this variable")
+			p.suggest("env", s.name+"=user@tcp({DATABASE_URL.host}:{DATABASE_URL.port})/{DATABASE_URL.database}", "the copy of each run, in the form that the program reads")
+		}
+	}
+	for _, s := range p.unused() {
+		prefix, isPort := strings.CutSuffix(s.name, "PORT")
+		if m := hostName().FindStringSubmatch(s.name); m != nil {
+			prefix = m[1]
+		} else if !isPort {
+			continue
+		}
+		if all := p.partsOf(prefix); all.isDatabase() && !p.isUsed[s.name] {
+			p.addParts(all)
+		}
+	}
+}
+
+// canCopy reports whether each run can get a copy of a database. Otherwise it says so.
+func (p *Project) canCopy(s setting, at realdata.Database) bool {
+	switch {
+	case at.IsFile:
+		p.Obstacles = append(p.Obstacles, s.String()+" names a database in a file, of which the runs get no copy: "+at.Recipe)
+		p.suggest("env", s.name+"="+strings.SplitN(at.Name, ":", 2)[0]+":///{dir}/app.db", "a file of its own for each run")
+		p.suggest("effects", "sqlite3 {dir}/app.db 'select * from orders'", "prints what the program has written")
+	case at.Recipe != "":
+		p.Obstacles = append(p.Obstacles, s.String()+" names "+at.Product+", of which the runs get no copy: "+at.Recipe)
+		p.suggest("setup", "COMMAND --port {port:db} &", "starts "+at.Product+" for each run; then give the program that port with env")
+	case !realdata.IsLocal(at.Host):
+		p.suggest("dependency", s.name+"="+realdata.SchemeOf(at.Product, "")+"://USER@localhost/DATABASE", "a test server in place of the other host")
+	default:
+		return true
+	}
+	return false
+}
+
+func (p *Project) dependencyOf(at realdata.Database) string {
+	if i := slices.IndexFunc(p.databases, func(c copied) bool { return c.IsSame(at) }); i >= 0 {
+		return p.databases[i].dependency
+	}
+	return ""
+}
+
+// addURL adds a setting that has the URL of a database.
+func (p *Project) addURL(s setting, at realdata.Database) {
+	p.isUsed[s.name] = true
+	if !p.canCopy(s, at) {
+		return
+	}
+	if same := p.dependencyOf(at); same != "" {
+		if p.settings.get(same).value != s.value || s.isProperty { // the sweep replaces each variable with the same URL
+			p.setVariable(s.name, "{"+same+"}", "the same database as "+same)
+		}
+		return
+	}
+	a, login := address.Split(address.FromKeywords(s.value)), p.partsOf(strings.TrimSuffix(s.name, "URL"))
+	hasUser := a.User != "" || len(a.Keeping(func(key string) bool { return key == "user" }).Params) > 0
+	if !s.isProperty && (hasUser || login.user.name == "") {
+		p.addDependency(s.name, s.name, at, s)
+		return
+	}
+	// The URL has to be in the file, without its password.
+	if user, password, hasPassword := strings.Cut(strings.TrimSuffix(a.User, "@"), ":"); hasPassword {
+		a.User, login.password = user+"@", setting{name: s.name, source: s.source}
+		login.password.value, _ = url.PathUnescape(password)
+	}
+	a.Params = slices.DeleteFunc(a.Params, func(param string) bool {
+		key, value, _ := strings.Cut(param, "=")
+		if strings.EqualFold(key, "password") {
+			login.password = setting{name: s.name, source: s.source}
+			login.password.value, _ = url.QueryUnescape(value)
+		}
+		return text.IsSecretParameter(key, value) || strings.EqualFold(key, "password")
+	})
+	if !hasUser && login.user.name != "" {
+		a.Params = append(a.Params, "user="+url.QueryEscape(login.user.value))
+	}
+	p.addLogin(s.name, a.String(), at, s, login.password)
+}
+
+// addParts adds a database whose host, port and name are settings of their own.
+func (p *Project) addParts(all parts) {
+	from := cmp.Or(all.host, all.port)
+	p.isUsed[all.host.name], p.isUsed[all.port.name] = true, true
+	host, port, hasPort := all.host.value, all.port.value, false
+	if h, inHost, err := net.SplitHostPort(host); err == nil {
+		host, port, hasPort = h, inHost, true
+	}
+	host = cmp.Or(host, "localhost")
+	login := all
+	for _, prefix := range []string{"POSTGRES_", "MYSQL_", "DB_"} { // the login may be in the variables of a Docker image
+		if other := p.partsOf(prefix); databasePrefix().MatchString(all.prefix) {
+			login.name, login.user, login.password = cmp.Or(login.name, other.name), cmp.Or(login.user, other.user), cmp.Or(login.password, other.password)
+		}
+	}
+	u := url.URL{Scheme: realdata.SchemeOf(all.prefix+" "+login.user.name, port), Host: host, Path: "/" + login.name.value}
+	if port != "" {
+		u.Host = net.JoinHostPort(host, port)
+	}
+	if login.user.name != "" {
+		u.User = url.User(login.user.value)
+	}
+	u.Scheme = cmp.Or(u.Scheme, p.schemeAt(host, port))
+	at, _ := realdata.Locate(u.String())
+	if at.Recipe == "" && login.name.name == "" {
+		if len(p.databases) == 0 || p.databases[0].Port != at.Port {
+			p.Obstacles = append(p.Obstacles, from.String()+" names a server, but no setting names its database")
+			p.suggest("dependency", "DATABASE_URL="+u.String()+"DATABASE", "then give the program {DATABASE_URL.host}, {DATABASE_URL.port} and {DATABASE_URL.database} with env")
+		}
+		return
+	}
+	if !p.canCopy(from, at) {
+		return
+	}
+	name := p.dependencyOf(at)
+	if name == "" {
+		name = strings.TrimSuffix(passwordSuffix().ReplaceAllString(cmp.Or(login.password.name, all.prefix), ""), "_") + "_URL"
+		p.addLogin(name, u.String(), at, from, login.password)
+	}
+	if hasPort {
+		p.setVariable(all.host.name, "{"+name+".host}:{"+name+".port}", "the proxy in front of that copy")
+	} else {
+		p.setVariable(cmp.Or(all.host.name, all.prefix+"HOST"), "{"+name+".host}", "the proxy in front of that copy")
+		p.setVariable(cmp.Or(all.port.name, all.prefix+"PORT"), "{"+name+".port}", "its port")
+	}
+	p.setVariable(login.name.name, "{"+name+".database}", "its name")
+}
+
+var passwordSuffix = text.Regexp(`(?:PASSWORD|PASS|PWD)$`)
+
+// greetingTime is how long a server has to greet.
+const greetingTime = 500 * time.Millisecond
+
+// schemeAt tells MySQL, which speaks first, from PostgreSQL. It sends nothing, and connects only if there is no obstacle.
+func (p *Project) schemeAt(host, port string) string {
+	if p.Obstacles != nil || port == "" || !realdata.IsLocal(host) {
+		return "postgres"
+	}
+	conn, err := net.DialTimeout("tcp", net.JoinHostPort(host, port), greetingTime)
+	if err != nil {
+		return "postgres"
+	}
+	defer conn.Close()
+	if conn.SetReadDeadline(time.Now().Add(greetingTime)) == nil {
+		if n, _ := conn.Read(make([]byte, 1)); n > 0 {
+			return "mysql"
+		}
+	}
+	return "postgres"
+}
+
+// addLogin adds a dependency whose URL is in the file, and says how the sweep gets its password.
+func (p *Project) addLogin(name, target string, at realdata.Database, from, password setting) {
+	p.addDependency(name, name+"="+target, at, from)
+	p.Program.Dependencies[len(p.Program.Dependencies)-1] = name + "=" + spec.WithPassword(target, password.value)
+	variable := "PGPASSWORD"
+	if at.Product == "MySQL" {
+		variable = "MYSQL_PWD"
+	}
+	isInEnvFile := func(s setting) bool { return s.name == password.name && s.source == p.Program.EnvFile }
+	isFound := slices.Contains(spec.PasswordVariables(name), password.name) && slices.ContainsFunc(p.settings, isInEnvFile)
+	if known := p.settings.get(variable); password.value != "" && !isFound && (known.source != inEnvironment || known.value != password.value) {
+		p.Missing = append(p.Missing, fmt.Sprintf("set the variable %s to the password of %s, with which the sweep copies the database", variable, password))
+	}
+}
+
+func (p *Project) addDependency(name, entry string, at realdata.Database, from setting) {
+	p.databases, p.Program.Dependencies = append(p.databases, copied{at, name}), append(p.Program.Dependencies, entry)
+	p.choose("dependency", entry, fmt.Sprintf("each run gets a copy of the %s database %s, from %s", at.Product, strconv.Quote(at.Name), from))
+}

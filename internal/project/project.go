@@ -1,0 +1,338 @@
+package project
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// A Project is the program in the current directory, and what is known about it.
+type Project struct {
+	Files     []string // that were read
+	Choices   []Choice
+	Obstacles []string // why the program must not be started, each a sentence
+	Missing   []string // what the user has to do apart from the input, each a sentence
+	Inputs    []string // the topics that need a file
+
+	// Program is what the choices say. Unlike them, it may have a password.
+	Program spec.Program
+
+	settings  settings
+	isUsed    map[string]bool // the settings that a choice explains, by name
+	broker    string          // as the project has it, or ""
+	databases []copied
+	ports     int // that have a placeholder
+}
+
+// A Choice is a value in the scenario file, with its reason.
+type Choice struct {
+	Key, Value, Why string
+	IsExample       bool // it is only a comment
+}
+
+const dotEnv = ".env"
+
+// Read reads the settings of the current directory. envFile is "" for .env. It connects only to ports of this machine, and not even to
+// those if a setting names another host.
+func Read(command []string, envFile string) (*Project, error) {
+	if _, err := os.Stat(envFile); envFile != "" && err != nil {
+		return nil, fmt.Errorf("--env-file: %w", err)
+	}
+	envFile = cmp.Or(envFile, dotEnv)
+	all, files, err := readSettings(slices.Compact([]string{envFile, dotEnv})) // the program may read .env itself
+	if err != nil {
+		return nil, err
+	}
+	p := &Project{Files: files, Program: spec.Program{Command: command}, settings: all, isUsed: map[string]bool{}}
+	shown := p.Program.Redactor().RedactCommand(command)
+	p.choose("command", text.ShellLine(shown...), "the built program, and not a build tool")
+	if !slices.Equal(shown, command) {
+		p.Missing = append(p.Missing, "the command had a secret, which the file has as ***: move it to "+envFile+", and write $NAME in its place")
+	}
+	switch isSafe := p.checkHosts(envFile); {
+	case !slices.Contains(files, envFile):
+	case isSafe:
+		p.Program.EnvFile = envFile
+		p.choose("env-file", envFile, "the program gets these variables, so their secrets stay out of this file")
+	default:
+		p.suggest("env-file", envFile, "once it names only test servers")
+	}
+	p.findBrokers()
+	p.findDatabases()
+	p.findPorts()
+	p.findAPIs()
+	return p, nil
+}
+
+func (p *Project) choose(key, value, why string) {
+	p.Choices = append(p.Choices, Choice{key, value, why, false})
+}
+
+func (p *Project) suggest(key, value, why string) {
+	p.Choices = append(p.Choices, Choice{key, value, why, true})
+}
+
+// setVariable gives the program another value for a setting.
+func (p *Project) setVariable(name, value, why string) {
+	p.isUsed[name], p.Program.Env = true, append(p.Program.Env, name+"="+value)
+	p.choose("env", name+"="+value, why)
+}
+
+// unused returns the settings that no choice explains yet.
+func (p *Project) unused() settings {
+	return lists.Filter(p.settings.winners(), func(s setting) bool { return !p.isUsed[s.name] })
+}
+
+var (
+	// addresses matches a list of HOST:PORT, each of which may have a scheme of Kafka's.
+	addresses  = text.Regexp(`^[\["' ]*(?:(?i:kafka|plaintext|ssl|sasl_\w+)://)?([\w.-]+:\d{2,5}(?:["' ]*,["' ]*[\w.:/-]+)*)[\]"' ]*$`)
+	brokerName = text.Regexp(`(?i)kafka|broker|bootstrap|redpanda`)
+	brokerPort = text.Regexp(`^[1-4]?909[2-4]$`)
+	hostName   = text.Regexp(`^(.*?_?)(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`)
+	plainHost  = text.Regexp(`^(?:[A-Za-z][\w.-]*|[\d.]{7,}|::1?)$`)
+	// inDSN matches the host in a list of settings, as .NET and Go's driver for MySQL have it.
+	inDSN = text.Regexp(`(?i)(?:^|[\s;])(?:host|server|data source)=([\w.-]+)|@tcp\(([\w.-]+)`)
+)
+
+// brokerIn returns the list of addresses in a setting that names Kafka, by its port or else by its name. It returns "" for any other.
+func brokerIn(s setting) string {
+	m := addresses().FindStringSubmatch(s.value)
+	if m == nil || strings.Contains(s.name, "LISTENER") { // a setting of the broker itself, for docker compose
+		return ""
+	}
+	first, _, _ := strings.Cut(m[1], ",")
+	at, _ := realdata.Locate(strings.Trim(first, `"' `))
+	isOfAnotherServer := at.Product != "" || at.Port == zookeeperPort || strings.Contains(s.name, "REGISTRY")
+	if brokerPort().MatchString(at.Port) || brokerName().MatchString(s.name) && !isOfAnotherServer {
+		return m[1]
+	}
+	return ""
+}
+
+const zookeeperPort = "2181"
+
+// hostsIn returns the hosts that a setting names, and reports whether they are of a database or of Kafka.
+func (p *Project) hostsIn(s setting) (hosts []string, isData bool) {
+	if list := brokerIn(s); list != "" {
+		for address := range strings.SplitSeq(list, ",") {
+			at, _ := realdata.Locate(strings.Trim(address, `"' `))
+			hosts = append(hosts, at.Host)
+		}
+		return hosts, true
+	}
+	if m := inDSN().FindStringSubmatch(s.value); m != nil && !strings.Contains(s.value, "://") {
+		return []string{m[1] + m[2]}, true
+	}
+	if at, ok := realdata.Locate(s.value); ok {
+		return []string{at.Host}, at.Product != ""
+	}
+	if m := inURL().FindStringSubmatch(s.value); m != nil { // its scheme has no usual port, as mongodb+srv
+		return []string{m[1]}, false
+	}
+	if m := hostName().FindStringSubmatch(s.name); m != nil && plainHost().MatchString(s.value) && !isBoolean(s.value) {
+		parts := p.partsOf(m[1])
+		return []string{s.value}, parts.isDatabase() || brokerName().MatchString(s.name)
+	}
+	return nil, false
+}
+
+var inURL = text.Regexp(`^[\w+:.-]+://(?:.*@)?([\w.-]+)`)
+
+func isBoolean(value string) bool {
+	_, err := strconv.ParseBool(value)
+	return err == nil
+}
+
+// checkHosts looks for a server that may be one of production. In the environment, which has proxies and registries, it looks only for
+// databases and brokers. A variable of envFile counts even if the environment hides it, because some programs prefer their file.
+// It reports whether a sweep may pass envFile on. Another broker does no harm there, because the sweep replaces it.
+func (p *Project) checkHosts(envFile string) (isSafe bool) {
+	var found []string
+	isSafe = true
+	for _, s := range p.settings {
+		hosts, isData := p.hostsIn(s)
+		i := slices.IndexFunc(hosts, func(host string) bool { return !realdata.IsLocal(host) })
+		switch {
+		case i < 0, s.source == inEnvironment && !isData:
+		case s.source != envFile && p.settings.get(s.name) != s: // Spring always prefers a variable, and --env-file is there to replace .env
+		default:
+			found = append(found, fmt.Sprintf("%s names %s", s, strconv.Quote(hosts[i])))
+			isSafe = isSafe && (s.source != envFile || brokerIn(s) != "")
+		}
+	}
+	if found != nil {
+		p.Obstacles = append(p.Obstacles, text.JoinSome(found, maxListed, "other setting")+". Another host may be production. "+
+			"Put test servers on this machine into a file, and give that to init with --env-file")
+	}
+	return isSafe
+}
+
+const maxListed = 5
+
+func (p *Project) findBrokers() {
+	for _, s := range p.unused() {
+		list := brokerIn(s)
+		if list == "" {
+			continue
+		}
+		p.broker, p.isUsed[s.name] = cmp.Or(p.broker, strings.Trim(strings.Split(list, ",")[0], `"' `)), true
+		isSetBySweep := s.name == "KAFKA_BOOTSTRAP_SERVERS" || strings.HasPrefix(s.name, "SPRING_KAFKA_") && s.source != inEnvironment && !strings.Contains(s.name, "_PROPERTIES_")
+		if !isSetBySweep {
+			p.setVariable(s.name, strings.Replace(s.value, list, "{brokers}", 1), "the broker of each run; "+s.source+" has an address of Kafka there")
+		}
+	}
+	for _, s := range p.unused() {
+		prefix, isPort := strings.CutSuffix(s.name, "PORT")
+		if p.broker != "" || !isPort || !brokerPort().MatchString(s.value) {
+			continue
+		}
+		p.broker = net.JoinHostPort(cmp.Or(p.partsOf(prefix).host.value, "localhost"), s.value)
+		p.setVariable(s.name, "{brokers.port}", "the broker of each run; "+s.source+" has the port of Kafka there")
+		if host := p.partsOf(prefix).host; host.name != "" {
+			p.setVariable(host.name, "127.0.0.1", "its host")
+		}
+	}
+}
+
+var listenAddress = text.Regexp(`^((?:0\.0\.0\.0|\[::\])?:)\d{2,5}$`)
+
+// findPorts gives each run its own port where a setting has a port without a host, or with one that only a server can have.
+func (p *Project) findPorts() {
+	for _, s := range p.unused() {
+		prefix, isPort := strings.CutSuffix(s.name, "PORT")
+		port, err := strconv.ParseUint(s.value, 10, 16)
+		host := p.partsOf(prefix).host.value
+		switch m := listenAddress().FindStringSubmatch(s.value); {
+		case s.source == inEnvironment && s.name != "PORT":
+		case m != nil:
+			p.setPort(s, m[1])
+		case isPort && err == nil && port > 0 && (host == "" || host == "0.0.0.0") && realdata.SchemeOf(prefix, s.value) == "" && !brokerName().MatchString(s.name):
+			p.setPort(s, "")
+		}
+	}
+	if i := slices.IndexFunc(p.settings, func(s setting) bool { return s.isProperty }); i >= 0 && !p.isUsed["SERVER_PORT"] {
+		p.setPort(setting{name: "SERVER_PORT"}, "") // Spring's default is 8080
+	}
+}
+
+func (p *Project) setPort(s setting, before string) {
+	p.ports++
+	name := "web"
+	if p.ports > 1 {
+		name += strconv.Itoa(p.ports)
+	}
+	p.setVariable(s.name, before+"{port:"+name+"}", "a free port, because runs are parallel")
+}
+
+// findAPIs names the HTTP servers in the files. Only the user knows what they have to respond.
+func (p *Project) findAPIs() {
+	for _, s := range p.unused() {
+		if s.source != inEnvironment && (strings.HasPrefix(s.value, "http://") || strings.HasPrefix(s.value, "https://")) {
+			p.suggest("dependency", s.name+"=stub", "if the program calls this API: a stub responds with status 200, and gets faults")
+		}
+	}
+}
+
+// ListenInstead serves Kafka at the address that the program has tried in vain. It reports false if that is not on this machine.
+func (p *Project) ListenInstead(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || !realdata.IsLocal(host) || p.Program.Listen != "" {
+		return false
+	}
+	p.Program.Listen = net.JoinHostPort("127.0.0.1", port)
+	p.choose("listen", p.Program.Listen, "the program looks for Kafka there, which allows only one run at a time")
+	p.suggest("env", "KAFKA_BROKERS={brokers}", "if a variable sets that address, name it here and remove listen")
+	return true
+}
+
+// Learn adds what a start of the program has shown. start is nil if there was none.
+func (p *Project) Learn(start *sweep.Start) {
+	if start == nil || !start.HasConnected {
+		p.guessTopics(start)
+		return
+	}
+	reads, why := start.Reads, "the program reads this topic"
+	if len(reads) == 0 { // a client may take minutes to notice a new topic
+		reads, why = start.Asks, "the program has asked for this topic, and seems to read it"
+	}
+	for _, topic := range reads {
+		if !naming.MayStayEmpty(topic) {
+			p.addInput(topic, why)
+		}
+	}
+	for _, topic := range start.Asks {
+		if !slices.Contains(p.Inputs, topic) && !naming.IsFrameworkTopic(topic) {
+			p.choose("topics", topic, "the program asks for this topic at its start")
+		}
+	}
+	p.learnPorts(start)
+	p.suggestInput()
+}
+
+// learnPorts finds the settings of the ports at which the program has listened.
+func (p *Project) learnPorts(start *sweep.Start) {
+	for _, s := range p.unused() {
+		at := strings.LastIndexByte(s.value, ':') + 1
+		port, err := strconv.ParseUint(s.value[at:], 10, 16)
+		if err == nil && s.source != inEnvironment && !strings.Contains(s.value, "/") && slices.Contains(start.NewPorts, uint16(port)) {
+			p.setPort(s, s.value[:at])
+		}
+	}
+	if start.Listens > p.ports && p.Program.Listen == "" { // with listen, nothing runs at the same time
+		p.choose("parallel", "1", "the program listens at a port that no setting names; give it one with env: PORT={port:web}, and remove this")
+		p.choose("instances", "1", "a second instance would need that port, too")
+	}
+}
+
+// guessTopics takes a topic from the settings if there is only one, and suggests how the program may get the broker's address.
+func (p *Project) guessTopics(start *sweep.Start) {
+	if p.Program.Listen == "" && (p.broker == "" || start != nil) {
+		p.suggest("env", "KAFKA_BROKERS={brokers}", "if the program does not read KAFKA_BOOTSTRAP_SERVERS, name its variable here")
+		p.suggest("listen", "127.0.0.1:9092", "if the address is in its code; that allows only one run at a time")
+	}
+	named := lists.Filter(p.unused(), func(s setting) bool {
+		return s.source != inEnvironment && strings.Contains(s.name, "TOPIC") && topicName().MatchString(s.value) && !isBoolean(s.value) && !naming.MayStayEmpty(s.value)
+	})
+	if len(named) == 1 {
+		p.addInput(named[0].value, "a guess from "+named[0].String())
+		named = nil
+	}
+	for _, s := range named {
+		p.suggest("input", s.value+"="+s.value+".jsonl", "if the program reads the topic of "+s.name)
+	}
+	p.suggestInput()
+}
+
+var topicName = text.Regexp(`^[A-Za-z][\w.-]{0,248}$`)
+
+func (p *Project) addInput(topic, why string) {
+	p.Inputs = append(p.Inputs, topic)
+	p.choose("input", topic+"="+topic+".jsonl", why)
+}
+
+func (p *Project) suggestInput() {
+	topic := "orders"
+	if len(p.Inputs) > 0 {
+		topic = p.Inputs[0]
+	} else if !slices.ContainsFunc(p.Choices, func(c Choice) bool { return c.Key == "input" }) {
+		p.suggest("input", "orders=orders.jsonl", "a topic that the program reads, and a file with its records")
+	}
+	p.suggest("input-key", "id", "if records need keys, the JSON field that has the key")
+	p.suggest("topics", topic+":2", "two partitions add the cells in which one moves to a second instance")
+}
+
+// Export returns the command that saves records of a topic as its input.
+func (p *Project) Export(topic string) string {
+	return text.ShellLine("kcat", "-C", "-b", cmp.Or(p.broker, "localhost:9092"), "-t", topic, "-J", "-e", "-q", "-c", "50") + " >" + text.ShellWord(topic+".jsonl")
+}

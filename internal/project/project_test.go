@@ -1,0 +1,179 @@
+package project
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/scenario"
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/google/go-cmp/cmp"
+)
+
+// read reads a new folder with some files, in an empty environment apart from the entries NAME=VALUE of the file "environment".
+func read(t *testing.T, files map[string]string, envFile string) (*Project, error) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	for _, entry := range os.Environ() {
+		if name, _, _ := strings.Cut(entry, "="); name != "" {
+			t.Setenv(name, "")
+		}
+	}
+	for name, content := range files {
+		if name == "environment" {
+			variable, value, _ := strings.Cut(content, "=")
+			t.Setenv(variable, value)
+			continue
+		}
+		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return Read([]string{"./billing", "--name", "a: b #c"}, envFile)
+}
+
+// written returns the values of the scenario as a sweep reads them, and fails if it has the password.
+func written(t *testing.T, p *Project) (values []string) {
+	t.Helper()
+	if strings.Contains(p.Scenario()+strings.Join(slices.Concat(p.Obstacles, p.Missing), ""), "s3cret") {
+		t.Errorf("the password is in:\n%s%q%q", p.Scenario(), p.Obstacles, p.Missing)
+	}
+	if err := os.WriteFile(FileName, []byte(p.Scenario()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s, err := scenario.Read(FileName)
+	if err != nil {
+		t.Fatalf("%v:\n%s", err, p.Scenario())
+	}
+	if got := s.Sweep["command"]; got != `./billing --name 'a: b #c'` {
+		t.Errorf("the command is %q", got)
+	}
+	for _, key := range sweepKeys[1:] {
+		for _, value := range s.Sweep.Texts(key) {
+			values = append(values, key+" "+value)
+		}
+	}
+	return values
+}
+
+const springFile = "src/main/resources/application"
+
+func TestChoices(t *testing.T) {
+	type files = map[string]string
+	const env = "env-file .env"
+	parts := []string{"env DB_HOST={DB_URL.host}", "env DB_PORT={DB_URL.port}", "env DB_NAME={DB_URL.database}"}
+	for name, c := range map[string]struct {
+		files             files
+		want              []string
+		obstacle, missing string
+	}{
+		"nothing": {},
+		"by their values": {
+			files: files{".env": "QUEUE=PLAINTEXT://localhost:29092,localhost:39092\nSTORE=postgres://app:s3cret@localhost/billing\nPORT=3000\nADMIN=:9100\nWORKERS=3000\n"},
+			want:  []string{env, "dependency STORE", "env QUEUE=PLAINTEXT://{brokers}", "env ADMIN=:{port:web}", "env PORT={port:web2}"},
+		},
+		"a list in JSON":       {files: files{".env": `KAFKA_SERVERS=["localhost:7000"]`}, want: []string{env, `env KAFKA_SERVERS=["{brokers}"]`}},
+		"the usual variable":   {files: files{".env": "KAFKA_BOOTSTRAP_SERVERS=localhost:9092\nKAFKA_ZOOKEEPER=localhost:2181"}, want: []string{env}},
+		"a broker in two":      {files: files{".env": "K_HOST=localhost\nK_PORT=9092"}, want: []string{env, "env K_PORT={brokers.port}", "env K_HOST=127.0.0.1"}},
+		"the only topic":       {files: files{".env": "TOPIC=orders\nDLQ_TOPIC=orders.dlq"}, want: []string{"input orders=orders.jsonl", env}},
+		"in the environment":   {files: files{"environment": "DB=mysql://root:s3cret@127.0.0.1/shop"}, want: []string{"dependency DB"}},
+		"a proxy is no server": {files: files{"environment": "HTTPS_PROXY=http://proxy.invalid:3128"}},
+		"libpq's keywords":     {files: files{".env": `DSN="host=localhost dbname=billing user=app password=s3cret"`}, want: []string{env, "dependency DSN"}},
+		"a database in parts": {
+			files: files{".env": "DB_HOST=localhost\nDB_PORT=3306\nDB_USER=app\nDB_PASS=s3cret\nDB_NAME=shop"},
+			want:  append([]string{env, "dependency DB_URL=mysql://app@localhost:3306/shop"}, parts...),
+		},
+		"parts beside a URL": {
+			files: files{".env": "DB_HOST=localhost\nDB_PORT=5432\nDB_NAME=shop\nDB_URL=postgres://app:s3cret@127.0.0.1/shop\nOTHER=postgresql://app:s3cret@localhost/shop"},
+			want:  slices.Concat([]string{env, "dependency DB_URL", "env OTHER={DB_URL}"}, parts),
+		},
+		"Spring's properties": {
+			files: files{springFile + ".properties": "spring.kafka.bootstrap-servers=localhost:9092\nspring.datasource.url=jdbc:postgresql://${DB_HOST:localhost}/shop\n" +
+				"spring.datasource.username=app\nspring.datasource.password=s3cret"},
+			want:    []string{"dependency SPRING_DATASOURCE_URL=jdbc:postgresql://localhost/shop?user=app", "env SERVER_PORT={port:web}"},
+			missing: "set the variable PGPASSWORD",
+		},
+		"Spring's YAML": {
+			files: files{springFile + ".yml": "version: @project.version@\napp:\n  brokers: [localhost:9092, localhost:9093]\nspring:\n  datasource:\n" +
+				"    url: jdbc:mysql://localhost/shop?user=app&password=s3cret\n---\napp:\n  brokers: kafka.invalid:9092"},
+			want:    []string{"dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
+			missing: "set the variable MYSQL_PWD",
+		},
+
+		"a database elsewhere": {files: files{".env": "DB=postgres://app:s3cret@db.invalid/billing"}, obstacle: `DB in .env names "db.invalid"`},
+		"a host elsewhere":     {files: files{".env": "DB_HOST=db.invalid\nDB_NAME=shop"}, obstacle: `"db.invalid"`},
+		"an API elsewhere":     {files: files{".env": "PAY=https://s3cret@pay.invalid/v1"}, obstacle: `"pay.invalid"`},
+		"a cluster of MongoDB": {files: files{".env": "M=mongodb+srv://app:s3cret@m.invalid/shop"}, obstacle: `"m.invalid"`},
+		"a broker elsewhere":   {files: files{".env": "B=localhost:9092,kafka.invalid:9092"}, want: []string{env, "env B={brokers}"}, obstacle: `"kafka.invalid"`},
+		"a hidden one": {
+			files: files{".env": "DB=postgres://db.invalid/billing", "environment": "DB=postgres://localhost/billing"}, want: []string{"dependency DB"}, obstacle: `"db.invalid"`,
+		},
+		"MongoDB":          {files: files{".env": "MONGO_HOST=localhost"}, want: []string{env}, obstacle: "MongoDB, of which the runs get no copy"},
+		"SQLite":           {files: files{".env": "DB=sqlite:///app.db"}, want: []string{env}, obstacle: "in a file"},
+		"Go's MySQL":       {files: files{".env": "DSN=app:s3cret@tcp(localhost:3306)/shop"}, want: []string{env}, obstacle: "list of settings"},
+		"a server unnamed": {files: files{".env": "PGHOST=localhost"}, want: []string{env}, obstacle: "no setting names its database"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, err := read(t, c.files, "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			p.Learn(nil)
+			if diff := cmp.Diff(c.want, written(t, p)); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+			for want, got := range map[*string][]string{&c.obstacle: p.Obstacles, &c.missing: p.Missing} {
+				if (*want == "") != (got == nil) || !strings.Contains(strings.Join(got, "\n"), *want) {
+					t.Errorf("got %q, want %q", got, *want)
+				}
+			}
+		})
+	}
+}
+
+func TestOwnEnvFile(t *testing.T) {
+	production := "DB=postgres://db.invalid/billing\n"
+	for rest, isSafe := range map[string]bool{"": true, "CACHE=redis://cache.invalid": false} {
+		p, err := read(t, map[string]string{".env": production + rest, "test.env": "DB=postgres://localhost/billing"}, "test.env")
+		if err != nil || (p.Obstacles == nil) != isSafe || p.Program.EnvFile != "test.env" {
+			t.Errorf("with %q: got %+v, %v", rest, p, err)
+		}
+	}
+}
+
+func TestBadFiles(t *testing.T) {
+	for name, content := range map[string]string{".env": "A=1\npass word s3cret!\n", "application.yml": "a: [s3cret\n"} {
+		if _, err := read(t, map[string]string{name: content}, ""); err == nil || !strings.Contains(err.Error(), name) || strings.Contains(err.Error(), "s3cret") {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestLearn(t *testing.T) {
+	for name, c := range map[string]struct {
+		start sweep.Start
+		want  []string
+	}{
+		"topics":         {sweep.Start{Reads: []string{"orders", "orders-retry"}, Asks: []string{"orders", "invoices"}}, []string{"input orders=orders.jsonl", "env-file .env"}},
+		"only a request": {sweep.Start{Asks: []string{"orders"}}, []string{"input orders=orders.jsonl", "env-file .env"}},
+		"its port":       {sweep.Start{Listens: 1, NewPorts: []uint16{8081}}, []string{"env-file .env", "env BIND=localhost:{port:web}"}},
+		"a fixed port":   {sweep.Start{Listens: 1, NewPorts: []uint16{7000}}, []string{"env-file .env", "parallel 1", "instances 1"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, err := read(t, map[string]string{".env": "BIND=localhost:8081"}, "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			c.start.HasConnected = true
+			p.Learn(&c.start)
+			if diff := cmp.Diff(c.want, written(t, p)); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+		})
+	}
+}

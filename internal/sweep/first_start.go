@@ -1,0 +1,75 @@
+package sweep
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+)
+
+// A Start is what a program does when it is started without input.
+type Start struct {
+	RealData []string // the warnings about databases without a copy, because of which it was not started, or was stopped
+
+	HasConnected bool     // to the broker
+	Reads, Asks  []string // the topics that it has fetched from, and those that it has asked for
+	Listens      int      // at so many ports
+	NewPorts     []uint16 // that this machine has opened meanwhile
+	UsualBroker  string   // the usual address of Kafka, if its output has that
+	HasExited    bool
+	Output       string // the end of what it has printed, without secrets
+}
+
+// maxFirstStart is the time limit of StartOnce.
+const maxFirstStart = 90 * time.Second
+
+// StartOnce starts a service without input, on copies of its databases. It never lets it go on with a database that has no copy.
+func StartOnce(ctx context.Context, o Options) (*Start, error) {
+	o.Service, o.Timeout = true, maxFirstStart
+	if err := o.Resolve(); err != nil {
+		return nil, err
+	}
+	s, err := openSession(ctx, o)
+	if s != nil {
+		defer s.close()
+	}
+	if err != nil {
+		return nil, err
+	}
+	run, stop := context.WithCancel(ctx)
+	defer stop()
+	s.spec.WatchRealData(func(string) {}, stop)
+	start, before := &Start{}, process.ListeningPorts()
+	r := &recording.Recording{}
+	if run.Err() == nil {
+		at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: spec.Service}, Start: s.start}
+		r, err = play.Run(run, at, play.FirstStart(func() {
+			start.NewPorts = lists.Filter(process.ListeningPorts(), func(port uint16) bool { return !slices.Contains(before, port) })
+		}), cell.Trial{})
+	}
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if run.Err() != nil {
+		for _, warning := range s.spec.RealData.Warnings() {
+			start.RealData = append(start.RealData, s.redact(warning))
+		}
+		return start, nil
+	}
+	if err != nil {
+		return nil, s.redacted(err)
+	}
+	habits := r.Survey.Habits[s.spec.InstanceNames()[0]]
+	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports
+	start.HasExited, start.Output = r.Ending == recording.Exited || r.Ending == recording.Crashing, s.redact(r.Output)
+	start.UsualBroker = otherserver.UsualAddress().FindString(r.Output)
+	return start, nil
+}
