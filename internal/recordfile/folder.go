@@ -15,7 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// MaxFiles is the highest number of files in a folder, with the hidden ones. Together they may have MaxFileSize.
+// MaxFiles is the highest number of files in a folder, with the hidden ones. Together they may have MaxFileSize, also when they are unpacked.
 const MaxFiles = 100_000
 
 // readFolder reads one record from each file of a folder.
@@ -24,15 +24,20 @@ func readFolder(dir string, o Options) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+	names, skipped := skipOthers(names)
 	if err := checkFiles(dir, names, MaxFileSize); err != nil {
 		return nil, err
 	}
 	all := &File{Names: names}
+	o.inFolder = true
 	for i, name := range names {
 		path := filepath.Join(dir, name)
-		f, err := readFile(path, o)
+		f, err := readFile(path, o, MaxFileSize-all.size)
 		if err != nil {
 			return nil, err
+		}
+		if all.size += f.size; all.size > MaxFileSize {
+			return nil, fmt.Errorf("%s: the files have more than %d bytes together when they are unpacked", dir, MaxFileSize)
 		}
 		if len(f.Records) != 1 {
 			return nil, fmt.Errorf("%s has %d records: want one in each file of a folder, as JSON or as one line", text.Printable(path), len(f.Records))
@@ -43,7 +48,38 @@ func readFolder(dir string, o Options) (*File, error) {
 		all.Note = cmp.Or(all.Note, f.Note)
 	}
 	all.Note = cmp.Or(all.Note, all.noteOnStrayFile(dir))
+	if len(skipped) > 0 {
+		all.Note = strings.TrimSuffix(noteOnSkipped(dir, skipped)+"\n"+all.Note, "\n")
+	}
 	return all, nil
+}
+
+// noRecord matches the name of a README, of an editor's backup, and of the files that Windows leaves in a folder.
+var noRecord = text.Regexp(`(?i)^(readme(\.(md|markdown|txt|rst|adoc))?|.*(~|\.bak|\.orig|\.swp)|#.*#|thumbs\.db|desktop\.ini)$`)
+
+// skipOthers separates the names of records from the others. If a folder has only others, they are meant as its records.
+func skipOthers(names []string) (records, skipped []string) {
+	for _, name := range names {
+		if noRecord().MatchString(name) {
+			skipped = append(skipped, name)
+		} else {
+			records = append(records, name)
+		}
+	}
+	if len(records) == 0 {
+		return names, nil
+	}
+	return records, skipped
+}
+
+// maxNamed is the number of skipped files that a note names.
+const maxNamed = 5
+
+func noteOnSkipped(dir string, names []string) string {
+	if more := len(names) - maxNamed; more > 0 {
+		names = append(names[:maxNamed:maxNamed], fmt.Sprintf("%d more", more))
+	}
+	return fmt.Sprintf("%s: skipped %s, because a README, a backup or a system file is no record", dir, text.Printable(text.JoinAnd(names)))
 }
 
 // listFolder returns the names in a folder in their natural order, without hidden ones such as .gitkeep.
@@ -105,7 +141,7 @@ func sortNaturally(names []string) {
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(keys[a], keys[b]), cmp.Compare(a, b)) })
 }
 
-// noteOnStrayFile returns a note if only some values of a folder are JSON. Another file may be a README, or be broken on purpose.
+// noteOnStrayFile returns a note if only some values of a folder are JSON. Another file may be there by mistake, or be broken on purpose.
 func (f *File) noteOnStrayFile(dir string) string {
 	isJSON := func(r readback.Record) bool { return json.Valid(r.Value) }
 	if !slices.ContainsFunc(f.Plain, isJSON) {

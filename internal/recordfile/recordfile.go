@@ -14,10 +14,10 @@ package recordfile
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -27,7 +27,7 @@ import (
 )
 
 const (
-	// MaxFileSize is the size of the largest file, in bytes.
+	// MaxFileSize is the size of the largest file, in bytes. It also limits what a gzip file unpacks to.
 	MaxFileSize = 1 << 30
 	// MaxRecords is the highest number of records in a file or a body.
 	MaxRecords = 5_000_000
@@ -48,9 +48,11 @@ type File struct {
 	// Whole reports whether the file has whole records, and not only their values. It is false for a folder.
 	Whole bool
 	// Note is a sentence that the user must see, or "". It says how a file with two possible meanings was read.
+	// A folder may have several, one in each line.
 	Note string
 
-	lacksFlag bool // the values seem to have keys or to be an export, and Note names the flag for that
+	size      int64 // in bytes, unpacked
+	lacksFlag bool  // the values seem to have keys or to be an export, and Note names the flag for that
 }
 
 // Options say how a file is read.
@@ -64,6 +66,9 @@ type Options struct {
 	// Schemas encodes the keys and values, if it has a schema for Topic.
 	Schemas *schema.Set
 	Topic   string
+
+	extension string // of the file, in lower case and without .gz
+	inFolder  bool
 }
 
 // ReadWith reads the file or the folder at path. Errors about the file, and the note, begin with the path.
@@ -74,15 +79,16 @@ func ReadWith(path string, o Options) (*File, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return readFolder(path, o)
 	}
-	return readFile(path, o)
+	return readFile(path, o, MaxFileSize)
 }
 
-func readFile(path string, o Options) (*File, error) {
+// readFile reads a file that may have limit bytes when it is unpacked.
+func readFile(path string, o Options, limit int64) (*File, error) {
 	data, err := text.ReadFile(path, MaxFileSize)
 	if err != nil {
 		return nil, err
 	}
-	f, err := Parse(data, o)
+	f, err := parseFile(strings.ToLower(path), data, o, limit)
 	if at := (*text.Error)(nil); errors.As(err, &at) {
 		return nil, fmt.Errorf("%s:%d: %s", path, at.Line, at.Problem)
 	} else if err != nil {
@@ -91,6 +97,25 @@ func readFile(path string, o Options) (*File, error) {
 	if f.Note != "" {
 		f.Note = path + ": " + f.Note
 	}
+	return f, nil
+}
+
+func parseFile(name string, data []byte, o Options, limit int64) (f *File, err error) {
+	if isMessage := o.inFolder && slices.Contains(binaryExtensions, filepath.Ext(name)); !isMessage { // a consumer may expect gzip
+		if data, err = unpack(data, limit); err != nil {
+			return nil, err
+		}
+	}
+	o.extension = filepath.Ext(strings.TrimSuffix(name, ".gz"))
+	if o.inFolder && o.isBinary(data) {
+		f, err = o.binaryFile(data)
+	} else {
+		f, err = Parse(data, o)
+	}
+	if err != nil {
+		return nil, explainContainer(data, err)
+	}
+	f.size = int64(len(data))
 	return f, nil
 }
 
@@ -134,7 +159,9 @@ func Parse(data []byte, o Options) (*File, error) {
 // split returns the entries of a file and the function that reads one, and sets Whole and Note.
 func (f *File) split(s string, o Options) (entries []entry, read func(entry) (readback.Record, error), err error) {
 	if o.KeySeparator != "" {
-		return f.splitKeyed(s, o.KeySeparator)
+		entries, read, err = f.splitKeyed(s, o.KeySeparator)
+		f.Note = cmp.Or(f.Note, o.noteOnHeader(entries))
+		return entries, read, err
 	}
 	f.Whole = o.Format != ""
 	if o.Format == formatConsole {
@@ -151,7 +178,7 @@ func (f *File) split(s string, o Options) (entries []entry, read func(entry) (re
 	if note := cmp.Or(noteOnExport(entries[0].text), noteOnKeys(entries[0].text)); note != "" {
 		f.Note, f.lacksFlag = note, true
 	} else if f.Note == "" {
-		f.Note = noteOnBrokenJSON(entries)
+		f.Note = o.noteOnMisreading(s, entries)
 	}
 	return entries, entry.value, nil
 }
@@ -208,24 +235,6 @@ func classify(first string, isList bool) (whole bool, note string) {
 		return false, "each JSON object is sent as a value, with all its fields, because it has fields that a whole record does not have"
 	}
 	return false, ""
-}
-
-// noteOnBrokenJSON returns a note for JSON with other lines in it. They may be broken on purpose, to test a consumer,
-// or be a comment that keeps a list from being recognized.
-func noteOnBrokenJSON(entries []entry) string {
-	hasJSON, first := false, 0
-	for _, e := range entries {
-		line := strings.TrimSpace(e.text)
-		valid := json.Valid([]byte(line))
-		hasJSON = hasJSON || line == "{" || line == "[" || valid && line[0] == '{'
-		if !valid && first == 0 {
-			first = e.line
-		}
-		if hasJSON && first > 0 {
-			return fmt.Sprintf("line %d is not JSON; each line is sent as a value, also this one", first)
-		}
-	}
-	return ""
 }
 
 // recordOfFile is stricter than record, so that a value among whole records does not become an empty record.

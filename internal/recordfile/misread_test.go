@@ -1,0 +1,53 @@
+package recordfile
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestMisreading wants each line sent as it is, with a note only if the file was probably meant differently.
+func TestMisreading(t *testing.T) {
+	for _, c := range []struct{ name, file, content, note string }{
+		{"a CSV header", "a", "id,cents\no-1,5", "remove it with tail -n +2"},
+		{"with quotes and semicolons", "a", "\"Order id\";\"address1\"\n\"o-1\";\"x\"", "header of a CSV file"},
+		{"with tabs", "a", "id\tcents\no-1\t5", "header of a CSV file"},
+		{"without digits", "a.CSV", "name,city\nada,Bonn", "header of a CSV file"},
+		{"of one column", "a.csv", "id\no-1", "header of a CSV file"},
+		{"CSV without a header", "a.csv", "o-1,paid\no-2,open", ""},
+		{"words", "a", "hello, world\ngood, bye", ""},
+		{"a wrapped list", "a", `{"records": [{"id": 1}]}`, `jq -c '.["records"][]'`},
+		{"with other fields", "a", `{"count": 2, "data": [{}, {}]}`, `the list "data"`},
+		{"pages", "a", "{\"records\": [{}]}\n{\"records\": [{}]}", `the list "records"`},
+		{"orders with items", "a", "{\"items\": [{}, {}]}\n{\"items\": []}", ""},
+		{"an order with tags", "a", `{"id": 1, "tags": ["a", "b"]}`, ""},
+		{"a list of strings", "a", `["a", "b"]`, "the whole list is sent as one value"},
+		{"lines out of a list", "a", "  {\"id\": 1},\n  {\"id\": 2},", "ends with a comma"},
+		{"JSON in strings", "a", `"{\"id\": 1}"`, "jq -c fromjson"},
+		{"printed by Python", "a", "{'id': 1}\n{'id': 2}", "line 1 is not JSON"},
+		{"an XML document", "a", "<order id=\"1\">\n</order>", "looks like XML"},
+		{"XML in each line", "a", "<order id=\"1\"/>\n<order>2</order>", ""},
+		{"YAML", "a.yml", "- id: 1\n- id: 2", "looks like YAML"},
+		{"Git LFS", "a", "version https://git-lfs.github.com/spec/v1\nsize 5", "git lfs pull"},
+		{"Protobuf", "a", "\x08\x01\n\x04o-01", "may be binary"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f, err := ReadWith(filepath.Join(writeFolder(t, map[string]string{c.file: c.content}), c.file), Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var values []string
+			for _, r := range f.Records {
+				values = append(values, string(r.Value))
+			}
+			if strings.Join(values, "\n") != c.content || !strings.Contains(f.Note, c.note) || (f.Note == "") != (c.note == "") {
+				t.Errorf("got %q with the note %q", values, f.Note)
+			}
+		})
+	}
+	t.Run("a CSV header with keys", func(t *testing.T) {
+		if got := summaryOfFile(t, "a", "id,cents\no-1,5", Options{KeySeparator: ","}); !strings.HasPrefix(got, "1 <id> cents;2 <o-1> 5;a: line 1 looks like the header") {
+			t.Errorf("got %s", got)
+		}
+	})
+}
