@@ -26,3 +26,14 @@ func TestTailWithoutColours(t *testing.T) {
 		t.Errorf("got %q", s)
 	}
 }
+
+func TestTailCutsNoAddress(t *testing.T) {
+	const line = "127.0.0.1:9092 refused\n"
+	for pad := range len(line) {
+		var out Tail
+		out.Write([]byte(strings.Repeat(line, tailSize) + strings.Repeat(" ", pad))) //nolint:errcheck // it cannot fail
+		if first := strings.Fields(out.String())[0]; first != "127.0.0.1:9092" && first != "refused" {
+			t.Errorf("with %d more bytes, it begins with %q", pad, first)
+		}
+	}
+}
