@@ -85,7 +85,7 @@ func testUsersDatabases(t *testing.T, pg *servertest.Postgres) {
 
 func testOpenErrors(t *testing.T, pg *servertest.Postgres) {
 	url, used := pg.NewDatabase(t, accounts), pg.NewDatabase(t, accounts)
-	connect(t, used)
+	connect(t, used+"?application_name=psql")
 	servertest.MustQuery(t, pg.URL(servertest.Admin, "postgres"),
 		fmt.Sprintf("CREATE ROLE guest LOGIN PASSWORD '%[1]s'; CREATE ROLE other LOGIN CREATEDB PASSWORD '%[1]s'", servertest.Password))
 	before := databases(t, pg)
@@ -98,7 +98,7 @@ func testOpenErrors(t *testing.T, pg *servertest.Postgres) {
 		{url + "?sslcert=ca.pem", `DB: cannot read the URL: failed to configure TLS (both "sslcert" and "sslkey" are required); sslcert is the client's`},
 		{url + "?sslMode=VERIFY_FULL", `DB: cannot connect as user "billing": `},
 		{url + "?sslmode=verify-full", `DB: cannot connect as user "billing": `},
-		{used, fmt.Sprintf("DB: cannot copy database %q while others are connected to it", path.Base(used))},
+		{used, fmt.Sprintf(`DB: cannot copy database %q while others are connected to it: close their connections; connected: "psql" as user "billing" from 127.0.0.1 (backend pid `, path.Base(used))},
 	} {
 		_, err := Open(t.Context(), Spec{"DB", c.url}, Options{})
 		if err == nil || !strings.HasPrefix(err.Error(), c.want) || strings.Contains(err.Error(), "s3cret") || strings.Contains(err.Error(), "\n") {

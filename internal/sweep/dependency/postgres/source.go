@@ -186,7 +186,7 @@ func (s *Source) createLocked(ctx context.Context, template string) (name string
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
 	case code(err) == objectInUse:
-		return "", fmt.Errorf("cannot copy database %q while others are connected to it: close their connections", template)
+		return "", fmt.Errorf("cannot copy database %q while others are connected to it: close their connections%s", template, connectedTo(ctx, s.conn, template))
 	}
 	return "", fmt.Errorf("cannot copy database %q: %s", template, reason(err))
 }
