@@ -21,6 +21,8 @@ type session struct {
 
 	mu   sync.Mutex
 	used map[string]bool // the addresses of the brokers so far
+
+	noInput sync.Once // gives the hint at --input
 }
 
 // openSession reads the files of a program, and opens its dependencies. The caller has to close a session that is not nil.
@@ -161,6 +163,7 @@ func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline
 	c.playScript, c.at.KeepsSnapshots = play.Run, s.options.keepsSnapshots
 	var seen obstacles
 	c.at.Obstacle = seen.add
+	c.at.NoInput = func(hint string) { s.noInput.Do(func() { s.notice(hint) }) }
 	b, err := c.runWithBackground(ctx)
 	return b, s.redacted(seen.explain(spec.Brokers.Explain(s.explainShared(err))))
 }

@@ -122,4 +122,19 @@ func (o *Brokers) Explain(err error) error {
 }
 
 // UsualAddress matches an address at one of Kafka's usual ports in the output of a program. A connection that is refused is gone too soon to be seen.
-var UsualAddress = text.Regexp(`[A-Za-z0-9][A-Za-z0-9._-]{0,99}:[12]?909[234]\b`)
+var UsualAddress = text.Regexp(host + `:[12]?909[234]\b`)
+
+// host matches a name or an IP address. Node and Java print IPv6 without brackets, as in ::1:9092.
+const host = `(?:\[[0-9a-f:.]{2,45}\]|(?:\b[0-9a-f]{1,4})?(?::[0-9a-f]{0,4}){1,6}:[0-9a-f]{1,4}|[A-Za-z0-9][A-Za-z0-9._-]{0,252})`
+
+// bootstrapAddress matches what librdkafka prints about a bootstrap server, at any port.
+var bootstrapAddress = text.Regexp(`(` + host + `:[0-9]{1,5})/bootstrap`)
+
+// NamedBroker returns an address that the output of a program shows to be meant as a broker, or "". own are the addresses of the run's broker.
+// Without them, only a usual port shows that an address is another one.
+func NamedBroker(output string, own []string) string {
+	if m := bootstrapAddress().FindStringSubmatch(output); m != nil && len(own) > 0 && !slices.Contains(own, m[1]) {
+		return m[1]
+	}
+	return UsualAddress().FindString(output)
+}

@@ -1,5 +1,11 @@
 package pace
 
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
 // An Exit is the end of a process, and what the run knows then.
 type Exit struct {
 	Goal     Goal
@@ -60,4 +66,35 @@ func AfterExit(e Exit) Reaction {
 		return EndCrashing
 	}
 	return StartAgain
+}
+
+// An ExitLoop has the exits of one process before the program has been ready for the first time.
+type ExitLoop struct {
+	Exits                 int
+	SinceFirst, SinceLast time.Duration
+}
+
+// GoesOn reports whether the process has exited several times, and has not lived much longer since than it did before.
+func (l ExitLoop) GoesOn(t Timers) bool {
+	if l.Exits < maxExitsAtStart {
+		return false
+	}
+	usualLife := (l.SinceFirst - l.SinceLast) / time.Duration(l.Exits-1)
+	return l.SinceLast < 2*usualLife+t.MaxBackoff
+}
+
+// IsHopeless reports whether a start without faults ends because several processes keep exiting. Each excuses the exits of the others, because it
+// has always just started, so AfterExit never ends them. loops has one entry for each process. timeout is the user's, or 0.
+func IsHopeless(loops []ExitLoop, timeout time.Duration, t Timers) bool {
+	limit := 2 * t.Stalled
+	if slices.ContainsFunc(loops, func(l ExitLoop) bool { return !l.GoesOn(t) }) {
+		limit = MaxBusyStart // they may wait for the process that lives
+	}
+	hopeless := 0
+	for _, l := range loops {
+		if l.GoesOn(t) && l.Exits > MaxFailures && l.SinceFirst >= cmp.Or(timeout, limit) {
+			hopeless++
+		}
+	}
+	return hopeless > 1
 }

@@ -39,6 +39,7 @@ func (p *Player) pause(v *stage.Snapshot) {
 	if p.at.Started != nil && v.Connected && v.Ready && len(v.Unready) == 0 {
 		p.at.Started()
 	}
+	p.hintAtInput(v)
 	c := &p.clock
 	var triggered <-chan struct{}
 	if p.Trap != nil {

@@ -83,7 +83,7 @@ func (p *Player) checkEnded() {
 	case !v.State.Passed() && (produced || !hasEffects):
 		s.Fail(fmt.Errorf("even without faults not every record is written exactly once:\n%s", strings.TrimSuffix(v.String(), "\n")))
 	case !s.Snapshot().Connected:
-		s.Fail(notConnected("the program produced nothing", p.meter.otherServers(), s.Commands.Output(), "if it has the right address, it may exit before it flushes its producer"))
+		s.Fail(p.notConnected("the program produced nothing", "if it has the right address, it may exit before it flushes its producer"))
 	case !produced && !hasEffects && p.Spec.Input.Len() == 0:
 		s.Fail(s.Commands.Errorf("the program produced nothing; it has connected to %s%s", p.broker.Bootstrap(), whyNoRecord(s, &v)))
 	}

@@ -47,15 +47,20 @@ func (p *Player) exitOf(in *stage.Instance) pace.Exit {
 }
 
 func (p *Player) exitError(in *stage.Instance) error {
+	return in.Errorf("even without faults %s ended with exit code %d%s; %s", phrase.NameOf(in.Name), in.ExitCode(), topicHint(&p.Stage.Snapshot().State), p.exitHint(in, in.ExitCode()))
+}
+
+// exitHint returns the remedy for a process that exits without faults.
+func (p *Player) exitHint(in *stage.Instance, code int) string {
 	hint := phrase.See("it-exits")
 	if p.missesBroker() {
 		hint = "it has not connected to the broker: if it does not read KAFKA_BOOTSTRAP_SERVERS, use --env 'NAME={brokers}'; " + phrase.See("it-does-not-connect")
-	} else if in.ExitCode() == process.ExitNotFound && in.Name != "" && in.Name == strings.ToUpper(in.Name) {
+	} else if code == process.ExitNotFound && in.Name != "" && in.Name == strings.ToUpper(in.Name) {
 		hint = "if " + in.Name + " is a variable, put the name of the process before it, as in --process api='" + in.Name + "=... ./api'; " + hint
-	} else if in.ExitCode() == 0 {
+	} else if code == 0 {
 		hint = "a step that ends belongs in --setup, and a server has to stay in the foreground; " + hint
 	}
-	return in.Errorf("even without faults %s ended with exit code %d%s; %s", phrase.NameOf(in.Name), in.ExitCode(), topicHint(&p.Stage.Snapshot().State), hint)
+	return hint
 }
 
 // isAnotherStarting reports whether a process may have exited only because another is not ready yet.

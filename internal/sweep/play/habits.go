@@ -61,10 +61,13 @@ func (p *Player) learnHabits(closed func() string) {
 		return p.next(at) == pace.Done && !slices.ContainsFunc(s.Processes(), hasBecomeBusy)
 	})
 	waited := time.Since(began).Round(time.Second)
+	exiting := p.keepExiting()
 	switch {
 	case p.Failed() && !p.hasEnded(recording.TimedOut):
+	case len(exiting) > 1 && (missing != "" || !v.Ready):
+		s.Fail(p.exitLoopError(exiting))
 	case missing != "" && p.missesBroker():
-		s.Fail(notConnected(fmt.Sprintf("nothing listens at %s after %s. The program has not connected to the broker", missing, waited), nil, s.Commands.Output()))
+		s.Fail(p.notConnected(fmt.Sprintf("nothing listens at %s after %s. The program has not connected to the broker", missing, waited)))
 	case missing != "":
 		s.Fail(s.Commands.Errorf("nothing listens at %s after %s; does the program get that port, as with --env 'PORT={port:web}'? "+
 			"If it only needs longer, set --timeout; %s", missing, waited, phrase.See("it-takes-no-requests")))

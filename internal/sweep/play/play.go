@@ -49,6 +49,8 @@ type Setting struct {
 	SoFar func(*spec.Spec, *recording.Recording)
 	// Obstacle gets a sentence for each thing at the broker that can explain why the run has failed. It may be nil.
 	Obstacle func(sentence string)
+	// NoInput gets a hint, again and again, while a consumer waits for records although the sweep has no input. It may be nil.
+	NoInput func(hint string)
 	// AwaitHold returns when a run may start, after a warning about real data. It is nil if the sweep never waits for the user.
 	AwaitHold func(context.Context)
 	// KeepsSnapshots puts the outputs at each snapshot into the recording, so that a test can save them. That takes much memory.
@@ -81,7 +83,9 @@ type Player struct {
 
 	IsStarting     bool                    // some processes of an application have not been ready yet
 	exits          map[*stage.Instance]int // in a row, see exitOf
-	dueAssignments int                     // with so many, the partitions of the second instance have come back
+	startExits     map[*stage.Instance]startExits
+	waitsSince     time.Time // for records that no input brings; zero if the program does not
+	dueAssignments int       // with so many, the partitions of the second instance have come back
 }
 
 // An ended is the error with which a script ends early. It is a fact about the program, and no failure of the run.
@@ -96,6 +100,7 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 	}
 	began := time.Now()
 	p := &Player{Spec: at.Spec, Base: at.Baseline, script: script, Trial: t, at: at, exits: map[*stage.Instance]int{}, Rec: recording.Recording{Cell: t.Cell, Name: spec.NewRunName(), Began: began.Unix()}}
+	p.startExits = map[*stage.Instance]startExits{}
 	p.Rec.LeftOut, p.Rec.Pair = t.LeftOut, t.Pair
 	p.clock = clock{limit: at.Baseline.Timeout(), waiting: at.Waiting}
 	p.meter.connections = connectionWatch{ctx: ctx, spec: at.Spec, seen: map[string]bool{}}

@@ -57,7 +57,7 @@ func (p *Player) notReady(v *stage.Snapshot, waited time.Duration) error {
 		if hint := topicHint(&v.State); hint != "" { // a process that has exited is no longer connected
 			remedies = append(remedies, "a process may have exited"+hint)
 		}
-		return notConnected(fmt.Sprintf("the program has not connected within %s", waited), p.meter.otherServers(), s.Commands.Output(), remedies...)
+		return p.notConnected(fmt.Sprintf("the program has not connected within %s", waited), remedies...)
 	}
 	var others []string
 	positions := v.Current(1).Positions
@@ -97,13 +97,29 @@ func firstUnread(input map[trace.Partition]int64, positions map[trace.Partition]
 	return first, found
 }
 
-// notConnected returns the error for a program that has not found the broker, with the remedies.
-func notConnected(what string, otherServers []string, output string, more ...string) error {
-	if len(otherServers) > 0 {
-		what += ", and tries " + strings.Join(otherServers, ", ") + " instead"
-	} else if address := otherserver.UsualAddress().FindString(output); address != "" {
-		what += ", and its output names " + address
+// notConnected returns the error for a program that has not found the broker, with the address that it uses instead.
+func (p *Player) notConnected(what string, more ...string) error {
+	output := p.Stage.Commands.Output()
+	p.Spec.Brokers.Identify(p.Stage.Context(), p.meter.peers)
+	named := otherserver.NamedBroker(output, slices.Concat(p.Stage.Kafka.Listeners()...))
+	return notConnected(what+wrongBroker(p.meter.otherServers(), p.Spec.Brokers.Has, named), output, more...)
+}
+
+// wrongBroker returns a clause with the broker that a program looks for, or "". Most of its other servers are databases, so only
+// one that responds as Kafka counts. named is the address in its output.
+func wrongBroker(otherServers []string, isBroker func(string) bool, named string) string {
+	brokers := slices.DeleteFunc(slices.Clone(otherServers), func(name string) bool { return !isBroker(name) })
+	if len(brokers) > 0 {
+		return ", and tries " + strings.Join(brokers, ", ") + " instead"
 	}
+	if named != "" {
+		return ", and its output names " + named
+	}
+	return ""
+}
+
+// notConnected returns the error for a program that has not found the broker, with the remedies.
+func notConnected(what, output string, more ...string) error {
 	remedies := slices.Concat([]string{
 		"if it reads another variable, use --env 'NAME={brokers}'",
 		"if it takes an argument or a config file, put {brokers} there; --template FILE copies the file to {dir}",
@@ -126,7 +142,7 @@ func FailureOf(s *spec.Spec, r *recording.Recording) error {
 	case r.Ending == recording.Exited && r.ExitCode != 0:
 		return fmt.Errorf("%w\n%s", fail("even without faults the program ended with exit code %d%s", r.ExitCode, topicHint(&r.Trace)), phrase.See("it-exits"))
 	case r.Ending == recording.Exited && s.Service:
-		return notConnected("the program ended before it had connected", nil, r.Output)
+		return notConnected("the program ended before it had connected"+wrongBroker(nil, nil, otherserver.NamedBroker(r.Output, nil)), r.Output)
 	case r.Ending == recording.Crashing:
 		return fail("even without faults the program exits again and again, last with exit code %d%s; %s", r.ExitCode, topicHint(&r.Trace), phrase.See("it-exits"))
 	case r.Ending == recording.TimedOut:

@@ -42,3 +42,21 @@ func TestFirstUnread(t *testing.T) {
 		}
 	}
 }
+
+func TestWrongBroker(t *testing.T) {
+	const database, broker = "127.0.0.1:5432", "127.0.0.1:4711"
+	isBroker := func(name string) bool { return name == broker }
+	for _, c := range []struct {
+		name        string
+		servers     []string
+		named, want string
+	}{
+		{"only a database", []string{database}, "", ""},
+		{"a database, and a broker that is down", []string{database}, "kafka:9092", ", and its output names kafka:9092"},
+		{"a database and a broker", []string{database, broker}, "kafka:9092", ", and tries " + broker + " instead"},
+	} {
+		if got := wrongBroker(c.servers, isBroker, c.named); got != c.want {
+			t.Errorf("%s: got %q", c.name, got)
+		}
+	}
+}

@@ -59,6 +59,9 @@ func (p *Player) supervise() bool {
 	}
 	switch reaction {
 	case pace.StartAgain:
+		if e.ByItself && e.IsStarting && e.Goal == pace.AnyOutputs {
+			p.countStartExit(in)
+		}
 		p.Restart(in)
 	case pace.Rest:
 		in.Finish()
