@@ -22,9 +22,9 @@ func newInit() *cobra.Command {
 		Short: "Write fencepost.yaml for a first sweep of a consumer",
 		Long: `Write fencepost.yaml for a first sweep of a consumer.
 
-It finds brokers, databases and ports in the environment, in .env, and in Spring's
-application.properties or application.yml. Then it starts the program once, without
-input and on copies of its databases, to learn which topics it reads. If it
+It finds brokers, databases and ports in the command, the environment, .env, and
+Spring's application.properties or application.yml. Then it starts the program once,
+without input and on copies of its databases, to learn which topics it reads. If it
 looks for Kafka at a fixed address of this machine, it is started once more.
 
 It does not start the program if a database would have no copy, or if a setting
@@ -47,7 +47,7 @@ Exit codes:
 			return writeScenario(ctx, cmd.OutOrStdout(), args, envFile)
 		},
 	}
-	cmd.Flags().StringVar(&envFile, "env-file", "", "take the program's variables from `FILE` (default: .env)")
+	cmd.Flags().StringVar(&envFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
 	return cmd
 }
 
@@ -64,9 +64,10 @@ func writeScenario(ctx context.Context, out io.Writer, command []string, envFile
 	}
 	say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
 	var start *sweep.Start
+	heading := "The program was not started, so the file may lack something:"
 	if p.Obstacles == nil {
-		say("Starting the program once, without input.")
-		start = startOnce(ctx, p)
+		say("Trying the program without input.")
+		start, heading = startOnce(ctx, p), "The program has not come to its input, so the file may lack something:"
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -77,7 +78,7 @@ func writeScenario(ctx context.Context, out io.Writer, command []string, envFile
 	}
 	say("\nWrote %s. Check its choices:\n%s", project.FileName, phrase.Indent(strings.TrimSpace(p.Scenario())))
 	if p.Obstacles != nil {
-		say("\nThe file may lack something, because the program was not started, or has not come to its input:")
+		say("\n%s", heading)
 	}
 	for _, sentence := range p.Obstacles {
 		say("%s", phrase.Indent("- "+sentence))
@@ -115,7 +116,7 @@ func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
 		p.Obstacles = append(p.Obstacles, start.RealData...)
 		return nil
 	case start.HasExited:
-		p.Obstacles = append(p.Obstacles, phrase.WithOutput("it exits, although it has got no input", start.Output).Error())
+		p.Obstacles = append(p.Obstacles, phrase.WithOutput(fmt.Sprintf("it has exited with code %d instead of waiting for records", start.ExitCode), start.Output).Error())
 	case !start.HasConnected && start.UsualBroker != "":
 		p.Obstacles = append(p.Obstacles, "it has not connected to the broker, and its output names "+start.UsualBroker+": see env and listen in the file")
 	case !start.HasConnected:

@@ -62,7 +62,7 @@ func parse(content string) (map[string]string, error) {
 	}
 	for i, line := range lines {
 		if one, err := godotenv.Unmarshal(line + "\n"); err != nil || one[""] != "" {
-			return nil, fmt.Errorf("line %d: want NAME=VALUE", i+1)
+			return nil, fmt.Errorf("line %d: want NAME=VALUE, with each quote closed", i+1)
 		}
 	}
 	return nil, errors.New("want NAME=VALUE in each line")

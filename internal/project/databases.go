@@ -3,8 +3,10 @@ package project
 import (
 	"cmp"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -52,6 +54,9 @@ func (all parts) isDatabase() bool {
 func (p *Project) findDatabases() {
 	for _, s := range p.unused() {
 		at, isAddress := realdata.Locate(s.value)
+		if isDatabaseFile(s) {
+			at, isAddress = realdata.Locate("sqlite:///app.db")
+		}
 		isPart := hostName().MatchString(s.name) && !strings.Contains(s.value, "://") // as DB_HOST=localhost:5432
 		switch {
 		case isAddress && !isPart && (at.Product != "" || at.IsFile):
@@ -60,7 +65,11 @@ func (p *Project) findDatabases() {
 			p.isUsed[s.name] = true
 			p.Obstacles = append(p.Obstacles, s.String()+" names a database as a list of settings, which the sweep cannot replace by itself")
 			p.suggest("dependency", "DATABASE_URL", "put the URL of the database of "+s.name+" into this variable")
-			p.suggest("env", s.name+"=user@tcp({DATABASE_URL.host}:{DATABASE_URL.port})/{DATABASE_URL.database}", "the copy of each run, in the form that the program reads")
+			form := "Host={DATABASE_URL.host};Port={DATABASE_URL.port};Database={DATABASE_URL.database};Username=USER"
+			if strings.Contains(s.value, "@tcp(") {
+				form = "USER@tcp({DATABASE_URL.host}:{DATABASE_URL.port})/{DATABASE_URL.database}"
+			}
+			p.suggest("env", s.name+"="+form, "the copy of each run, in the form that the program reads")
 		}
 	}
 	for _, s := range p.unused() {
@@ -76,16 +85,36 @@ func (p *Project) findDatabases() {
 	}
 }
 
+var databaseExtension = text.Regexp(`^[^:]+\.(?:db|sqlite3?|duckdb)$`)
+
+// isDatabaseFile reports whether a setting has the path of a database: by the header of SQLite, or by its extension.
+func isDatabaseFile(s setting) bool {
+	if info, err := os.Stat(s.value); err != nil || !info.Mode().IsRegular() {
+		return s.source != inEnvironment && databaseExtension().MatchString(s.value) && !hostName().MatchString(s.name) && !strings.Contains(s.name, "TOPIC")
+	}
+	const header = "SQLite format 3\x00"
+	begin := make([]byte, len(header))
+	if file, err := os.Open(s.value); err == nil {
+		defer file.Close()
+		_, _ = io.ReadFull(file, begin) // a shorter file differs
+	}
+	return string(begin) == header || s.source != inEnvironment && databaseExtension().MatchString(s.value)
+}
+
 // canCopy reports whether each run can get a copy of a database. Otherwise it says so.
 func (p *Project) canCopy(s setting, at realdata.Database) bool {
 	switch {
 	case at.IsFile:
 		p.Obstacles = append(p.Obstacles, s.String()+" names a database in a file, of which the runs get no copy: "+at.Recipe)
-		p.suggest("env", s.name+"="+strings.SplitN(at.Name, ":", 2)[0]+":///{dir}/app.db", "a file of its own for each run")
+		own := "{dir}/app.db"
+		if scheme, _, isURL := strings.Cut(s.value, ":"); isURL {
+			own = scheme + ":///" + own
+		}
+		p.suggest("env", s.name+"="+own, "a file of its own for each run")
 		p.suggest("effects", "sqlite3 {dir}/app.db 'select * from orders'", "prints what the program has written")
 	case at.Recipe != "":
 		p.Obstacles = append(p.Obstacles, s.String()+" names "+at.Product+", of which the runs get no copy: "+at.Recipe)
-		p.suggest("setup", "COMMAND --port {port:db} &", "starts "+at.Product+" for each run; then give the program that port with env")
+		p.suggest("effects", "COMMAND", "prints what the program has written to "+at.Product+"; "+at.Recipe)
 	case !realdata.IsLocal(at.Host):
 		p.suggest("dependency", s.name+"="+realdata.SchemeOf(at.Product, "")+"://USER@localhost/DATABASE", "a test server in place of the other host")
 	default:
@@ -108,26 +137,26 @@ func (p *Project) addURL(s setting, at realdata.Database) {
 		return
 	}
 	if same := p.dependencyOf(at); same != "" {
-		if p.settings.get(same).value != s.value || s.isProperty { // the sweep replaces each variable with the same URL
+		if p.settings.get(same).value != s.value || !p.isPassedOn(s) { // the sweep replaces each variable with the same URL
 			p.setVariable(s.name, "{"+same+"}", "the same database as "+same)
 		}
 		return
 	}
 	a, login := address.Split(address.FromKeywords(s.value)), p.partsOf(strings.TrimSuffix(s.name, "URL"))
 	hasUser := a.User != "" || len(a.Keeping(func(key string) bool { return key == "user" }).Params) > 0
-	if !s.isProperty && (hasUser || login.user.name == "") {
+	if p.isPassedOn(s) && (hasUser || login.user.name == "") {
 		p.addDependency(s.name, s.name, at, s)
 		return
 	}
 	// The URL has to be in the file, without its password.
 	if user, password, hasPassword := strings.Cut(strings.TrimSuffix(a.User, "@"), ":"); hasPassword {
-		a.User, login.password = user+"@", setting{name: s.name, source: s.source}
+		a.User, login.password = user+"@", s
 		login.password.value, _ = url.PathUnescape(password)
 	}
 	a.Params = slices.DeleteFunc(a.Params, func(param string) bool {
 		key, value, _ := strings.Cut(param, "=")
 		if strings.EqualFold(key, "password") {
-			login.password = setting{name: s.name, source: s.source}
+			login.password = s
 			login.password.value, _ = url.QueryUnescape(value)
 		}
 		return text.IsSecretParameter(key, value) || strings.EqualFold(key, "password")
@@ -136,6 +165,14 @@ func (p *Project) addURL(s setting, at realdata.Database) {
 		a.Params = append(a.Params, "user="+url.QueryEscape(login.user.value))
 	}
 	p.addLogin(s.name, a.String(), at, s, login.password)
+	if s.source == inCommand {
+		p.setVariable(s.name, "{"+s.name+"}", "")
+	}
+}
+
+// isPassedOn reports whether a setting is a variable that the sweep will have.
+func (p *Project) isPassedOn(s setting) bool {
+	return s.source == inEnvironment || s.source == p.envFile
 }
 
 // addParts adds a database whose host, port and name are settings of their own.

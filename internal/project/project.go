@@ -29,6 +29,7 @@ type Project struct {
 	Program spec.Program
 
 	settings  settings
+	envFile   string
 	isUsed    map[string]bool // the settings that a choice explains, by name
 	broker    string          // as the project has it, or ""
 	databases []copied
@@ -50,16 +51,11 @@ func Read(command []string, envFile string) (*Project, error) {
 		return nil, fmt.Errorf("--env-file: %w", err)
 	}
 	envFile = cmp.Or(envFile, dotEnv)
-	all, files, err := readSettings(slices.Compact([]string{envFile, dotEnv})) // the program may read .env itself
+	all, files, err := readSettings(command, slices.Compact([]string{envFile, dotEnv})) // the program may read .env itself
 	if err != nil {
 		return nil, err
 	}
-	p := &Project{Files: files, Program: spec.Program{Command: command}, settings: all, isUsed: map[string]bool{}}
-	shown := p.Program.Redactor().RedactCommand(command)
-	p.choose("command", text.ShellLine(shown...), "the built program, and not a build tool")
-	if !slices.Equal(shown, command) {
-		p.Missing = append(p.Missing, "the command had a secret, which the file has as ***: move it to "+envFile+", and write $NAME in its place")
-	}
+	p := &Project{Files: files, Program: spec.Program{Command: slices.Clone(command)}, settings: all, envFile: envFile, isUsed: map[string]bool{}}
 	switch isSafe := p.checkHosts(envFile); {
 	case !slices.Contains(files, envFile):
 	case isSafe:
@@ -85,8 +81,24 @@ func (p *Project) suggest(key, value, why string) {
 
 // setVariable gives the program another value for a setting.
 func (p *Project) setVariable(name, value, why string) {
-	p.isUsed[name], p.Program.Env = true, append(p.Program.Env, name+"="+value)
+	p.isUsed[name] = true
+	if s := p.settings.get(name); s.source == inCommand {
+		arg := p.Program.Command[s.argument]
+		key := max(0, strings.Index(arg, s.key))
+		p.Program.Command[s.argument] = arg[:key] + strings.Replace(arg[key:], s.value, value, 1)
+		return
+	}
+	p.Program.Env = append(p.Program.Env, name+"="+value)
 	p.choose("env", name+"="+value, why)
+}
+
+// chooseCommand comes last, because other choices put placeholders into the arguments.
+func (p *Project) chooseCommand() {
+	shown := p.Program.Redactor().RedactCommand(p.Program.Command)
+	p.choose("command", text.ShellLine(shown...), "the built program, and not a build tool")
+	if !slices.Equal(shown, p.Program.Command) {
+		p.Missing = append(p.Missing, "the command had a secret, which the file has as ***: move it to "+p.envFile+", and write $NAME in its place")
+	}
 }
 
 // unused returns the settings that no choice explains yet.
@@ -100,7 +112,10 @@ var (
 	brokerName = text.Regexp(`(?i)kafka|broker|bootstrap|redpanda`)
 	brokerPort = text.Regexp(`^[1-4]?909[2-4]$`)
 	hostName   = text.Regexp(`^(.*?_?)(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`)
-	plainHost  = text.Regexp(`^(?:[A-Za-z][\w.-]*|[\d.]{7,}|::1?)$`)
+	// anyHostName also matches the names of which no choice is made.
+	anyHostName = text.Regexp(`^(.*?_?)(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS|ADDRESSE|ENDPOINT|NODE|BROKER|CONTACT_?POINT|URL|URI)S?$`)
+	inJSON      = text.Regexp(`(?i)"host(?:name)?"\s*:\s*"([\w.-]+)"`)
+	plainHost   = text.Regexp(`^(?:[A-Za-z][\w.-]*|[\d.]{7,}|::1?)$`)
 	// inDSN matches the host in a list of settings, as .NET and Go's driver for MySQL have it.
 	inDSN = text.Regexp(`(?i)(?:^|[\s;])(?:host|server|data source)=([\w.-]+)|@tcp\(([\w.-]+)`)
 )
@@ -134,15 +149,19 @@ func (p *Project) hostsIn(s setting) (hosts []string, isData bool) {
 	if m := inDSN().FindStringSubmatch(s.value); m != nil && !strings.Contains(s.value, "://") {
 		return []string{m[1] + m[2]}, true
 	}
+	if m := inJSON().FindStringSubmatch(s.value); m != nil {
+		return []string{m[1]}, false
+	}
 	if at, ok := realdata.Locate(s.value); ok {
 		return []string{at.Host}, at.Product != ""
 	}
 	if m := inURL().FindStringSubmatch(s.value); m != nil { // its scheme has no usual port, as mongodb+srv
 		return []string{m[1]}, false
 	}
-	if m := hostName().FindStringSubmatch(s.name); m != nil && plainHost().MatchString(s.value) && !isBoolean(s.value) {
-		parts := p.partsOf(m[1])
-		return []string{s.value}, parts.isDatabase() || brokerName().MatchString(s.name)
+	hosts = strings.Split(s.value, ",")
+	isHostName := hostName().MatchString(s.name) || strings.Contains(hosts[0], ".") // NODE=primary names no host
+	if m := anyHostName().FindStringSubmatch(s.name); m != nil && isHostName && plainHost().MatchString(hosts[0]) && !isBoolean(s.value) {
+		return hosts, p.partsOf(m[1]).isDatabase() || brokerName().MatchString(s.name)
 	}
 	return nil, false
 }
@@ -173,7 +192,7 @@ func (p *Project) checkHosts(envFile string) (isSafe bool) {
 	}
 	if found != nil {
 		p.Obstacles = append(p.Obstacles, text.JoinSome(found, maxListed, "other setting")+". Another host may be production. "+
-			"Put test servers on this machine into a file, and give that to init with --env-file")
+			"Put test servers on this machine into a file, remove "+FileName+", and give that file to init with --env-file")
 	}
 	return isSafe
 }
@@ -188,7 +207,7 @@ func (p *Project) findBrokers() {
 		}
 		p.broker, p.isUsed[s.name] = cmp.Or(p.broker, strings.Trim(strings.Split(list, ",")[0], `"' `)), true
 		isSetBySweep := s.name == "KAFKA_BOOTSTRAP_SERVERS" || strings.HasPrefix(s.name, "SPRING_KAFKA_") && s.source != inEnvironment && !strings.Contains(s.name, "_PROPERTIES_")
-		if !isSetBySweep {
+		if !isSetBySweep || s.source == inCommand {
 			p.setVariable(s.name, strings.Replace(s.value, list, "{brokers}", 1), "the broker of each run; "+s.source+" has an address of Kafka there")
 		}
 	}
@@ -252,12 +271,13 @@ func (p *Project) ListenInstead(address string) bool {
 	}
 	p.Program.Listen = net.JoinHostPort("127.0.0.1", port)
 	p.choose("listen", p.Program.Listen, "the program looks for Kafka there, which allows only one run at a time")
-	p.suggest("env", "KAFKA_BROKERS={brokers}", "if a variable sets that address, name it here and remove listen")
+	p.suggest("env", "NAME={brokers}", "if a variable sets that address, name it here and remove listen")
 	return true
 }
 
 // Learn adds what a start of the program has shown. start is nil if there was none.
 func (p *Project) Learn(start *sweep.Start) {
+	defer p.chooseCommand()
 	if start == nil || !start.HasConnected {
 		p.guessTopics(start)
 		return
@@ -298,7 +318,7 @@ func (p *Project) learnPorts(start *sweep.Start) {
 // guessTopics takes a topic from the settings if there is only one, and suggests how the program may get the broker's address.
 func (p *Project) guessTopics(start *sweep.Start) {
 	if p.Program.Listen == "" && (p.broker == "" || start != nil) {
-		p.suggest("env", "KAFKA_BROKERS={brokers}", "if the program does not read KAFKA_BOOTSTRAP_SERVERS, name its variable here")
+		p.suggest("env", "NAME={brokers}", "if the program reads the broker's address from another variable, name it here")
 		p.suggest("listen", "127.0.0.1:9092", "if the address is in its code; that allows only one run at a time")
 	}
 	named := lists.Filter(p.unused(), func(s setting) bool {

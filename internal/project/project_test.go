@@ -100,11 +100,24 @@ func TestChoices(t *testing.T) {
 		},
 		"Spring's YAML": {
 			files: files{springFile + ".yml": "version: @project.version@\napp:\n  brokers: [localhost:9092, localhost:9093]\nspring:\n  datasource:\n" +
-				"    url: jdbc:mysql://localhost/shop?user=app&password=s3cret\n---\napp:\n  brokers: kafka.invalid:9092"},
+				"    url: jdbc:mysql://localhost/shop?user=app&password=s3cret\n---\nspring.config.activate.on-profile: prod\napp:\n  brokers: kafka.invalid:9092"},
 			want:    []string{"dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
 			missing: "set the variable MYSQL_PWD",
 		},
+		"a profile's file": {
+			files: files{springFile + ".properties": "spring.profiles.active=${STAGE:dev}\ndb=jdbc:mysql://db.invalid/shop", springFile + "-dev.yml": "db: jdbc:mysql://localhost/dev"},
+			want:  []string{"dependency DB=jdbc:mysql://localhost/dev", "env SERVER_PORT={port:web}"},
+		},
 
+		"a profile's document": {
+			files: files{"environment": "SPRING_PROFILES_ACTIVE=a,prod", springFile + ".yml": "a: b\n---\nspring.config.activate.on-profile: prod\npay.url: https://pay.invalid"},
+			want:  []string{"env SERVER_PORT={port:web}"}, obstacle: `pay.url in src/main/resources/application.yml names "pay.invalid"`,
+		},
+		"a list of hosts":      {files: files{".env": "CASSANDRA_CONTACT_POINTS=a.invalid,b.invalid"}, obstacle: `"a.invalid"`},
+		"a host in JSON":       {files: files{".env": `DATABASES={"default":{"HOST":"db.invalid"}}`}, obstacle: `"db.invalid"`},
+		"a node's role":        {files: files{".env": "NODE=primary"}, want: []string{env}},
+		"a path":               {files: files{".env": "DB_PATH=./data/app.db"}, want: []string{env}, obstacle: "in a file"},
+		"a file of SQLite":     {files: files{".env": "STORE=store", "store": "SQLite format 3\x00"}, want: []string{env}, obstacle: "in a file"},
 		"a database elsewhere": {files: files{".env": "DB=postgres://app:s3cret@db.invalid/billing"}, obstacle: `DB in .env names "db.invalid"`},
 		"a host elsewhere":     {files: files{".env": "DB_HOST=db.invalid\nDB_NAME=shop"}, obstacle: `"db.invalid"`},
 		"an API elsewhere":     {files: files{".env": "PAY=https://s3cret@pay.invalid/v1"}, obstacle: `"pay.invalid"`},
@@ -142,6 +155,47 @@ func TestOwnEnvFile(t *testing.T) {
 		p, err := read(t, map[string]string{".env": production + rest, "test.env": "DB=postgres://localhost/billing"}, "test.env")
 		if err != nil || (p.Obstacles == nil) != isSafe || p.Program.EnvFile != "test.env" {
 			t.Errorf("with %q: got %+v, %v", rest, p, err)
+		}
+	}
+}
+
+func TestURLOnlyInDotEnv(t *testing.T) {
+	p, err := read(t, map[string]string{".env": "DB=postgres://app:s3cret@localhost/billing", "test.env": "A=1"}, "test.env")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Learn(nil)
+	if diff := cmp.Diff([]string{"env-file test.env", "dependency DB=postgres://app@localhost/billing"}, written(t, p)); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestArguments(t *testing.T) {
+	if _, err := read(t, nil, ""); err != nil {
+		t.Fatal(err)
+	}
+	const url = "postgres://app:s3cret@localhost/billing"
+	for _, c := range []struct {
+		args           []string
+		want, obstacle string
+	}{
+		{[]string{"--db", url, "-v", "--brokers=localhost:9092", "--port", "8080"}, "--db {DB} -v --brokers={brokers} --port {port:web}", ""},
+		{[]string{"-c", "A=1 billing --db '" + url + "'"}, "-c A=1 billing --db '{DB}'", ""},
+		{[]string{"-Dspring.kafka.bootstrap-servers=localhost:9092"}, "-Dspring.kafka.bootstrap-servers={brokers}", ""},
+		{[]string{"--dsn", "host=localhost dbname=billing"}, "--dsn {DSN}", ""},
+		{[]string{"kafka.invalid:9093"}, "{brokers}", `an argument in the command names "kafka.invalid"`},
+	} {
+		p, err := Read(append([]string{"sh"}, c.args...), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Learn(nil)
+		obstacles := strings.Join(p.Obstacles, "")
+		if got := strings.Join(p.Program.Command[1:], " "); got != c.want || (obstacles == "") != (c.obstacle == "") || !strings.Contains(obstacles, c.obstacle) {
+			t.Errorf("%q: got %q and %q, want %q and %q", c.args, got, obstacles, c.want, c.obstacle)
+		}
+		if strings.Contains(p.Scenario(), "s3cret") {
+			t.Errorf("the password is in:\n%s", p.Scenario())
 		}
 	}
 }

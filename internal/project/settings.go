@@ -13,21 +13,27 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/dotenv"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/goccy/go-yaml"
 	"github.com/magiconair/properties"
 )
 
-// A setting is a variable, or a property of Spring under the name of the variable that overrides it.
+// A setting is a variable, an argument, or a property of Spring. Its name is that of a variable: DB_URL for --db-url and for db.url.
 type setting struct {
 	name, value string
-	source      string // a file, or inEnvironment
+	key         string // the name as its source has it
+	source      string // a file, inEnvironment or inCommand
 	isProperty  bool
+	argument    int // the index in the command
 }
 
-const inEnvironment = "the environment"
+const (
+	inEnvironment = "the environment"
+	inCommand     = "the command"
+)
 
-func (s setting) String() string { return s.name + " in " + s.source }
+func (s setting) String() string { return s.key + " in " + s.source }
 
 // settings has those that win first.
 type settings []setting
@@ -54,16 +60,48 @@ func (all settings) winners() (visible settings) {
 }
 
 func (all *settings) add(values map[string]string, source string, isProperty bool) {
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		*all = append(*all, setting{name, strings.TrimSpace(values[name]), source, isProperty})
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		s := setting{name: key, key: key, value: strings.TrimSpace(values[key]), source: source, isProperty: isProperty}
+		if isProperty {
+			s.name = variableOf(key)
+		}
+		*all = append(*all, s)
+	}
+}
+
+// option matches --name, --name=VALUE, Java's -Dname=VALUE, and NAME=VALUE.
+var option = text.Regexp(`^((?:-D|--?)([A-Za-z][\w.-]*)|([A-Za-z_]\w*)=)(?:=?(.+))?$`)
+
+// addArguments adds the words of a command, also those in the line of a shell.
+func (all *settings) addArguments(command []string) {
+	var flag []string // that awaits its value
+	for i, arg := range command {
+		words := strings.Fields(arg)
+		if _, isAddress := realdata.Locate(arg); isAddress {
+			words = []string{arg}
+		}
+		for _, word := range words {
+			s := setting{name: fmt.Sprint("ARGUMENT_", len(*all)), key: "an argument", value: word, source: inCommand, argument: i}
+			if m := option().FindStringSubmatch(word); m != nil && !strings.Contains(word, " ") {
+				flag, s.value = m, m[4]
+			}
+			if s.value = strings.Trim(s.value, `"'`); s.value == "" {
+				continue
+			}
+			if flag != nil {
+				s.name, s.key, flag = variableOf(flag[2]+flag[3]), strings.TrimSuffix(flag[1], "="), nil
+			}
+			*all = append(*all, s)
+		}
 	}
 }
 
 // springFolders are those in which Spring Boot finds its files, the strongest first.
 var springFolders = []string{"config", ".", "src/main/resources/config", "src/main/resources"}
 
-// readSettings reads the environment, the dotenv files and Spring's files. It returns the files that exist.
-func readSettings(envFiles []string) (all settings, files []string, err error) {
+// readSettings reads the command, the environment, the dotenv files and Spring's files. It returns the files that exist.
+func readSettings(command, envFiles []string) (all settings, files []string, err error) {
+	all.addArguments(command)
 	environment := map[string]string{}
 	for _, entry := range os.Environ() {
 		name, value, _ := strings.Cut(entry, "=")
@@ -74,7 +112,7 @@ func readSettings(envFiles []string) (all settings, files []string, err error) {
 		values, errFile := parse(path)
 		if errFile == nil {
 			all.add(values, path, isProperty)
-			files = append(files, path)
+			files = text.AppendNew(files, path)
 		} else if !errors.Is(errFile, fs.ErrNotExist) {
 			err = cmp.Or(err, errFile)
 		}
@@ -84,11 +122,22 @@ func readSettings(envFiles []string) (all settings, files []string, err error) {
 			read(path, false, dotenv.Read)
 		}
 	}
-	for _, folder := range springFolders {
-		for _, name := range []string{"application.properties", "application.yml", "application.yaml"} {
-			read(filepath.Join(folder, name), true, readProperties)
+	readSpring := func(profiles []string) {
+		for _, suffix := range slices.Backward(slices.Concat([]string{""}, profiles)) {
+			for _, folder := range springFolders {
+				for _, extension := range []string{".properties", ".yml", ".yaml"} {
+					name := strings.TrimSuffix("application-"+suffix, "-") + extension
+					read(filepath.Join(folder, name), true, func(path string) (map[string]string, error) { return readProperties(path, profiles) })
+				}
+			}
 		}
 	}
+	variables := len(all)
+	readSpring(nil) // these files may name the profiles
+	active := all.expand(cmp.Or(all.get("SPRING_PROFILES_ACTIVE", "SPRING_PROFILES_DEFAULT").value, "default"), maxDepth)
+	profiles := profileName().FindAllString(all.get("SPRING_PROFILES_INCLUDE").value+","+active, maxProfiles)
+	all = all[:variables]
+	readSpring(profiles)
 	for i, s := range all {
 		if s.isProperty {
 			all[i].value = all.expand(s.value, maxDepth)
@@ -102,48 +151,70 @@ const (
 	maxDepth      = 4    // of references to references
 	maxValue      = 4096 // in bytes, after its references are replaced
 	maxProperties = 10_000
+	maxProfiles   = 100
 )
 
 var (
-	asVariable = strings.NewReplacer(".", "_", "-", "_", "[", "_", "]", "")
-	reference  = text.Regexp(`\$\{([\w.-]+)(?::([^{}]*))?\}`)
+	asVariable  = strings.NewReplacer(".", "_", "-", "_", "[", "_", "]", "")
+	reference   = text.Regexp(`\$\{([\w.-]+)(?::([^{}]*))?\}`)
+	profileName = text.Regexp(`\w[\w.-]*`)
 )
+
+func variableOf(key string) string { return strings.ToUpper(asVariable.Replace(key)) }
 
 // expand replaces Spring's ${NAME} and ${NAME:DEFAULT}, the innermost first.
 func (all settings) expand(value string, depth int) string {
 	for ; depth > 0 && len(value) <= maxValue; depth-- {
 		value = reference().ReplaceAllStringFunc(value, func(found string) string {
 			m := reference().FindStringSubmatch(found)
-			replacement := cmp.Or(all.get(m[1], strings.ToUpper(asVariable.Replace(m[1]))).value, m[2])
+			replacement := cmp.Or(all.get(m[1], variableOf(m[1])).value, m[2])
 			return replacement[:min(len(replacement), maxValue)]
 		})
 	}
 	return value
 }
 
-// readProperties reads a file of Spring. Of a YAML file it reads the first document, because the others are for profiles.
-func readProperties(path string) (map[string]string, error) {
+// readProperties reads a file of Spring, without the documents that are for other profiles.
+func readProperties(path string, profiles []string) (map[string]string, error) {
 	data, err := text.ReadFile(path, dotenv.MaxSize)
 	if err != nil {
 		return nil, err
 	}
-	var tree any
-	if filepath.Ext(path) == ".properties" {
-		var p *properties.Properties
-		if p, err = (&properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}).LoadBytes(data); err == nil {
-			tree = p.Map()
-		}
-	} else { // Maven replaces @project.version@ before Spring reads it
-		err = yaml.UnmarshalWithOptions(mavenValue().ReplaceAll(data, []byte("x")), &tree, yaml.AllowDuplicateMapKey())
-	}
-	if err != nil { // its text would quote the file
-		return nil, fmt.Errorf("%s has a syntax error", path)
-	}
 	values, room := map[string]string{}, maxProperties
-	if flatten("", tree, values, &room); room < 0 {
-		return nil, fmt.Errorf("%s: want at most %d properties", path, maxProperties)
+	for _, document := range separator().Split(string(data), -1) {
+		tree, err := parseDocument(document, filepath.Ext(path))
+		if err != nil { // its text would quote the file
+			return nil, fmt.Errorf("%s has a syntax error", path)
+		}
+		own := map[string]string{}
+		if flatten("", tree, own, &room); room < 0 {
+			return nil, fmt.Errorf("%s: want at most %d properties", path, maxProperties)
+		}
+		if isActive(cmp.Or(own["spring.config.activate.on-profile"], own["spring.profiles"]), profiles) {
+			maps.Copy(values, own)
+		}
 	}
 	return values, nil
+}
+
+var separator = text.Regexp(`(?m)^[#!]?---[ \t\r]*$`)
+
+// isActive reports whether a condition such as "dev | test" or "!prod" holds. It takes & for |.
+func isActive(condition string, profiles []string) bool {
+	isNamed := slices.ContainsFunc(profileName().FindAllString(condition, -1), func(name string) bool { return slices.Contains(profiles, name) })
+	return condition == "" || isNamed != strings.HasPrefix(condition, "!")
+}
+
+func parseDocument(document, extension string) (tree any, err error) {
+	if extension != ".properties" { // Maven replaces @project.version@ before Spring reads it
+		err = yaml.UnmarshalWithOptions([]byte(mavenValue().ReplaceAllString(document, "x")), &tree, yaml.AllowDuplicateMapKey())
+		return tree, err
+	}
+	p, err := (&properties.Loader{Encoding: properties.UTF8, DisableExpansion: true}).LoadBytes([]byte(document))
+	if err != nil {
+		return nil, err
+	}
+	return p.Map(), nil
 }
 
 var mavenValue = text.Regexp(`\B@[\w.-]+@`)
@@ -152,7 +223,7 @@ func flatten(path string, node any, values map[string]string, room *int) {
 	if *room--; *room < 0 {
 		return
 	}
-	name := strings.ToUpper(asVariable.Replace(strings.TrimPrefix(path, ".")))
+	name := strings.TrimPrefix(path, ".")
 	switch node := node.(type) {
 	case nil:
 	case map[string]string:

@@ -25,6 +25,7 @@ type Start struct {
 	NewPorts     []uint16 // that this machine has opened meanwhile
 	UsualBroker  string   // the usual address of Kafka, if its output has that
 	HasExited    bool
+	ExitCode     int
 	Output       string // the end of what it has printed, without secrets
 }
 
@@ -70,6 +71,6 @@ func StartOnce(ctx context.Context, o Options) (*Start, error) {
 	habits := r.Survey.Habits[s.spec.InstanceNames()[0]]
 	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports
 	start.HasExited, start.Output = r.Ending == recording.Exited || r.Ending == recording.Crashing, s.redact(r.Output)
-	start.UsualBroker = otherserver.UsualAddress().FindString(r.Output)
+	start.UsualBroker, start.ExitCode = otherserver.UsualAddress().FindString(r.Output), r.ExitCode
 	return start, nil
 }
