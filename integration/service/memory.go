@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // These designs keep state in memory, and have the tables of schema.sql and memory.sql. Each is right without the bug "forgets", or "keeps" for the cache.
@@ -86,27 +87,30 @@ func joinInMemory() {
 		options = append(options, kgo.ConsumerGroup("rates"), kgo.DisableAutoCommit())
 	}
 	table, rates := newClient(options), map[string]int{}
-	read := func(ctx context.Context) {
+	hasReadAll := bug == "forgets" && hasCommitted(table, "rates")
+	read := func() {
 		for r := range table.PollFetches(ctx).RecordsAll() {
 			rates[orderOf(r).Customer] = orderOf(r).Cents
-			if bug == "forgets" {
-				check(table.CommitRecords(context.Background(), r))
-			}
+		}
+		if bug == "forgets" {
+			check(table.CommitUncommittedOffsets(ctx))
 		}
 	}
 	handleRecords(func(r *kgo.Record) error {
 		o := orderOf(r)
-		for bug == "" && rates[o.Customer] == 0 {
-			read(ctx)
-		}
-		if rates[o.Customer] == 0 {
-			short, cancel := context.WithTimeout(ctx, slowWork)
-			read(short)
-			cancel()
+		for rates[o.Customer] == 0 && !hasReadAll {
+			read()
 		}
 		o.Cents *= rates[o.Customer]
 		return once(o, addRow(o))
 	})
+}
+
+// hasCommitted reports whether a group has an offset.
+func hasCommitted(client *kgo.Client, group string) bool {
+	response, err := (&kmsg.OffsetFetchRequest{Group: group}).RequestWith(ctx, client)
+	check(err)
+	return len(response.Topics) > 0
 }
 
 // windowInMemory stores one row with the sum of every three orders. With the bug it commits each order, and otherwise only a whole window.

@@ -12,12 +12,13 @@ import (
 
 // This file has the scripts of the runs that only explain a bug.
 
-// IdleRestarts restarts a service while it has nothing to do: after its first record with an effect, and in the middle of the input.
+// IdleRestarts restarts a service while it has nothing to do: after its first record with an effect, and twice in the middle of
+// the input. Those two are one record apart, so that a window is open at one of them.
 var IdleRestarts = &Script{Play: func(p *Player) {
 	in, all := p.Stage.Input, p.Spec.Input.Len()
 	p.Begin()
 	first := max(in.Fed(), p.Base.Profile.Leading) + 1
-	for _, n := range []int{first, (first + all) / 2} {
+	for _, n := range []int{first, (first + all) / 2, (first+all)/2 + 1} {
 		if n <= in.Fed() || n >= all {
 			continue
 		}
