@@ -333,7 +333,10 @@ func (e *Evidence) atDependency() string {
 		if p.SQL != nil {
 			return p.SQL.WritesTo(name)
 		}
-		return strings.Contains(cmp.Or(p.Uncut, p.Text), name) // such as POST /charges
+		if e.sink == compare.CallsSink {
+			return recording.MatchesCall(name, cmp.Or(p.Uncut, p.Text))
+		}
+		return strings.Contains(cmp.Or(p.Uncut, p.Text), name) || p.Access().WritesTo(name)
 	}
 	for _, p := range points {
 		if p.Writes && isSink(p) {

@@ -315,14 +315,16 @@ func (e *Evidence) afterFailure() *Cause {
 }
 
 // callFailedBeforeCommit reports whether a process has committed the record after one of its calls to a dependency had failed.
-// A call that the program has retried with success does not count.
+// A call that the program has retried with success does not count, nor one from before the record was fetched.
 func (e *Evidence) callFailedBeforeCommit() bool {
 	if e.Commit == nil {
 		return false
 	}
+	fetch := e.Path.Find(func(s *story.Step) bool { return s.Role == story.Delivery })
 	return e.Path.Has(func(s *story.Step) bool {
 		isBeforeCommit := s.Life == e.Commit.Life && s.Ended <= e.Commit.Seconds
-		return s.Kind == trace.Called && s.Failed() && isBeforeCommit && !e.hasRecoveredFrom(s)
+		isAfterFetch := fetch == nil || s.Ended >= fetch.Seconds
+		return s.Kind == trace.Called && s.Failed() && isAfterFetch && isBeforeCommit && !e.hasRecoveredFrom(s)
 	})
 }
 

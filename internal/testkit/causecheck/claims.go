@@ -111,7 +111,7 @@ var causes = []claim{
 		return slices.ContainsFunc(e.failed(trace.Written), func(a trace.Act) bool { return endOfTransaction(e.Recording, a).Txn == trace.Commits })
 	}),
 	says(`not written again after (a call|a write|its write) had failed`, ofRecord(func(r record) bool {
-		failures := actsOf(r.Recording, isRequest, hasFailed, r.mayOwn)
+		failures := actsOf(r.Recording, isRequest, hasFailed, func(a trace.Act) bool { return r.mayOwn(a) || r.words[1] != "its write" })
 		return failures != nil && !r.then(failures[len(failures)-1:], r.isToSink, r.owns)
 	})),
 	says(`the next attempt skipped that work once NAME was stored`, ofRecord(func(r record) bool {

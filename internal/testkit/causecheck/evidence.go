@@ -177,9 +177,17 @@ func (r record) failuresBefore(c trace.Commit) []trace.Act {
 	return actsOf(r.Recording, isRequest, hasFailed, between(r.fetches[0].Ended, c.Seconds))
 }
 
-// isWrittenAfter reports whether the output may have got a write for the record after one of some acts. No act shows a write to --effects.
+// isWrittenAfter reports whether the output may have got a write for the record after one of some acts. No act shows a write to --effects,
+// or a row that a trigger adds. The rows of a table that is only updated come with some other write.
 func (r record) isWrittenAfter(acts []trace.Act) bool {
-	return len(acts) > 0 && (!r.has(r.isToSink) || r.has(r.isToSink, r.mayOwn, after(acts[0].Seconds)))
+	if len(acts) == 0 {
+		return false
+	}
+	isNoUpdate := func(a trace.Act) bool { return !strings.Contains(strings.ToLower(a.Text), "update") }
+	if r.has(r.isToSink) && !r.has(r.isToSink, isNoUpdate) && r.has(isWrite, r.owns, after(acts[0].Seconds)) {
+		return true
+	}
+	return !r.has(r.isToSink) || r.has(r.isToSink, r.mayOwn, after(acts[0].Seconds))
 }
 
 // hasRepeat reports whether two of the acts are the same call for the same records.
