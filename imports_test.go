@@ -116,16 +116,17 @@ var allowedImports = map[string][]string{
 	"internal/sweep/flagtable": inSweep("spec", "internal/recordfile", "internal/sweep"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
-	"internal/sweep/dependency":          inSweep("lists dependency/access dependency/address dependency/database dependency/mysql dependency/postgres"),
-	"internal/sweep/dependency/mysql":    inSweep("dependency/address dependency/database dependency/sqltext", "internal/server/listener/certificate"),
-	"internal/sweep/dependency/address":  nil,
-	"internal/sweep/dependency/database": inSweep("dependency/access dependency/address"),
-	"internal/sweep/dependency/access":   nil,
-	"internal/sweep/dependency/sqltext":  inSweep("dependency/access dependency/database"),
-	"internal/sweep/dependency/postgres": inSweep("dependency/address dependency/database dependency/sqltext"),
-	"internal/testkit/causecheck":        inSweep("cell compare faults judge lifecycle naming phrase recording result spec trace", "internal/verdict"),
-	"internal/testkit/databasetest":      inSweep("dependency/database"),
-	"internal/testkit/servertest":        {"internal/ports", "internal/testkit/tier"},
+	"internal/sweep/dependency":           inSweep("lists dependency/access dependency/address dependency/database dependency/mysql dependency/postgres dependency/rediscopy"),
+	"internal/sweep/dependency/rediscopy": inSweep("dependency/address dependency/database process", "internal/ports"),
+	"internal/sweep/dependency/mysql":     inSweep("dependency/address dependency/database dependency/sqltext", "internal/server/listener/certificate"),
+	"internal/sweep/dependency/address":   nil,
+	"internal/sweep/dependency/database":  inSweep("dependency/access dependency/address"),
+	"internal/sweep/dependency/access":    nil,
+	"internal/sweep/dependency/sqltext":   inSweep("dependency/access dependency/database"),
+	"internal/sweep/dependency/postgres":  inSweep("dependency/address dependency/database dependency/sqltext"),
+	"internal/testkit/causecheck":         inSweep("cell compare faults judge lifecycle naming phrase recording result spec trace", "internal/verdict"),
+	"internal/testkit/databasetest":       inSweep("dependency/database"),
+	"internal/testkit/servertest":         {"internal/ports", "internal/testkit/tier"},
 
 	// It reads a .http file and sends its requests.
 	"internal/sweep/httpfile": nil,

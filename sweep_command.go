@@ -88,7 +88,7 @@ type Program struct {
 
 	AllowForeignWrites bool // each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL
 
-	Copies []string // the names of the Dependencies on MySQL that are copied also with Effects, Setup or a placeholder
+	Copies []string // the names of the Dependencies on MySQL or Redis that are copied also with Effects, Setup or a placeholder; the keys of Redis are then always compared
 
 	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 

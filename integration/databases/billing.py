@@ -4,6 +4,7 @@
 
 Both versions try a failed write again. The right one names an entry after its order, so a second write changes nothing. The wrong one
 makes a new name for each attempt. With Redis it has another bug: it marks the order as seen before it writes.
+With OpenSearch it also ignores items that have failed.
 """
 
 import json
@@ -12,7 +13,7 @@ import sys
 import time
 import uuid
 from urllib.parse import parse_qsl, urlencode, urlsplit
-from urllib.request import urlopen
+from urllib.request import Request, urlopen
 
 from confluent_kafka import Consumer
 
@@ -74,12 +75,23 @@ def open_clickhouse_http(url):
     return write
 
 
+def open_opensearch(url):
+    def write(order):
+        lines = [{"index": {"_id": entry_of(order)}}, {"order_id": order["id"], "cents": order["cents"]}]
+        body = "".join(json.dumps(line) + "\n" for line in lines).encode()
+        with urlopen(Request(url + "/_bulk", body, {"Content-Type": "application/x-ndjson"})) as response:
+            if json.load(response)["errors"] and not WRONG:
+                raise RuntimeError("an item has failed")
+
+    return write
+
+
 DRIVERS = {"mysql": open_mysql, "mongodb": open_mongodb, "redis": open_redis, "clickhouse": open_clickhouse, "http": open_clickhouse_http}
 
 
 class Ledger:
     def __init__(self, url):
-        self.connect = lambda: DRIVERS[urlsplit(url).scheme](url)
+        self.connect = lambda: (open_opensearch if "SEARCH_URL" in os.environ else DRIVERS[urlsplit(url).scheme])(url)
         self.write = self.connect()
 
     def store(self, order):
@@ -94,7 +106,7 @@ class Ledger:
 
 
 def main():
-    ledger = Ledger(next(os.environ[name] for name in ("MYSQL_URL", "MONGODB_URL", "REDIS_URL", "CLICKHOUSE_URL") if name in os.environ))
+    ledger = Ledger(next(os.environ[name] for name in ("MYSQL_URL", "MONGODB_URL", "REDIS_URL", "CLICKHOUSE_URL", "SEARCH_URL") if name in os.environ))
     consumer = Consumer(
         {
             "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],

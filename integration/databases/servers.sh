@@ -89,3 +89,24 @@ start_clickhouse() {
 }
 
 dump_clickhouse() { clickhouse_query 'show databases' && clickhouse_query 'show tables' && clickhouse_query 'select * from ledger'; }
+
+opensearch_get() { curl -sS --fail-with-body "http://127.0.0.1:${moved[9200]}/$1" "${@:2}"; }
+
+start_opensearch() {
+  local home=$built/opensearch as_user=()
+  move 9200
+  move 9300
+  cp -r "$home/libexec/opensearch/config" config
+  sed -i '/logs/d' config/jvm.options
+  if [ "$(id -u)" = 0 ]; then # OpenSearch does not run as root
+    chmod o+x "$work"
+    chown -R nobody .
+    as_user=(setpriv --reuid nobody --regid nogroup --clear-groups)
+  fi
+  OPENSEARCH_PATH_CONF=$PWD/config OPENSEARCH_JAVA_HOME=$home/lib/jvm OPENSEARCH_JAVA_OPTS='-Xms256m -Xmx512m -XX:TieredStopAtLevel=1' \
+    serve "${as_user[@]}" "$home/libexec/opensearch/bin/opensearch" -E discovery.type=single-node -E network.host=127.0.0.1 -E "http.port=${moved[9200]}" \
+    -E "transport.port=${moved[9300]}" -E "path.data=$PWD/data" -E "path.logs=$PWD/logs" -E cluster.routing.allocation.disk.threshold_enabled=false
+  await opensearch_get 'ledger/_doc/a?refresh' -H 'Content-Type: application/json' -d '{"order_id": "o-01"}'
+}
+
+dump_opensearch() { opensearch_get '_cat/indices?h=index,docs.count'; }

@@ -131,9 +131,9 @@ func TestRealDataInRedis(t *testing.T) {
 		port := servertest.FreePort(t)
 		redis := commandtest.Start(t, nil, "", servertest.Find(t, "redis-server", "redis-server"), "--bind", "127.0.0.1", "--port", port, "--save", "")
 		redis.Find(t, &redis.Stdout, "Ready to accept")
-		code, _, stderr := sweep(t, "--dependency", "REDIS_URL=redis://127.0.0.1:"+port)
+		code, _, stderr := sweep(t, "--dependency", "REDIS_URL=redis://127.0.0.1:"+port, "--disturb", "true")
 		server := `Redis at 127\.0\.0\.1:` + port
-		wantMatches(t, stderr, `--dependency REDIS_URL names `+server+`\. .*databases#redis\nrunning without faults`,
+		wantMatches(t, stderr, `--dependency REDIS_URL names `+server+`\. .*no copy, because --disturb.*databases#redis\nrunning without faults`,
 			`all runs share these servers.*\n  `+server+`; .*\ntwo runs without faults disagree`)
 		if code != 2 {
 			t.Errorf("exit code %d", code)

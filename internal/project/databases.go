@@ -18,6 +18,9 @@ import (
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
+// redis is the product whose databases have numbers, and whose users need no name.
+const redis = "Redis"
+
 // A copied is a database of which each run gets a copy.
 type copied struct {
 	realdata.Database
@@ -116,7 +119,7 @@ func (p *Project) canCopy(s setting, at realdata.Database) bool {
 		p.Obstacles = append(p.Obstacles, s.String()+" names "+at.Product+", of which the runs get no copy: "+at.Recipe)
 		p.suggest("effects", "COMMAND", "prints what the program has written to "+at.Product+"; "+at.Recipe)
 	case !realdata.IsLocal(at.Host):
-		p.suggest("dependency", s.name+"="+realdata.SchemeOf(at.Product, "")+"://USER@localhost/DATABASE", "a test server in place of the other host")
+		p.suggest("dependency", s.name+"="+realdata.SchemeOf(at.Product, "")+"://"+cmp.Or(map[string]string{redis: "localhost"}[at.Product], "USER@localhost/DATABASE"), "a test server in place of the other host")
 	default:
 		return true
 	}
@@ -199,7 +202,10 @@ func (p *Project) addParts(all parts) {
 	}
 	u.Scheme = cmp.Or(u.Scheme, p.schemeAt(host, port))
 	at, _ := realdata.Locate(u.String())
-	if at.Recipe == "" && login.name.name == "" {
+	if at.Product == redis { // the copy has all databases
+		u.Path, login.name = "", setting{}
+		at, _ = realdata.Locate(u.String())
+	} else if at.Recipe == "" && login.name.name == "" {
 		if len(p.databases) == 0 || p.databases[0].Port != at.Port {
 			p.Obstacles = append(p.Obstacles, from.String()+" names a server, but no setting names its database")
 			p.suggest("dependency", "DATABASE_URL="+u.String()+"DATABASE", "then give the program {DATABASE_URL.host}, {DATABASE_URL.port} and {DATABASE_URL.database} with env")
@@ -220,7 +226,9 @@ func (p *Project) addParts(all parts) {
 		p.setVariable(cmp.Or(all.host.name, all.prefix+"HOST"), "{"+name+".host}", "the proxy in front of that copy")
 		p.setVariable(cmp.Or(all.port.name, all.prefix+"PORT"), "{"+name+".port}", "its port")
 	}
-	p.setVariable(login.name.name, "{"+name+".database}", "its name")
+	if login.name.name != "" {
+		p.setVariable(login.name.name, "{"+name+".database}", "its name")
+	}
 }
 
 var passwordSuffix = text.Regexp(`(?:PASSWORD|PASS|PWD)$`)
@@ -250,10 +258,7 @@ func (p *Project) schemeAt(host, port string) string {
 func (p *Project) addLogin(name, target string, at realdata.Database, from, password setting) {
 	p.addDependency(name, name+"="+target, at, from)
 	p.Program.Dependencies[len(p.Program.Dependencies)-1] = name + "=" + spec.WithPassword(target, password.value)
-	variable := "PGPASSWORD"
-	if at.Product == "MySQL" {
-		variable = "MYSQL_PWD"
-	}
+	variable := cmp.Or(map[string]string{"MySQL": "MYSQL_PWD", redis: "REDISCLI_AUTH"}[at.Product], "PGPASSWORD")
 	isInEnvFile := func(s setting) bool { return s.name == password.name && s.source == p.Program.EnvFile }
 	isFound := slices.Contains(spec.PasswordVariables(name), password.name) && slices.ContainsFunc(p.settings, isInEnvFile)
 	if known := p.settings.get(variable); password.value != "" && !isFound && (known.source != inEnvironment || known.value != password.value) {
@@ -263,5 +268,9 @@ func (p *Project) addLogin(name, target string, at realdata.Database, from, pass
 
 func (p *Project) addDependency(name, entry string, at realdata.Database, from setting) {
 	p.databases, p.Program.Dependencies = append(p.databases, copied{at, name}), append(p.Program.Dependencies, entry)
-	p.choose("dependency", entry, fmt.Sprintf("each run gets a copy of the %s database %s, from %s", at.Product, strconv.Quote(at.Name), from))
+	what := "the " + at.Product + " database " + strconv.Quote(at.Name)
+	if at.Product == redis {
+		what = "the keys of Redis"
+	}
+	p.choose("dependency", entry, fmt.Sprintf("each run gets a copy of %s, from %s", what, from))
 }

@@ -88,6 +88,11 @@ func TestChoices(t *testing.T) {
 			files: files{".env": "DB_HOST=localhost\nDB_PORT=3306\nDB_USER=app\nDB_PASS=s3cret\nDB_NAME=shop"},
 			want:  append([]string{env, "dependency DB_URL=mysql://app@localhost:3306/shop"}, parts...),
 		},
+		"Redis": {files: files{".env": "CACHE=redis://:s3cret@localhost/2"}, want: []string{env, "dependency CACHE"}},
+		"Redis in parts": {
+			files: files{".env": "REDIS_HOST=localhost\nREDIS_DB=1\nREDIS_PASSWORD=s3cret"},
+			want:  []string{env, "dependency REDIS_URL=redis://localhost", "env REDIS_HOST={REDIS_URL.host}", "env REDIS_PORT={REDIS_URL.port}"},
+		},
 		"parts beside a URL": {
 			files: files{".env": "DB_HOST=localhost\nDB_PORT=5432\nDB_NAME=shop\nDB_URL=postgres://app:s3cret@127.0.0.1/shop\nOTHER=postgresql://app:s3cret@localhost/shop"},
 			want:  slices.Concat([]string{env, "dependency DB_URL", "env OTHER={DB_URL}"}, parts),

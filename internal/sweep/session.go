@@ -138,6 +138,11 @@ func (s *session) tryArchives(ctx context.Context, without *baseline.Baseline) (
 // calibrate runs the program without faults. If those runs disagree, it tries them with the input files in order.
 func (s *session) calibrate(ctx context.Context) (*baseline.Baseline, error) {
 	b, err := s.calibrateWith(ctx, s.spec)
+	if e, ok := errors.AsType[baseline.NoEffectError](err); ok && e.HasOtherKeys {
+		s.notice("the program has no other outputs, so the sweep begins again, and compares the keys of Redis; --copy NAME saves this attempt")
+		s.spec.HasOnlyKeys = true
+		b, err = s.calibrateWith(ctx, s.spec)
+	}
 	if _, disagrees := errors.AsType[baseline.DisagreementError](err); !disagrees {
 		return b, err
 	}

@@ -57,6 +57,7 @@ type Baseline struct {
 
 	App *Application // in place of those, with --requests
 
+	OtherKeys     []string     // the tables of the keys of Redis that are no outputs
 	Expiring      []string     // the tables from which the program deletes rows by their age
 	Finished      compare.Run  // the final rows of each table that the program polls
 	TransitTopics []string     // the topics through which records only pass
@@ -75,6 +76,7 @@ type Baseline struct {
 	kindOf        []int        // see KindOf
 	leftOut       map[int]bool // the Tail of both runs
 	transitTables []string
+	otherKeys     map[string][]string          // see findOtherKeys
 	groups        map[trace.Partition][]string // that commit, see commonGroups
 }
 
@@ -96,6 +98,7 @@ func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording
 	base.Usual, base.UsualFed = story.NewRun(a.Acts, &a.Trace), a.Fed
 	base.UsualLog.Add(a.Log, b.Log)
 	base.CommitsOneShort = endsOneShort(a) && endsOneShort(b)
+	base.findOtherKeys(a, b)
 	base.groups, base.Profile.HasSilentGroup = commonGroups(a, b)
 	if a == b {
 		return base, nil
@@ -221,7 +224,7 @@ func hasMethod(r *compare.Reference, m compare.Method) bool {
 // checkSinks returns an error if nothing is compared, or if a flag names an output that the program does not have.
 func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) error {
 	if !slices.ContainsFunc(sinks, func(s compare.Sink) bool { return s.Method != compare.NotAtAll }) {
-		return SharedStateError{b.noEffect(r)}
+		return SharedStateError{NoEffectError{b.noEffect(r), len(r.OtherKeys) > 0}}
 	}
 	var names []string
 	for _, s := range sinks {
@@ -243,6 +246,12 @@ func (b *Baseline) checkSinks(sinks []compare.Sink, r *recording.Recording) erro
 		return SharedStateError{phrase.WithOutput("--effects prints nothing after a run without faults; does it look where the program writes? "+phrase.See("no-effect"), r.Output)}
 	}
 	return nil
+}
+
+// A NoEffectError says that no output can be compared.
+type NoEffectError struct {
+	error
+	HasOtherKeys bool // of Redis, which may be the outputs
 }
 
 // A DisagreementError says that the two runs without faults have different outputs.
@@ -299,6 +308,9 @@ func (b *Baseline) noEffect(r *recording.Recording) error {
 		hint = "does --effects look where the program writes?"
 	case len(b.Spec.DependencySpecs) > 0:
 		hint = "does it take its server from the variable of --dependency? Only the tables of a copied database and the requests of --calls are read; for others, use --effects"
+	}
+	if len(b.Survey.ExpiringKeys) > 0 {
+		hint = "keys of Redis with a time to live are not compared; " + hint
 	}
 	if len(b.Survey.OtherServers) > 0 {
 		hint += "; it connects to " + strings.Join(b.Survey.OtherServers, ", ")

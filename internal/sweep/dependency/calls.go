@@ -9,6 +9,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/rediscopy"
 )
 
 // maxCalls is the number of calls that a Proxy remembers at least. Older ones are forgotten.
@@ -38,6 +39,8 @@ type Call struct {
 	Answer *bool           // if it has returned one row with only true or false
 	Conn   int             // is the same for the calls of one connection
 	Txn    database.TxnPart
+
+	keys []rediscopy.Key // that it names
 }
 
 // WholeText returns the text of a call before it was cut for reports.

@@ -18,12 +18,14 @@ func (s *Server) isAskedFor() bool { return slices.Contains(s.options.Copies, s.
 // choosePlain returns why the user's flags ask for a plain proxy, or "".
 func (s *Server) choosePlain() string {
 	switch e := engineOf(address.Split(s.spec.URL)); {
-	case e == nil || !e.IsOptional || s.isAskedFor():
+	case (e == nil || !e.IsOptional) && !s.spec.IsRedis() || s.isAskedFor():
 		return ""
 	case s.spec.BelongsToRun():
 		return "the URL has a placeholder. To get one, add --copy " + s.spec.Name
 	case s.options.HasCommands:
 		return "the sweep has --effects or --setup. To get one, add --copy " + s.spec.Name
+	case s.spec.IsRedis():
+		return s.options.WhySharedRedis
 	}
 	return ""
 }
@@ -58,9 +60,9 @@ func (s *Server) NoCopy() []string { return s.noCopy.list() }
 // SharedWarning returns the warning that Open has given if all runs share a database of a kind that can be copied, or "".
 func (s *Server) SharedWarning() string { return s.sharedWarning }
 
-// warnIfShared warns of a plain proxy to a database that does not belong to a run.
+// warnIfShared warns of a plain proxy to a database that does not belong to a run. For Redis, package realdata does that.
 func (s *Server) warnIfShared() {
-	if s.whyPlain != "" && !s.spec.hasOwnServer() && !placeholder().MatchString(address.Split(s.spec.URL).Path) {
+	if s.whyPlain != "" && !s.spec.IsRedis() && !s.spec.hasOwnServer() && !placeholder().MatchString(address.Split(s.spec.URL).Path) {
 		a := address.Split(s.spec.URL)
 		s.sharedWarning = s.noCopy.add("plain", fmt.Sprintf("all runs write to your real database at %s, and its tables are not compared. There is no copy, because %s",
 			a.Host+a.Path, s.whyPlain))

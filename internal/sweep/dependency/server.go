@@ -37,6 +37,7 @@ type Options struct {
 	Copies             []string // the names of the databases that are copied in any case
 	Databases          []string // the names of the databases in the URLs of all dependencies
 	HasCommands        bool     // --effects or --setup, with which users make their own databases
+	WhySharedRedis     string   // why the runs need the user's own Redis, or ""
 
 	Application string // a name for the service's sessions that no other sweep has
 }
@@ -153,6 +154,9 @@ func (s *Server) connect(ctx context.Context) (upstream, error) {
 	if e := likelyEngineOf(a); err == nil && e != nil && server.speaks(ctx, e, startTimeout) {
 		return s.openDatabase(ctx, e, a)
 	}
+	if err == nil && s.HasCopies() && s.spec.IsRedis() {
+		return s.openRedis(ctx, server)
+	}
 	if kindOf(a) == HTTP {
 		return remoteHTTP(a, s.options), err
 	}
@@ -216,6 +220,9 @@ func (s *Server) Describe() string {
 		a.Path = ""
 	}
 	where := a.String()
+	if _, ok := s.upstream.(redisServer); ok {
+		where = "copies of " + where
+	}
 	if p, ok := s.upstream.(*databaseServer); ok {
 		host, port := p.host()
 		where = fmt.Sprintf("copies of database %q at %s", p.source.Name(), net.JoinHostPort(host, port))

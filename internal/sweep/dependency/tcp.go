@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/rediscopy"
 )
 
 // maxSilence ends an exchange that gets no response, because some protocols send none.
@@ -32,9 +33,14 @@ type tcpHandler struct {
 	server  tcpServer
 	proxy   *Proxy
 	secrets []string
+	redis   *redisCopy // nil for any other server
 }
 
-func (h *tcpHandler) close() {}
+func (h *tcpHandler) close() {
+	if h.redis != nil {
+		h.redis.Close()
+	}
+}
 
 func (h *tcpHandler) vars(port string) map[string]string {
 	a, host := h.server.address, loopback
@@ -64,8 +70,11 @@ type exchanges struct {
 	prepared statements  // of MySQL
 
 	// Only the goroutine for requests uses these.
-	isTLS bool // since some request
-	login mysqlLogin
+	isTLS   bool // since some request
+	login   mysqlLogin
+	session *rediscopy.Session // nil unless the server is a copy of Redis
+	number  int                // of that session
+	request rediscopy.Request  // in the last bytes
 
 	mu      sync.Mutex
 	waiting *call // for its response
@@ -80,6 +89,7 @@ func (e *exchanges) requests() {
 			e.drain()
 			return
 		}
+		e.followRedis(data[:n])
 		e.mu.Lock()
 		isNew := e.waiting == nil
 		e.mu.Unlock()
@@ -98,6 +108,7 @@ func (e *exchanges) beginCall(data []byte) (passed bool) {
 		return true
 	}
 	sent.Instance = e.instance
+	e.completeRedis(&sent)
 	c := e.begin(sent)
 	if !e.passRequest(c) {
 		e.end(c, false)
@@ -156,6 +167,9 @@ func (e *exchanges) responses() {
 		if c != nil {
 			e.prepared.respond(data[:n])
 			passed := c.pass(After, e.ctx.Done())
+			if !passed && e.handler.redis != nil {
+				e.handler.redis.leases.orphan(c.keys)
+			}
 			if e.end(c, passed); !passed {
 				return
 			}

@@ -135,6 +135,9 @@ func errorOrWait(r *recording.Recording) string {
 	if r.Failing != nil {
 		return r.Failing.String()
 	}
+	if len(r.Expiries) > 0 && r.Expiries[0].Key != "" {
+		return "the sweep had let the key " + phrase.Quote(r.Expiries[0].Key) + " expire, so that is no lease which holds it; if the program writes it later, use --wait"
+	}
 	if len(r.Expiries) > 0 && stillLeased(r) == nil {
 		return "the sweep had moved " + r.Expiries[0].Column + " back by a day, so no lease holds it; if a slow timer frees the row, use --wait"
 	}

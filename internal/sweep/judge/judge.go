@@ -85,6 +85,9 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	}
 	differences.outputs, differences.isWhole = short.Outputs, hasFinalAmounts && !mayLeaveAmountsOut
 	decision.Notes = slices.Concat(decision.Notes, note.OfNewSinks(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))
+	if differences.isWhole {
+		decision.Notes = append(decision.Notes, note.OfOtherKeys(b.ChangedKeys(r))...)
+	}
 	if isCompleted && comparesAll {
 		wrongFields = fieldsBesideStale(b.Reference.CompareFields(r.Outputs), short.Findings, r, b)
 	}

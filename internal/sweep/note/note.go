@@ -55,6 +55,7 @@ const (
 	SharedKey      = "shared-key"
 	Resent         = "resent"
 	TopicOrder     = "topic-order"
+	Keys           = "keys"
 )
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
@@ -67,7 +68,7 @@ var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData, SharedKey, Resent, TopicOrder,
+	RealData, SharedKey, Resent, TopicOrder, Keys,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.
@@ -163,6 +164,15 @@ func OfSecondEffect(sinks []string) Note {
 func OfTopicOrder(topics []string) Note {
 	return Note{Name: TopicOrder, Text: "the outputs seem to depend on the order in which " + phrase.TopicList(topics) + " are read, and Kafka keeps no order between topics: " +
 		"keep a record until the one that it needs has come, or complete its output then"}
+}
+
+// OfOtherKeys names the sinks with keys of Redis that a fault has changed, and that are no outputs.
+func OfOtherKeys(sinks []string) (notes []Note) {
+	for _, sink := range sinks {
+		name, keys, _ := strings.Cut(phrase.UserName(sink), ".")
+		notes = append(notes, Note{Name: Keys, Text: fmt.Sprintf("the keys %s in %s differ after a fault; if they are outputs and no cache, add --copy %[2]s", phrase.Quote(keys), name)})
+	}
+	return notes
 }
 
 // uncommitted describes the first partition whose end a group has not committed, or returns "".

@@ -40,6 +40,7 @@ func (p *Player) pause(v *stage.Snapshot) {
 		p.at.Started()
 	}
 	p.hintAtInput(v)
+	p.expireKeys(v)
 	c := &p.clock
 	var triggered <-chan struct{}
 	if p.Trap != nil {

@@ -166,7 +166,7 @@ func (p *Player) lookLast() {
 	if s := p.Stage; !p.Failed() {
 		p.broker.Finish(s.Context())
 		s.Outputs.PollLast()
-		p.Rec.Outputs = s.Outputs.Look()
+		p.Rec.Outputs, p.Rec.OtherKeys = s.Outputs.Look(), s.OtherKeys()
 	}
 }
 

@@ -24,6 +24,9 @@ const maxLeases = 1000
 // findLeases keeps the leases that a process has left. It runs before the next process starts, which may lease rows of its own.
 func (p *Player) findLeases(in *stage.Instance) {
 	s := p.Stage
+	for _, proxy := range s.Proxies {
+		proxy.Calls.Bury(in.Number)
+	}
 	if p.script.Goal == pace.AnyOutputs || p.Trial.KeepLeases || !p.Base.HasPolledTables() || p.Failed() {
 		return
 	}
@@ -45,6 +48,27 @@ func (p *Player) findLeases(in *stage.Instance) {
 			p.leases = text.AppendNew(p.leases, l)
 		}
 	}
+}
+
+// expireKeys ends the leases in Redis for which the program waits.
+func (p *Player) expireKeys(v *stage.Snapshot) {
+	if p.script.Goal == pace.AnyOutputs || p.Trial.KeepLeases {
+		return
+	}
+	for _, proxy := range p.Stage.Proxies {
+		for _, key := range proxy.Calls.EndLeases(p.Stage.Context(), committedIn(v)) {
+			p.Rec.Expiries = text.AppendNew(p.Rec.Expiries, recording.Expiry{Key: key})
+			p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: "the sweep lets the key " + phrase.Quote(key) + " expire, for which the program waits"})
+		}
+	}
+}
+
+// committedIn returns a number that changes with the progress of a group. A timer may commit the same offsets again and again.
+func committedIn(v *stage.Snapshot) (sum int) {
+	for _, input := range v.Inputs {
+		sum += int(input.Committed)
+	}
+	return sum
 }
 
 // expireLeases moves the times of the leases into the past, where the rows still have them.

@@ -155,7 +155,8 @@ func (p *Player) config(at Setting) *stage.Config {
 		KeepsActs: len(s.Inputs) > 0 || s.RequestFile != nil || len(s.Processes) > 0,
 		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
 		Input: s.Input, Aggregates: s.AggregateNames(), Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
-		SharesTopic: !at.Single, Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
+		ComparesKeys: func(name string) bool { return s.HasOnlyKeys || slices.Contains(s.Copies, name) },
+		SharesTopic:  !at.Single, Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
 		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, AcceptsUnknown: cell.AcceptsUnknown(t.Cell)},
 	}
 	if p.script.TwoInstances || s.ProcessCount() > 1 {

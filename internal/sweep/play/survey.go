@@ -205,7 +205,7 @@ func (p *Player) survey() {
 	v.Usage = s.Measure()
 	s.CompleteEarly(v.Early)
 	for _, proxy := range s.Proxies {
-		v.Unreadable = append(v.Unreadable, proxy.Unreadable...)
+		v.Unreadable, v.ExpiringKeys = append(v.Unreadable, proxy.Unreadable...), append(v.ExpiringKeys, proxy.Expiring...)
 	}
 	for i := range v.Calls {
 		proxy := s.Proxies[i]

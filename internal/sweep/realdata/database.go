@@ -20,6 +20,9 @@ func Locate(url string) (Database, bool) {
 	if l.product != nil {
 		d.Product, d.Recipe = l.product.name, l.product.recipe
 	}
+	if l.canBeCopied() {
+		d.Recipe = ""
+	}
 	return d, ok
 }
 

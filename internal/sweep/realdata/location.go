@@ -88,6 +88,11 @@ func withoutSecrets(a address.Address) address.Address {
 	return a
 }
 
+// canBeCopied reports whether the server is a Redis without TLS.
+func (l location) canBeCopied() bool {
+	return l.product == redis && !strings.HasPrefix(l.url, "rediss:") && !strings.HasPrefix(l.url, "valkeys:")
+}
+
 func (l location) isSocket() bool { return strings.HasPrefix(l.host, "/") }
 
 func (l location) isLocal() bool {

@@ -25,10 +25,13 @@ const (
 // inFile stands for SQLite and H2. They have no server, so no connection shows whether the program uses them.
 var inFile = &product{recipe: fileRecipe}
 
+// redis has copies as a dependency, and a recipe for the cases without one.
+var redis = &product{name: "Redis", schemes: []string{"redis", "rediss", "valkey", "valkeys"}, port: "6379", socket: "redis", recipe: "see fencepost docs databases#redis"}
+
 var products = []*product{
 	{name: "PostgreSQL", schemes: dependency.SchemesOf("PostgreSQL"), port: "5432", socket: ".s.PGSQL."},
 	{name: "MySQL", schemes: dependency.SchemesOf("MySQL"), port: "3306", socket: "mysql"},
-	{name: "Redis", schemes: []string{"redis", "rediss", "valkey", "valkeys"}, port: "6379", socket: "redis", recipe: "see fencepost docs databases#redis"},
+	redis,
 	{name: "MongoDB", schemes: []string{"mongodb"}, port: "27017", socket: "mongodb", recipe: "see fencepost docs database-copies#mongodb"},
 	{name: "ClickHouse", schemes: []string{"clickhouse"}, port: "8123", recipe: "see fencepost docs database-copies#clickhouse"},
 	{name: "Elasticsearch or OpenSearch", schemes: []string{"elasticsearch", "opensearch"}, port: "9200", recipe: otherRecipe},

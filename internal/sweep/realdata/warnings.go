@@ -86,7 +86,7 @@ func (s *server) isReal() bool {
 
 // isOfRun reports whether each run has a database of its own at a server.
 func (s *server) isOfRun() bool {
-	return s.dependency != nil && (s.dependency.Kind().IsDatabase() || s.dependency.Spec().BelongsToRun())
+	return s.dependency != nil && (s.dependency.HasCopies() || s.dependency.Spec().BelongsToRun())
 }
 
 func (s *server) sharedWarning() string {
@@ -140,7 +140,7 @@ func (s *server) fullTitle() string {
 	switch {
 	case s.product == inFile:
 		return fmt.Sprintf("the database %q", s.url)
-	case s.database == "":
+	case s.database == "", s.product == redis:
 		return s.title()
 	}
 	return fmt.Sprintf("the database %q of %s", s.database, s.title())
@@ -157,22 +157,25 @@ func (w *Watch) remedy(s *server) string {
 	if s.copiedAs != nil {
 		return fmt.Sprintf("give the program {%s} in place of that address, and any other database a --dependency of its own", s.copiedAs.Spec().Name)
 	}
-	if s.product == nil || s.product.recipe != "" {
+	if s.product == redis && s.dependency != nil && s.dependency.WhyNoCopy() != "" {
+		return "there is no copy, because " + s.dependency.WhyNoCopy() + "; " + s.recipe()
+	}
+	if s.product == nil || s.product.recipe != "" && !s.canBeCopied() {
 		return "to give each run its own, " + s.recipe()
 	}
 	name, url, before := s.variable.name, s.url, ""
 	if s.dependency != nil {
 		name = s.dependency.Spec().Name
 	}
-	if s.database == "" || !(dependency.Spec{URL: url}).Kind().IsDatabase() {
+	if d := (dependency.Spec{URL: url}); !d.IsRedis() && (s.database == "" || !d.Kind().IsDatabase()) {
 		url = s.exampleURL()
 	}
 	url = withLogin(url)
-	if !strings.Contains(s.url, "://") { // the program knows only the server
+	if !strings.Contains(s.url, "://") || s.variable.isPort { // the program knows only the server
 		name, before = "NAME", "let the program read its URL from a variable, and "
 	}
 	flags := "--dependency " + text.ShellWord(name+"="+url)
-	if s.product.name == "MySQL" && (w.program.HasSetup || w.program.HasEffects) {
+	if s.product.name != "PostgreSQL" && (w.program.HasSetup || w.program.HasEffects) {
 		flags += " --copy " + name
 	}
 	return "to give each run a copy, " + before + "add " + text.Printable(flags)
@@ -186,6 +189,12 @@ func (s *server) recipe() string {
 }
 
 func (s *server) exampleURL() string {
+	if s.product == redis && s.isSocket() {
+		return "redis://localhost"
+	}
+	if s.product == redis {
+		return "redis://" + s.server()
+	}
 	if s.isSocket() {
 		return s.product.schemes[0] + "://USER@localhost/DATABASE"
 	}

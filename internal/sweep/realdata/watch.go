@@ -34,6 +34,8 @@ type Program struct {
 type Server interface {
 	Spec() dependency.Spec
 	Kind() dependency.Kind
+	HasCopies() bool
+	WhyNoCopy() string
 	SharedWarning() string
 	Bypass() (isWatched bool, err error)
 }
@@ -98,7 +100,7 @@ func Begin(p Program) *Watch {
 
 func (p *Program) protectionOf(d Server) protection {
 	switch {
-	case d.Kind().IsDatabase():
+	case d.HasCopies():
 		return copied
 	case p.HasSetup, p.HasEffects, d.Spec().BelongsToRun():
 		return byUser
@@ -123,7 +125,7 @@ func (w *Watch) addVariable(v variable) {
 	for _, other := range w.servers {
 		switch {
 		case !other.isSame(l):
-		case other.dependency != nil && other.dependency.Kind().IsDatabase():
+		case other.dependency != nil && other.dependency.HasCopies():
 			s.copiedAs = other.dependency
 		case other.variable.isOnlyHint():
 		default:

@@ -54,6 +54,8 @@ func dependencyAt(url string) []Server {
 
 func (n named) Spec() dependency.Spec { return n.spec }
 func (n named) Kind() dependency.Kind { return n.spec.Kind() }
+func (n named) HasCopies() bool       { return n.Kind().IsDatabase() }
+func (n named) WhyNoCopy() string     { return "it is a test" }
 func (n named) SharedWarning() string { return "" }
 func (n named) Bypass() (bool, error) { return n.isWatched, nil }
 
@@ -79,6 +81,7 @@ func TestURLs(t *testing.T) {
 		"postgres:///shop?host=/run/postgresql":                     "PostgreSQL at /run/postgresql",
 		"mysql://app:hunter2@127.0.0.1":                             "--dependency X=mysql://USER@127.0.0.1:3306/DATABASE",
 		"rediss://:hunter2@cache/0":                                 "Redis at cache:6379. Each run may write to your real data there; to give each run its own, see fencepost docs databases#redis",
+		"redis://:hunter2@cache/0":                                  "add --dependency 'X=redis://:***@cache/0'",
 		"localhost:6379":                                            "Redis at localhost:6379",
 		"mongodb://app:hunter2@a:27018,b:27018/shop":                `"shop" of MongoDB at a:27018`,
 		"mongodb+srv://app:hunter2@cluster.example.com/shop":        "MongoDB at cluster.example.com",

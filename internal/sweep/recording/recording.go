@@ -65,6 +65,7 @@ type Recording struct {
 	Fed         []trace.Location // of each input record
 	FedAt       []float64        `json:",omitempty"` // when each was written, as in the timeline
 	Outputs     compare.Run
+	OtherKeys   compare.Run `json:",omitempty"` // those of Redis that are no outputs
 
 	IsExperiment bool        `json:",omitempty"` // the run only explains the bug of a cell
 	Requests     *RequestRun `json:",omitempty"` // with --requests
@@ -101,6 +102,7 @@ type Lease struct {
 // An Expiry says that the sweep has moved the times of a column into the past, or why it could not.
 type Expiry struct {
 	Column string // see compare.FieldName
+	Key    string `json:",omitempty"` // of Redis, which the sweep has deleted in place of that
 	Error  string `json:",omitempty"`
 }
 
@@ -179,6 +181,7 @@ type Survey struct {
 	Unknown      []string `json:",omitempty"` // topics that it has asked for, and that do not exist
 	Empty        []string `json:",omitempty"` // declared topics without input or output
 	Unused       []string `json:",omitempty"` // topics without a record that are read, declared or asked for, whatever their names
+	ExpiringKeys []string `json:",omitempty"` // the tables of the keys of Redis that have a time to live
 	Unreadable   []string `json:",omitempty"` // the sinks of the tables on which the URL's user has no privilege
 	OtherServers []string `json:",omitempty"` // other addresses that it connects to
 

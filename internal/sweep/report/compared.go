@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -118,7 +119,15 @@ func notCompared(r *result.Result) []string {
 			sinks.add(s.Name, ", which the program writes before it has input")
 		}
 	}
-	return append(sinks.items(), skippedFields(r)...)
+	return slices.Concat(sinks.items(), keyItems(r.ExpiringKeys, "which have a time to live"), keyItems(r.OtherKeys, "which only --copy makes outputs"), skippedFields(r))
+}
+
+// keyItems names the tables of some keys of Redis.
+func keyItems(tables []string, why string) []string {
+	if tables == nil {
+		return nil
+	}
+	return []string{"the keys " + text.Printable(text.JoinAnd(text.FirstFew(tables, phrase.MaxListed))) + ", " + why}
 }
 
 // maxFields is the number of fields that a report names for each reason. The JSON report has all.

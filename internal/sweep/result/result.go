@@ -30,15 +30,17 @@ type Result struct {
 	Planned   int           `json:"planned"` // cells, also if the sweep was interrupted
 	Findings  []Finding     `json:"findings"`
 
-	Service     bool           `json:"service"`
-	AtLeastOnce bool           `json:"at_least_once,omitempty"` // duplicates are allowed
-	Input       int            `json:"input,omitempty"`         // records
-	Requests    int            `json:"requests,omitempty"`      // of --requests
-	InputTopics []string       `json:"input_topics,omitempty"`
-	InputHash   string         `json:"input_hash,omitempty"`
-	MayRepeat   []string       `json:"may_repeat,omitempty"` // the compared outputs in which duplicates are allowed
-	Compared    []compare.Sink `json:"compared,omitempty"`
-	NotCompared []string       `json:"not_compared,omitempty"` // topics that the program writes
+	Service      bool           `json:"service"`
+	AtLeastOnce  bool           `json:"at_least_once,omitempty"` // duplicates are allowed
+	Input        int            `json:"input,omitempty"`         // records
+	Requests     int            `json:"requests,omitempty"`      // of --requests
+	InputTopics  []string       `json:"input_topics,omitempty"`
+	InputHash    string         `json:"input_hash,omitempty"`
+	MayRepeat    []string       `json:"may_repeat,omitempty"` // the compared outputs in which duplicates are allowed
+	Compared     []compare.Sink `json:"compared,omitempty"`
+	ExpiringKeys []string       `json:"expiring_keys,omitempty"` // the tables of the keys of Redis that have a time to live, and so are not compared
+	OtherKeys    []string       `json:"other_keys,omitempty"`    // those in which a difference is only a note
+	NotCompared  []string       `json:"not_compared,omitempty"`  // topics that the program writes
 
 	// WithoutFaults says how many outputs the records have in those runs, each a phrase.
 	WithoutFaults []string `json:"without_faults,omitempty"`
@@ -84,7 +86,7 @@ type Result struct {
 func (r *Result) Describe(b *baseline.Baseline) {
 	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Program.KeepsRunning(), b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
-	r.Input, r.InputTopics = b.Profile.Records, b.Profile.Inputs
+	r.Input, r.InputTopics, r.ExpiringKeys, r.OtherKeys = b.Profile.Records, b.Profile.Inputs, b.Survey.ExpiringKeys, b.OtherKeys
 	if b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.Lead > 0
 	}

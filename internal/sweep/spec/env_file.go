@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/dotenv"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -63,7 +64,7 @@ func withPasswordFrom(values map[string]string, dependency, target string) strin
 	return target
 }
 
-// WithPassword adds a password to the URL of a database that has a user and no password. It returns any other URL as it is.
+// WithPassword adds a password to the URL of a database that has a user and no password. Redis needs no user. It returns any other URL as it is.
 func WithPassword(target, password string) string {
 	a := address.Split(target)
 	hasParam := func(key string) bool {
@@ -73,7 +74,7 @@ func WithPassword(target, password string) string {
 	switch {
 	case password == "", strings.HasPrefix(a.Scheme, "http"), strings.Contains(a.User, ":"), hasParam("password"):
 		return target
-	case a.User != "":
+	case a.User != "" || (dependency.Spec{URL: target}).IsRedis():
 		a.User = strings.TrimSuffix(a.User, "@") + ":" + escaped + "@"
 	case hasParam("user"):
 		a.Params = append(a.Params, "password="+escaped)

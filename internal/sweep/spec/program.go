@@ -212,8 +212,8 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 		all = append(all, d)
 	}
 	for _, name := range p.Copies {
-		if !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Name == name && d.Kind().IsDatabase() }) {
-			return nil, fmt.Errorf("--copy %q: want the NAME of a --dependency with a URL of MySQL, MariaDB or PostgreSQL", name)
+		if !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Name == name && (d.Kind().IsDatabase() || d.IsRedis()) }) {
+			return nil, fmt.Errorf("--copy %q: want the NAME of a --dependency with a URL of MySQL, MariaDB, PostgreSQL or Redis", name)
 		}
 	}
 	if len(p.Calls) > 0 && !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Kind() == dependency.HTTP }) {

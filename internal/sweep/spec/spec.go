@@ -32,6 +32,7 @@ type Spec struct {
 
 	Members         []Member               // with --input, the one that reads it is first once that is known
 	Habits          map[string]pace.Habits // nil until they are learned
+	HasOnlyKeys     bool                   // the program has no output but the keys of Redis
 	Background      *compare.Background    // nil until the program has been watched for one
 	Topics          []string               // that each run creates
 	RequestFile     *RequestFile           // or nil
@@ -107,7 +108,7 @@ func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 		options.Databases = append(options.Databases, spec.Vars()[spec.Name+".database"])
 	}
 	for _, spec := range s.DependencySpecs {
-		options.Response = s.ResponseOf[spec.Name]
+		options.Response, options.WhySharedRedis = s.ResponseOf[spec.Name], s.whySharedRedis(spec)
 		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {
 			return fmt.Errorf("%w\n%s", explainVariable(err, spec.Name+"="+spec.URL), phrase.See("a-dependency-fails"))
@@ -124,6 +125,23 @@ func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 		notice("each run repeats the program's calls to " + strings.Join(repeated, "; "))
 	}
 	return nil
+}
+
+// whySharedRedis returns why a copy would lack something that reaches the program at the user's server, or "".
+func (s *Spec) whySharedRedis(d dependency.Spec) string {
+	place := func(d dependency.Spec) [3]string {
+		all := d.Vars()
+		return [3]string{all[d.Name+".host"], all[d.Name+".port"], cmp.Or(all[d.Name+".database"], "0")}
+	}
+	if s.Disturb != "" {
+		return "--disturb may act on that server. To get one, add --copy " + d.Name
+	}
+	for _, other := range s.DependencySpecs {
+		if other.Name != d.Name && place(other) == place(d) {
+			return fmt.Sprintf("%s names it, too. To get one, keep one --dependency, and give the program the other variable with --env", other.Name)
+		}
+	}
+	return ""
 }
 
 // Close drops the databases that open and the runs have created.

@@ -15,7 +15,7 @@ func (v *Variables) protect(env []string, instance int) []string {
 	values := valuesOf(env)
 	for _, d := range v.dependencies {
 		p, ok := d.(*Proxy)
-		if !ok || !p.Kind.IsDatabase() {
+		if !ok || !p.Calls.Server().HasCopies() {
 			continue
 		}
 		server := p.Calls.Server()
@@ -24,7 +24,7 @@ func (v *Variables) protect(env []string, instance int) []string {
 				env = append(env, name+"="+p.Calls.Vars(instance)[p.name])
 			}
 		}
-		if values["PGAPPNAME"] == "" {
+		if values["PGAPPNAME"] == "" && p.Kind.IsDatabase() {
 			env = append(env, "PGAPPNAME="+server.Application())
 		}
 	}

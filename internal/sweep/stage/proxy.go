@@ -28,9 +28,12 @@ type Proxy struct {
 	LacksTransactions bool     // a table that was read does
 	Unreadable        []string // the sinks of the tables that the last poll had no privilege for
 
-	prefix    string // of the names of tables, if the program has several databases
-	ignores   func(name string) bool
-	isOrdered bool // rows get their serial numbers
+	Expiring []string // the tables of the keys of Redis that had a time to live at the last poll
+
+	comparesKeys bool   // of Redis
+	prefix       string // of the names of tables, if the program has several databases
+	ignores      func(name string) bool
+	isOrdered    bool // rows get their serial numbers
 
 	untouched []string  // the large tables that were not read at some poll
 	bypassed  time.Time // when the program was first seen to connect to the server itself
@@ -42,7 +45,8 @@ type Proxy struct {
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	c := s.config
 	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores, isOrdered: s.Kafka.Ordered}
-	if slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
+	p.comparesKeys = c.ComparesKeys(p.name)
+	if server.Spec().IsRedis() || slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
 		p.prefix = p.name + "."
 	}
 	calls, err := server.Start(s.Context(), dependency.Run{
@@ -191,6 +195,9 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 		return Effects{}, fatalError{err}
 	}
 	tables, err := p.Calls.Tables(ctx)
+	if p.comparesKeys && tables == nil && err == nil {
+		tables, err = p.readKeys(ctx)
+	}
 	if err != nil {
 		return Effects{}, err
 	}

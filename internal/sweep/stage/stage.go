@@ -39,14 +39,16 @@ type Config struct {
 	Templates                        []spec.Template
 	NumbersInstances                 bool // {instance} is replaced
 
-	Input       *spec.Input
-	Aggregates  []string // the user's names of the sinks that hold updates
-	Servers     []*dependency.Server
-	Polls       map[string][]string // by dependency, the shapes of calls that are no work
-	Background  *compare.Background // may be nil
-	KeepsActs   bool                // see trace.KeepActs
-	OtherIDs    bool                // the sequences of databases are raised
-	SharesTopic bool                // with other runs, if the cluster is a real one
+	Input      *spec.Input
+	Aggregates []string // the user's names of the sinks that hold updates
+	Servers    []*dependency.Server
+	Polls      map[string][]string // by dependency, the shapes of calls that are no work
+	Background *compare.Background // may be nil
+
+	ComparesKeys func(dependency string) bool // of Redis
+	KeepsActs    bool                         // see trace.KeepActs
+	OtherIDs     bool                         // the sequences of databases are raised
+	SharesTopic  bool                         // with other runs, if the cluster is a real one
 
 	Startup        time.Duration // how long the program takes to start, if that is known
 	Timeout        time.Duration // of Setup and Teardown

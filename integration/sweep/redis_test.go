@@ -1,0 +1,119 @@
+//go:build unix
+
+package sweep_test
+
+import (
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// usersRedis returns the URL of a server with one balance, which it must still have when the test ends.
+func usersRedis(t *testing.T) string {
+	t.Helper()
+	url := servertest.Redis(t)
+	ask := func(args ...string) string {
+		login := []string{"--no-auth-warning", "-u", strings.Replace(url, "//:", "//default:", 1)}
+		out, err := exec.Command(servertest.Find(t, "redis-cli", "redis-tools"), append(login, args...)...).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return string(out)
+	}
+	ask("hset", "account:cem", "cents", "500")
+	t.Cleanup(func() {
+		if got := ask("keys", "*") + ask("hget", "account:cem", "cents"); got != "account:cem\n500\n" {
+			t.Errorf("the original has %q", got)
+		}
+	})
+	return url
+}
+
+func TestDependencyRedis(t *testing.T) {
+	t.Parallel()
+	sweep := func(t *testing.T, design, bug string, flags ...string) result.Result {
+		command := service(t, design, bug)
+		t.Parallel()
+		flags = append(flags, "--input", "orders="+ordersFile(t), "--dependency", "REDIS_URL="+usersRedis(t), "--forbid", "real-data")
+		if design != "redis-balance" {
+			flags = append(flags, "--dependency", "DATABASE_URL="+newBilling(t, postgres.Get(t)), "--expect", "ledger=exactly-once")
+		}
+		return sweepCommand(t, nil, flags, command)
+	}
+	wantPass := func(t *testing.T, r result.Result) {
+		t.Helper()
+		if len(r.Cells) == 0 || slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome != cell.ExactlyOnce }) {
+			t.Errorf("got %+v", r.Cells)
+		}
+	}
+	t.Run("keys are the only outputs", func(t *testing.T) {
+		r := sweep(t, "redis-balance", "repeats", "--only", "REDIS_URL/after/cut/1")
+		wantFinding(t, r, cell.WrongValue, `REDIS_URL.account.cents of "account:cem" is 528, and 526`, "o-02")
+	})
+	t.Run("a script", func(t *testing.T) {
+		r := sweep(t, "redis-balance", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL")
+		if wantPass(t, r); !slices.Equal(r.ExpiringKeys, []string{"REDIS_URL.seen"}) {
+			t.Errorf("the keys with a time to live are %q", r.ExpiringKeys)
+		}
+	})
+	t.Run("a lease", func(t *testing.T) {
+		wantPass(t, sweep(t, "redis-lease", "", "--only", "REDIS_URL/after/kill/1"))
+	})
+	t.Run("keys beside tables", func(t *testing.T) {
+		r := sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1")
+		if wantPass(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Keys && strings.Contains(n.Text, "deliveries") }) {
+			t.Errorf("the notes are %+v", r.Notes)
+		}
+	})
+	t.Run("keys beside tables, with --copy", func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		wantFinding(t, sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1", "--copy", "REDIS_URL"), cell.WrongValue, "REDIS_URL.deliveries")
+	})
+	t.Run("a mark before the work", func(t *testing.T) {
+		tier.Need(t, tier.Full)
+		wantFinding(t, sweep(t, "sql-cache", "marks-first", "--only", "REDIS_URL/after/cut/1"), cell.Lost, "o-02")
+	})
+}
+
+func TestRedisCopyEndsWithAKilledSweep(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "port")
+	sweep := commandtest.Start(t, nil, "", commandtest.Path(t), "sweep", "--parallel", "1", "--input", "orders="+ordersFile(t), "--dependency", "REDIS_URL="+usersRedis(t),
+		"--copy", "REDIS_URL", "--setup", "echo {REDIS_URL.port} >"+file, "--", "sleep", "600")
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
+	var port []byte
+	for len(port) == 0 {
+		select {
+		case <-tick.C:
+			port, _ = os.ReadFile(file)
+		case <-sweep.Ended:
+			t.Fatal(sweep.Stderr.String())
+		}
+	}
+	conn, err := net.Dial("tcp", "127.0.0.1:"+strings.TrimSpace(string(port)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	sweep.Signal(t, syscall.SIGKILL)
+	if err := conn.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := conn.Read(make([]byte, 1)); os.IsTimeout(err) {
+		t.Error("the server still runs")
+	}
+}
