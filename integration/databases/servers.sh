@@ -7,8 +7,10 @@
 # moved maps the usual port of a server, which the page has, to the port of the server that runs here.
 declare -A moved=()
 
-# move USUAL chooses a free port of loopback in place of a usual one.
-move() { moved[$1]=$("$python" -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'); }
+# move USUAL chooses a free port of loopback in place of a usual one. It is below those of connections, which could take it during a slow start.
+move() {
+  until moved[$1]=$((11000 + RANDOM % 4000)) && "$python" -c "import socket; socket.create_server(('127.0.0.1', ${moved[$1]}))" 2>/dev/null; do :; done
+}
 
 # serve COMMAND... starts a server, which runs until stop_server.
 serve() {
@@ -27,7 +29,7 @@ stop_server() {
 await() {
   local deadline=$((SECONDS + 60))
   until "$@" >/dev/null 2>&1; do
-    if ! kill -0 "$server" || ((SECONDS > deadline)); then fail "the server does not start: $(tail server.log)"; fi
+    if ! kill -0 "$server" || ((SECONDS > deadline)); then fail "the server does not start: $(grep -v "^\sat " server.log | tail)"; fi
     sleep 0.2
   done
 }
@@ -96,6 +98,7 @@ start_opensearch() {
   local home=$built/opensearch as_user=()
   move 9200
   move 9300
+  moved[10000]=10000 # the size of a search, and no port
   cp -r "$home/libexec/opensearch/config" config
   sed -i '/logs/d' config/jvm.options
   if [ "$(id -u)" = 0 ]; then # OpenSearch does not run as root
