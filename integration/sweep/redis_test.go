@@ -70,7 +70,10 @@ func TestDependencyRedis(t *testing.T) {
 		}
 	})
 	t.Run("a lease", func(t *testing.T) {
-		wantPass(t, sweep(t, "redis-lease", "", "--only", "REDIS_URL/after/kill/1"))
+		r := sweep(t, "redis-lease", "", "--only", "REDIS_URL/after/kill/1")
+		if wantPass(t, r); !slices.ContainsFunc(r.Notes, func(n note.Note) bool { return n.Name == note.Keys && strings.Contains(n.Text, "expire early") }) {
+			t.Errorf("the notes are %+v", r.Notes)
+		}
 	})
 	t.Run("keys beside tables", func(t *testing.T) {
 		r := sweep(t, "redis-counter", "", "--only", "REDIS_URL/after/cut/1")

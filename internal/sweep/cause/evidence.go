@@ -2,6 +2,7 @@ package cause
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
@@ -241,7 +242,7 @@ func (e *Evidence) suspects() []int {
 		if !wasFed(e.Rec.Fed[input]) {
 			continue
 		}
-		namesRow := index.Mentions(input, row)
+		namesRow := index.Mentions(input, row) || index.Mentions(input, row[strings.LastIndexByte(row, ':')+1:]) // as in the key account:ana
 		isRowNamed = isRowNamed || namesRow
 		switch {
 		case input == e.record:

@@ -14,10 +14,12 @@ import (
 
 const (
 	minAsks     = 3
-	minAskTime  = 2 * time.Second
 	maxWatched  = 100_000                // keys
 	renewalSlop = 500 * time.Millisecond // by which two readings of one expiry may differ
 )
+
+// minAskTime leaves a program the time to give up, and to skip its record. Tests shorten it.
+var minAskTime = 8 * time.Second
 
 type watchedKey struct {
 	writers  []int // the instances

@@ -122,6 +122,8 @@ func TestRedisKeys(t *testing.T) {
 
 // TestRedisLeases lets a process ask for several keys. Only one is a lease whose holder is dead.
 func TestRedisLeases(t *testing.T) {
+	defer func(usual time.Duration) { minAskTime = usual }(minAskTime)
+	minAskTime = time.Second
 	p := start(t, open(t, "CACHE="+servertest.Redis(t), Options{}), Run{})
 	first, second := p.Vars(1)["CACHE"], p.Vars(2)["CACHE"]
 	cli(t, first, "SET lease 1 EX 300", "SET mark 1 EX 300", "SET renewed 1 EX 300", "SET forever 1")

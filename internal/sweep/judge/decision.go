@@ -45,7 +45,7 @@ type Decision struct {
 
 // Decide judges a run.
 func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decision {
-	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: slices.Concat(note.OfExpired(r), note.OfTeardown(r), note.OfSharedKey(r))}
+	decision := &Decision{Outcome: cell.ExactlyOnce, Events: slices.Clone(r.Events), Notes: slices.Concat(note.OfExpired(r), note.OfTeardown(r), note.OfSharedKey(r), note.OfExpiredKeys(r))}
 	switch {
 	case r.Error != "":
 		judgeError(decision, r, rules.IsLenient)

@@ -175,6 +175,15 @@ func OfOtherKeys(sinks []string) (notes []Note) {
 	return notes
 }
 
+// OfExpiredKeys says that the sweep has ended a lease in Redis, which may hide what a program does that gives up later.
+func OfExpiredKeys(r *recording.Recording) []Note {
+	if !slices.ContainsFunc(r.Expiries, func(e recording.Expiry) bool { return e.Key != "" }) {
+		return nil
+	}
+	return []Note{{Name: Keys, Text: "the program kept asking Redis for a key of a dead process, so the sweep let that key expire early; " +
+		"if the program gives up before the key really expires, it must not commit the record"}}
+}
+
 // uncommitted describes the first partition whose end a group has not committed, or returns "".
 func uncommitted(r *recording.Recording) string {
 	ends := map[string]int{} // the last input record, by partition

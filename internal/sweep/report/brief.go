@@ -48,7 +48,7 @@ func briefNotCompared(r *result.Result) string {
 			fields = append(fields, compare.FieldName(s.Name, f.Field))
 		}
 	}
-	return strings.Join(nonEmpty(append(sinks.items(), text.JoinSome(fields, maxBriefFields, "more field"))...), "; ")
+	return strings.Join(nonEmpty(append(append(keyItems(r), sinks.items()...), text.JoinSome(fields, maxBriefFields, "more field"))...), "; ")
 }
 
 // briefKinds names the kinds that are not left out. The row "not tried" counts the others.

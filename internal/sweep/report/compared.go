@@ -119,15 +119,19 @@ func notCompared(r *result.Result) []string {
 			sinks.add(s.Name, ", which the program writes before it has input")
 		}
 	}
-	return slices.Concat(sinks.items(), keyItems(r.ExpiringKeys, "which have a time to live"), keyItems(r.OtherKeys, "which only --copy makes outputs"), skippedFields(r))
+	return slices.Concat(keyItems(r), sinks.items(), skippedFields(r))
 }
 
-// keyItems names the tables of some keys of Redis.
-func keyItems(tables []string, why string) []string {
-	if tables == nil {
-		return nil
+// keyItems names the keys of Redis that are no outputs.
+func keyItems(r *result.Result) (items []string) {
+	add := func(tables []string, why string) {
+		if tables != nil {
+			items = append(items, "the keys "+text.JoinAnd(text.FirstFew(tables, phrase.MaxListed))+", "+why)
+		}
 	}
-	return []string{"the keys " + text.Printable(text.JoinAnd(text.FirstFew(tables, phrase.MaxListed))) + ", " + why}
+	add(r.ExpiringKeys, "which have a time to live")
+	add(r.OtherKeys, "which only --copy makes outputs")
+	return items
 }
 
 // maxFields is the number of fields that a report names for each reason. The JSON report has all.
