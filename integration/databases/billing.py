@@ -106,7 +106,8 @@ class Ledger:
 
 
 def main():
-    ledger = Ledger(next(os.environ[name] for name in ("MYSQL_URL", "MONGODB_URL", "REDIS_URL", "CLICKHOUSE_URL", "SEARCH_URL") if name in os.environ))
+    names = "MYSQL_URL", "MONGODB_URL", "REDIS_URL", "CLICKHOUSE_URL", "SEARCH_URL"
+    ledger = Ledger(next(os.environ[name] for name in names if name in os.environ))
     consumer = Consumer(
         {
             "bootstrap.servers": os.environ["KAFKA_BOOTSTRAP_SERVERS"],
