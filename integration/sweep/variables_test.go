@@ -78,6 +78,9 @@ var variableChecks = map[string]map[string]variableCheck{
 			defer client.Close()
 			return client.Ping(t.Context()) == nil
 		},
+		"{brokers.port}": func(_ *testing.T, value string, all told) bool {
+			return value != "" && strings.HasSuffix(all["{brokers}"], ":"+value)
+		},
 		"KAFKA_BOOTSTRAP_SERVERS":                         sameAs("{brokers}"),
 		"SPRING_KAFKA_BOOTSTRAP_SERVERS":                  sameAs("{brokers}"),
 		"SPRING_KAFKA_PRODUCER_BOOTSTRAP_SERVERS":         sameAs("{brokers}"),
