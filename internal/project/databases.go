@@ -62,6 +62,8 @@ func (p *Project) findDatabases() {
 		}
 		isPart := hostName().MatchString(s.name) && !strings.Contains(s.value, "://") // as DB_HOST=localhost:5432
 		switch {
+		case at.IsFile && strings.Contains(s.value, "{dir}") && s.source == inCommand: // each run has its own
+			p.suggest("effects", "sqlite3 "+s.value+" 'select * from orders'", "prints what the program has written")
 		case isAddress && !isPart && (at.Product != "" || at.IsFile):
 			p.addURL(s, at)
 		case !isAddress && inDSN().MatchString(s.value):
@@ -113,7 +115,9 @@ func (p *Project) canCopy(s setting, at realdata.Database) bool {
 		if scheme, _, isURL := strings.Cut(s.value, ":"); isURL {
 			own = scheme + ":///" + own
 		}
-		p.suggest("env", s.name+"="+own, "a file of its own for each run")
+		if s.source != inCommand {
+			p.suggest("env", s.name+"="+own, "a file of its own for each run")
+		}
 		p.suggest("effects", "sqlite3 {dir}/app.db 'select * from orders'", "prints what the program has written")
 	case at.Recipe != "":
 		p.Obstacles = append(p.Obstacles, s.String()+" names "+at.Product+", of which the runs get no copy: "+at.Recipe)

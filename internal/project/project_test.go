@@ -188,6 +188,8 @@ func TestArguments(t *testing.T) {
 		{[]string{"-c", "A=1 billing --db '" + url + "'"}, "-c A=1 billing --db '{DB}'", ""},
 		{[]string{"-Dspring.kafka.bootstrap-servers=localhost:9092"}, "-Dspring.kafka.bootstrap-servers={brokers}", ""},
 		{[]string{"--dsn", "host=localhost dbname=billing"}, "--dsn {DSN}", ""},
+		{[]string{"{dir}/app.db"}, "{dir}/app.db", ""},
+		{[]string{"app.db"}, "app.db", "in a file"},
 		{[]string{"kafka.invalid:9093"}, "{brokers}", `an argument in the command names "kafka.invalid"`},
 	} {
 		p, err := Read(append([]string{"sh"}, c.args...), "")
