@@ -107,14 +107,17 @@ func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
 		start, err = sweep.StartOnce(ctx, o)
 	}
 	switch {
-	case err == nil && start.RealData == nil && !start.HasConnected && p.ListenInstead(start.UsualBroker):
-		return startOnce(ctx, p)
 	case err != nil:
 		p.Obstacles = append(p.Obstacles, err.Error())
 		return nil
 	case start.RealData != nil:
 		p.Obstacles = append(p.Obstacles, start.RealData...)
 		return nil
+	}
+	if !start.HasConnected && p.ListenInstead(start.UsualBroker) {
+		return startOnce(ctx, p)
+	}
+	switch {
 	case start.HasExited:
 		p.Obstacles = append(p.Obstacles, phrase.WithOutput(fmt.Sprintf("it has exited with code %d instead of waiting for records", start.ExitCode), start.Output).Error())
 	case !start.HasConnected && start.UsualBroker != "":

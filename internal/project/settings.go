@@ -85,7 +85,8 @@ func (all *settings) addArguments(command []string) {
 			if m := option().FindStringSubmatch(word); m != nil && !strings.Contains(word, " ") {
 				flag, s.value = m, m[4]
 			}
-			if s.value = strings.Trim(s.value, `"'`); s.value == "" {
+			s.value = strings.Trim(s.value, `"'`)
+			if s.value == "" {
 				continue
 			}
 			if flag != nil {
@@ -187,7 +188,8 @@ func readProperties(path string, profiles []string) (map[string]string, error) {
 			return nil, fmt.Errorf("%s has a syntax error", path)
 		}
 		own := map[string]string{}
-		if flatten("", tree, own, &room); room < 0 {
+		flatten("", tree, own, &room)
+		if room < 0 {
 			return nil, fmt.Errorf("%s: want at most %d properties", path, maxProperties)
 		}
 		if isActive(cmp.Or(own["spring.config.activate.on-profile"], own["spring.profiles"]), profiles) {
@@ -220,7 +222,8 @@ func parseDocument(document, extension string) (tree any, err error) {
 var mavenValue = text.Regexp(`\B@[\w.-]+@`)
 
 func flatten(path string, node any, values map[string]string, room *int) {
-	if *room--; *room < 0 {
+	*room--
+	if *room < 0 {
 		return
 	}
 	name := strings.TrimPrefix(path, ".")

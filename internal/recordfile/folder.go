@@ -36,7 +36,8 @@ func readFolder(dir string, o Options) (*File, error) {
 		if err != nil {
 			return nil, err
 		}
-		if all.size += f.size; all.size > MaxFileSize {
+		all.size += f.size
+		if all.size > MaxFileSize {
 			return nil, fmt.Errorf("%s: the files have more than %d bytes together when they are unpacked", dir, MaxFileSize)
 		}
 		if len(f.Records) != 1 {
@@ -76,10 +77,7 @@ func skipOthers(names []string) (records, skipped []string) {
 const maxNamed = 5
 
 func noteOnSkipped(dir string, names []string) string {
-	if more := len(names) - maxNamed; more > 0 {
-		names = append(names[:maxNamed:maxNamed], fmt.Sprintf("%d more", more))
-	}
-	return fmt.Sprintf("%s: skipped %s, because a README, a backup or a system file is no record", dir, text.Printable(text.JoinAnd(names)))
+	return fmt.Sprintf("%s: skipped %s, because a README, a backup or a system file is no record", dir, text.Printable(text.JoinAnd(text.FirstFew(names, maxNamed))))
 }
 
 // listFolder returns the names in a folder in their natural order, without hidden ones such as .gitkeep.

@@ -69,8 +69,8 @@ func (b *Baseline) describeResent() {
 		clauses = append(clauses, "a copy has a second effect in "+phrase.PlaceList(again))
 	}
 	b.Outputs = append(b.Outputs, strings.Join(clauses, "; "))
-	if again = lists.Filter(again, b.ForbidsDuplicatesIn); len(again) > 0 {
-		b.Notes = append(b.Notes, note.OfSecondEffect(again))
+	if forbidden := lists.Filter(again, b.ForbidsDuplicatesIn); len(forbidden) > 0 {
+		b.Notes = append(b.Notes, note.OfSecondEffect(forbidden))
 	}
 }
 

@@ -44,7 +44,8 @@ type Evidence struct {
 func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding) *Evidence {
 	e := newEvidence(r, b, f)
 	e.Reread = slices.ContainsFunc(r.Fed, func(at trace.Location) bool { return len(r.Trace.Inputs[at.Partition].Repeated) > 0 })
-	if e.cached = e.keptCache(run); e.cached != nil {
+	e.cached = e.keptCache(run)
+	if e.cached != nil {
 		e.record = compare.NoInput // an amount may fit the record that the cache lacks, but that record has been written
 		return e
 	}

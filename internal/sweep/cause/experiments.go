@@ -41,9 +41,10 @@ func EvidenceOfAlone(r, control *recording.Recording, b *baseline.Baseline, f *c
 	e.record = record
 	follow := func(r *recording.Recording) *story.Path {
 		run, at := story.NewRun(r.Acts, &r.Trace), e.locate(record, r.Fed, r.Name)
-		if at.CameAlone = true; run == nil {
+		if run == nil {
 			return nil
 		}
+		at.CameAlone = true
 		return run.Follow(at, recording.WritesTo(f.Sink, r.Name))
 	}
 	if e.Path, e.Usual = follow(r), follow(control); e.Path == nil || e.Usual == nil {

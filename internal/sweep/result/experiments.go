@@ -98,9 +98,6 @@ func ShrinksOf(cells []CellResult, trials []cell.Trial, b *baseline.Baseline) (a
 // Explain applies the run of the trial, and its control. The other problems of the bug get the same mistake, so that it stays one bug.
 func (s *Shrink) Explain(r, control *recording.Recording, b *baseline.Baseline) {
 	p, before := s.member.Problem, s.finding.Mistake
-	if p.Mistake != before { // the idle restarts have explained it since
-		return
-	}
 	if !judge.ExplainAlone(p, r, control, b, faults.RulesOf(b, s.member.cell.Cell), s.Trial.Record) {
 		return
 	}

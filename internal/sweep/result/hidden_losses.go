@@ -33,9 +33,9 @@ func doubtsOf(s *spec.Spec) map[compare.Doubt]string {
 func hiddenLosses(b *baseline.Baseline) (phrases []string) {
 	unseen := slices.Clone(b.Unseen)
 	if b.Stepwise != nil {
-		overwritten := b.Stepwise.Overwritten()
+		overwritten, doubts := b.Stepwise.Overwritten(), doubtsOf(b.Spec)
 		for _, sink := range slices.Sorted(maps.Keys(overwritten)) {
-			if why, ok := doubtsOf(b.Spec)[overwritten[sink]]; ok {
+			if why, ok := doubts[overwritten[sink]]; ok {
 				unseen = append(unseen, baseline.UnseenSink{Sink: sink, Why: why})
 			}
 		}

@@ -45,7 +45,7 @@ type Proxy struct {
 func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 	c := s.config
 	p := &Proxy{name: server.Spec().Name, ignores: s.Outputs.ignores, isOrdered: s.Kafka.Ordered}
-	p.comparesKeys = c.ComparesKeys(p.name)
+	p.comparesKeys = server.Spec().IsRedis() && c.ComparesKeys(p.name)
 	if server.Spec().IsRedis() || slices.ContainsFunc(c.Servers, func(d *dependency.Server) bool { return d != server && d.Kind().IsDatabase() }) {
 		p.prefix = p.name + "."
 	}
@@ -194,10 +194,11 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 	if err := p.Calls.Err(); err != nil {
 		return Effects{}, fatalError{err}
 	}
-	tables, err := p.Calls.Tables(ctx)
-	if p.comparesKeys && tables == nil && err == nil {
-		tables, err = p.readKeys(ctx)
+	readTables := p.Calls.Tables
+	if p.comparesKeys {
+		readTables = p.readKeys
 	}
+	tables, err := readTables(ctx)
 	if err != nil {
 		return Effects{}, err
 	}

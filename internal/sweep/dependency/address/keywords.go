@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"net"
 	"net/url"
-	"regexp"
 	"strings"
-	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 var (
-	keyword  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(\w+) *= *(?:'((?:[^'\\]|\\.)*)'|(\S*))`) })
+	keyword  = text.Regexp(`(\w+) *= *(?:'((?:[^'\\]|\\.)*)'|(\S*))`)
 	inQuotes = strings.NewReplacer(`\'`, `'`, `\\`, `\`)
 )
 
