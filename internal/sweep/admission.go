@@ -46,7 +46,13 @@ func (r *admission) admits(ctx context.Context) bool {
 	return true
 }
 
-// isOpen reports whether a run would be admitted now.
+// await returns when a run would be admitted.
+func (r *admission) await(ctx context.Context) {
+	for ctx.Err() == nil && !r.isOpen() {
+		sleep(ctx, pace.SlowTick)
+	}
+}
+
 func (r *admission) isOpen() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

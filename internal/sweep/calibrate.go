@@ -22,6 +22,9 @@ type calibrator struct {
 	serially bool
 	recorded func(*recording.Recording) // may be nil
 	notice   func(string)
+	// newHeadStart is nil if nothing may begin early. Then so is head.
+	newHeadStart func(context.Context) *headStart
+	head         *headStart
 	// playScript is play.Run, unless a test replays saved runs.
 	playScript func(context.Context, play.Setting, *play.Script, cell.Trial) (*recording.Recording, error)
 }
@@ -59,6 +62,10 @@ func (c calibrator) runWithBackground(ctx context.Context) (*baseline.Baseline, 
 // run returns an error if the program fails without faults, because it would fail in every cell.
 func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	s := c.at.Spec
+	if c.newHeadStart != nil {
+		c.head = c.newHeadStart(ctx)
+		defer context.AfterFunc(ctx, c.head.abandon)()
+	}
 	if s.RequestFile != nil {
 		return c.calibrateRequests(ctx)
 	}
@@ -74,16 +81,18 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	}
 	if s.MayServe() {
 		c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Service}
+		first, early := c.goOnEarly()
+		defer early.end()
 		// A cell can expect only what is the same in both runs. The first gets its input in three parts and the second gets it at once,
 		// so that outputs which depend on the batches differ between them.
-		a, b, err := c.playTwo(ctx, play.InWaves, play.AtOnce)
+		a, b, err := first.playTwo(ctx, play.InWaves, play.AtOnce)
 		ends := func(r *recording.Recording) bool { return r.Ending == recording.Exited && play.FailureOf(s, r) == nil }
 		switch {
 		case ctx.Err() == nil && !play.IsBypass(err) && (ends(a) || ends(b)):
 		case err != nil:
 			return nil, err
 		default:
-			return c.calibrateService(ctx, a, b)
+			return early.conclude(ctx, c, a, b)
 		}
 	}
 	c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Ends}
@@ -103,63 +112,6 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 		return nil, err
 	}
 	return baseline.Calibrate(s, spec.Ends, a, b)
-}
-
-// calibrateService finds the kinds of records, their steps, and what they overwrite.
-func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Recording) (*baseline.Baseline, error) {
-	s := c.at.Spec
-	base, err := baseline.Calibrate(s, spec.Service, a, b)
-	if err != nil || s.Input.Len() == 0 {
-		return base, err
-	}
-	base.FindKinds(a, b)
-	c.at.Baseline = base
-	snapshots := base.NewSnapshots(a, b)
-	var stepwise *recording.Recording
-	var errStepwise error
-	var wg sync.WaitGroup
-	if snapshots != nil {
-		quiet := c
-		quiet.at.Waiting, quiet.at.Obstacle = nil, nil
-		wg.Go(func() { stepwise, errStepwise = quiet.play(ctx, play.TakeSnapshots(snapshots), cell.Trial{}) })
-	}
-	if c.serially {
-		wg.Wait()
-	}
-	probe, err := c.probe(ctx)
-	wg.Wait()
-	if ctx.Err() != nil || play.IsBypass(errStepwise) { // after any other error, the report says that snapshots are missing
-		err = cmp.Or(err, errStepwise)
-	}
-	if err == nil && snapshots != nil && base.LearnDelay(snapshots, stepwise) { // the probe has not waited for the calls of its records
-		probe, err = c.probe(ctx)
-	}
-	if err != nil {
-		return nil, err
-	}
-	for i := 0; probe != nil && i < len(probe.Survey.Calls); i++ {
-		if calls := probe.Survey.Calls[i]; calls.Dependency != spec.RegistryVariable {
-			base.Profile.Calls[i].Points, base.Profile.Calls[i].Record = calls.Points, calls.Record
-		}
-	}
-	for _, r := range []*recording.Recording{probe, stepwise} {
-		if r != nil {
-			base.UsualLog.Add(r.Log)
-		}
-	}
-	base.FindSteps(probe)
-	if snapshots != nil {
-		base.UseSnapshots(snapshots, stepwise, a)
-	}
-	return base, nil
-}
-
-// probe runs a service once more if it has dependencies or several kinds of records, to find the calls and writes of each. Otherwise it returns nil.
-func (c calibrator) probe(ctx context.Context) (*recording.Recording, error) {
-	if len(c.at.Spec.DependencySpecs) == 0 && len(c.at.Baseline.Profile.Kinds) < 2 {
-		return nil, nil
-	}
-	return c.play(ctx, play.FindPoints, cell.Trial{})
 }
 
 func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial) (*recording.Recording, error) {

@@ -13,11 +13,16 @@ import (
 
 // calibrateRequests runs an application three times without faults. The first run learns when it is ready and when it is done. The other two
 // must agree, and are what cells are compared with. They begin while the first waits for late work, and again if there is any.
+// If they end before it, the first cells begin.
 func (c calibrator) calibrateRequests(ctx context.Context) (*baseline.Baseline, error) {
 	early := &pair{stop: func() {}}
-	defer func() { early.abandon() }()
+	defer func() {
+		c.head.abandonUnconfirmed()
+		early.abandon()
+	}()
 	learner := c
 	if !c.serially {
+		learner.at.LateWork = c.head.abandon
 		learner.at.SoFar = func(s *spec.Spec, first *recording.Recording) {
 			if baseline.CheckResponses(s, first) == nil {
 				early = c.beginPair(ctx, baseline.LearnedFrom(s, first))
@@ -33,6 +38,7 @@ func (c calibrator) calibrateRequests(ctx context.Context) (*baseline.Baseline, 
 	}
 	b := baseline.LearnedFrom(s, first)
 	if early.guess == nil || !b.Confirms(early.guess) {
+		c.head.abandon()
 		early.abandon()
 		if play.IsBypass(early.err) {
 			return nil, early.err
@@ -40,13 +46,15 @@ func (c calibrator) calibrateRequests(ctx context.Context) (*baseline.Baseline, 
 		early = c.beginPair(ctx, b)
 	}
 	early.done.Wait()
-	for _, r := range early.recorded {
-		c.record(r)
-	}
+	early.held.release(c)
 	if early.err != nil {
 		return nil, early.err
 	}
-	return calibrateApplication(b, early.x, early.y)
+	b, err = calibrateApplication(b, early.x, early.y)
+	if err == nil && early.ofCells != nil && c.head.ctx.Err() == nil && b.Pace.Spins == early.ofCells.Pace.Spins {
+		b.App, c.head.confirmed = early.ofCells.App, b // which has the runs that the first cells have asked for
+	}
+	return b, err
 }
 
 // calibrateApplication makes the baseline from the runs that have to agree, and chooses the requests that cells send at once.
@@ -65,21 +73,26 @@ type pair struct {
 	done  sync.WaitGroup
 
 	// These are set when they are done.
-	x, y     *recording.Recording
-	err      error
-	recorded []*recording.Recording
+	x, y    *recording.Recording
+	err     error
+	held    heldRecordings
+	ofCells *baseline.Baseline // by which the first cells have begun, or nil
 }
 
 func (c calibrator) beginPair(ctx context.Context, guess *baseline.Baseline) *pair {
 	p := &pair{guess: guess}
 	ctx, p.stop = context.WithCancel(ctx)
-	var mu sync.Mutex
-	c.at.Spec, c.at.Baseline, c.recorded = guess.Spec, guess, func(r *recording.Recording) {
-		mu.Lock()
-		defer mu.Unlock()
-		p.recorded = append(p.recorded, r)
-	}
-	p.done.Go(func() { p.x, p.y, p.err = c.playTwo(ctx, play.PlainRequests, play.PlainRequests) })
+	c.at.Spec, c.at.Baseline, c.recorded = guess.Spec, guess, p.held.add
+	p.done.Go(func() {
+		p.x, p.y, p.err = c.playTwo(ctx, play.PlainRequests, play.PlainRequests)
+		if p.err != nil || c.head == nil || c.head.ctx.Err() != nil {
+			return
+		}
+		if b, err := calibrateApplication(guess, p.x, p.y); err == nil {
+			p.ofCells = b
+			c.head.beginCells(b)
+		}
+	})
 	return p
 }
 

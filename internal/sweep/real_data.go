@@ -92,7 +92,10 @@ func (s *session) awaitHold(ctx context.Context) {
 // the hold for the pace of the program.
 func (s *session) calibrateUnlessHeld(ctx context.Context) (*baseline.Baseline, error) {
 	defer s.hold.setInterrupt(nil)
+	s.beginsEarly = true
+	defer func() { s.beginsEarly = false }()
 	for {
+		s.head.close()
 		s.awaitHold(ctx)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()

@@ -15,7 +15,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/plan"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -30,7 +29,8 @@ type scheduler struct {
 	excused   result.Excuses
 	failFast  bool
 	serially  bool
-	admission admission
+	admission *admission
+	head      *headStart // has the first runs of some trials; may be nil
 	// times is how often each trial is played. If it is 0, one cell of each cause runs a second time.
 	times    int
 	recorded func(*recording.Recording) // may be nil
@@ -51,6 +51,11 @@ type scheduler struct {
 	repeated map[string]bool // the causes for which a cell runs a second time, or has broken again
 }
 
+func (s *session) newScheduler(b *baseline.Baseline) *scheduler {
+	o := &s.options
+	return &scheduler{at: s.setting(b.Spec, b), failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, admission: &s.admission}
+}
+
 // errFailFast ends a sweep at its first confirmed cell.
 var errFailFast = errors.New("a cell has broken")
 
@@ -67,8 +72,9 @@ func (s *scheduler) run(ctx context.Context, trials []cell.Trial, parallel int, 
 	var wg sync.WaitGroup
 	for n, i := range order {
 		running <- struct{}{}
-		for ctx.Err() == nil && !s.admission.isOpen() { // so that the cells begin in their order
-			sleep(ctx, pace.SlowTick)
+		hasBegun := s.head.find(trials[i], false) != nil
+		if !hasBegun {
+			s.admission.await(ctx) // so that the cells begin in their order
 		}
 		if ctx.Err() != nil {
 			break
@@ -85,13 +91,15 @@ func (s *scheduler) run(ctx context.Context, trials []cell.Trial, parallel int, 
 				stop(errFailFast)
 			}
 		})
-		if n+1 < len(order) {
+		if n+1 < len(order) && !hasBegun {
 			sleep(ctx, gap)
 		}
 	}
 	wg.Wait()
+	err := context.Cause(ctx)
+	stop(nil) // no cell needs the runs without faults that are still going on
 	s.needs.Wait()
-	return results, context.Cause(ctx)
+	return results, err
 }
 
 func sleep(ctx context.Context, d time.Duration) {
@@ -262,7 +270,13 @@ func (s *scheduler) tryWithLeases(ctx context.Context, b *baseline.Baseline, t c
 	return r, rec, err
 }
 
-func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
+// record plays a trial, unless the head start has.
+func (s *scheduler) record(ctx context.Context, b *baseline.Baseline, t cell.Trial) (*recording.Recording, error) {
+	if run := s.head.find(t, true); run != nil {
+		defer context.AfterFunc(ctx, s.head.abandon)()
+		<-run.ended
+		return run.rec, run.err
+	}
 	at := s.at
 	at.Spec, at.Baseline = b.Spec, b
 	at.Waiting = func(what string) { s.at.Waiting(t.Name() + ": " + what) }
@@ -272,8 +286,13 @@ func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.T
 	}
 	rec, err := run(ctx, at, script, t)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil { // on a busy machine, the sweep's own requests may take seconds
-		rec, err = run(ctx, at, script, t)
+		return run(ctx, at, script, t)
 	}
+	return rec, err
+}
+
+func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
+	rec, err := s.record(ctx, b, t)
 	_, hasMissedKill := errors.AsType[*play.MissedKillError](err)
 	switch {
 	case hasMissedKill || play.IsBypass(err):

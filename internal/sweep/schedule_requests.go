@@ -47,6 +47,9 @@ func (s *scheduler) need(at play.Setting, plan cell.Trial) error {
 	at.Waiting = nil
 	return at.Baseline.App.Need(plan, func() (*recording.Recording, error) {
 		r, err := s.play(s.shared, at, play.PlainRequests, plan)
+		if err != nil && s.shared.Err() != nil {
+			return r, context.Canceled
+		}
 		if err == nil {
 			err = play.FailureOf(at.Spec, r)
 		}

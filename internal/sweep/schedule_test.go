@@ -46,7 +46,7 @@ func TestCellThatCannotRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			runs := 0
-			s := scheduler{at: play.Setting{Start: func(stage.Launch) (play.Broker, error) {
+			s := scheduler{admission: &admission{}, at: play.Setting{Start: func(stage.Launch) (play.Broker, error) {
 				runs++
 				return nil, c.err
 			}}}

@@ -19,6 +19,10 @@ type session struct {
 	tuning  *stage.Tuning // nil in a single run
 	hold    hold
 
+	admission   admission
+	beginsEarly bool       // the runs without faults may have a head start
+	head        *headStart // the last one, or nil
+
 	mu   sync.Mutex
 	used map[string]bool // the addresses of the brokers so far
 
@@ -28,6 +32,9 @@ type session struct {
 // openSession reads the files of a program, and opens its dependencies. The caller has to close a session that is not nil.
 func openSession(ctx context.Context, o Options) (s *session, err error) {
 	s = &session{options: o, used: make(map[string]bool)}
+	if o.Parallel == 0 {
+		s.admission.isCrowded = o.IsCrowded
+	}
 	program, err := spec.New(o.Program, o.Timers, o.Timeout, s.notice)
 	if err != nil {
 		return nil, s.redacted(err)
@@ -166,6 +173,9 @@ func (s *session) calibrateInOrder(ctx context.Context) (*baseline.Baseline, err
 func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline.Baseline, error) {
 	c := calibrator{at: s.setting(spec, nil), serially: s.options.Parallel == 1 || spec.WhySerial() != "", notice: s.notice, recorded: s.options.Recorded}
 	c.playScript, c.at.KeepsSnapshots = play.Run, s.options.keepsSnapshots
+	if s.beginsEarly && !c.serially {
+		c.newHeadStart = s.newHeadStart
+	}
 	var seen obstacles
 	c.at.Obstacle = seen.add
 	c.at.NoInput = func(hint string) { s.noInput.Do(func() { s.notice(hint) }) }

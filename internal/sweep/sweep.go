@@ -140,6 +140,7 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	defer func() { err = s.redacted(s.reportOutside(ctx, r, err)) }()
 	s.watchRealData()
 	defer s.reportRealData(r)
+	defer func() { s.head.close() }()
 	b, err := s.calibrateUnlessHeld(ctx)
 	if err != nil {
 		return err
@@ -152,15 +153,9 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 	}
 	r.Describe(b)
 	r.Tuned = s.tuning.Settings()
-	trials, left, err := o.plan(b)
+	trials, left, err := o.planCells(b, r)
 	if err != nil {
 		return err
-	}
-	if o.Quick {
-		trials, left, err = o.keepQuick(trials, left, r)
-		if err != nil {
-			return err
-		}
 	}
 	r.InputHash = s.spec.InputHash()
 	if o.List {
@@ -249,6 +244,15 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 		w.Produces, w.Inits, w.Commits, w.TxnEnds, hint)
 }
 
+// planCells is plan with --quick.
+func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]cell.Trial, []cell.Untried, error) {
+	trials, left, err := o.plan(b)
+	if err != nil || !o.Quick {
+		return trials, left, err
+	}
+	return o.keepQuick(trials, left, r)
+}
+
 // keepQuick returns the trials that --quick runs, and adds the others to what is left out.
 func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *result.Result) ([]cell.Trial, []cell.Untried, error) {
 	quick := slices.DeleteFunc(slices.Clone(trials), func(t cell.Trial) bool { return !o.hasTimeFor(t) })
@@ -268,14 +272,19 @@ func (o *Options) expectsKills(profile *cell.Profile, c cell.Cell) bool {
 	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a result.Allowance) bool { return covers(a.Pattern) })
 }
 
+// parallelism returns how many cells the user or the machine allows at a time, and the time between two starts.
+func (o *Options) parallelism(b *baseline.Baseline) (runs int, gap time.Duration) {
+	if o.Parallel > 0 || b.Spec.WhySerial() != "" {
+		return cmp.Or(o.Parallel, 1), 0
+	}
+	memory, _ := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)() // 0 if the system does not report it
+	return parallelism(b, runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
+}
+
 // prepareCells returns how many of some cells run at a time, the time between two starts, and how long all take.
 func (s *session) prepareCells(b *baseline.Baseline, cells int) (parallel int, gap time.Duration, f *forecast) {
-	o, runs := &s.options, cells*max(1, s.options.Repeat)
-	memory, _ := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)() // 0 if the system does not report it
-	parallel, gap = parallelism(b, runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
-	if o.Parallel > 0 || b.Spec.WhySerial() != "" {
-		parallel, gap = cmp.Or(o.Parallel, 1), 0
-	}
+	runs := cells * max(1, s.options.Repeat)
+	parallel, gap = s.options.parallelism(b)
 	parallel = s.withinSlots(b, parallel)
 	f = &forecast{began: time.Now(), estimate: estimateCells(b, runs, parallel, runtime.GOMAXPROCS(0))}
 	s.advise(f, f.estimate)
@@ -294,26 +303,22 @@ func (s *session) advise(f *forecast, left time.Duration) {
 func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *result.Result, r *result.Result) ([]cell.Trial, error) {
 	o := &s.options
 	parallel, gap, forecast := s.prepareCells(b, len(trials))
-	if o.Parallel > 0 {
-		o.IsCrowded = nil
-	}
+	s.head.takeOver(b, trials)
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.warnOfTooManyRuns(b, r.Parallel)
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel, Left: forecast.estimate})
 	done, confirmed := 0, []result.CellResult{}
-	cells := &scheduler{
-		at: s.setting(b.Spec, b), excused: result.Excuses{Allowed: o.Allow, Known: result.KnownBugs(earlier)}, failFast: o.FailFast, times: o.Repeat, recorded: o.Recorded, serially: parallel == 1,
-		admission: admission{isCrowded: o.IsCrowded},
-		done: func(c *result.CellResult) {
-			if c.Fault == cell.Replay {
-				return
-			}
-			done++
-			left := forecast.left(done, r.Planned)
-			s.report(Progress{Done: done, Planned: r.Planned, Cell: c, Left: left})
-			s.advise(forecast, left)
-			confirmed = s.announce(c, confirmed)
-		},
+	cells := s.newScheduler(b)
+	cells.excused, cells.serially, cells.head = result.Excuses{Allowed: o.Allow, Known: result.KnownBugs(earlier)}, parallel == 1, s.head
+	cells.done = func(c *result.CellResult) {
+		if c.Fault == cell.Replay {
+			return
+		}
+		done++
+		left := forecast.left(done, r.Planned)
+		s.report(Progress{Done: done, Planned: r.Planned, Cell: c, Left: left})
+		s.advise(forecast, left)
+		confirmed = s.announce(c, confirmed)
 	}
 	if b.Program.KeepsRunning() && b.Spec.Input.InOrder != nil {
 		cells.inOrder = s.inOrderOnce(ctx)

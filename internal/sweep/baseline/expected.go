@@ -1,6 +1,8 @@
 package baseline
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -192,6 +194,11 @@ func (a *Application) Need(plan cell.Trial, play func() (*recording.Recording, e
 	}
 	defer close(run.ended)
 	r, err := play()
+	if errors.Is(err, context.Canceled) { // a later cell may still need it
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		delete(o.runs, key)
+	}
 	if err != nil {
 		run.err = fmt.Errorf("a run without faults that %s has failed: %w", what, err)
 		return run.err

@@ -162,6 +162,7 @@ func (p *Player) follow(v *stage.Snapshot) {
 	p.followRecovery(v)
 	if p.Rec.Survey != nil {
 		p.meter.follow(s, v)
+		p.watchForLateWork(v)
 	} else {
 		p.meter.watch(s)
 	}

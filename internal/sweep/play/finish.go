@@ -73,6 +73,9 @@ func (f *finisher) await() (step pace.Step, v *stage.Snapshot) {
 			s.Outputs = f.outputs
 			step = p.next(s)
 		}
+		if step == pace.Wait && pace.IsProbablyWhole(s) {
+			p.shareSoFar(v)
+		}
 		return p.take(step)
 	})
 	return step, v

@@ -45,8 +45,10 @@ type Setting struct {
 	Tuning   *stage.Tuning     // may be nil
 	Waiting  func(what string) // is called when a run takes long; may be nil
 	Started  func()            // is called when the program is ready, and may be called again; may be nil
-	// SoFar gets what the first run of an application has shown before it waits for late work. It may be nil.
-	SoFar func(*spec.Spec, *recording.Recording)
+	// SoFar gets what a first run has shown before it waits for late work. It may be nil. Otherwise LateWork is called if any comes, perhaps often.
+	SoFar    func(*spec.Spec, *recording.Recording)
+	LateWork func()
+	IsEarly  bool // the first runs are still waiting
 	// Obstacle gets a sentence for each thing at the broker that can explain why the run has failed. It may be nil.
 	Obstacle func(sentence string)
 	// NoInput gets a hint, again and again, while a consumer waits for records although the sweep has no input. It may be nil.
@@ -84,6 +86,7 @@ type Player struct {
 	IsStarting     bool                    // some processes of an application have not been ready yet
 	exits          map[*stage.Instance]int // in a row, see exitOf
 	startExits     map[*stage.Instance]startExits
+	sharedAt       time.Time // see shareSoFar
 	waitsSince     time.Time // for records that no input brings; zero if the program does not
 	dueAssignments int       // with so many, the partitions of the second instance have come back
 }

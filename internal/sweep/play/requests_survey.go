@@ -45,7 +45,10 @@ var FirstRequests = surveying(withRequests(func(q *RequestPlayer) {
 			return
 		}
 	}
-	q.shareSoFar()
+	if v := q.Stage.Snapshot(); !q.Failed() {
+		q.measurePace(v)
+		q.shareSoFar(v)
+	}
 	v := q.await(func(v *stage.Snapshot) bool {
 		s := q.situation(pace.FirstEnd, v)
 		s.Flow.Silence = min(time.Since(v.Worked), time.Since(q.lastWrite(v, atStart)), time.Since(q.responded))
@@ -58,34 +61,16 @@ var FirstRequests = surveying(withRequests(func(q *RequestPlayer) {
 		return
 	}
 	q.learnSlowPolls(v, atStart)
-	q.meter.pace.Silence, q.meter.pace.CommitLag = q.longestSilence(), v.CommitLag
+	q.measurePace(v)
 	q.meter.pace.Spins = q.isComputing()
-	q.meter.pace.Commits = len(v.Commits) > 0 && !isBehind(&v.State)
 	q.concludeAlone()
 	q.checkCounts()
 }))
 
-func (q *RequestPlayer) longestSilence() time.Duration {
-	return max(q.longestPause(), q.longestPoll(), q.longestFirstSend())
-}
-
-// shareSoFar lets other runs begin. They would not get a class archive yet, and must not add to a write that has passed the proxy.
-func (q *RequestPlayer) shareSoFar() {
-	s := q.Stage
-	if q.at.SoFar == nil || q.Failed() || s.IsSaving() {
-		return
-	}
-	for _, server := range q.Spec.Servers {
-		if isBypassed, _ := server.Bypass(); isBypassed {
-			return
-		}
-	}
-	survey := *q.Rec.Survey
-	survey.Pace, survey.Calls, survey.Tables = q.meter.pace, slices.Clone(survey.Calls), s.Outputs.Tables()
-	survey.Pace.Silence = q.longestSilence()
-	r := &recording.Recording{Name: q.Rec.Name, Survey: &survey, Trace: s.Kafka.Trace.State(), Requests: &recording.RequestRun{Exchanges: slices.Clone(q.run.Exchanges)}}
-	survey.Written, _ = q.writtenTopics(&r.Trace)
-	q.at.SoFar(q.Spec, r)
+func (q *RequestPlayer) measurePace(v *stage.Snapshot) {
+	p := &q.meter.pace
+	p.Silence = max(q.longestPause(), q.longestPoll(), q.longestFirstSend())
+	p.CommitLag, p.Commits = v.CommitLag, len(v.Commits) > 0 && !isBehind(&v.State)
 }
 
 // exchangePatiently sends a request of the first run, and waits longer while it has changed a polled table and no record has followed. It
@@ -142,11 +127,16 @@ var PlainRequests = surveying(withRequests(func(q *RequestPlayer) {
 	q.Stage.RaiseSequences()
 	q.marks = q.Stage.Marks()
 	q.lookEarly()
+	routine := q.newRoutine()
 	for i := range q.Spec.RequestFile.Requests {
 		q.exchangeAlone(i, pace.UsualState, func(s *pace.Situation, v *stage.Snapshot) {
 			s.Flow.Writes, s.Flow.IsLast = q.Spec.RequestFile.Requests[i].Writes, i == len(q.Spec.RequestFile.Requests)-1
 			s.Flow.State = q.stateAlone(i, s.Flow.IsLast, v)
+			if !s.Flow.IsLast && s.Flow.State != pace.Lacking && routine.isDone(i) {
+				s.Flow.State = pace.Right
+			}
 		})
+		routine.learn(i)
 	}
 	q.concludeAlone()
 }))

@@ -131,7 +131,8 @@ func (p *Player) beginSurvey() {
 func (p *Player) learnPolls(isIdle bool) {
 	s := p.Stage
 	marks := s.Marks()
-	if len(p.Spec.DependencySpecs) > 0 && isIdle {
+	isKnownSilent := p.at.IsEarly && !slices.ContainsFunc(p.Base.Profile.Calls, func(c cell.Calls) bool { return len(c.Idle) > 0 })
+	if len(p.Spec.DependencySpecs) > 0 && isIdle && !isKnownSilent {
 		p.awaitPolls()
 	}
 	for i, proxy := range s.Proxies {

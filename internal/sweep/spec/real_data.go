@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 )
@@ -19,4 +20,13 @@ func (s *Spec) WatchRealData(warn func(string), hold func()) {
 		p.Servers = append(p.Servers, server)
 	}
 	s.RealData = realdata.Begin(p)
+}
+
+// HasOnlyCopies reports whether each run has its own copy of all databases that the sweep knows of.
+func (s *Spec) HasOnlyCopies() bool {
+	if s.Setup+s.Teardown+s.Effects+s.Signal+s.Disturb != "" {
+		return false // these commands work on something that the sweep does not copy
+	}
+	isShared := func(d *dependency.Server) bool { return !d.HasCopies() && d.Kind() != dependency.HTTP }
+	return !slices.ContainsFunc(s.Servers, isShared) && len(s.RealData.Warnings()) == 0
 }

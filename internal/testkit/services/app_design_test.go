@@ -50,6 +50,9 @@ type appDesign struct {
 	RetryAfter time.Duration
 	WorkTime   time.Duration
 
+	RemindsOf   int           // the order for which the worker makes a further call; no seed has it
+	RemindAfter time.Duration // the same
+
 	Latest      bool // a group without a commit begins at the end; no seed has it
 	ChecksFirst bool // the worker looks for a repeat in a transaction of its own; no seed has it
 	AtBadRecord appBad

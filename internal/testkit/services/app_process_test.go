@@ -302,12 +302,23 @@ func (s *shop) take(e event) {
 		s.skipsNext = false
 	case e.Ref != "":
 		s.handle(e, 1)
+		s.remind(e)
 	case s.AtBadRecord == exitsOnBad:
 		s.exit(1)
 	case s.AtBadRecord == insistsOnBad:
 		s.hang()
 	default:
 		s.skipsNext = s.AtBadRecord == skipsNextToo
+	}
+}
+
+// remind does further work for one order, after its commit.
+func (s *shop) remind(e event) {
+	if e.Ref == refOf(s.RemindsOf) {
+		s.spawn(func() {
+			s.sleep(s.RemindAfter)
+			s.transact("POST /remind/bookings", func(*appDatabase) {})
+		})
 	}
 }
 

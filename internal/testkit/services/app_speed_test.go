@@ -1,51 +1,21 @@
 package services
 
 import (
+	"cmp"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
-	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// A diary has the virtual times of a sweep.
-type diary struct {
-	mu        sync.Mutex
-	starts    []time.Time // of its runs
-	firstCell time.Time
-	before    int // the runs before that
-	cells     []string
-	found     []int // for each bug, the number of cells that had ended
-}
-
-func (d *diary) follow(o *sweep.Options) {
-	start := o.Start
-	o.Start = func(l stage.Launch) (play.Broker, error) {
-		d.mu.Lock()
-		d.starts = append(d.starts, time.Now())
-		d.mu.Unlock()
-		return start(l)
-	}
-	o.Progress = func(p sweep.Progress) {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		switch {
-		case p.Found != nil:
-			d.found = append(d.found, len(d.cells))
-		case p.Cell != nil:
-			d.cells = append(d.cells, p.Cell.Name())
-		case p.Planned > 0:
-			d.firstCell, d.before = time.Now(), len(d.starts)
-		}
-	}
-}
-
 func sweepWithDiary(t *testing.T, design appDesign, change func(*sweep.Options)) (*swept, *diary) {
-	design.Orders, design.Idempotent, design.OnFailure = 3, true, retries
+	design.Orders, design.Idempotent, design.OnFailure = cmp.Or(design.Orders, 3), true, retries
 	o, d := design.options(t), &diary{}
 	change(&o)
 	d.follow(&o)
@@ -55,24 +25,60 @@ func sweepWithDiary(t *testing.T, design appDesign, change func(*sweep.Options))
 func TestRunsWithoutFaultsOverlap(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
 	t.Parallel()
-	list := func(d appDesign, parallel int) (runs int, took time.Duration) {
+	list := func(d appDesign, parallel int) *diary {
 		s, diary := sweepWithDiary(t, d, func(o *sweep.Options) { o.Parallel, o.Only = parallel, []string{"fatal"} })
 		if !s.Passed() {
 			t.Fatal(s)
 		}
-		return diary.before, diary.firstCell.Sub(diary.starts[0])
+		return diary
 	}
 	quick := appDesign{Flow: onlySends}
-	runs, took := list(quick, 2)
-	serialRuns, serial := list(quick, 1)
-	if runs != serialRuns || took > serial*4/5 {
-		t.Errorf("%d runs take %v, and %d take %v one after the other", runs, took, serialRuns, serial)
+	beside, serial := list(quick, 2), list(quick, 1)
+	if first := beside.plain[0]; beside.runsBeforeCells() != serial.runsBeforeCells() || beside.untilFirstCell() > first.length || serial.untilFirstCell() <= first.length {
+		t.Errorf("the first run takes %v; %s; one after the other, %s", first.length, beside, serial)
 	}
 	late := appDesign{Flow: onlySends, Books: booksRows, Commits: afterRecord, WorkTime: 2 * time.Second}
-	runs, _ = list(late, 2)
-	serialRuns, _ = list(late, 1)
-	if runs != serialRuns+2 {
-		t.Errorf("with late work there are %d runs, and %d one after the other; want two that are abandoned", runs, serialRuns)
+	if beside, serial = list(late, 2), list(late, 1); beside.runsBeforeCells() != serial.runsBeforeCells()+2 {
+		t.Errorf("with late work, %s; one after the other, %s; want two that are abandoned", beside, serial)
+	}
+}
+
+// The runs that are compared wait for the whole silence only until they know the work of a request.
+func TestTimeForEachRequest(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	hold := pace.DefaultTimers.Hold
+	for name, c := range map[string]struct {
+		design appDesign
+		wait   time.Duration
+		slow   []int // the requests that get it; nil for all
+	}{
+		"equal requests":             {slow: []int{0, 11}},
+		"the user asks for the wait": {wait: hold},
+		"pauses in the work":         {design: appDesign{WorkTime: 300 * time.Millisecond}},
+		// The first run has gone on by then, and has seen that work during the next request.
+		"later work for one request": {design: appDesign{RemindsOf: 7, RemindAfter: 350 * time.Millisecond}, slow: []int{0, 5, 6, 7, 11}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := c.design
+			d.Flow, d.Books, d.Commits, d.Orders = onlySends, booksRows, afterRecord, 12
+			s, diary := sweepWithDiary(t, d, func(o *sweep.Options) { o.Wait, o.Only = c.wait, []string{"fatal"} })
+			usual := diary.plain[1].Recording
+			var slow []int
+			for i, x := range usual.Requests.Exchanges {
+				if x.Ended-x.Began >= hold.Seconds() {
+					slow = append(slow, i)
+				}
+				reminds := slices.ContainsFunc(recording.ActsOf(usual, i), func(a trace.Act) bool { return strings.Contains(a.Text, "remind") })
+				if reminds != (i+1 == d.RemindsOf) {
+					t.Errorf("request %d has the reminder: %v", i, reminds)
+				}
+			}
+			if !s.Passed() || c.slow == nil && len(slow) != d.Orders || c.slow != nil && !slices.Equal(slow, c.slow) {
+				t.Errorf("the requests %v are slow, want %v\n%s", slow, c.slow, s)
+			}
+		})
 	}
 }
 
@@ -105,7 +111,7 @@ func TestCrowdedMachine(t *testing.T) {
 			o.Parallel, o.IsCrowded = 0, func() bool { return isCrowded }
 		})
 		overlap := false
-		for i := d.before + 1; i < len(d.starts); i++ {
+		for i := d.runsBeforeCells() + 1; i < len(d.starts); i++ {
 			overlap = overlap || d.starts[i].Sub(d.starts[i-1]) < start
 		}
 		if !s.Passed() || overlap == isCrowded {

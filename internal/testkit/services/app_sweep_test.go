@@ -23,6 +23,9 @@ func sweepApp(t *testing.T, d *appDesign, only ...string) *swept {
 func (d *appDesign) options(t *testing.T, only ...string) sweep.Options {
 	o := sweep.Options{Program: d.program(t), Parallel: 64}
 	o.Only = only
+	if d.ColdSend > 0 {
+		o.Parallel = 2 // which leaves no room for cells before the sweep announces them
+	}
 	var hasCells atomic.Bool
 	o.Progress = func(p sweep.Progress) {
 		if p.Planned > 0 {
@@ -83,7 +86,7 @@ func (d *appDesign) requests() string {
 		if d.Idempotency != "" {
 			header = "Idempotency-Key: {{$guid}}\n"
 		}
-		post(fmt.Sprint("order", n), "/orders", header, fmt.Sprintf(`{"ref": %q, "customer": %q, "cents": %d}`, refOf(n), customers[n/3], d.amount(n)))
+		post(fmt.Sprint("order", n), "/orders", header, fmt.Sprintf(`{"ref": %q, "customer": %q, "cents": %d}`, refOf(n), customers[n/3%len(customers)], d.amount(n)))
 	}
 	for n := 1; n <= 2 && d.Pays; n++ {
 		post(fmt.Sprint("pay", n), fmt.Sprintf("/orders/{{order%d.response.body.$.%s}}/pay", n, d.word("id")), "", "{}")

@@ -1,0 +1,88 @@
+package play
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/state"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+)
+
+// A routine lets a run without faults go on without the usual silence, when a request has caused the same work as an earlier one that has had
+// that silence. For example, only the first of 300 orders waits half a second.
+type routine struct {
+	*RequestPlayer
+	whole map[string]bool // the work of the requests that have had the whole silence
+	first map[int]string  // the work of each request in the first run
+}
+
+// newRoutine returns nil if the same work does not show that a request is done.
+func (q *RequestPlayer) newRoutine() *routine {
+	switch t := q.Spec.Timers; {
+	case q.Spec.Effects != "": // the sweep does not see those writes
+	case t.Late > 0: // the user has asked for a silence after each request
+	case q.Base.Pace.Silence >= t.Wave: // the first run may have gone on during a pause
+	case len(q.Base.First.Acts) >= trace.MaxActs: // it lacks the last ones
+	case q.Trial.Pair.Second > 0: // one exchange has the work of two requests
+	default:
+		return &routine{q, map[string]bool{}, map[int]string{}}
+	}
+	return nil
+}
+
+// isDone reports whether the request at work has caused all that it did in the first run, and that is known to be all.
+func (r *routine) isDone(i int) bool {
+	if r == nil {
+		return false
+	}
+	// Work after a longer pause than the first run has waited for would have fallen into one of the next requests.
+	exchanges := r.Base.First.Requests.Exchanges
+	for n := i; n < len(exchanges) && exchanges[n].Began <= exchanges[i].Ended+r.Spec.Timers.Hold.Seconds(); n++ {
+		if !r.whole[r.workInFirstRun(n)] {
+			return false
+		}
+	}
+	return r.workSoFar(i) == r.workInFirstRun(i)
+}
+
+// learn takes the work of a request that has ended.
+func (r *routine) learn(i int) {
+	if r != nil && !r.Failed() {
+		r.whole[r.workSoFar(i)] = true
+	}
+}
+
+func (r *routine) workInFirstRun(i int) string {
+	if _, isKnown := r.first[i]; !isKnown {
+		run := r.Base.First
+		x := run.Requests.Exchanges[i]
+		r.first[i] = r.describe(i, x.Status, recording.ActsOf(run, i), x.Change, run.Name)
+	}
+	return r.first[i]
+}
+
+func (r *routine) workSoFar(i int) string {
+	x := r.run.Exchanges[i]
+	acts := slices.DeleteFunc(r.actsOfInput(), func(a trace.Act) bool { return a.Seconds < x.Began })
+	return r.describe(i, x.Status, acts, state.Diff(r.earlier, r.Rec.Outputs), r.Rec.Name)
+}
+
+// describe returns a text that is the same for two requests with the same route and status, the same acts in any order, and as many new records.
+func (r *routine) describe(i, status int, acts []trace.Act, change state.Change, run string) string {
+	lines := []string{fmt.Sprint(r.Spec.RequestFile.Requests[i].Route, status)}
+	for _, a := range acts {
+		if !a.Chatter {
+			lines = append(lines, fmt.Sprint(a.Kind, a.Instance, a.Dependency, a.Shape, naming.PlainName(a.Topic, run)))
+		}
+	}
+	for sink, edit := range change {
+		if len(edit.Added) > 0 {
+			lines = append(lines, fmt.Sprint(sink, len(edit.Added)))
+		}
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}

@@ -1,0 +1,64 @@
+package play
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file lets other runs begin while a run without faults waits for late work.
+
+// shareSoFar gives Setting.SoFar the recording that the run will have if the program does nothing more. It does so only once.
+func (p *Player) shareSoFar(v *stage.Snapshot) {
+	if p.at.SoFar == nil || !p.sharedAt.IsZero() || !p.mayShare() {
+		return
+	}
+	p.sharedAt = v.Taken
+	if r := p.soFar(v); !p.Failed() {
+		p.at.SoFar(p.Spec, r)
+	}
+}
+
+func (p *Player) mayShare() bool {
+	if p.Failed() {
+		return false
+	}
+	if p.Stage.IsSaving() {
+		return false // other runs would not get the class archive yet
+	}
+	for _, server := range p.Spec.Servers {
+		if isBypassed, _ := server.Bypass(); isBypassed {
+			return false // they must not add to a write that has passed the proxy
+		}
+	}
+	return true
+}
+
+// soFar completes a copy of the recording. It has the outputs of the last look.
+func (p *Player) soFar(v *stage.Snapshot) *recording.Recording {
+	kept := p.Rec
+	defer func() { p.Rec = kept }()
+	r, survey := &p.Rec, *p.Rec.Survey
+	survey.Calls, survey.Early = slices.Clone(survey.Calls), maps.Clone(survey.Early)
+	r.Survey, r.Seconds = &survey, p.Stage.Kafka.Trace.Seconds(v.Taken.Add(p.Spec.Timers.LongestPause()))
+	p.survey()
+	p.record() //nolint:errcheck // the stage keeps its error
+	if r.Requests == nil {
+		survey.Settled, r.OtherKeys = v.Settled, p.Stage.OtherKeys()
+	} else {
+		r.Requests = &recording.RequestRun{Exchanges: slices.Clone(r.Requests.Exchanges)}
+	}
+	return new(*r)
+}
+
+// watchForLateWork reports that the shared recording is outdated, or will be after a commit.
+func (p *Player) watchForLateWork(v *stage.Snapshot) {
+	if p.sharedAt.IsZero() {
+		return
+	}
+	if v.Active.After(p.sharedAt) || isBehind(&v.State) {
+		p.at.LateWork()
+	}
+}

@@ -1,0 +1,82 @@
+package services
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/testkit/tier"
+)
+
+// noRoom is a --parallel that leaves no room for a head start.
+const noRoom = 2
+
+func outcomesOf(s *swept) (all []string) {
+	for _, c := range s.Cells {
+		all = append(all, c.Name()+" "+string(c.Outcome))
+	}
+	return all
+}
+
+func TestHeadStart(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	service := func(d design) func(*testing.T, func(*sweep.Options)) (*swept, *diary) {
+		return func(t *testing.T, change func(*sweep.Options)) (*swept, *diary) {
+			diary := &diary{}
+			return sweepDesign(t, plain(d), func(o *sweep.Options) {
+				change(o)
+				diary.follow(o)
+			}), diary
+		}
+	}
+	application := func(d appDesign) func(*testing.T, func(*sweep.Options)) (*swept, *diary) {
+		d.Books, d.Commits = booksRows, afterRecord
+		return func(t *testing.T, change func(*sweep.Options)) (*swept, *diary) { return sweepWithDiary(t, d, change) }
+	}
+	for name, c := range map[string]struct {
+		sweep   func(*testing.T, func(*sweep.Options)) (*swept, *diary)
+		change  func(*sweep.Options)
+		isEarly bool
+		passes  bool
+	}{
+		"a correct service":     {sweep: service(design{Sink: toTable, Key: true}), isEarly: true, passes: true},
+		"a wrong service":       {sweep: service(design{Sink: toTable, Key: true, Commits: beforeWork}), isEarly: true},
+		"a correct application": {sweep: application(appDesign{Flow: viaOutbox, PollEvery: time.Second / 10}), isEarly: true, passes: true},
+		"a wrong application":   {sweep: application(appDesign{Flow: commitThenSend}), isEarly: true},
+
+		"a service with late work":      {sweep: service(design{Sink: toTable, Key: true, Commits: beforeWork, Works: timedBatches, BatchSize: 5, FlushAfter: 5 * time.Second})},
+		"an application with late work": {sweep: application(appDesign{Flow: onlySends, RemindsOf: 3, RemindAfter: 5 * time.Second}), passes: true},
+		"a command of the user":         {sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { o.Teardown = "true" }, passes: true},
+		"a database without a copy": {
+			sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { o.Env = []string{"AUDIT=postgres://db.invalid/audit"} }, passes: true,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			with := func(parallel int) (*swept, *diary) {
+				return c.sweep(t, func(o *sweep.Options) {
+					o.Parallel, o.Only = parallel, []string{"kill", "fatal"}
+					if c.change != nil {
+						c.change(o)
+					}
+				})
+			}
+			got, early := with(64)
+			want, usual := with(noRoom)
+			if !slices.Equal(outcomesOf(got), outcomesOf(want)) || got.Passed() != c.passes {
+				t.Errorf("got:\n%s\nwithout a head start:\n%s", got, want)
+			}
+			if early.firstNews.Before(early.firstEnd()) {
+				t.Errorf("the sweep speaks of cells %v before its first run has ended", early.firstEnd().Sub(early.firstNews))
+			}
+			isEarly, isSame := early.firstCell.Before(early.firstEnd()), early.untilFirstCell() == usual.untilFirstCell()
+			if isEarly != c.isEarly || isSame == c.isEarly {
+				t.Errorf("%s; without a head start, %s", early, usual)
+			}
+			if isEarly && c.passes && len(early.starts) != len(usual.starts) { // which broken cell runs twice depends on their order
+				t.Errorf("%d runs, and %d without a head start", len(early.starts), len(usual.starts))
+			}
+		})
+	}
+}
