@@ -55,7 +55,7 @@ func (end *endState) cureForHandler(request int, sink string, w writer, has []st
 		return w.cure(cause.RespondsEarly, "respond only after the work is stored: what waits in memory dies with the process, and a failed write has to fail the request")
 	}
 	hasRow := slices.ContainsFunc(has, func(other string) bool { return phrase.IsTable(other) && !end.writerOf(request, other).isConsumer })
-	hasEvent := slices.ContainsFunc(has, phrase.IsTopic)
+	hasEvent := slices.ContainsFunc(has, func(other string) bool { return phrase.IsTopic(other) && !end.writerOf(request, other).isRelay })
 	hasEffect := slices.ContainsFunc(has, phrase.IsEffects) // a row in a store that only --effects reads
 	isRetriedWithKey := end.Requests[request].HasKey && end.rec.Requests.Exchanges[request].Sends > 1
 	switch {

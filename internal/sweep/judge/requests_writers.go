@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -180,24 +181,18 @@ func (end *endState) compareWrites(requests []int, sink string) (w writes) {
 	return w
 }
 
-// firstMissing returns the text and the writer of the first write that a request makes without faults, and that has had no effect in the cell.
-// The text is "" if there is none.
+// firstMissing returns the text and the writer of the first write that a request makes without faults, and that has had no effect in the cell,
+// not even by a retry during a later request. The text is "" if there is none.
 func (end *endState) firstMissing(request int) (string, writer) {
-	if end.faulty == nil {
+	if end.faulty == nil || end.base.Usual == nil {
 		return "", writer{}
 	}
-	nameOf := func(a *trace.Act, run string) string {
-		if a.Kind == trace.Written {
-			return "Produce to " + naming.PlainName(a.Topic, run)
-		}
-		return a.Text
-	}
-	x, took := end.rec.Requests.Exchanges[request], map[string]int{}
-	noSink := func(*trace.Act) bool { return false }
-	for _, s := range end.faulty.Between(x.Began, x.Ended, noSink, nil).Steps {
-		if s.Took {
-			took[nameOf(s.Act, end.rec.Name)]++
-		}
+	exchanges, last := end.rec.Requests.Exchanges, len(end.rec.Requests.Exchanges)-1
+	took := countTaken(end.faulty, end.rec.Name, exchanges[request].Began, exchanges[request].Ended)
+	usual := end.Usual.Requests.Exchanges
+	usualLater := countTaken(end.base.Usual, end.Usual.Name, usual[request].Ended, usual[last].Ended)
+	for name, n := range countTaken(end.faulty, end.rec.Name, exchanges[request].Ended, math.Inf(1)) {
+		took[name] += max(0, n-usualLater[name])
 	}
 	acts := recording.ActsOf(end.Usual, request)
 	for i := range acts {
@@ -207,11 +202,29 @@ func (end *endState) firstMissing(request int) (string, writer) {
 		if !hasWritten || a.Txn == trace.Commits {
 			continue
 		}
-		name := nameOf(a, end.Usual.Name)
+		name := nameOfWrite(a, end.Usual.Name)
 		if took[name] == 0 {
 			return name, end.writerAt(acts, i)
 		}
 		took[name]--
 	}
 	return "", writer{}
+}
+
+// countTaken counts the steps between two times that have taken effect, by their names.
+func countTaken(run *story.Run, name string, from, to float64) map[string]int {
+	counts, noSink := map[string]int{}, func(*trace.Act) bool { return false }
+	for _, s := range run.Between(from, to, noSink, nil).Steps {
+		if s.Took {
+			counts[nameOfWrite(s.Act, name)]++
+		}
+	}
+	return counts
+}
+
+func nameOfWrite(a *trace.Act, run string) string {
+	if a.Kind == trace.Written {
+		return "Produce to " + naming.PlainName(a.Topic, run)
+	}
+	return a.Text
 }

@@ -172,3 +172,32 @@ func TestApplicationWithBackground(t *testing.T) {
 		})
 	}
 }
+
+// sweepModel checks each sentence of these reports.
+func TestCausesWithAnOutbox(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	for name, c := range map[string]struct {
+		design appDesign
+		cell   string
+		never  string
+	}{
+		"the key is stored after the work": {
+			appDesign{Idempotency: keyAfter, ErrorsIn200: addsError, PollEvery: time.Second / 2}, "STORE/before/cut/POST-orders.2", "to an outbox",
+		},
+		"the relay marks a row during a later request": {
+			appDesign{
+				style: style{Attempts: true}, Marks: true, Lease: 20 * time.Minute, PollEvery: 4800 * time.Millisecond, Books: booksBalance, Commits: afterRecord,
+				OnFailure: retries, WorkTime: time.Millisecond,
+			}, "STORE/before/cut", "has left out",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := &c.design
+			d.Flow, d.Orders = viaOutbox, 3
+			if r := sweepApp(t, d, c.cell); r.Passed() || strings.Contains(r.String(), c.never) {
+				t.Errorf("want a bug without %q:\n%s", c.never, r)
+			}
+		})
+	}
+}
