@@ -14,6 +14,7 @@ import (
 
 func TestRedactor(t *testing.T) {
 	t.Setenv("PGPASSWORD", "tiger")
+	t.Setenv("REDISCLI_AUTH", "walrus")
 	o := Options{Program: spec.Program{
 		Env: []string{"API_TOKEN=abcdef", "USE_KEY=1", "TLS_KEY={dir}/tls.key", "REGION=north"},
 		Dependencies: []string{
@@ -22,7 +23,7 @@ func TestRedactor(t *testing.T) {
 		},
 	}}
 	for in, want := range map[string]string{
-		"tiger abcdef hunter north":                         "*** *** *** north",
+		"tiger walrus abcdef hunter north":                  "*** *** *** *** north",
 		"A=postgres://postgres:postgres@localhost/postgres": "A=postgres://postgres:***@localhost/postgres",
 		`ALTER USER billing; password: billing`:             `ALTER USER billing; password: ***`,
 		"line 1 has USE_KEY=1 TLS_KEY={dir}/tls.key":        "line 1 has USE_KEY=*** TLS_KEY={dir}/tls.key",

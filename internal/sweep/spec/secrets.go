@@ -92,12 +92,23 @@ func pathTokens(url string) []string {
 	})
 }
 
-// Redactor removes the secrets that the program, PGPASSWORD and MYSQL_PWD have, and some known ones.
+// passwordVariables are those from which the sweep takes the password of a dependency, as the database's own client does.
+var passwordVariables = []string{"PGPASSWORD", "MYSQL_PWD", "REDISCLI_AUTH"}
+
+func inheritedPasswords() (entries []string) {
+	for _, name := range passwordVariables {
+		entries = append(entries, name+"="+os.Getenv(name))
+	}
+	return entries
+}
+
+// Redactor removes the secrets that the program and passwordVariables have, and some known ones.
 func (p *Program) Redactor(known ...string) *text.Redactor {
 	secrets, public := slices.Clone(known), []string{"password", "postgres", os.Getenv("PGUSER")}
-	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.RequestsVars, assignmentsIn(p.Processes), []string{"PGPASSWORD=" + os.Getenv("PGPASSWORD"), "MYSQL_PWD=" + os.Getenv("MYSQL_PWD")}) {
+	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.RequestsVars, assignmentsIn(p.Processes), inheritedPasswords()) {
 		name, value, _ := strings.Cut(entry, "=")
-		if text.IsSecretName(name) && !hasPlaceholder().MatchString(value) {
+		isSecret := text.IsSecretName(name) || slices.Contains(passwordVariables, name)
+		if isSecret && !hasPlaceholder().MatchString(value) {
 			secrets = append(secrets, value)
 		}
 		isPlainKey := text.MayNameSecret(name) && !text.IsSecretField(name, value) && text.IsOrdinary(value) // as ROUTING_KEY=orders
