@@ -37,12 +37,14 @@ func createDatabase(server, name, schema string) (u *url.URL, drop func(), err e
 	return u, drop, nil
 }
 
+// shopPython precedes the name of a program of examples/shop.
+const shopPython = ".cache/examples/shop/bin/python3 examples/shop/"
+
 // shopFlags returns the flags for examples/shop. apiFlags follows the command of its API.
-func shopFlags(database *url.URL, apiFlags string) []string {
-	const run = ".cache/examples/shop/bin/python3 examples/shop/"
+func shopFlags(database *url.URL, requests, apiFlags string) []string {
 	return []string{
-		"--requests", "examples/shop/orders.http", "--dependency", "DATABASE_URL=" + database.String(),
-		"--process", "api=PORT={port:web} " + run + "api.py " + apiFlags, "--process", "worker=" + run + "worker.py",
+		"--requests", requests, "--dependency", "DATABASE_URL=" + database.String(),
+		"--process", "api=PORT={port:web} " + shopPython + "api.py " + apiFlags, "--process", "worker=" + markCell + "exec " + shopPython + "worker.py",
 	}
 }
 

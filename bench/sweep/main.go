@@ -8,6 +8,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -37,6 +38,7 @@ var (
 	earlier = flag.String("earlier", "", "the binary of an earlier release")
 	server  = flag.String("shop", "", "the URL of a PostgreSQL server")
 	spring  = flag.Bool("spring", false, "measure only the Spring Boot application; it needs -shop")
+	quick   = flag.Bool("quick", false, "measure only quick sweeps of the shop and of its worker; it needs -shop and -earlier")
 )
 
 func main() {
@@ -47,6 +49,9 @@ func main() {
 }
 
 func run() error {
+	if *quick && (*server == "" || *earlier == "") {
+		return errors.New("-quick needs -shop and -earlier")
+	}
 	dir, err := os.MkdirTemp("", "fencepost-bench-")
 	if err != nil {
 		return err
@@ -67,15 +72,25 @@ func run() error {
 		}
 		defer drop()
 	}
-	for range *rounds {
-		if *spring {
-			t.addSpring(database)
-			continue
-		}
-		t.addServices()
-		if database != nil {
+	round := func() {
+		if t.addServices(); database != nil {
 			t.addShop(database)
 		}
+	}
+	switch {
+	case *spring:
+		round = func() { t.addSpring(database) }
+	case *quick:
+		keyless, drop, err := createDatabase(*server, "keyless", schema)
+		if err != nil {
+			return err
+		}
+		defer drop()
+		t.err = command("psql", "--quiet", keyless.String(), "-c", "ALTER TABLE shipments DROP CONSTRAINT shipments_pkey")
+		round = func() { t.addQuick(database, keyless) }
+	}
+	for range *rounds {
+		round()
 	}
 	if t.err == nil {
 		t.print(*rounds)
@@ -90,6 +105,7 @@ func (t *table) addServices() {
 	m, serial := t.sweep(t.binary, 0, service), t.sweep(t.binary, 0, append([]string{"--parallel", "1"}, service...))
 	t.add("sweep of the Python service, against `--parallel 1`: s", m.wall, serial.wall)
 	t.add("the same, against one run without faults: s", m.wall, m.BaselineSeconds)
+	t.add("the same: cells, against `--parallel 1`", float64(len(m.Cells)), float64(len(serial.Cells)))
 	if *earlier == "" {
 		return
 	}
@@ -105,17 +121,13 @@ func (t *table) addServices() {
 }
 
 func (t *table) addShop(database *url.URL) {
-	right, wrong := shopFlags(database, ""), shopFlags(database, "--wrong")
-	m := t.sweep(t.binary, 0, right)
+	flags := shopFlags(database, "examples/shop/orders.http", "")
+	m := t.sweep(t.binary, 0, flags)
 	t.add("sweep of the Python application, against one run without faults: s", m.wall, m.BaselineSeconds)
-	if *earlier == "" {
-		return
+	t.addShareOfQuick(flags, m)
+	if *earlier != "" {
+		t.compare("the Python application, against the earlier release", m, t.sweep(*earlier, 0, flags))
 	}
-	old := t.sweep(*earlier, 0, right)
-	t.compare("the Python application, against the earlier release", m, old)
-	t.add("the same with `--topic`: s until the first cell", t.sweep(t.binary, 0, append(right, "--topic", "orders", "--only", "api:fatal")).firstCell, old.firstCell)
-	t.compareQuick(t.sweep(t.binary, 0, append(right, "--quick")), old)
-	t.add("its wrong version, until the first bug is printed: s", t.sweep(t.binary, 1, wrong).firstBug, t.sweep(*earlier, 1, wrong).firstBug)
 }
 
 func (t *table) addSpring(database *url.URL) {
@@ -123,12 +135,11 @@ func (t *table) addSpring(database *url.URL) {
 	t.err = cmp.Or(t.err, err)
 	m := t.sweep(t.binary, 0, flags)
 	if *earlier != "" {
-		old := t.sweep(*earlier, 0, flags)
-		t.compare("the Spring Boot application, against the earlier release", m, old)
-		t.compareQuick(t.sweep(t.binary, 0, append(flags, "--quick")), old)
+		t.compare("the Spring Boot application, against the earlier release", m, t.sweep(*earlier, 0, flags))
 	} else {
 		t.compare("the Spring Boot application, against `--plain-starts`", m, t.sweep(t.binary, 0, append(flags, "--plain-starts")))
 	}
+	t.addShareOfQuick(flags, m)
 }
 
 func (t *table) compare(name string, a, b measured) {
@@ -138,8 +149,9 @@ func (t *table) compare(name string, a, b measured) {
 	t.add("the same: CPU s for each cell", a.cpuForEachCell(), b.cpuForEachCell())
 }
 
-// compareQuick compares a quick sweep with a whole one.
-func (t *table) compareQuick(quick, whole measured) {
+// addShareOfQuick compares a quick sweep with a whole one.
+func (t *table) addShareOfQuick(flags []string, whole measured) {
+	quick := t.sweep(t.binary, 0, append(flags, "--quick"))
 	t.add("the same with `--quick`: s", quick.wall, whole.wall)
 	t.add("the same with `--quick`: cells", float64(len(quick.Cells)), float64(len(whole.Cells)))
 	t.add("the same with `--quick`: CPU s", quick.cpu, whole.cpu)
@@ -183,7 +195,7 @@ func (t *table) print(rounds int) {
 
 func (t *table) sweep(binary string, code int, args []string) (m measured) {
 	if t.err == nil {
-		m, t.err = measure(binary, code, args)
+		m, t.err = measure(t.dir, binary, code, args)
 	}
 	return m
 }

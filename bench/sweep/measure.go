@@ -5,7 +5,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -19,7 +21,7 @@ type measured struct {
 	wall      float64
 	cpu       float64 // of the whole machine, so also of PostgreSQL and of the processes that were killed; 0 unless it is Linux
 	ownCPU    float64 // of Fencepost itself, without its children; 0 unless it is Linux
-	firstCell float64 // until the cells begin
+	firstCell float64 // until a program with markCell starts in a cell, and otherwise until the cells are announced
 	firstBug  float64 // until one is printed, at the latest in the report
 }
 
@@ -41,11 +43,16 @@ func ownSeconds(pid int) float64 {
 	return stat.CPUTime()
 }
 
-// measure runs a sweep that has to end with an exit code.
-func measure(binary string, code int, args []string) (m measured, err error) {
+// markCell precedes a shell line. In the first cell, it creates a directory.
+const markCell = `[ "$FENCEPOST_CELL" = none ] || mkdir "$FIRST_CELL" 2>/dev/null; `
+
+// measure runs a sweep that has to end with an exit code. dir is for temporary files.
+func measure(dir, binary string, code int, args []string) (m measured, err error) {
+	mark := filepath.Join(dir, "first-cell")
+	defer os.Remove(mark)
 	var report, messages bytes.Buffer
 	cmd := exec.Command(binary, append([]string{"sweep", "--output", "json"}, args...)...)
-	cmd.Stdout = &report
+	cmd.Stdout, cmd.Env = &report, append(os.Environ(), "FIRST_CELL="+mark)
 	progress, err := cmd.StderrPipe()
 	if err != nil {
 		return m, err
@@ -66,6 +73,9 @@ func measure(binary string, code int, args []string) (m measured, err error) {
 	m.ownCPU = ownSeconds(cmd.Process.Pid) // it has closed its output, and stays in /proc until Wait
 	err = cmd.Wait()
 	m.wall, m.cpu = time.Since(began).Seconds(), busySeconds()-busy
+	if info, err := os.Stat(mark); err == nil {
+		m.firstCell = info.ModTime().Sub(began).Seconds()
+	}
 	if m.firstBug == 0 {
 		m.firstBug = m.wall
 	}
