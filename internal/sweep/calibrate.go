@@ -89,6 +89,7 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 		ends := func(r *recording.Recording) bool { return r.Ending == recording.Exited && play.FailureOf(s, r) == nil }
 		switch {
 		case ctx.Err() == nil && !play.IsBypass(err) && (ends(a) || ends(b)):
+			early.end()
 		case err != nil:
 			return nil, err
 		default:

@@ -28,7 +28,7 @@ func (c calibrator) goOnEarly() (calibrator, *earlyService) {
 	if c.head == nil {
 		return c, e
 	}
-	e.recorded, e.at.IsEarly = e.held.add, true
+	e.recorded = e.held.add
 	c.playScript = func(ctx context.Context, at play.Setting, script *play.Script, t cell.Trial) (*recording.Recording, error) {
 		at.SoFar, at.LateWork = func(_ *spec.Spec, r *recording.Recording) { e.add(script, r) }, e.head.abandon
 		return e.playScript(ctx, at, script, t)
@@ -50,7 +50,7 @@ func (e *earlyService) goOn(a, b *recording.Recording) {
 	if err != nil {
 		return // the whole runs will tell
 	}
-	if room, _ := e.head.room(guess); room < 2 { // for the probe and the snapshots
+	if room, _ := e.head.room(guess); room == 0 {
 		return
 	}
 	if guess, e.runs, err = e.calibrateService(e.head.ctx, a, b, nil); err == nil {

@@ -44,7 +44,7 @@ func (s *session) newHeadStart(ctx context.Context) *headStart {
 	return s.head
 }
 
-// waitingRuns is how many runs without faults go on beside a head start.
+// waitingRuns is how many runs without faults go on beside a head start. It needs room for as many, the probe and the snapshots.
 const waitingRuns = 2
 
 // room returns how many runs may begin early, and the time between two starts. It is 0 unless they can be abandoned without a trace.
@@ -57,7 +57,10 @@ func (h *headStart) room(guess *baseline.Baseline) (runs int, gap time.Duration)
 	default:
 		runs, gap = h.session.options.parallelism(guess)
 	}
-	return max(0, runs-waitingRuns), gap
+	if runs < 2*waitingRuns {
+		return 0, 0
+	}
+	return runs - waitingRuns, gap
 }
 
 // beginCells starts cells in the order of the scheduler, until that takes over.

@@ -260,12 +260,6 @@ func nextAlone(s Situation, t Timers) Step {
 	return Wait
 }
 
-// IsProbablyWhole reports whether a run without faults only waits because a relay may poll its tables.
-func IsProbablyWhole(s Situation) bool {
-	isCommitted := s.HasInput && s.HasGroup && s.Settled && !s.Awaited
-	return s.Goal == AnyOutputs && s.HasTables && isCommitted && s.Outputs >= Some
-}
-
 // AfterStop decides whether a run is over, once the program is stopped for a step and its outputs are read.
 func AfterStop(step Step, s Situation, p Pace) Reaction {
 	isWhole := s.Fetched && s.Outputs >= Batched

@@ -73,7 +73,7 @@ func (f *finisher) await() (step pace.Step, v *stage.Snapshot) {
 			s.Outputs = f.outputs
 			step = p.next(s)
 		}
-		if step == pace.Wait && pace.IsProbablyWhole(s) {
+		if step == pace.Wait && p.isProbablyWhole(s, v) {
 			p.shareSoFar(v)
 		}
 		return p.take(step)

@@ -48,7 +48,6 @@ type Setting struct {
 	// SoFar gets what a first run has shown before it waits for late work. It may be nil. Otherwise LateWork is called if any comes, perhaps often.
 	SoFar    func(*spec.Spec, *recording.Recording)
 	LateWork func()
-	IsEarly  bool // the first runs are still waiting
 	// Obstacle gets a sentence for each thing at the broker that can explain why the run has failed. It may be nil.
 	Obstacle func(sentence string)
 	// NoInput gets a hint, again and again, while a consumer waits for records although the sweep has no input. It may be nil.

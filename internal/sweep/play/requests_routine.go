@@ -50,7 +50,11 @@ func (r *routine) isDone(i int) bool {
 
 // learn takes the work of a request that has ended.
 func (r *routine) learn(i int) {
-	if r != nil && !r.Failed() {
+	switch {
+	case r == nil, r.Failed():
+	case r.longestPause() >= r.Spec.Timers.Wave: // the first run has missed that pause, so it may have such work at the wrong requests
+		clear(r.whole)
+	default:
 		r.whole[r.workSoFar(i)] = true
 	}
 }

@@ -4,11 +4,31 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
 
 // This file lets other runs begin while a run without faults waits for late work.
+
+// isProbablyWhole reports whether the run of a service only waits because a relay may poll its tables.
+func (p *Player) isProbablyWhole(s pace.Situation, v *stage.Snapshot) bool {
+	t, polled := p.Spec.Timers, p.Stage.Outputs.Polled()
+	switch {
+	case p.at.SoFar == nil, !s.HasTables, s.SinceInput < t.Late:
+		return false
+	case !s.HasInput, !s.HasGroup, !s.Settled, s.Awaited: // nothing shows that the work is done
+		return false
+	case v.Quiet >= t.Quiet:
+		return true
+	case slices.ContainsFunc(p.Rec.Survey.Calls, func(c cell.Calls) bool { return len(c.Idle) > 0 }): // it does poll
+		return false
+	}
+	hasNewerCall := func(proxy *stage.Proxy) bool { return proxy.Calls.Activity().Last.After(polled) }
+	areTablesRead := polled.Before(v.Taken) && !slices.ContainsFunc(p.Stage.Proxies, hasNewerCall)
+	return areTablesRead && v.Idle >= t.Wave
+}
 
 // shareSoFar gives Setting.SoFar the recording that the run will have if the program does nothing more. It does so only once.
 func (p *Player) shareSoFar(v *stage.Snapshot) {
@@ -36,7 +56,7 @@ func (p *Player) mayShare() bool {
 	return true
 }
 
-// soFar completes a copy of the recording. It has the outputs of the last look.
+// soFar completes a copy of the recording. It has the tables as they were last read.
 func (p *Player) soFar(v *stage.Snapshot) *recording.Recording {
 	kept := p.Rec
 	defer func() { p.Rec = kept }()
@@ -46,7 +66,7 @@ func (p *Player) soFar(v *stage.Snapshot) *recording.Recording {
 	p.survey()
 	p.record() //nolint:errcheck // the stage keeps its error
 	if r.Requests == nil {
-		survey.Settled, r.OtherKeys = v.Settled, p.Stage.OtherKeys()
+		survey.Settled, r.Outputs, r.OtherKeys = v.Settled, p.Stage.Outputs.Look(), p.Stage.OtherKeys()
 	} else {
 		r.Requests = &recording.RequestRun{Exchanges: slices.Clone(r.Requests.Exchanges)}
 	}

@@ -131,8 +131,7 @@ func (p *Player) beginSurvey() {
 func (p *Player) learnPolls(isIdle bool) {
 	s := p.Stage
 	marks := s.Marks()
-	isKnownSilent := p.at.IsEarly && !slices.ContainsFunc(p.Base.Profile.Calls, func(c cell.Calls) bool { return len(c.Idle) > 0 })
-	if len(p.Spec.DependencySpecs) > 0 && isIdle && !isKnownSilent {
+	if len(p.Spec.DependencySpecs) > 0 && isIdle {
 		p.awaitPolls()
 	}
 	for i, proxy := range s.Proxies {

@@ -50,7 +50,7 @@ type appDesign struct {
 	RetryAfter time.Duration
 	WorkTime   time.Duration
 
-	RemindsOf   int           // the order for which the worker makes a further call; no seed has it
+	RemindsOf   []int         // the orders for which the worker makes a further call; no seed has it
 	RemindAfter time.Duration // the same
 
 	Latest      bool // a group without a commit begins at the end; no seed has it

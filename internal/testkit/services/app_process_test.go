@@ -312,9 +312,9 @@ func (s *shop) take(e event) {
 	}
 }
 
-// remind does further work for one order, after its commit.
+// remind does further work for some orders, after its commit.
 func (s *shop) remind(e event) {
-	if e.Ref == refOf(s.RemindsOf) {
+	if slices.ContainsFunc(s.RemindsOf, func(n int) bool { return e.Ref == refOf(n) }) {
 		s.spawn(func() {
 			s.sleep(s.RemindAfter)
 			s.transact("POST /remind/bookings", func(*appDatabase) {})

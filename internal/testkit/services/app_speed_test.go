@@ -57,7 +57,7 @@ func TestTimeForEachRequest(t *testing.T) {
 		"the user asks for the wait": {wait: hold},
 		"pauses in the work":         {design: appDesign{WorkTime: 300 * time.Millisecond}},
 		// The first run has gone on by then, and has seen that work during the next request.
-		"later work for one request": {design: appDesign{RemindsOf: 7, RemindAfter: 350 * time.Millisecond}, slow: []int{0, 5, 6, 7, 11}},
+		"later work for some requests": {design: appDesign{RemindsOf: []int{5, 9}, RemindAfter: 350 * time.Millisecond}, slow: []int{0, 3, 4, 5, 6, 7, 8, 9, 10, 11}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -71,7 +71,7 @@ func TestTimeForEachRequest(t *testing.T) {
 					slow = append(slow, i)
 				}
 				reminds := slices.ContainsFunc(recording.ActsOf(usual, i), func(a trace.Act) bool { return strings.Contains(a.Text, "remind") })
-				if reminds != (i+1 == d.RemindsOf) {
+				if reminds != slices.Contains(d.RemindsOf, i+1) {
 					t.Errorf("request %d has the reminder: %v", i, reminds)
 				}
 			}

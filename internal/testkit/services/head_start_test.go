@@ -46,7 +46,7 @@ func TestHeadStart(t *testing.T) {
 		"a wrong application":   {sweep: application(appDesign{Flow: commitThenSend}), isEarly: true},
 
 		"a service with late work":      {sweep: service(design{Sink: toTable, Key: true, Commits: beforeWork, Works: timedBatches, BatchSize: 5, FlushAfter: 5 * time.Second})},
-		"an application with late work": {sweep: application(appDesign{Flow: onlySends, RemindsOf: 3, RemindAfter: 5 * time.Second}), passes: true},
+		"an application with late work": {sweep: application(appDesign{Flow: onlySends, RemindsOf: []int{3}, RemindAfter: 5 * time.Second}), passes: true},
 		"a command of the user":         {sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { o.Teardown = "true" }, passes: true},
 		"a database without a copy": {
 			sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { o.Env = []string{"AUDIT=postgres://db.invalid/audit"} }, passes: true,
