@@ -18,17 +18,32 @@ var (
 	marksByHash = recordedSweep{design: "hashes", schema: "schema.sql", only: []string{"DATABASE_URL/after/kill/1"}, want: []string{
 		`wrong value: not in table "accounts", because the next attempt skipped that work once "INSERT INTO inbox" was stored`,
 	}, says: []string{"in which that record came alone"}}
+	remembers = recordedSweep{
+		design: "remembers", only: []string{"join"}, input: "orders-12.jsonl", broker: []fencepost.Option{fencepost.Topic("orders", 2)}, with: func(p *spec.Program) { p.InputKey = "id" },
+		want: []string{`duplicated: written to "invoices" again, because the input was read again although it was committed`},
+	}
 )
 
 func TestCausesFromEvidence(t *testing.T) {
 	checkSweeps(t, []recordedSweep{
 		keepsWindow, marksByHash,
 		{design: "statuses", schema: "schema.sql", only: []string{"produce/before/fatal/first"}, want: []string{`lost: not in "invoices", and committed after a write had failed`}},
-		{
-			design: "remembers", only: []string{"join"}, input: "orders-12.jsonl", broker: []fencepost.Option{fencepost.Topic("orders", 2)}, with: func(p *spec.Program) { p.InputKey = "id" },
-			want: []string{`duplicated: written to "invoices" again, because the input was read again although it was committed`},
-		},
+		remembers,
 	})
+}
+
+// A pool of workers may commit a lower offset later. Then the next owner of the partition is right to read the record again.
+func TestCommitThatGoesBack(t *testing.T) {
+	program, runs := remembers.load(t)
+	for _, r := range runs {
+		for _, c := range r.Trace.Commits {
+			c.Offset = 0
+			r.Trace.Rewinds = append(r.Trace.Rewinds, c)
+		}
+	}
+	if f := judge(t, program, runs).Findings[0]; f.Mistake == cause.KeepsPosition {
+		t.Errorf("%s; %s", f.Cause, f.Advice)
+	}
 }
 
 // TestExperimentsOnlyExplain judges two sweeps with their further runs, and without.

@@ -122,17 +122,15 @@ func (e *Evidence) keptPosition() *Cause {
 
 // wasCommittedAtJoin reports whether the group's offset was past the record when a process got the assignment for one of its fetches.
 // An earlier commit proves nothing, because a pool of workers may commit a lower offset later.
-func (e *Evidence) wasCommittedAtJoin(fetch *story.Step) (isPast bool) {
+func (e *Evidence) wasCommittedAtJoin(fetch *story.Step) bool {
 	joined := 0.0
 	for _, a := range e.Rec.Acts {
 		if a.Kind == trace.Joined && a.Life == fetch.Life && a.Seconds <= fetch.Seconds {
 			joined = a.Seconds
 		}
 	}
-	for _, c := range e.Rec.Trace.Commits {
-		if c.Partition == e.Input.Partition && c.Seconds < joined {
-			isPast = c.Offset > e.Input.Offset
-		}
-	}
-	return isPast
+	isEarlier := func(c trace.Commit) bool { return c.Partition == e.Input.Partition && c.Seconds < joined }
+	passes := func(c trace.Commit) bool { return isEarlier(c) && c.Offset > e.Input.Offset }
+	goesBack := func(c trace.Commit) bool { return isEarlier(c) && c.Offset <= e.Input.Offset }
+	return slices.ContainsFunc(e.Rec.Trace.Commits, passes) && !slices.ContainsFunc(e.Rec.Trace.Rewinds, goesBack)
 }

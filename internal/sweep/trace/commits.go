@@ -123,6 +123,9 @@ func (t *Trace) commitLocked(x *exchange, offsets map[reader]int64) (advanced bo
 	for r, offset := range offsets {
 		x.commits(r.partition, offset)
 		before := t.state.Inputs[r.partition]
+		if offset < before.Groups[r.group] {
+			t.state.Rewinds = add(t.state.Rewinds, Commit{r.partition, offset, r.group, x.life, t.events.seconds(x.arrived)})
+		}
 		if offset <= before.Groups[r.group] {
 			continue
 		}

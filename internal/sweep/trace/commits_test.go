@@ -40,6 +40,16 @@ func TestCommitsOfGroups(t *testing.T) {
 	}
 }
 
+func TestRewinds(t *testing.T) {
+	p := newProgram()
+	for _, offset := range []int64{3, 3, 2, 4} {
+		p.commitAs("billing", offset)
+	}
+	if s := p.State(); len(s.Commits) != 2 || len(s.Rewinds) != 1 || s.Rewinds[0].Offset != 2 {
+		t.Errorf("commits %v, rewinds %v", s.Commits, s.Rewinds)
+	}
+}
+
 func TestRejectedTxnOffsetCommit(t *testing.T) {
 	for code, want := range map[int16]int64{0: 4, kerr.IllegalGeneration.Code: 0} {
 		p := newProgram()

@@ -27,6 +27,7 @@ type State struct {
 
 	Lives    []Life    // in the order in which they began
 	Commits  []Commit  // the first ones that advanced an offset
+	Rewinds  []Commit  `json:",omitempty"` // the first ones below an earlier one
 	Failures []Failure // the first ones
 	// CommitLag is the longest time from a fetch to its commit.
 	CommitLag time.Duration
