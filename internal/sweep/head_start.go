@@ -28,7 +28,7 @@ type headStart struct {
 	runs        []*earlyRun // that no cell has taken yet
 }
 
-// An earlyRun is the first run of a cell.
+// An earlyRun is the first run of a cell, or the second one of the first suspect.
 type earlyRun struct {
 	trial cell.Trial
 	ended chan struct{}
@@ -84,6 +84,10 @@ func (h *headStart) beginCells(guess *baseline.Baseline) {
 			if !h.begin(guess, trials[i]) {
 				return
 			}
+			if second := trials[i]; h.cells.isFirstSuspect(second) { // see secondRun
+				second.KeepOrphans = true
+				h.begin(guess, second)
+			}
 			sleep(h.ctx, gap)
 		}
 	})
@@ -105,20 +109,24 @@ func (h *headStart) begin(guess *baseline.Baseline, t cell.Trial) bool {
 	return true
 }
 
-// takeOver abandons all runs, unless they fit the final baseline and its trials.
-func (h *headStart) takeOver(b *baseline.Baseline, trials []cell.Trial) {
+// takeOver gives the runs to a scheduler. It abandons them all, unless they fit the final baseline and its trials.
+func (h *headStart) takeOver(cells *scheduler, trials []cell.Trial) {
 	if h == nil {
 		return
 	}
 	h.mu.Lock()
 	h.isTakenOver = true
-	isUnplanned := func(run *earlyRun) bool { return !slices.ContainsFunc(trials, run.isOf) }
-	fits := h.confirmed == b && !slices.ContainsFunc(h.runs, isUnplanned)
+	isUnplanned := func(run *earlyRun) bool { return !run.isSecond() && !slices.ContainsFunc(trials, run.isOf) }
+	fits := h.confirmed == cells.at.Baseline && !slices.ContainsFunc(h.runs, isUnplanned)
 	h.mu.Unlock()
 	if !fits {
 		h.close()
 	}
+	cells.head = h
+	cells.hasSuspect.Store(slices.ContainsFunc(h.runs, (*earlyRun).isSecond))
 }
+
+func (r *earlyRun) isSecond() bool { return r.trial.KeepOrphans }
 
 func (r *earlyRun) isOf(t cell.Trial) bool { return reflect.DeepEqual(r.trial, t) }
 

@@ -157,7 +157,7 @@ func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (wait func() (r
 		r, _, err := s.try(ctx, s.at.Baseline, t)
 		return r, err
 	}
-	if s.times > 0 || s.serially || !plan.Suspects(s.at.Baseline, t) || s.hasSuspect.Swap(true) {
+	if !s.isFirstSuspect(t) {
 		return playAgain, cancel
 	}
 	var wg sync.WaitGroup
@@ -172,6 +172,11 @@ func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (wait func() (r
 		cancel()
 		wg.Wait()
 	}
+}
+
+// isFirstSuspect reports true at most once.
+func (s *scheduler) isFirstSuspect(t cell.Trial) bool {
+	return s.times == 0 && !s.serially && plan.Suspects(s.at.Baseline, t) && !s.hasSuspect.Swap(true)
 }
 
 // maxTries is how often a cell of a program that ends is run if its fault does not fire, because a program may group its

@@ -303,13 +303,13 @@ func (s *session) advise(f *forecast, left time.Duration) {
 func (s *session) runCells(ctx context.Context, b *baseline.Baseline, trials []cell.Trial, earlier *result.Result, r *result.Result) ([]cell.Trial, error) {
 	o := &s.options
 	parallel, gap, forecast := s.prepareCells(b, len(trials))
-	s.head.takeOver(b, trials)
 	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
 	s.warnOfTooManyRuns(b, r.Parallel)
 	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel, Left: forecast.estimate})
 	done, confirmed := 0, []result.CellResult{}
 	cells := s.newScheduler(b)
-	cells.excused, cells.serially, cells.head = result.Excuses{Allowed: o.Allow, Known: result.KnownBugs(earlier)}, parallel == 1, s.head
+	cells.excused, cells.serially = result.Excuses{Allowed: o.Allow, Known: result.KnownBugs(earlier)}, parallel == 1
+	s.head.takeOver(cells, trials)
 	cells.done = func(c *result.CellResult) {
 		if c.Fault == cell.Replay {
 			return

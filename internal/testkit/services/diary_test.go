@@ -1,6 +1,7 @@
 package services
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -19,6 +20,7 @@ type diary struct {
 	plain     []plainRun  // the runs without faults that count, in the order of their starts
 	firstCell time.Time   // the start of the first one that counts
 	firstNews time.Time   // about a cell
+	firstBug  time.Time
 	cells     []string
 	found     []int // for each bug, the number of cells that had ended
 }
@@ -55,6 +57,7 @@ func (d *diary) follow(o *sweep.Options) {
 		}
 		switch {
 		case p.Found != nil:
+			d.firstBug = cmp.Or(d.firstBug, time.Now())
 			d.found = append(d.found, len(d.cells))
 		case p.Cell != nil:
 			d.cells = append(d.cells, p.Cell.Name())

@@ -80,3 +80,14 @@ func TestHeadStart(t *testing.T) {
 		})
 	}
 }
+
+// A bug is printed when its cell has broken twice. For the first suspect, both runs begin early.
+func TestHeadStartConfirmsSooner(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	s, d := sweepWithDiary(t, appDesign{Flow: commitThenSend}, func(o *sweep.Options) { o.Only = []string{"produce/before/kill"} })
+	both := time.Duration(s.Cells[0].Seconds * float64(time.Second))
+	if took := d.firstBug.Sub(d.firstCell); len(d.found) != 1 || !d.firstCell.Before(d.firstEnd()) || took > both/2+time.Second {
+		t.Errorf("the bug is printed after %v, and its two runs take %v together:\n%s", took, both, s)
+	}
+}
