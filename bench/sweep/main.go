@@ -4,6 +4,8 @@
 //
 //	go run ./bench/sweep                  prints the figures of bench/README.md
 //	go run ./bench/sweep -earlier FILE    also compares with the binary of an earlier release
+//
+// With -quick, it compares only the quick sweeps of the two builds.
 package main
 
 import (
