@@ -48,7 +48,7 @@ func (s *scheduler) need(at play.Setting, plan cell.Trial) error {
 	return at.Baseline.App.Need(plan, func() (*recording.Recording, error) {
 		r, err := s.play(s.shared, at, play.PlainRequests, plan)
 		if err != nil && s.shared.Err() != nil {
-			return r, context.Canceled
+			return r, baseline.ErrStopped
 		}
 		if err == nil {
 			err = play.FailureOf(at.Spec, r)

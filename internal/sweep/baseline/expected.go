@@ -1,7 +1,6 @@
 package baseline
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -169,6 +168,9 @@ func (a *Application) StatesWithout(request int) []state.View {
 	return run.expected.Steps[len(run.expected.Steps)-1:]
 }
 
+// ErrStopped is the error of a run of Plans that the sweep has stopped. A later cell may still need it, and then plays it again.
+var ErrStopped = errors.New("the run was stopped")
+
 // Need makes sure that a run of Plans has been played. The first cell that needs the run calls play, and the others wait for its result.
 func (a *Application) Need(plan cell.Trial, play func() (*recording.Recording, error)) error {
 	var what string
@@ -194,7 +196,7 @@ func (a *Application) Need(plan cell.Trial, play func() (*recording.Recording, e
 	}
 	defer close(run.ended)
 	r, err := play()
-	if errors.Is(err, context.Canceled) { // a later cell may still need it
+	if errors.Is(err, ErrStopped) {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		delete(o.runs, key)
