@@ -75,7 +75,8 @@ func run() error {
 		defer drop()
 	}
 	round := func() {
-		if t.addServices(); database != nil {
+		t.addServices()
+		if database != nil {
 			t.addShop(database)
 		}
 	}

@@ -64,7 +64,7 @@ func (e *earlyService) conclude(ctx context.Context, c calibrator, a, b *recordi
 		e.head.abandon()
 	}
 	e.done.Wait()
-	if e.runs == nil || e.head.ctx.Err() != nil {
+	if e.runs == nil || e.head.isAbandoned() {
 		base, _, err = c.calibrateService(ctx, a, b, nil)
 		return base, err
 	}

@@ -51,10 +51,25 @@ func (c calibrator) calibrateRequests(ctx context.Context) (*baseline.Baseline, 
 		return nil, early.err
 	}
 	b, err = calibrateApplication(b, early.x, early.y)
-	if err == nil && early.ofCells != nil && c.head.ctx.Err() == nil && b.Pace.Spins == early.ofCells.Pace.Spins {
-		b.App, c.head.confirmed = early.ofCells.App, b // which has the runs that the first cells have asked for
+	if err != nil {
+		return nil, err
 	}
-	return b, err
+	c.confirmCells(b, early.ofCells)
+	return b, nil
+}
+
+// confirmCells keeps the cells that have begun by a guess, unless the end of the first run has shown more. guess may be nil.
+func (c calibrator) confirmCells(b, guess *baseline.Baseline) {
+	if guess == nil {
+		return // no cell has begun
+	}
+	if c.head.isAbandoned() {
+		return // late work has come
+	}
+	if b.Pace.Spins != guess.Pace.Spins {
+		return // only an idle program shows that
+	}
+	b.App, c.head.confirmed = guess.App, b // guess.App has the runs that those cells have asked for
 }
 
 // calibrateApplication makes the baseline from the runs that have to agree, and chooses the requests that cells send at once.
@@ -85,7 +100,7 @@ func (c calibrator) beginPair(ctx context.Context, guess *baseline.Baseline) *pa
 	c.at.Spec, c.at.Baseline, c.recorded = guess.Spec, guess, p.held.add
 	p.done.Go(func() {
 		p.x, p.y, p.err = c.playTwo(ctx, play.PlainRequests, play.PlainRequests)
-		if p.err != nil || c.head == nil || c.head.ctx.Err() != nil {
+		if p.err != nil || c.head.isAbandoned() {
 			return
 		}
 		if b, err := calibrateApplication(guess, p.x, p.y); err == nil {

@@ -50,7 +50,7 @@ const waitingRuns = 2
 // room returns how many runs may begin early, and the time between two starts. It is 0 unless they can be abandoned without a trace.
 func (h *headStart) room(guess *baseline.Baseline) (runs int, gap time.Duration) {
 	switch {
-	case h.ctx.Err() != nil:
+	case h.isAbandoned():
 	case !guess.Spec.HasOnlyCopies():
 	case guess.Profile.Upstream:
 	case len(guess.Survey.OtherServers) > 0: // the sweep may not know yet that one is a database
@@ -97,7 +97,7 @@ func (h *headStart) beginCells(guess *baseline.Baseline) {
 func (h *headStart) begin(guess *baseline.Baseline, t cell.Trial) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.isTakenOver || h.ctx.Err() != nil {
+	if h.isTakenOver || h.isAbandoned() {
 		return false
 	}
 	run := &earlyRun{trial: t, ended: make(chan struct{})}
@@ -154,6 +154,8 @@ func (h *headStart) abandon() {
 		h.stop()
 	}
 }
+
+func (h *headStart) isAbandoned() bool { return h == nil || h.ctx.Err() != nil }
 
 func (h *headStart) abandonUnconfirmed() {
 	if h != nil && h.confirmed == nil {

@@ -176,7 +176,16 @@ func (s *scheduler) secondRun(ctx context.Context, t cell.Trial) (wait func() (r
 
 // isFirstSuspect reports true at most once.
 func (s *scheduler) isFirstSuspect(t cell.Trial) bool {
-	return s.times == 0 && !s.serially && plan.Suspects(s.at.Baseline, t) && !s.hasSuspect.Swap(true)
+	if s.times > 0 {
+		return false // --repeat says how often each cell runs
+	}
+	if s.serially {
+		return false
+	}
+	if !plan.Suspects(s.at.Baseline, t) {
+		return false
+	}
+	return !s.hasSuspect.Swap(true)
 }
 
 // maxTries is how often a cell of a program that ends is run if its fault does not fire, because a program may group its

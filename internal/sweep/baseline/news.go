@@ -15,7 +15,7 @@ func HasNews(whole, soFar *recording.Recording) bool {
 		return true
 	}
 	if whole.Survey.Pace != soFar.Survey.Pace {
-		return true // as if it ignores SIGTERM
+		return true // for example, the program ignores SIGTERM
 	}
 	isWork := func(a trace.Act) bool { return a.Kind == trace.Written || a.Kind == trace.Called && !a.Chatter }
 	if len(lists.Filter(whole.Acts, isWork)) != len(lists.Filter(soFar.Acts, isWork)) {

@@ -181,8 +181,8 @@ func (end *endState) compareWrites(requests []int, sink string) (w writes) {
 	return w
 }
 
-// firstMissing returns the text and the writer of the first write that a request makes without faults, and that has had no effect in the cell,
-// not even by a retry during a later request. The text is "" if there is none.
+// firstMissing returns the text and the writer of the first write that a request makes without faults, and that has had no effect in the cell.
+// A retry during a later request counts as an effect. The text is "" if no write is missing.
 func (end *endState) firstMissing(request int) (string, writer) {
 	if end.faulty == nil || end.base.Usual == nil {
 		return "", writer{}

@@ -11,8 +11,8 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
-// A routine lets a run without faults go on without the usual silence, when a request has caused the same work as an earlier one that has had
-// that silence. For example, only the first of 300 orders waits half a second.
+// A routine saves the silence after a request in a run without faults. The first request with some work gets the whole silence. A later one is
+// done when it has caused the same work. For example, the second of 300 equal orders does not wait half a second.
 type routine struct {
 	*RequestPlayer
 	whole map[string]bool // the work of the requests that have had the whole silence

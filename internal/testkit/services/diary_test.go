@@ -18,7 +18,7 @@ type diary struct {
 	mu        sync.Mutex
 	starts    []time.Time // of its runs, also of those that it abandons
 	plain     []plainRun  // the runs without faults that count, in the order of their starts
-	firstCell time.Time   // the start of the first one that counts
+	firstCell time.Time   // when the first cell began that was not abandoned
 	firstNews time.Time   // about a cell
 	firstBug  time.Time
 	cells     []string
