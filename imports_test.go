@@ -105,11 +105,12 @@ var allowedImports = map[string][]string{
 	"internal/sweep/plan":        inSweep("lists baseline cell phrase recording spec story trace"),
 	"internal/sweep/stage":       inSweep("cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
 	"internal/sweep/play":        inSweep("lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
+	"internal/sweep/runner":      inSweep("cell pace play recording"),
 	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
 	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
 	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
-	"internal/sweep":             inSweep("baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result shortfall spec stage"),
+	"internal/sweep":             inSweep("baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result runner shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -23,17 +24,17 @@ type calibrator struct {
 	recorded func(*recording.Recording) // may be nil
 	notice   func(string)
 	// newHeadStart is nil if nothing may begin early. Then so is head.
-	newHeadStart func(context.Context) *headStart
+	newHeadStart func() *headStart
 	head         *headStart
-	// playScript is play.Run, unless a test replays saved runs.
-	playScript func(context.Context, play.Setting, *play.Script, cell.Trial) (*recording.Recording, error)
+	// playRun is Runner.Play, unless a test replays saved runs.
+	playRun func(context.Context, runner.Run) (*recording.Recording, error)
 }
 
 // runWithBackground is run. If the program may write without input, it finds what that is, and begins again.
 func (c calibrator) runWithBackground(ctx context.Context) (*baseline.Baseline, error) {
 	b, err := c.run(ctx)
 	isSuspect := errors.Is(err, play.ErrNeverQuiet) || err == nil && b.HasUnnamedOutputs
-	if !isSuspect || !c.at.Spec.MayHaveBackground() || play.IsBypass(err) {
+	if !isSuspect || !c.at.Spec.MayHaveBackground() || ctx.Err() != nil {
 		return b, err
 	}
 	c.notice("running the program without input, to see what it writes on its own")
@@ -42,7 +43,7 @@ func (c calibrator) runWithBackground(ctx context.Context) (*baseline.Baseline, 
 	switch {
 	case errIdle == nil:
 		s.Topics, background = learned.Topics, cmp.Or(idle.Survey.Background, background)
-	case ctx.Err() != nil || play.IsBypass(errIdle): // after any other error, the program may only be unable to be idle
+	case ctx.Err() != nil: // after any other error, the program may only be unable to be idle
 		return nil, errIdle
 	}
 	if !background.Exists() && !errors.Is(err, play.ErrWritesEarly) {
@@ -51,7 +52,7 @@ func (c calibrator) runWithBackground(ctx context.Context) (*baseline.Baseline, 
 	s.Background, c.at.Spec = background, &s
 	again, errAgain := c.run(ctx)
 	switch {
-	case errAgain != nil && err == nil && ctx.Err() == nil && !play.IsBypass(errAgain):
+	case errAgain != nil && err == nil && ctx.Err() == nil:
 		return b, nil
 	case errAgain != nil && background.Exists():
 		errAgain = fmt.Errorf("%s\n%w", baseline.BackgroundText(background.Sinks), errAgain)
@@ -63,8 +64,9 @@ func (c calibrator) runWithBackground(ctx context.Context) (*baseline.Baseline, 
 func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 	s := c.at.Spec
 	if c.newHeadStart != nil {
-		c.head = c.newHeadStart(ctx)
+		c.head = c.newHeadStart()
 		defer context.AfterFunc(ctx, c.head.abandon)()
+		defer c.head.abandonUnconfirmed()
 	}
 	if s.RequestFile != nil {
 		return c.calibrateRequests(ctx)
@@ -80,21 +82,10 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 		c.at.Spec = s
 	}
 	if s.MayServe() {
-		c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Service}
-		first, early := c.goOnEarly()
-		defer early.end()
-		// A cell can expect only what is the same in both runs. The first gets its input in three parts and the second gets it at once,
-		// so that outputs which depend on the batches differ between them.
-		a, b, err := first.playTwo(ctx, play.InWaves, play.AtOnce)
-		ends := func(r *recording.Recording) bool { return r.Ending == recording.Exited && play.FailureOf(s, r) == nil }
-		switch {
-		case ctx.Err() == nil && !play.IsBypass(err) && (ends(a) || ends(b)):
-			early.end()
-		case err != nil:
-			return nil, err
-		default:
-			return early.conclude(ctx, c, a, b)
+		if b, err := c.calibrateService(ctx); !errors.Is(err, errEnds) {
+			return b, err
 		}
+		c.head.close()
 	}
 	c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Ends}
 	if s.Managed() {
@@ -116,7 +107,8 @@ func (c calibrator) run(ctx context.Context) (*baseline.Baseline, error) {
 }
 
 func (c calibrator) play(ctx context.Context, script *play.Script, t cell.Trial) (*recording.Recording, error) {
-	r, err := c.playScript(ctx, c.at, script, t)
+	t.Purpose = cell.Learn
+	r, err := c.playRun(ctx, runner.Run{At: c.at, Script: script, Trial: t})
 	switch {
 	case ctx.Err() != nil:
 		return r, &InterruptedError{phrase.WithOutput("interrupted before the first cell", r.Output), ctx.Err()}
@@ -163,9 +155,7 @@ func (c calibrator) playTwo(ctx context.Context, first, second *play.Script) (a,
 	}
 	wg.Wait()
 	switch {
-	case play.IsBypass(errB):
-		return a, b, errB
-	case play.IsBypass(err), err != nil && (errB != nil || ctx.Err() != nil), err == nil && errB == nil:
+	case err != nil && (errB != nil || ctx.Err() != nil), err == nil && errB == nil:
 		return a, b, err
 	case ctx.Err() != nil:
 		return a, b, errB

@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"context"
-	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/plan"
@@ -15,17 +14,16 @@ import (
 // must agree, and are what cells are compared with. They begin while the first waits for late work, and again if there is any.
 // If they end before it, the first cells begin.
 func (c calibrator) calibrateRequests(ctx context.Context) (*baseline.Baseline, error) {
-	early := &pair{stop: func() {}}
-	defer func() {
-		c.head.abandonUnconfirmed()
-		early.abandon()
-	}()
+	var guess *baseline.Baseline
+	var early *lookahead[pair]
+	defer func() { early.end() }()
 	learner := c
 	if !c.serially {
 		learner.at.LateWork = c.head.abandon
 		learner.at.SoFar = func(s *spec.Spec, first *recording.Recording) {
 			if baseline.CheckResponses(s, first) == nil {
-				early = c.beginPair(ctx, baseline.LearnedFrom(s, first))
+				guess = baseline.LearnedFrom(s, first)
+				early = c.beginPair(ctx, guess)
 			}
 		}
 	}
@@ -37,24 +35,21 @@ func (c calibrator) calibrateRequests(ctx context.Context) (*baseline.Baseline, 
 		return nil, err
 	}
 	b := baseline.LearnedFrom(s, first)
-	if early.guess == nil || !b.Confirms(early.guess) {
+	if guess == nil || !b.Confirms(guess) {
 		c.head.abandon()
-		early.abandon()
-		if play.IsBypass(early.err) {
-			return nil, early.err
-		}
+		early.end()
 		early = c.beginPair(ctx, b)
 	}
-	early.done.Wait()
-	early.held.release(c)
-	if early.err != nil {
-		return nil, early.err
-	}
-	b, err = calibrateApplication(b, early.x, early.y)
+	runs, err := early.task.Wait()
+	early.keep(c)
 	if err != nil {
 		return nil, err
 	}
-	c.confirmCells(b, early.ofCells)
+	b, err = calibrateApplication(b, runs.x, runs.y)
+	if err != nil {
+		return nil, err
+	}
+	c.confirmCells(b, early.guess)
 	return b, nil
 }
 
@@ -82,36 +77,15 @@ func calibrateApplication(learned *baseline.Baseline, x, y *recording.Recording)
 }
 
 // A pair is the two runs of an application that have to agree.
-type pair struct {
-	guess *baseline.Baseline // by which they wait
-	stop  context.CancelFunc
-	done  sync.WaitGroup
+type pair struct{ x, y *recording.Recording }
 
-	// These are set when they are done.
-	x, y    *recording.Recording
-	err     error
-	held    heldRecordings
-	ofCells *baseline.Baseline // by which the first cells have begun, or nil
-}
-
-func (c calibrator) beginPair(ctx context.Context, guess *baseline.Baseline) *pair {
-	p := &pair{guess: guess}
-	ctx, p.stop = context.WithCancel(ctx)
-	c.at.Spec, c.at.Baseline, c.recorded = guess.Spec, guess, p.held.add
-	p.done.Go(func() {
-		p.x, p.y, p.err = c.playTwo(ctx, play.PlainRequests, play.PlainRequests)
-		if p.err != nil || c.head.isAbandoned() {
-			return
+func (c calibrator) beginPair(ctx context.Context, learned *baseline.Baseline) *lookahead[pair] {
+	c.at.Spec, c.at.Baseline = learned.Spec, learned
+	return lookAhead(ctx, c, func(ctx context.Context, c calibrator) (guess *baseline.Baseline, runs pair, err error) {
+		runs.x, runs.y, err = c.playTwo(ctx, play.PlainRequests, play.PlainRequests)
+		if err == nil && !c.head.isAbandoned() {
+			guess, _ = calibrateApplication(learned, runs.x, runs.y) // the final baseline has the error, too
 		}
-		if b, err := calibrateApplication(guess, p.x, p.y); err == nil {
-			p.ofCells = b
-			c.head.beginCells(b)
-		}
+		return guess, runs, err
 	})
-	return p
-}
-
-func (p *pair) abandon() {
-	p.stop()
-	p.done.Wait()
 }

@@ -3,6 +3,7 @@ package sweep
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -10,8 +11,83 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
+
+// errEnds says that a program is no service.
+var errEnds = errors.New("the program exits by itself")
+
+// calibrateService runs a service twice, and then plays its singles. They begin while both runs wait for late work, and again if there is any.
+func (c calibrator) calibrateService(ctx context.Context) (*baseline.Baseline, error) {
+	s := c.at.Spec
+	c.at.Baseline = &baseline.Baseline{Spec: s, Program: spec.Service}
+	var early *lookahead[*singles]
+	defer func() { early.end() }()
+	var aSoFar, bSoFar *recording.Recording
+	first := c.sharingSoFar(func(a, b *recording.Recording) {
+		aSoFar, bSoFar, early = a, b, c.beginSingles(a, b)
+	})
+	// A cell can expect only what is the same in both runs. The first gets its input in three parts and the second gets it at once,
+	// so that outputs which depend on the batches differ between them.
+	a, b, err := first.playTwo(ctx, play.InWaves, play.AtOnce)
+	ends := func(r *recording.Recording) bool { return r.Ending == recording.Exited && play.FailureOf(s, r) == nil }
+	if ctx.Err() == nil && (ends(a) || ends(b)) {
+		return nil, errEnds
+	}
+	if err != nil {
+		return nil, err
+	}
+	if baseline.HasNews(a, aSoFar) || baseline.HasNews(b, bSoFar) {
+		c.head.abandon()
+	}
+	var runs *singles
+	if early != nil {
+		runs, _ = early.task.Wait() // after an error they are played again
+	}
+	if runs == nil || c.head.isAbandoned() {
+		base, _, err := c.learnRecords(ctx, a, b, nil)
+		return base, err
+	}
+	early.keep(c)
+	c.head.confirmed, _, err = c.learnRecords(ctx, a, b, runs)
+	return c.head.confirmed, err
+}
+
+// sharingSoFar returns a calibrator for the first two runs, which calls goOn when both only wait for late work.
+func (c calibrator) sharingSoFar(goOn func(a, b *recording.Recording)) calibrator {
+	if c.head == nil {
+		return c
+	}
+	var mu sync.Mutex
+	soFar, playRun := map[*play.Script]*recording.Recording{}, c.playRun
+	c.playRun = func(ctx context.Context, run runner.Run) (*recording.Recording, error) {
+		run.At.LateWork = c.head.abandon
+		run.At.SoFar = func(_ *spec.Spec, r *recording.Recording) {
+			mu.Lock()
+			defer mu.Unlock()
+			soFar[run.Script] = r
+			if len(soFar) == 2 {
+				goOn(soFar[play.InWaves], soFar[play.AtOnce])
+			}
+		}
+		return playRun(ctx, run)
+	}
+	return c
+}
+
+func (c calibrator) beginSingles(a, b *recording.Recording) *lookahead[*singles] {
+	return lookAhead(c.head.ctx, c, func(ctx context.Context, c calibrator) (*baseline.Baseline, *singles, error) {
+		guess, err := baseline.Calibrate(c.at.Spec, spec.Service, a, b)
+		if err != nil {
+			return nil, nil, err
+		}
+		if room, _ := c.head.makeRoom(guess); room == 0 {
+			return nil, nil, nil
+		}
+		return c.learnRecords(ctx, a, b, nil)
+	})
+}
 
 // singles are the runs without faults that feed records one by one. Each field may be nil.
 type singles struct {
@@ -19,8 +95,8 @@ type singles struct {
 	snapshots       *compare.Snapshots // that stepwise has taken
 }
 
-// calibrateService finds the kinds of records, their steps, and what they overwrite. It plays the singles, unless it gets some.
-func (c calibrator) calibrateService(ctx context.Context, a, b *recording.Recording, runs *singles) (*baseline.Baseline, *singles, error) {
+// learnRecords finds the kinds of records, their steps, and what they overwrite. It plays the singles, unless it gets some.
+func (c calibrator) learnRecords(ctx context.Context, a, b *recording.Recording, runs *singles) (*baseline.Baseline, *singles, error) {
 	s := c.at.Spec
 	base, err := baseline.Calibrate(s, spec.Service, a, b)
 	if err != nil || s.Input.Len() == 0 {
@@ -54,7 +130,7 @@ func (c calibrator) playSingles(ctx context.Context, snapshots *compare.Snapshot
 	}
 	runs.probe, err = c.probe(ctx)
 	wg.Wait()
-	if ctx.Err() != nil || play.IsBypass(errStepwise) { // after any other error, the report says that snapshots are missing
+	if ctx.Err() != nil { // after any other error, the report says that snapshots are missing
 		err = cmp.Or(err, errStepwise)
 	}
 	if err == nil && snapshots != nil && c.at.Baseline.LearnDelay(snapshots, runs.stepwise) { // the probe has not waited for the calls of its records

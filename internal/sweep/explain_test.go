@@ -51,7 +51,7 @@ func TestExperimentsOnlyExplain(t *testing.T) {
 	for _, s := range []recordedSweep{keepsWindow, marksByHash} {
 		program, runs := s.load(t)
 		with := judge(t, program, runs)
-		without := judge(t, program, slices.DeleteFunc(runs, func(r *recording.Recording) bool { return r.IsExperiment }))
+		without := judge(t, program, slices.DeleteFunc(runs, func(r *recording.Recording) bool { return r.Purpose.IsExperiment() }))
 		for i, c := range with.Cells {
 			if other := without.Cells[i]; c.Outcome != other.Outcome || c.Breaks != other.Breaks || c.IsConfirmed() != other.IsConfirmed() {
 				t.Errorf("%s is %s, and %s without the further runs", c.Name(), c.Outcome, other.Outcome)

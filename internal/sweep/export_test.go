@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -19,7 +20,7 @@ func (o *Options) KeepSnapshots() { o.keepsSnapshots, o.Experimented = true, o.R
 // Calibrate learns a baseline as a sweep does, from the runs without faults that a sweep with --parallel 1 has played, in their order.
 func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, error) {
 	c := calibrator{at: play.Setting{Spec: s}, serially: true, notice: func(string) {}}
-	c.playScript = func(_ context.Context, _ play.Setting, script *play.Script, _ cell.Trial) (*recording.Recording, error) {
+	c.playRun = func(_ context.Context, run runner.Run) (*recording.Recording, error) {
 		if len(runs) == 0 {
 			return &recording.Recording{Survey: &recording.Survey{}}, errors.New("a run without faults is not saved; -record saves it")
 		}
@@ -27,9 +28,9 @@ func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, e
 		runs = runs[1:]
 		for _, snapshot := range r.Survey.Snapshots {
 			if snapshot.Records < s.Input.Len() {
-				script.Snapshots.Add(snapshot.Records, snapshot.Outputs)
+				run.Script.Snapshots.Add(snapshot.Records, snapshot.Outputs)
 			} else {
-				script.Snapshots.Finish(snapshot.Outputs)
+				run.Script.Snapshots.Finish(snapshot.Outputs)
 			}
 		}
 		return r, nil
@@ -39,7 +40,7 @@ func Calibrate(s *spec.Spec, runs []*recording.Recording) (*baseline.Baseline, e
 		return b, err
 	}
 	for _, r := range runs { // the cells of an application have asked for these
-		err = errors.Join(err, b.App.Need(cell.Trial{LeftOut: r.LeftOut, Pair: r.Pair}, func() (*recording.Recording, error) { return r, nil }))
+		b.App.Add(r)
 	}
 	return b, err
 }
@@ -58,11 +59,14 @@ func ResultOf(b *baseline.Baseline, cells []*recording.Recording, experiments ..
 	}
 	var o Options
 	trials, left := o.allTrials(b)
-	explain(r.Cells, trials, b, func(all []experiment) []*recording.Recording {
+	explain(r.Cells, trials, b, func(all []runner.Run) []*recording.Recording {
 		runs := make([]*recording.Recording, len(all))
 		for i, x := range all {
-			if n := slices.IndexFunc(experiments, func(r *recording.Recording) bool { return r.Cell.Name() == x.trial.Name() }); n >= 0 {
-				runs[i] = experiments[n]
+			isSame := func(r *recording.Recording) bool {
+				return r.Purpose == x.Trial.Purpose && r.Cell.Name() == x.Trial.Name()
+			}
+			if n := slices.IndexFunc(experiments, isSame); n >= 0 {
+				runs[i], experiments = experiments[n], experiments[n+1:] // they are saved in their order
 			}
 		}
 		return runs

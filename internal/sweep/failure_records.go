@@ -21,9 +21,9 @@ const maxFailedSinks = 10
 
 // failFailureRecords plays a cell again in which a failure record has left a loss undecided. This time the first write to each new sink fails, too.
 // It returns the new result if the unit is then lost.
-func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t cell.Trial, first result.CellResult, rec *recording.Recording) (result.CellResult, error) {
+func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline, t cell.Trial, first result.CellResult, rec *recording.Recording) result.CellResult {
 	if first.Breaks || !slices.ContainsFunc(first.Problems, func(p judge.Problem) bool { return p.MayBeOnlyLogged }) || ctx.Err() != nil {
-		return first, nil
+		return first
 	}
 	var sinks []string
 	for _, sink := range first.SideSinks() {
@@ -32,15 +32,15 @@ func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline
 		}
 	}
 	if sinks == nil {
-		return first, nil
+		return first
 	}
-	again, _, err := s.playOnce(ctx, b, t)
+	again, _ := s.playOnce(ctx, b, t)
 	first.Seconds += again.Seconds
 	isLoss := func(p judge.Problem) bool {
 		return p.IsBug() && slices.Contains([]cell.Outcome{cell.Lost, cell.HalfDone, cell.WrongValue}, p.Outcome)
 	}
-	if err != nil || !slices.ContainsFunc(again.Problems, isLoss) {
-		return first, err
+	if !slices.ContainsFunc(again.Problems, isLoss) {
+		return first
 	}
 	for i, p := range again.Problems {
 		if isLoss(p) {
@@ -49,5 +49,5 @@ func (s *scheduler) failFailureRecords(ctx context.Context, b *baseline.Baseline
 	}
 	again.Seconds = first.Seconds
 	again.KeepNotesOf(first)
-	return again, nil
+	return again
 }

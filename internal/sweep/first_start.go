@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 )
 
@@ -45,21 +46,22 @@ func StartOnce(ctx context.Context, o Options) (*Start, error) {
 	if err != nil {
 		return nil, err
 	}
-	run, stop := context.WithCancel(ctx)
+	run, stop := context.WithCancel(s.ctx)
 	defer stop()
 	s.spec.WatchRealData(func(string) {}, stop)
 	start, before := &Start{}, process.ListeningPorts()
 	r := &recording.Recording{}
 	if run.Err() == nil {
 		at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: spec.Service}, Start: s.start}
-		r, err = play.Run(run, at, play.FirstStart(func() {
+		script := play.FirstStart(func() {
 			start.NewPorts = lists.Filter(process.ListeningPorts(), func(port uint16) bool { return !slices.Contains(before, port) })
-		}), cell.Trial{})
+		})
+		r, err = s.runner.Play(run, runner.Run{At: at, Script: script, Trial: cell.Trial{Purpose: cell.Learn}})
 	}
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	if run.Err() != nil {
+	if run.Err() != nil && s.runner.Fatal() == nil {
 		for _, warning := range s.spec.RealData.Warnings() {
 			start.RealData = append(start.RealData, s.redact(warning))
 		}

@@ -9,8 +9,10 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 )
 
 // A headStart plays the first cells while the runs without faults still wait for late work. It goes by a guess of the baseline, and judges
@@ -19,36 +21,35 @@ type headStart struct {
 	session   *session
 	ctx       context.Context
 	stop      context.CancelFunc
-	running   sync.WaitGroup
-	cells     *scheduler         // that plays them, or nil
 	confirmed *baseline.Baseline // the final one, if the guess was right
 
-	mu          sync.Mutex
-	isTakenOver bool
-	runs        []*earlyRun // that no cell has taken yet
+	// These are nil unless cells have begun.
+	cells     *scheduler
+	endStarts func() // returns when no more cells begin
+
+	mu   sync.Mutex
+	runs []*earlyRun // that no cell has taken yet
 }
 
 // An earlyRun is the first run of a cell, or the second one of the first suspect.
 type earlyRun struct {
+	*runner.Pending
 	trial cell.Trial
-	ended chan struct{}
-	rec   *recording.Recording
-	err   error
 }
 
-// newHeadStart ends the last one. The new one outlives ctx, which is that of the runs without faults.
-func (s *session) newHeadStart(ctx context.Context) *headStart {
+// newHeadStart ends the last one. The new one outlives the runs without faults.
+func (s *session) newHeadStart() *headStart {
 	s.head.close()
 	s.head = &headStart{session: s}
-	s.head.ctx, s.head.stop = context.WithCancel(context.WithoutCancel(ctx))
+	s.head.ctx, s.head.stop = context.WithCancel(s.ctx)
 	return s.head
 }
 
 // waitingRuns is how many runs without faults go on beside a head start. It needs room for as many, the probe and the snapshots.
 const waitingRuns = 2
 
-// room returns how many runs may begin early, and the time between two starts. It is 0 unless they can be abandoned without a trace.
-func (h *headStart) room(guess *baseline.Baseline) (runs int, gap time.Duration) {
+// makeRoom returns how many runs may begin early, and the time between two starts. It is 0 unless they can be abandoned without a trace.
+func (h *headStart) makeRoom(guess *baseline.Baseline) (runs int, gap time.Duration) {
 	switch {
 	case h.isAbandoned():
 	case !guess.Spec.HasOnlyCopies():
@@ -60,12 +61,13 @@ func (h *headStart) room(guess *baseline.Baseline) (runs int, gap time.Duration)
 	if runs < 2*waitingRuns {
 		return 0, 0
 	}
+	h.session.runner.SetLimit(runs)
 	return runs - waitingRuns, gap
 }
 
 // beginCells starts cells in the order of the scheduler, until that takes over.
 func (h *headStart) beginCells(guess *baseline.Baseline) {
-	room, gap := h.room(guess)
+	room, gap := h.makeRoom(guess)
 	if room == 0 || h.session.options.List {
 		return
 	}
@@ -73,60 +75,49 @@ func (h *headStart) beginCells(guess *baseline.Baseline) {
 	if err != nil {
 		return // the final plan has the error, too
 	}
-	h.cells = h.session.newScheduler(guess)
-	h.cells.shared = h.ctx
-	h.running.Go(func() {
-		for _, i := range h.cells.startOrder(trials)[:min(room, len(trials))] {
-			if trials[i].InputEnd > 0 {
-				continue // how long it waits depends on the results of other cells, see tryShorter
+	// How long a cell with a shorter input waits depends on the results of other cells, see tryShorter.
+	trials = lists.Filter(trials, func(t cell.Trial) bool { return t.InputEnd == 0 })
+	h.cells = h.session.newScheduler(h.ctx, guess, room, gap)
+	ctx, stop := context.WithCancel(h.ctx)
+	var starting sync.WaitGroup
+	h.endStarts = func() {
+		stop()
+		starting.Wait()
+	}
+	starting.Go(func() {
+		for i := range h.cells.starts(ctx, trials) { // no cell is done before it is judged
+			t := trials[i]
+			h.begin(t)
+			if h.cells.isFirstSuspect(t) { // see secondRun
+				t.Purpose = cell.Confirm
+				h.begin(t)
 			}
-			h.cells.admission.await(h.ctx)
-			if !h.begin(guess, trials[i]) {
-				return
-			}
-			if second := trials[i]; h.cells.isFirstSuspect(second) { // see secondRun
-				second.KeepOrphans = true
-				h.begin(guess, second)
-			}
-			sleep(h.ctx, gap)
 		}
 	})
 }
 
-// begin reports whether it is still the turn of the head start.
-func (h *headStart) begin(guess *baseline.Baseline, t cell.Trial) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.isTakenOver || h.isAbandoned() {
-		return false
-	}
-	run := &earlyRun{trial: t, ended: make(chan struct{})}
-	h.runs = append(h.runs, run)
-	h.running.Go(func() {
-		defer close(run.ended)
-		run.rec, run.err = h.cells.record(h.ctx, guess, t)
-	})
-	return true
+func (h *headStart) begin(t cell.Trial) {
+	run := runner.Go(func() (*recording.Recording, error) { return h.cells.record(h.ctx, h.cells.at.Baseline, t) })
+	h.runs = append(h.runs, &earlyRun{run, t})
 }
 
 // takeOver gives the runs to a scheduler. It abandons them all, unless they fit the final baseline and its trials.
 func (h *headStart) takeOver(cells *scheduler, trials []cell.Trial) {
-	if h == nil {
+	if h == nil || h.cells == nil {
 		return
 	}
-	h.mu.Lock()
-	h.isTakenOver = true
+	h.endStarts()
 	isUnplanned := func(run *earlyRun) bool { return !run.isSecond() && !slices.ContainsFunc(trials, run.isOf) }
-	fits := h.confirmed == cells.at.Baseline && !slices.ContainsFunc(h.runs, isUnplanned)
-	h.mu.Unlock()
-	if !fits {
+	if h.confirmed != cells.at.Baseline || slices.ContainsFunc(h.runs, isUnplanned) {
 		h.close()
+		return
 	}
-	cells.head = h
-	cells.hasSuspect.Store(slices.ContainsFunc(h.runs, (*earlyRun).isSecond))
+	cells.head, cells.controls = h, h.cells.controls
+	cells.hasSuspect.Store(h.cells.hasSuspect.Load())
+	context.AfterFunc(cells.ctx, h.stop)
 }
 
-func (r *earlyRun) isSecond() bool { return r.trial.KeepOrphans }
+func (r *earlyRun) isSecond() bool { return r.trial.Purpose == cell.Confirm }
 
 func (r *earlyRun) isOf(t cell.Trial) bool { return reflect.DeepEqual(r.trial, t) }
 
@@ -163,15 +154,11 @@ func (h *headStart) abandonUnconfirmed() {
 	}
 }
 
-// close returns when no process of its runs is left.
+// close returns when no process of its runs is left. All other runs must have been stopped.
 func (h *headStart) close() {
-	if h == nil {
-		return
+	h.abandon()
+	if h != nil && h.cells != nil {
+		h.endStarts()
+		h.session.runner.AwaitIdle()
 	}
-	h.stop()
-	h.running.Wait()
-	if h.cells != nil {
-		h.cells.needs.Wait()
-	}
-	h.runs = nil
 }

@@ -3,37 +3,23 @@ package sweep
 import (
 	"context"
 	"slices"
-	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
-	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
 
 // This file finds out whether a record is missing only because it came before one that it needs from another topic.
 
-// inOrderOnce returns scheduler.inOrder. Its callers wait on a channel, because a simulation's clock stands still while one waits for a mutex.
-func (s *session) inOrderOnce(ctx context.Context) func() (*baseline.Baseline, error) {
-	once, turn := sync.OnceValues(func() (*baseline.Baseline, error) { return s.calibrateInOrder(ctx) }), make(chan struct{}, 1)
-	return func() (*baseline.Baseline, error) {
-		turn <- struct{}{}
-		defer func() { <-turn }()
-		return once()
-	}
-}
-
 // tryInOrder plays a trial again with each input file whole before the next. It returns the first result if the program fails with that order
 // even without faults.
-func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.CellResult, rec *recording.Recording) (result.CellResult, error) {
-	b, err := s.inOrder()
-	if play.IsBypass(err) {
-		return first, err
-	} else if err != nil {
-		return first, nil
+func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.CellResult, rec *recording.Recording) result.CellResult {
+	b, err := s.inOrder().Wait()
+	if err != nil {
+		return first
 	}
 	record, isAimed := 0, false
 	if rec.Aimed.IsSet() {
@@ -43,22 +29,22 @@ func (s *scheduler) tryInOrder(ctx context.Context, t cell.Trial, first result.C
 	isOwn := func(p judge.Problem) bool { return result.DependsOnOrder(p) && p.Record == rec.Aimed }
 	switch {
 	case isInLead && slices.ContainsFunc(first.Problems, isOwn) && hasHadAllItNeeds(b, record, rec):
-		return first, nil
+		return first
 	case isInLead && t.Kind != "":
-		return result.BlameOrder(first, b.Spec.Input.Topics, "the fault may only have delayed a record that another one needs"), nil
+		return result.BlameOrder(first, b.Spec.Input.Topics, "the fault may only have delayed a record that another one needs")
 	case isAimed && t.Kind != "":
 		t = t.For(record)
 	case t.Kind == "":
 		trials, _ := faults.Plan(&b.Profile)
 		i := slices.IndexFunc(trials, func(other cell.Trial) bool { return other.Name() == t.Name() })
 		if i < 0 {
-			return first, nil
+			return first
 		}
 		trials[i].MayKill = t.MayKill
 		t = trials[i]
 	}
-	again, _, err := s.try(ctx, b, t)
-	return result.JudgeInOrder(first, again, b.Spec.Input.Topics), err
+	again, _ := s.try(ctx, b, t)
+	return result.JudgeInOrder(first, again, b.Spec.Input.Topics)
 }
 
 // isBacklogOutOfOrder reports whether only the order of the topics explains the cell backlog. Another run would not tell more, because records

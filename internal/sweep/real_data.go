@@ -10,7 +10,6 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
-	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 )
@@ -81,34 +80,7 @@ func (s *session) awaitHold(ctx context.Context) {
 		if isNew {
 			s.notice(fmt.Sprintf("going on in %.0f s; to stop the sweep, press Ctrl-C", left.Seconds()))
 		}
-		select {
-		case <-time.After(left):
-		case <-ctx.Done():
-		}
-	}
-}
-
-// calibrateUnlessHeld ends the runs without faults when a hold begins, and plays them again after it. If they only waited, they would take
-// the hold for the pace of the program.
-func (s *session) calibrateUnlessHeld(ctx context.Context) (*baseline.Baseline, error) {
-	defer s.hold.setInterrupt(nil)
-	s.beginsEarly = true
-	defer func() { s.beginsEarly = false }()
-	for {
-		s.head.close()
-		s.awaitHold(ctx)
-		if ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		s.report(Progress{}) // the runs without faults begin
-		runs, interrupt := context.WithCancel(ctx)
-		s.hold.setInterrupt(interrupt)
-		b, err := s.calibrateTuned(runs)
-		isHeld := runs.Err() != nil && ctx.Err() == nil
-		interrupt()
-		if !isHeld || play.IsBypass(err) {
-			return b, err
-		}
+		sleep(ctx, left)
 	}
 }
 

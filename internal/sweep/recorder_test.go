@@ -96,7 +96,7 @@ func (s *savedRuns) add(r *recording.Recording) {
 	switch {
 	case r.Survey != nil:
 		s.withoutFaults = append(s.withoutFaults, r)
-	case r.IsExperiment:
+	case r.Purpose.IsExperiment():
 		s.experiments = append(s.experiments, r)
 	case r.Cell.Fault == cell.Replay:
 	case earlier < 0:

@@ -138,7 +138,7 @@ func cellsOf(all []*recording.Recording) []*recording.Recording {
 }
 
 func experimentsOf(all []*recording.Recording) []*recording.Recording {
-	return lists.Filter(all, func(r *recording.Recording) bool { return r.IsExperiment })
+	return lists.Filter(all, func(r *recording.Recording) bool { return r.Purpose.IsExperiment() })
 }
 
 func withoutFaults(all []*recording.Recording) []*recording.Recording {

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 )
@@ -46,12 +47,13 @@ func TestCellThatCannotRun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			runs := 0
-			s := scheduler{admission: &admission{}, at: play.Setting{Start: func(stage.Launch) (play.Broker, error) {
+			one, ctx := runner.New(t.Context(), 1, nil)
+			s := scheduler{runner: one, at: play.Setting{Start: func(stage.Launch) (play.Broker, error) {
 				runs++
 				return nil, c.err
 			}}}
-			r, _, err := s.try(t.Context(), &baseline.Baseline{Spec: &spec.Spec{Members: []spec.Member{{}}}}, cell.Trial{Cell: cell.New("start", cell.Before, faults.FaultBacklog, cell.First, "")})
-			if err != nil || r.Outcome != cell.CouldNotRun || runs != c.runs {
+			r, _ := s.try(ctx, &baseline.Baseline{Spec: &spec.Spec{Members: []spec.Member{{}}}}, cell.Trial{Cell: cell.New("start", cell.Before, faults.FaultBacklog, cell.First, "")})
+			if err := one.Fatal(); err != nil || r.Outcome != cell.CouldNotRun || runs != c.runs {
 				t.Errorf("got %q and error %v after %d runs, want %q after %d", r.Outcome, err, runs, cell.CouldNotRun, c.runs)
 			}
 		})

@@ -2,6 +2,7 @@ package sweep
 
 import (
 	"context"
+	"errors"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -17,49 +18,49 @@ import (
 // lost one may be the last.
 
 // try plays a trial. If that passes although its state was wrong on the way, a run that ends there decides.
-func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
+func (s *scheduler) try(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording) {
 	if t.InputEnd > 0 {
 		return s.tryShorter(ctx, b, t)
 	}
-	r, rec, err := s.tryInput(ctx, b, t)
-	if err != nil || rec.ShorterEnd == 0 || r.HasDamage() {
-		return r, rec, err
+	r, rec := s.tryInput(ctx, b, t)
+	if rec.ShorterEnd == 0 || r.HasDamage() {
+		return r, rec
 	}
 	if rec.Ending != recording.Completed { // it has not come to the later records
-		return r, rec, nil
+		return r, rec
 	}
 	t.InputEnd = rec.ShorterEnd
-	shorter, shorterRec, err := s.tryShorter(ctx, b, t)
+	shorter, shorterRec := s.tryShorter(ctx, b, t)
 	r.Seconds += shorter.Seconds
-	if err != nil || !shorter.HasDamage() {
-		return r, rec, err
+	if !shorter.HasDamage() {
+		return r, rec
 	}
 	shorter.Seconds = r.Seconds
 	shorter.KeepNotesOf(r)
 	shorter.KeepFollowUpsOf(r)
-	return shorter, shorterRec, nil
+	return shorter, shorterRec
 }
 
 // tryShorter plays a trial whose input ends early. It is not reached if the runs without faults cannot judge it.
-func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording, error) {
+func (s *scheduler) tryShorter(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording) {
 	t.AwaitsRetry = !s.hasAwaitedRetry.Load()
-	r, rec, err := s.tryInput(ctx, b, t)
-	if err != nil || r.Outcome == cell.NotReached {
-		return r, rec, err
+	r, rec := s.tryInput(ctx, b, t)
+	if r.Outcome == cell.NotReached {
+		return r, rec
 	}
-	if !s.isProof(ctx, b, &r, rec) {
+	if !s.isProof(b, &r, rec) {
 		const why = "the rows after a part of the input prove nothing"
-		return result.CellResult{Cell: r.Cell, Call: r.Call, Seconds: r.Seconds, Output: r.Output, Outcome: cell.NotReached, Note: why}, rec, nil
+		return result.CellResult{Cell: r.Cell, Call: r.Call, Seconds: r.Seconds, Output: r.Output, Outcome: cell.NotReached, Note: why}, rec
 	}
 	if r.Breaks && r.HasDamage() { // the sweep fails anyway
 		s.hasAwaitedRetry.Store(true)
 	}
-	return r, rec, nil
+	return r, rec
 }
 
-func (s *scheduler) isProof(ctx context.Context, b *baseline.Baseline, r *result.CellResult, rec *recording.Recording) bool {
+func (s *scheduler) isProof(b *baseline.Baseline, r *result.CellResult, rec *recording.Recording) bool {
 	if b.Program == spec.Application {
-		return !r.HasDamage() || s.control(ctx, b, play.ControlOfRequests, rec.InputEnd) != nil
+		return !r.HasDamage() || s.control(b, play.ControlOfRequests, rec.InputEnd) != nil
 	}
 	if rec.Error != "" || !shortfall.CanJudge(b, rec) {
 		return false
@@ -67,34 +68,22 @@ func (s *scheduler) isProof(ctx context.Context, b *baseline.Baseline, r *result
 	if !r.HasDamage() {
 		return true
 	}
-	outputs := s.control(ctx, b, play.Control, rec.InputEnd)
+	outputs := s.control(b, play.Control, rec.InputEnd)
 	return outputs != nil && b.Stepwise.Confirms(rec.Outputs, outputs, rec.InputEnd)
 }
 
-type controlKey struct {
-	base *baseline.Baseline
-	end  int
-}
-
-// A control is a run without faults with a shorter input. Cells take turns at a channel, because virtual time stops at a lock.
-type control struct {
-	turn    chan struct{}
-	outputs compare.Run
-}
-
-// control returns the outputs of that run, or nil if it fails. It plays the run unless another cell has.
-func (s *scheduler) control(ctx context.Context, b *baseline.Baseline, script *play.Script, end int) compare.Run {
-	stored, _ := s.controls.LoadOrStore(controlKey{b, end}, &control{turn: make(chan struct{}, 1)})
-	c := stored.(*control)
-	c.turn <- struct{}{}
-	defer func() { <-c.turn }()
-	if c.outputs != nil {
-		return c.outputs
+// control returns the outputs of a run without faults whose input ends early, or nil if it fails.
+func (s *scheduler) control(b *baseline.Baseline, script *play.Script, end int) compare.Run {
+	run := s.runOf(b, script, cell.Trial{InputEnd: end})
+	run.Check = func(r *recording.Recording) error {
+		if r.Ending != recording.Completed {
+			return errors.New("the control has not completed")
+		}
+		return nil
 	}
-	at := s.at
-	at.Spec, at.Baseline, at.Waiting = b.Spec, b, nil
-	if r, err := s.play(ctx, at, script, cell.Trial{InputEnd: end}); err == nil && r.Ending == recording.Completed {
-		c.outputs = r.Outputs
+	r, err := s.beginControl(run).Wait()
+	if err != nil {
+		return nil
 	}
-	return c.outputs
+	return r.Outputs
 }

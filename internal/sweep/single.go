@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -34,10 +35,10 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 		return nil, err
 	}
 	defer s.outside(ctx) // gives its notes as notices
-	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: o.PresumedKind()}, Start: start, Single: true, Stdout: stdout, Stderr: stderr}
+	at := play.Setting{Spec: s.spec, Baseline: &baseline.Baseline{Spec: s.spec, Program: o.PresumedKind()}, Start: start, Stdout: stdout, Stderr: stderr}
 	var seen obstacles
 	at.Obstacle = seen.add
-	r, err := play.Run(ctx, at, play.Once, cell.Trial{})
+	r, err := s.runner.Play(s.ctx, runner.Run{At: at, Script: play.Once, Trial: cell.Trial{Purpose: cell.Single}})
 	if r.Teardown != "" {
 		s.notice(r.Teardown)
 	}
@@ -58,7 +59,7 @@ func Single(ctx context.Context, o Options, start func(stage.Launch) (play.Broke
 	if single.Input == 0 || ctx.Err() != nil {
 		return single, nil
 	}
-	err = s.judgeSingle(ctx, r, single)
+	err = s.judgeSingle(s.ctx, r, single)
 	single.Redact(s.secrets())
 	return single, err
 }
@@ -79,7 +80,7 @@ func (s *session) judgeSingle(ctx context.Context, r *recording.Recording, singl
 	}
 	s.notice("running the program without faults, to compare its outputs")
 	b, err := s.calibrateWith(ctx, s.spec)
-	if play.IsBypass(err) {
+	if s.runner.Fatal() != nil {
 		return err
 	} else if err != nil {
 		single.Note = "the outputs cannot be compared: " + err.Error()

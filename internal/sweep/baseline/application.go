@@ -137,7 +137,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, withEvidence(applicationDisagreement(d), x, y)
 	}
-	a := &Application{Requests: s.RequestFile.Requests, Comparer: comparer, Usual: x, Promise: b.promiseOf, others: &expectedRuns{runs: map[string]*expectedRun{}}}
+	a := &Application{Requests: s.RequestFile.Requests, Comparer: comparer, Usual: x, Promise: b.promiseOf, others: &expectedRuns{runs: map[string]*Expected{}}}
 	a.Whole = a.newExpected(x)
 	a.Polled = PolledTables(first.Survey)
 	b.App = a

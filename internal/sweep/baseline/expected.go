@@ -1,7 +1,6 @@
 package baseline
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -137,15 +136,8 @@ func keyOf(plan cell.Trial) string { return fmt.Sprint(plan.LeftOut, plan.Pair) 
 // expectedRuns has the runs of Plans. It is safe for concurrent use.
 type expectedRuns struct {
 	mu   sync.Mutex
-	runs map[string]*expectedRun // by keyOf
+	runs map[string]*Expected // by keyOf
 	done []*Expected
-}
-
-// An expectedRun is played by the first cell that needs it. The others wait at a channel, because virtual time stops at a lock.
-type expectedRun struct {
-	ended    chan struct{}
-	err      error
-	expected *Expected // once it has been played; the lock of expectedRuns guards it
 }
 
 // Known returns the finished runs without faults whose state is right for a cell with these exchanges.
@@ -162,54 +154,31 @@ func (a *Application) StatesWithout(request int) []state.View {
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
 	run := a.others.runs[keyOf(cell.Trial{LeftOut: []int{request}})]
-	if run == nil || run.expected == nil {
+	if run == nil {
 		return nil
 	}
-	return run.expected.Steps[len(run.expected.Steps)-1:]
+	return run.Steps[len(run.Steps)-1:]
 }
 
-// ErrStopped is the error of a run of Plans that the sweep has stopped. A later cell may still need it, and then plays it again.
-var ErrStopped = errors.New("the run was stopped")
-
-// Need makes sure that a run of Plans has been played. The first cell that needs the run calls play, and the others wait for its result.
-func (a *Application) Need(plan cell.Trial, play func() (*recording.Recording, error)) error {
-	var what string
+// Deviation returns how a run of Plans differs from the usual one, such as "leaves out POST /orders". It returns "" for the plan of Whole.
+func (a *Application) Deviation(plan cell.Trial) string {
 	switch {
 	case len(plan.LeftOut) > 0:
-		what = "leaves out " + a.Requests[plan.LeftOut[0]].String()
+		return "leaves out " + a.Requests[plan.LeftOut[0]].String()
 	case plan.Pair.Second != noSecond:
-		what = "sends " + a.Requests[plan.Pair.Second].String() + " early"
-	default:
-		return nil // the plan is that of Whole
+		return "sends " + a.Requests[plan.Pair.Second].String() + " early"
 	}
-	o, key := a.others, keyOf(plan)
-	o.mu.Lock()
-	run, hasBegun := o.runs[key]
-	if !hasBegun {
-		run = &expectedRun{ended: make(chan struct{})}
-		o.runs[key] = run
-	}
-	o.mu.Unlock()
-	if hasBegun {
-		<-run.ended
-		return run.err
-	}
-	defer close(run.ended)
-	r, err := play()
-	if errors.Is(err, ErrStopped) {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		delete(o.runs, key)
-	}
-	if err != nil {
-		run.err = fmt.Errorf("a run without faults that %s has failed: %w", what, err)
-		return run.err
-	}
-	e := a.newExpected(r)
+	return ""
+}
+
+// Add stores a run of Plans, unless it has one with that plan.
+func (a *Application) Add(r *recording.Recording) {
+	o, key, e := a.others, keyOf(cell.Trial{LeftOut: r.LeftOut, Pair: r.Pair}), a.newExpected(r)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.done, run.expected = append(o.done, e), e
-	return nil
+	if o.runs[key] == nil {
+		o.done, o.runs[key] = append(o.done, e), e
+	}
 }
 
 // Through returns the application as if its file ended after n requests, with the runs of Plans that have ended so far.
@@ -221,15 +190,13 @@ func (a *Application) Through(n int) *Application {
 		return &Expected{Pair: e.Pair, Statuses: e.Statuses[:n], Steps: e.Steps[:n]}
 	}
 	shorter := *a
-	shorter.Requests, shorter.Whole, shorter.others = a.Requests[:n], shorten(a.Whole), &expectedRuns{runs: map[string]*expectedRun{}}
+	shorter.Requests, shorter.Whole, shorter.others = a.Requests[:n], shorten(a.Whole), &expectedRuns{runs: map[string]*Expected{}}
 	a.others.mu.Lock()
 	defer a.others.mu.Unlock()
 	for _, key := range slices.Sorted(maps.Keys(a.others.runs)) {
-		if e := a.others.runs[key].expected; e != nil {
-			e = shorten(e)
-			shorter.others.runs[key] = &expectedRun{expected: e}
-			shorter.others.done = append(shorter.others.done, e)
-		}
+		e := shorten(a.others.runs[key])
+		shorter.others.runs[key] = e
+		shorter.others.done = append(shorter.others.done, e)
 	}
 	return &shorter
 }

@@ -16,6 +16,7 @@ import (
 // A Trial is a cell with what it takes to play it. Runs without faults and single runs are trials, too.
 type Trial struct {
 	Cell
+	Purpose  Purpose
 	Point    Point
 	Action   Action
 	AtLaunch bool // the broker starts with the rule, so that it comes before those of a scenario
@@ -38,10 +39,9 @@ type Trial struct {
 
 	FailedWrites []Point // the writes that fail, too; see failFailureRecords
 
-	OtherIDs    bool // see stage.Config
-	MayKill     bool // see Situation
-	KeepLeases  bool // the sweep does not let the leases of a dead process run out
-	KeepOrphans bool // the sweep does not abort the transactions of a dead process on its own
+	OtherIDs   bool // see stage.Config
+	MayKill    bool // see Situation
+	KeepLeases bool // the sweep does not let the leases of a dead process run out
 }
 
 // An Untried is something that a sweep has left out.

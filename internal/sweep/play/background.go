@@ -94,7 +94,7 @@ func (p *Player) lookNow() compare.Run {
 
 // awaitPolls waits until an idle program has made the calls that it repeats. It fails the run if outputs grow meanwhile, and the program has not been watched for a background yet.
 func (p *Player) awaitPolls() {
-	limit, isWatched := p.Spec.Timers.Polls, p.Spec.MayHaveBackground() && !p.at.Single
+	limit, isWatched := p.Spec.Timers.Polls, p.Spec.MayHaveBackground() && !p.isSingle()
 	if p.Spec.Background.Exists() {
 		limit = p.Spec.Timers.LongestPause()
 	}

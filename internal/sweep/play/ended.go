@@ -31,7 +31,7 @@ var (
 // runToEnd runs the program with all input waiting. It starts again only if a fault rule kills it.
 func (p *Player) runToEnd() {
 	s := p.Stage
-	if s.Input.FeedRest(); !p.at.Single || p.Spec.Timeout > 0 {
+	if s.Input.FeedRest(); !p.isSingle() || p.Spec.Timeout > 0 {
 		p.clock.start()
 	}
 	for s.Reader.Start(); !p.Failed(); p.Restart(p.Stage.Reader) {

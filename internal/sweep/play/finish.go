@@ -101,7 +101,7 @@ func (f *finisher) situation(v *stage.Snapshot) pace.Situation {
 	if f.lookedAt.After(v.Active) {
 		s.Outputs = f.outputs
 	}
-	s.MayAbort = s.HasOrphans && s.Goal != pace.AnyOutputs && !p.Trial.KeepOrphans
+	s.MayAbort = s.HasOrphans && s.Goal != pace.AnyOutputs && p.Trial.Purpose.AbortsOrphans()
 	if v.Quiet >= p.Spec.Timers.Quiet && p.Stage.Outputs.HasOpenTransaction(&v.State) {
 		if s.Transaction = pace.Open; s.HasOrphans {
 			f.orphaned = cmp.Or(f.orphaned, time.Now())

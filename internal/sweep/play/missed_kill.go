@@ -68,7 +68,7 @@ func (p *Player) checkOwners(in *stage.Instance, conns []trace.Connection) {
 // if the broker has no other clients, and otherwise none.
 func (p *Player) serviceConnections(in *stage.Instance) []trace.Connection {
 	conns := p.Stage.Kafka.Trace.Connections(in.Number)
-	hasOtherClients := p.at.Single || p.Spec.Setup+p.Spec.Disturb+p.Spec.Listen != ""
+	hasOtherClients := p.isSingle() || p.Spec.Setup+p.Spec.Disturb+p.Spec.Listen != ""
 	if p.Spec.Input.Len() == 0 && !hasOtherClients {
 		return conns
 	}

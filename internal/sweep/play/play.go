@@ -57,9 +57,7 @@ type Setting struct {
 	// KeepsSnapshots puts the outputs at each snapshot into the recording, so that a test can save them. That takes much memory.
 	KeepsSnapshots bool
 
-	// A single run shows its output, may share its broker with others, and has no time limit for a program that ends.
-	Single         bool
-	Stdout, Stderr io.Writer
+	Stdout, Stderr io.Writer // get the output of a single run
 }
 
 // A Player has the steps that scripts are made of. After the first error of its stage, they return at once.
@@ -103,7 +101,7 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 	began := time.Now()
 	p := &Player{Spec: at.Spec, Base: at.Baseline, script: script, Trial: t, at: at, exits: map[*stage.Instance]int{}, Rec: recording.Recording{Cell: t.Cell, Name: spec.NewRunName(), Began: began.Unix()}}
 	p.startExits = map[*stage.Instance]startExits{}
-	p.Rec.LeftOut, p.Rec.Pair = t.LeftOut, t.Pair
+	p.Rec.Purpose, p.Rec.LeftOut, p.Rec.Pair = t.Purpose, t.LeftOut, t.Pair
 	p.clock = clock{limit: at.Baseline.Timeout(), waiting: at.Waiting}
 	p.meter.connections = connectionWatch{ctx: ctx, spec: at.Spec, seen: map[string]bool{}}
 	config := p.config(at)
@@ -158,7 +156,7 @@ func (p *Player) config(at Setting) *stage.Config {
 		Setup:     s.Setup, Teardown: s.Teardown, Effects: s.Effects, Signal: s.Signal, Templates: s.TemplateFiles, NumbersInstances: s.Instances > 0,
 		Input: s.Input, Aggregates: s.AggregateNames(), Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
 		ComparesKeys: func(name string) bool { return s.HasOnlyKeys || slices.Contains(s.Copies, name) },
-		SharesTopic:  !at.Single, Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
+		SharesTopic:  !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
 		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, AcceptsUnknown: cell.AcceptsUnknown(t.Cell)},
 	}
 	if p.script.TwoInstances || s.ProcessCount() > 1 {
@@ -169,7 +167,7 @@ func (p *Player) config(at Setting) *stage.Config {
 	}
 	if t.API != "" {
 		c.Env = slices.Concat([]string{"FENCEPOST_CELL=" + t.Name()}, c.Env)
-	} else if !at.Single {
+	} else if !p.isSingle() {
 		c.Env = slices.Concat([]string{"FENCEPOST_CELL=none"}, c.Env)
 	}
 	return c
@@ -214,6 +212,8 @@ func (p *Player) reportObstacles() {
 		p.at.Obstacle(n.Text)
 	}
 }
+
+func (p *Player) isSingle() bool { return p.Trial.Purpose == cell.Single }
 
 func (p *Player) Failed() bool { return p.Stage.Err() != nil }
 

@@ -140,7 +140,7 @@ func (q *RequestPlayer) settle(i int, wasRight bool) bool {
 	q.awaitFlow(pace.SameState, func(s *pace.Situation, v *stage.Snapshot) {
 		s.Flow.IsHit, s.Flow.AtCommit, s.Flow.WasWrong = i == q.Trial.RequestIndex, q.Trial.IsAtCommit(), !wasRight
 		q.assessCell(s, v)
-		s.MayAbort = s.HasOrphans && !q.Trial.KeepOrphans
+		s.MayAbort = s.HasOrphans && q.Trial.Purpose.AbortsOrphans()
 	})
 	if q.Failed() {
 		return false

@@ -67,12 +67,12 @@ type Recording struct {
 	Outputs     compare.Run
 	OtherKeys   compare.Run `json:",omitempty"` // those of Redis that are no outputs
 
-	IsExperiment bool        `json:",omitempty"` // the run only explains the bug of a cell
-	Requests     *RequestRun `json:",omitempty"` // with --requests
-	DeadLetter   *DeadLetter `json:",omitempty"` // in the cell dead-letter
-	BeforeResume compare.Run `json:",omitempty"` // the outputs in the cell pause, if there are effects
-	Resent       *Resent     `json:",omitempty"` // in the cell resent
-	Retry        Retry       `json:",omitzero"`  // in the cell retry-topic
+	Purpose      cell.Purpose `json:",omitempty"`
+	Requests     *RequestRun  `json:",omitempty"` // with --requests
+	DeadLetter   *DeadLetter  `json:",omitempty"` // in the cell dead-letter
+	BeforeResume compare.Run  `json:",omitempty"` // the outputs in the cell pause, if there are effects
+	Resent       *Resent      `json:",omitempty"` // in the cell resent
+	Retry        Retry        `json:",omitzero"`  // in the cell retry-topic
 
 	Output      string    // the end of what the program printed
 	FirstOutput string    `json:",omitempty"` // the same of its first process

@@ -111,8 +111,8 @@ func (s *Sweep) evidenceOf(c *result.CellResult, p *judge.Problem, isExperiment 
 		switch {
 		case r.Survey != nil:
 			e.usual = append(e.usual, r)
-		case r.IsExperiment != isExperiment:
-		case r.IsExperiment && strings.TrimSuffix(r.Cell.Name(), "@alone") == c.Name():
+		case r.Purpose.IsExperiment() != isExperiment:
+		case r.Purpose.IsExperiment() && strings.TrimSuffix(r.Cell.Name(), "@alone") == c.Name():
 			e.Recording = r
 		case r.Cell == c.Cell && r.Output == c.Output: // a cell may have run several times
 			e.Recording = r

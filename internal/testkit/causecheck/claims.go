@@ -67,7 +67,7 @@ var causes = []claim{
 	// Losses.
 	says(`committed while the work for SINK was only in memory|a restart with SIGTERM damages that output even while the program is idle, so it keeps in memory what it has committed`, func(e *evidence) bool {
 		return slices.ContainsFunc(e.sweep.Runs, func(r *recording.Recording) bool {
-			return r.Cell.Fault == "idle-restarts" && actsOf(r, is(trace.Stopped)) != nil && actsOf(r, isRequest, hasFailed) == nil && len(r.Trace.Commits) > 0
+			return r.Purpose == cell.RestartIdle && actsOf(r, is(trace.Stopped)) != nil && actsOf(r, isRequest, hasFailed) == nil && len(r.Trace.Commits) > 0
 		})
 	}),
 	says(`(committed|acknowledged) before (SINK had the output|the effect was stored)`, ofCommit(func(r record, c trace.Commit) bool {

@@ -123,7 +123,7 @@ type record struct {
 func ofRecord(holds func(record) bool) func(*evidence) bool {
 	return func(e *evidence) bool {
 		for i, at := range e.Fed {
-			isMeant := !e.problem.Record.IsSet() || e.problem.Record.Index() == i || e.IsExperiment
+			isMeant := !e.problem.Record.IsSet() || e.problem.Record.Index() == i || e.Purpose.IsExperiment()
 			delivers := func(a trace.Act) bool {
 				return a.Ranges[at.Partition].First <= at.Offset && at.Offset < a.Ranges[at.Partition].End
 			}

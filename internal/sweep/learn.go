@@ -1,0 +1,129 @@
+package sweep
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file is the first step of a sweep. It decides how often the program is calibrated, and with which settings.
+
+// learn plays the runs without faults. It ends them when a hold begins, and plays them again after it. If they only waited, they would take
+// the hold for the pace of the program.
+func (s *session) learn(ctx context.Context) (*baseline.Baseline, error) {
+	defer s.hold.setInterrupt(nil)
+	s.beginsEarly = true
+	defer func() { s.beginsEarly = false }()
+	for {
+		s.head.close()
+		s.awaitHold(ctx)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		s.report(Progress{}) // the runs without faults begin
+		runs, interrupt := context.WithCancel(ctx)
+		s.hold.setInterrupt(interrupt)
+		b, err := s.calibrateTuned(runs)
+		isHeld := runs.Err() != nil && ctx.Err() == nil
+		interrupt()
+		if !isHeld {
+			return b, err
+		}
+	}
+}
+
+// calibrateTuned is calibrate with cheaper starts. If a JVM fails with them, it tries again with fewer settings.
+func (s *session) calibrateTuned(ctx context.Context) (b *baseline.Baseline, err error) {
+	if !s.options.PlainStarts {
+		s.tuning.Close()                // that of runs which a hold has ended
+		s.tuning, _ = stage.NewTuning() // without a directory for it, starts are plain
+	}
+	for {
+		b, err = s.calibrate(ctx)
+		if err == nil && !s.options.List && s.tuning.HasUntriedArchive() {
+			return s.tryArchives(ctx, b)
+		}
+		if err == nil || ctx.Err() != nil {
+			return b, err
+		}
+		dropped := s.tuning.Retreat()
+		if dropped == "" {
+			return nil, err
+		}
+		s.notice("a JVM has failed, so the sweep begins again without " + dropped + plainStartsHint)
+	}
+}
+
+const plainStartsHint = "; --plain-starts saves this attempt"
+
+// tryArchives runs the program without faults again, because a cell would blame it for a start that fails with its new archive.
+func (s *session) tryArchives(ctx context.Context, without *baseline.Baseline) (*baseline.Baseline, error) {
+	b, err := s.calibrate(ctx)
+	if err == nil || ctx.Err() != nil {
+		return b, err
+	}
+	s.tuning.DropArchives()
+	s.notice("a run with the sweep's options for the JVM has failed, so the sweep goes on without a class archive" + plainStartsHint)
+	return without, nil
+}
+
+// calibrate runs the program without faults. If those runs disagree, it tries them with the input files in order.
+func (s *session) calibrate(ctx context.Context) (*baseline.Baseline, error) {
+	b, err := s.calibrateWith(ctx, s.spec)
+	if e, ok := errors.AsType[baseline.NoEffectError](err); ok && e.HasOtherKeys {
+		s.notice("the program has no other outputs, so the sweep begins again, and compares the keys of Redis; --copy NAME saves this attempt")
+		s.spec.HasOnlyKeys = true
+		b, err = s.calibrateWith(ctx, s.spec)
+	}
+	if _, disagrees := errors.AsType[baseline.DisagreementError](err); !disagrees {
+		return b, err
+	}
+	inOrder, errInOrder := s.calibrateInOrder(ctx)
+	if inOrder == nil {
+		return nil, err
+	}
+	return inOrder, errInOrder
+}
+
+// calibrateInOrder returns nil without an error if there is only one input.
+func (s *session) calibrateInOrder(ctx context.Context) (*baseline.Baseline, error) {
+	spec := s.spec.InOrder()
+	if spec == nil {
+		return nil, nil
+	}
+	s.notice("running the program without faults again, with each input file whole before the next")
+	return s.calibrateWith(ctx, spec)
+}
+
+func (s *session) calibrateWith(ctx context.Context, spec *spec.Spec) (*baseline.Baseline, error) {
+	c := calibrator{at: s.setting(spec, nil), serially: s.options.fixedParallel(spec) == 1, notice: s.notice, recorded: s.options.Recorded}
+	c.playRun, c.at.KeepsSnapshots = s.runner.Play, s.options.keepsSnapshots
+	if s.beginsEarly && !c.serially {
+		c.newHeadStart = s.newHeadStart
+	}
+	var seen obstacles
+	c.at.Obstacle = seen.add
+	c.at.NoInput = func(hint string) { s.noInput.Do(func() { s.notice(hint) }) }
+	b, err := c.runWithBackground(ctx)
+	err = cmp.Or(s.runner.Fatal(), err)
+	err = s.redacted(seen.explain(spec.Brokers.Explain(s.explainShared(err))))
+	s.runner.EndIfFatal(err) // now with the hints
+	return b, err
+}
+
+// describe adds what was learned to the result, and warns of what the user may want to correct before the cells.
+func (s *session) describe(b *baseline.Baseline, r *result.Result) {
+	for _, warning := range s.options.idleInSweep(b) {
+		s.notice(warning)
+	}
+	for _, w := range b.FailingWrites {
+		s.notice(w.Note().Text)
+	}
+	r.Describe(b)
+	r.Tuned = s.tuning.Settings()
+}

@@ -1,0 +1,106 @@
+package sweep
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/faults"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file is the second step of a sweep. It chooses the cells from the baseline and the flags.
+
+// allTrials returns all trials that a program has, and what does not apply to it.
+func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried) {
+	if b.Program.KeepsRunning() {
+		all, left := faults.Plan(&b.Profile)
+		faults.MarkQuick(all)
+		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
+	}
+	all := cell.EndedTrials(cell.EndedCells(b.Profile.Workload, o.Delay))
+	all = append(all, b.Profile.OnePartitionTrials()...)
+	faults.MarkQuickEnded(all)
+	return all, nil
+}
+
+func (o *Options) cellNames(b *baseline.Baseline) (names []string) {
+	trials, _ := o.allTrials(b)
+	for _, t := range trials {
+		names = append(names, t.Name())
+	}
+	return names
+}
+
+// plan returns the trials to run, and what is left out. Only a shard may have no trial.
+func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.Untried, err error) {
+	profile, w := &b.Profile, b.Profile.Workload
+	all, left := o.allTrials(b)
+	possible := cell.EndedTrials(cell.PossibleCells(w.Brokers, w.Upstream))
+	includes, includesService := func(t cell.Trial) bool { return o.includesTrial(b, t) }, func(t cell.Trial) bool { return o.includesService(profile, t) }
+	if b.Program.KeepsRunning() {
+		possible = faults.PossibleServiceTrials(w.Brokers, w.Upstream)
+	}
+	if b.Program == spec.Application || len(profile.Processes) > 1 { // their cells depend on the program, so a shard goes by their names alone
+		possible = nil
+	}
+	if slices.ContainsFunc(all, includes) {
+		chosen = o.choose(all, possible, includes)
+		for i := range chosen {
+			chosen[i].MayKill = o.expectsKills(profile, chosen[i].Cell)
+		}
+		return chosen, slices.Concat(left, o.unmatched(all), o.leftOut(b, all, chosen)), nil
+	}
+	if pattern, ok := o.atAnyPosition(all); ok {
+		return nil, nil, fmt.Errorf("no cell to run: the program has that fault only at another position, as after a change of its calls; use --only %s", text.ShellWord(pattern))
+	}
+	hint := ""
+	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
+		hint = "; the cells of a service need --service"
+	}
+	for _, u := range result.MergeReasons(result.WithoutGivenFlags(b.Spec, left)) {
+		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))
+	}
+	switch {
+	case b.Program == spec.Application && len(all) == 0:
+		return nil, nil, fmt.Errorf("no cell to run, because the sweep sees no write to the broker or to a dependency: name the database or the API with --dependency; "+
+			"no fault hits what only --effects shows%s", hint)
+	case b.Program == spec.Application:
+		return nil, nil, fmt.Errorf("no cell to run; --list without --only prints the cells%s", hint)
+	}
+	return nil, nil, fmt.Errorf("no cell to run: the program sends %d Produce, %d InitProducerId, %d OffsetCommit and %d EndTxn requests%s",
+		w.Produces, w.Inits, w.Commits, w.TxnEnds, hint)
+}
+
+// planCells is plan with --quick.
+func (o *Options) planCells(b *baseline.Baseline, r *result.Result) ([]cell.Trial, []cell.Untried, error) {
+	trials, left, err := o.plan(b)
+	if err != nil || !o.Quick {
+		return trials, left, err
+	}
+	return o.keepQuick(trials, left, r)
+}
+
+// keepQuick returns the trials that --quick runs, and adds the others to what is left out.
+func (o *Options) keepQuick(trials []cell.Trial, left []cell.Untried, r *result.Result) ([]cell.Trial, []cell.Untried, error) {
+	quick := slices.DeleteFunc(slices.Clone(trials), func(t cell.Trial) bool { return !o.hasTimeFor(t) })
+	r.Quick, r.LeftOutByQuick = true, len(trials)-len(quick)
+	if len(quick) == 0 && o.Shard.Count == 0 {
+		return nil, nil, errors.New("no cell to run: --quick has none of the cells that --only selects; leave one of the two out")
+	}
+	if r.LeftOutByQuick > 0 {
+		left = append(left, cell.Deselected(r.LeftOutByQuick, "--quick"))
+	}
+	return quick, left, nil
+}
+
+// expectsKills reports whether the user holds a program to its promise when it is killed in a cell.
+func (o *Options) expectsKills(profile *cell.Profile, c cell.Cell) bool {
+	covers := func(pattern string) bool { return faults.MatchesKill(profile, c, pattern) }
+	return !slices.ContainsFunc(o.Skip, covers) && !slices.ContainsFunc(o.Allow, func(a result.Allowance) bool { return covers(a.Pattern) })
+}

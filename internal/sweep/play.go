@@ -1,0 +1,105 @@
+package sweep
+
+import (
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
+	"github.com/fencepostmq/fencepost/internal/sweep/runner"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file is the third step of a sweep. It gives the cells to the scheduler, and reports their progress.
+
+// prepareCells returns how many of some cells run at a time, the time between two starts, and how long all take.
+func (s *session) prepareCells(b *baseline.Baseline, cells int) (parallel int, gap time.Duration, f *forecast) {
+	runs := cells * max(1, s.options.Repeat)
+	parallel, gap = s.options.parallelism(b)
+	parallel = s.withinSlots(b, parallel)
+	f = &forecast{began: time.Now(), estimate: estimateCells(b, runs, parallel, runtime.GOMAXPROCS(0))}
+	s.advise(f, f.estimate)
+	return parallel, gap, f
+}
+
+// advise names the flags for a long sweep, if it is one.
+func (s *session) advise(f *forecast, left time.Duration) {
+	advice := f.adviceFor(&s.options, left)
+	if advice != "" {
+		s.notice(advice)
+	}
+}
+
+// playCells runs the trials, and those that they call for. It adds their results in their order, and returns them all.
+func (s *session) playCells(b *baseline.Baseline, trials []cell.Trial, earlier *result.Result, r *result.Result) []cell.Trial {
+	o := &s.options
+	parallel, gap, forecast := s.prepareCells(b, len(trials))
+	r.Planned, r.Parallel = len(trials), min(parallel, len(trials)*max(1, o.Repeat))
+	s.warnOfTooManyRuns(b, r.Parallel)
+	s.report(Progress{Planned: r.Planned, Parallel: r.Parallel, Left: forecast.estimate})
+	done, confirmed := 0, []result.CellResult{}
+	s.runner.SetLimit(parallel)
+	cells := s.newScheduler(s.ctx, b, parallel, gap)
+	defer cells.stop() // no cell needs the runs that still go on
+	cells.excused = result.Excuses{Allowed: o.Allow, Known: result.KnownBugs(earlier)}
+	s.head.takeOver(cells, trials)
+	cells.done = func(c *result.CellResult) {
+		if c.Fault == cell.Replay {
+			return
+		}
+		done++
+		left := forecast.left(done, r.Planned)
+		s.report(Progress{Done: done, Planned: r.Planned, Cell: c, Left: left})
+		s.advise(forecast, left)
+		confirmed = s.announce(c, confirmed)
+	}
+	if b.Program.KeepsRunning() && b.Spec.Input.InOrder != nil {
+		cells.inOrder = sync.OnceValue(func() *runner.Task[*baseline.Baseline] {
+			return runner.Go(func() (*baseline.Baseline, error) { return s.calibrateInOrder(cells.ctx) })
+		})
+	}
+	results := cells.run(slices.Concat(trials, o.replayFor(b, trials)))
+	results, replays := results[:len(trials)], results[len(trials):]
+	due := o.followUps(b, results)
+	if len(replays) > 0 && replays[0] != nil {
+		r.Replayed, due = replays[0].IsDecided(), append(due, o.killsAfter(b, replays[0], results)...)
+	}
+	if !cells.isStopped() {
+		trials, r.Planned = slices.Concat(trials, due), r.Planned+len(due)
+		results = append(results, cells.run(due)...)
+	}
+	for i, c := range results {
+		if c == nil {
+			r.NotRun = append(r.NotRun, trials[i].Name())
+		} else {
+			r.Cells = append(r.Cells, *c)
+		}
+	}
+	if earlier != nil && !cells.isStopped() && o.Repeat <= 1 {
+		s.runAgain(cells, result.ToRunAgain(earlier, r.Cells, o.cellNames(b)), trials, r)
+	}
+	r.FailedFast = s.ctx.Err() == nil && len(r.NotRun) > 0
+	return trials
+}
+
+// runAgain runs the trials with some indexes once more, and adds those runs to their cells.
+func (s *session) runAgain(cells *scheduler, indexes []int, trials []cell.Trial, r *result.Result) {
+	if len(indexes) == 0 {
+		return
+	}
+	s.notice("running " + text.Plural(len(indexes), "cell") + " again, before a bug is called gone or new")
+	var again []cell.Trial
+	for _, i := range indexes {
+		again = append(again, trials[i])
+	}
+	cells.times, cells.done, cells.failFast = 1, nil, false
+	results := cells.run(again)
+	for n, i := range indexes {
+		if results[n] != nil {
+			r.Cells[i] = r.Cells[i].Join(*results[n])
+		}
+	}
+}
