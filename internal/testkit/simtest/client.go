@@ -28,6 +28,7 @@ type Behavior struct {
 	KeepsWindow     bool          // a new batch waits if the broker could forget an unacknowledged one after it
 	Restamps        bool          // retries have new timestamps, as in kafkajs and aiokafka
 	Rebatches       bool          // retries have other batch borders
+	Merges          bool          // a batch that is sent again takes in the new batches after it
 	Splits          bool          // a batch that is too large is sent as two
 	Ordered         bool          // a retry waits for later batches
 	RepeatsLater    bool          // what was sent after a failed batch is sent again, as in franz-go

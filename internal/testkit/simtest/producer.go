@@ -244,6 +244,9 @@ func (p *Producer[R]) sendable(q []*Batch[R], conn *Conn) *Batch[R] {
 // produce sends one request.
 func (p *Producer[R]) produce(conn *Conn, batches []*Batch[R]) {
 	for _, b := range batches {
+		if p.behavior.Merges {
+			p.merge(b)
+		}
 		p.seal(b)
 		b.flyingOn = conn
 	}
@@ -424,6 +427,24 @@ func (p *Producer[R]) retry(b *Batch[R]) {
 	}
 	if !p.behavior.Idempotent && p.behavior.Rebatches && len(b.Records) > 1 && p.Random.IntN(2) == 0 {
 		p.split(b)
+	}
+}
+
+// merge moves the new records that wait after a batch into it, if it is sent again.
+func (p *Producer[R]) merge(b *Batch[R]) {
+	if b.sends+b.resends == 0 {
+		return
+	}
+	if b.sequenced {
+		return // the broker recognizes a retry only by the same sequence numbers
+	}
+	q := p.Queues[b.Partition]
+	for _, next := range slices.Clone(q[slices.Index(q, b)+1:]) {
+		if next.sends > 0 || time.Now().Before(next.Ready) {
+			return
+		}
+		b.Records, b.Times = slices.Concat(b.Records, next.Records), slices.Concat(b.Times, next.Times)
+		p.remove(next)
 	}
 }
 

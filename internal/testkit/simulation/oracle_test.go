@@ -119,6 +119,8 @@ func (t *truth) isFounded(f *verdict.Finding) bool {
 	switch want, have := t.wanted(); f.Kind {
 	case verdict.WrongCount:
 		return want != have
+	case verdict.Reordered:
+		return slices.ContainsFunc(t.named(f.First), t.isOvertaken) && slices.ContainsFunc(t.named(f.Last), t.isOvertaken)
 	case verdict.Skipped:
 		return len(t.find(t.intents, skipped)) > 0
 	}
@@ -236,7 +238,7 @@ func (w *world) judgeFinding(f *verdict.Finding, isBroken bool) {
 		w.problem(falseAlarm, "%s %s", f.Kind, f.First)
 	case !founded:
 		w.problem(falseGuess, "%s %s", f.Kind, f.First)
-	case f.Kind == verdict.WrongCount || saysProbably(f):
+	case f.Kind == verdict.WrongCount, f.Kind == verdict.Reordered, saysProbably(f):
 	case len(t.find(named, claims[f.Kind])) == 0 || len(t.find(t.intents, claims[f.Kind])) < f.Records:
 		name := wrongKind
 		if len(named) > 1 {

@@ -25,6 +25,7 @@ type plan struct {
 	retention  bool
 	identity   string // as in --identity, "" for none
 	counted    bool   // the final verdict is given the number of records
+	ordered    bool   // the final verdict also judges the order
 	traced     bool   // its result has a story, even without a problem
 	certain    bool   // every verdict has to be without findings and doubts
 }

@@ -66,7 +66,7 @@ func (p *plan) simpler() (all []plan) {
 func (c *clientPlan) options() (all []func()) {
 	for _, b := range []*bool{
 		&c.KeepsConnection, &c.Restamps, &c.Rebatches, &c.RepeatsLater, &c.ReusesSequences, &c.ResendsAnew, &c.rewrites, &c.NewProducer,
-		&c.OtherPartition, &c.compresses, &c.newID, &c.keepsProducer, &c.commitsFirst, &c.keepsTime,
+		&c.OtherPartition, &c.compresses, &c.newID, &c.keepsProducer, &c.commitsFirst, &c.keepsTime, &c.Merges,
 	} {
 		all = append(all, func() { *b = false })
 	}

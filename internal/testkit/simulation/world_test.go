@@ -174,7 +174,7 @@ func (w *world) verdict(q verdict.Query, judge func(verdict.Report)) {
 
 // askFinal asks for the verdict after all programs have ended.
 func (w *world) askFinal() {
-	q, report := verdict.Query{Final: true}, verdict.Report{}
+	q, report := verdict.Query{Final: true, Ordered: w.plan.ordered}, verdict.Report{}
 	if want, _ := w.truth.wanted(); w.plan.counted {
 		q.Records = map[string]uint64{simtest.Topic: uint64(want)}
 	}

@@ -123,6 +123,16 @@ var producerExamples = []example{
 		s.retry(d)
 		s.truth.Ordered = true
 	}},
+	{"rejected records are merged with a newer one", "", func(s *story) {
+		s.identity, s.truth.Ordered = true, true
+		s.send("a=1 b=1", before, failed(notLeader))
+		s.send("a=1 b=1 c=1")
+	}},
+	{"a newer record comes between them", "1 reordered", func(s *story) {
+		s.identity, s.truth.Ordered = true, true
+		s.send("a=1 b=1", before, failed(notLeader))
+		s.send("a=1 c=1 b=1")
+	}},
 	{"the right count refutes a guess", "", func(s *story) { slowTwice(s); s.expect(2) }},
 	{"another count does not", "1 probably_duplicated?", func(s *story) { slowTwice(s); s.expect(1) }},
 	{"nor the right one if a record is missing", "1 missing, 1 probably_duplicated?", func(s *story) {

@@ -15,9 +15,10 @@ type placed struct {
 	hash   uint64
 }
 
-func (c *topicChecker) addLone(b *batch, r *facts.Record) {
+// addLone notes the first record of a batch that arrived only once. Records that were sent before may precede it in the batch.
+func (c *topicChecker) addLone(b *batch, index int) {
 	if n := len(c.lone); n == 0 || c.lone[n-1].at != b.Delivery {
-		c.lone = append(c.lone, placed{b.Delivery, b.Offset, b.Delivery, r.Hash})
+		c.lone = append(c.lone, placed{b.Delivery, b.Offset + int64(index), b.Delivery, b.Records[index].Hash})
 	}
 }
 

@@ -121,7 +121,7 @@ func (c *topicChecker) classes() (all [][]*Send) {
 			r := &b.Records[n]
 			c.identified, c.anonymous = c.identified || r.Identified, c.anonymous || !r.Identified
 			if clean && !repeated[r.Hash] && !c.waited(r, b.Delivery, b.Responded) {
-				c.addLone(b, r)
+				c.addLone(b, n)
 				continue
 			}
 			this := Copy{Delivery: b.Delivery, Index: n, Fate: b.fate, batch: b}
