@@ -174,6 +174,13 @@ func (p *partition) offsets() (start, end int64) {
 	return p.log.Start(), p.log.End()
 }
 
+func (p *partition) recordCount() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.applyRetentionLocked()
+	return p.log.Records()
+}
+
 // logBounds has the offsets of a log, as one broker has it.
 type logBounds struct {
 	start, end int64

@@ -83,8 +83,7 @@ func (b *Broker) Topics() (names []string) {
 	return names
 }
 
-// EachTopic calls yield for each topic that is not internal, sorted by name. records is the number of offsets in
-// use, including those of transaction markers.
+// EachTopic calls yield for each topic that is not internal, sorted by name. records does not count transaction markers.
 func (b *Broker) EachTopic(yield func(name string, partitions int, records int64)) {
 	for _, t := range b.sortedTopics() {
 		if isInternal(t.name) {
@@ -92,8 +91,7 @@ func (b *Broker) EachTopic(yield func(name string, partitions int, records int64
 		}
 		records := int64(0)
 		for _, p := range t.allPartitions() {
-			start, end := p.offsets()
-			records += end - start
+			records += p.recordCount()
 		}
 		yield(t.name, len(t.allPartitions()), records)
 	}

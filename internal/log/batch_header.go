@@ -32,6 +32,14 @@ func (h batchHeader) maxTimestamp() int64 {
 	return int64(binary.BigEndian.Uint64(h[recordbatch.MaxTimestampOffset:]))
 }
 
+// records returns the number of records, which is 0 for a transaction marker.
+func (h batchHeader) records() int64 {
+	if recordbatch.IsControl(int16(binary.BigEndian.Uint16(h[recordbatch.AttributesOffset:]))) {
+		return 0
+	}
+	return int64(binary.BigEndian.Uint32(h[recordbatch.RecordsCountOffset:]))
+}
+
 // setPosition writes the fields that belong to the broker. The checksum does not cover them.
 func (h batchHeader) setPosition(baseOffset int64, leaderEpoch int32) {
 	binary.BigEndian.PutUint64(h, uint64(baseOffset))

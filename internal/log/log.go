@@ -111,6 +111,26 @@ func (l *Log) End() int64 { return l.end }
 // Size returns the size of the batches from Start on.
 func (l *Log) Size() int64 { return l.stored - int64(l.startPosition) }
 
+// Records returns the number of records from Start on, without transaction markers. It may be too high if Start is inside a
+// compacted batch, because the header does not say where the gaps are.
+func (l *Log) Records() (n int64) {
+	if len(l.segments) == 0 {
+		return 0
+	}
+	for i := range l.segments {
+		n += l.segments[i].records
+	}
+	for batch := range batchesIn(l.segments[0].buf) {
+		h := batchHeader(batch)
+		if h.baseOffset() >= l.start {
+			break
+		}
+		offsetsLeft := max(0, h.lastOffset()+1-l.start)
+		n -= max(0, h.records()-offsetsLeft)
+	}
+	return n
+}
+
 // MemoryUsage returns the allocated bytes, including unused space and indexes. For a log of at
 // least 256 MB that was not trimmed, it is at most 1.2 times Size plus 1 MiB. Half of a smaller
 // log may be unused.

@@ -46,6 +46,7 @@ func (l *Log) recycle(s segment) {
 		return
 	}
 	s.buf, s.index, s.maxTimestamp = s.buf[:0], s.index[:0], math.MinInt64
+	s.records = 0
 	l.pool = append(l.pool, s)
 }
 

@@ -15,6 +15,7 @@ type segment struct {
 	index        []indexEntry // ordered by offset and position
 	spacing      int          // minimum distance of two index entries in bytes
 	end          int64        // offset after the last batch
+	records      int64        // in all batches, without transaction markers
 	maxTimestamp int64        // of all batches
 	recyclable   bool         // buf may be reused after a trim
 	owned        bool         // buf is the memory of a single batch, see Log.AppendOwned
@@ -62,6 +63,7 @@ func (s *segment) append(batch []byte, baseOffset int64, leaderEpoch int32) {
 	h := batchHeader(s.buf[pos:])
 	h.setPosition(baseOffset, leaderEpoch)
 	s.end = h.lastOffset() + 1
+	s.records += h.records()
 	if n := len(s.index); n == 0 || pos-s.index[n-1].position >= s.spacing {
 		s.index = append(s.index, indexEntry{offset: baseOffset, position: pos, maxTimestamp: math.MinInt64})
 	}

@@ -21,6 +21,7 @@ const (
 	ProducerIDOffset           = 43
 	ProducerEpochOffset        = 51
 	BaseSequenceOffset         = 53
+	RecordsCountOffset         = 57
 )
 
 const (

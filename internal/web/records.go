@@ -23,7 +23,7 @@ import (
 type Topic struct {
 	Name       string `json:"topic"`
 	Partitions int    `json:"partitions"`
-	Records    int64  `json:"records"` // that can be read, with the markers of transactions
+	Records    int64  `json:"records"` // of a real cluster: the offsets in use, also those of transaction markers
 }
 
 func (s *Server) listTopics(w http.ResponseWriter, _ *http.Request) error {

@@ -761,7 +761,7 @@ components:
     Topic:
       type: object
       required: [topic, partitions, records]
-      properties: {topic: {type: string}, partitions: {type: integer, minimum: 1}, records: {type: integer, minimum: 0, description: "Offsets in use, including those of transaction markers."}}
+      properties: {topic: {type: string}, partitions: {type: integer, minimum: 1}, records: {type: integer, minimum: 0, description: "Stored records, also aborted ones. In front of a real cluster it is the number of offsets in use, which includes transaction markers."}}
     Group:
       type: object
       required: [group, state, partitions]
@@ -1004,7 +1004,7 @@ components:
         copies: {type: array, description: "The attempts to write the first record, in the order in which the client sent them. At most 8.", items: {$ref: "#/components/schemas/Copy"}}
         text: {type: string}
         rule: {type: string, description: The fault rule that caused it.}
-        advice: {type: string, description: What to do.}
+        advice: {type: string, description: What to do. Empty for a wrong count that other findings explain.}
         guess: {type: boolean, description: "The run may be right, because the finding rests on an assumption. The text then says probably."}
     Copy:
       type: object

@@ -16,7 +16,7 @@ const COUNTS = [
   ["false_errors", "response replaced by an error", "responses replaced by an error"],
   ["not_requested", "batch with acks=0", "batches with acks=0"],
   ["out_of_order", "out of order", "out of order"], ["fenced", "fenced", "fenced"], ["rejected", "rejected", "rejected"],
-  ["not_received", "lost before the broker", "lost before the broker"], ["unknown", "unknown outcome"],
+  ["not_received", "stopped by a fault rule", "stopped by a fault rule"], ["unknown", "unknown outcome"],
 ];
 
 const counts = (of, names) => COUNTS.filter(([key]) => of[key] > 0 && (!names || names.includes(key)))
