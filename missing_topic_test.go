@@ -54,6 +54,30 @@ func TestMissingTopic(t *testing.T) {
 	}
 }
 
+// A failedTest keeps what is logged to it.
+type failedTest struct {
+	*testing.T
+	log []string
+}
+
+func (*failedTest) Failed() bool { return true }
+
+func (f *failedTest) Logf(format string, args ...any) {
+	f.log = append(f.log, fmt.Sprintf(format, args...))
+}
+
+func TestFailedTestNamesMissingTopic(t *testing.T) {
+	var failed failedTest
+	synctest.Test(t, func(t *testing.T) {
+		failed.T = t
+		askFor(t, clientOf(t, fencepost.RunT(&failed, fencepost.InMemory())), "payments")
+	})
+	const want = `a client asked for the topic payments, which does not exist: create it with fencepost.Topic("payments", 1)`
+	if !slices.Contains(failed.log, want) {
+		t.Errorf("got the log %q, want %q in it", failed.log, want)
+	}
+}
+
 func TestMissingTopicBehindClosedGateway(t *testing.T) {
 	gateway := fencepost.RunT(t, fencepost.Upstream(fencepost.RunT(t).Addr()))
 	cl, err := kgo.NewClient(kgo.SeedBrokers(gateway.Addr()))

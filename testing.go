@@ -40,6 +40,7 @@ func RunT(t TB, options ...Option) *Broker {
 			t.Errorf("%s", s.Report())
 		}
 		if t.Failed() {
+			b.logMissingTopics(t)
 			t.Logf("%s", b.failureReport())
 		}
 	})
@@ -97,6 +98,15 @@ func suggestTopic(topic string, written []string) string {
 		return fmt.Sprintf("; did you mean %q?", similar)
 	}
 	return ""
+}
+
+// logMissingTopics logs the topics that clients have asked for in vain. No event shows them, because such a client sends no batch.
+func (b *Broker) logMissingTopics(t TB) {
+	t.Helper()
+	v, _ := b.Verdict(context.Background()) // only a query or a context can make it fail
+	for _, note := range verdict.MissingTopicsInGo(&v) {
+		t.Logf("%s", note)
+	}
 }
 
 // loggedEvents is the number of events that a failed test logs.

@@ -181,7 +181,7 @@ func (s session) serve(cmd *cobra.Command) error {
 	}
 	<-ctx.Done()
 	b.Close()
-	_, code, err := s.report(report, b)
+	_, code, err := s.report(report, b, exitOK)
 	if err != nil {
 		return err
 	}
@@ -240,10 +240,13 @@ func nothingStoredHint(v fencepost.Verdict, code exitCode, connected bool, fault
 
 // report writes the verdict and the fault rules that never fired to w, or to the file of --report.
 // It also returns the verdict and the exit code.
-func (s session) report(w io.Writer, b *fencepost.Broker) (v fencepost.Verdict, code exitCode, err error) {
+func (s session) report(w io.Writer, b *fencepost.Broker, programCode int) (v fencepost.Verdict, code exitCode, err error) {
 	s.watcher.stop()
 	if v, err = s.flags.verdict(context.Background(), b); err != nil {
 		return v, exitPending, err
+	}
+	if programCode != exitOK {
+		v = verdict.AfterFailure(v)
 	}
 	unfired := b.Unfired()
 	switch code = verdictExitCode(v); {

@@ -129,7 +129,7 @@ func (s session) supervise(cmd *cobra.Command) error {
 func (s session) judge(cmd *cobra.Command, b *usedBroker, programCode int) error {
 	connected := b.connected()
 	b.Close()
-	v, code, err := s.report(s.err, b.Broker)
+	v, code, err := s.report(s.err, b.Broker, programCode)
 	if err != nil {
 		return err
 	}

@@ -98,7 +98,7 @@ func (t *Topic) addFindings(found *check.Topic, groups []*check.Group) {
 		}
 	}
 	if found.Count != nil {
-		add(countFinding(found.Count))
+		add(t.countFinding(found.Count))
 	}
 	slices.SortStableFunc(t.Findings, func(a, b Finding) int { return compareKinds(a.Kind, b.Kind) })
 	t.Findings = t.Findings[:min(len(t.Findings), MaxFindings)]
@@ -131,21 +131,6 @@ func skipFinding(group string, s check.Skip) Finding {
 			group, text.Plural(s.Records, "record", "records"), choose(s.Len(), "offset", "offsets"), span(s.From, s.Len()), s.Partition, why),
 		Advice: "set auto.offset.reset to earliest, or to none and handle the error",
 	}
-}
-
-func countFinding(c *check.Count) Finding {
-	f := Finding{
-		Kind: WrongCount, Records: max(c.Want-c.Have, c.Have-c.Want),
-		Text:   fmt.Sprintf("%s expected, and %d stored", text.Plural(c.Want, "record was", "records were"), c.Have),
-		Advice: "look for a send that was not awaited: call flush() or close the producer before the program ends; or for records that the program gave up after an error",
-	}
-	if c.Have > c.Want {
-		f.Advice = "look for records that the application writes twice, or for another program that writes to the topic; with --identity, the verdict names the duplicates"
-	}
-	if c.Extra > 0 {
-		f.Text += ", of which " + text.Plural(c.Extra, "is a copy", "are copies")
-	}
-	return f
 }
 
 // merge sorts findings, and joins those of the same kind about adjacent records. It returns at most MaxFindings.

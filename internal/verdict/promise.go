@@ -127,8 +127,12 @@ func (t *Topic) checkDistinct() {
 		return
 	}
 	t.Totals[WrongCount] = n
+	advice := "look for records that the program gave up after an error, or that it never sent"
+	if t.explainsShortage(n) {
+		advice = ""
+	}
 	t.Findings = append(t.Findings, Finding{
-		Kind: WrongCount, Records: n, Copies: []Copy{}, Advice: "look for records that the program gave up after an error, or that it never sent",
+		Kind: WrongCount, Records: n, Copies: []Copy{}, Advice: advice,
 		Text: fmt.Sprintf("%s expected, and %d stored without the duplicates", text.Plural(*t.Expected, "record was", "records were"), max(0, int(*t.Expected)-n)),
 	})
 }

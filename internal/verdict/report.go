@@ -96,7 +96,7 @@ type Report struct {
 	undecided bool // see Undecided
 	wasReset  bool // see WasReset
 
-	missesTopic bool // see MissesTopic
+	missingTopics []string // see NoteMissingTopics
 }
 
 // ClusterCounts is what happened to the brokers of a cluster.
@@ -122,14 +122,6 @@ func (r *Report) Stored() bool {
 func OnlyConsumed(r *Report) bool {
 	return !r.Produced() && len(r.Ignored) == 0 && slices.ContainsFunc(r.Groups, func(g Group) bool { return g.Consumed+g.Skipped > 0 })
 }
-
-// NoteMissingTopics adds the notes about topics that clients have asked for, and that do not exist.
-func NoteMissingTopics(r *Report, notes []string) {
-	r.Notes, r.missesTopic = append(r.Notes, notes...), len(notes) > 0
-}
-
-// MissesTopic reports whether the report has a note of NoteMissingTopics.
-func MissesTopic(r *Report) bool { return r.missesTopic }
 
 // NoFlush is the usual reason why a program connects, produces nothing, and exits without an error.
 const NoFlush = "does it exit before it flushes its producer?"
@@ -201,7 +193,7 @@ type Finding struct {
 	Copies []Copy `json:"copies"`
 	Text   string `json:"text"`           // one sentence
 	Rule   string `json:"rule,omitempty"` // the fault rule that caused it
-	Advice string `json:"advice"`         // one sentence on what to do
+	Advice string `json:"advice"`         // one sentence on what to do; empty for a WrongCount whose cause is known
 	// Guess means that the run may be right, because the finding rests on an assumption. Text then says "probably".
 	Guess bool `json:"guess,omitempty"`
 }

@@ -150,7 +150,7 @@ func (t *Topic) write(b *strings.Builder, kind Kind) {
 		if f.Rule != "" && (last || shown[i+1].Rule != f.Rule) {
 			fmt.Fprintf(b, "    caused by %q\n", f.Rule)
 		}
-		if last || shown[i+1].Advice != f.Advice {
+		if f.Advice != "" && (last || shown[i+1].Advice != f.Advice) {
 			fmt.Fprintf(b, "    to do: %s\n", f.Advice)
 		}
 	}

@@ -101,6 +101,9 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	}
 
 	v := r.Verdict
+	if end.failed() {
+		v = new(verdict.AfterFailure(*v))
+	}
 	decision.Report = strings.TrimSuffix(v.String(), "\n")
 	if b.Compares() { // the comparison replaces the verdict, so JudgeVerdict has to judge only the exit
 		v = &verdict.Report{State: verdict.ExactlyOnce}
@@ -109,7 +112,7 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	decision.Outcome = outcome
 	decision.Compared = len(ofOutputs) > 0 && (b.Compares() || outcome == cell.ExactlyOnce)
 
-	p := Problem{Outcome: outcome, Breaks: breaks, Advice: adviceFor(outcome, v, b)}
+	p := Problem{Outcome: outcome, Breaks: breaks, Advice: adviceFor(r.Cell, outcome, v, b)}
 	switch {
 	case outcome == cell.ExactlyOnce:
 		decision.Problems = ofOutputs
@@ -138,13 +141,13 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 }
 
 // adviceFor returns what to do about an outcome of a program that ends.
-func adviceFor(o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
+func adviceFor(c cell.Cell, o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
 	switch o {
 	case cell.Hung:
 		return fmt.Sprintf("the program did not end within --timeout %s. Maybe its client still waits for a response:"+
 			" shorten the client's request timeout (librdkafka: socket.timeout.ms, 60 s by default) or raise --timeout", b.Timeout())
 	case cell.ProgramFailed:
-		return "let the client retry, because the error is temporary"
+		return AdviceAfterFailure(c)
 	case cell.OutcomeOfKind(verdict.WrongCount):
 		if slices.ContainsFunc(v.Topics, hasEqualRecords) {
 			return "some records are equal: name their unique part with --identity, such as --identity key, to see which were written twice"
@@ -157,6 +160,18 @@ func adviceFor(o cell.Outcome, v *verdict.Report, b *baseline.Baseline) string {
 		}
 	}
 	return ""
+}
+
+// AdviceAfterFailure returns what to do about a program that ends with an error in a cell.
+func AdviceAfterFailure(c cell.Cell) string {
+	const reported = "the program has reported the error"
+	switch c.Fault {
+	case cell.Fatal:
+		return "nothing: " + reported + ", and no retry cures it"
+	case cell.Disconnect, cell.Crash:
+		return reported + ", but a retry on a new connection would have worked. If the first request of a connection is cut, franz-go retries only with kgo.AlwaysRetryEOF()"
+	}
+	return reported + ", but it is temporary: let the client retry"
 }
 
 func hasEqualRecords(t verdict.Topic) bool {

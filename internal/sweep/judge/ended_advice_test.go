@@ -4,15 +4,35 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 )
 
 func TestAdviceForWrongCount(t *testing.T) {
 	for doubt, want := range map[verdict.DoubtKind]string{verdict.DoubtEqual: "--identity", verdict.DoubtWaited: "--allow"} {
 		topic := verdict.Topic{Totals: map[verdict.Kind]int{verdict.WrongCount: 3}, Doubts: []verdict.Doubt{{Kind: doubt}}}
-		if got := adviceFor(cell.OutcomeOfKind(verdict.WrongCount), &verdict.Report{Topics: []verdict.Topic{topic}}, nil); !strings.Contains(got, want) {
+		if got := adviceFor(cell.Cell{}, cell.OutcomeOfKind(verdict.WrongCount), &verdict.Report{Topics: []verdict.Topic{topic}}, nil); !strings.Contains(got, want) {
 			t.Errorf("with the doubt %s: got %q, want %s", doubt, got, want)
+		}
+	}
+}
+
+func TestAdviceAfterExitCode(t *testing.T) {
+	for fault, want := range map[string]string{cell.Disconnect: "kgo.AlwaysRetryEOF()", cell.Retriable: "let the client retry", cell.Fatal: "no retry cures it"} {
+		v := verdictWith(verdict.WrongCount)
+		v.Topics[0].Findings = []verdict.Finding{{Kind: verdict.WrongCount, Advice: "call flush()"}}
+		run := recording.Recording{Cell: cell.Cell{API: "init_producer_id", Fault: fault}, Reached: true, ExitCode: 1, Verdict: &v}
+		var decision Decision
+		judgeEnded(&decision, &run, &baseline.Baseline{Spec: &spec.Spec{Input: &spec.Input{}}}, nil)
+		p := decision.Problems[0]
+		if !strings.Contains(p.Advice, want) || !strings.Contains(p.Advice, "has reported the error") {
+			t.Errorf("%s: got the advice %q, want the reported error and %q", fault, p.Advice, want)
+		}
+		if !strings.Contains(p.Verdict, "wrong count") || strings.Contains(p.Verdict, "to do") {
+			t.Errorf("%s: got %q, want the wrong count without advice", fault, p.Verdict)
 		}
 	}
 }

@@ -3,12 +3,10 @@ package journal
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/readback"
-	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -49,16 +47,12 @@ func (j *Journal) described(resp *kmsg.MetadataResponse) {
 		}
 	})
 	for _, name := range warn {
-		j.options.Warn(missingTopicNote(name))
+		j.options.Warn(verdict.MissingTopicNote(name))
 	}
 }
 
-func missingTopicNote(topic string) string {
-	return fmt.Sprintf("a client asked for the topic %[1]s, which does not exist: create it with --topic %[1]s", text.Printable(topic))
-}
-
-// missingTopicNotes returns a note for each topic that a client has asked for, and that still does not exist.
-func (j *Journal) missingTopicNotes(ctx context.Context, q verdict.Query) (notes []string) {
+// missingTopics returns each topic that a client has asked for, and that still does not exist.
+func (j *Journal) missingTopics(ctx context.Context, q verdict.Query) (topics []string) {
 	var misses map[string]int
 	var written []string
 	j.withLock(func() {
@@ -71,10 +65,10 @@ func (j *Journal) missingTopicNotes(ctx context.Context, q verdict.Query) (notes
 			continue // a client has deleted it
 		}
 		if verdict.Judges(q, name) && j.isStillMissing(ctx, name, misses[name]) {
-			notes = append(notes, missingTopicNote(name))
+			topics = append(topics, name)
 		}
 	}
-	return notes
+	return topics
 }
 
 func (j *Journal) isStillMissing(ctx context.Context, topic string, misses int) bool {

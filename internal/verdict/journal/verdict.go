@@ -55,7 +55,7 @@ func (j *Journal) Verdict(ctx context.Context, q verdict.Query) (verdict.Report,
 			return verdict.Report{}, err
 		}
 		r.Notes = append(r.Notes, j.unservedNotes()...)
-		verdict.NoteMissingTopics(&r, j.missingTopicNotes(ctx, q))
+		verdict.NoteMissingTopics(&r, j.missingTopics(ctx, q))
 		if q.Topics == nil {
 			r.Notes = append(r.Notes, j.unusedIdentityNotes(q.Final)...)
 		}

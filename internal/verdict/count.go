@@ -1,0 +1,54 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/text"
+	"github.com/fencepostmq/fencepost/internal/verdict/check"
+)
+
+// The advice for a WrongCount is a guess at its cause. So there is none if the cause is known.
+const (
+	adviceOnShortage = "look for a send that was not awaited: call flush() or close the producer before the program ends; or for records that the program gave up after an error"
+	adviceOnSurplus  = "look for records that the application writes twice, or for another program that writes to the topic; with --identity, the verdict names the duplicates"
+)
+
+// countFinding describes a wrong count. The topic must have its other findings.
+func (t *Topic) countFinding(c *check.Count) Finding {
+	f := Finding{
+		Kind: WrongCount, Records: max(c.Want-c.Have, c.Have-c.Want),
+		Text: fmt.Sprintf("%s expected, and %d stored", text.Plural(c.Want, "record was", "records were"), c.Have),
+	}
+	switch distinct := c.Have - c.Extra; {
+	case t.explainsShortage(c.Want - distinct):
+	case c.Have > c.Want:
+		f.Advice = adviceOnSurplus
+	default:
+		f.Advice = adviceOnShortage
+	}
+	if c.Extra > 0 {
+		f.Text += ", of which " + text.Plural(c.Extra, "is a copy", "are copies")
+	}
+	return f
+}
+
+// explainsShortage reports whether records are lacking, and other findings account for all of them.
+func (t *Topic) explainsShortage(lacking int) bool {
+	return lacking > 0 && lacking <= t.Totals[Missing]+t.Totals[FalselyAcknowledged]+t.Totals[NeverCommitted]
+}
+
+// AfterFailure returns the report for a program that has ended with an error. That explains too few records, but not too many.
+func AfterFailure(r Report) Report {
+	r.Topics = slices.Clone(r.Topics)
+	for i := range r.Topics {
+		findings := slices.Clone(r.Topics[i].Findings)
+		for n, f := range findings {
+			if f.Kind == WrongCount && f.Advice != adviceOnSurplus {
+				findings[n].Advice = ""
+			}
+		}
+		r.Topics[i].Findings = findings
+	}
+	return r
+}
