@@ -1,5 +1,6 @@
 # The producer loses the first acknowledgement of every batch and sends the batch again. The
 # consumer then reads every record once. See docs/docker.md.
+# Start it with "docker compose up --build --force-recreate", because a running broker keeps its records.
 
 x-kcat: &kcat
   image: edenhill/kcat:1.7.1
