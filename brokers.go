@@ -49,11 +49,18 @@ func (b *Broker) UpstreamError() error { return b.backend.Unreachable() }
 
 // Addr returns the bootstrap address for clients, HOST:PORT. If there are several brokers, it is that
 // of broker 1; see Bootstrap.
-func (b *Broker) Addr() string { return b.host.Bootstrap()[0] }
+func (b *Broker) Addr() string { return b.bootstrap()[0] }
 
 // Bootstrap returns the addresses of all brokers, HOST:PORT,HOST:PORT. Most clients call this setting
 // bootstrap.servers.
-func (b *Broker) Bootstrap() string { return strings.Join(b.host.Bootstrap(), ",") }
+func (b *Broker) Bootstrap() string { return strings.Join(b.bootstrap(), ",") }
+
+func (b *Broker) bootstrap() []string {
+	if b.bootstrapAt != "" {
+		return []string{b.bootstrapAt}
+	}
+	return b.host.Bootstrap()
+}
 
 // Addrs returns the addresses of all Kafka listeners, in the order of the Listen options. With several brokers,
 // each option has an address for each broker.

@@ -14,7 +14,7 @@
 //
 // A sweep chooses the faults itself. It runs your code without faults, then once for each fault that fits, and compares the results.
 // [Sweep] does that for a function that produces. [SweepCommand] does it for a [Program] in a process of its own, which it also kills
-// and cuts off from its database.
+// and cuts off from its database. [github.com/fencepostmq/fencepost/virtual.Sweep] sweeps a producer in virtual time, so its timeouts cost nothing.
 //
 // The command "fencepost docs go-test" prints the manual for this package.
 package fencepost
@@ -58,6 +58,7 @@ type Broker struct {
 	restoreUsers func() // restores the credentials of the start
 	backend      backend.Backend
 	host         *listener.Host
+	bootstrapAt  string // see stage.Internals.SetBootstrap
 	inside       *client.Client
 	faults       *fault.Injector
 	positions    *admin.Positions
@@ -219,6 +220,7 @@ func (b *Broker) newSweepAccess() sweepAccess {
 			return backend.Pipe(b.server, at)
 		},
 		DisableCompaction: b.backend.DisableCompaction, Aim: b.faults.Aim,
+		SetBootstrap: func(address string) { b.bootstrapAt = address },
 		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
 			err := b.backend.CreateTopic(name, partitions, configs)
 			if err != nil && slices.ContainsFunc(b.topics(), func(t web.Topic) bool { return t.Name == name }) {

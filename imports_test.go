@@ -114,6 +114,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.
+	"internal/sweep/intest":    {"internal/sweep"},
 	"internal/sweep/flagtable": inSweep("spec", "internal/recordfile", "internal/sweep"),
 
 	// The proxies in front of a service's databases and APIs know nothing of Kafka.
@@ -139,6 +140,7 @@ var allowedImports = map[string][]string{
 
 	"":              {anyInternal},
 	"cmd/fencepost": {"", anyInternal},
+	"virtual":       inSweep("cell intest judge lists stage", "", "internal/verdict", "internal/wire"),
 
 	// Examples use only what users can import.
 	"examples/go/order-service": {""},
@@ -189,6 +191,14 @@ func TestImports(t *testing.T) {
 				t.Errorf("%s imports %s: allowedImports permits only %q", name, packageName(path), allowed)
 			}
 		}
+	}
+}
+
+func TestCommandDoesNotImportTesting(t *testing.T) {
+	all := listPackages(t)
+	command := all[slices.IndexFunc(all, func(p goPackage) bool { return p.ImportPath == module+"/cmd/fencepost" })]
+	if slices.Contains(command.Deps, "testing") {
+		t.Error("the command depends on the package testing")
 	}
 }
 

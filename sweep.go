@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/intest"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
 	"github.com/fencepostmq/fencepost/internal/verdict"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -28,15 +29,10 @@ type SweepT[T any] interface {
 	Run(name string, f func(t T)) bool
 }
 
-// A SweepOption configures Sweep.
+// A SweepOption configures Sweep, or the Sweep of the package virtual.
 type SweepOption func(*sweepConfig)
 
-type sweepConfig struct {
-	sweep.Selection
-	all     bool
-	delay   time.Duration
-	options []Option
-}
+type sweepConfig = intest.Config[Option]
 
 // SweepOnly runs only the cells that match one of the patterns, such as "produce/after/*/*" or
 // "disconnect". See Cell.
@@ -52,7 +48,7 @@ func SweepSkip(patterns ...string) SweepOption {
 // SweepAll adds the cells that the command has beyond SweepCells: an outage of three seconds, a batch that is lost with
 // its leader, and faults on OffsetCommit and EndTxn with one broker. They are not the default, because a test that gives up in them fails its t.
 func SweepAll() SweepOption {
-	return func(c *sweepConfig) { c.all = true }
+	return func(c *sweepConfig) { c.All = true }
 }
 
 // DefaultSweepDelay is the default of SweepDelay.
@@ -61,12 +57,12 @@ const DefaultSweepDelay = sweep.DefaultDelay
 // SweepDelay sets how long the delay cells delay a request or a response. It must be longer than
 // the request timeout of the producer.
 func SweepDelay(d time.Duration) SweepOption {
-	return func(c *sweepConfig) { c.delay = d }
+	return func(c *sweepConfig) { c.Delay = d }
 }
 
 // SweepBroker starts each broker with these options.
 func SweepBroker(options ...Option) SweepOption {
-	return func(c *sweepConfig) { c.options = append(c.options, options...) }
+	return func(c *sweepConfig) { c.Broker = append(c.Broker, options...) }
 }
 
 // Sweep runs a test with every kind of fault. It first runs the test without faults and counts
@@ -75,7 +71,7 @@ func SweepBroker(options ...Option) SweepOption {
 // number of records than without faults.
 func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) {
 	t.Helper()
-	c := sweepConfig{delay: DefaultSweepDelay}
+	c := sweepConfig{Delay: DefaultSweepDelay}
 	for _, o := range options {
 		o(&c)
 	}
@@ -84,8 +80,8 @@ func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) 
 		t.Errorf("fencepost: the test fails without faults, so Sweep did not try any")
 		return
 	}
-	cells := SweepCells(w, c.delay)
-	if c.all {
+	cells := SweepCells(w, c.Delay)
+	if c.All {
 		cells = append(cells, cell.LenientCells(w)...)
 	}
 	for _, at := range cells {
@@ -98,11 +94,16 @@ func Sweep[T SweepT[T]](t T, test func(t T, b *Broker), options ...SweepOption) 
 // runWithoutFaults runs the test and counts its requests. It does not use RunT, because a rule of the options may need
 // the fault of a cell to fire.
 func runWithoutFaults[T SweepT[T]](t T, c *sweepConfig, test func(t T, b *Broker)) Workload {
-	b, err := Run(append([]Option{CountWorkload()}, c.options...)...)
+	b, err := Run(append([]Option{CountWorkload()}, c.Broker...)...)
 	if err != nil {
 		t.Fatalf("fencepost: %v", err)
 	}
-	t.Cleanup(func() { b.Close() })
+	t.Cleanup(func() {
+		b.Close()
+		if t.Failed() {
+			b.logMissingTopics(t)
+		}
+	})
 	test(t, b)
 	b.Check(t)
 	return b.Workload()
@@ -113,7 +114,7 @@ func runCell[T SweepT[T]](t T, c *sweepConfig, w Workload, at Cell, test func(t 
 	if cell.AcceptsUnknown(at) {
 		options = append(options, UnknownProducer("accept"))
 	}
-	b := RunT(t, append(options, c.options...)...)
+	b := RunT(t, append(options, c.Broker...)...)
 	t.Cleanup(func() {
 		if fired, err := b.Fired(at.Rule); err == nil && fired == 0 {
 			t.Logf("not reached: the test sent fewer requests than without faults")

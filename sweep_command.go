@@ -102,7 +102,7 @@ type Program struct {
 // logs the report. A service is fed its input, killed and started again.
 func SweepCommand(t TB, p Program, options ...SweepOption) {
 	t.Helper()
-	c := sweepConfig{delay: DefaultSweepDelay}
+	c := sweepConfig{Delay: DefaultSweepDelay}
 	for _, o := range options {
 		o(&c)
 	}
@@ -160,7 +160,7 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 	if err := report.CheckBaseline(p.Baseline, p.Report); err != nil {
 		return nil, err
 	}
-	broker, err := newConfig(c.options)
+	broker, err := newConfig(c.Broker)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ func (p *Program) sweep(ctx context.Context, t TB, c *sweepConfig) (*result.Resu
 			t.Logf("fencepost: %s", step.Note)
 		}
 	}
-	o.Schemas, o.Start = broker.registry.flags, c.launch
+	o.Schemas, o.Start = broker.registry.flags, launcher(c.Broker)
 	o.Secrets = append(broker.users.Passwords(), configs.Secrets(broker.brokerConfigs)...)
 	for _, pattern := range slices.Concat(c.Only, c.Skip) {
 		if err := sweep.CheckPattern(&o.Program, pattern); err != nil {
@@ -211,7 +211,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 	selection.Quick = p.Quick
 	return &flagtable.Values{Allowed: p.Allow, Options: sweep.Options{
 		Program: program, Selection: selection, Forbid: p.Forbid, FailFast: p.FailFast,
-		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.delay, Timeout: p.Timeout, Parallel: p.Parallel,
+		Earlier: p.Baseline, Repeat: p.Repeat, List: p.List, Delay: c.Delay, Timeout: p.Timeout, Parallel: p.Parallel,
 		PlainStarts: p.PlainStarts, Verbose: p.Verbose,
 	}}
 }
@@ -247,7 +247,9 @@ func (p *Program) inputs(dir string) (inputs []string, err error) {
 	return inputs, nil
 }
 
-// launch starts the broker of one run.
-func (c *sweepConfig) launch(l stage.Launch) (play.Broker, error) {
-	return startRun(l, append([]Option{Seed(sweep.DefaultSeed)}, c.options...)...)
+// launcher returns the function that starts the broker of one run.
+func launcher(options []Option) func(stage.Launch) (play.Broker, error) {
+	return func(l stage.Launch) (play.Broker, error) {
+		return startRun(l, append([]Option{Seed(sweep.DefaultSeed)}, options...)...)
+	}
 }

@@ -30,7 +30,8 @@ func main() {
 
 // run writes the orders with a new producer.
 func run(ctx context.Context, bootstrap string, orders int, options ...kgo.Opt) error {
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(bootstrap)}, options...)...)
+	// Without AlwaysRetryEOF, franz-go gives up if the first request of a connection is cut.
+	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(bootstrap), kgo.AlwaysRetryEOF()}, options...)...)
 	if err != nil {
 		return err
 	}

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/virtual"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"go.uber.org/goleak"
 )
@@ -63,11 +65,9 @@ func TestRequestTimeout(t *testing.T) {
 	})
 }
 
-// TestEveryFault skips the faults that kgo reports as an error, and those that need a timeout.
+// TestEveryFault runs in virtual time, so the client keeps its default timeouts and backoffs.
 func TestEveryFault(t *testing.T) {
-	fencepost.Sweep(t, func(t *testing.T, b *fencepost.Broker) {
-		if err := run(t.Context(), b.Addr(), 3, retryQuickly...); err != nil {
-			t.Fatal(err)
-		}
-	}, fencepost.SweepSkip("fatal", "drop", "delay", "init_producer_id/*/disconnect/*"), fencepost.SweepBroker(fencepost.Topic("orders", 1)))
+	virtual.Sweep(t, func(ctx context.Context, b *fencepost.Broker) error {
+		return run(ctx, b.Addr(), 3, kgo.Dialer(b.Dial))
+	}, fencepost.SweepBroker(fencepost.Topic("orders", 1)))
 }

@@ -228,14 +228,11 @@ func membershipOf(life *trace.Life) cell.Membership {
 	return cell.NoGroup
 }
 
-// sentTogether returns one partition of each topic in which a single Produce has written to several.
-// It takes the highest partition, because a program may look only at the first result.
+// sentTogether is trace.State.SentTogether, without the name of the run in the names of topics.
 func sentTogether(r *recording.Recording) map[string]int32 {
 	all := map[string]int32{}
-	for name, topic := range r.Trace.Topics {
-		if len(topic.Together) > 0 {
-			all[naming.PlainName(name, r.Name)] = slices.Max(topic.Together)
-		}
+	for name, partition := range r.Trace.SentTogether() {
+		all[naming.PlainName(name, r.Name)] = partition
 	}
 	return all
 }

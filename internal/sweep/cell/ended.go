@@ -120,7 +120,7 @@ func LenientCells(w Workload) (cells []Cell) {
 }
 
 // LateCommitCells returns the lenient cells in which a transaction is committed, and the response comes late. They find a program that takes
-// a timeout for a failure. A sweep within a Go test lacks them, because such a test reports a timeout with t.Fatal, which no cell can allow.
+// a timeout for a failure. fencepost.Sweep lacks them, because its test reports a timeout with t.Fatal, which no cell can allow.
 func LateCommitCells(w Workload, delay time.Duration) []Cell {
 	return coordinatorCells("end_txn", After, delayFault(delay), w.TxnEnds)
 }

@@ -38,6 +38,18 @@ type State struct {
 // UsesGroup reports whether the program has joined a consumer group, or has committed offsets for one.
 func (s *State) UsesGroup() bool { return len(s.Groups)+len(s.Commits) > 0 }
 
+// SentTogether returns one partition of each topic in which a single Produce has written to several.
+// It takes the highest partition, because a program may look only at the first result.
+func (s *State) SentTogether() map[string]int32 {
+	all := map[string]int32{}
+	for name, topic := range s.Topics {
+		if len(topic.Together) > 0 {
+			all[name] = slices.Max(topic.Together)
+		}
+	}
+	return all
+}
+
 // A Location is where an input record is stored.
 type Location struct {
 	Partition Partition

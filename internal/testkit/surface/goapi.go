@@ -8,12 +8,13 @@ import (
 	"go/types"
 	"io"
 	"os"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 )
 
-// goSurface returns what a program can write with the root package.
+// goSurface returns what a program can write with the root package and the package virtual.
 //
 // Many public types are aliases of internal ones. apidiff does not look into the types of other packages, and reports a type that
 // moves between internal packages as a change. So a line here names a type by the way to it, as a user does:
@@ -24,34 +25,48 @@ import (
 //	Broker.Verdict()#1 is Verdict        ()#1 is the first result
 //	Query{Wait}                          the field is allowed in a literal
 func goSurface(t *tree) ([]string, error) {
-	root, err := loadRoot(t)
+	dirs := []string{"."}
+	if _, err := os.Stat(filepath.Join(t.dir, "virtual")); err == nil { // early releases lack it
+		dirs = append(dirs, "./virtual")
+	}
+	packages, err := loadPackages(t, dirs)
 	if err != nil {
 		return nil, err
 	}
-	a := goAPI{root: root, brief: t.brief}
-	for _, name := range root.Scope().Names() {
-		if o := root.Scope().Lookup(name); o.Exported() {
-			a.object(o)
+	a := goAPI{root: packages[0], brief: t.brief}
+	for _, p := range packages {
+		for _, name := range p.Scope().Names() {
+			if o := p.Scope().Lookup(name); o.Exported() {
+				a.object(o)
+			}
 		}
 	}
 	return a.lines, nil
 }
 
-// loadRoot compiles the root package and reads its types.
-func loadRoot(t *tree) (*types.Package, error) {
-	out, err := t.goCommand("list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}", ".")
+// loadPackages compiles packages and reads their types. A package comes after those that it imports.
+func loadPackages(t *tree, dirs []string) (packages []*types.Package, err error) {
+	out, err := t.goCommand("list", append([]string{"-export", "-deps", "-f", "{{.ImportPath}} {{.DepOnly}} {{.Export}}"}, dirs...)...)
 	if err != nil {
 		return nil, err
 	}
-	var path string // of the root, which is the last
 	exports := map[string]string{}
-	for _, line := range splitLines(out) {
-		var file string
-		path, file, _ = strings.Cut(line, " ")
-		exports[path] = file
-	}
 	open := func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }
-	return importer.ForCompiler(token.NewFileSet(), "gc", open).Import(path)
+	compiled := importer.ForCompiler(token.NewFileSet(), "gc", open)
+	for _, line := range splitLines(out) {
+		path, rest, _ := strings.Cut(line, " ")
+		depOnly, file, _ := strings.Cut(rest, " ")
+		exports[path] = file
+		if depOnly == "true" {
+			continue
+		}
+		p, err := compiled.Import(path)
+		if err != nil {
+			return nil, err
+		}
+		packages = append(packages, p)
+	}
+	return packages, nil
 }
 
 type goAPI struct {
@@ -66,23 +81,27 @@ func (a *goAPI) add(format string, args ...any) {
 }
 
 func (a *goAPI) object(o types.Object) {
+	name := o.Name()
+	if o.Pkg() != a.root {
+		name = o.Pkg().Name() + "." + name
+	}
 	switch o := o.(type) {
 	case *types.TypeName:
-		a.add("%s is a type", o.Name())
+		a.add("%s is a type", name)
 		if named := a.own(o.Type()); named != nil {
-			a.describe(o.Name(), named)
-			a.literal(o.Name(), named)
+			a.describe(name, named)
+			a.literal(name, named)
 			return
 		}
 	case *types.Const:
-		a.add("%s is a constant", o.Name())
+		a.add("%s is a constant", name)
 		if o.Val().Kind() == constant.String { // numbers are defaults and estimates
-			a.add("%s = %s", o.Name(), o.Val().ExactString())
+			a.add("%s = %s", name, o.Val().ExactString())
 		}
 	case *types.Var:
-		a.add("%s is a variable", o.Name())
+		a.add("%s is a variable", name)
 	}
-	a.value(o.Name(), o.Type())
+	a.value(name, o.Type())
 }
 
 // own returns the type if this module defines it, otherwise nil.

@@ -32,6 +32,12 @@ type Cell struct{ Name string }
 
 func Check(t TB, o Option) (Report, []Cell) { return Report{}, nil }
 `,
+	"virtual/virtual.go": `package virtual
+
+import "example.com/lib"
+
+func Sweep(options ...lib.Option) {}
+`,
 	"internal/first/first.go": `package first
 
 type State string
@@ -109,6 +115,7 @@ func TestGoAPI(t *testing.T) {
 		{"field and function added", []string{"Seed ", "New bool\nSeed ", "type config", "func New() {}\ntype config"}, ""},
 
 		{"function removed", []string{"func Check", "func check"}, "Check: func(_, _) (_, []_)"},
+		{"function of the package virtual removed", []string{"func Sweep", "func sweep"}, "virtual.Sweep(1) is Option"},
 		{"parameter added", []string{"o Option", "o Option, n int"}, "Check: func(_, _) (_, []_)"},
 		{"other result", []string{"[]Cell)", "[]Report)"}, "Check()#2[] is Cell"},
 		{"field of an internal type removed", []string{"Name string `", "name string `"}, "Report.Topics[].Name: string"},

@@ -1,0 +1,38 @@
+// These tests sweep the same producer in real and in virtual time. They are in testdata, because the first takes minutes.
+package producer
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/virtual"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+func TestRealTime(t *testing.T) {
+	fencepost.Sweep(t, func(t *testing.T, b *fencepost.Broker) {
+		if err := produce(t.Context(), kgo.SeedBrokers(b.Addr())); err != nil {
+			t.Fatal(err)
+		}
+	}, fencepost.SweepSkip("fatal"), fencepost.SweepBroker(fencepost.Topic("orders", 1)))
+}
+
+func TestVirtualTime(t *testing.T) {
+	virtual.Sweep(t, func(ctx context.Context, b *fencepost.Broker) error {
+		return produce(ctx, kgo.SeedBrokers(b.Addr()), kgo.Dialer(b.Dial))
+	}, fencepost.SweepBroker(fencepost.Topic("orders", 1)))
+}
+
+func produce(ctx context.Context, options ...kgo.Opt) error {
+	client, err := kgo.NewClient(append(options, kgo.AlwaysRetryEOF())...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for n := 0; n < 3 && err == nil; n++ {
+		err = client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: fmt.Append(nil, "order ", n)}).FirstErr()
+	}
+	return err
+}

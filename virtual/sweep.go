@@ -1,0 +1,91 @@
+// Package virtual tests a producer with every kind of fault, in the virtual time of [testing/synctest]. Timeouts and backoffs take no
+// real time there, so the client keeps its production settings.
+//
+// It is apart from the package fencepost, because it imports testing. The command "fencepost docs go-test" prints its manual.
+package virtual
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/intest"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+)
+
+const (
+	// defaultDelay is longer than the default request timeouts of Go's Kafka clients, so that a delay causes a retry.
+	defaultDelay = time.Minute
+	// baseLimit is the virtual time after which the context of the run without faults ends.
+	baseLimit = time.Hour
+	// realLimit is the real time after which a run is abandoned. A usual run takes milliseconds.
+	realLimit = 20 * time.Second
+)
+
+// Sweep calls produce without faults, and then once for each cell that the command has for a program that ends. Each cell is a subtest with
+// its own broker in memory.
+//
+// produce must create its client, connect it with b.Dial, write the same records in every call, and close the client. Its context ends
+// after an hour of virtual time, or later if it sends many requests.
+//
+// A cell fails unless every record is written exactly once. An error from produce counts as a command's exit code does: it is right
+// after a fatal error, an outage or a fault at a commit, and wrong after a fault that a retry cures. It never excuses a duplicate.
+//
+// The options are those of [fencepost.Sweep]. SweepAll is implied, and the default of SweepDelay is a minute.
+func Sweep(t *testing.T, produce func(ctx context.Context, b *fencepost.Broker) error, options ...fencepost.SweepOption) {
+	t.Helper()
+	config := intest.Config[fencepost.Option]{Delay: defaultDelay}
+	for _, option := range options {
+		option(&config)
+	}
+
+	// This run is no subtest, because a cell that go test -run selects needs it, too.
+	plain := run{produce: produce, options: config.Broker, limit: baseLimit, realLimit: realLimit}
+	base, err := plain.play(t)
+	if err == nil {
+		err = base.checkWithoutFaults()
+	}
+	if err != nil {
+		t.Fatalf("fencepost: even without faults, %v", err)
+	}
+
+	workload := base.profile.Workload
+	trials := append(cell.EndedTrials(cell.EndedCells(workload, config.Delay)), base.profile.OnePartitionTrials()...)
+	trials = lists.Filter(trials, func(trial cell.Trial) bool { return config.Includes(trial.Cell) })
+	if len(trials) == 0 {
+		t.Fatal("fencepost: SweepOnly and SweepSkip leave no cell; see fencepost docs cells#select-and-allow-cells")
+	}
+
+	faulty := plain
+	faulty.expected = workload
+	// A cell may hit every Produce, and each then costs a timeout and a backoff.
+	faulty.limit += time.Duration(workload.Produces) * 2 * max(config.Delay, defaultDelay)
+	for _, trial := range trials {
+		faulty.trial = &trial
+		t.Run(trial.Name(), func(t *testing.T) {
+			t.Helper()
+			err = testCell(t, faulty)
+		})
+		if err != nil {
+			t.Fatalf("fencepost: the sweep has stopped at %s", trial.Name())
+		}
+	}
+}
+
+// testCell plays a cell, and reports its outcome to t. It returns an error if the run has no result.
+func testCell(t *testing.T, r run) error {
+	t.Helper()
+	result, err := r.play(t)
+	if err != nil {
+		t.Error(err)
+		return err
+	}
+	if report, breaks := result.judge(r.trial.Cell); breaks {
+		t.Error(report)
+	} else {
+		t.Log(report)
+	}
+	return nil
+}

@@ -1,0 +1,109 @@
+package virtual
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/fencepostmq/fencepost"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+var sweeps = map[string]struct {
+	produce producer
+	broker  []fencepost.Option
+	only    []string
+	cell    string // for go test -run
+	passes  bool
+	want    []string // in the output
+}{
+	"idempotent": {produce: threeOrders(sendOnce), passes: true, want: []string{
+		"produce/before/outage/first", `program failed: with the fault "error INVALID_RECORD before produce`, "3 retries recognized",
+	}},
+	"transactional": {produce: threeOrders(sendInTransaction, kgo.TransactionalID("t")), passes: true, want: []string{"end_txn/after/delay/first"}},
+	"three brokers": {produce: threeOrders(sendOnce), broker: []fencepost.Option{fencepost.Brokers(3)}, passes: true, want: []string{"produce/after/lose/first"}},
+	"two partitions": {
+		produce: threeOrders(sendToTwoPartitions, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic("wide")),
+		broker:  []fencepost.Option{fencepost.Topic("wide", 2)}, passes: true,
+		want: []string{`exactly once: with the fault "error NOT_LEADER_OR_FOLLOWER before produce topic=wide partition=1`},
+	},
+	"one cell by its name": {produce: threeOrders(sendOnce), cell: "produce/after/drop/last", passes: true, want: []string{"1 response lost"}},
+	"duplicates allowed": {
+		produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()), broker: []fencepost.Option{fencepost.Expect("at-least-once")},
+		passes: true, want: []string{"is at least once"},
+	},
+
+	"no idempotence": {produce: threeOrders(sendOnce, kgo.DisableIdempotentWrite()), want: []string{
+		`duplicated: with the fault "drop after produce`, `duplicated: with the fault "delay 1m0s after produce`, "remove kgo.DisableIdempotentWrite",
+	}},
+	"ignores an error": {produce: threeOrders(ignoreError), only: []string{"produce"}, want: []string{
+		`missing: with the fault "error INVALID_RECORD before produce`, "check the result of each send",
+	}},
+	"resends after its deadline": {produce: threeOrders(resendAfterDeadline), want: []string{
+		`duplicated: with the fault "drop after produce`, "sent again with a new sequence number",
+	}},
+	"gives up at EOF": {produce: withoutRetryEOF, want: []string{"has reported the error", "kgo.AlwaysRetryEOF()"}},
+
+	"without Dial":              {produce: withoutDial, want: []string{"no client has connected", "kgo.Dialer(b.Dial)"}},
+	"never closed":              {produce: closesIf(func(error) bool { return false }), want: []string{"even without faults", "never closed"}},
+	"not closed after an error": {produce: closesIf(func(err error) bool { return err == nil }), only: []string{"fatal"}, want: []string{"never closed"}},
+	"retries for ever":          {produce: threeOrders(retryForEver), only: []string{"fatal"}, want: []string{"hung: ", "retries or waits for ever"}},
+	"client retries for ever": {
+		produce: threeOrders(sendOnce), broker: []fencepost.Option{fencepost.Fault("drop after produce times=all")},
+		want: []string{"did not return within 1h0m0s of virtual time", "retries or waits for ever"},
+	},
+	"missing topic": {produce: threeOrders(sendOnce, kgo.DefaultProduceTopic("other")), want: []string{`fencepost.Topic("other", 1)`}},
+	"no record":     {produce: func(context.Context, *fencepost.Broker) error { return nil }, want: []string{"produced nothing"}},
+	"no cell":       {produce: threeOrders(sendOnce), only: []string{"dorp"}, want: []string{"leave no cell"}},
+	"a port":        {produce: threeOrders(sendOnce), broker: []fencepost.Option{fencepost.HTTP("127.0.0.1:0")}, want: []string{"uses the network"}},
+}
+
+// TestSweep runs each sweep in a process of its own, because most have to fail their test.
+func TestSweep(t *testing.T) {
+	const variable = "FENCEPOST_TEST_SWEEP"
+	if c, ok := sweeps[os.Getenv(variable)]; ok {
+		Sweep(t, c.produce, fencepost.SweepBroker(append(c.broker, fencepost.Topic("orders", 1))...), fencepost.SweepOnly(c.only...))
+		return
+	}
+	for name, c := range sweeps {
+		t.Run(name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run=^TestSweep$/"+c.cell)
+			cmd.Env = append(os.Environ(), variable+"="+name)
+			out, err := cmd.CombinedOutput()
+			if passed := err == nil; passed != c.passes {
+				t.Errorf("passed: %v, want %v", passed, c.passes)
+			}
+			for _, want := range c.want {
+				if !strings.Contains(string(out), want) {
+					t.Errorf("the output lacks %q", want)
+				}
+			}
+			for _, unwanted := range []string{"panic", "fatal error:", "DATA RACE", "flush()", "of real time"} {
+				if strings.Contains(string(out), unwanted) {
+					t.Errorf("the output has %q", unwanted)
+				}
+			}
+			if t.Failed() {
+				t.Logf("%s", out)
+			}
+		})
+	}
+}
+
+func TestRetryWithoutPause(t *testing.T) {
+	var stop atomic.Bool
+	defer stop.Store(true)
+	spin := func(context.Context, *fencepost.Broker) error {
+		for !stop.Load() {
+		}
+		return nil
+	}
+	_, err := run{produce: spin, limit: baseLimit, realLimit: time.Millisecond}.play(t)
+	if err == nil || !strings.Contains(err.Error(), "retries for ever without a pause") {
+		t.Errorf("got %v, want an error that names the retries", err)
+	}
+}
