@@ -90,6 +90,8 @@ type Program struct {
 
 	Copies []string // the names of the Dependencies on MySQL or Redis that are copied also with Effects, Setup or a placeholder; the keys of Redis are then always compared
 
+	RequiredCopies []string // the names of those without whose copies the sweep stops; unlike Copies, they do not turn on the comparison of keys
+
 	GivenUp []string // the statuses, topics and tables by which the program records that it has given up a record or a request
 
 	PlainStarts bool // set nothing in JAVA_TOOL_OPTIONS and NODE_COMPILE_CACHE, with which starts are cheaper
@@ -199,7 +201,7 @@ func (p *Program) values(c *sweepConfig) *flagtable.Values {
 		Processes: pairs(p.Processes), Requests: p.Requests, Retry: p.Retry, InputKey: p.InputKey, KeySeparator: p.KeySeparator, InputFormat: p.InputFormat, MaxKinds: p.MaxKinds,
 		RequestsKeys: p.RequestsKeys, RequestsEnv: p.RequestsEnv, RequestsVars: pairs(p.RequestsVars),
 		Setup: p.Setup, Teardown: p.Teardown, Effects: p.Effects, Disturb: p.Disturb, Signal: p.Signal,
-		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies,
+		Dependencies: pairs(p.Dependencies), Calls: p.Calls, CallsKey: p.CallsKey, Responses: pairs(p.Responses), AllowForeignWrites: p.AllowForeignWrites, Copies: p.Copies, RequiredCopies: p.RequiredCopies,
 		Last: p.Last, GivenUp: p.GivenUp, Promises: pairs(p.Expect), Wait: p.Wait, AbortTransactions: p.AbortTransactions,
 	}
 	for i, name := range slices.Sorted(maps.Keys(p.Dependencies)) {

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,7 +13,7 @@ import (
 const FileName = "fencepost.yaml"
 
 // sweepKeys are the keys under sweep, in the order of the file.
-var sweepKeys = []string{"command", "input", "input-key", "env-file", "dependency", "env", "listen", "setup", "effects", "parallel", "instances"}
+var sweepKeys = []string{"command", "input", "input-key", "env-file", "dependency", "require-copy", "env", "listen", "setup", "effects", "parallel", "instances"}
 
 // Scenario returns the content of the file.
 func (p *Project) Scenario() string {
@@ -28,7 +29,7 @@ func (p *Project) Scenario() string {
 
 func (p *Project) writeKey(out *strings.Builder, indent, key string) {
 	all := lists.Filter(p.Choices, func(c Choice) bool { return c.Key == key })
-	isList := key == "topics" || key == "input" || key == "dependency" || key == "env"
+	isList := slices.Contains([]string{"topics", "input", "dependency", "require-copy", "env"}, key)
 	line := func(isExample bool, content string) {
 		out.WriteString(indent + map[bool]string{true: "# "}[isExample] + content + "\n")
 	}

@@ -81,17 +81,17 @@ func TestChoices(t *testing.T) {
 		"the usual variable":   {files: files{".env": "KAFKA_BOOTSTRAP_SERVERS=localhost:9092\nKAFKA_ZOOKEEPER=localhost:2181"}, want: []string{env}},
 		"a broker in two":      {files: files{".env": "K_HOST=localhost\nK_PORT=9092"}, want: []string{env, "env K_PORT={brokers.port}", "env K_HOST=127.0.0.1"}},
 		"the only topic":       {files: files{".env": "TOPIC=orders\nDLQ_TOPIC=orders.dlq"}, want: []string{"input orders=orders.jsonl", env}},
-		"in the environment":   {files: files{"environment": "DB=mysql://root:s3cret@127.0.0.1/shop"}, want: []string{"dependency DB"}},
+		"in the environment":   {files: files{"environment": "DB=mysql://root:s3cret@127.0.0.1/shop"}, want: []string{"dependency DB", "require-copy DB"}},
 		"a proxy is no server": {files: files{"environment": "HTTPS_PROXY=http://proxy.invalid:3128"}},
 		"libpq's keywords":     {files: files{".env": `DSN="host=localhost dbname=billing user=app password=s3cret"`}, want: []string{env, "dependency DSN"}},
 		"a database in parts": {
 			files: files{".env": "DB_HOST=localhost\nDB_PORT=3306\nDB_USER=app\nDB_PASS=s3cret\nDB_NAME=shop"},
-			want:  append([]string{env, "dependency DB_URL=mysql://app@localhost:3306/shop"}, parts...),
+			want:  append([]string{env, "dependency DB_URL=mysql://app@localhost:3306/shop", "require-copy DB_URL"}, parts...),
 		},
-		"Redis": {files: files{".env": "CACHE=redis://:s3cret@localhost/2"}, want: []string{env, "dependency CACHE"}},
+		"Redis": {files: files{".env": "CACHE=redis://:s3cret@localhost/2"}, want: []string{env, "dependency CACHE", "require-copy CACHE"}},
 		"Redis in parts": {
 			files: files{".env": "REDIS_HOST=localhost\nREDIS_DB=1\nREDIS_PASSWORD=s3cret"},
-			want:  []string{env, "dependency REDIS_URL=redis://localhost", "env REDIS_HOST={REDIS_URL.host}", "env REDIS_PORT={REDIS_URL.port}"},
+			want:  []string{env, "dependency REDIS_URL=redis://localhost", "require-copy REDIS_URL", "env REDIS_HOST={REDIS_URL.host}", "env REDIS_PORT={REDIS_URL.port}"},
 		},
 		"parts beside a URL": {
 			files: files{".env": "DB_HOST=localhost\nDB_PORT=5432\nDB_NAME=shop\nDB_URL=postgres://app:s3cret@127.0.0.1/shop\nOTHER=postgresql://app:s3cret@localhost/shop"},
@@ -106,12 +106,12 @@ func TestChoices(t *testing.T) {
 		"Spring's YAML": {
 			files: files{springFile + ".yml": "version: @project.version@\napp:\n  brokers: [localhost:9092, localhost:9093]\nspring:\n  datasource:\n" +
 				"    url: jdbc:mysql://localhost/shop?user=app&password=s3cret\n---\nspring.config.activate.on-profile: prod\napp:\n  brokers: kafka.invalid:9092"},
-			want:    []string{"dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
+			want:    []string{"dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "require-copy SPRING_DATASOURCE_URL", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
 			missing: "set the variable MYSQL_PWD",
 		},
 		"a profile's file": {
 			files: files{springFile + ".properties": "spring.profiles.active=${STAGE:dev}\ndb=jdbc:mysql://db.invalid/shop", springFile + "-dev.yml": "db: jdbc:mysql://localhost/dev"},
-			want:  []string{"dependency DB=jdbc:mysql://localhost/dev", "env SERVER_PORT={port:web}"},
+			want:  []string{"dependency DB=jdbc:mysql://localhost/dev", "require-copy DB", "env SERVER_PORT={port:web}"},
 		},
 
 		"a profile's document": {

@@ -127,6 +127,8 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   callsKey?: string
   /** The names of the dependencies on MySQL that are copied also with `effects`, `setup` or a placeholder. */
   copy?: string | string[]
+  /** The names of the dependencies on MySQL or Redis without whose copies the sweep stops. Unlike `copy`, it does not turn on the comparison of keys. */
+  requireCopy?: string | string[]
   /** Whether each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   allowForeignWrites?: boolean
   /** Whether to set nothing in `JAVA_TOOL_OPTIONS` and `NODE_COMPILE_CACHE`, with which starts are cheaper. */

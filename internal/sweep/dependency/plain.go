@@ -22,6 +22,8 @@ func (s *Server) choosePlain() string {
 		return ""
 	case s.spec.BelongsToRun():
 		return "the URL has a placeholder. To get one, add --copy " + s.spec.Name
+	case s.options.HasCommands && s.spec.IsRedis():
+		return fmt.Sprintf("the sweep has --effects or --setup. To get one, add --require-copy %s, or --copy %[1]s to compare its keys, too", s.spec.Name)
 	case s.options.HasCommands:
 		return "the sweep has --effects or --setup. To get one, add --copy " + s.spec.Name
 	case s.spec.IsRedis():

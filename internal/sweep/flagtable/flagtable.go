@@ -76,6 +76,7 @@ func (v *Values) Flags() []Flag {
 		{Name: "calls-key", Group: Dependencies, Field: &v.CallsKey, Single: true, Usage: "calls with the same `HEADER` count once (default: Idempotency-Key)"},
 		{Name: "effects", Group: Dependencies, Field: &v.Effects, Single: true, Usage: "read what the program has written outside Kafka with `COMMAND`, which prints one line for each write"},
 		{Name: "copy", Group: Dependencies, Field: &v.Copies, Single: true, Usage: "give each run a copy of the MySQL or Redis dependency `NAME`, which --effects, --setup or a placeholder in its URL otherwise turn off, and always compare the keys of Redis; repeatable"},
+		{Name: "require-copy", Group: Dependencies, Field: &v.RequiredCopies, Single: true, Usage: "give each run a copy of the MySQL or Redis dependency `NAME`, also with --effects or --setup, or else stop; unlike --copy, it does not turn on the comparison of keys; repeatable"},
 		{Name: "allow-foreign-writes", Group: Dependencies, Field: &v.AllowForeignWrites, Single: true, Usage: "let the program change real data outside its copy of the database: foreign tables, and other databases of MySQL"},
 
 		{Name: "list", Group: Cells, Field: &v.List, Usage: "run without faults, and list the outputs and cells"},

@@ -31,6 +31,7 @@ const (
 	Outside      = "outside-clone"
 	NoCopy       = "no-copy"
 	RealData     = "real-data"
+	CopyOff      = "copy-off"
 	NoRecord     = "no-record"
 	Twice        = "twice"
 	NewTopic     = "new-topic"
@@ -60,7 +61,7 @@ const (
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
 func (n Note) IsAboutRealData() bool {
-	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData}, n.Name)
+	return slices.Contains([]string{Bypass, Outside, NoCopy, RealData, CopyOff}, n.Name)
 }
 
 // Names lists the notes that can be forbidden.
@@ -68,7 +69,7 @@ var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData, SharedKey, Resent, TopicOrder, Keys,
+	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.

@@ -22,6 +22,16 @@ func (w *Watch) Warnings() (warnings []string) {
 	return warnings
 }
 
+// CopiesTurnedOff returns a warning for each dependency that has no copy because of a command that does not name it. Warnings has none of them.
+func (w *Watch) CopiesTurnedOff() (warnings []string) {
+	w.each(func(s *server) {
+		if s.protection == turnedOff {
+			warnings = append(warnings, w.warning(s))
+		}
+	})
+	return warnings
+}
+
 func (w *Watch) isSeenUnused(s *server) bool {
 	if s.isConnected || !w.seesConnections || s.product == inFile {
 		return false
@@ -52,7 +62,7 @@ func (w *Watch) Explain(err error) error {
 		case !s.isConnected, s.isOfRun():
 		case s.sharedWarning() != "":
 			lines = append(lines, s.sharedWarning())
-		case s.isReal():
+		case s.isReal(), s.protection == turnedOff:
 			lines = text.AppendNew(lines, s.title()+"; "+w.remedy(s))
 		default:
 			lines = text.AppendNew(lines, s.title())

@@ -20,6 +20,7 @@ type Program struct {
 	Servers []Server
 
 	HasSetup, HasEffects, HasCalls bool
+	Commands                       string // the text of --setup and --effects
 
 	// Listening returns the TCP ports at which this machine listens, or nil if they are not known.
 	Listening func() []uint16
@@ -47,6 +48,7 @@ const (
 	unprotected protection = iota
 	copied                 // by the sweep, unless the program goes past the proxy
 	byUser                 // who has evidently seen to it
+	turnedOff              // by a command that seems to be for another server
 )
 
 // A server is a place that the program may write to.
@@ -91,6 +93,9 @@ func Begin(p Program) *Watch {
 		if s.protection == unprotected && !s.variable.isOnlyHint() && !w.mayBeOfSetup(s) {
 			w.name(s)
 		}
+		if s.protection == turnedOff {
+			w.warn(s)
+		}
 	}
 	if w.awaitsUse() {
 		w.closedBefore = p.Closed()
@@ -102,13 +107,30 @@ func (p *Program) protectionOf(d Server) protection {
 	switch {
 	case d.HasCopies():
 		return copied
-	case p.HasSetup, p.HasEffects, d.Spec().BelongsToRun():
+	case d.Spec().BelongsToRun():
+		return byUser
+	case p.turnsCopyOff(d):
+		return turnedOff
+	case p.HasSetup, p.HasEffects:
 		return byUser
 	case !strings.Contains(d.Spec().URL, "://"): // HOST:PORT asks for the server as it is
 		return byUser
 	}
 	return unprotected
 }
+
+// turnsCopyOff reports whether a dependency has lost its copies to commands that do not name it, as Redis does to a migration of PostgreSQL.
+func (p *Program) turnsCopyOff(d Server) bool {
+	if !p.HasSetup && !p.HasEffects {
+		return false
+	}
+	if d.WhyNoCopy() == "" {
+		return false // the sweep never copies such a server
+	}
+	return !slices.Contains(word().FindAllString(p.Commands, -1), d.Spec().Name)
+}
+
+var word = text.Regexp(`\w+`)
 
 // placeholder matches {run} or {DB.port}, with which each run gets another database.
 var placeholder = text.Regexp(`\{[A-Za-z_][\w.:-]*\}`)
@@ -158,10 +180,14 @@ func (w *Watch) name(s *server) {
 	if s.product == nil && s.sharedWarning() == "" {
 		return
 	}
+	s.isNamed = true
+	w.warn(s)
+}
+
+func (w *Watch) warn(s *server) {
 	if s.sharedWarning() == "" { // otherwise the dependency has printed that
 		w.program.Warn(w.warning(s))
 	}
-	s.isNamed = true
 	w.program.Hold()
 }
 

@@ -138,8 +138,8 @@ func TestBeforeTheFirstStart(t *testing.T) {
 		"a port that --setup may open":          {Program{HasSetup: true}, "A=redis://localhost:7000\nB=" + cache, []string{"B in .env"}},
 
 		"a dependency without a copy": {Program{Servers: dependencyAt(cache)}, "", []string{"--dependency DB names Redis at localhost:6379"}},
-		"the same with --setup":       {Program{Servers: dependencyAt(cache), HasSetup: true}, "", nil},
-		"the same with --effects":     {Program{Servers: dependencyAt(cache), HasEffects: true}, "", nil},
+		"the same with --setup":       {Program{Servers: dependencyAt(cache), HasSetup: true, Commands: "redis-cli -p {DB.port} flushall"}, "", nil},
+		"the same with --effects":     {Program{Servers: dependencyAt(cache), HasEffects: true, Commands: "./print $DB"}, "", nil},
 		"the same with a placeholder": {Program{Servers: dependencyAt("mongodb://localhost/sweep_{run}")}, "", nil},
 		"the same as HOST:PORT":       {Program{Servers: dependencyAt("localhost:6379")}, "CACHE=" + cache, nil},
 		"an API":                      {Program{Servers: dependencyAt("http://localhost:8080")}, "", nil},
@@ -150,6 +150,16 @@ func TestBeforeTheFirstStart(t *testing.T) {
 				t.Errorf("%d holds", w.holds)
 			}
 		})
+	}
+}
+
+func TestCopyTurnedOff(t *testing.T) {
+	w := begin(t, Program{Servers: dependencyAt("redis://localhost"), HasSetup: true, Commands: "migrate {DB_MAIN}"}, "")
+	want(t, w.warnings, "--dependency DB names Redis")
+	want(t, w.CopiesTurnedOff(), "there is no copy, because")
+	want(t, w.Warnings())
+	if w.holds != 1 {
+		t.Errorf("%d holds", w.holds)
 	}
 }
 

@@ -57,6 +57,7 @@ type Program struct {
 
 	AllowForeignWrites bool     // a run may write to data that has no copy: foreign tables, and other databases
 	Copies             []string // the dependencies that are copied in any case
+	RequiredCopies     []string // those without whose copies the sweep stops. Unlike Copies, they do not change what is compared
 
 	Last              []string      // TOPIC[=FIELD] of each aggregate
 	Promises          []string      // OUTPUT=PROMISE, for outputs with another promise than the rest
@@ -211,10 +212,8 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 		}
 		all = append(all, d)
 	}
-	for _, name := range p.Copies {
-		if !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Name == name && (d.Kind().IsDatabase() || d.IsRedis()) }) {
-			return nil, fmt.Errorf("--copy %q: want the NAME of a --dependency with a URL of MySQL, MariaDB, PostgreSQL or Redis", name)
-		}
+	if err := errors.Join(checkCopies("--copy", p.Copies, all), checkCopies("--require-copy", p.RequiredCopies, all)); err != nil {
+		return nil, err
 	}
 	if len(p.Calls) > 0 && !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Kind() == dependency.HTTP }) {
 		return nil, errors.New("--calls needs a --dependency with an http URL, or stub")
@@ -223,6 +222,15 @@ func (p *Program) dependencies() (all []dependency.Spec, err error) {
 		return nil, errors.New("--calls-key needs --calls")
 	}
 	return all, dependency.CheckCalls(p.Calls)
+}
+
+func checkCopies(flag string, names []string, all []dependency.Spec) error {
+	for _, name := range names {
+		if !slices.ContainsFunc(all, func(d dependency.Spec) bool { return d.Name == name && (d.Kind().IsDatabase() || d.IsRedis()) }) {
+			return fmt.Errorf("%s %q: want the NAME of a --dependency with a URL of MySQL, MariaDB, PostgreSQL or Redis", flag, name)
+		}
+	}
+	return nil
 }
 
 // readResponses returns the responses of Program.Responses, by dependency.

@@ -103,12 +103,15 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 	var repeated []string
 	options := dependency.Options{Dir: s.Dir, Calls: s.Calls, CallsKey: s.CallsKey, Notice: notice, Application: "fencepost-" + NewRunName()}
-	options.AllowForeignWrites, options.Copies, options.HasCommands = s.AllowForeignWrites, s.Copies, s.Effects != "" || s.Setup != ""
+	options.AllowForeignWrites, options.Copies, options.HasCommands = s.AllowForeignWrites, slices.Concat(s.Copies, s.RequiredCopies), s.Effects != "" || s.Setup != ""
 	for _, spec := range s.DependencySpecs {
 		options.Databases = append(options.Databases, spec.Vars()[spec.Name+".database"])
 	}
 	for _, spec := range s.DependencySpecs {
 		options.Response, options.WhySharedRedis = s.ResponseOf[spec.Name], s.whySharedRedis(spec)
+		if options.WhySharedRedis != "" && slices.Contains(s.RequiredCopies, spec.Name) {
+			return fmt.Errorf("--require-copy %s: there can be no copy, because %s", spec.Name, options.WhySharedRedis)
+		}
 		server, err := dependency.Open(ctx, spec, options)
 		if err != nil {
 			return fmt.Errorf("%w\n%s", explainVariable(err, spec.Name+"="+spec.URL), phrase.See("a-dependency-fails"))
@@ -129,6 +132,9 @@ func (s *Spec) Open(ctx context.Context, notice func(string)) error {
 
 // whySharedRedis returns why a copy would lack something that reaches the program at the user's server, or "".
 func (s *Spec) whySharedRedis(d dependency.Spec) string {
+	if !d.IsRedis() || slices.Contains(s.Copies, d.Name) {
+		return ""
+	}
 	place := func(d dependency.Spec) [3]string {
 		all := d.Vars()
 		return [3]string{all[d.Name+".host"], all[d.Name+".port"], cmp.Or(all[d.Name+".database"], "0")}

@@ -141,6 +141,11 @@ public final class Sweep {
     return flags("--copy=" + variable);
   }
 
+  /** Stops unless each run gets a copy of a dependency. Unlike {@link #copy}, it does not turn on the comparison of keys. */
+  public Sweep requireCopy(String variable) {
+    return flags("--require-copy=" + variable);
+  }
+
   /** Lets each run write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   public Sweep allowForeignWrites() {
     return flags("--allow-foreign-writes");
