@@ -81,7 +81,7 @@ func (e *exchanges) followRedis(data []byte) {
 	}
 	e.request = e.session.Feed(data)
 	if e.request.Lacking != "" {
-		e.setErr(fmt.Errorf("%s: the program uses %s, which your server has and the redis-server in the PATH lacks; see fencepost docs databases#redis", e.name(), e.request.Lacking))
+		e.failForLack(e.request.Lacking)
 	}
 }
 

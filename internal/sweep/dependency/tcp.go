@@ -160,6 +160,7 @@ func (e *exchanges) responses() {
 		if err != nil {
 			return
 		}
+		e.checkScriptError(data[:n])
 		c := e.take(nil)
 		if isFirst {
 			e.inspect(data[:n], c == nil)

@@ -20,6 +20,16 @@ func (p *Player) checkDatabases(ctx context.Context) error {
 	return nil
 }
 
+// checkCopies returns an error if the program has needed more than a copy can do. That explains any other failure of the run.
+func (p *Player) checkCopies() error {
+	for _, proxy := range p.Stage.Proxies {
+		if err, ok := errors.AsType[*dependency.LackingError](proxy.Calls.Err()); ok {
+			return err
+		}
+	}
+	return nil
+}
+
 // IsBypass reports whether an error says that the program has changed a database of the user. Such an error ends the whole sweep.
 func IsBypass(err error) bool {
 	_, ok := errors.AsType[*dependency.BypassError](err)

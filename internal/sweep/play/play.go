@@ -142,7 +142,7 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 		p.Rec.Teardown = err.Error()
 	}
 	p.Rec.Seconds = time.Since(began).Seconds()
-	return &p.Rec, cmp.Or(p.checkDatabases(ctx), err)
+	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.checkCopies(), err)
 }
 
 const anyPort = "127.0.0.1:0"

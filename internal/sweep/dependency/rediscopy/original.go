@@ -47,7 +47,7 @@ type Original struct {
 	user, password string
 	options        []string   // of a copy's command line
 	content        [][]string // the commands that fill a copy
-	modules        []string
+	modules        []string   // that only the user's server has
 }
 
 // Read reads a server, and tries whether a copy takes that. Its error completes the sentence "there is no copy, because".
@@ -157,6 +157,17 @@ func (c *client) modules() (names []string) {
 	return names
 }
 
+// LackingModules returns a clause that names the modules which a copy lacks, or "".
+func (o *Original) LackingModules() string {
+	switch len(o.modules) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf("%s lacks the module %q", o.binary, o.modules[0])
+	}
+	return fmt.Sprintf("%s lacks the modules %s", o.binary, text.JoinAnd(o.modules))
+}
+
 func (o *Original) readKeys(c *client) error {
 	databases, err := c.databases()
 	room := MaxKeys
@@ -210,9 +221,7 @@ func (o *Original) try(ctx context.Context) error {
 	defer s.Close()
 	return s.with(ctx, func(c *client) error {
 		has := c.modules()
-		if i := slices.IndexFunc(o.modules, func(name string) bool { return !slices.Contains(has, name) }); i >= 0 {
-			return fmt.Errorf("%s lacks the module %q", o.binary, o.modules[i])
-		}
+		o.modules = slices.DeleteFunc(o.modules, func(name string) bool { return slices.Contains(has, name) })
 		o.Commands = c.commands()
 		for name := range o.Commands {
 			delete(o.Lacking, name)

@@ -36,7 +36,8 @@ func (o *Original) Start(ctx context.Context) (*Server, error) {
 	name, output := "fencepost-"+rand.Text()+".rdb", new(process.Tail)
 	args := []string{o.binary, "--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--save", "", "--dir", os.TempDir(), "--dbfilename", name}
 	s := &Server{Port: port, original: o}
-	if s.group, err = (process.Command{Args: slices.Concat(args, o.options), Stdout: output, Stderr: output}).Start(); err != nil {
+	env := []string{"LC_ALL=C"} // Redis 8 exits if the user's locale is not installed
+	if s.group, err = (process.Command{Args: slices.Concat(args, o.options), Env: env, Stdout: output, Stderr: output}).Start(); err != nil {
 		ports.Release(port)
 		return nil, err
 	}
@@ -82,7 +83,7 @@ func (s *Server) fill(ctx context.Context, name string) error {
 		return errors.New(o.binary + " does not take the login")
 	}
 	if _, err := c.pipeline(o.content); err != nil {
-		return fmt.Errorf("%s does not take the keys, as when the server is newer: %w", o.binary, err)
+		return fmt.Errorf("%s does not take the keys, as when the server is newer or has a module: %w", o.binary, err)
 	}
 	return nil
 }
