@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -21,10 +22,16 @@ const (
 	countDelay = time.Second
 )
 
-// A BypassError says that the service has changed the user's database.
+// A BypassError says that the service has changed the user's database, or would with its input.
 type BypassError struct{ text string }
 
 func (e *BypassError) Error() string { return e.text }
+
+// PastProxyError returns the error for a program that connects to an address of a dependency's server, and never to its proxy.
+func PastProxyError(name string, server netip.AddrPort) error {
+	return &BypassError{fmt.Sprintf("the program connects to %s itself, where it may change your database, and not to the address in %[2]s: "+
+		"let it read that variable, or give it {%[2]s.host} and {%[2]s.port}", server, name)}
+}
 
 // A guard watches the user's database for as long as a sweep lasts.
 //

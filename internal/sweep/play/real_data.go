@@ -59,6 +59,7 @@ func (c *connectionWatch) finish(s *stage.Stage) {
 // lookBeforeInput names the databases to which a program has connected at its start.
 func (p *Player) lookBeforeInput() {
 	p.meter.sample(p.Stage)
+	p.Stage.Fail(p.checkRedisProxies())
 	if p.at.AwaitHold != nil { // a warning then ends the run
 		p.meter.connections.pending.Wait()
 		p.Stage.Fail(p.Stage.Context().Err())

@@ -287,6 +287,28 @@ func (w *Watch) serversAt(ctx context.Context, c Connection) (found []*server) {
 	return found
 }
 
+// CopiedRedisAt returns the names of the dependencies on Redis to whose original a connection leads. It returns none if the program has the URL
+// of another database of that server, such as a cache, because that explains the connection.
+func (w *Watch) CopiedRedisAt(ctx context.Context, c Connection) (names []string) {
+	if w == nil {
+		return nil
+	}
+	for _, s := range w.serversAt(ctx, c) {
+		if s.isOtherDatabase() {
+			return nil
+		}
+		if s.product == redis && s.protection == copied {
+			names = append(names, s.dependency.Spec().Name)
+		}
+	}
+	return names
+}
+
+// isOtherDatabase reports whether a variable gives the program a database of which no dependency has copies.
+func (s *server) isOtherDatabase() bool {
+	return s.dependency == nil && s.copiedAs == nil && !s.variable.isOnlyHint()
+}
+
 // connectKnown attributes a connection to the URLs that explain it best. It cannot tell the databases of one server apart.
 func (w *Watch) connectKnown(known []*server, c Connection) {
 	isOfRun := func(s *server) bool { return s.dependency == nil && s.protection == byUser }

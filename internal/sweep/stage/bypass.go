@@ -1,10 +1,11 @@
 package stage
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 )
 
 // This file keeps the program out of the user's databases.
@@ -77,8 +78,7 @@ func (s *Stage) CheckBypass(otherServers []string) {
 		case p.bypassed.IsZero():
 			p.bypassed = time.Now()
 		case time.Since(p.bypassed) >= bypassGrace:
-			s.Fail(fmt.Errorf("the program connects to %s itself, where it may change your database, and not to the address in %[2]s: "+
-				"let it read that variable, or give it {%[2]s.host} and {%[2]s.port}", server[i], p.name))
+			s.Fail(dependency.PastProxyError(p.name, server[i]))
 		}
 	}
 }
