@@ -155,6 +155,15 @@ func (p *Project) addURL(s setting, at realdata.Database) {
 		p.addDependency(s.name, s.name, at, s)
 		return
 	}
+	if s.source == inCommand {
+		p.setVariable(s.name, "{"+s.name+"}", "")
+	}
+	if hasUnclearLogin(a, at) {
+		p.addDependency(s.name, s.name, at, s)
+		p.Program.Dependencies[len(p.Program.Dependencies)-1] = s.name + "=" + s.value
+		p.Missing = append(p.Missing, fmt.Sprintf("set the variable %s to the URL of %s, which may have a password", s.name, s))
+		return
+	}
 	// The URL has to be in the file, without its password.
 	if user, password, hasPassword := strings.Cut(strings.TrimSuffix(a.User, "@"), ":"); hasPassword {
 		a.User, login.password = user+"@", s
@@ -172,9 +181,15 @@ func (p *Project) addURL(s setting, at realdata.Database) {
 		a.Params = append(a.Params, "user="+url.QueryEscape(login.user.value))
 	}
 	p.addLogin(s.name, a.String(), at, s, login.password)
-	if s.source == inCommand {
-		p.setVariable(s.name, "{"+s.name+"}", "")
+}
+
+// hasUnclearLogin reports whether drivers disagree on which part of a URL is the password.
+func hasUnclearLogin(a address.Address, at realdata.Database) bool {
+	if strings.ContainsAny(realdata.PasswordIn(a.String()), "/?") {
+		return true
 	}
+	hasOneWord := a.User != "" && !strings.Contains(a.User, ":")
+	return at.Product == redis && (hasOneWord || strings.Contains(a.Path, "@")) // redis://PASSWORD@HOST
 }
 
 // isPassedOn reports whether a setting is a variable that the sweep will have.

@@ -188,6 +188,12 @@ func TestArguments(t *testing.T) {
 		{[]string{"-c", "A=1 billing --db '" + url + "'"}, "-c A=1 billing --db '{DB}'", ""},
 		{[]string{"-Dspring.kafka.bootstrap-servers=localhost:9092"}, "-Dspring.kafka.bootstrap-servers={brokers}", ""},
 		{[]string{"--dsn", "host=localhost dbname=billing"}, "--dsn {DSN}", ""},
+		{[]string{"--dsn", "app:s3cret@tcp(localhost)/shop"}, "--dsn app:s3cret@tcp(localhost)/shop", "list of settings"},
+		{[]string{"--cache", "redis://s3cret@localhost"}, "--cache {CACHE}", ""},
+		{[]string{"--db", "postgres://app:a/s3cret@localhost/billing"}, "--db {DB}", ""},
+		{[]string{"--db", "postgres://app:1?s3cret@localhost/billing"}, "--db {DB}", ""},
+		{[]string{"--db", "postgres://app:a@s3cret@localhost/billing"}, "--db {DB}", ""},
+		{[]string{"mongodb://app:/s3cret@localhost/billing"}, "mongodb://app:/s3cret@localhost/billing", "MongoDB"},
 		{[]string{"{dir}/app.db"}, "{dir}/app.db", ""},
 		{[]string{"app.db"}, "app.db", "in a file"},
 		{[]string{"kafka.invalid:9093"}, "{brokers}", `an argument in the command names "kafka.invalid"`},
@@ -201,7 +207,7 @@ func TestArguments(t *testing.T) {
 		if got := strings.Join(p.Program.Command[1:], " "); got != c.want || (obstacles == "") != (c.obstacle == "") || !strings.Contains(obstacles, c.obstacle) {
 			t.Errorf("%q: got %q and %q, want %q and %q", c.args, got, obstacles, c.want, c.obstacle)
 		}
-		if strings.Contains(p.Scenario(), "s3cret") {
+		if strings.Contains(p.Scenario()+obstacles, "s3cret") {
 			t.Errorf("the password is in:\n%s", p.Scenario())
 		}
 	}

@@ -19,6 +19,12 @@ var (
 	// userinfo matches up to the last @ of the authority, as parsers of URLs do.
 	userinfo = Regexp(`(://[^\s:/?#'"]*:)(?:` + shellQuote + `|[^\s/'"]|\b'\b)+@`)
 
+	// loginOfDSN matches USER:PASSWORD@ before tcp(HOST) or /DATABASE, as Go's driver for MySQL has it.
+	loginOfDSN = Regexp(`((?:^|[\s='"])[\w.-]+:)(/?[^\s/'"$](?:` + shellQuote + `|[^\s'"]|\b'\b)*)(@(?:[\w-]+\(|/))`)
+
+	// loginOfRedis matches redis://PASSWORD@. Other clients take that for a user.
+	loginOfRedis = Regexp(`((?:redis|valkey)s?://)([^\s:'"$?][^\s:'"?]*)(@[^\s/'"@]*(?:[\s/'"]|$))`)
+
 	// passwordParameter matches password=, sslpassword=, PGPASSWORD= and so on, with a value. The value may be in quotes.
 	passwordParameter = Regexp(`(?i)((?:password|passwd|[?&;]pwd)=)(?:` +
 		`(` + shellQuote + `)[^'\n]*` + shellQuote +
@@ -117,6 +123,8 @@ func (r *Redactor) Redact(s string) string {
 		}
 	}
 	s = userinfo().ReplaceAllString(s, "${1}"+redacted+"@")
+	s = loginOfDSN().ReplaceAllString(s, "${1}"+redacted+"${3}")
+	s = loginOfRedis().ReplaceAllString(s, "${1}"+redacted+"${3}")
 	const quote = "${2}${3}${4}${5}"
 	return passwordParameter().ReplaceAllString(s, "${1}"+quote+redacted+quote)
 }

@@ -77,6 +77,10 @@ func SecretsIn(s string) (secrets []string) {
 		decoded, _ := url.PathUnescape(password)
 		secrets = append(secrets, password, decoded)
 	}
+	for _, m := range slices.Concat(loginOfDSN().FindAllStringSubmatch(s, -1), loginOfRedis().FindAllStringSubmatch(s, -1)) {
+		decoded, _ := url.PathUnescape(m[2])
+		secrets = append(secrets, m[2], decoded)
+	}
 	for _, m := range passwordParameter().FindAllStringSubmatch(s, -1) {
 		secrets = append(secrets, strings.Trim(strings.TrimRight(m[0][len(m[1]):], ",.)]}"), `'"\`))
 	}

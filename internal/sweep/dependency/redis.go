@@ -25,6 +25,14 @@ func (s *Server) HasCopies() bool {
 // WhyNoCopy completes the sentence "there is no copy, because", or returns "".
 func (s *Server) WhyNoCopy() string { return s.whyPlain }
 
+// OriginalKeys returns the names of the keys with which each copy of Redis begins. For other servers it returns nil.
+func (s *Server) OriginalKeys() []string {
+	if copied, ok := s.upstream.(redisServer); ok {
+		return copied.original.Keys
+	}
+	return nil
+}
+
 // openRedis returns the server as it is if there can be no copy.
 func (s *Server) openRedis(ctx context.Context, server tcpServer) (upstream, error) {
 	original, err := rediscopy.Read(ctx, server.address)

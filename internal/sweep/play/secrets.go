@@ -2,6 +2,8 @@ package play
 
 import (
 	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
@@ -26,8 +28,39 @@ func CollectSecrets(s *spec.Spec, r *recording.Recording) {
 		isKey := slices.ContainsFunc(r.Survey.Tables[sink], func(c compare.Column) bool { return c.Key && c.Name == column })
 		if isOriginalSecret(s, column, string(value), isKey) {
 			s.TableSecrets.Add(string(value))
+		} else if isKey {
+			collectFromKey(s, string(value))
 		}
 	})
+	for _, server := range s.Servers {
+		for _, key := range server.OriginalKeys() { // a note or the program's log may also show a key that is not compared
+			collectFromKey(s, key)
+		}
+	}
+}
+
+// keyPart matches the parts of quota:TOKEN and of quota{TOKEN}.
+var keyPart = text.Regexp(`[\w+/=.~%|-]+`)
+
+// collectFromKey adds the secret parts of a key. The part before each is like the name of its column, as in session:UUID.
+func collectFromKey(s *spec.Spec, key string) {
+	label := ""
+	for _, part := range keyPart().FindAllString(key, -1) {
+		if isSecretPart(label, part) && !isInInput(s, part) {
+			s.TableSecrets.Add(part)
+		}
+		label = part
+	}
+}
+
+func isSecretPart(label, part string) bool {
+	if label == "" && !strings.ContainsFunc(part, unicode.IsDigit) {
+		return false // a long prefix, such as customerPreferencesByAccount
+	}
+	if uuidShape().MatchString(part) {
+		return text.MayNameSecret(label) || text.IsSecretField(label, part)
+	}
+	return isGenerated(part)
 }
 
 var (
@@ -45,18 +78,20 @@ func isOriginalSecret(s *spec.Spec, column, value string, isKey bool) bool {
 	if !isKey {
 		return false
 	}
-	isGenerated := longRun().MatchString(value) && text.IsToken(value)
 	if text.MayNameSecret(column) { // such as session_id
-		return isGenerated || uuidShape().MatchString(value)
-	}
-	if !isGenerated {
-		return false
+		return isGenerated(value) || uuidShape().MatchString(value)
 	}
 	// The key of a table of quotas may be an API key, whatever its column is called. If the input has it, it is rather the id of a customer.
+	return isGenerated(value) && !isInInput(s, value)
+}
+
+func isGenerated(value string) bool { return longRun().MatchString(value) && text.IsToken(value) }
+
+func isInInput(s *spec.Spec, value string) bool {
 	if s.RequestFile != nil {
-		return !s.RequestFile.Mentions(value)
+		return s.RequestFile.Mentions(value)
 	}
-	return !s.Input.Index.HasWord(value)
+	return s.Input.Index.HasWord(value)
 }
 
 func eachCell(outputs compare.Run, visit func(sink, column string, value []byte)) {

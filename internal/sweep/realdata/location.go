@@ -5,6 +5,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,18 +39,32 @@ func locate(url string) (l location, ok bool) {
 	if file := fileURL().FindString(url); file != "" {
 		return location{product: inFile, database: file, url: file}, !strings.Contains(url, "memory")
 	}
-	if l, ok = locateServer(oddPassword().ReplaceAllString(url, "${1}x@")); ok {
-		return l, true
+	return locateServer(passwordPattern(url).ReplaceAllString(url, "${1}x@"))
+}
+
+// passwordPattern returns the pattern that finds the password of a URL, even if that is not encoded.
+func passwordPattern(url string) *regexp.Regexp {
+	if _, ok := locateServer(oddPassword().ReplaceAllString(url, "${1}x@")); ok {
+		return oddPassword()
 	}
-	return locateServer(anyPassword().ReplaceAllString(url, "${1}x@"))
+	return anyPassword()
+}
+
+// PasswordIn returns the password before the host of a URL as it is written, or "".
+func PasswordIn(url string) string {
+	m := passwordPattern(url).FindStringSubmatch(url)
+	if m == nil {
+		return ""
+	}
+	return strings.TrimSuffix(m[0][len(m[1]):], "@")
 }
 
 var (
 	// fileURL matches the URL of a database in a file, up to its settings. Prisma has the scheme file.
 	fileURL = text.Regexp(`^(?:(?:jdbc:)?sqlite3?(?:\+\w+)?:/*[^/?;][^?;]*|jdbc:h2:file:[^;]+|file:[^?]+\.(?:db|sqlite3?)\b)`)
 	// oddPassword matches a password with a / or a ?, which most drivers read up to the last @. An @ after a = is in a parameter, as in ?user=a@b.
-	oddPassword = text.Regexp(`^([^/]+://[^:/?]*:)[^?;]*(?:[?;][^=]*)?@`)
-	anyPassword = text.Regexp(`^([^/]+://[^:/?]*:).*@`)
+	oddPassword = text.Regexp(`^([^/]+://[^:/?[]*:)[^?;]*(?:[?;][^=]*)?@`)
+	anyPassword = text.Regexp(`^([^/]+://[^:/?[]*:).*@`)
 	hostAndPort = text.Regexp(`^[^\s/@]+:\d+$`)
 )
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -32,7 +33,7 @@ var passwordInSQL = text.Regexp(`(?i)\b(?:password|identified\s+by)\s+[\\"]*'[\\
 // secretsInSettings returns the values that are secrets by their place in a command or in a variable.
 func (p *Program) secretsInSettings() (secrets []string) {
 	lines := slices.Concat(p.Command, []string{text.ShellLine(p.Command...), p.Setup, p.Teardown, p.Effects, p.Disturb, p.Signal})
-	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.Processes) {
+	for _, entry := range slices.Concat(p.FileEnv, p.Env, p.Processes, p.Dependencies) {
 		_, value, _ := strings.Cut(entry, "=")
 		lines = append(lines, value)
 	}
@@ -42,9 +43,33 @@ func (p *Program) secretsInSettings() (secrets []string) {
 			secrets = append(secrets, m[1])
 		}
 	}
-	return slices.DeleteFunc(secrets, func(v string) bool {
-		return noSecret().MatchString(v) || text.IsTooCommonToHide(v) || hasPlaceholder().MatchString(v)
-	})
+	secrets = slices.DeleteFunc(secrets, noSecret().MatchString)
+	secrets = append(secrets, unencodedPasswords(strings.Join(lines, "\n"))...)
+	return slices.DeleteFunc(secrets, func(v string) bool { return text.IsTooCommonToHide(v) || hasPlaceholder().MatchString(v) })
+}
+
+var urlWithLogin = text.Regexp(`[\w+:]+://\S+@[^\s'"]*`)
+
+// unencodedPasswords returns the passwords of URLs that have a / or an @. It also returns their parts, because a driver may take one for
+// the host or the port, and print it in its error.
+func unencodedPasswords(settings string) (secrets []string) {
+	isDelimiter := func(r rune) bool { return r == '/' || r == '@' }
+	for _, url := range urlWithLogin().FindAllString(settings, -1) {
+		if d, err := dependency.Parse("URL=" + url); err == nil && d.Kind() == dependency.HTTP {
+			continue // its path may have an @, as in /users/ana@example.com
+		}
+		password := realdata.PasswordIn(url)
+		if strings.Contains(password, "://") {
+			continue // a list of URLs
+		}
+		if strings.IndexAny(password, "${") == 0 {
+			continue // a port, as in localhost:$PORT/users/ana@example.com
+		}
+		if strings.ContainsFunc(password, isDelimiter) {
+			secrets = slices.Concat(secrets, []string{password}, strings.FieldsFunc(password, isDelimiter))
+		}
+	}
+	return secrets
 }
 
 // noSecret matches a value that says where a secret is, such as a variable or a file, and the scheme before one.

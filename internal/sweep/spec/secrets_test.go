@@ -23,3 +23,20 @@ func TestSecretsInSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestUnencodedPasswords(t *testing.T) {
+	p := Program{
+		Command:      []string{"./api", "--db=postgres://app:12/first11@db/shop", "http://localhost:8080/users/ana.b1@example.com", "http://localhost:$PORT/ana.b1@example.com"},
+		Env:          []string{"MQ=amqp://a:b@node-1/v,amqp://a:b@node-2/v", "DB=jdbc:postgresql://[::1]:5432/shop_01?user=a@b"},
+		Dependencies: []string{"DB=postgres://app:a@second22@db/shop"},
+	}
+	for in, want := range map[string]string{
+		"postgres://app:12/first11@db/shop": "postgres://app:***@db/shop",
+		"unknown host second22@db":          "unknown host ***@db",
+		"ana.b1 node-1 shop_01?user=a":      "ana.b1 node-1 shop_01?user=a",
+	} {
+		if got := p.Redactor().Redact(in); got != want {
+			t.Errorf("%s\nbecame %s\nwant   %s", in, got, want)
+		}
+	}
+}

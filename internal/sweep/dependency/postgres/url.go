@@ -30,6 +30,9 @@ func libpqURL(a address.Address, params []string) string {
 		return key != "hostaddr" && slices.Contains(slices.Concat(address.PlaceParams, params), key)
 	})
 	own.Scheme = "postgres"
+	if login, ok := strings.CutSuffix(own.User, "@"); ok { // pgx ends the login at the first @, and Node's driver at the last
+		own.User = strings.ReplaceAll(login, "@", "%40") + "@"
+	}
 	for i, p := range own.Params {
 		if a.IsJDBC() {
 			p = strings.ReplaceAll(p, "+", "%20")

@@ -41,6 +41,7 @@ func IsURL(a address.Address) bool {
 type Original struct {
 	Commands Commands // that a copy knows
 	Lacking  Commands // that only the user's server knows
+	Keys     []string // the names, of all databases
 
 	binary         string
 	database       string // of the URL
@@ -206,6 +207,7 @@ func (o *Original) dump(c *client, keys []reply) error {
 	for i, key := range keys {
 		const forever = -1
 		if ttl, value := all[2*i].number(), all[2*i+1]; !value.isNil && (ttl > 0 || ttl == forever) { // otherwise it has expired meanwhile
+			o.Keys = append(o.Keys, key.text)
 			o.content = append(o.content, []string{"RESTORE", key.text, strconv.Itoa(max(ttl, 0)), value.text, "REPLACE"})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file turns keys into tables, so that they are compared as rows are.
@@ -82,10 +83,13 @@ func (s *Server) Tables(ctx context.Context, isFixed func(string) bool) (tables 
 	return tables, slices.Compact(slices.Sorted(slices.Values(expiring))), nil
 }
 
+// email matches an id that needs no digit. A report lists the names of all tables, so it must not become a part of one.
+var email = text.Regexp(`\w@[\w-]+\.\w`)
+
 // tableOf returns account for account:ana, and user.orders for user:17:orders. The words of a call then have the last part of that name.
 func tableOf(key string, isFixed func(string) bool) string {
 	parts := strings.Split(key, ":")
-	fixed := slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" || !isFixed(part) })
+	fixed := slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" || !isFixed(part) || email().MatchString(part) })
 	if len(fixed) == len(parts) && len(parts) > 1 { // the last is an id that the input does not have
 		fixed = fixed[:len(fixed)-1]
 	}
