@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -13,6 +14,10 @@ func init() {
 	for name, handle := range map[string]func(*kgo.Client, order) error{"redis-lease": leaseOrder, "redis-counter": countOrder} {
 		designs[name] = func() {
 			database = open("DATABASE_URL")
+			if command := os.Getenv("FIRST_COMMAND"); command != "" {
+				_, err := askRedis(command)
+				check(err)
+			}
 			handleOrders(handle)
 		}
 	}

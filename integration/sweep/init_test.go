@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
 // inProject runs the command in a folder, with an environment that names no server.
@@ -60,4 +61,16 @@ func TestDependencyInit(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, output)
 	}
 	wantRows(t, database, "0")
+}
+
+func TestDependencyPasswordWithAt(t *testing.T) {
+	t.Parallel()
+	pg := postgres.Get(t)
+	admin := pg.URL(servertest.Admin, "postgres")
+	servertest.MustQuery(t, admin, "CREATE ROLE with_at LOGIN CREATEDB PASSWORD 'a@s3cret'")
+	servertest.MustQuery(t, admin, "CREATE DATABASE with_at OWNER with_at")
+	dir := projectWith(t, "DATABASE_URL=postgres://with_at:a@s3cret@127.0.0.1:"+pg.Port+"/with_at")
+	if output, _ := inProject(t, dir, "init", "--", "true"); !strings.Contains(output, "exited with code 0") || strings.Contains(output, "s3cret") {
+		t.Errorf("want a start, and no password:\n%s", output)
+	}
 }

@@ -198,6 +198,11 @@ func TestRealDataInMySQL(t *testing.T) {
 			t.Errorf("with the grant, exit code %d:\n%s", code, stdout)
 		}
 	})
+	t.Run("a --setup for another server", func(t *testing.T) {
+		flags := []string{"--dependency", "DATABASE_URL=" + my.URL(servertest.Admin, path.Base(newBilling(t, my))), "--setup", "true", "--forbid", "copy-off"}
+		_, stdout, _ := runToEnd(t, sweepInProject(t, ".env", "", "sql-forward", flags...)...)
+		wantMatches(t, stdout, `forbidden +DATABASE_URL: all runs write to your real database.*--forbid copy-off`)
+	})
 	t.Run("two databases of one server", func(t *testing.T) {
 		books := newBilling(t, my)
 		shop := my.NewDatabase(t, "CREATE TABLE inbox (order_id varchar(20) PRIMARY KEY); CREATE VIEW ledger AS SELECT * FROM "+path.Base(books)+".ledger")

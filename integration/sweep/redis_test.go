@@ -21,18 +21,21 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
+func askRedis(t *testing.T, url string, args ...string) string {
+	t.Helper()
+	login := []string{"--no-auth-warning", "-u", strings.Replace(url, "//:", "//default:", 1)}
+	out, err := exec.Command(servertest.Find(t, "redis-cli", "redis-tools"), append(login, args...)...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return string(out)
+}
+
 // usersRedis returns the URL of a server with one balance, which it must still have when the test ends.
 func usersRedis(t *testing.T) string {
 	t.Helper()
 	url := servertest.Redis(t)
-	ask := func(args ...string) string {
-		login := []string{"--no-auth-warning", "-u", strings.Replace(url, "//:", "//default:", 1)}
-		out, err := exec.Command(servertest.Find(t, "redis-cli", "redis-tools"), append(login, args...)...).CombinedOutput()
-		if err != nil {
-			t.Fatalf("%v: %s", err, out)
-		}
-		return string(out)
-	}
+	ask := func(args ...string) string { return askRedis(t, url, args...) }
 	ask("hset", "account:cem", "cents", "500")
 	t.Cleanup(func() {
 		if got := ask("keys", "*") + ask("hget", "account:cem", "cents"); got != "account:cem\n500\n" {

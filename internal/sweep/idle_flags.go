@@ -64,6 +64,7 @@ func (o *Options) IdleInSingleRun() []string {
 	return warningsOf([]idleFlag{
 		o.idleForeignWrites(),
 		{len(o.Copies) > 0 && len(o.Dependencies) == 0, "--copy has no effect without --dependency"},
+		{len(o.RequiredCopies) > 0 && len(o.Dependencies) == 0, "--require-copy has no effect without --dependency"},
 		{lacksInput && len(o.Calls) > 0, "--calls has no effect" + notCompared},
 		{lacksInput && o.CallsKey != "", "--calls-key has no effect" + notCompared},
 		{lacksInput && o.Effects != "", "--effects has no effect but to allow a run without records" + notCompared},

@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -75,6 +76,13 @@ func (s *session) tryArchives(ctx context.Context, without *baseline.Baseline) (
 // calibrate runs the program without faults. If those runs disagree, it tries them with the input files in order.
 func (s *session) calibrate(ctx context.Context) (*baseline.Baseline, error) {
 	b, err := s.calibrateWith(ctx, s.spec)
+	if e, ok := errors.AsType[*dependency.LackingError](err); ok && e.Server.MayGiveUpCopies() {
+		s.notice(e.Error() + ". The sweep begins again without a copy")
+		s.head.close()
+		e.Server.GiveUpCopies()
+		s.watchRealData()
+		return s.calibrate(ctx)
+	}
 	if e, ok := errors.AsType[baseline.NoEffectError](err); ok && e.HasOtherKeys {
 		s.notice("the program has no other outputs, so the sweep begins again, and compares the keys of Redis; --copy NAME saves this attempt")
 		s.spec.HasOnlyKeys = true

@@ -33,9 +33,13 @@ func (s *session) watchRealData() {
 
 // reportRealData adds those databases to a result.
 func (s *session) reportRealData(r *result.Result) {
-	for _, warning := range s.spec.RealData.Warnings() {
-		r.Notes = append(r.Notes, note.Note{Name: note.RealData, Text: warning, Forbidden: slices.Contains(s.options.Forbid, note.RealData)})
+	add := func(name string, warnings []string) {
+		for _, warning := range warnings {
+			r.Notes = append(r.Notes, note.Note{Name: name, Text: warning, Forbidden: slices.Contains(s.options.Forbid, name)})
+		}
 	}
+	add(note.RealData, s.spec.RealData.Warnings())
+	add(note.CopyOff, s.spec.RealData.CopiesTurnedOff())
 	r.Untested = append(r.Untested, s.spec.RealData.Untested()...)
 }
 

@@ -38,17 +38,14 @@ func (e *exchanges) checkScriptError(response []byte) {
 // unknownInScript does not match the error for a command outside a script, which is in lower case.
 var unknownInScript = text.Regexp(`-ERR [^\r]*Unknown (?:Redis )?command`)
 
-// GiveUpCopies lets all later runs use the original Redis if its copies lack a module, unless the user has asked for copies.
-// It reports whether it has done so. No run may be going on.
-func (s *Server) GiveUpCopies() bool {
+// MayGiveUpCopies reports whether the copies of a Redis lack a module, and the user has not asked for them.
+func (s *Server) MayGiveUpCopies() bool {
 	copied, ok := s.upstream.(redisServer)
-	if !ok || s.isAskedFor() {
-		return false
-	}
-	why := copied.original.LackingModules()
-	if why == "" {
-		return false
-	}
-	s.upstream, s.whyPlain = copied.tcpServer, why
-	return true
+	return ok && copied.original.LackingModules() != "" && !s.isAskedFor()
+}
+
+// GiveUpCopies lets all later runs use the original. It needs MayGiveUpCopies, and no run may be going on.
+func (s *Server) GiveUpCopies() {
+	copied := s.upstream.(redisServer)
+	s.upstream, s.whyPlain = copied.tcpServer, copied.original.LackingModules()
 }

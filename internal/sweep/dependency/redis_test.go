@@ -5,7 +5,9 @@ package dependency
 import (
 	"fmt"
 	"net"
+	"os"
 	osexec "os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -79,6 +81,18 @@ func TestRedisWithoutCopy(t *testing.T) {
 	}
 	if _, err := Open(t.Context(), Spec{"CACHE", url}, Options{Copies: []string{"CACHE"}}); err == nil {
 		t.Error("--copy goes on without a copy")
+	}
+}
+
+// TestRedisUnknownLocale lets any version of the server exit as Redis 8 does.
+func TestRedisUnknownLocale(t *testing.T) {
+	url, dir := servertest.Redis(t), t.TempDir()
+	script := fmt.Sprintf("#!/bin/sh\n"+`[ -z "$(locale 2>&1 >/dev/null)" ] && exec '%s' "$@"`, servertest.Find(t, "redis-server", "redis-server"))
+	check(t, os.WriteFile(filepath.Join(dir, "redis-server"), []byte(script), 0o700))
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("LC_ALL", "xx_XX.UTF-8")
+	if server := open(t, "CACHE="+url, Options{}); !server.HasCopies() {
+		t.Errorf("there is no copy, because %s", server.WhyNoCopy())
 	}
 }
 

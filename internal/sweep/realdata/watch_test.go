@@ -213,6 +213,21 @@ func TestConnections(t *testing.T) {
 	}
 }
 
+type copiedRedis struct{ named }
+
+func (copiedRedis) HasCopies() bool { return true }
+
+func TestCopiedRedisAt(t *testing.T) {
+	p := Program{Servers: []Server{copiedRedis{named{spec: dependency.Spec{Name: "DB", URL: "redis://localhost/2"}}}}}
+	for dotEnv, names := range map[string][]string{
+		"": {"DB"}, "REDIS_PORT=6379": {"DB"}, "SAME=redis://127.0.0.1/2": {"DB"}, "CACHE=redis://localhost/3": nil,
+	} {
+		w := begin(t, p, dotEnv)
+		want(t, w.CopiedRedisAt(t.Context(), to("127.0.0.1:6379", "")), names...)
+		want(t, w.CopiedRedisAt(t.Context(), to("127.0.0.1:6380", "")))
+	}
+}
+
 func TestWithoutSightOfConnections(t *testing.T) {
 	w := begin(t, Program{}, "DB=postgres://localhost/shop")
 	want(t, w.Warnings(), "DB in .env names")

@@ -110,10 +110,11 @@ func dial(port string) error {
 }
 
 // Redis starts a Redis with Password, and returns its URL.
-func Redis(t testing.TB) string {
+func Redis(t testing.TB, options ...string) string {
 	t.Helper()
 	port := FreePort(t)
 	cmd := exec.Command(Find(t, "redis-server", "redis-server"), "--bind", "127.0.0.1", "--port", port, "--save", "", "--requirepass", Password)
+	cmd.Args = append(cmd.Args, options...)
 	serve(t, cmd, os.Kill, func() error { return dial(port) })
 	return fmt.Sprintf("redis://%s@127.0.0.1:%s", url.UserPassword("", Password), port)
 }
