@@ -19,7 +19,9 @@ func (r *Result) Redact() {
 }
 
 // RedactCommand returns the words of a command without the secrets that the sweep has come to know.
-func (r *Result) RedactCommand(words []string) []string { return r.secrets.RedactCommand(words) }
+func (r *Result) RedactCommand(words []string) []string {
+	return r.secrets.Learn(words...).RedactCommand(words)
+}
 
 // Redact removes secrets from all texts of a single run.
 func (r *SingleResult) Redact(secrets *text.Redactor) { redactTexts(r, secrets) }
