@@ -90,11 +90,7 @@ func (w *appWorld) Stub(string) http.Handler { return w.db }
 
 // Close ends the run, and draws up its ledger.
 func (w *appWorld) Close() error {
-	w.closing.Do(func() {
-		w.threads.Wait()
-		w.ledger = w.auditOrders()
-	})
-	return w.Broker.Close()
+	return w.closeWith(w.auditOrders)
 }
 
 // appColumns is the schema of the database.

@@ -1,11 +1,16 @@
 package services
 
 import (
+	"net/netip"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/play"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
@@ -19,8 +24,31 @@ func outcomesOf(s *swept) (all []string) {
 	return all
 }
 
+// inWorld changes the broker of each run of a service.
+func inWorld(change func(*world) play.Broker) func(*sweep.Options) {
+	return func(o *sweep.Options) {
+		start := o.Start
+		o.Start = func(l stage.Launch) (play.Broker, error) {
+			b, err := start(l)
+			if err != nil {
+				return nil, err
+			}
+			return change(b.(*world)), nil
+		}
+	}
+}
+
+type realCluster struct{ *world }
+
+func (c realCluster) Workload() cell.Workload {
+	w := c.world.Workload()
+	w.Upstream = true
+	return w
+}
+
 func TestHeadStart(t *testing.T) {
 	tier.Need(t, tier.EndToEnd)
+	unusedPort := servertest.FreePort(t)
 	service := func(d design) func(*testing.T, func(*sweep.Options)) (*swept, *diary) {
 		return func(t *testing.T, change func(*sweep.Options)) (*swept, *diary) {
 			diary := &diary{}
@@ -48,6 +76,15 @@ func TestHeadStart(t *testing.T) {
 		"a service with late work":      {sweep: service(design{Sink: toTable, Key: true, Commits: beforeWork, Works: timedBatches, BatchSize: 5, FlushAfter: 5 * time.Second})},
 		"an application with late work": {sweep: application(appDesign{Flow: onlySends, RemindsOf: []int{3}, RemindAfter: 5 * time.Second}), passes: true},
 		"a command of the user":         {sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { o.Teardown = "true" }, passes: true},
+		"a service that ignores SIGTERM": {
+			sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { beginWith(o, func(p *proc) { p.onTerm = func() {} }) }, passes: true,
+		},
+		"an application that computes while it is idle": {sweep: application(appDesign{Flow: viaOutbox, PollEvery: time.Second / 10, Spins: true}), passes: true},
+		"a real cluster": {sweep: service(design{Sink: toTable, Key: true}), change: inWorld(func(w *world) play.Broker { return realCluster{w} }), passes: true},
+		"another server": {sweep: service(design{Sink: toTable, Key: true}), passes: true, change: inWorld(func(w *world) play.Broker {
+			w.peers = []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:" + unusedPort)}
+			return w
+		})},
 		"a database without a copy": {
 			sweep: service(design{Sink: toTable, Key: true}), change: func(o *sweep.Options) { o.Env = []string{"AUDIT=postgres://db.invalid/audit"} }, passes: true,
 		},
@@ -89,5 +126,34 @@ func TestHeadStartConfirmsSooner(t *testing.T) {
 	both := time.Duration(s.Cells[0].Seconds * float64(time.Second))
 	if took := d.firstBug.Sub(d.firstCell); len(d.found) != 1 || !d.firstCell.Before(d.firstEnd()) || took > both/2+time.Second {
 		t.Errorf("the bug is printed after %v, and its two runs take %v together:\n%s", took, both, s)
+	}
+}
+
+func TestHeadStartOfList(t *testing.T) {
+	t.Parallel()
+	_, d := sweepWithDiary(t, appDesign{Flow: onlySends}, func(o *sweep.Options) { o.List = true })
+	if len(d.starts) != len(d.plain) {
+		t.Errorf("%d runs have begun, and %d are without faults", len(d.starts), len(d.plain))
+	}
+}
+
+// No cell would take an early run with a shorter input, because it could not know how long to wait.
+func TestHeadStartOfShorterInput(t *testing.T) {
+	tier.Need(t, tier.EndToEnd)
+	t.Parallel()
+	with := func(parallel int) *diary {
+		d := &diary{}
+		sweepDesign(t, overwriting(upserts, design{}), func(o *sweep.Options) {
+			o.Parallel, o.Only = parallel, []string{"late-retry", "STORE/before/kill/1" + firstKind}
+			d.follow(o)
+		})
+		return d
+	}
+	early, usual := with(64), with(noRoom)
+	if len(early.cells) != 2 || early.untilFirstCell() >= usual.untilFirstCell() {
+		t.Fatalf("the cells are %q; %s; without a head start, %s", early.cells, early, usual)
+	}
+	if len(early.starts) != len(usual.starts) {
+		t.Errorf("%d runs, and %d without a head start", len(early.starts), len(usual.starts))
 	}
 }

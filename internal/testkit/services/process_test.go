@@ -164,7 +164,7 @@ func (p *proc) Peers() []netip.AddrPort {
 	if p.slowLook() > 0 {
 		p.looked.Do(func() { <-time.After(p.slowLook()) })
 	}
-	return nil
+	return p.world.peers
 }
 
 func (p *proc) slowLook() time.Duration {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -39,10 +40,12 @@ type world struct {
 	customersRead atomic.Int64 // by any process
 	done          sync.Map     // the numbers of the orders that a process has finished
 
-	prelude func(*proc) // what each process does first; may be nil
+	prelude func(*proc)      // what each process does first; may be nil
+	peers   []netip.AddrPort // the other servers that each process seems to be connected to
 
 	threads sync.WaitGroup
 	closing sync.Once
+	onClose func()  // may be nil
 	ledger  *ledger // is set by Close
 
 	mu        sync.Mutex
@@ -154,10 +157,15 @@ func (w *world) Stub(string) http.Handler {
 }
 
 // Close ends the run, and draws up its ledger.
-func (w *world) Close() error {
+func (w *world) Close() error { return w.closeWith(w.audit) }
+
+func (w *world) closeWith(audit func() *ledger) error {
 	w.closing.Do(func() {
 		w.threads.Wait()
-		w.ledger = w.audit()
+		w.ledger = audit()
+		if w.onClose != nil {
+			w.onClose()
+		}
 	})
 	return w.Broker.Close()
 }
