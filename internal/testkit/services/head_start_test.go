@@ -143,8 +143,8 @@ func TestHeadStartOfShorterInput(t *testing.T) {
 	t.Parallel()
 	with := func(parallel int) *diary {
 		d := &diary{}
-		sweepDesign(t, overwriting(upserts, design{}), func(o *sweep.Options) {
-			o.Parallel, o.Only = parallel, []string{"late-retry", "STORE/before/kill/1" + firstKind}
+		sweepDesign(t, overwriting(upserts, design{readModel: readModel{IsSorted: true}}), func(o *sweep.Options) {
+			o.Parallel, o.Only = parallel, []string{"late-retry", "backlog"}
 			d.follow(o)
 		})
 		return d

@@ -20,6 +20,8 @@ import (
 
 // A readModel has the choices of a service whose records overwrite each other. Its orders are events about customers. The zero value only adds.
 type readModel struct {
+	IsSorted bool // its table returns the rows in the same order each time; no seed has it
+
 	Shape    shape
 	Events   int  // the most of one customer
 	OwnIDs   bool // each event has an id, which no row has
@@ -228,7 +230,11 @@ func (db database) readModelTables() []dependency.Table {
 			children[o.Customer] = []row{child(o.Cents), child(1)}[:1+o.Cents%2]
 		}
 	}
-	parent := d.table("balances", []string{"customer", "cents", "status", "payload"}, slices.Collect(maps.Values(parents)))
+	rows := slices.Collect(maps.Values(parents))
+	if d.IsSorted {
+		slices.SortFunc(rows, func(a, b row) int { return strings.Compare(a["customer"], b["customer"]) })
+	}
+	parent := d.table("balances", []string{"customer", "cents", "status", "payload"}, rows)
 	parent.Columns[0].Key = true
 	return []dependency.Table{parent, d.table("stock", []string{"customer", "type", "units"}, slices.Concat(slices.Collect(maps.Values(children))...))}
 }
