@@ -74,8 +74,8 @@ func TestRunsEndAtFatalError(t *testing.T) {
 	fatal := dependency.PastProxyError("STORE", netip.MustParseAddrPort("127.0.0.1:5432"))
 	for failing := 1; ; failing++ {
 		runs, hasExperiment := 0, false
-		s := sweepDesign(t, plain(design{Sink: toTable, Key: true, Commits: beforeWork}), func(o *sweep.Options) {
-			o.Parallel, o.Only = 1, []string{"STORE/before/kill"}
+		s := sweepDesign(t, withMemory(1, string(keepsWindow), true), func(o *sweep.Options) {
+			o.Parallel, o.Only = 1, []string{"sigterm"}
 			o.Progress = func(p sweep.Progress) {
 				hasExperiment = hasExperiment || strings.HasPrefix(p.Note, "looking for the cause")
 			}
