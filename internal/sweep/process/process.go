@@ -34,6 +34,8 @@ type Command struct {
 	// Tag is an entry such as NAME=value that Start adds to the environment, or "". All processes that have it are killed
 	// if this process dies before it calls EndTagged.
 	Tag string
+
+	Gate *Gate // decides its connections; may be nil
 }
 
 // A StartError reports that a program cannot be started.
@@ -105,7 +107,7 @@ func (c Command) Start() (*Group, error) {
 	}
 	if err == nil {
 		cmd.Stdout, cmd.Stderr = stdout, stderr
-		err = g.tree.start(cmd)
+		err = g.tree.start(cmd, c.Gate)
 	}
 	stdout.Close()
 	stderr.Close()

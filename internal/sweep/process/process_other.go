@@ -23,8 +23,8 @@ func inForeground() bool { return true }
 // A tree is only the program, which can only be killed.
 type tree struct{ leader *os.Process }
 
-func (t *tree) start(cmd *exec.Cmd) error {
-	err := cmd.Start()
+func (t *tree) start(cmd *exec.Cmd, gate *Gate) error {
+	err := gate.start(cmd)
 	t.leader = cmd.Process
 	return err
 }

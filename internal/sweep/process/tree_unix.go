@@ -28,11 +28,11 @@ type tree struct {
 // with the same name.
 const markerName = "FENCEPOST_PROCESS_TREE"
 
-func (t *tree) start(cmd *exec.Cmd) error {
+func (t *tree) start(cmd *exec.Cmd, gate *Gate) error {
 	marker := markerName + "=" + rand.Text()
 	cmd.Env, cmd.SysProcAttr = append(cmd.Env, marker), isolated()
 	t.watcher, t.family.unrelated = watch(marker), existing()
-	if err := cmd.Start(); err != nil {
+	if err := gate.start(cmd); err != nil {
 		t.watcher.release()
 		return err
 	}

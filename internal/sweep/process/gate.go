@@ -1,0 +1,20 @@
+package process
+
+import (
+	"cmp"
+	"net/netip"
+)
+
+// A Destination is what a process asks to connect to. One field is set.
+type Destination struct {
+	Address    netip.AddrPort // of TCP
+	Socket     string         // the path of a unix socket
+	Unreadable string         // why the address is not known, as a clause
+}
+
+func (d Destination) String() string {
+	if d.Address.IsValid() {
+		return d.Address.String()
+	}
+	return cmp.Or(d.Socket, "an unknown address")
+}

@@ -1,0 +1,177 @@
+//go:build !portable
+
+package process
+
+import (
+	"errors"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+
+	"golang.org/x/sys/unix"
+)
+
+// A Gate decides each connection of some programs and their descendants, before the kernel makes it. They inherit a seccomp filter
+// from the thread that starts them. It is no sandbox: another thread of a program could change the address after the decision.
+type Gate struct {
+	tag      string
+	allows   func(*Gate, Destination) bool
+	onThread chan func()
+	leaders  sync.Map // the pids of the programs
+	serving  sync.WaitGroup
+}
+
+// OpenGate returns a gate for Command.Gate. tag is Command.Tag. allows is called concurrently, for TCP and unix sockets.
+func OpenGate(tag string, allows func(*Gate, Destination) bool) (*Gate, error) {
+	g, opened := &Gate{tag: tag, allows: allows, onThread: make(chan func())}, make(chan error)
+	goOnOwnThread(func() {
+		l, err := installFilter()
+		if err != nil {
+			opened <- err
+			return
+		}
+		thread := unix.Gettid()
+		g.serving.Go(func() { g.serve(l, thread) })
+		opened <- nil
+		for f := range g.onThread {
+			f()
+		}
+		for unix.Connect(endOfGate, &unix.SockaddrInet4{}) == unix.EINTR { // nothing else wakes the listener
+		}
+	})
+	if err := <-opened; err != nil {
+		return nil, err
+	}
+	return g, nil
+}
+
+// endOfGate is the invalid descriptor with which the gate's thread connects at its end.
+const endOfGate = -1
+
+// goOnOwnThread calls f on a thread that runs nothing else, and ends with f. It passes over the main thread, which cannot end.
+// It also passes over a thread that has started a process, such as a copy of Redis, because Pdeathsig would kill that.
+func goOnOwnThread(f func()) {
+	found := make(chan struct{})
+	go func() {
+		runtime.LockOSThread()
+		err := unix.Waitid(unix.P_ALL, 0, new(unix.Siginfo), unix.WEXITED|unix.WNOHANG|unix.WNOWAIT|unix.WNOTHREAD, nil)
+		if hasChildren := err == nil; hasChildren || unix.Gettid() == os.Getpid() {
+			goOnOwnThread(f)
+			runtime.UnlockOSThread()
+			close(found)
+			return
+		}
+		close(found)
+		f()
+	}()
+	<-found
+}
+
+// serve receives each call at once, because until then a signal makes it fail with EINTR.
+func (g *Gate) serve(l listener, thread int) {
+	var deciding sync.WaitGroup
+	defer unix.Close(int(l))
+	defer deciding.Wait()
+	for {
+		c, err := l.receive()
+		if err != nil {
+			return
+		}
+		if int(c.thread) == thread && c.descriptor() == endOfGate {
+			l.respond(c, false)
+			return
+		}
+		deciding.Go(func() {
+			to, isChecked := c.destination()
+			if l.isWaiting(c) { // otherwise the process was killed, and could not be read
+				l.respond(c, !isChecked || g.allows(g, to))
+			}
+		})
+	}
+}
+
+func (g *Gate) call(f func() error) error {
+	done := make(chan error)
+	g.onThread <- func() { done <- f() }
+	return <-done
+}
+
+// start starts a program. A nil gate leaves it free.
+func (g *Gate) start(cmd *exec.Cmd) error {
+	if g == nil {
+		return cmd.Start()
+	}
+	err := g.call(cmd.Start)
+	if err == nil {
+		g.leaders.Store(cmd.Process.Pid, true)
+	}
+	return err
+}
+
+// Close ends a gate that is not nil. A descendant that outlives it can no longer connect to anything.
+func (g *Gate) Close() {
+	if g != nil {
+		close(g.onThread)
+		g.serving.Wait()
+	}
+}
+
+// Serves reports whether one of the programs, or another process with the tag, listens at an address.
+func (g *Gate) Serves(address netip.AddrPort) (serves bool) {
+	inodes := listenersAt(address)
+	if len(inodes) == 0 {
+		return false
+	}
+	f := &family{unrelated: olderThan(g.tag), selects: func(m member) bool {
+		_, isInSession := g.leaders.Load(m.session)
+		return isInSession || hasEntry(m.pid, g.tag)
+	}}
+	for _, m := range f.members() {
+		eachSocket(m, func(inode, _ string) { serves = serves || slices.Contains(inodes, inode) })
+	}
+	return serves
+}
+
+// listenersAt returns the inodes of the sockets that would accept a connection to an address.
+func listenersAt(address netip.AddrPort) (inodes []string) {
+	for _, c := range readTCPSockets() {
+		if !c.listens || c.local.Port() != address.Port() {
+			continue
+		}
+		if c.local == address || c.local.Addr().IsUnspecified() && isOfMachine(address.Addr()) {
+			inodes = append(inodes, c.inode)
+		}
+	}
+	return inodes
+}
+
+func isOfMachine(ip netip.Addr) bool {
+	all, _ := net.InterfaceAddrs()
+	return ip.IsLoopback() || slices.ContainsFunc(all, func(a net.Addr) bool { return strings.HasPrefix(a.String(), ip.String()+"/") })
+}
+
+// ProbeGate returns why this system has no gate, or nil. It lets one connection pass through a gate.
+func ProbeGate() error {
+	if scope, _ := os.ReadFile("/proc/sys/kernel/yama/ptrace_scope"); string(scope) >= "2" {
+		return errors.New("kernel.yama.ptrace_scope forbids reading an address from a child process")
+	}
+	const nowhere = "/dev/null/socket"
+	g, err := OpenGate("", func(_ *Gate, to Destination) bool { return to.Socket == nowhere })
+	if err != nil {
+		return err
+	}
+	defer g.Close()
+	err = g.call(func() error {
+		_, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: nowhere})
+		return err
+	})
+	if !errors.Is(err, unix.ENOTDIR) {
+		return errors.New("it needs Linux 5.5, and the system call process_vm_readv")
+	}
+	return nil
+}

@@ -1,0 +1,26 @@
+//go:build !linux || portable
+
+package process
+
+import (
+	"errors"
+	"net/netip"
+	"os/exec"
+)
+
+// A Gate decides the connections of programs. Only Linux has one.
+type Gate struct{}
+
+// ProbeGate returns why this system has no gate.
+func ProbeGate() error { return errors.New("it needs Linux") }
+
+// OpenGate fails.
+func OpenGate(string, func(*Gate, Destination) bool) (*Gate, error) { return nil, ProbeGate() }
+
+// Close does nothing.
+func (*Gate) Close() {}
+
+// Serves reports false.
+func (*Gate) Serves(netip.AddrPort) bool { return false }
+
+func (*Gate) start(cmd *exec.Cmd) error { return cmd.Start() }

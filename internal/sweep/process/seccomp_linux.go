@@ -1,0 +1,134 @@
+//go:build !portable
+
+package process
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/netip"
+	"runtime"
+	"strconv"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// This file has the kernel's interface for a Gate, see seccomp_unotify(2).
+
+// architecture is 0 where the filter is not known to fit.
+var architecture = map[string]uint32{"amd64": unix.AUDIT_ARCH_X86_64, "arm64": unix.AUDIT_ARCH_AARCH64}[runtime.GOARCH]
+
+// A listener is the descriptor from which the stopped calls of a filter are read.
+type listener uintptr
+
+// installFilter stops each connect of this thread and of its later children. It stops all calls of another architecture, whose numbers differ.
+func installFilter() (listener, error) {
+	if architecture == 0 {
+		return 0, errors.New("it needs amd64 or arm64")
+	}
+	const load, jumpIfEqual = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_JEQ
+	const numberAt, architectureAt = 0, 4 // in struct seccomp_data
+	filter := []unix.SockFilter{
+		{Code: load, K: architectureAt},
+		{Code: jumpIfEqual, K: architecture, Jf: 2},
+		{Code: load, K: numberAt},
+		{Code: jumpIfEqual, K: unix.SYS_CONNECT, Jf: 1},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_USER_NOTIF},
+		{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ALLOW},
+	}
+	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
+	_ = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) // without it, the next call fails
+	// Without SPEC_ALLOW, Linux before 5.16 slows a filtered program down.
+	const flags = unix.SECCOMP_FILTER_FLAG_NEW_LISTENER | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW
+	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags|unix.SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, uintptr(unsafe.Pointer(program)))
+	if errno == unix.EINVAL { // before Linux 5.19
+		fd, _, errno = unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(program)))
+	}
+	switch errno {
+	case 0:
+		return listener(fd), nil
+	case unix.EBUSY:
+		return 0, errors.New("this process has a seccomp listener already, as in WSL with mirrored networking")
+	}
+	return 0, fmt.Errorf("the kernel rejects a seccomp filter with a listener: %w", errno)
+}
+
+// A stoppedCall is struct seccomp_notif.
+type stoppedCall struct {
+	id              uint64
+	thread, _       uint32
+	_, architecture uint32
+	_               uint64
+	args            [6]uint64
+}
+
+func (l listener) ioctl(request uintptr, argument unsafe.Pointer) unix.Errno {
+	for {
+		if _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(l), request, uintptr(argument)); errno != unix.EINTR {
+			return errno
+		}
+	}
+}
+
+func (l listener) receive() (*stoppedCall, error) {
+	for {
+		c := new(stoppedCall)
+		switch errno := l.ioctl(unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(c)); errno {
+		case 0:
+			return c, nil
+		case unix.ENOENT: // a signal has withdrawn the call
+		default:
+			return nil, errno
+		}
+	}
+}
+
+func (l listener) isWaiting(c *stoppedCall) bool {
+	return l.ioctl(unix.SECCOMP_IOCTL_NOTIF_ID_VALID, unsafe.Pointer(&c.id)) != unix.ENOENT
+}
+
+func (l listener) respond(c *stoppedCall, goesOn bool) {
+	type response struct { // struct seccomp_notif_resp
+		id, _ uint64
+		errno int32
+		flags uint32
+	}
+	send := func(r response) unix.Errno { return l.ioctl(unix.SECCOMP_IOCTL_NOTIF_SEND, unsafe.Pointer(&r)) }
+	if goesOn && send(response{id: c.id, flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}) == 0 {
+		return
+	}
+	send(response{id: c.id, errno: -int32(unix.ECONNREFUSED)}) //nolint:errcheck // the process may be dead
+}
+
+func (c *stoppedCall) descriptor() int { return int(int32(c.args[0])) }
+
+// destination reads the address from the memory of the process. isChecked is false for UDP, netlink and the like.
+func (c *stoppedCall) destination() (to Destination, isChecked bool) {
+	if c.architecture != architecture {
+		return Destination{Unreadable: "the process is not built for " + runtime.GOARCH}, true
+	}
+	var b [unix.SizeofSockaddrAny]byte
+	size, local := int(min(uint32(c.args[2]), unix.SizeofSockaddrUnix)), []unix.Iovec{{Base: &b[0]}}
+	local[0].SetLen(size)
+	if _, err := unix.ProcessVMReadv(int(c.thread), local, []unix.RemoteIovec{{Base: uintptr(c.args[1]), Len: size}}, 0); err != nil {
+		return Destination{Unreadable: fmt.Sprintf("the memory of the process cannot be read (%v), as with a daemon or a process that is not dumpable", err)}, true
+	}
+	const pathAt, portAt, ip4At, ip6At = 2, 2, 4, 8 // in the structs sockaddr_*
+	var ip netip.Addr
+	switch binary.NativeEndian.Uint16(b[:]) {
+	case unix.AF_UNIX:
+		if b[pathAt] == 0 { // an abstract name
+			b[pathAt] = '@'
+		}
+		return Destination{Socket: unix.ByteSliceToString(b[pathAt:])}, true
+	case unix.AF_INET:
+		ip = netip.AddrFrom4([4]byte(b[ip4At:]))
+	case unix.AF_INET6:
+		ip = netip.AddrFrom16([16]byte(b[ip6At:])).Unmap()
+	default:
+		return to, false
+	}
+	to.Address = netip.AddrPortFrom(ip, binary.BigEndian.Uint16(b[portAt:]))
+	return to, mayBeTCP(procPath(int(c.thread), "fd/"+strconv.Itoa(c.descriptor())))
+}
