@@ -69,7 +69,7 @@ var allowedImports = map[string][]string{
 
 	"internal/schema":     {"internal/readback"},
 	"internal/dotenv":     {},
-	"internal/project":    inSweep("dependency/address lists naming realdata spec", "internal/dotenv", "internal/sweep"),
+	"internal/project":    inSweep("dependency/address lists naming otherserver realdata spec", "internal/dotenv", "internal/sweep"),
 	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.
@@ -94,7 +94,8 @@ var allowedImports = map[string][]string{
 	"internal/sweep/realdata":    inSweep("lists dependency dependency/address"),
 	"internal/sweep/phrase":      inSweep("compare"),
 	"internal/sweep/otherserver": inSweep("phrase"),
-	"internal/sweep/spec":        inSweep("compare dependency httpfile otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
+	"internal/sweep/confine":     inSweep("lists otherserver process realdata"),
+	"internal/sweep/spec":        inSweep("confine compare dependency httpfile otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
 	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/verdict"),
@@ -103,14 +104,14 @@ var allowedImports = map[string][]string{
 	"internal/sweep/shortfall":   inSweep("lists baseline compare naming pace recording state trace"),
 	"internal/sweep/lease":       inSweep("lists baseline compare dependency/access phrase recording trace"),
 	"internal/sweep/plan":        inSweep("lists baseline cell phrase recording spec story trace"),
-	"internal/sweep/stage":       inSweep("cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
-	"internal/sweep/play":        inSweep("lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
+	"internal/sweep/stage":       inSweep("confine cell compare dependency lifecycle logs naming otherserver pace phrase process recording spec trace", "internal/fault", "internal/ports", "internal/readback", "internal/recordbatch", "internal/recordfile", "internal/schema", "internal/verdict", "internal/wire"),
+	"internal/sweep/play":        inSweep("confine lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/runner":      inSweep("cell pace play recording"),
 	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
 	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
 	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
-	"internal/sweep":             inSweep("baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result runner shortfall spec stage"),
+	"internal/sweep":             inSweep("confine baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result runner shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 
 	// What the command, scenario files and the Go API share.

@@ -17,15 +17,15 @@ var notRepeated = []string{"only", "allow", "shard", "output", "report", "progre
 // single run with its rule.
 func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *result.Result, c *result.CellResult) []string {
 	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
-	isApplication := f.program.Requests != "" || len(f.program.Processes) > 0 // a single run lacks these flags
-	if isCompared || isApplication || f.hasSection || r.Attached {
+	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Confine // a single run lacks these flags
+	if isCompared || needsSweep || f.hasSection || r.Attached {
 		words := slices.Concat([]string{"fencepost", "sweep", "--only", c.Name()}, givenFlags(flags, notRepeated...))
 		if len(args) > 0 {
 			words = slices.Concat(words, []string{"--"}, args)
 		}
 		return words
 	}
-	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds"})...)...)
+	words := append([]string{"fencepost", "--seed", fmt.Sprint(r.Seed)}, givenFlags(flags, slices.Concat(notRepeated, []string{"seed", "records", "parallel", "delay", "instances", "repeat", "plain-starts", "max-kinds", "confine", "may-connect"})...)...)
 	for _, topic := range slices.Sorted(maps.Keys(r.Workload.Records)) {
 		if !strings.Contains(topic, r.RunName) { // else the topic has another name in each run
 			words = append(words, "--records", fmt.Sprintf("%s=%d", topic, r.Workload.Records[topic]))

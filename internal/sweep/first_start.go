@@ -19,6 +19,7 @@ import (
 // A Start is what a program does when it is started without input.
 type Start struct {
 	RealData []string // the warnings about databases without a copy, because of which it was not started, or was stopped
+	Refused  []string // a sentence for each server that Confine has kept it from
 
 	HasConnected bool     // to the broker
 	Reads, Asks  []string // the topics that it has fetched from, and those that it has asked for
@@ -68,7 +69,10 @@ func StartOnce(ctx context.Context, o Options) (*Start, error) {
 		return start, nil
 	}
 	if err != nil {
-		return nil, s.redacted(err)
+		return nil, s.redacted(s.spec.Policy.Explain(err))
+	}
+	for _, sentence := range r.Refused {
+		start.Refused = append(start.Refused, s.redact(sentence))
 	}
 	habits := r.Survey.Habits[s.spec.InstanceNames()[0]]
 	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports

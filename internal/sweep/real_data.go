@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
@@ -40,7 +41,15 @@ func (s *session) reportRealData(r *result.Result) {
 	}
 	add(note.RealData, s.spec.RealData.Warnings())
 	add(note.CopyOff, s.spec.RealData.CopiesTurnedOff())
+	add(note.Bypass, s.spec.RealData.ReachableOriginals())
 	r.Untested = append(r.Untested, s.spec.RealData.Untested()...)
+	refusals := s.spec.Policy.Refusals()
+	add(note.Refused, confine.Texts(refusals))
+	for _, refusal := range refusals {
+		if refusal.Database != "" {
+			r.Untested = append(r.Untested, fmt.Sprintf("the program has not reached %s at %s", refusal.Database, refusal.To))
+		}
+	}
 }
 
 // A hold is a time in which no run starts.

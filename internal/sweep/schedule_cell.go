@@ -169,6 +169,7 @@ func (s *scheduler) runOf(b *baseline.Baseline, script *play.Script, t cell.Tria
 
 func (s *scheduler) playOnce(ctx context.Context, b *baseline.Baseline, t cell.Trial) (result.CellResult, *recording.Recording) {
 	rec, err := s.record(ctx, b, t)
+	rec.Refused = b.Spec.Policy.Unusual(rec.Refused) // not sooner, because the cell may have ended before the runs without faults
 	if err != nil {
 		rec.Error = err.Error()
 	} else if s.recorded != nil {

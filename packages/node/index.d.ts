@@ -129,6 +129,10 @@ export interface SweepOptions extends Pick<Options, 'faults' | 'brokers' | 'seed
   copy?: string | string[]
   /** The names of the dependencies on MySQL or Redis without whose copies the sweep stops. Unlike `copy`, it does not turn on the comparison of keys. */
   requireCopy?: string | string[]
+  /** Whether the program's connections to all servers but those of its run are refused. It needs Linux. */
+  confine?: boolean
+  /** What `confine` also allows: HOST:PORT, or the path of a unix socket. */
+  mayConnect?: string | string[]
   /** Whether each run may write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   allowForeignWrites?: boolean
   /** Whether to set nothing in `JAVA_TOOL_OPTIONS` and `NODE_COMPILE_CACHE`, with which starts are cheaper. */

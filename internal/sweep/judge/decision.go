@@ -2,7 +2,9 @@
 package judge
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -63,6 +65,7 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 	if rules.IsLenient {
 		rules.applyLeniency(decision.Problems)
 	}
+	doubtAfterRefusal(decision, r)
 	for i := range decision.Problems {
 		p := &decision.Problems[i]
 		p.Evidence = phrase.JoinClauses(p.Evidence, shorterInput(r, b))
@@ -72,4 +75,16 @@ func Decide(r *recording.Recording, b *baseline.Baseline, rules *Rules) *Decisio
 		}
 	}
 	return decision
+}
+
+// doubtAfterRefusal leaves a broken cell undecided if the program was kept from a server that it needs only after a fault, as for its dead letters.
+func doubtAfterRefusal(decision *Decision, r *recording.Recording) {
+	i := slices.IndexFunc(decision.Problems, func(p Problem) bool { return p.Breaks })
+	if i < 0 || len(r.Refused) == 0 {
+		return
+	}
+	decision.Problems = []Problem{{
+		Outcome: cell.Undecided, Advice: strings.Join(r.Refused, "; also, "),
+		Text: fmt.Sprintf("the outcome would be %q, but the program has asked for a server that --confine does not allow", decision.Problems[i].Outcome),
+	}}
 }

@@ -31,6 +31,7 @@ const (
 	Outside      = "outside-clone"
 	NoCopy       = "no-copy"
 	RealData     = "real-data"
+	Refused      = "refused"
 	CopyOff      = "copy-off"
 	NoRecord     = "no-record"
 	Twice        = "twice"
@@ -69,7 +70,7 @@ var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff,
+	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.

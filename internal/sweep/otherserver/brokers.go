@@ -38,7 +38,7 @@ func (o *Brokers) Identify(ctx context.Context, otherServers []Server) {
 	for _, s := range otherServers {
 		wg.Go(func() {
 			isKafka := o.Ask(ctx, s) == KafkaProduct
-			mayBeKafka := !s.Address.Addr().IsLoopback() && !s.IsKnown && UsualAddress().MatchString(fmt.Sprint("host:", s.Address.Port()))
+			mayBeKafka := !s.Address.Addr().IsLoopback() && !s.IsKnown && IsUsualPort(s.Address.Port())
 			if isKafka || mayBeKafka {
 				o.add(s, isKafka)
 			}
@@ -123,6 +123,9 @@ func (o *Brokers) Explain(err error) error {
 
 // UsualAddress matches an address at one of Kafka's usual ports in the output of a program. A connection that is refused is gone too soon to be seen.
 var UsualAddress = text.Regexp(host + `:[12]?909[234]\b`)
+
+// IsUsualPort reports whether brokers often have a port.
+func IsUsualPort(port uint16) bool { return UsualAddress().MatchString(fmt.Sprint("host:", port)) }
 
 // host matches a name or an IP address. Node and Java print IPv6 without brackets, as in ::1:9092.
 const host = `(?:\[[0-9a-f:.]{2,45}\]|(?:\b[0-9a-f]{1,4})?(?::[0-9a-f]{0,4}){1,6}:[0-9a-f]{1,4}|[A-Za-z0-9][A-Za-z0-9._-]{0,252})`

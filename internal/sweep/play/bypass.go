@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
@@ -51,5 +52,6 @@ func (p *Player) checkCopies() error {
 // IsBypass reports whether an error says that the program has changed a database of the user, or is about to. Such an error ends the whole sweep.
 func IsBypass(err error) bool {
 	_, ok := errors.AsType[*dependency.BypassError](err)
-	return ok
+	_, isRefused := errors.AsType[*confine.Refusal](err)
+	return ok || isRefused
 }

@@ -142,7 +142,8 @@ func Run(ctx context.Context, at Setting, script *Script, t cell.Trial) (*record
 		p.Rec.Teardown = err.Error()
 	}
 	p.Rec.Seconds = time.Since(began).Seconds()
-	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.checkCopies(), err)
+	p.Rec.Refused = p.Spec.Policy.End(p.Stage.Confined)
+	return &p.Rec, cmp.Or(p.checkDatabases(ctx), p.Spec.Policy.Err(), p.checkCopies(), err)
 }
 
 const anyPort = "127.0.0.1:0"
@@ -157,6 +158,7 @@ func (p *Player) config(at Setting) *stage.Config {
 		Input: s.Input, Aggregates: s.AggregateNames(), Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
 		ComparesKeys: func(name string) bool { return s.HasOnlyKeys || slices.Contains(s.Copies, name) },
 		SharesTopic:  !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
+		Policy: s.Policy, WithoutFaults: t.Purpose == cell.Learn,
 		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, AcceptsUnknown: cell.AcceptsUnknown(t.Cell)},
 	}
 	if p.script.TwoInstances || s.ProcessCount() > 1 {

@@ -149,6 +149,9 @@ func (l location) isAt(ctx context.Context, c Connection) bool {
 
 // isAtSocket takes any socket of the product for that of a local URL, because MySQL's drivers use theirs for localhost.
 func (l location) isAtSocket(socket string) bool {
+	if l.namesSocket(socket) {
+		return true
+	}
 	if l.product == nil || l.product != bySocket(socket) {
 		return false
 	}

@@ -107,13 +107,18 @@ func (s *server) sharedWarning() string {
 }
 
 func (w *Watch) warning(s *server) string {
+	risk := "Each run may write to your real data there"
+	isPastProxies := s.dependency == nil && s.product != inFile
+	if isPastProxies && !w.program.IsConfined {
+		risk = "Without --confine, each run may write to your real data there"
+	}
 	switch {
 	case s.sharedWarning() != "":
 		return s.sharedWarning()
 	case s.isConnected:
-		return s.connectedText() + ". Each run may write to your real data there; " + w.remedy(s)
+		return s.connectedText() + ". " + risk + "; " + w.remedy(s)
 	}
-	return fmt.Sprintf("%s names %s. Each run may write to your real data there; %s", s.source(), s.fullTitle(), w.remedy(s))
+	return fmt.Sprintf("%s names %s. %s; %s", s.source(), s.fullTitle(), risk, w.remedy(s))
 }
 
 func (s *server) connectedText() string {

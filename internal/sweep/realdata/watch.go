@@ -22,6 +22,9 @@ type Program struct {
 	HasSetup, HasEffects, HasCalls bool
 	Commands                       string // the text of --setup and --effects
 
+	IsConfined bool
+	MayConnect []string
+
 	// Listening returns the TCP ports at which this machine listens, or nil if they are not known.
 	Listening func() []uint16
 	// Closed returns the local and the remote port of the TCP connections that any process has closed in the last minute.
@@ -90,6 +93,9 @@ func Begin(p Program) *Watch {
 		w.addVariable(v)
 	}
 	for _, s := range w.servers {
+		if p.isRefused(s) {
+			continue
+		}
 		if s.protection == unprotected && !s.variable.isOnlyHint() && !w.mayBeOfSetup(s) {
 			w.name(s)
 		}

@@ -80,7 +80,7 @@ func TestURLs(t *testing.T) {
 		"jdbc:postgresql://db:5433/shop?user=a@b&password=hunter2":  "'X=jdbc:postgresql://db:5433/shop?user=a@b&password=***'",
 		"postgres:///shop?host=/run/postgresql":                     "PostgreSQL at /run/postgresql",
 		"mysql://app:hunter2@127.0.0.1":                             "--dependency X=mysql://USER@127.0.0.1:3306/DATABASE",
-		"rediss://:hunter2@cache/0":                                 "Redis at cache:6379. Each run may write to your real data there; to give each run its own, see fencepost docs databases#redis",
+		"rediss://:hunter2@cache/0":                                 "Redis at cache:6379. Without --confine, each run may write to your real data there; to give each run its own, see fencepost docs databases#redis",
 		"redis://:hunter2@cache/0":                                  "add --dependency 'X=redis://:***@cache/0'",
 		"localhost:6379":                                            "Redis at localhost:6379",
 		"mongodb://app:hunter2@a:27018,b:27018/shop":                `"shop" of MongoDB at a:27018`,

@@ -64,6 +64,7 @@ type Recording struct {
 	FailedCalls []FailedCall     `json:",omitempty"`
 	Fed         []trace.Location // of each input record
 	FedAt       []float64        `json:",omitempty"` // when each was written, as in the timeline
+	Refused     []string         `json:",omitempty"` // a sentence for each server that --confine has refused; the judge gets only those that are new in a cell
 	Outputs     compare.Run
 	OtherKeys   compare.Run `json:",omitempty"` // those of Redis that are no outputs
 

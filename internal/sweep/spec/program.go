@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -55,6 +56,9 @@ type Program struct {
 	CallsKey     string   // the header by which a server recognizes a repeated request
 	Responses    []string // NAME=FILE, with a response by which a dependency rejects a call
 
+	Confine    bool     // the program reaches only the servers of its run
+	MayConnect []string // and these: HOST:PORT, or the path of a unix socket
+
 	AllowForeignWrites bool     // a run may write to data that has no copy: foreign tables, and other databases
 	Copies             []string // the dependencies that are copied in any case
 	RequiredCopies     []string // those without whose copies the sweep stops. Unlike Copies, they do not change what is compared
@@ -95,7 +99,7 @@ const MostKinds = 1000
 var envEntry = text.Regexp(`^[^=\x00]+=[^\x00]*$`)
 
 func (p *Program) check() error {
-	if err := errors.Join(p.checkProcesses(), p.checkRequests()); err != nil {
+	if err := errors.Join(p.checkProcesses(), p.checkRequests(), confine.CheckAddresses(p.MayConnect)); err != nil {
 		return err
 	}
 	switch {

@@ -1,25 +1,53 @@
 package spec
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 )
 
-// WatchRealData sets RealData. Call it after Open.
+// WatchRealData sets RealData and Policy. Call it after Open.
 func (s *Spec) WatchRealData(warn func(string), hold func()) {
 	p := realdata.Program{
 		Dir: s.Dir, HasSetup: s.Setup != "", HasEffects: s.Effects != "", HasCalls: len(s.Calls) > 0, Warn: warn, Hold: hold,
 		Commands: s.Setup + "\n" + s.Effects, Listening: process.ListeningPorts, Closed: process.ClosedConnections,
+		IsConfined: s.Confine, MayConnect: s.MayConnect,
 		Env: slices.Concat(s.FileEnv, s.Env, assignmentsIn(s.Processes), assignmentsIn([]string{"program=" + strings.Join(s.Command, " ")})),
 	}
 	for _, server := range s.Servers {
 		p.Servers = append(p.Servers, server)
 	}
 	s.RealData = realdata.Begin(p)
+	if s.Confine {
+		s.Policy = &confine.Policy{MayConnect: s.MayConnect, HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
+	}
+	for _, warning := range s.RealData.ReachableOriginals() {
+		warn(warning)
+	}
+}
+
+// checkConfinement returns an error if the program has to be confined, and cannot be.
+func (s *Spec) checkConfinement() (err error) {
+	if !s.Confine {
+		return nil
+	}
+	for _, m := range s.Members {
+		err = cmp.Or(err, confine.Check(m.Args))
+	}
+	if s.Signal != "" {
+		err = errors.New("a service with --signal is no child of the command")
+	}
+	if err != nil {
+		return fmt.Errorf("--confine is not possible, because %w. To let the program reach any server, add --confine=false", err)
+	}
+	return nil
 }
 
 // HasOnlyCopies reports whether each run has its own copy of all databases that the sweep knows of.

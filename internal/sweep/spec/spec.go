@@ -15,6 +15,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -49,6 +50,7 @@ type Spec struct {
 	Brokers          *otherserver.Brokers       // that the runs have found so far
 	TableSecrets     *text.SecretSet            // the same
 	RealData         *realdata.Watch            // nil in a single run
+	Policy           *confine.Policy            // nil without Confine
 }
 
 // New checks a program and reads its files. It calls notice for what the user should know.
@@ -70,6 +72,9 @@ func New(p Program, t pace.Timers, timeout time.Duration, notice func(string)) (
 		return nil, err
 	}
 	s.Service, s.Members = p.isService(), p.readMembers()
+	if err := s.checkConfinement(); err != nil {
+		return nil, err
+	}
 	if s.RequestFile, err = p.readRequests(); err != nil {
 		return nil, err
 	}

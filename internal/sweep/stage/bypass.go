@@ -54,14 +54,14 @@ func (s *Stage) connections(remote []netip.AddrPort) (ports []uint16, paths []st
 	return ports, paths
 }
 
-// bypassError returns an error if the program has changed a database of the user, in any run.
+// bypassError returns an error if the program has changed a database of the user, or has been kept from it, in any run.
 func (c *Config) bypassError() error {
 	for _, server := range c.Servers {
 		if _, err := server.Bypass(); err != nil {
 			return err
 		}
 	}
-	return nil
+	return c.Policy.Err()
 }
 
 // bypassGrace is how long a program has to connect to the proxy, after it has connected to the server.

@@ -21,6 +21,7 @@ type Commands struct {
 	status  *Status
 	config  *Config
 	machine Machine
+	gate    *process.Gate // of the program; nil unless it is confined
 	output  process.Tail
 	log     logs.Collector // of the program alone
 	helpers []Process      // of Setup and the like, whose children live until the run ends
@@ -59,6 +60,7 @@ func (c *Commands) program(in *Instance) (all []process.Command) {
 	now := func() float64 { return in.kafka.Trace.Seconds(time.Now()) }
 	for _, m := range in.members {
 		cmd := c.command(m.Args, in.Number, nil)
+		cmd.Gate = c.gate
 		if m.Name != "" {
 			labelled := &labelWriter{to: io.MultiWriter(&c.output, &in.output, &in.log), label: m.Name + " | "}
 			output := io.MultiWriter(labelled, c.log.Stream(m.Name, now))
@@ -180,6 +182,7 @@ func (c *Commands) close() {
 		defer cancel()
 		c.machine.EndTagged(ctx, runTag(c.config.Name))
 	}
+	c.gate.Close()
 	for _, port := range c.Variables.ports {
 		ports.Release(port)
 	}

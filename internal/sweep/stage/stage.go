@@ -13,6 +13,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
@@ -54,6 +55,9 @@ type Config struct {
 	Timeout        time.Duration // of Setup and Teardown
 	Stdout, Stderr io.Writer     // of all commands; nil to keep only their end
 
+	Policy        *confine.Policy // may be nil
+	WithoutFaults bool            // see confine.Run
+
 	Launch Launch
 	Start  func(Launch) (Broker, error)
 }
@@ -70,6 +74,7 @@ type Stage struct {
 	Commands  *Commands
 	Input     *Feeder
 	Outputs   *Reader
+	Confined  *confine.Run // nil without a Policy
 
 	filter inputFilter
 	config *Config
@@ -120,6 +125,7 @@ func Open(ctx context.Context, c *Config) (*Stage, error) {
 	s.protectClones()
 	s.startProxies(true)
 	s.RaiseSequences()
+	s.openGate()
 	return s, nil
 }
 

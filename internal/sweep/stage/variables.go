@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/fencepostmq/fencepost/internal/ports"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
@@ -26,6 +27,7 @@ type Variables struct {
 	dir          string
 	kafka        *Kafka
 	dependencies []Dependency
+	portsMu      sync.Mutex        // is held to change ports, and by other goroutines to read them
 	ports        map[string]int    // by the placeholder; with its instance, unless it belongs to the run
 	announced    map[string]string // the placeholders of servers, until those have a proxy
 }
@@ -87,7 +89,9 @@ func (v *Variables) port(name string, instance int) int {
 	} else if !ok {
 		port, err := ports.Take()
 		v.status.Fail(err)
+		v.portsMu.Lock()
 		v.ports[name] = port
+		v.portsMu.Unlock()
 	}
 	return v.ports[name]
 }

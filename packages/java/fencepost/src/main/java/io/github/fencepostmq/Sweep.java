@@ -146,6 +146,16 @@ public final class Sweep {
     return flags("--require-copy=" + variable);
   }
 
+  /** Refuses the program's connections to all servers but those of its run. It needs Linux. */
+  public Sweep confine() {
+    return flags("--confine");
+  }
+
+  /** Lets a confined program also reach HOST:PORT, or the path of a unix socket. */
+  public Sweep mayConnect(String address) {
+    return flags("--may-connect=" + address);
+  }
+
   /** Lets each run write to data that has no copy: foreign tables of PostgreSQL, and other databases of MySQL. */
   public Sweep allowForeignWrites() {
     return flags("--allow-foreign-writes");

@@ -1,0 +1,137 @@
+// Package confine decides which servers a program may reach under --confine, and explains each refusal.
+// What is not known to be safe is refused. What probably listens at an address changes only the explanation, and whether the sweep goes on.
+package confine
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+)
+
+// A Policy is shared by the runs of one sweep. It is safe for concurrent use, and a nil one has refused nothing.
+type Policy struct {
+	MayConnect     []string // HOST:PORT, or the path of a unix socket
+	HasFixedBroker bool     // the sweep has --listen
+	RealData       *realdata.Watch
+	Notice         func(string)
+
+	mu       sync.Mutex
+	allowed  map[process.Destination]bool // those that took a search, by keyOf
+	refusals []*Refusal
+	err      error
+}
+
+// A Run is the part of a policy that differs between runs.
+type Run struct {
+	Dir           string          // {dir}, or ""
+	Addresses     func() []string // of its brokers, proxies and {port}s; any goroutine calls it
+	WithoutFaults bool
+
+	refusals []*Refusal // the lock of the policy guards them
+}
+
+// Allows decides a connection of a run, and records a refusal.
+func (p *Policy) Allows(run *Run, gate *process.Gate, to process.Destination) bool {
+	if isHarmless(to, run.Dir, run.Addresses()) && !p.RealData.HasSocket(to.Socket) {
+		return true
+	}
+	p.mu.Lock()
+	isAllowed := p.allowed[keyOf(to)]
+	p.mu.Unlock()
+	isAllowed = isAllowed || p.search(gate, to)
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !isAllowed {
+		p.refuseLocked(run, to)
+		return false
+	}
+	if p.allowed == nil {
+		p.allowed = map[process.Destination]bool{}
+	}
+	p.allowed[keyOf(to)] = true
+	return true
+}
+
+const dnsPort = 53
+
+// isHarmless reports whether a destination belongs to the run or to the system. It is pure.
+func isHarmless(to process.Destination, dir string, own []string) bool {
+	if to.Unreadable != "" {
+		return false
+	}
+	if to.Socket == "" {
+		isSame := func(address string) bool {
+			a, err := netip.ParseAddrPort(address)
+			return err == nil && canonical(a) == canonical(to.Address)
+		}
+		return to.Address.Port() == dnsPort || slices.ContainsFunc(own, isSame)
+	}
+	if dir != "" && strings.HasPrefix(path.Clean(to.Socket), dir+"/") {
+		return true
+	}
+	if _, port, ok := strings.Cut(to.Socket, ".s.PGSQL."); ok { // --setup may have started it with -p {port}
+		return slices.Contains(own, "127.0.0.1:"+port)
+	}
+	return !realdata.IsDatabaseSocket(to.Socket) && !containerEngine().MatchString(path.Base(to.Socket))
+}
+
+// search reports whether the user, --setup or the program itself accounts for a server.
+func (p *Policy) search(gate *process.Gate, to process.Destination) bool {
+	if !to.Address.IsValid() {
+		return slices.Contains(p.MayConnect, to.Socket)
+	}
+	if slices.ContainsFunc(p.MayConnect, func(entry string) bool {
+		return slices.Contains(resolve(entry, to.Address.Port()), canonical(to.Address))
+	}) {
+		return true
+	}
+	return gate.Serves(to.Address) || p.RealData.IsOfSetup(connectionTo(to))
+}
+
+// lookupTimeout is short, because the program has just looked up the name.
+const lookupTimeout = 2 * time.Second
+
+// resolve returns the addresses of HOST:PORT, or nil if that has another port.
+func resolve(entry string, port uint16) (all []netip.AddrPort) {
+	host, itsPort, _ := net.SplitHostPort(entry)
+	if itsPort != fmt.Sprint(port) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
+	defer cancel()
+	ips, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+	for _, ip := range ips {
+		all = append(all, canonical(netip.AddrPortFrom(ip, port)))
+	}
+	return all
+}
+
+var localhost = netip.MustParseAddr("127.0.0.1")
+
+// canonical gives all forms of localhost one address.
+func canonical(a netip.AddrPort) netip.AddrPort {
+	ip := a.Addr().Unmap()
+	if ip == netip.IPv6Loopback() || ip.IsUnspecified() {
+		ip = localhost
+	}
+	return netip.AddrPortFrom(ip, a.Port())
+}
+
+func keyOf(to process.Destination) process.Destination {
+	to.Address = canonical(to.Address)
+	return to
+}
+
+func connectionTo(to process.Destination) realdata.Connection {
+	return realdata.Connection{Address: canonical(to.Address), Socket: to.Socket}
+}
