@@ -10,6 +10,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/project"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 
 func newInit() *cobra.Command {
 	var envFile string
+	var confines bool
 	cmd := &cobra.Command{
 		Use:   "init [flags] -- PROGRAM ARG...",
 		Short: "Write fencepost.yaml for a first sweep of a consumer",
@@ -27,8 +29,10 @@ Spring's application.properties or application.yml. Then it starts the program o
 without input and on copies of its databases, to learn which topics it reads. If it
 looks for Kafka at a fixed address of this machine, it is started once more.
 
-It does not start the program if a database would have no copy, or if a setting
-names another host, which may be production. It never overwrites a file.
+On Linux it confines the program, which then reaches only those copies, the run's
+broker, and other servers on loopback that a setting names. Where that is not
+possible, it does not start the program if a database would have no copy, or if a
+setting names another host, which may be production. It never overwrites a file.
 
 Exit codes:
   0  the file is written
@@ -44,25 +48,31 @@ Exit codes:
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()
-			return writeScenario(ctx, cmd.OutOrStdout(), args, envFile)
+			return writeScenario(ctx, cmd.OutOrStdout(), args, envFile, confines)
 		},
 	}
 	cmd.Flags().StringVar(&envFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
+	cmd.Flags().BoolVar(&confines, "confine", true, "let the program reach only the servers of its run, where that is possible")
 	return cmd
 }
 
 var errScenarioExists = errors.New(project.FileName + " exists already: edit it, or remove it to begin again")
 
-func writeScenario(ctx context.Context, out io.Writer, command []string, envFile string) error {
+func writeScenario(ctx context.Context, out io.Writer, command []string, envFile string, confines bool) error {
 	say := func(format string, args ...any) { fmt.Fprintln(out, text.PrintableLines(fmt.Sprintf(format, args...))) }
 	if _, err := os.Lstat(project.FileName); err == nil {
 		return errScenarioExists
 	}
-	p, err := project.Read(command, envFile)
+	errConfine := confine.Check(command)
+	p, err := project.Read(command, envFile, confines && errConfine == nil)
 	if err != nil {
 		return err
 	}
 	say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
+	if confines && errConfine != nil {
+		say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", errConfine)
+		p.GuardUsualBroker("127.0.0.1:9092")
+	}
 	var start *sweep.Start
 	heading := "The program was not started, so the file may lack something:"
 	if p.Obstacles == nil {
@@ -77,12 +87,16 @@ func writeScenario(ctx context.Context, out io.Writer, command []string, envFile
 		return err
 	}
 	say("\nWrote %s. Check its choices:\n%s", project.FileName, phrase.Indent(strings.TrimSpace(p.Scenario())))
-	if p.Obstacles != nil {
-		say("\n%s", heading)
+	list := func(heading string, sentences []string) {
+		if sentences != nil {
+			say("\n%s", heading)
+		}
+		for _, sentence := range sentences {
+			say("%s", phrase.Indent("- "+sentence))
+		}
 	}
-	for _, sentence := range p.Obstacles {
-		say("%s", phrase.Indent("- "+sentence))
-	}
+	list("The program is confined, and cannot reach these servers:", p.Refused)
+	list(heading, p.Obstacles)
 	say("\nBefore you run fencepost sweep:")
 	for _, sentence := range p.Missing {
 		say("  - %s", sentence)
@@ -106,6 +120,9 @@ func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
 	if err == nil {
 		start, err = sweep.StartOnce(ctx, o)
 	}
+	if r, ok := errors.AsType[*confine.Refusal](err); ok && r.IsFreeBroker && p.ListenInstead(r.To.String()) {
+		return startOnce(ctx, p)
+	}
 	switch {
 	case err != nil:
 		p.Obstacles = append(p.Obstacles, err.Error())
@@ -117,6 +134,7 @@ func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
 	if !start.HasConnected && p.ListenInstead(start.UsualBroker) {
 		return startOnce(ctx, p)
 	}
+	p.Refused = append(start.Refused, p.Refused...)
 	switch {
 	case start.HasExited:
 		p.Obstacles = append(p.Obstacles, phrase.WithOutput(fmt.Sprintf("it has exited with code %d instead of waiting for records", start.ExitCode), start.Output).Error())

@@ -32,7 +32,7 @@ func TestInitStartsNothing(t *testing.T) {
 		"DATABASE_URL=sqlite:///billing.db":                     "the runs get no copy",
 	} {
 		dir := projectWith(t, dotEnv)
-		output, code := inProject(t, dir, "init", "--", "touch", "started")
+		output, code := inProject(t, dir, "init", "--confine=false", "--", "touch", "started")
 		if _, err := os.Stat(filepath.Join(dir, "started")); err == nil || code != 0 || !strings.Contains(output, want) || strings.Contains(output, "s3cret") {
 			t.Errorf("want %q and no start; got exit code %d, %v:\n%s", want, code, err, output)
 		}

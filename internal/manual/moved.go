@@ -10,6 +10,8 @@ import (
 // moved has the pages and sections that earlier releases name in their messages and reports, each with its successor.
 // A section without an entry has the successor of its page.
 var moved = map[string]string{
+	"databases#mysql-in-docker":                    "database-copies#mysql-in-docker",
+	"databases#when-redis-gets-no-copy":            "database-copies#when-redis-gets-no-copy",
 	"services":                                     "program",
 	"services#cells":                               "cells#records",
 	"services#outcomes":                            "outcomes#outcomes",

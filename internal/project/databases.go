@@ -48,7 +48,7 @@ func (p *Project) partsOf(prefix string) parts {
 	return all
 }
 
-var databasePrefix = text.Regexp(`(?:^|_)(?:DB|DATABASE|PG|SQL)_?$`)
+var databasePrefix = text.Regexp(`(?i)(?:^|_)(?:DB|DATABASE|PG|SQL)_*$`)
 
 func (all parts) isDatabase() bool {
 	return realdata.SchemeOf(all.prefix, all.port.value) != "" || databasePrefix().MatchString(all.prefix)
@@ -56,19 +56,19 @@ func (all parts) isDatabase() bool {
 
 func (p *Project) findDatabases() {
 	for _, s := range p.unused() {
-		at, isAddress := realdata.Locate(s.value)
+		at, isLocated := realdata.Locate(s.value)
 		if isDatabaseFile(s) {
-			at, isAddress = realdata.Locate("sqlite:///app.db")
+			at, isLocated = realdata.Locate("sqlite:///app.db")
 		}
 		isPart := hostName().MatchString(s.name) && !strings.Contains(s.value, "://") // as DB_HOST=localhost:5432
 		switch {
 		case at.IsFile && strings.Contains(s.value, "{dir}") && s.source == inCommand: // each run has its own
 			p.suggest("effects", "sqlite3 "+s.value+" 'select * from orders'", "prints what the program has written")
-		case isAddress && !isPart && (at.Product != "" || at.IsFile):
+		case isLocated && !isPart && (at.Product != "" || at.IsFile):
 			p.addURL(s, at)
-		case !isAddress && inDSN().MatchString(s.value):
+		case !isLocated && inDSN().MatchString(s.value):
 			p.isUsed[s.name] = true
-			p.Obstacles = append(p.Obstacles, s.String()+" names a database as a list of settings, which the sweep cannot replace by itself")
+			p.keepOut(s.String() + " names a database as a list of settings, which the sweep cannot replace by itself")
 			p.suggest("dependency", "DATABASE_URL", "put the URL of the database of "+s.name+" into this variable")
 			form := "Host={DATABASE_URL.host};Port={DATABASE_URL.port};Database={DATABASE_URL.database};Username=USER"
 			if strings.Contains(s.value, "@tcp(") {
@@ -78,7 +78,7 @@ func (p *Project) findDatabases() {
 		}
 	}
 	for _, s := range p.unused() {
-		prefix, isPort := strings.CutSuffix(s.name, "PORT")
+		prefix, isPort := strings.CutSuffix(strings.ToUpper(s.name), "PORT")
 		if m := hostName().FindStringSubmatch(s.name); m != nil {
 			prefix = m[1]
 		} else if !isPort {
@@ -88,6 +88,28 @@ func (p *Project) findDatabases() {
 			p.addParts(all)
 		}
 	}
+	for _, s := range p.unused() {
+		if p.isNameWithoutServer(s) {
+			p.keepOut(s.String() + " names a database, but no setting names its server, so the runs get no copy")
+			p.suggest("dependency", "DATABASE_URL=URL", "the database of "+s.name+"; give the program {DATABASE_URL.host}, {DATABASE_URL.port} and {DATABASE_URL.database} with env")
+		}
+	}
+}
+
+var databaseName = text.Regexp(`(?i)^(.*?)(?:(?:DATABASE|DB)(?:_*NAME)?)$`)
+
+// isNameWithoutServer reports whether a setting such as PGDATABASE names a database without a copy, whose host the driver has a default for.
+func (p *Project) isNameWithoutServer(s setting) bool {
+	m := databaseName().FindStringSubmatch(s.name)
+	if m == nil || !topicName().MatchString(s.value) || isBoolean(s.value) {
+		return false
+	}
+	isName := strings.HasSuffix(strings.ToUpper(s.name), "NAME")
+	if !isName && m[1] != "" && !p.partsOf(m[1]).isDatabase() {
+		return false // spring.jpa.database names a dialect
+	}
+	// POSTGRES_DB may be for the Docker image, beside a URL for the program.
+	return !slices.ContainsFunc(p.databases, func(c copied) bool { return c.Name == s.value })
 }
 
 var databaseExtension = text.Regexp(`^[^:]+\.(?:db|sqlite3?|duckdb)$`)
@@ -120,7 +142,8 @@ func (p *Project) canCopy(s setting, at realdata.Database) bool {
 		}
 		p.suggest("effects", "sqlite3 {dir}/app.db 'select * from orders'", "prints what the program has written")
 	case at.Recipe != "":
-		p.Obstacles = append(p.Obstacles, s.String()+" names "+at.Product+", of which the runs get no copy: "+at.Recipe)
+		p.suggest("dependency", s.name+"=URL", "a database of "+at.Product+" for each run, which setup creates")
+		p.keepOut(s.String() + " names " + at.Product + ", of which the runs get no copy: " + at.Recipe)
 		p.suggest("effects", "COMMAND", "prints what the program has written to "+at.Product+"; "+at.Recipe)
 	case !realdata.IsLocal(at.Host):
 		p.suggest("dependency", s.name+"="+realdata.SchemeOf(at.Product, "")+"://"+cmp.Or(map[string]string{redis: "localhost"}[at.Product], "USER@localhost/DATABASE"), "a test server in place of the other host")
@@ -212,6 +235,7 @@ func (p *Project) addParts(all parts) {
 			login.name, login.user, login.password = cmp.Or(login.name, other.name), cmp.Or(login.user, other.user), cmp.Or(login.password, other.password)
 		}
 	}
+	p.isUsed[login.name.name] = true
 	u := url.URL{Scheme: realdata.SchemeOf(all.prefix+" "+login.user.name, port), Host: host, Path: "/" + login.name.value}
 	if port != "" {
 		u.Host = net.JoinHostPort(host, port)
@@ -226,7 +250,7 @@ func (p *Project) addParts(all parts) {
 		at, _ = realdata.Locate(u.String())
 	} else if at.Recipe == "" && login.name.name == "" {
 		if len(p.databases) == 0 || p.databases[0].Port != at.Port {
-			p.Obstacles = append(p.Obstacles, from.String()+" names a server, but no setting names its database")
+			p.keepOut(from.String() + " names a server, but no setting names its database")
 			p.suggest("dependency", "DATABASE_URL="+u.String()+"DATABASE", "then give the program {DATABASE_URL.host}, {DATABASE_URL.port} and {DATABASE_URL.database} with env")
 		}
 		return
@@ -250,7 +274,7 @@ func (p *Project) addParts(all parts) {
 	}
 }
 
-var passwordSuffix = text.Regexp(`(?:PASSWORD|PASS|PWD)$`)
+var passwordSuffix = text.Regexp(`(?i)(?:PASSWORD|PASS|PWD)$`)
 
 // greetingTime is how long a server has to greet.
 const greetingTime = 500 * time.Millisecond

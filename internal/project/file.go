@@ -13,7 +13,7 @@ import (
 const FileName = "fencepost.yaml"
 
 // sweepKeys are the keys under sweep, in the order of the file.
-var sweepKeys = []string{"command", "input", "input-key", "env-file", "dependency", "require-copy", "env", "listen", "setup", "effects", "parallel", "instances"}
+var sweepKeys = []string{"command", "input", "input-key", "env-file", "dependency", "require-copy", "env", "confine", "may-connect", "listen", "setup", "effects", "parallel", "instances"}
 
 // Scenario returns the content of the file.
 func (p *Project) Scenario() string {
@@ -29,7 +29,7 @@ func (p *Project) Scenario() string {
 
 func (p *Project) writeKey(out *strings.Builder, indent, key string) {
 	all := lists.Filter(p.Choices, func(c Choice) bool { return c.Key == key })
-	isList := slices.Contains([]string{"topics", "input", "dependency", "require-copy", "env"}, key)
+	isList := slices.Contains([]string{"topics", "input", "dependency", "require-copy", "env", "may-connect"}, key)
 	line := func(isExample bool, content string) {
 		out.WriteString(indent + map[bool]string{true: "# "}[isExample] + content + "\n")
 	}
@@ -41,7 +41,11 @@ func (p *Project) writeKey(out *strings.Builder, indent, key string) {
 		if isList {
 			head = "  - "
 		}
-		line(c.IsExample, head+scalar(c.Value)+"  # "+text.Printable(c.Why))
+		value := scalar(c.Value)
+		if key == "confine" { // the only key that is no text
+			value = c.Value
+		}
+		line(c.IsExample, head+value+"  # "+text.Printable(c.Why))
 	}
 }
 

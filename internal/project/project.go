@@ -22,18 +22,20 @@ type Project struct {
 	Files     []string // that were read
 	Choices   []Choice
 	Obstacles []string // why the program must not be started, each a sentence
+	Refused   []string // the servers that confinement keeps the program from, each a sentence
 	Missing   []string // what the user has to do apart from the input, each a sentence
 	Inputs    []string // the topics that need a file
 
 	// Program is what the choices say. Unlike them, it may have a password.
 	Program spec.Program
 
-	settings  settings
-	envFile   string
-	isUsed    map[string]bool // the settings that a choice explains, by name
-	broker    string          // as the project has it, or ""
-	databases []copied
-	ports     int // that have a placeholder
+	settings   settings
+	envFile    string
+	unseenHost string          // a setting with another host of which a sweep would not warn, or ""
+	isUsed     map[string]bool // the settings that a choice explains, by name
+	broker     string          // as the project has it, or ""
+	databases  []copied
+	ports      int // that have a placeholder
 }
 
 // A Choice is a value in the scenario file, with its reason.
@@ -44,9 +46,9 @@ type Choice struct {
 
 const dotEnv = ".env"
 
-// Read reads the settings of the current directory. envFile is "" for .env. It connects only to ports of this machine, and not even to
-// those if a setting names another host.
-func Read(command []string, envFile string) (*Project, error) {
+// Read reads the settings of the current directory. envFile is "" for .env. It connects only to ports of this machine.
+// Unless the program will be confined, it does not even connect to those if a setting names another host.
+func Read(command []string, envFile string, confines bool) (*Project, error) {
 	if _, err := os.Stat(envFile); envFile != "" && err != nil {
 		return nil, fmt.Errorf("--env-file: %w", err)
 	}
@@ -55,12 +57,15 @@ func Read(command []string, envFile string) (*Project, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Project{Files: files, Program: spec.Program{Command: slices.Clone(command)}, settings: all, envFile: envFile, isUsed: map[string]bool{}}
+	p := &Project{Files: files, Program: spec.Program{Command: slices.Clone(command), Confine: confines}, settings: all, envFile: envFile, isUsed: map[string]bool{}}
 	switch isSafe := p.checkHosts(envFile); {
 	case !slices.Contains(files, envFile):
 	case isSafe:
 		p.Program.EnvFile = envFile
 		p.choose("env-file", envFile, "the program gets these variables, so their secrets stay out of this file")
+	case confines:
+		p.Program.EnvFile = envFile
+		p.choose("env-file", envFile, "it names another host, which setup, effects and teardown could reach, because only the program is confined")
 	default:
 		p.suggest("env-file", envFile, "once it names only test servers")
 	}
@@ -68,7 +73,20 @@ func Read(command []string, envFile string) (*Project, error) {
 	p.findDatabases()
 	p.findPorts()
 	p.findAPIs()
+	if confines {
+		p.choose("confine", "true", "the program reaches only the servers of its run; needs Linux")
+		p.findLocalServers()
+	}
 	return p, nil
+}
+
+// keepOut names a server that the program must not reach. Only a confined program may still be started.
+func (p *Project) keepOut(sentence string) {
+	if p.Program.Confine {
+		p.Refused = append(p.Refused, sentence)
+	} else {
+		p.Obstacles = append(p.Obstacles, sentence)
+	}
 }
 
 func (p *Project) choose(key, value, why string) {
@@ -95,7 +113,12 @@ func (p *Project) setVariable(name, value, why string) {
 // chooseCommand comes last, because other choices put placeholders into the arguments.
 func (p *Project) chooseCommand() {
 	shown := p.Program.Redactor().RedactCommand(p.Program.Command)
-	p.choose("command", text.ShellLine(shown...), "the built program, and not a build tool")
+	if p.unseenHost == "" || p.Program.Confine {
+		p.choose("command", text.ShellLine(shown...), "the built program, and not a build tool")
+	} else {
+		p.suggest("command", text.ShellLine(shown...), "once the program gets a test server, because "+p.unseenHost)
+		p.Missing = append(p.Missing, "give the program a test server, because "+p.unseenHost+"; then remove the # before command")
+	}
 	if !slices.Equal(shown, p.Program.Command) {
 		p.Missing = append(p.Missing, "the command had a secret, which the file has as ***: move it to "+p.envFile+", and write $NAME in its place")
 	}
@@ -111,9 +134,9 @@ var (
 	addresses  = text.Regexp(`^[\["' ]*(?:(?i:kafka|plaintext|ssl|sasl_\w+)://)?([\w.-]+:\d{2,5}(?:["' ]*,["' ]*[\w.:/-]+)*)[\]"' ]*$`)
 	brokerName = text.Regexp(`(?i)kafka|broker|bootstrap|redpanda`)
 	brokerPort = text.Regexp(`^[1-4]?909[2-4]$`)
-	hostName   = text.Regexp(`^(.*?_?)(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`)
+	hostName   = text.Regexp(`(?i)^(.*?_?)(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`)
 	// anyHostName also matches the names of which no choice is made.
-	anyHostName = text.Regexp(`^(.*?_?)(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS|ADDRESSE|ENDPOINT|NODE|BROKER|CONTACT_?POINT|URL|URI)S?$`)
+	anyHostName = text.Regexp(`(?i)^(.*?_?)(?:HOST|HOST(?:NAME)?_\w+|HOSTNAME|SERVER|ADDR|ADDRESS|ADDRESSE|ENDPOINT|NODE|BROKER|CONTACT_?POINT|URL|URI)S?$`)
 	inJSON      = text.Regexp(`(?i)"host(?:name)?"\s*:\s*"([\w.-]+)"`)
 	plainHost   = text.Regexp(`^(?:[A-Za-z][\w.-]*|[\d.]{7,}|::1?)$`)
 	// inDSN matches the host in a list of settings, as .NET and Go's driver for MySQL have it.
@@ -136,68 +159,6 @@ func brokerIn(s setting) string {
 }
 
 const zookeeperPort = "2181"
-
-// hostsIn returns the hosts that a setting names, and reports whether they are of a database or of Kafka.
-func (p *Project) hostsIn(s setting) (hosts []string, isData bool) {
-	if list := brokerIn(s); list != "" {
-		for address := range strings.SplitSeq(list, ",") {
-			at, _ := realdata.Locate(strings.Trim(address, `"' `))
-			hosts = append(hosts, at.Host)
-		}
-		return hosts, true
-	}
-	if m := inDSN().FindStringSubmatch(s.value); m != nil && !strings.Contains(s.value, "://") {
-		return []string{m[1] + m[2]}, true
-	}
-	if m := inJSON().FindStringSubmatch(s.value); m != nil {
-		return []string{m[1]}, false
-	}
-	if at, ok := realdata.Locate(s.value); ok {
-		return []string{at.Host}, at.Product != ""
-	}
-	if m := inURL().FindStringSubmatch(s.value); m != nil { // its scheme has no usual port, as mongodb+srv
-		return []string{m[1]}, false
-	}
-	hosts = strings.Split(s.value, ",")
-	isHostName := hostName().MatchString(s.name) || strings.Contains(hosts[0], ".") // NODE=primary names no host
-	if m := anyHostName().FindStringSubmatch(s.name); m != nil && isHostName && plainHost().MatchString(hosts[0]) && !isBoolean(s.value) {
-		return hosts, p.partsOf(m[1]).isDatabase() || brokerName().MatchString(s.name)
-	}
-	return nil, false
-}
-
-var inURL = text.Regexp(`^[\w+:.-]+://(?:.*@)?([\w.-]+)`)
-
-func isBoolean(value string) bool {
-	_, err := strconv.ParseBool(value)
-	return err == nil
-}
-
-// checkHosts looks for a server that may be one of production. In the environment, which has proxies and registries, it looks only for
-// databases and brokers. A variable of envFile counts even if the environment hides it, because some programs prefer their file.
-// It reports whether a sweep may pass envFile on. Another broker does no harm there, because the sweep replaces it.
-func (p *Project) checkHosts(envFile string) (isSafe bool) {
-	var found []string
-	isSafe = true
-	for _, s := range p.settings {
-		hosts, isData := p.hostsIn(s)
-		i := slices.IndexFunc(hosts, func(host string) bool { return !realdata.IsLocal(host) })
-		switch {
-		case i < 0, s.source == inEnvironment && !isData:
-		case s.source != envFile && p.settings.get(s.name) != s: // Spring always prefers a variable, and --env-file is there to replace .env
-		default:
-			found = append(found, fmt.Sprintf("%s names %s", s, strconv.Quote(hosts[i])))
-			isSafe = isSafe && (s.source != envFile || brokerIn(s) != "")
-		}
-	}
-	if found != nil {
-		p.Obstacles = append(p.Obstacles, text.JoinSome(found, maxListed, "other setting")+". Another host may be production. "+
-			"Put test servers on this machine into a file, remove "+FileName+", and give that file to init with --env-file")
-	}
-	return isSafe
-}
-
-const maxListed = 5
 
 func (p *Project) findBrokers() {
 	for _, s := range p.unused() {

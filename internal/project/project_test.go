@@ -34,7 +34,7 @@ func read(t *testing.T, files map[string]string, envFile string) (*Project, erro
 			t.Fatal(err)
 		}
 	}
-	return Read([]string{"./billing", "--name", "a: b #c"}, envFile)
+	return Read([]string{"./billing", "--name", "a: b #c"}, envFile, false)
 }
 
 // written returns the values of the scenario as a sweep reads them, and fails if it has the password.
@@ -50,7 +50,7 @@ func written(t *testing.T, p *Project) (values []string) {
 	if err != nil {
 		t.Fatalf("%v:\n%s", err, p.Scenario())
 	}
-	if got := s.Sweep["command"]; got != `./billing --name 'a: b #c'` {
+	if got := s.Sweep["command"]; p.unseenHost != "" && got != nil || p.unseenHost == "" && got != `./billing --name 'a: b #c'` {
 		t.Errorf("the command is %q", got)
 	}
 	for _, key := range sweepKeys[1:] {
@@ -116,7 +116,22 @@ func TestChoices(t *testing.T) {
 
 		"a profile's document": {
 			files: files{"environment": "SPRING_PROFILES_ACTIVE=a,prod", springFile + ".yml": "a: b\n---\nspring.config.activate.on-profile: prod\npay.url: https://pay.invalid"},
-			want:  []string{"env SERVER_PORT={port:web}"}, obstacle: `pay.url in src/main/resources/application.yml names "pay.invalid"`,
+			want:  []string{"env SERVER_PORT={port:web}"}, obstacle: `pay.url in src/main/resources/application.yml names "pay.invalid"`, missing: "remove the # before command",
+		},
+		"lower case": {
+			files: files{".env": "db_host=localhost\ndb_port=5432\ndb_name=shop"},
+			want:  []string{env, "dependency db_URL=postgres://localhost:5432/shop", "env db_host={db_URL.host}", "env db_port={db_URL.port}", "env db_name={db_URL.database}"},
+		},
+		"only libpq's name":     {files: files{".env": "PGDATABASE=shop"}, want: []string{env}, obstacle: "no setting names its server"},
+		"only the image's name": {files: files{".env": "POSTGRES_DB=shop"}, want: []string{env}, obstacle: "no setting names its server"},
+		"a name beside its URL": {files: files{".env": "POSTGRES_DB=shop\nSTORE=postgres://app@localhost/shop"}, want: []string{env, "dependency STORE"}},
+		"a host of .NET":        {files: files{".env": "Database__Host=db.invalid"}, obstacle: `"db.invalid"`},
+		"a host with a role":    {files: files{".env": "DB_HOST_WRITER=db.invalid"}, obstacle: `"db.invalid"`},
+		"Oracle":                {files: files{".env": "DB_URL=jdbc:oracle:thin:app/s3cret@db.invalid:1521/shop"}, obstacle: `"db.invalid"`},
+		"URLs in JSON":          {files: files{".env": `ES=["http://localhost:9200", "https://db.invalid:9200"]`}, obstacle: `"db.invalid"`},
+		"no hosts": {
+			files: files{".env": "POSTGRES_IMAGE=postgres:16\nRUN_AT=02:30\nBASIC_AUTH=admin:123456", "application.yml": "logging.level.org.web.server: DEBUG\neureka.instance-id: billing:8080"},
+			want:  []string{env, "env SERVER_PORT={port:web}"},
 		},
 		"a list of hosts":      {files: files{".env": "CASSANDRA_CONTACT_POINTS=a.invalid,b.invalid"}, obstacle: `"a.invalid"`},
 		"a host in JSON":       {files: files{".env": `DATABASES={"default":{"HOST":"db.invalid"}}`}, obstacle: `"db.invalid"`},
@@ -198,7 +213,7 @@ func TestArguments(t *testing.T) {
 		{[]string{"app.db"}, "app.db", "in a file"},
 		{[]string{"kafka.invalid:9093"}, "{brokers}", `an argument in the command names "kafka.invalid"`},
 	} {
-		p, err := Read(append([]string{"sh"}, c.args...), "")
+		p, err := Read(append([]string{"sh"}, c.args...), "", false)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -38,10 +38,13 @@ func (s setting) String() string { return s.key + " in " + s.source }
 // settings has those that win first.
 type settings []setting
 
-// get returns the setting that wins among some names, or the zero value.
+// get returns the setting that wins among some names, or the zero value. Another case counts last, because Pydantic and .NET ignore it.
 func (all settings) get(names ...string) setting {
 	for _, name := range names {
 		if i := slices.IndexFunc(all, func(s setting) bool { return s.name == name && s.value != "" }); i >= 0 {
+			return all[i]
+		}
+		if i := slices.IndexFunc(all, func(s setting) bool { return strings.EqualFold(s.name, name) && s.value != "" }); i >= 0 {
 			return all[i]
 		}
 	}
