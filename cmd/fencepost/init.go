@@ -19,6 +19,7 @@ import (
 func newInit() *cobra.Command {
 	var envFile string
 	var confines bool
+	var mayConnect []string
 	cmd := &cobra.Command{
 		Use:   "init [flags] -- PROGRAM ARG...",
 		Short: "Write fencepost.yaml for a first sweep of a consumer",
@@ -48,25 +49,32 @@ Exit codes:
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()
-			return writeScenario(ctx, cmd.OutOrStdout(), args, envFile, confines)
+			return writeScenario(ctx, cmd.OutOrStdout(), args, envFile, confines, mayConnect)
 		},
 	}
 	cmd.Flags().StringVar(&envFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
 	cmd.Flags().BoolVar(&confines, "confine", true, "let the program reach only the servers of its run, where that is possible")
+	cmd.Flags().StringArrayVar(&mayConnect, "may-connect", nil, "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable")
 	return cmd
 }
 
 var errScenarioExists = errors.New(project.FileName + " exists already: edit it, or remove it to begin again")
 
-func writeScenario(ctx context.Context, out io.Writer, command []string, envFile string, confines bool) error {
+func writeScenario(ctx context.Context, out io.Writer, command []string, envFile string, confines bool, mayConnect []string) error {
 	say := func(format string, args ...any) { fmt.Fprintln(out, text.PrintableLines(fmt.Sprintf(format, args...))) }
 	if _, err := os.Lstat(project.FileName); err == nil {
 		return errScenarioExists
+	}
+	if err := confine.CheckAddresses(mayConnect); err != nil {
+		return err
 	}
 	errConfine := confine.Check(command)
 	p, err := project.Read(command, envFile, confines && errConfine == nil)
 	if err != nil {
 		return err
+	}
+	for _, address := range mayConnect {
+		p.Allow(address, "from --may-connect")
 	}
 	say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
 	if confines && errConfine != nil {
@@ -95,7 +103,7 @@ func writeScenario(ctx context.Context, out io.Writer, command []string, envFile
 			say("%s", phrase.Indent("- "+sentence))
 		}
 	}
-	list("The program is confined, and cannot reach these servers:", p.Refused)
+	list("The program is confined, and cannot reach these servers (each flag is also a key of the file):", p.Refused)
 	list(heading, p.Obstacles)
 	say("\nBefore you run fencepost sweep:")
 	for _, sentence := range p.Missing {
@@ -120,7 +128,7 @@ func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
 	if err == nil {
 		start, err = sweep.StartOnce(ctx, o)
 	}
-	if r, ok := errors.AsType[*confine.Refusal](err); ok && r.IsFreeBroker && p.ListenInstead(r.To.String()) {
+	if r, ok := errors.AsType[*confine.Refusal](err); ok && r.IsFree && p.ListenInstead(r.To.String()) {
 		return startOnce(ctx, p)
 	}
 	switch {
@@ -131,10 +139,9 @@ func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
 		p.Obstacles = append(p.Obstacles, start.RealData...)
 		return nil
 	}
-	if !start.HasConnected && p.ListenInstead(start.UsualBroker) {
+	if !start.HasConnected && p.ListenInstead(p.TriedBroker(start)) {
 		return startOnce(ctx, p)
 	}
-	p.Refused = append(start.Refused, p.Refused...)
 	switch {
 	case start.HasExited:
 		p.Obstacles = append(p.Obstacles, phrase.WithOutput(fmt.Sprintf("it has exited with code %d instead of waiting for records", start.ExitCode), start.Output).Error())

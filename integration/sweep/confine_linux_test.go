@@ -201,13 +201,37 @@ func TestConfineInit(t *testing.T) {
 		address, call, _ := startStub(t)
 		dir := projectWith(t, "PAY=http://"+address+"\nREPORTS=postgres://app:s3cret@db.invalid/billing\nMONGO_HOST=localhost")
 		output, _ := inProject(t, dir, "init", "--", "bash", "-c", call+" && exec "+program+" relay {dir}")
-		wantMatches(t, output, `\n +confine: true `, `may-connect:\n +- `+address, `# +- REPORTS=`, `cannot reach these servers:\n.*db.invalid.*\n.*MongoDB`, "the program reads this topic")
+		wantMatches(t, output, `\n +confine: true `, `may-connect:\n +- `+address, `# +- REPORTS=`, `cannot reach these servers.*\n.*db.invalid.*\n.*MongoDB`, "the program reads this topic")
 		if err := os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl")); err != nil {
 			t.Fatal(err)
 		}
 		if output, code := inProject(t, dir, "sweep", "--list"); code != 0 || strings.Contains(output, "real data") {
 			t.Errorf("exit code %d:\n%s", code, output)
 		}
+	})
+	t.Run("a stub and a broker in the code", func(t *testing.T) {
+		t.Parallel()
+		address, call, _ := startStub(t)
+		broker := freeAddress(t)
+		script := commandtest.WriteFile(t, "start", call+" && KAFKA_BOOTSTRAP_SERVERS="+broker+" exec "+program+` relay "$FENCEPOST_DIR"`)
+		output, _ := inProject(t, projectWith(t, ""), "init", "--", "bash", script)
+		wantMatches(t, output, `# +- `+address, refused+address)
+		output, _ = inProject(t, projectWith(t, "BROKERS="+broker), "init", "--may-connect", address, "--", "bash", script)
+		wantMatches(t, output, `\n +listen: `+broker, "the program reads this topic")
+	})
+	t.Run("unix sockets with any name", func(t *testing.T) {
+		t.Parallel()
+		dir := confinedFolder(t) // the path of a socket has to be short
+		original := servertest.Redis(t, "--unixsocket", filepath.Join(dir, "cache.sock"))
+		l, err := net.Listen("unix", filepath.Join(dir, "log.sock"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		go http.Serve(l, http.NotFoundHandler()) //nolint:errcheck // it ends with the test
+		output, _ := inProject(t, dir, "init", "--", "sh", "-c", "redis-cli -s log.sock ping; redis-cli -s cache.sock -a '"+servertest.Password+"' incr starts")
+		wantMatches(t, output, refused+`/\S+/cache.sock, probably Redis`, "Protocol error")
+		wantChanged(t, original, false)
 	})
 	t.Run("a free address of Kafka", func(t *testing.T) {
 		t.Parallel()

@@ -2,15 +2,12 @@ package project
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -114,60 +111,4 @@ func (p *Project) GuardUsualBroker(address string) {
 		p.Obstacles = append(p.Obstacles, "a server listens at "+address+", and no setting names a broker. If that address is in the code, the program would consume the records there. "+
 			"Stop that server, or else remove "+FileName+" and run init with --confine=false")
 	}
-}
-
-// findLocalServers lets a confined program reach the stubs and registries on loopback that its settings name.
-func (p *Project) findLocalServers() {
-	var seen []string
-	for _, s := range p.unused() {
-		at, ok := p.localServerIn(s)
-		address := net.JoinHostPort(at.Host, at.Port)
-		if !ok || slices.Contains(seen, address) || len(seen) == maxLocalServers {
-			continue
-		}
-		seen = append(seen, address)
-		if !strings.HasPrefix(s.value, "http") { // STORE=localhost:7000 may be anything
-			ip, _ := netip.ParseAddrPort(strings.Replace(address, "localhost", "127.0.0.1", 1))
-			product, isFree := otherserver.Probe(context.Background(), ip)
-			if isFree {
-				p.suggest("may-connect", address, "if "+s.String()+" names neither a database nor a broker; nothing listens there now")
-				continue
-			}
-			if product != "" && product != otherserver.HTTPProduct {
-				p.keepOut(s.String() + " names " + product + " at " + address + ": give the program the run's own with dependency and env")
-				continue
-			}
-		}
-		p.Program.MayConnect = append(p.Program.MayConnect, address)
-		p.choose("may-connect", address, s.String()+" names this server; each run repeats its calls")
-	}
-}
-
-// maxLocalServers is the number of addresses that findLocalServers looks at.
-const maxLocalServers = 50
-
-var (
-	// relayName matches the settings of servers that lead to other servers.
-	relayName   = text.Regexp(`(?i)_PROXY$|^DOCKER_HOST$`)
-	otherBroker = text.Regexp(`(?i)amqp|rabbit|mqtt|nats|pulsar|stomp`)
-)
-
-// localServerIn returns the server on loopback that a setting names, unless its text shows a database or a broker.
-func (p *Project) localServerIn(s setting) (at realdata.Database, ok bool) {
-	at, ok = realdata.Locate(s.value)
-	if m := hostName().FindStringSubmatch(s.name); m != nil && !ok {
-		at, ok = realdata.Locate(net.JoinHostPort(s.value, p.partsOf(m[1]).port.value))
-	}
-	ip, _ := netip.ParseAddr(at.Host)
-	port, err := strconv.ParseUint(at.Port, 10, 16)
-	switch {
-	case !ok, err != nil, port == 0:
-	case at.Host != "localhost" && !ip.IsLoopback():
-	case at.Product != "", realdata.SchemeOf(s.name, "") != "": // ELASTICSEARCH_URL=http://localhost:9201
-	case brokerPort().MatchString(at.Port), otherBroker().MatchString(s.name + " " + s.value):
-	case relayName().MatchString(s.name):
-	default:
-		return at, true
-	}
-	return at, false
 }

@@ -27,6 +27,8 @@ func TestLocalServers(t *testing.T) {
 		"JOBS=amqp://" + address:                    false,
 		"QUEUE=" + fencepost.RunT(t).Addr():         false,
 		"STORE=127.0.0.1:" + servertest.FreePort(t): false,
+		"APIS=http://pay.invalid," + stub.URL:       true,
+		"DYNAMODB_ENDPOINT=" + stub.URL:             false,
 		"PAY=https://pay.invalid":                   false,
 	} {
 		if _, err := read(t, map[string]string{".env": dotEnv}, ""); err != nil {

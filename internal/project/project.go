@@ -120,7 +120,7 @@ func (p *Project) chooseCommand() {
 		p.Missing = append(p.Missing, "give the program a test server, because "+p.unseenHost+"; then remove the # before command")
 	}
 	if !slices.Equal(shown, p.Program.Command) {
-		p.Missing = append(p.Missing, "the command had a secret, which the file has as ***: move it to "+p.envFile+", and write $NAME in its place")
+		p.Missing = append(p.Missing, "the command had a secret, which the file has as ***: move it to "+p.envFile+`, and write "$NAME" in its place, outside single quotes`)
 	}
 }
 
@@ -239,6 +239,9 @@ func (p *Project) ListenInstead(address string) bool {
 // Learn adds what a start of the program has shown. start is nil if there was none.
 func (p *Project) Learn(start *sweep.Start) {
 	defer p.chooseCommand()
+	if start != nil {
+		p.learnRefusals(start)
+	}
 	if start == nil || !start.HasConnected {
 		p.guessTopics(start)
 		return

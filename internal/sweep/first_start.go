@@ -7,6 +7,7 @@ import (
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/otherserver"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -18,8 +19,8 @@ import (
 
 // A Start is what a program does when it is started without input.
 type Start struct {
-	RealData []string // the warnings about databases without a copy, because of which it was not started, or was stopped
-	Refused  []string // a sentence for each server that Confine has kept it from
+	RealData []string          // the warnings about databases without a copy, because of which it was not started, or was stopped
+	Refused  []confine.Refusal // each server that Confine has kept it from
 
 	HasConnected bool     // to the broker
 	Reads, Asks  []string // the topics that it has fetched from, and those that it has asked for
@@ -71,8 +72,9 @@ func StartOnce(ctx context.Context, o Options) (*Start, error) {
 	if err != nil {
 		return nil, s.redacted(s.spec.Policy.Explain(err))
 	}
-	for _, sentence := range r.Refused {
-		start.Refused = append(start.Refused, s.redact(sentence))
+	for _, refusal := range s.spec.Policy.Refusals() {
+		refusal.Text = s.redact(refusal.Text)
+		start.Refused = append(start.Refused, *refusal)
 	}
 	habits := r.Survey.Habits[s.spec.InstanceNames()[0]]
 	start.HasConnected, start.Reads, start.Asks, start.Listens = habits.Broker || len(r.Survey.Unknown) > 0, habits.Topics, r.Survey.Unknown, habits.Ports

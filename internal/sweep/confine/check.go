@@ -25,13 +25,13 @@ func CheckAddresses(all []string) error {
 	if len(all) > maxAddresses {
 		return fmt.Errorf("too many of --may-connect: want at most %d", maxAddresses)
 	}
-	for _, address := range all {
-		if strings.IndexAny(address, "/.@") == 0 {
+	for i, address := range all {
+		if strings.IndexAny(address, "/@") == 0 {
 			continue // a unix socket
 		}
 		host, port, _ := net.SplitHostPort(address)
 		if _, err := strconv.ParseUint(port, 10, 16); err != nil || port[0] == '0' || !validHost().MatchString(host) {
-			return errors.New("invalid --may-connect: want HOST:PORT such as localhost:8081, or the path of a unix socket")
+			return fmt.Errorf("invalid --may-connect, value %d: want HOST:PORT such as localhost:8081, or the absolute path of a unix socket", i+1)
 		}
 	}
 	return nil

@@ -41,7 +41,7 @@ type Run struct {
 
 // Allows decides a connection of a run, and records a refusal.
 func (p *Policy) Allows(run *Run, gate *process.Gate, to process.Destination) bool {
-	if isHarmless(to, run.Dir, run.Addresses()) && !p.RealData.HasSocket(to.Socket) {
+	if isHarmless(to, run.Dir, run.Addresses()) {
 		return true
 	}
 	p.mu.Lock()
@@ -64,7 +64,7 @@ func (p *Policy) Allows(run *Run, gate *process.Gate, to process.Destination) bo
 
 const dnsPort = 53
 
-// isHarmless reports whether a destination belongs to the run or to the system. It is pure.
+// isHarmless reports whether a destination belongs to the run, or is DNS. It is pure.
 func isHarmless(to process.Destination, dir string, own []string) bool {
 	if to.Unreadable != "" {
 		return false
@@ -79,23 +79,33 @@ func isHarmless(to process.Destination, dir string, own []string) bool {
 	if dir != "" && strings.HasPrefix(path.Clean(to.Socket), dir+"/") {
 		return true
 	}
-	if _, port, ok := strings.Cut(to.Socket, ".s.PGSQL."); ok { // --setup may have started it with -p {port}
-		return slices.Contains(own, "127.0.0.1:"+port)
-	}
-	return !realdata.IsDatabaseSocket(to.Socket) && !containerEngine().MatchString(path.Base(to.Socket))
+	_, port, isPostgres := strings.Cut(to.Socket, ".s.PGSQL.") // --setup may have started it with -p {port}
+	return isPostgres && slices.Contains(own, "127.0.0.1:"+port)
 }
 
 // search reports whether the user, --setup or the program itself accounts for a server.
 func (p *Policy) search(gate *process.Gate, to process.Destination) bool {
-	if !to.Address.IsValid() {
-		return slices.Contains(p.MayConnect, to.Socket)
+	if to.Unreadable != "" {
+		return false
+	}
+	if to.Socket != "" {
+		return !p.leadsToData(to) || slices.Contains(p.MayConnect, to.Socket) || gate.Serves(to)
 	}
 	if slices.ContainsFunc(p.MayConnect, func(entry string) bool {
 		return slices.Contains(resolve(entry, to.Address.Port()), canonical(to.Address))
 	}) {
 		return true
 	}
-	return gate.Serves(to.Address) || p.RealData.IsOfSetup(connectionTo(to))
+	return gate.Serves(to) || p.RealData.IsOfSetup(connectionTo(to))
+}
+
+// leadsToData reports whether a unix socket is that of a database or of a container engine. Most are the system's, such as that of the log.
+func (p *Policy) leadsToData(to process.Destination) bool {
+	if containerEngine().MatchString(path.Base(to.Socket)) {
+		return true
+	}
+	product, _ := p.RealData.DatabaseAt(context.Background(), connectionTo(to))
+	return product != ""
 }
 
 // lookupTimeout is short, because the program has just looked up the name.
@@ -133,5 +143,8 @@ func keyOf(to process.Destination) process.Destination {
 }
 
 func connectionTo(to process.Destination) realdata.Connection {
-	return realdata.Connection{Address: canonical(to.Address), Socket: to.Socket}
+	if to.Socket != "" {
+		return realdata.Connection{Socket: to.Socket, Process: process.ServerName(to)}
+	}
+	return realdata.Connection{Address: canonical(to.Address)}
 }

@@ -13,7 +13,7 @@ func TestHarmless(t *testing.T) {
 	for target, want := range map[string]bool{
 		"127.0.0.1:7000": true, "[::1]:7000": true, "0.0.0.0:7000": true, "[::ffff:127.0.0.1]:7000": true, "127.0.0.53:53": true,
 		"127.0.0.2:7000": false, "127.0.0.1:7001": false, "127.0.0.1:0": false,
-		"/dev/log": true, "@java_pid1": true, "/run-dir/redis.sock": true, "/run/.s.PGSQL.7000": true,
+		"/run-dir/redis.sock": true, "/run/.s.PGSQL.7000": true,
 		"/run/.s.PGSQL.5432": false, "/run/mysqld/mysqld.sock": false, "/run-dir/../redis.sock": false, "/run-dir2/redis.sock": false, "/run/docker.sock": false,
 	} {
 		to := process.Destination{Socket: target}

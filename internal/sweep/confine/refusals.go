@@ -16,10 +16,10 @@ import (
 
 // A Refusal is a server that the program has asked for in vain. As an error, it ends the sweep.
 type Refusal struct {
-	To           process.Destination // as it was first asked for
-	Text         string              // names the address, what probably listens there, and the flag to add
-	Database     string              // the product, or ""
-	IsFreeBroker bool                // it is a usual address of Kafka on this machine, and nothing listens there
+	To       process.Destination // as it was first asked for
+	Text     string              // names the address, what probably listens there, and the flag to add
+	Database string              // the product, or ""
+	IsFree   bool                // it is on loopback, and nothing listens there. If such a refusal ends the sweep, it has a port of Kafka
 
 	isFatal   bool
 	explained chan struct{} // is closed when the fields above are set
@@ -48,13 +48,15 @@ func (p *Policy) refuseLocked(run *Run, to process.Destination) {
 func (p *Policy) announce(r *Refusal) {
 	defer close(r.explained)
 	r.Text = text.Printable("the sweep has refused a connection to " + r.To.String() + ", " + p.explain(r))
-	if !r.isFatal {
+	switch {
+	case r.isFatal:
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.err = cmp.Or(p.err, error(r))
+	case r.IsFree: // another process of the program may be about to listen there
+	default:
 		p.Notice(r.Text)
-		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.err = cmp.Or(p.err, error(r))
 }
 
 // explain finds out what a refused server is, and returns the words that follow its address.
@@ -69,15 +71,19 @@ func (p *Policy) explain(r *Refusal) string {
 	c := connectionTo(r.To)
 	if name := p.RealData.DependencyAt(context.Background(), c); name != "" {
 		r.isFatal = true
-		return fmt.Sprintf("the original of --dependency %s. Let the program read that variable, or give it {%[1]s.host} and {%[1]s.port}. "+
+		return fmt.Sprintf("the original of --dependency %s. Let the program read that variable, and prefer it to .env, or give it {%[1]s.host} and {%[1]s.port}. "+
 			"If it needs something else at that server, %s, but it can then change the original", name, allow)
 	}
 	shown, isFree := otherserver.Probe(context.Background(), c.Address)
+	r.IsFree = isFree
 	if shown == otherserver.KafkaProduct || p.seemsBroker(c.Address, isFree) {
-		r.isFatal, r.IsFreeBroker = true, isFree
+		r.isFatal = true
 		advice := "probably another Kafka broker. Give each client the address in KAFKA_BOOTSTRAP_SERVERS, or {brokers}. "
 		if isFree {
 			return advice + "If the address is in the code, add --listen " + c.Address.String()
+		}
+		if c.Address.Addr().IsLoopback() {
+			advice += "If the address is in the code, stop that broker and add --listen " + c.Address.String() + ". "
 		}
 		return advice + "To let each run read and write the records there, " + allow
 	}

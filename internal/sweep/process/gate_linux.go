@@ -5,12 +5,9 @@ package process
 import (
 	"errors"
 	"net"
-	"net/netip"
 	"os"
 	"os/exec"
 	"runtime"
-	"slices"
-	"strings"
 	"sync"
 
 	"golang.org/x/sys/unix"
@@ -119,40 +116,6 @@ func (g *Gate) Close() {
 		close(g.onThread)
 		g.serving.Wait()
 	}
-}
-
-// Serves reports whether one of the programs, or another process with the tag, listens at an address.
-func (g *Gate) Serves(address netip.AddrPort) (serves bool) {
-	inodes := listenersAt(address)
-	if len(inodes) == 0 {
-		return false
-	}
-	f := &family{unrelated: olderThan(g.tag), selects: func(m member) bool {
-		_, isInSession := g.leaders.Load(m.session)
-		return isInSession || hasEntry(m.pid, g.tag)
-	}}
-	for _, m := range f.members() {
-		eachSocket(m, func(inode, _ string) { serves = serves || slices.Contains(inodes, inode) })
-	}
-	return serves
-}
-
-// listenersAt returns the inodes of the sockets that would accept a connection to an address.
-func listenersAt(address netip.AddrPort) (inodes []string) {
-	for _, c := range readTCPSockets() {
-		if !c.listens || c.local.Port() != address.Port() {
-			continue
-		}
-		if c.local == address || c.local.Addr().IsUnspecified() && isOfMachine(address.Addr()) {
-			inodes = append(inodes, c.inode)
-		}
-	}
-	return inodes
-}
-
-func isOfMachine(ip netip.Addr) bool {
-	all, _ := net.InterfaceAddrs()
-	return ip.IsLoopback() || slices.ContainsFunc(all, func(a net.Addr) bool { return strings.HasPrefix(a.String(), ip.String()+"/") })
 }
 
 // ProbeGate returns why this system has no gate, or nil. It lets one connection pass through a gate.

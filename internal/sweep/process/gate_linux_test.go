@@ -33,7 +33,7 @@ func TestGate(t *testing.T) {
 	for _, allows := range []bool{false, true} {
 		var asked atomic.Int32
 		g := openGate(t, func(g *Gate, to Destination) bool {
-			if to.Address == address && !g.Serves(address) {
+			if to.Address == address && !g.Serves(to) {
 				asked.Add(1)
 			}
 			return allows

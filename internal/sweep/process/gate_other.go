@@ -4,7 +4,6 @@ package process
 
 import (
 	"errors"
-	"net/netip"
 	"os/exec"
 )
 
@@ -21,6 +20,9 @@ func OpenGate(string, func(*Gate, Destination) bool) (*Gate, error) { return nil
 func (*Gate) Close() {}
 
 // Serves reports false.
-func (*Gate) Serves(netip.AddrPort) bool { return false }
+func (*Gate) Serves(Destination) bool { return false }
+
+// ServerName returns "".
+func ServerName(Destination) string { return "" }
 
 func (*Gate) start(cmd *exec.Cmd) error { return cmd.Start() }

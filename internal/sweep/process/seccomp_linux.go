@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"runtime"
 	"strconv"
 	"unsafe"
@@ -118,10 +120,7 @@ func (c *stoppedCall) destination() (to Destination, isChecked bool) {
 	var ip netip.Addr
 	switch binary.NativeEndian.Uint16(b[:]) {
 	case unix.AF_UNIX:
-		if b[pathAt] == 0 { // an abstract name
-			b[pathAt] = '@'
-		}
-		return Destination{Socket: unix.ByteSliceToString(b[pathAt:])}, true
+		return Destination{Socket: c.socketPath(b[pathAt:])}, true
 	case unix.AF_INET:
 		ip = netip.AddrFrom4([4]byte(b[ip4At:]))
 	case unix.AF_INET6:
@@ -131,4 +130,16 @@ func (c *stoppedCall) destination() (to Destination, isChecked bool) {
 	}
 	to.Address = netip.AddrPortFrom(ip, binary.BigEndian.Uint16(b[portAt:]))
 	return to, mayBeTCP(procPath(int(c.thread), "fd/"+strconv.Itoa(c.descriptor())))
+}
+
+// socketPath returns an absolute path, or an abstract name after an @.
+func (c *stoppedCall) socketPath(b []byte) string {
+	switch b[0] {
+	case 0:
+		return "@" + unix.ByteSliceToString(b[1:])
+	case '/':
+		return unix.ByteSliceToString(b)
+	}
+	dir, _ := os.Readlink(procPath(int(c.thread), "cwd"))
+	return filepath.Join(dir, unix.ByteSliceToString(b))
 }

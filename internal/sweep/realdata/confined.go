@@ -12,15 +12,7 @@ import (
 
 // This file has what --confine asks about a connection that has not been made.
 
-// IsDatabaseSocket reports whether a unix socket has the usual name of a database's.
-func IsDatabaseSocket(path string) bool { return bySocket(path) != nil }
-
-// HasSocket reports whether the URL of a database has the path of a unix socket, as in ?socket=/run/db.sock. path may be "".
-func (w *Watch) HasSocket(path string) (has bool) {
-	w.each(func(s *server) { has = has || s.namesSocket(path) })
-	return has
-}
-
+// namesSocket reports whether the URL has the path of a unix socket, as in ?socket=/run/db.sock.
 func (l location) namesSocket(path string) bool {
 	return path != "" && (strings.Contains(l.url, path) || strings.Contains(l.url, url.QueryEscape(path)))
 }

@@ -171,6 +171,7 @@ func (l location) server() string {
 type Connection struct {
 	Address netip.AddrPort
 	Socket  string // the path of a unix socket, in place of Address
+	Process string // the name of the one that listens at Socket, or ""
 	// Ask returns the product that the server has shown in its response to the sweep's ApiVersions request, or "". It may be nil.
 	Ask func() string
 }
@@ -190,7 +191,7 @@ func (c Connection) location() location {
 func identify(c Connection) (l location, isShared bool) {
 	l = c.location()
 	if c.Socket != "" {
-		l.product = bySocket(c.Socket)
+		l.product = cmp.Or(bySocket(c.Socket), byProcess(c.Process))
 		return l, l.product != nil // most sockets are the system's, such as that of the log
 	}
 	l.product = byPort(l.port)

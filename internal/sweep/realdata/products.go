@@ -64,6 +64,12 @@ func bySocket(socket string) *product {
 	return find(func(p *product) bool { return p.socket != "" && strings.Contains(path.Base(socket), p.socket) })
 }
 
+// byProcess returns the product of a process such as valkey-server, mariadbd or mongod.
+func byProcess(name string) *product {
+	begins := func(scheme string) bool { return strings.HasPrefix(name, strings.TrimSuffix(scheme, "db")) }
+	return find(func(p *product) bool { return p.socket != "" && slices.ContainsFunc(p.schemes, begins) })
+}
+
 // byVariable returns the product in the name of a variable such as REDIS_PORT or MONGO_PORT. It knows only those without copies, because the
 // others show themselves in a response.
 func byVariable(name string) *product {

@@ -11,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // WatchRealData sets RealData and Policy. Call it after Open.
@@ -27,6 +28,9 @@ func (s *Spec) WatchRealData(warn func(string), hold func()) {
 	s.RealData = realdata.Begin(p)
 	if s.Confine {
 		s.Policy = &confine.Policy{MayConnect: s.MayConnect, HasFixedBroker: s.Listen != "", RealData: s.RealData, Notice: warn}
+	}
+	if s.Confine && len(s.MayConnect) > 0 {
+		warn("each run repeats the program's calls to " + text.Printable(text.JoinAnd(s.MayConnect)) + ", which --may-connect allows")
 	}
 	for _, warning := range s.RealData.ReachableOriginals() {
 		warn(warning)
