@@ -84,10 +84,14 @@ func (c *consumer) poll() []*kgo.Record {
 
 func (c *client) fetch(topic string, from offsets, wait time.Duration) ([]*kgo.Record, offsets) {
 	resp, err := c.request(fetchRequest(c.world.topic(topic), from, wait))
-	if err != nil {
+	if err != nil && !errors.Is(err, kerr.UnknownServerError) { // that error is one of a single partition
 		return nil, nil
 	}
-	return recordsOf(resp, from)
+	records, next := recordsOf(resp, from)
+	if d := c.world.design; d != nil && d.DropsFetch && hasFailedPartition(resp) {
+		return nil, next
+	}
+	return records, next
 }
 
 func fetchRequest(topic string, from offsets, wait time.Duration) *kmsg.FetchRequest {

@@ -17,6 +17,7 @@ type design struct {
 	readModel
 	layout
 	memory
+	polls
 
 	Commits     commits
 	CommitEvery time.Duration // on a timer
@@ -102,6 +103,7 @@ const (
 	retriesAside   onFailure = "retries-aside"  // later, and commits meanwhile
 	retriesBehind  onFailure = "retries-behind" // after later records, and commits only then
 	retriesByTopic onFailure = "retry-topic"
+	rewinds        onFailure = "rewinds" // it leaves the poll, and seeks back
 	skipsFailure   onFailure = "skips"
 	movesFailure   onFailure = "dead-letter"
 	staysStuck     onFailure = "stuck"
@@ -158,6 +160,9 @@ func (d *design) flaws() (all []flaw) {
 		{"commits a retry that is not done", d.Retrier.commitsEarly()},
 		{"skips a failed write", d.OnFailure == skipsFailure && canFail},
 		{"drops the batch of a bad record", d.OnBad == dropsBatch && commits},
+		{"commits the highest finished offset", d.CommitsHighest},
+		{"rewinds only one partition", d.RewindsOne},
+		{"drops a Fetch with an error", d.DropsFetch},
 		{"begins at the end", d.Latest},
 		{"skips a failed dead letter", d.SkipsDeadLetter && commits},
 		{"two relays send the same rows", d.SharesOutbox},

@@ -162,8 +162,22 @@ func listSizes(r *rand.Rand, records int) []int {
 	return sizes
 }
 
-// in names a mistake or a unit among the services with one kind of layout.
-func in[T mistake | unit](kind layoutKind, name T) T { return T(fmt.Sprint(kind, ": ", name)) }
+// in names a mistake or a unit among the services of one kind, such as a layout.
+func in[T mistake | unit, K ~string](kind K, name T) T { return T(fmt.Sprint(kind, ": ", name)) }
+
+// scoreIn returns the score of a sweep, and also counts its verdict among the services of one kind.
+func scoreIn[K ~string](kind K, s *swept) score {
+	all := s.score()
+	for _, u := range []unit{correctPrograms, wrongPrograms} {
+		all.units[in(kind, u)] = all.units[u]
+	}
+	for _, m := range []mistake{correctFails, wrongPasses} {
+		for _, what := range all.found[m] {
+			all.add(in(kind, m), what)
+		}
+	}
+	return all
+}
 
 // layoutRun is the number of services with a layout in internal/testkit/README.md.
 const layoutRun = 200
@@ -196,15 +210,6 @@ func TestLayouts(t *testing.T) {
 	countMistakes(t, 16, layoutRun, layoutCeilings, func(t *testing.T, seed uint64) (*swept, score) {
 		d := layoutOf(seed)
 		s := sweepDesign(t, d, nil)
-		all := s.score()
-		for _, u := range []unit{correctPrograms, wrongPrograms} {
-			all.units[in(d.Layout, u)] = all.units[u]
-		}
-		for _, m := range []mistake{correctFails, wrongPasses} {
-			for _, what := range all.found[m] {
-				all.add(in(d.Layout, m), what)
-			}
-		}
-		return s, all
+		return s, scoreIn(d.Layout, s)
 	})
 }

@@ -27,6 +27,7 @@ type service struct {
 
 	open       []*kgo.Record // taken, and not done
 	taken      offsets       // after the last record that it has taken
+	finished   offsets       // after the highest record that is done
 	committed  offsets
 	buffer     []*kgo.Record
 	bufferedAt time.Time
@@ -34,6 +35,7 @@ type service struct {
 	workerDone signal
 	stopping   bool
 	isBroken   bool // see StaysBroken
+	mustRewind bool
 
 	known     map[string]bool // the customers of a join
 	knownUpTo offsets
@@ -47,7 +49,7 @@ type service struct {
 func newService(p *proc, start int) *service {
 	s := &service{
 		design: p.world.design, client: &client{proc: p}, start: start, input: ordersTopic,
-		taken: offsets{}, committed: offsets{}, known: map[string]bool{}, knownUpTo: offsets{0: 0}, retrying: map[string]int{},
+		taken: offsets{}, finished: offsets{}, committed: offsets{}, known: map[string]bool{}, knownUpTo: offsets{0: 0}, retrying: map[string]int{},
 	}
 	if s.ForgetsTable {
 		s.knownUpTo[0] = p.world.customersRead.Load()
@@ -148,6 +150,7 @@ func (s *service) release() {
 	s.awaitWorkers(0)
 	s.commit()
 	s.open, s.buffer, s.taken, s.committed = nil, nil, offsets{}, offsets{}
+	clear(s.finished)
 }
 
 // count is the second group.
@@ -182,7 +185,7 @@ func (s *service) handle(records []*kgo.Record) {
 	}
 	s.catchUp()
 	isDropped := false
-	for _, r := range records {
+	for i, r := range records {
 		s.open, s.taken[r.Partition] = append(s.open, r), r.Offset+1
 		switch o, ok := s.parse(r); {
 		case !ok && !isDropped:
@@ -202,6 +205,10 @@ func (s *service) handle(records []*kgo.Record) {
 			})
 		default:
 			s.collect(r)
+		}
+		if s.mustRewind {
+			s.rewind(records[i:])
+			return
 		}
 	}
 }
@@ -270,7 +277,9 @@ func (s *service) work(r *kgo.Record) {
 	for _, o := range s.ordersOf(r) {
 		s.bill(o)
 	}
-	s.done(r)
+	if !s.mustRewind {
+		s.done(r)
+	}
 }
 
 func (s *service) bill(o order) {
@@ -404,6 +413,8 @@ func (s *service) attempt(d *design, o order, write func() error) {
 		s.exit(1)
 	case retries, retriesLater:
 		retry()
+	case rewinds:
+		s.mustRewind = true
 	case retriesAside:
 		s.spawn(retry)
 	case retriesByTopic:
@@ -443,6 +454,7 @@ func (s *service) sendOutbox() {
 
 func (s *service) done(r *kgo.Record) {
 	s.open = slices.DeleteFunc(s.open, func(other *kgo.Record) bool { return other == r })
+	s.finished[r.Partition] = max(s.finished[r.Partition], r.Offset+1)
 	if s.Commits == afterRecord || s.Commits == oneShort {
 		s.commit()
 	}
@@ -474,6 +486,9 @@ func (s *service) commit() {
 func (s *service) nextOffsets() offsets {
 	if s.Commits == beforeWork || s.Commits == timerFetched {
 		return maps.Clone(s.consumer.positions)
+	}
+	if s.CommitsHighest {
+		return maps.Clone(s.finished)
 	}
 	next := maps.Clone(s.taken)
 	for _, r := range s.open {
