@@ -121,7 +121,7 @@ func TestParallelism(t *testing.T) {
 // TestGentleCells has sweeps that must not get the cells with a second instance, bad input and so on.
 func TestGentleCells(t *testing.T) {
 	usual := cell.Profile{Workload: cell.Workload{Produces: 3, Commits: 3}, Inputs: []string{"orders"}, Group: cell.DynamicGroup, Records: faults.EnoughRecords, Partitions: 2, HasWords: true}
-	const all = "pause handover join overtaken ahead alone tombstone garbage gaps"
+	const all = "partition-error pause handover join overtaken ahead alone tombstone garbage gaps mid-poll"
 	for name, c := range map[string]struct {
 		change    func(*cell.Profile)
 		selection Selection
@@ -130,14 +130,14 @@ func TestGentleCells(t *testing.T) {
 		"a member of a group":       {func(*cell.Profile) {}, Selection{}, all},
 		"kills are skipped":         {func(*cell.Profile) {}, Selection{Skip: []string{"kill"}}, ""},
 		"a real cluster":            {func(profile *cell.Profile) { profile.Upstream = true }, Selection{Only: []string{"*", "gaps"}}, "gaps"},
-		"one instance":              {func(profile *cell.Profile) { profile.Instances = 1 }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
-		"a static member":           {func(profile *cell.Profile) { profile.Group = cell.StaticGroup }, Selection{}, "overtaken ahead alone tombstone garbage gaps"},
+		"one instance":              {func(profile *cell.Profile) { profile.Instances = 1 }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"a static member":           {func(profile *cell.Profile) { profile.Group = cell.StaticGroup }, Selection{}, "partition-error overtaken ahead alone tombstone garbage gaps mid-poll"},
 		"no commits":                {func(profile *cell.Profile) { profile.Commits = 0 }, Selection{Only: []string{"handover", "join"}}, "handover"},
 		"two static members":        {func(profile *cell.Profile) { profile.Group, profile.Instances = cell.StaticGroup, 2 }, Selection{}, strings.Replace(all, "join", "join side-by-side", 1)},
-		"no group":                  {func(profile *cell.Profile) { profile.Group, profile.Commits = cell.NoGroup, 0 }, Selection{}, "tombstone garbage gaps"},
-		"an aggregate":              {func(profile *cell.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "pause handover join overtaken"},
-		"one partition":             {func(profile *cell.Profile) { profile.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps"},
-		"a member of a share group": {func(profile *cell.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps"},
+		"no group":                  {func(profile *cell.Profile) { profile.Group, profile.Commits = cell.NoGroup, 0 }, Selection{}, "partition-error tombstone garbage gaps mid-poll"},
+		"an aggregate":              {func(profile *cell.Profile) { profile.HasTotals, profile.HasWords = true, false }, Selection{}, "partition-error pause handover join overtaken mid-poll"},
+		"one partition":             {func(profile *cell.Profile) { profile.Partitions = 1 }, Selection{}, "pause overtaken ahead alone tombstone garbage gaps mid-poll"},
+		"a member of a share group": {func(profile *cell.Profile) { profile.Commits, profile.Acknowledges = 0, 3 }, Selection{}, "pause overtaken tombstone garbage gaps mid-poll"},
 	} {
 		profile := usual
 		c.change(&profile)

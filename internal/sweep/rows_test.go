@@ -59,8 +59,8 @@ func TestDecisionsAboutItems(t *testing.T) {
 		"both items are missing":                           {[]change{drops(items, "bolt-146"), drops(items, "bolt-169")}, cell.Lost, true, "(line 2): not in"},
 		"a missing item, uncommitted":                      {[]change{drops(items, "bolt-169"), commitsUpTo(0)}, cell.Undecided, false, "is not committed"},
 		"an item twice, and a missing one":                 {[]change{drops(items, "bolt-169"), addsItem("2", "bolt-146"), mayRepeatIn("items")}, cell.Undecided, false, `1 output is missing and 0 extra; a missing one has id "3" and name "bolt-169"`},
-		"an item twice":                                    {[]change{addsItem("2", "bolt-146")}, cell.Undecided, false, "0 outputs are missing and 1 extra"},
-		"an item twice, as is allowed":                     {[]change{addsItem("2", "bolt-146"), mayRepeatIn("items")}, cell.ExactlyOnce, false, ""},
+		"an item twice":                                    {[]change{addsItem("2", "bolt-146")}, cell.Duplicated, true, `written to table "items" again`},
+		"an item twice, as is allowed":                     {[]change{addsItem("2", "bolt-146"), mayRepeatIn("items")}, cell.Duplicated, false, ""},
 	})
 }
 

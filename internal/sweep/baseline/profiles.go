@@ -200,6 +200,9 @@ func profileOf(s *spec.Spec, program spec.ProgramKind, r *recording.Recording) c
 			}
 		}
 	}
+	if profile.Partitions > 1 {
+		profile.Shares = cell.SharesOf(s.Input, r.Fed)
+	}
 	if program.KeepsRunning() {
 		profile.Produces = 0
 		for _, topic := range profile.Outputs {

@@ -60,6 +60,9 @@ func (b *Baseline) FindSteps(probe *recording.Recording) {
 	for n := range profile.Kinds {
 		b.completeKind(&profile.Kinds[n])
 	}
+	if profile.LastWrite == nil {
+		profile.LastWrite = lastOfSeveralWrites(&profile.Kinds[0])
+	}
 }
 
 // isWrittenOnlyInProbe reports whether the probe run wrote the kind's record, but the reference run did not.

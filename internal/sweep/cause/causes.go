@@ -78,7 +78,7 @@ func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
 	if e.isGuess() && !e.IsLoss() && !mayHaveRepeated {
 		return e.CauseOfDifference() // a wrong amount may look like a duplicate, but nothing was done twice
 	}
-	if c := e.passedInRetryTopic(); c != nil {
+	if c := cmp.Or(e.passedInRetryTopic(), e.droppedWithPoll()); c != nil {
 		return c
 	}
 	if e.IsLoss() && e.hasSeveralGroups() {

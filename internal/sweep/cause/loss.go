@@ -364,6 +364,9 @@ func (e *Evidence) wentOn() *Cause {
 
 // committedEarly returns the cause for a program that commits an offset before the record's work is done.
 func (e *Evidence) committedEarly() *Cause {
+	if c := e.Overtaken(); c != nil {
+		return c
+	}
 	c, done := &Cause{Mistake: CommitsEarly, Mark: "too early"}, phrase.SinkName(e.Finding.Sink)+" had the output"
 	switch t := &e.Rec.Trace; {
 	case e.sink != compare.TopicSink:

@@ -16,6 +16,8 @@ const (
 	Overwrites         Mistake = "overwrites"
 	RetriesLate        Mistake = "retries-late"
 	DropsBatch         Mistake = "drops-batch"
+	DropsPoll          Mistake = "drops-poll"
+	DropsFetch         Mistake = "drops-fetch"
 	DropsDeadLetter    Mistake = "drops-dead-letter"
 	RejectsRecord      Mistake = "rejects-record"
 	ReadsAborted       Mistake = "reads-aborted"
@@ -56,11 +58,12 @@ func (m Mistake) IsOfHandler() bool {
 }
 
 // A Reach says how much of its mistake an advice cures. A finding has the advice that reaches furthest.
-type Reach uint8
+type Reach int8
 
 // The reaches.
 const (
-	Everywhere  Reach = iota
-	InTopics          // and in no store
-	AtThisFault       // only
+	AlsoInPools Reach = iota - 1 // where records do not finish in order
+	Everywhere
+	InTopics    // and in no store
+	AtThisFault // only
 )

@@ -12,6 +12,8 @@ var phrases = map[Mistake]string{
 	Overwrites:         "overwrites newer work after a pause",
 	RetriesLate:        "retries a record after a newer one",
 	DropsBatch:         "drops good records together with a bad one",
+	DropsPoll:          "drops the rest of a poll after a failure",
+	DropsFetch:         "drops the records of a poll that has an error",
 	DropsDeadLetter:    "goes on when a dead letter is not stored",
 	RejectsRecord:      "rejects a record after a failure",
 	ReadsAborted:       "reads aborted transactions",

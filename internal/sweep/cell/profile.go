@@ -22,6 +22,10 @@ type Profile struct {
 	Data   []string // the fields that get no kinds although they have few values, see kinds.Choice
 	Writes []Step   // each that both runs without faults make
 
+	LastWrite *LastWrite // or nil
+	BulkCalls []string   // the dependencies that get several records in one call
+	Shares    Shares
+
 	Records    int // of the input
 	Leading    int // how many of them precede the first record with all effects
 	Partitions int // of the input topic with the most
@@ -69,6 +73,13 @@ type Overwrite struct {
 	Older, Newer int
 	Until        int // the longest prefix that has the rows of the newer
 	Sink         string
+}
+
+// A LastWrite is the last of several writes for one record. Its Nth is more than 1 if the record has several items.
+type LastWrite struct {
+	Step
+	Name   string // of the record, see Kind
+	Record int
 }
 
 // A Membership says whether a program subscribes as a member of a group.

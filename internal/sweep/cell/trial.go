@@ -87,6 +87,15 @@ func (t Target) Trial(phase, fault string, action Action, at position) Trial {
 	return Trial{Cell: New(t.Api, phase, fault, at.name, point.Rule(action)), Point: point, Action: action}
 }
 
+// AtNth returns a trial at the nth of the requests to the broker whose first it hits. It does not change a trial at a call.
+func (t Trial) AtNth(n int) Trial {
+	if t.Point.Requests != "" {
+		t.Point.Requests += position{nth: n}.condition()
+		t.Cell = New(t.API, t.Phase, t.Fault, t.Position, t.Point.Rule(t.Action))
+	}
+	return t
+}
+
 // Trials returns the cells for the first, the middle and the last request. The broker starts with their rules, unless the script has to feed
 // the leading records first.
 func (pr *Profile) Trials(t Target, phase, fault string, action Action) (all []Trial) {

@@ -332,7 +332,7 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 			t.values.explain(d[WrongValue], dead)
 		}
 		if m := r.multisets[sink.Name]; m != nil {
-			m.addLost(run[sink.Name], d)
+			m.addItems(run[sink.Name], d)
 		}
 		r.relocate(d, dead, moreDead, HasValue, Moved)
 		r.relocate(d, waiting, moreWaiting, HasOther, Waiting)

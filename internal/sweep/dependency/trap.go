@@ -46,6 +46,7 @@ type Trap struct {
 	seen   int   // calls of its shape; the same
 	call   *call // that it first sprang on; the same
 	conn   int   // 1 + the connection whose commit it waits for; the same
+	only   []int // see SpareOthers; the same
 
 	triggered, decided chan struct{}
 	decide             sync.Once
@@ -87,6 +88,9 @@ func (l *callLog) matchLocked(c *Call) (match *Trap) {
 
 // counts reports whether a call counts for the trap's point.
 func (t *Trap) counts(c *Call) bool {
+	if t.spares(c) {
+		return false
+	}
 	if t.point.EndOf == "" {
 		return t.point.matches(c)
 	}
@@ -94,6 +98,21 @@ func (t *Trap) counts(c *Call) bool {
 		t.conn = c.Conn + 1
 	}
 	return t.conn == c.Conn+1 && c.Txn == database.Commits
+}
+
+// SpareOthers makes a lasting trap ignore the calls that name only other input records than the call on which it was triggered.
+func (t *Trap) SpareOthers() {
+	inputs := t.Call().Inputs
+	t.log.mu.Lock()
+	defer t.log.mu.Unlock()
+	t.only = inputs
+}
+
+func (t *Trap) spares(c *Call) bool {
+	if len(t.only) == 0 || len(c.Inputs) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(c.Inputs, func(input int) bool { return slices.Contains(t.only, input) })
 }
 
 // Triggered is closed when the fault has happened, or the call is held.

@@ -26,6 +26,7 @@ var table = []*Fault{
 	disconnectFault,
 	outageFault,
 	onePartitionFault,
+	partitionErrorFault,
 	endTxnErrorFault,
 	endTxnDisconnectFault,
 	loseFault,
@@ -53,6 +54,7 @@ var table = []*Fault{
 	responseFault,
 	callOutageFault,
 	deadlockFault,
+	midPollFault,
 	retryTopicFault,
 	lateRetryFault,
 	twiceFault,
@@ -181,7 +183,7 @@ func RulesOf(b *baseline.Baseline, c cell.Cell) *judge.Rules {
 		rules.Aim, rules.Cause, rules.Judge, rules.Notes = f.Aim, f.Cause, f.Judge, f.Notes
 		rules.IsLenient, rules.Breaks = f.IsLenient(c), f.Breaks
 	}
-	if isOfFurtherKind(c) {
+	if isOfFurtherKind(c) && rules.Breaks == nil {
 		rules.Breaks = damage
 	}
 	return rules

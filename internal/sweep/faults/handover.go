@@ -6,13 +6,14 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
-	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 const faultHandover = "handover"
+
+const staleCache = "a cache that is stale after a rebalance"
 
 // handoverFault moves partitions to a second instance and back, and then lets the group rebalance. A cooperative member that is alone never
 // gives a partition up.
@@ -34,7 +35,13 @@ func whyNoHandover(profile *cell.Profile, what string) []cell.Untried {
 		return whyOneInstance(profile)
 	case whyNoRebalance(profile) != "":
 		return cell.NotTried(what, whyNoRebalance(profile), "")
-	case profile.Partitions < 2:
+	}
+	return whyOnePartition(profile, what)
+}
+
+// whyOnePartition says what a second partition would show, or returns nil if the input has several.
+func whyOnePartition(profile *cell.Profile, what string) []cell.Untried {
+	if profile.Partitions < 2 {
 		return cell.NotTried(what, "the input has one partition", "--topic "+profile.Inputs[0]+":2")
 	}
 	return nil
@@ -48,6 +55,11 @@ func handoverCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	if profile.Records < EnoughRecords {
 		few = cell.NotTried("a full buffer", "an input of "+text.Plural(profile.Records, "record")+" may hide a bug in a buffer", fmt.Sprint("--input with ", EnoughRecords))
 	}
+	if shares := profile.Shares; !shares.HasKeys {
+		few = append(few, cell.UsuallyNotTried(staleCache, "the records have no keys", "--input-key")...)
+	} else if shares.LacksKey {
+		few = append(few, cell.Untried{What: staleCache, Why: "each partition needs a key that comes early, in the middle and late in the input"})
+	}
 	return cell.Scripted("fetch", cell.After, faultHandover), few
 }
 
@@ -57,7 +69,7 @@ func playHandover(p *play.Player) {
 	p.Begin()
 
 	// The first instance works alone, so that it has something to forget.
-	alone, together := sharesOfHandover(p.Spec.Input, s.Input.Locations())
+	alone, together := p.Base.Profile.Shares.Alone, p.Base.Profile.Shares.Together
 	inMemory := min(together+records/2, records*9/10)
 	if profile := &p.Base.Profile; profile.HasSilentGroup || profile.DependsOnBatches { // earlier work would shift the batches, see joinFault
 		alone, together, inMemory = 0, records/4, records*3/4
@@ -84,27 +96,6 @@ func playHandover(p *play.Player) {
 	rebalance(p, max(1, inMemory))
 	p.AwaitGoal(pace.Handled)
 	p.Finish()
-}
-
-// sharesOfHandover returns after how many records the partitions leave, and after how many they come back. Each share is a fifth of the input. It
-// grows up to a third until each partition has had a record, and then one of the same keys again: only such a key is stale in a cache.
-func sharesOfHandover(in *spec.Input, at []trace.Location) (alone, together int) {
-	lacks, seen := map[trace.Partition]bool{}, map[string]bool{}
-	share := func(from int, counts func(key string) bool) (end int) {
-		for i := from; i < in.Len(); i++ {
-			lacks[at[i].Partition] = true
-		}
-		records := in.Len() - in.Lead
-		for end = from; end < from+records/3 && (end < from+records/5 || len(lacks) > 0); end++ {
-			if counts(string(in.Records[end].Key)) {
-				delete(lacks, at[end].Partition)
-			}
-		}
-		clear(lacks)
-		return end
-	}
-	alone = share(in.Lead, func(key string) bool { seen[key] = true; return true })
-	return alone, share(alone, func(key string) bool { return seen[key] })
 }
 
 // awaitSecondReads waits until a partition has moved to the second instance. Otherwise it abandons the cell.

@@ -25,18 +25,26 @@ var joinFault = &Fault{
 		if profile.Commits+profile.TxnCommits == 0 {
 			return nil, cell.NotTried(joinTried, whyNoCommit(profile), "")
 		}
-		// A group that only counts records may commit those that the worker still keeps for a full batch. They then look filtered out,
-		// and would be "not expected" when the join fills the batch.
-		if profile.HasSilentGroup {
-			return nil, cell.NotTried(joinTried, "one of its groups commits no offsets", "")
-		}
-		// The join shifts the batches, so that other updates stay unwritten in the end. If the program also commits one offset
-		// too few, nothing shows which they are, and the old rows would look like a loss.
-		if profile.DependsOnBatches {
-			return nil, cell.NotTried(joinTried, "its last records may wait for a full batch; set its batch size to 1", "")
+		if why := whyBatchesMustStay(profile, joinTried); why != nil {
+			return nil, why
 		}
 		return cell.Scripted("fetch", cell.After, faultJoin), nil
 	},
+}
+
+// whyBatchesMustStay returns why a program gets no fault that changes which records share a batch, or nil.
+func whyBatchesMustStay(profile *cell.Profile, what string) []cell.Untried {
+	// A group that only counts records may commit those that the worker still keeps for a full batch. They then look filtered out,
+	// and would be "not expected" when the fault fills the batch.
+	if profile.HasSilentGroup {
+		return cell.NotTried(what, "one of its groups commits no offsets", "")
+	}
+	// The fault shifts the batches, so that other updates stay unwritten in the end. If the program also commits one offset
+	// too few, nothing shows which they are, and the old rows would look like a loss.
+	if profile.DependsOnBatches {
+		return cell.NotTried(what, "its last records may wait for a full batch; set its batch size to 1", "")
+	}
+	return nil
 }
 
 // playJoin starts the second instance early and holds its join, because a JVM takes longer to start than the first instance takes for its work.

@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 )
 
 // callOutageFault lets one write to a dependency fail at every attempt. All other calls work, so the program can log in and store a dead letter.
@@ -25,6 +26,12 @@ var callOutageFault = &Fault{
 	Cause: func(e *cause.Evidence) *cause.Cause {
 		if !isCommittedPastFailure(e) || e.Rec.Life(e.Commit.Life).End == lifecycle.Exited {
 			return nil
+		}
+		if e.Path.Has((*story.Step).ChangedSink) && !e.Path.Has((*story.Step).IsFailedRequest) {
+			return nil // the attempts were those of another record, whose late retry may have overwritten this one
+		}
+		if c := e.Overtaken(); c != nil {
+			return c
 		}
 		c := cause.GivesUp(e.Rec, e.Commit.Seconds)
 		if c == nil {

@@ -1,8 +1,10 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/play"
@@ -16,7 +18,7 @@ const overtakenWrite = "a slow write that a commit overtakes"
 // the write is dropped.
 var overtakenFault = &Fault{
 	Name: faultOvertaken, Class: cell.ClassStop, Moment: "an offset was committed during a delay {}, and the program was killed", Tried: overtakenWrite,
-	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Breaks: losses,
+	Cells: overtakenCells, Script: playOvertaken, Slow: true, Lenient: always, Breaks: losses, Cause: causeOfOvertaken,
 	// In an application, the kill before a consumer's call waits for such a commit.
 	Applies: func(profile *cell.Profile) bool {
 		if profile.Request == nil {
@@ -41,13 +43,18 @@ func overtakenCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) 
 		return at.Writes && at == c.Points[slices.IndexFunc(c.Points, func(p dependency.Point) bool { return p.Writes })]
 	}
 	all = append(all, profile.AtCalls(cell.Before, faultOvertaken, cell.Withhold, isFirstWrite)...)
-	if hidden := profile.HiddenCalls(); all == nil && hidden != nil {
-		return nil, cell.NotTried(overtakenWrite, hidden[0].Why, "")
-	}
 	if all == nil {
-		return nil, profile.WhyNoHold(overtakenWrite)
+		return nil, whyNoWrite(profile, overtakenWrite)
 	}
 	return all, nil
+}
+
+// whyNoWrite says why the sweep sees no write that a fault could hit.
+func whyNoWrite(profile *cell.Profile, what string) []cell.Untried {
+	if hidden := profile.HiddenCalls(); hidden != nil {
+		return cell.NotTried(what, hidden[0].Why, "")
+	}
+	return profile.WhyNoHold(what)
 }
 
 func whyNoCommit(profile *cell.Profile) string {
@@ -62,6 +69,13 @@ func whyNoCommit(profile *cell.Profile) string {
 	return "it commits no offsets"
 }
 
+func causeOfOvertaken(e *cause.Evidence) *cause.Cause {
+	if isAtLastWrite(e.Rec.Cell) {
+		return cmp.Or(e.Overtaken(), e.BetweenWrites())
+	}
+	return e.Overtaken()
+}
+
 // playOvertaken holds the write of a record, and kills the program if it commits the record meanwhile, as with enable.auto.commit=true.
 func playOvertaken(p *play.Player) {
 	s := p.Stage
@@ -70,6 +84,7 @@ func playOvertaken(p *play.Player) {
 	if p.Failed() {
 		return
 	}
+	p.FeedOvertakers(input)
 	hold := min(max(p.Base.Pace.CommitTime(), p.Spec.Timers.Hold), p.Spec.Timers.Silent)
 	isPassed := p.AwaitCommit(s.Input.Locations()[input], hold)
 	if isPassed && p.Rec.Restarts == 0 { // after a restart, the commit may be that of a process which has made the write itself

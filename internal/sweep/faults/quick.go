@@ -85,6 +85,10 @@ func findsMostInService(t cell.Trial, plan []cell.Trial) bool {
 		return slices.ContainsFunc(plan, func(other cell.Trial) bool { return other.Process == t.Process && other.Matches(pattern) })
 	}
 	switch {
+	case t.Fault == faultMidPoll:
+		return true
+	case isAtLastWrite(t.Cell):
+		return t.Fault != faultOvertaken
 	case isNamedAfterDependency(t):
 		return isQuickAtCall(t)
 	case t.Matches("offset_commit/after/kill"): // a held write finds the same, if the sweep sees one

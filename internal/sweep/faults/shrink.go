@@ -17,6 +17,9 @@ func AloneAt(t cell.Trial, record lists.Position, b *baseline.Baseline) (_ cell.
 	if f.TwoInstances || f.Follows != nil || t.InputEnd > 0 || !isAtCall && !isAtRequest {
 		return t, false
 	}
+	if f == midPollFault {
+		return t, false
+	}
 	n := max(b.Profile.Leading, b.Spec.Input.Lead)
 	if record.IsSet() {
 		n = record.Index()

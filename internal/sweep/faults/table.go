@@ -27,7 +27,7 @@ func Plan(profile *cell.Profile) (all []cell.Trial, left []cell.Untried) {
 		}
 	}
 	for _, part := range profile.Parts() {
-		for _, t := range kindCells(part) {
+		for _, t := range slices.Concat(kindCells(part), lastWriteCells(part)) {
 			t.Process = part.Process.Name
 			all = append(all, t)
 		}
@@ -61,6 +61,9 @@ func leftForAll(profile *cell.Profile) (left []cell.Untried) {
 	if profile.Requests != nil {
 		return append(whyNotTwice(profile), cell.Untried{What: "direct calls between your processes", Why: "only calls to Kafka and to a dependency get faults", IsUsual: true})
 	}
+	for _, name := range profile.BulkCalls {
+		left = append(left, cell.Untried{What: "an error for a single item of a call to " + name, Why: "a call with several records fails only as a whole"})
+	}
 	// Only the first process gets a second instance. For a further process that reads a topic, the function omitted says so.
 	for _, s := range profile.Processes[min(1, len(profile.Processes)):] {
 		if len(s.Inputs) == 0 {
@@ -88,9 +91,11 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 		planned, _ := Plan(profile)
 		trials = append(trials, planned...)
 	}
-	// The plans above have no late retry and no deadlock, because those need two records for one row, or real SQL. They have an outage only at the first call.
+	// The plans above have no late retry and no deadlock, because those need two records for one row, or real SQL. They have no last write.
+	// They have an outage and mid-poll only at the first call.
 	trials = append(trials, cell.Scripted("produce", cell.Before, faultLateRetry)...)
-	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage} {
+	trials = slices.Concat(trials, cell.Scripted("produce", cell.Before, faultMidPoll), possibleLastWrites(dependencies))
+	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage, faultMidPoll} {
 		trials = append(trials, atAnyCall(fault, dependencies)...)
 	}
 	names := make(map[string]bool)
@@ -134,8 +139,11 @@ func PossibleRequestTrials(dependencies []string) []cell.Trial {
 }
 
 // MatchesKill reports whether a pattern matches a kill that stands for the lenient cell c.
-// For example, --allow kill=duplicated also allows duplicates after a pause.
+// For example, --allow kill=duplicated also allows duplicates after a pause. A plain failure stands for mid-poll, too.
 func MatchesKill(profile *cell.Profile, c cell.Cell, pattern string) bool {
+	if c.Fault == faultMidPoll && matchesPlainFailure(c, pattern) {
+		return true
+	}
 	if profile.Requests == nil {
 		// In a service, any kill at a Kafka request counts. Only those kills have a fault rule.
 		kills, _ := killCells(profile)
@@ -161,6 +169,9 @@ func CallOf(profile *cell.Profile, c cell.Cell) string {
 	}
 	if isAtStream(c) {
 		return profile.CallsTo(c.API).Streams[0].Text
+	}
+	if last := profile.LastWrite; last != nil && isAtLastWrite(c) && !last.IsProduce() {
+		return last.Text
 	}
 	points, n := profile.PointsOf(c)
 	if n == 0 { // calls are numbered from 1, so the cell is at no call

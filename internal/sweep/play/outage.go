@@ -16,8 +16,10 @@ func (p *Player) AwaitOutage() {
 	if p.Failed() {
 		return
 	}
-	inputs := p.Trap.(stage.CallTrap).Call().Inputs
-	if len(inputs) == 0 && p.Rec.Aimed.IsSet() {
+	trap := p.Trap.(stage.CallTrap)
+	inputs := trap.Call().Inputs
+	namesRecord := len(inputs) > 0
+	if !namesRecord && p.Rec.Aimed.IsSet() {
 		inputs = []int{p.Rec.Aimed.Index()}
 	}
 	isOpen := func(v *stage.Snapshot) bool {
@@ -27,6 +29,11 @@ func (p *Player) AwaitOutage() {
 		})
 	}
 	wasOpen := isOpen(p.Stage.Snapshot()) || p.Stage.Target == p.Stage.Reader && !p.Base.HasPolledTables() // a relay writes after the commit
+	// Later records can overtake only if the trap can tell their calls from the one that fails.
+	if wasOpen && namesRecord {
+		trap.SpareOthers()
+		p.FeedOvertakers(slices.Max(inputs))
+	}
 	p.outlast(func(v *stage.Snapshot) bool { return wasOpen && !isOpen(v) })
 }
 

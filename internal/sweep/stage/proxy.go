@@ -176,6 +176,8 @@ type CallTrap interface {
 	Call() dependency.Call
 	// Hits returns the number of calls that it has hit.
 	Hits() int
+	// SpareOthers lets the calls for other input records pass from now on.
+	SpareOthers()
 }
 
 type callTrap struct{ *dependency.Trap }

@@ -73,6 +73,17 @@ var causes = []claim{
 	says(`(committed|acknowledged) before (SINK had the output|the effect was stored)`, ofCommit(func(r record, c trace.Commit) bool {
 		return r.fetches != nil && !r.has(r.isToSink, r.owns, r.isStored, func(a trace.Act) bool { return a.Ended < c.Seconds })
 	})),
+	says(`committed when a later record had overtaken it`, ofCommit(func(r record, c trace.Commit) bool {
+		isLater := func(input int) bool { return r.Fed[input].Partition == r.Partition && r.Fed[input].Offset > r.Offset }
+		isForLater := func(a trace.Act) bool { return slices.ContainsFunc(a.Inputs, isLater) }
+		return r.has(isForLater, isWrite, between(0, c.Seconds)) && r.has(isRequest, r.mayOwn, after(c.Seconds))
+	})),
+	says(`committed between two of its writes`, ofCommit(func(r record, c trace.Commit) bool {
+		return r.has(r.mayOwn, r.isStored, between(0, c.Seconds)) && r.has(isWrite, r.mayOwn, after(c.Seconds))
+	})),
+	says(`committed without an attempt`, ofCommit(func(r record, _ trace.Commit) bool { return r.fetches != nil && !r.has(isRequest, r.owns) })),
+	says(`after another record of its poll had failed`, ofCommit(func(r record, c trace.Commit) bool { return r.failuresBefore(c) != nil })),
+	says(`after one partition of a Fetch had failed`, committedAfterAct(func(a trace.Act) bool { return a.Kind == trace.Fetched && a.Fault != "" })),
 	says(`committed after several attempts had failed`, ofCommit(func(r record, c trace.Commit) bool { return hasRepeat(r.failuresBefore(c)) })),
 	says(`committed between a failed call and its retry`, ofCommit(func(r record, c trace.Commit) bool {
 		return slices.ContainsFunc(r.failuresBefore(c), func(a trace.Act) bool {
@@ -112,6 +123,9 @@ var causes = []claim{
 	}),
 	says(`not written again after (a call|a write|its write) had failed`, ofRecord(func(r record) bool {
 		failures := actsOf(r.Recording, isRequest, hasFailed, func(a trace.Act) bool { return r.mayOwn(a) || r.words[1] != "its write" })
+		if failures != nil && !r.problem.Record.IsSet() && r.storesLess() {
+			return true // only a count shows the lost item, and the other items of its record follow the failure
+		}
 		return failures != nil && !r.then(failures[len(failures)-1:], r.isToSink, r.owns)
 	})),
 	says(`the next attempt skipped that work once NAME was stored`, ofRecord(func(r record) bool {

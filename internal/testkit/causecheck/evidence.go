@@ -93,6 +93,14 @@ func (e *evidence) isStored(a trace.Act) bool {
 	return a.Txn != trace.Inside || end.Txn == trace.Commits
 }
 
+// storesLess reports whether the output has got fewer writes than in a run without faults.
+func (e *evidence) storesLess() bool {
+	return slices.ContainsFunc(e.usual, func(r *recording.Recording) bool {
+		usual := &evidence{Recording: r, problem: e.problem}
+		return len(actsOf(e.Recording, e.isToSink, e.isStored)) < len(actsOf(r, usual.isToSink, usual.isStored))
+	})
+}
+
 // endOfTransaction returns the act that has ended the transaction of another, or the zero value.
 func endOfTransaction(r *recording.Recording, a trace.Act) trace.Act {
 	for _, end := range r.Acts {

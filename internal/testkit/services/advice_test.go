@@ -24,6 +24,9 @@ var advice = []struct {
 	{"check the result of each send before the commit", goesOnAfterFailure},
 	{"mark work as done only after the output is acknowledged", func(d *design) bool { return d.hasOutbox() && goesOnAfterFailure(d) }},
 	{"let the relay mark or delete a row only after", func(d *design) bool { return d.hasOutbox() && goesOnAfterFailure(d) }},
+	{"commit only up to the first unfinished record", func(d *design) bool { return d.CommitsHighest || commitsTooEarly(d) || d.OnFailure == retriesAside }},
+	{"after a failure, go on with the rest of the poll", func(d *design) bool { return d.RewindsOne }},
+	{"handle the records of a poll even if", func(d *design) bool { return d.DropsFetch }},
 	{"commit only what is done", commitsTooEarly},
 	{"handle the error of each record on its own", func(d *design) bool {
 		return d.OnBad == dropsBatch || d.OnBad == stopsAtBad && d.Commits == timerFetched
@@ -53,8 +56,10 @@ func goesOnAfterFailure(d *design) bool {
 	return d.OnFailure == skipsFailure || d.OnFailure == retriesAside
 }
 
-// commitsPastFailure includes a timer that commits while the service is still at a failed write.
-func commitsPastFailure(d *design) bool { return goesOnAfterFailure(d) || d.Commits == timerFetched }
+// commitsPastFailure includes a timer or another worker that commits while the service is still at a failed write.
+func commitsPastFailure(d *design) bool {
+	return goesOnAfterFailure(d) || d.Commits == timerFetched || d.CommitsHighest
+}
 
 func repeatsWork(d *design) bool { return !d.dropsRepeats() && d.Commits != inTransaction }
 

@@ -64,7 +64,7 @@ func TestBaseline(t *testing.T) {
 	t.Run("a bug that shows only in the second run is not gone", func(t *testing.T) {
 		r := sweepDesign(t, plain(design{Key: true}), func(o *sweep.Options) {
 			o.Only, o.Earlier, o.Parallel = cells[:1], saved, 1
-			withBugIn(o, plain(skips), 9) // after three runs without faults and four cells
+			withBugIn(o, plain(skips), 12) // after three runs without faults and eight cells
 		})
 		if r.Changes.Count(result.StillThere) != 1 {
 			t.Error(r)
@@ -107,7 +107,7 @@ func TestRepeat(t *testing.T) {
 
 func TestList(t *testing.T) {
 	r := sweepDesign(t, plain(design{Latest: true}), func(o *sweep.Options) { o.List = true })
-	for _, want := range []string{"has 24 cells; none was run", "compared   calls POST /charges", `the connection was cut after "POST /charges"`} {
+	for _, want := range []string{"has 25 cells; none was run", "compared   calls POST /charges", `the connection was cut after "POST /charges"`} {
 		if !r.Passed() || len(r.Cells) > 0 || !strings.Contains(r.String(), want) {
 			t.Fatalf("want %q:\n%s", want, r)
 		}

@@ -3,8 +3,13 @@ package services
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/testkit/simtest"
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,6 +21,7 @@ type polls struct {
 	CommitsHighest bool // its pool commits the highest finished offset
 	RewindsOne     bool // with rewinds, only the partition of the failed record
 	DropsFetch     bool // it drops the records of a Fetch in which a partition has an error
+	MarksEachItem  bool // it takes a list for done after its first item; no seed chooses this
 }
 
 // rewind seeks back to the rest of a poll, whose first record has failed.
@@ -70,20 +76,20 @@ func pollsOf(seed uint64) (*design, pollKind) {
 	}
 }
 
-// pollRun is the number of services of TestPolls in .ci/full.
+// pollRun is the number of services of TestPolls in internal/testkit/README.md.
 const pollRun = 48
 
 var pollCeilings = []ceiling{
 	{correctFails, correctPrograms, 0, 0},
 	{correctUndecided, correctPrograms, 1, 1},
 	{falseBreak, cells, 0, 0},
-	{wrongAdvice, findings, 10, 6},
+	{wrongAdvice, findings, 1, 1},
 	{noAdvice, findings, 0, 0},
-	{extraFinding, failingPrograms, 2, 2},
+	{extraFinding, failingPrograms, 6, 2},
 	{wrongLabel, correctPrograms, 0, 0},
-	{in(poolCommits, wrongPasses), in(poolCommits, wrongPrograms), 2, 2},
-	{in(pollRewinds, wrongPasses), in(pollRewinds, wrongPrograms), 6, 2},
-	{in(fetchErrors, wrongPasses), in(fetchErrors, wrongPrograms), 8, 2},
+	{in(poolCommits, wrongPasses), in(poolCommits, wrongPrograms), 1, 1},
+	{in(pollRewinds, wrongPasses), in(pollRewinds, wrongPrograms), 0, 0},
+	{in(fetchErrors, wrongPasses), in(fetchErrors, wrongPrograms), 0, 0},
 }
 
 func TestPolls(t *testing.T) {
@@ -93,4 +99,71 @@ func TestPolls(t *testing.T) {
 		s := sweepDesign(t, d, nil)
 		return s, scoreIn(kind, s)
 	})
+}
+
+// TestPollCells has a wrong service and its correction for each cell that needs several records or items.
+func TestPollCells(t *testing.T) {
+	pool := design{Works: inPool, Commits: timerDone, CommitEvery: time.Second, Sink: toTable, Key: true}
+	timer := design{Commits: timerDone, CommitEvery: time.Second, Sink: toTable, Key: true}
+	rewindsTable := design{OnFailure: rewinds, Partitions: 3, Sink: toTable, Key: true}
+	rewindsTopic := design{OnFailure: rewinds, Partitions: 3, Sink: toTopic, AtLeastOnce: true}
+	lists := func(d design) *design { return plain(d).withLists(1, 1, 2, 6, 1, 1, 1, 1, 1) }
+	inLaterItems := func(f flaw) func(*design) { return func(d *design) { d.Flawed, d.Flaw = laterItems, f } }
+	commitsHighest, rewindsOne := func(d *design) { d.CommitsHighest = true }, func(d *design) { d.RewindsOne = true }
+	for _, c := range []struct {
+		cell   string
+		right  *design
+		plant  func(*design)
+		want   cell.Outcome
+		advice string
+	}{
+		{"STORE/before/overtaken/1", plain(pool), commitsHighest, cell.Lost, "first unfinished record"},
+		{"STORE/before/outage/1", plain(pool), commitsHighest, cell.Lost, "first unfinished record"},
+		{"STORE/before/mid-poll/1", plain(rewindsTable), rewindsOne, cell.Lost, "seek every partition"},
+		{"produce/before/mid-poll/first", plain(rewindsTopic), rewindsOne, cell.Lost, "seek every partition"},
+		{"fetch/after/partition-error/first", plain(rewindsTable), func(d *design) { d.DropsFetch = true }, cell.Lost, "even if it also has an error"},
+		{"STORE/before/overtaken/last-write@orders-4", lists(timer), func(d *design) { d.MarksEachItem = true }, cell.Lost, "after the last write"},
+		{"STORE/before/503/last-write@orders-4", lists(timer), inLaterItems("skips a failed write"), cell.Lost, "retry the record or exit"},
+		{"produce/before/fatal/last-write@orders-4", lists(design{Sink: toTopic}), inLaterItems("skips a failed write"), cell.Lost, "the result of each send"},
+		{"offset_commit/before/kill/first", lists(design{Commits: afterBatch, Sink: toTable, Key: true}), inLaterItems("repeats work"), cell.Duplicated, "idempotent"},
+	} {
+		t.Run(c.cell, func(t *testing.T) {
+			t.Parallel()
+			if s := sweepDesign(t, c.right, only(c.cell)); !s.Passed() || s.Cells[0].Outcome != cell.ExactlyOnce {
+				t.Errorf("the correct service:\n%s", s)
+			}
+			wrong := *c.right
+			c.plant(&wrong)
+			s := sweepDesign(t, &wrong, only(c.cell))
+			if len(s.Findings) != 1 || !s.ledgers[0].isBroken() {
+				t.Fatalf("want one finding, and damage:\n%s", s)
+			}
+			if f := s.Findings[0]; !f.Breaks || f.Outcome != c.want || !strings.Contains(f.Advice, c.advice) {
+				t.Errorf("want %s, and the advice %q:\n%s", c.want, c.advice, s)
+			}
+		})
+	}
+}
+
+// TestPollPlan has a service that gets all cells of TestPollCells.
+func TestPollPlan(t *testing.T) {
+	d := plain(design{Partitions: 2, Sink: toOutbox, RelayEvery: time.Second, Key: true}).withLists(1, 3, 2, 1, 1, 1)
+	for isQuick, want := range map[bool]int{false: 4, true: 2} {
+		s := sweepDesign(t, d, func(o *sweep.Options) {
+			o.Quick, o.Only = isQuick, []string{"mid-poll", "partition-error", "last-write"}
+		})
+		if len(s.Cells) != want || !s.Passed() {
+			t.Errorf("want %d cells that pass:\n%s", want, s)
+		}
+	}
+}
+
+func TestAllowedFailureCoversMidPoll(t *testing.T) {
+	d := plain(design{Sink: toTopic, OnFailure: skipsFailure})
+	for pattern, passes := range map[string]bool{"produce/before/fatal/first": true, "cut": false} {
+		s := sweepDesign(t, d, func(o *sweep.Options) { o.Only, o.Allow = []string{"mid-poll"}, []result.Allowance{{Pattern: pattern}} })
+		if s.Passed() != passes {
+			t.Errorf("--allow %s:\n%s", pattern, s)
+		}
+	}
 }

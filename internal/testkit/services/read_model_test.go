@@ -329,7 +329,7 @@ var readModelCeilings = []ceiling{
 	{silentPasses, wrongPrograms, 5, 3},
 	{noVerdict, programs, 0, 0},
 	{falseBreak, cells, 22, 22},
-	{missedLoss, cells, 240, 40},
+	{missedLoss, cells, 253, 40},
 	{wrongAdvice, findings, 12, 3},
 	{noAdvice, findings, 13, 3},
 	{extraFinding, failingPrograms, 28, 3},

@@ -276,6 +276,9 @@ func (s *service) work(r *kgo.Record) {
 	}
 	for _, o := range s.ordersOf(r) {
 		s.bill(o)
+		if s.MarksEachItem {
+			s.done(r)
+		}
 	}
 	if !s.mustRewind {
 		s.done(r)

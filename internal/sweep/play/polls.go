@@ -1,0 +1,61 @@
+package play
+
+import (
+	"slices"
+
+	"github.com/fencepostmq/fencepost/internal/sweep/cell"
+	"github.com/fencepostmq/fencepost/internal/sweep/stage"
+)
+
+// This file feeds the records that the program has together with the one that a fault hits.
+
+// FeedPoll arms the trap of the cell, and feeds records until there are n, so that one Fetch returns them all.
+func (p *Player) FeedPoll(n int) {
+	if profile := &p.Base.Profile; profile.Partitions > 1 && !profile.IsShareConsumer() {
+		// A Fetch that waits at the broker would return as soon as one partition has records.
+		fetches := "fetch" + cell.TopicCondition(profile.Inputs) + " times=all name=sweep-poll"
+		hold := p.Stage.Arm(cell.Point{Phase: cell.Before, Requests: fetches}, cell.Hold)
+		if p.Failed() {
+			return
+		}
+		defer hold.Release()
+		p.AwaitFor(p.Spec.Timers.Stalled, func(*stage.Snapshot) bool { return hold.Fired() > 0 })
+	}
+	p.Arm()
+	p.Stage.Input.Feed(n)
+}
+
+// overtakers is the number of records that FeedOvertakers feeds. One is not enough, because a pool may give it to the busy worker.
+const overtakers = 4
+
+// FeedOvertakers feeds the next records of a record's partition, while its write is held or fails.
+func (p *Player) FeedOvertakers(record int) {
+	at := p.Stage.Input.Locations()
+	end, found, limit := 0, 0, p.visibleUntil(record)
+	for next := record + 1; next < limit && found < overtakers; next++ {
+		if at[next].Partition == at[record].Partition {
+			end, found = next+1, found+1
+		}
+	}
+	p.Stage.Input.Feed(end)
+}
+
+// visibleUntil returns how many records can be fed without hiding the loss of one, as a newer price hides that of an older one.
+func (p *Player) visibleUntil(record int) int {
+	limit := p.Spec.Input.Len() - 1 // the last record shows that the program goes on after the fault
+	if p.Base.Profile.Overwritten == nil {
+		return limit
+	}
+	snapshots := p.Base.Stepwise
+	if snapshots.IsUnordered || !slices.Contains(snapshots.Singles(), record) {
+		return record + 1
+	}
+	for _, e := range snapshots.EffectsOf(record) {
+		limit = min(limit, e.Until)
+	}
+	end := record + 1
+	for end < limit && snapshots.Has(end+1) {
+		end++
+	}
+	return end
+}
