@@ -16,12 +16,12 @@ listener=("${java[@]}" -cp "$built/spring/jars/*:$built/spring/classes" billing.
 
 build_streams() { javac -cp "$cache/clients/java/jars/*" -d "$built/streams" "$here"/streams/*.java; }
 
-# install_jars DIR installs the libraries of the Maven project in DIR.
+# install_jars DIR [VERSION] installs the libraries of the Maven project in DIR. A VERSION sets its property tested.version, and gets its own directory.
 install_jars() {
-  local project=$here/$1 dir=$built/$1
+  local project=$here/$1 dir=$built/$1${2:+-$2}
   ! cmp -s "$project/pom.xml" "$dir/stamp" || return 0
   rm -rf "$dir"
-  mvn -q -B -Dmaven.repo.local="$cache/examples/m2" -f "$project" dependency:copy-dependencies -DoutputDirectory="$dir/jars"
+  mvn -q -B -Dmaven.repo.local="$cache/examples/m2" -f "$project" ${2:+"-Dtested.version=$2"} dependency:copy-dependencies -DoutputDirectory="$dir/jars"
   cp "$project/pom.xml" "$dir/stamp"
 }
 
