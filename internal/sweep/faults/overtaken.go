@@ -85,7 +85,8 @@ func playOvertaken(p *play.Player) {
 		return
 	}
 	p.FeedOvertakers(input)
-	hold := min(max(p.Base.Pace.CommitTime(), p.Spec.Timers.Hold), p.Spec.Timers.Silent)
+	// A timer may have been nearly due in the runs without faults, so the hold outlasts at least one that commits each second.
+	hold := min(max(p.Base.Pace.CommitTime(), 3*p.Spec.Timers.Hold), p.Spec.Timers.Silent)
 	isPassed := p.AwaitCommit(s.Input.Locations()[input], hold)
 	if isPassed && p.Rec.Restarts == 0 { // after a restart, the commit may be that of a process which has made the write itself
 		s.Target.Kill()
