@@ -307,7 +307,7 @@ func (e *Evidence) CauseOfDifference() *Cause {
 			Text: "another value in " + sink + ", after a call or a write had failed", Mistake: GoesOnWrongly,
 			Advice: "after a failure, work the record out again from its input, or exit: do not go on with a default, or with what the failed attempt has left",
 		}
-	case e.Finding.Kind == compare.WrongValue && e.isReadAgain():
+	case e.Finding.Kind == compare.WrongValue && e.isReadAgain() && !e.isWrittenOnlyAtFirst():
 		return &Cause{Text: "another value in " + sink + ", after input was read again"}
 	case e.Finding.Kind == compare.WrongValue:
 		return &Cause{Text: "another value in " + sink}
@@ -315,6 +315,22 @@ func (e *Evidence) CauseOfDifference() *Cause {
 		return &Cause{Text: "another last value in " + sink + ", which does not show whether input was lost or repeated; input with which the values only grow does"}
 	}
 	return &Cause{Text: "in " + sink + " only with the fault"}
+}
+
+// isWrittenOnlyAtFirst reports whether the record has its output from its first delivery, so that a later one explains nothing.
+func (e *Evidence) isWrittenOnlyAtFirst() bool {
+	if !e.Path.Has((*story.Step).ChangedSink) {
+		return false
+	}
+	deliveries := 0
+	for _, s := range e.Path.Steps {
+		if s.Role == story.Delivery {
+			deliveries++
+		} else if s.ToSink && deliveries > 1 {
+			return false
+		}
+	}
+	return true
 }
 
 // atDependency describes the fault of the cell if it has hit a call to a dependency, or returns "".
