@@ -24,6 +24,9 @@ type polls struct {
 	MarksEachItem  bool // it takes a list for done after its first item; no seed chooses this
 }
 
+// pollCells select the cells that need several records or items.
+var pollCells = []string{"mid-poll", "partition-error", "last-write"}
+
 // rewind seeks back to the rest of a poll, whose first record has failed.
 func (s *service) rewind(rest []*kgo.Record) {
 	failed := rest[0]
@@ -150,7 +153,7 @@ func TestPollPlan(t *testing.T) {
 	d := plain(design{Partitions: 2, Sink: toOutbox, RelayEvery: time.Second, Key: true}).withLists(1, 3, 2, 1, 1, 1)
 	for isQuick, want := range map[bool]int{false: 4, true: 2} {
 		s := sweepDesign(t, d, func(o *sweep.Options) {
-			o.Quick, o.Only = isQuick, []string{"mid-poll", "partition-error", "last-write"}
+			o.Quick, o.Only = isQuick, pollCells
 		})
 		if len(s.Cells) != want || !s.Passed() {
 			t.Errorf("want %d cells that pass:\n%s", want, s)

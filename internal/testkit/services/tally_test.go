@@ -29,6 +29,8 @@ const (
 	falseBreak       mistake = "cells that break although nothing is damaged"
 	falseKindBreak   mistake = "the same, among the cells of further kinds"
 	missedLoss       mistake = "cells that pass although an order is lost or half done"
+	missedPollLoss   mistake = "poll cells that pass although an order is lost"
+	missedOtherLoss  mistake = "other cells that pass although an order is lost"
 	missedRepeat     mistake = "cells that pass although an order is doubled"
 	missedAmount     mistake = "cells that pass although an amount is wrong"
 	undecided        mistake = "cells that are undecided"
@@ -73,7 +75,16 @@ func (s *swept) score() score {
 		all.add(falseClaim, line)
 	}
 	for i := range s.Cells {
-		all.add(s.ledgers[i].mistakeIn(&s.Cells[i]), s.Cells[i].Name()+"="+string(s.Cells[i].Outcome))
+		c := &s.Cells[i]
+		m, what := s.ledgers[i].mistakeIn(c), c.Name()+"="+string(c.Outcome)
+		all.add(m, what)
+		switch {
+		case m != missedLoss:
+		case slices.ContainsFunc(pollCells, c.Matches):
+			all.add(missedPollLoss, what)
+		default:
+			all.add(missedOtherLoss, what)
+		}
 	}
 	if s.Error != "" {
 		all.add(noVerdict, fmt.Sprintf("%.150q", s.Error))
