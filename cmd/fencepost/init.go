@@ -68,7 +68,10 @@ func writeScenario(ctx context.Context, out io.Writer, command []string, envFile
 	if err := confine.CheckAddresses(mayConnect); err != nil {
 		return err
 	}
-	errConfine := confine.Check(command)
+	var errConfine error
+	if confines {
+		errConfine = confine.Check(command)
+	}
 	p, err := project.Read(command, envFile, confines && errConfine == nil)
 	if err != nil {
 		return err
@@ -77,7 +80,7 @@ func writeScenario(ctx context.Context, out io.Writer, command []string, envFile
 		p.Allow(address, "from --may-connect")
 	}
 	say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
-	if confines && errConfine != nil {
+	if errConfine != nil {
 		say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", errConfine)
 		p.GuardUsualBroker("127.0.0.1:9092")
 	}

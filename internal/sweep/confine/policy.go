@@ -1,5 +1,6 @@
 // Package confine decides which servers a program may reach under --confine, and explains each refusal.
-// What is not known to be safe is refused. What probably listens at an address changes only the explanation, and whether the sweep goes on.
+// A TCP address is refused unless it is known to be safe. What probably listens there changes only the explanation, and whether the sweep goes on.
+// A unix socket is refused only if it seems to lead to a database or a container engine.
 package confine
 
 import (
