@@ -65,7 +65,7 @@ func TestDependencyInit(t *testing.T) {
 
 func TestDependencyPasswordWithAt(t *testing.T) {
 	t.Parallel()
-	pg := postgres.Get(t)
+	pg := servertest.StartPostgres(t) // each other sweep at the shared server would warn of the new role
 	admin := pg.URL(servertest.Admin, "postgres")
 	servertest.MustQuery(t, admin, "CREATE ROLE with_at LOGIN CREATEDB PASSWORD 'a@s3cret'")
 	servertest.MustQuery(t, admin, "CREATE DATABASE with_at OWNER with_at")

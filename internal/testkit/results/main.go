@@ -106,11 +106,21 @@ func (r *results) add(e event) {
 		r.end(e.testID, r.verbose)
 	case "fail":
 		r.failed++
+		r.repeatFirstFailure(e.testID)
 		r.end(e.testID, true)
 	case "skip":
 		r.skipped++
 		r.checkSkip(e.testID)
 		r.end(e.testID, false)
+	}
+}
+
+// repeatedLines is how much of a test's log stands again at the end of the output, which is all that some CI services show.
+const repeatedLines = 20
+
+func (r *results) repeatFirstFailure(id testID) {
+	if lines := r.logs[id]; r.failed == 1 {
+		r.problems = append(r.problems, fmt.Errorf("the first failure is %s:\n%s", id.Test, strings.Join(lines[:min(len(lines), repeatedLines)], "")))
 	}
 }
 

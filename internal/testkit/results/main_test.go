@@ -20,6 +20,7 @@ func TestCheck(t *testing.T) {
 		"only skips":         {"-run Skips ./testdata/sample", "needs a", "ok", "no test has run"},
 		"a renamed test":     {"-run Gone ./testdata/sample", "", "ok", "is selected"},
 		"no test files":      {"../kafkatest", "", "no test files", "no test has run"},
+		"a failure's log":    {"-run Fails ./testdata/sample", "", "1 failed", "got 1, want 2"},
 		"a failure":          {"-run Fails ./testdata/sample", "", "got 1, want 2", "has failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
