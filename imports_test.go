@@ -91,7 +91,7 @@ var allowedImports = map[string][]string{
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/lists":       nil,
-	"internal/sweep/realdata":    inSweep("lists dependency dependency/address"),
+	"internal/sweep/realdata":    inSweep("lists dependency dependency/address", "internal/dotenv"),
 	"internal/sweep/phrase":      inSweep("compare"),
 	"internal/sweep/otherserver": inSweep("phrase"),
 	"internal/sweep/confine":     inSweep("lists otherserver process realdata"),

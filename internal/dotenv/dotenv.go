@@ -3,13 +3,10 @@ package dotenv
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"os"
-	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/joho/godotenv"
 )
 
 // Limits of a file.
@@ -18,9 +15,6 @@ const (
 	maxDepth = 10      // of references to references
 	maxLines = 10_000
 )
-
-// dollar stands for $ while godotenv reads, which would take the $x of a password for a variable. Unicode never assigns it.
-const dollar = "\uFDD0"
 
 var reference = text.Regexp(`\$\{(\w+)(?::-([^}]*))?\}`)
 
@@ -34,7 +28,7 @@ func Read(path string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	values, err := parse(strings.ReplaceAll(content, "$", dollar))
+	values, err := Parse(content)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -48,28 +42,8 @@ func Read(path string) (map[string]string, error) {
 	return expanded, nil
 }
 
-func parse(content string) (map[string]string, error) {
-	lines := strings.Split(content, "\n")
-	if len(lines) > maxLines {
-		return nil, fmt.Errorf("want at most %d lines", maxLines)
-	}
-	if strings.Contains(content, "\x00") {
-		return nil, errors.New("it is no text")
-	}
-	values, err := godotenv.Unmarshal(content + "\n")
-	if _, hasNoName := values[""]; err == nil && !hasNoName {
-		return values, nil
-	}
-	for i, line := range lines {
-		if one, err := godotenv.Unmarshal(line + "\n"); err != nil || one[""] != "" {
-			return nil, fmt.Errorf("line %d: want NAME=VALUE, with each quote closed", i+1)
-		}
-	}
-	return nil, errors.New("want NAME=VALUE in each line")
-}
-
 func expand(value string, values map[string]string, depth int, room *int) string {
-	return reference().ReplaceAllStringFunc(strings.ReplaceAll(value, dollar, "$"), func(found string) string {
+	return reference().ReplaceAllStringFunc(value, func(found string) string {
 		m := reference().FindStringSubmatch(found)
 		replacement := os.Getenv(m[1])
 		if replacement == "" && depth > 0 && *room >= 0 {

@@ -26,9 +26,38 @@ func TestRead(t *testing.T) {
 	}
 }
 
+func TestValues(t *testing.T) {
+	for content, want := range map[string]string{
+		`V= # empty on a laptop`: "",
+		`V=orders # see #12`:     "orders",
+		`V=#fff`:                 "#fff",
+		`V=a#b`:                  "a#b",
+		`V = a b  `:              "a b",
+		`V: http://a:1/?b=c`:     "http://a:1/?b=c",
+		`V="a # b" # "c"`:        "a # b",
+		`V="^orders\.\d+$"`:      `^orders\.\d+$`,
+		`V="a\nb\t\$c\\n\\"`:     "a\nb\t$c\\n\\",
+		`V="say \"hi\""`:         `say "hi"`,
+		`V='a\n\'b'`:             `a\n\'b`,
+		`V=it's`:                 "it's",
+		`A="a" V="b"`:            "b",
+		"V=\nB=1":                "",
+		"group-id=billing\nV=x":  "x",
+		"DEBUG # on\nV=x":        "x",
+		"V=x\nexport V":          "x",
+	} {
+		values, err := read(t, content)
+		if got, isSet := values["V"]; got != want || !isSet {
+			t.Errorf("%s: got %q, %v, want %q", content, values, err, want)
+		}
+	}
+}
+
 func TestErrors(t *testing.T) {
 	for content, want := range map[string]string{
 		"A=1\nB=\"s3cret\n":                 "line 2: want NAME=VALUE",
+		"A='1\n2'\nB=\"a\"s3cret":           "line 3",
+		"=s3cret":                           "line 1",
 		"s3cret!\n":                         "line 1",
 		"A=" + strings.Repeat("${A}x", 100): "its references add more than",
 		strings.Repeat("A=1\n", maxLines+1): "at most",

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/dotenv"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
-	"github.com/joho/godotenv"
 )
 
 // A variable is one that the program may read a URL from.
@@ -61,15 +61,12 @@ func listVariables(values map[string]string) (all []variable) {
 	return all
 }
 
-// maxDotEnv is the size of the largest .env that is read, in bytes.
-const maxDotEnv = 1 << 20
-
 // readDotEnv reads each line on its own, because the libraries differ in what they accept, and one odd line must not hide the others.
 func readDotEnv(path string) map[string]string {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a password manager may put a pipe there
 		return nil
 	}
-	data, _ := text.ReadFile(path, maxDotEnv)
+	data, _ := text.ReadFile(path, dotenv.MaxSize)
 	content, err := text.Normalize(data)
 	if err != nil {
 		content = string(data)
@@ -79,7 +76,7 @@ func readDotEnv(path string) map[string]string {
 		if len(line) > maxURL {
 			continue
 		}
-		parsed, _ := godotenv.Unmarshal(strings.ReplaceAll(line, "$", `\$`)) // it would replace the variables of earlier lines with nothing
+		parsed, _ := dotenv.Parse(line)
 		for name, value := range parsed {
 			values[name] = expand(value, values)
 		}
