@@ -15,18 +15,20 @@ import (
 
 // The tools whose exports are read as whole records.
 const (
-	formatRPK     = "rpk"
-	formatKafkaUI = "kafka-ui"
-	formatConsole = "console"
+	formatRPK             = "rpk"
+	formatKafkaUI         = "kafka-ui"
+	formatConsole         = "console"
+	formatRedpandaConsole = "redpanda-console"
+	formatControlCenter   = "control-center"
 )
 
 // Formats are the values of Options.Format, apart from "".
-var Formats = []string{formatRPK, formatKafkaUI, formatConsole}
+var Formats = []string{formatRPK, formatKafkaUI, formatRedpandaConsole, formatControlCenter, formatConsole}
 
 // FormatUsage is the help text of --input-format.
-const FormatUsage = "read the files, with keys and headers, as this `TOOL` has exported them: rpk, kafka-ui, or console for kafka-console-consumer"
+const FormatUsage = "read the files, with keys and headers, as this `TOOL` has exported them: rpk, kafka-ui, redpanda-console, control-center, or console for kafka-console-consumer"
 
-// exported has the fields of rpk's JSON and of Kafka UI's, which differ in their case. Others are ignored.
+// exported has the fields of the JSON of rpk, Kafka UI and Control Center, which differ in their case. Others are ignored.
 type exported struct {
 	Partition *int32
 	Offset    *int64
@@ -37,7 +39,7 @@ type exported struct {
 	ValueSize json.RawMessage `json:"value_size"` // rpk prints it in place of the value
 }
 
-// exportedRecord reads a record of rpk or Kafka UI.
+// exportedRecord reads a record of rpk, Kafka UI or Control Center.
 func (e entry) exportedRecord() (readback.Record, error) {
 	var x exported
 	err := json.Unmarshal([]byte(e.text), &x)
@@ -60,18 +62,36 @@ func (e entry) exportedRecord() (readback.Record, error) {
 	return f.record(e.text)
 }
 
+// splitConsole is split for the output of kafka-console-consumer.
+func splitConsole(s string) (entries []entry, read func(entry) (readback.Record, error), err error) {
+	entries, err = splitLines(s)
+	// The first of two columns, such as type:paid, may be a key or headers. Only a record without headers shows which.
+	hasHeaders := slices.ContainsFunc(entries, func(e entry) bool {
+		columns := e.consoleColumns(new(readback.Record))
+		return len(columns) > 1 && columns[0] == noHeaders
+	})
+	read = func(e entry) (readback.Record, error) { return e.consoleRecord(hasHeaders) }
+	return slices.DeleteFunc(entries, isConsoleSummary), read, err
+}
+
+// consoleColumns returns the columns without a label, and stores the others in r.
+func (e entry) consoleColumns(r *readback.Record) []string {
+	parts := strings.Split(e.text, "\t")
+	for len(parts) > 1 && readLabel(parts[0], r) {
+		parts = parts[1:]
+	}
+	return parts
+}
+
 // consoleRecord reads a line of kafka-console-consumer. Tabs separate what its print.* properties select, in this order:
 // time, partition, offset, delivery count, epoch, headers, key and value. The first five have labels.
-func (e entry) consoleRecord() (r readback.Record, err error) {
+func (e entry) consoleRecord(hasHeaders bool) (r readback.Record, err error) {
 	if err := text.Check(e.text); err != nil {
 		return r, err
 	}
 	r.Partition = AnyPartition
-	parts := strings.Split(e.text, "\t")
-	for len(parts) > 1 && readLabel(parts[0], &r) {
-		parts = parts[1:]
-	}
-	if len(parts) > 2 || len(parts) == 2 && parts[0] == noHeaders {
+	parts := e.consoleColumns(&r)
+	if len(parts) > 2 || len(parts) == 2 && hasHeaders {
 		var ok bool
 		if r.Headers, ok = consoleHeaders(parts[0]); ok {
 			parts = parts[1:]
@@ -147,6 +167,10 @@ func noteOnExport(first string) string {
 	last := first[strings.LastIndex(first, "\t")+1:]
 	var tool, format string
 	switch {
+	case isOfRedpandaConsole(first):
+		tool, format = "Redpanda Console", formatRedpandaConsole
+	case has("partition", "offset", "timestampType"):
+		tool, format = "Control Center", formatControlCenter
 	case has("partition", "offset", "timestamp"):
 		tool, format = "rpk", formatRPK
 	case has("Partition", "Offset", "Timestamp"):

@@ -38,10 +38,22 @@ func (o Options) noteOnWrappedList(entries []entry) string {
 			continue
 		}
 		if strings.EqualFold(name, "records") || isAll && (len(objects) > 1 || len(fields) == 1) {
-			return fmt.Sprintf(`the object with the list %.100q is sent as one value; for one record for each element, convert the file with jq -c '.[%.100[1]q][]'`, name)
+			return fmt.Sprintf("the object with the list %.*q is sent as one value", maxFieldName, name) + adviceOnList(name)
 		}
 	}
 	return ""
+}
+
+// maxFieldName is the length of the longest name of a field that a note prints.
+const maxFieldName = 100
+
+// adviceOnList returns the end of a note, with the command that prints the elements of a field.
+func adviceOnList(name string) string {
+	if len(name) > maxFieldName {
+		return ""
+	}
+	quoted, _ := json.Marshal(name)
+	return "; for one record for each element, convert the file with jq -c " + text.ShellWord(text.Printable(".["+string(quoted)+"][]"))
 }
 
 // noteOnNearJSON returns a note for a line that only resembles a JSON object.
@@ -53,7 +65,7 @@ func noteOnNearJSON(e entry) string {
 	case isObject(line):
 		return ""
 	case isObject(strings.TrimSuffix(line, ",")):
-		return fmt.Sprintf("line %d is not JSON, because it ends with a comma, which is sent too; remove such commas with sed 's/, *$//'", e.line)
+		return fmt.Sprintf("line %d is not JSON, because it ends with a comma, which is sent too; remove such commas with sed 's/,[[:space:]]*$//'", e.line)
 	case json.Unmarshal([]byte(line), &unquoted) == nil && isObject(unquoted):
 		return fmt.Sprintf("line %d is JSON in a string, and is sent with its quotes and backslashes; to send the JSON itself, convert the file with jq -c fromjson", e.line)
 	case strings.HasPrefix(line, "{"): // such as an object that Python or Node has printed

@@ -186,11 +186,14 @@ func decodeHeaders(raw json.RawMessage) (headers []readback.Header, err error) {
 // namesAndValues turns objects with a key and a value into a list in which the two alternate.
 func namesAndValues(objects []json.RawMessage) (parts []json.RawMessage, ok bool) {
 	for _, object := range objects {
-		var h struct{ Key, Value json.RawMessage }
+		var h struct{ Key, Value, StringValue json.RawMessage }
 		d := json.NewDecoder(strings.NewReader(string(object)))
 		d.DisallowUnknownFields()
 		if d.Decode(&h) != nil {
 			return nil, false
+		}
+		if h.Value == nil {
+			h.Value = h.StringValue // as Control Center names it
 		}
 		if isNull(h.Key) {
 			h.Key = json.RawMessage(`""`)

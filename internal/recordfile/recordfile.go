@@ -153,6 +153,7 @@ func Parse(data []byte, o Options) (*File, error) {
 		}
 		f.Lines[i] = e.line
 	}
+	f.noteInnerRecord()
 	return f, nil
 }
 
@@ -165,12 +166,20 @@ func (f *File) split(s string, o Options) (entries []entry, read func(entry) (re
 	}
 	f.Whole = o.Format != ""
 	if o.Format == formatConsole {
-		entries, err = splitLines(s)
-		return slices.DeleteFunc(entries, isConsoleSummary), entry.consoleRecord, err
+		return splitConsole(s)
 	}
 	entries, isList, err := splitFile(s)
-	if err != nil || f.Whole || len(entries) == 0 {
-		return entries, entry.exportedRecord, err
+	if err != nil || len(entries) == 0 {
+		return nil, nil, err
+	}
+	if o.Format == formatRedpandaConsole {
+		return entries, o.redpandaRecord, nil
+	}
+	if f.Whole {
+		if isOfRedpandaConsole(entries[0].text) {
+			f.Note = noteOnRedpandaPayloads
+		}
+		return entries, entry.exportedRecord, nil
 	}
 	if f.Whole, f.Note = classify(entries[0].text, isList); f.Whole {
 		return entries, entry.recordOfFile, nil
