@@ -115,6 +115,8 @@ func suggestion(err error, cmd *cobra.Command) string {
 		return "--http 127.0.0.1:0 for a free port, or --http off"
 	case errors.As(err, &listenErr) && listenErr.Registry:
 		return "--registry without --registry-listen for a free port"
+	case errors.As(err, &listenErr) && cmd.Name() == "records":
+		return "stop the server at that address, or give the producer another one with --env 'NAME={brokers}'"
 	case errors.As(err, &listenErr):
 		return "--listen 127.0.0.1:0 for a free port"
 	case errors.As(err, &syntaxErr):

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -13,11 +14,12 @@ import (
 
 // testPrograms are what the test binary runs in place of the tests, by its only argument.
 var testPrograms = map[string]func(){
-	"producer": func() { write(programClient(), "o-1") },
-	"idle":     func() { must(programClient().Ping(context.Background())) },
-	"resender": resend,
-	"job":      func() { forward(func(n int) bool { return n < len(testOrders) }) },
-	"service":  func() { forward(func(int) bool { return true }) },
+	"producer":  func() { write(programClient(), "o-1") },
+	"idle":      func() { must(programClient().Ping(context.Background())) },
+	"resender":  resend,
+	"generator": generate,
+	"job":       func() { forward(func(n int) bool { return n < len(testOrders) }) },
+	"service":   func() { forward(func(int) bool { return true }) },
 	"api": func() {
 		cl := programClient()
 		must(http.ListenAndServe("127.0.0.1:"+os.Getenv("PORT"), http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -82,5 +84,16 @@ func resend() {
 			}
 		}
 		must(err)
+	}
+}
+
+// generate writes records without end, and aborts those with an even key.
+func generate() {
+	cl := programClient(kgo.TransactionalID("generator"))
+	for n := 0; ; n++ {
+		must(cl.BeginTransaction())
+		r := &kgo.Record{Key: []byte(strconv.Itoa(n)), Value: []byte{0xff}, Headers: []kgo.RecordHeader{{Key: "type", Value: []byte("order")}}}
+		must(cl.ProduceSync(context.Background(), r).FirstErr())
+		must(cl.EndTransaction(context.Background(), n%2 == 1))
 	}
 }

@@ -13,12 +13,22 @@ import (
 func newRecords() *cobra.Command {
 	var c client
 	var committed, decode bool
+	var saving saveFlags
 	cmd := &cobra.Command{
-		Use:     "records TOPIC",
-		Short:   "Print the records of a topic",
-		Args:    cobra.ExactArgs(1),
-		Example: "  fencepost records orders --output json | jq -r .value",
+		Use:   "records TOPIC [--save FILE -- PRODUCER ARG...]",
+		Short: "Print the records of a topic, or save those that a producer sends",
+		Long: `Print the records of a topic of a running broker.
+
+With --save it starts its own broker, runs a producer, and saves the committed
+records of the topic as a file for --input, with their keys and headers. It ends
+when the producer exits, after --max records, or at Ctrl-C. It never overwrites a
+file. See fencepost docs records#records-from-your-producer`,
+		Args:    saving.checkArgs,
+		Example: "  fencepost records orders --output json | jq -r .value\n  " + saveExample,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if saving.file != "" {
+				return saving.save(cmd, args[0], args[1:])
+			}
 			path := fmt.Sprintf("/records/%s?committed=%t", url.PathEscape(args[0]), committed)
 			if decode {
 				path += "&decode=true"
@@ -46,6 +56,7 @@ func newRecords() *cobra.Command {
 		},
 	}
 	c.register(cmd)
+	saving.register(cmd)
 	cmd.Flags().BoolVar(&committed, "committed", false, "leave out aborted and open transactions")
 	cmd.Flags().BoolVar(&decode, "decode", false, "print keys and values with a known schema as JSON")
 	return cmd

@@ -130,13 +130,21 @@ func (p *Program) check() error {
 	case p.Signal != "" && !strings.Contains(p.Signal, "{signal}"):
 		return errors.New("invalid --signal: want a command with {signal}, such as 'docker kill --signal {signal} billing-{run}-{instance}'")
 	}
-	for _, entry := range p.Env {
-		if name, _, _ := strings.Cut(entry, "="); !envEntry().MatchString(entry) {
-			return fmt.Errorf("invalid --env %q: want NAME=VALUE, such as 'BROKERS={brokers}'", name)
-		}
+	if err := CheckEnv(p.Env); err != nil {
+		return err
 	}
 	if _, _, err := net.SplitHostPort(p.Listen); err != nil && p.Listen != "" {
 		return fmt.Errorf("invalid --listen %q: want HOST:PORT, such as 127.0.0.1:9092", p.Listen)
+	}
+	return nil
+}
+
+// CheckEnv returns an error for an invalid value of --env.
+func CheckEnv(env []string) error {
+	for _, entry := range env {
+		if name, _, _ := strings.Cut(entry, "="); !envEntry().MatchString(entry) {
+			return fmt.Errorf("invalid --env %q: want NAME=VALUE, such as 'BROKERS={brokers}'", name)
+		}
 	}
 	return nil
 }

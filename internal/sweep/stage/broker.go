@@ -8,6 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/schema"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -103,6 +104,21 @@ func Env(b Broker, run string) []string {
 		env = append(env, spec.RegistryVariable+"="+b.RegistryURL())
 	}
 	return withSpring(env, b.Bootstrap())
+}
+
+// CommandFor returns the command of a program that needs only a broker. It replaces the broker's placeholders in args and in the user's variables.
+func CommandFor(b Broker, run string, args, userEnv []string) process.Command {
+	placeholders := (&Kafka{Broker: b}).Placeholders(trace.ReaderInstance)
+	value := func(name string) (string, bool) {
+		v, ok := placeholders[name]
+		return v, ok
+	}
+	args, env := expandCommand(args, value)
+	env = append(env, brokerEnv(b, b.Bootstrap(), run)...)
+	for _, entry := range userEnv {
+		env = append(env, expand(entry, value, func(_, v string) string { return v }))
+	}
+	return process.Command{Args: args, Env: withSpring(env, b.Bootstrap()), Tag: runTag(run)}
 }
 
 func brokerEnv(b Broker, bootstrap, run string) []string {
