@@ -30,6 +30,16 @@ func wordy() *result.Result {
 	return r
 }
 
+func TestPassWithFewRecords(t *testing.T) {
+	for records, want := range []bool{false, true, true, false} {
+		r := passing()
+		r.Input = records
+		if line := resultLine(r); strings.Contains(line, "has tested little") != want {
+			t.Errorf("%d records: got %s", records, line)
+		}
+	}
+}
+
 func TestBriefPass(t *testing.T) {
 	const want = `Sweep of billing, with 12 records of orders
 

@@ -47,7 +47,18 @@ func resultLine(r *result.Result) string {
 	if len(deselected(r)) > 0 {
 		limits = append(limits, "only some of the faults")
 	}
-	return "PASSED" + after(" in ", duration(r)) + after(", with ", text.JoinAnd(limits)) + ": " + whatWasShown(r)
+	return "PASSED" + after(" in ", duration(r)) + after(", with ", text.JoinAnd(limits)) + ": " + whatWasShown(r) + after("; ", fewRecords(r))
+}
+
+// minRecords is the smallest input with a record before a fault, one at it, and one after it: see spec.Input.Thirds.
+// With fewer, no later commit can pass a failed record, or no poll has a second record.
+const minRecords = 3
+
+func fewRecords(r *result.Result) string {
+	if r.Input == 0 || r.Input >= minRecords {
+		return ""
+	}
+	return "but with only " + text.Plural(r.Input, "record") + " the sweep has tested little, so give it about 50"
 }
 
 func duration(r *result.Result) string {
