@@ -69,7 +69,8 @@ func (f *saveFlags) runProducer(cmd *cobra.Command, b *fencepost.Broker, topic s
 	group.Terminate(grace)
 	process.EndTagged(grace, command.Tag)
 	for len(refused) > 0 {
-		tell(cmd, "%s", explainRefusal(<-refused))
+		to := <-refused
+		tell(cmd, "%s", explainRefusal(to, seemsBroker(to)))
 	}
 	if code != 0 {
 		tell(cmd, "the producer has exited with code %d", code)
@@ -93,21 +94,30 @@ func (f *saveFlags) awaitEnd(ctx context.Context, cmd *cobra.Command, b *fencepo
 		case <-producer.Exited():
 			return
 		case to := <-refused:
-			tell(cmd, "%s", explainRefusal(to))
+			isBroker := seemsBroker(to)
+			tell(cmd, "%s", explainRefusal(to, isBroker))
 			// A client tries its broker forever. With --listen, the address may be only one of a list.
-			if f.listen == "" && otherserver.IsUsualPort(to.Address.Port()) {
+			if isBroker && f.listen == "" {
 				return
 			}
 		}
 	}
 }
 
-func explainRefusal(to process.Destination) string {
+func seemsBroker(to process.Destination) bool {
+	if otherserver.IsUsualPort(to.Address.Port()) {
+		return true
+	}
+	product, _ := otherserver.Probe(context.Background(), to.Address)
+	return product == otherserver.KafkaProduct
+}
+
+func explainRefusal(to process.Destination, isBroker bool) string {
 	refusal := "refused a connection to " + to.String()
 	if to.Unreadable != "" {
 		return refusal + ", because " + to.Unreadable + "; to run such a program, add --confine=false"
 	}
-	if !otherserver.IsUsualPort(to.Address.Port()) {
+	if !isBroker {
 		return refusal + "; to let the producer read and write there, add --may-connect " + text.ShellWord(to.String())
 	}
 	refusal += ", probably for Kafka; give the producer the right address with --env 'NAME={brokers}'"

@@ -99,11 +99,11 @@ func TestSaveRecordsConfined(t *testing.T) {
 		t.Skip("this system has no gate: ", err)
 	}
 	for flag, isRefused := range map[string]bool{"--confine": true, "--confine=false": false, "--may-connect=" + own.Addr(): false} {
-		_, before := own.Connections()
-		_, printed := saveRecords(t.Context(), t, io.Discard, "out", flag, "--env", "KAFKA_BOOTSTRAP_SERVERS="+own.Addr(), "--", os.Args[0], "idle")
-		_, after := own.Connections()
-		if isRefused != (after == before) || isRefused != strings.Contains(printed, "refused a connection to "+own.Addr()) {
-			t.Errorf("%s: %d connections:\n%s", flag, after-before, printed)
+		before, _ := own.Records("out")
+		_, printed := saveRecords(t.Context(), t, io.Discard, "out", flag, "--env", "KAFKA_BOOTSTRAP_SERVERS="+own.Addr(), "--", os.Args[0], "producer")
+		after, _ := own.Records("out")
+		if isRefused != (len(after) == len(before)) || isRefused != strings.Contains(printed, "refused a connection to "+own.Addr()+", probably for Kafka") {
+			t.Errorf("%s: the other broker got %d records:\n%s", flag, len(after)-len(before), printed)
 		}
 	}
 }
