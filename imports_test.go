@@ -69,7 +69,7 @@ var allowedImports = map[string][]string{
 
 	"internal/schema":     {"internal/readback"},
 	"internal/dotenv":     {},
-	"internal/project":    inSweep("dependency/address lists naming otherserver realdata spec", "internal/dotenv", "internal/sweep"),
+	"internal/project":    inSweep("confine dependency/address lists naming otherserver phrase realdata spec", "internal/dotenv", "internal/project/compose", "internal/sweep"),
 	"internal/recordfile": {"internal/readback", "internal/schema"},
 
 	// It has a Kafka client, and sees requests.
@@ -130,6 +130,8 @@ var allowedImports = map[string][]string{
 	"internal/testkit/causecheck":         inSweep("cell compare faults judge lifecycle naming phrase recording result spec trace", "internal/verdict"),
 	"internal/testkit/databasetest":       inSweep("dependency/database"),
 	"internal/testkit/servertest":         {"internal/ports", "internal/testkit/tier"},
+
+	"internal/project/compose": nil,
 
 	// It reads a .http file and sends its requests.
 	"internal/sweep/httpfile": nil,

@@ -1,39 +1,43 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/project"
+	"github.com/fencepostmq/fencepost/internal/scenario"
 	"github.com/fencepostmq/fencepost/internal/sweep"
 	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 func newInit() *cobra.Command {
-	var envFile string
-	var confines bool
-	var mayConnect []string
+	var o project.Options
 	cmd := &cobra.Command{
 		Use:   "init [flags] -- PROGRAM ARG...",
 		Short: "Write fencepost.yaml for a first sweep of a consumer",
 		Long: `Write fencepost.yaml for a first sweep of a consumer.
 
-It finds brokers, databases and ports in the command, the environment, .env, and
-Spring's application.properties or application.yml. Then it starts the program once,
-without input and on copies of its databases, to learn which topics it reads. If it
-looks for Kafka at a fixed address of this machine, it is started once more.
+It finds brokers, databases and ports in the command, the environment, .env, the
+compose file, and Spring's application.properties or application.yml. Then it starts
+the program, without input and on copies of its databases, to learn its topics and
+addresses. The last line says whether a start with the new file has worked.
 
 On Linux it confines the program, which then reaches only those copies, the run's
 broker, and other servers on loopback that a setting names. Where that is not
 possible, it does not start the program if a database would have no copy, or if a
-setting names another host, which may be production. It never overwrites a file.
+setting names another host, which may be production. It starts no container of
+the compose file, and overwrites only its own .fencepost/env.
 
 Exit codes:
   0  the file is written
@@ -49,120 +53,142 @@ Exit codes:
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilHangup(cmd.Context())
 			defer stop()
-			return writeScenario(ctx, cmd.OutOrStdout(), args, envFile, confines, mayConnect)
+			o.Command = args
+			cmd.Flags().Visit(func(flag *pflag.Flag) {
+				values := []string{flag.Value.String()}
+				if list, ok := flag.Value.(pflag.SliceValue); ok {
+					values = list.GetSlice()
+				}
+				for _, value := range values {
+					o.Flags = append(o.Flags, "--"+flag.Name+"="+value)
+				}
+			})
+			return writeScenario(ctx, initOutput{cmd.OutOrStdout()}, o)
 		},
 	}
-	cmd.Flags().StringVar(&envFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
-	cmd.Flags().BoolVar(&confines, "confine", true, "let the program reach only the servers of its run, where that is possible")
-	cmd.Flags().StringArrayVar(&mayConnect, "may-connect", nil, "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable")
+	cmd.Flags().StringVar(&o.EnvFile, "env-file", "", "give the program the variables of `FILE`, which win over those of .env")
+	cmd.Flags().StringVar(&o.ComposeFile, "compose-file", "", "read the compose `FILE`, in place of the one that Compose finds")
+	cmd.Flags().StringVar(&o.ComposeService, "compose-service", "", "give the program the variables of the service `NAME` in the compose file")
+	cmd.Flags().BoolVar(&o.Confines, "confine", true, "let the program reach only the servers of its run, where that is possible")
+	cmd.Flags().StringArrayVar(&o.MayConnect, "may-connect", nil, "let the confined program also reach `ADDRESS`: HOST:PORT, or the path of a unix socket; repeatable")
 	return cmd
 }
 
 var errScenarioExists = errors.New(project.FileName + " exists already: edit it, or remove it to begin again")
 
-func writeScenario(ctx context.Context, out io.Writer, command []string, envFile string, confines bool, mayConnect []string) error {
-	say := func(format string, args ...any) { fmt.Fprintln(out, text.PrintableLines(fmt.Sprintf(format, args...))) }
-	if _, err := os.Lstat(project.FileName); err == nil {
+type initOutput struct{ io.Writer }
+
+func (out initOutput) say(format string, args ...any) {
+	fmt.Fprintln(out, text.PrintableLines(fmt.Sprintf(format, args...)))
+}
+
+func (out initOutput) list(heading string, sentences []string) {
+	if sentences != nil {
+		out.say("\n%s", heading)
+	}
+	for _, sentence := range sentences {
+		out.say("  - %s", strings.ReplaceAll(sentence, "\n", "\n    "))
+	}
+}
+
+func writeScenario(ctx context.Context, out initOutput, o project.Options) error {
+	_, err := os.Lstat(project.FileName)
+	exists := err == nil
+	if exists && !lacksVariables() {
 		return errScenarioExists
 	}
-	if err := confine.CheckAddresses(mayConnect); err != nil {
-		return err
-	}
-	var errConfine error
-	if confines {
-		errConfine = confine.Check(command)
-	}
-	p, err := project.Read(command, envFile, confines && errConfine == nil)
+	p, err := describeProject(ctx, out, o)
 	if err != nil {
 		return err
 	}
-	for _, address := range mayConnect {
-		p.Allow(address, "from --may-connect")
+	if exists {
+		err = p.WriteVariables(".")
+	} else {
+		err = p.Write()
 	}
-	say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
-	if errConfine != nil {
-		say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", errConfine)
-		p.GuardUsualBroker("127.0.0.1:9092")
+	switch {
+	case err != nil:
+		return err
+	case lacksVariables():
+		return fmt.Errorf("found no variables for %s: give init the same flags and program as for %s", project.OwnEnvFile, project.FileName)
+	case exists:
+		out.say("\nWrote %s, and kept %s.", project.OwnEnvFile, project.FileName)
+		out.list("The program has not come to its input, so that file may lack something:", p.Obstacles)
+		return nil // the user may have added commands to the scenario, which init must not run
 	}
-	var start *sweep.Start
-	heading := "The program was not started, so the file may lack something:"
-	if p.Obstacles == nil {
-		say("Trying the program without input.")
-		start, heading = startOnce(ctx, p), "The program has not come to its input, so the file may lack something:"
+	out.say("\nWrote %s. Check its choices:\n%s", project.FileName, phrase.Indent(strings.TrimSpace(p.Scenario())))
+	return checkScenario(ctx, out, p)
+}
+
+// lacksVariables reports whether the scenario needs the file that Git ignores, as in a new clone.
+func lacksVariables() bool {
+	s, err := scenario.Read(project.FileName)
+	if err != nil || !slices.Contains(s.Sweep.Texts("env-file"), project.OwnEnvFile) {
+		return false
+	}
+	_, err = os.Stat(project.OwnEnvFile)
+	return err != nil
+}
+
+func describeProject(ctx context.Context, out initOutput, o project.Options) (*project.Project, error) {
+	if err := confine.CheckAddresses(o.MayConnect); err != nil {
+		return nil, err
+	}
+	if o.Confines {
+		if err := confine.Check(o.Command); err != nil {
+			out.say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", err)
+			o.Confines, o.UsualBroker = false, "127.0.0.1:9092"
+		}
+	}
+	p, err := project.Read(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	out.say("Read %s.", text.JoinAnd(append([]string{"the environment"}, p.Files...)))
+	step := "Trying the program without input."
+	return project.Describe(ctx, p, func(program spec.Program, topics []string) (*sweep.Start, error) {
+		out.say("%s", step)
+		step = "Trying it again, with what that has shown."
+		return startOnce(ctx, topics, func(f *sweepFlags) { f.program.Program = program })
+	})
+}
+
+// checkScenario starts the program as a sweep would, unless it has failed with the same choices. It prints what is left to do.
+func checkScenario(ctx context.Context, out initOutput, p *project.Project) error {
+	heading, failures, result := "The program has not come to its input", p.Obstacles, "NOT READY: the program has not reached its topics."
+	if !p.WasStarted {
+		heading, result = "The program was not started", "NOT READY: the program was not started."
+	}
+	if failures == nil {
+		failures, result = p.Check(startOnce(ctx, p.Inputs, func(f *sweepFlags) { f.scenario = project.FileName }))
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	p.Learn(start)
-	if err := createFile(project.FileName, p.Scenario()); err != nil {
-		return err
-	}
-	say("\nWrote %s. Check its choices:\n%s", project.FileName, phrase.Indent(strings.TrimSpace(p.Scenario())))
-	list := func(heading string, sentences []string) {
-		if sentences != nil {
-			say("\n%s", heading)
-		}
-		for _, sentence := range sentences {
-			say("%s", phrase.Indent("- "+sentence))
-		}
-	}
-	list("The program is confined, and cannot reach these servers (each flag is also a key of the file):", p.Refused)
-	list(heading, p.Obstacles)
-	say("\nBefore you run fencepost sweep:")
-	for _, sentence := range p.Missing {
-		say("  - %s", sentence)
-	}
-	if p.Inputs == nil {
-		say("  - name each topic that the program reads under input, and save its records, as with\n    %s", p.Export("orders"))
-	}
-	for _, topic := range p.Inputs {
-		say("  - save about 50 records of %s as %s.jsonl, one in each line, or export them:\n    %s", topic, topic, p.Export(topic))
-	}
+	out.list("The program is confined, and cannot reach these servers (each flag is also a key of the file):", p.Refused)
+	out.list(heading+", so the file may lack something:", failures)
+	out.list("Not read:", p.Unread)
+	out.list("Before you run fencepost sweep:", slices.Concat(p.Missing, p.InputAdvice()))
+	out.say("\n%s", result)
 	return nil
 }
 
-// startOnce returns nil if the program was not started, or was stopped. It adds what has gone wrong to the obstacles.
-func startOnce(ctx context.Context, p *project.Project) *sweep.Start {
-	var f sweepFlags
-	f.register(&cobra.Command{})
-	f.program.Program = p.Program
-	o, err := f.sweepOptions(func(string) bool { return false })
-	var start *sweep.Start
-	if err == nil {
-		start, err = sweep.StartOnce(ctx, o)
+// startOnce starts the program that describe sets, with some empty topics in place of its input.
+func startOnce(ctx context.Context, topics []string, describe func(*sweepFlags)) (*sweep.Start, error) {
+	f, cmd := &sweepFlags{}, &cobra.Command{}
+	f.register(cmd)
+	describe(f)
+	err := f.applyScenario(cmd.Flags())
+	for _, topic := range topics {
+		err = cmp.Or(err, cmd.Flags().Set("topic", topic))
 	}
-	if r, ok := errors.AsType[*confine.Refusal](err); ok && r.IsFree && p.ListenInstead(r.To.String()) {
-		return startOnce(ctx, p)
+	if err != nil {
+		return nil, err
 	}
-	switch {
-	case err != nil:
-		p.Obstacles = append(p.Obstacles, err.Error())
-		return nil
-	case start.RealData != nil:
-		p.Obstacles = append(p.Obstacles, start.RealData...)
-		return nil
+	f.program.Inputs = nil
+	o, err := f.sweepOptions(cmd.Flags().Changed)
+	if err != nil {
+		return nil, err
 	}
-	if !start.HasConnected && p.ListenInstead(p.TriedBroker(start)) {
-		return startOnce(ctx, p)
-	}
-	switch {
-	case start.HasExited:
-		p.Obstacles = append(p.Obstacles, phrase.WithOutput(fmt.Sprintf("it has exited with code %d instead of waiting for records", start.ExitCode), start.Output).Error())
-	case !start.HasConnected && start.UsualBroker != "":
-		p.Obstacles = append(p.Obstacles, "it has not connected to the broker, and its output names "+start.UsualBroker+": see env and listen in the file")
-	case !start.HasConnected:
-		p.Obstacles = append(p.Obstacles, phrase.WithOutput("it has not connected to the broker: see env and listen in the file", start.Output).Error())
-	}
-	return start
-}
-
-func createFile(path, content string) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
-	if errors.Is(err, os.ErrExist) {
-		return errScenarioExists
-	} else if err != nil {
-		return err
-	}
-	_, err = file.WriteString(content)
-	return errors.Join(err, file.Close())
+	return sweep.StartOnce(ctx, o)
 }

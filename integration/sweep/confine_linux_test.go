@@ -219,6 +219,13 @@ func TestConfineInit(t *testing.T) {
 		output, _ = inProject(t, projectWith(t, "BROKERS="+broker), "init", "--may-connect", address, "--", "bash", script)
 		wantMatches(t, output, `\n +listen: `+broker, "the program reads this topic")
 	})
+	t.Run("a config file", func(t *testing.T) {
+		t.Parallel()
+		dir := filepath.Dir(commandtest.WriteFile(t, "app.conf", "export KAFKA_BOOTSTRAP_SERVERS=localhost:9094"))
+		script := commandtest.WriteFile(t, "start", `. "$1" && exec `+program+` relay "$FENCEPOST_DIR"`)
+		output, _ := inProject(t, dir, "init", "--", "sh", script, "./app.conf")
+		wantMatches(t, output, `template:\n +- fencepost.app.conf`, `\nREADY: .* only the servers of its run.\n$`)
+	})
 	t.Run("unix sockets with any name", func(t *testing.T) {
 		t.Parallel()
 		dir := confinedFolder(t) // the path of a socket has to be short

@@ -3,6 +3,7 @@
 package sweep_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -72,5 +73,58 @@ func TestDependencyPasswordWithAt(t *testing.T) {
 	dir := projectWith(t, "DATABASE_URL=postgres://with_at:a@s3cret@127.0.0.1:"+pg.Port+"/with_at")
 	if output, _ := inProject(t, dir, "init", "--", "true"); !strings.Contains(output, "exited with code 0") || strings.Contains(output, "s3cret") {
 		t.Errorf("want a start, and no password:\n%s", output)
+	}
+}
+
+// TestDependencyInitCompose ends in a new clone, which lacks the file with the password.
+func TestDependencyInitCompose(t *testing.T) {
+	command := append([]string{"init"}, service(t, "sql-inbox", "")...)
+	t.Parallel()
+	pg := postgres.Get(t)
+	database := newBilling(t, pg)
+	dir := filepath.Dir(commandtest.WriteFile(t, "compose.yaml", `services:
+  kafka: {image: apache/kafka}
+  db: {image: postgres, ports: ["`+pg.Port+`:5432"]}
+  app:
+    build: .
+    environment: [KAFKA_BOOTSTRAP_SERVERS=kafka:9092, "DATABASE_URL=`+strings.Replace(database, "127.0.0.1:"+pg.Port, "db", 1)+`"]`))
+	output, _ := inProject(t, dir, command...)
+	wantMatches(t, output, `\nREADY: .* reads orders.*\n$`)
+	if strings.Contains(output, "s3cret") {
+		t.Errorf("the password is in:\n%s", output)
+	}
+	if err := errors.Join(os.RemoveAll(filepath.Join(dir, ".fencepost")), os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl"))); err != nil {
+		t.Fatal(err)
+	}
+	output, _ = inProject(t, dir, command...)
+	wantMatches(t, output, "Wrote .fencepost/env, and kept")
+	if output, code := inProject(t, dir, "sweep", "--list"); code != 0 || !strings.Contains(output, "ledger") || strings.Contains(output, "WARNING") {
+		t.Errorf("exit code %d:\n%s", code, output)
+	}
+	wantRows(t, database, "0")
+}
+
+// TestInitContainer has a script in place of the engine. It logs the label that it is asked for, and the signals.
+func TestInitContainer(t *testing.T) {
+	program := service(t, "relay", "")[1]
+	t.Parallel()
+	docker := commandtest.WriteFile(t, "docker", `#!/bin/sh
+case $1 in
+run) echo $$ >"label=$3"; exec `+program+` relay "$FENCEPOST_DIR" ;;
+ps) cat "$4" ;;
+kill) kill -s "$3" "$4" && echo "$4" >>signalled ;;
+esac`)
+	if err := os.Chmod(docker, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	dir := projectWith(t, "QUEUE=localhost:9092")
+	output, _ := inProject(t, dir, "init", "--", docker, "run", "--rm", "billing")
+	wantMatches(t, output, "-e QUEUE --rm billing", "give the container --network host", `\nREADY`)
+	containers, _ := filepath.Glob(filepath.Join(dir, "label=*"))
+	if len(containers) < 2 {
+		t.Fatalf("got the containers %q, want one for each start", containers)
+	}
+	for _, container := range containers {
+		wantMatches(t, readFile(t, filepath.Join(dir, "signalled")), readFile(t, container))
 	}
 }

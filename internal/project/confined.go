@@ -2,7 +2,6 @@ package project
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -96,16 +95,6 @@ func doubtAbout(s setting, at realdata.Database) string {
 	default:
 		return "which is " + product + "; to give each run a copy, add --dependency NAME=URL, and give the program {NAME.host} and {NAME.port} with --env"
 	}
-}
-
-// TriedBroker returns the address at which a program has looked for Kafka in vain, or "".
-func (p *Project) TriedBroker(start *sweep.Start) string {
-	for _, r := range start.Refused {
-		if r.IsFree && strings.HasSuffix(p.broker, fmt.Sprint(":", r.To.Address.Port())) { // the code has the same address as the settings
-			return r.To.String()
-		}
-	}
-	return start.UsualBroker
 }
 
 func (p *Project) learnRefusals(start *sweep.Start) {

@@ -31,6 +31,7 @@ type copied struct {
 type parts struct {
 	prefix                           string
 	host, port, name, user, password setting
+	usualPort                        string // that of port, or in the container that publishes it
 }
 
 func (p *Project) partsOf(prefix string) parts {
@@ -42,6 +43,8 @@ func (p *Project) partsOf(prefix string) parts {
 		return p.settings.get(names...)
 	}
 	all := parts{prefix: prefix, host: get("HOST", "HOSTNAME", "SERVER", "ADDR", "ADDRESS"), port: get("PORT")}
+	_, inHost, _ := net.SplitHostPort(all.host.value)
+	_, all.usualPort = p.compose.Behind(cmp.Or(inHost, all.port.value))
 	if prefix != "" { // USER and PWD are those of the shell
 		all.name, all.user, all.password = get("DATABASE", "DB", "DB_NAME", "DBNAME", "NAME"), get("USER", "USERNAME"), get("PASSWORD", "PASS", "PWD")
 	}
@@ -51,7 +54,7 @@ func (p *Project) partsOf(prefix string) parts {
 var databasePrefix = text.Regexp(`(?i)(?:^|_)(?:DB|DATABASE|PG|SQL)_*$`)
 
 func (all parts) isDatabase() bool {
-	return realdata.SchemeOf(all.prefix, all.port.value) != "" || databasePrefix().MatchString(all.prefix)
+	return realdata.SchemeOf(all.prefix, all.usualPort) != "" || databasePrefix().MatchString(all.prefix)
 }
 
 func (p *Project) findDatabases() {
@@ -154,7 +157,7 @@ func (p *Project) canCopy(s setting, at realdata.Database) bool {
 }
 
 func (p *Project) dependencyOf(at realdata.Database) string {
-	if i := slices.IndexFunc(p.databases, func(c copied) bool { return c.IsSame(at) }); i >= 0 {
+	if i := slices.IndexFunc(p.databases, func(c copied) bool { return c.HasSameCopy(at) }); i >= 0 {
 		return p.databases[i].dependency
 	}
 	return ""
@@ -168,17 +171,20 @@ func (p *Project) addURL(s setting, at realdata.Database) {
 	}
 	if same := p.dependencyOf(at); same != "" {
 		if p.settings.get(same).value != s.value || !p.isPassedOn(s) { // the sweep replaces each variable with the same URL
-			p.setVariable(s.name, "{"+same+"}", "the same database as "+same)
+			p.setVariable(s.name, inOwnForm(s.value, same, at), "the same database as "+same)
 		}
 		return
 	}
 	a, login := address.Split(address.FromKeywords(s.value)), p.partsOf(strings.TrimSuffix(s.name, "URL"))
+	if login.user.name == "" { // HikariCP has jdbc-url beside username
+		login = p.partsOf(strings.TrimSuffix(s.name, "JDBC_URL"))
+	}
 	hasUser := a.User != "" || len(a.Keeping(func(key string) bool { return key == "user" }).Params) > 0
 	if p.isPassedOn(s) && (hasUser || login.user.name == "") {
 		p.addDependency(s.name, s.name, at, s)
 		return
 	}
-	if s.source == inCommand {
+	if s.source == inCommand || s.template != "" {
 		p.setVariable(s.name, "{"+s.name+"}", "")
 	}
 	if hasUnclearLogin(a, at) {
@@ -206,6 +212,35 @@ func (p *Project) addURL(s setting, at realdata.Database) {
 	p.addLogin(s.name, a.String(), at, s, login.password)
 }
 
+// inOwnForm returns a URL with the placeholders of a dependency. Its scheme and its options stay, because they select the driver.
+func inOwnForm(value, dependency string, at realdata.Database) string {
+	a, part := address.Split(address.FromKeywords(value)), func(name string) string { return "{" + dependency + "." + name + "}" }
+	if hasUnclearLogin(a, at) {
+		return "{" + dependency + "}"
+	}
+	a.Host = part("host") + ":" + part("port")
+	if at.Product != redis {
+		a.Path = "/" + part("database")
+	}
+	if user, _, hasPassword := strings.Cut(a.User, ":"); hasPassword {
+		a.User = user + ":" + part("password") + "@"
+	}
+	params := a.Params
+	a.Params = nil
+	for _, param := range params {
+		switch key, value, _ := strings.Cut(param, "="); {
+		case key == "password":
+			a.Params = append(a.Params, key+"="+part(key))
+		case key == "sslmode": // the proxy has no TLS
+			a.Params = append(a.Params, "sslmode=disable")
+		case slices.Contains(address.PlaceParams, key), key == "dbname", text.IsSecretParameter(key, value):
+		default:
+			a.Params = append(a.Params, param)
+		}
+	}
+	return a.String()
+}
+
 // hasUnclearLogin reports whether drivers disagree on which part of a URL is the password.
 func hasUnclearLogin(a address.Address, at realdata.Database) bool {
 	if strings.ContainsAny(realdata.PasswordIn(a.String()), "/?") {
@@ -213,11 +248,6 @@ func hasUnclearLogin(a address.Address, at realdata.Database) bool {
 	}
 	hasOneWord := a.User != "" && !strings.Contains(a.User, ":")
 	return at.Product == redis && (hasOneWord || strings.Contains(a.Path, "@")) // redis://PASSWORD@HOST
-}
-
-// isPassedOn reports whether a setting is a variable that the sweep will have.
-func (p *Project) isPassedOn(s setting) bool {
-	return s.source == inEnvironment || s.source == p.envFile
 }
 
 // addParts adds a database whose host, port and name are settings of their own.
@@ -236,7 +266,7 @@ func (p *Project) addParts(all parts) {
 		}
 	}
 	p.isUsed[login.name.name] = true
-	u := url.URL{Scheme: realdata.SchemeOf(all.prefix+" "+login.user.name, port), Host: host, Path: "/" + login.name.value}
+	u := url.URL{Scheme: realdata.SchemeOf(all.prefix+" "+login.user.name, all.usualPort), Host: host, Path: "/" + login.name.value}
 	if port != "" {
 		u.Host = net.JoinHostPort(host, port)
 	}
@@ -246,7 +276,10 @@ func (p *Project) addParts(all parts) {
 	u.Scheme = cmp.Or(u.Scheme, p.schemeAt(host, port))
 	at, _ := realdata.Locate(u.String())
 	if at.Product == redis { // the copy has all databases
-		u.Path, login.name = "", setting{}
+		if _, err := strconv.Atoi(login.name.value); err != nil {
+			u.Path = ""
+		}
+		login.name = setting{}
 		at, _ = realdata.Locate(u.String())
 	} else if at.Recipe == "" && login.name.name == "" {
 		if len(p.databases) == 0 || p.databases[0].Port != at.Port {
@@ -260,7 +293,7 @@ func (p *Project) addParts(all parts) {
 	}
 	name := p.dependencyOf(at)
 	if name == "" {
-		name = strings.TrimSuffix(passwordSuffix().ReplaceAllString(cmp.Or(login.password.name, all.prefix), ""), "_") + "_URL"
+		name = p.inventName(cmp.Or(login.password.name, all.prefix))
 		p.addLogin(name, u.String(), at, from, login.password)
 	}
 	if hasPort {
@@ -272,6 +305,16 @@ func (p *Project) addParts(all parts) {
 	if login.name.name != "" {
 		p.setVariable(login.name.name, "{"+name+".database}", "its name")
 	}
+}
+
+// inventName returns a name for a dependency, from the variable with its password or from the prefix of its settings.
+func (p *Project) inventName(from string) string {
+	name := strings.TrimSuffix(passwordSuffix().ReplaceAllString(from, ""), "_") + "_URL"
+	name = strings.TrimPrefix(name, "SPRING_") // Spring would prefer its own spring.data.redis.url to the other properties
+	for p.settings.get(name).name != "" || slices.ContainsFunc(p.databases, func(c copied) bool { return c.dependency == name }) {
+		name = "OTHER_" + name
+	}
+	return name
 }
 
 var passwordSuffix = text.Regexp(`(?i)(?:PASSWORD|PASS|PWD)$`)
@@ -301,12 +344,7 @@ func (p *Project) schemeAt(host, port string) string {
 func (p *Project) addLogin(name, target string, at realdata.Database, from, password setting) {
 	p.addDependency(name, name+"="+target, at, from)
 	p.Program.Dependencies[len(p.Program.Dependencies)-1] = name + "=" + spec.WithPassword(target, password.value)
-	variable := cmp.Or(map[string]string{"MySQL": "MYSQL_PWD", redis: "REDISCLI_AUTH"}[at.Product], "PGPASSWORD")
-	isInEnvFile := func(s setting) bool { return s.name == password.name && s.source == p.Program.EnvFile }
-	isFound := slices.Contains(spec.PasswordVariables(name), password.name) && slices.ContainsFunc(p.settings, isInEnvFile)
-	if known := p.settings.get(variable); password.value != "" && !isFound && (known.source != inEnvironment || known.value != password.value) {
-		p.Missing = append(p.Missing, fmt.Sprintf("set the variable %s to the password of %s, with which the sweep copies the database", variable, password))
-	}
+	p.passPassword(name, spec.ClientVariable(target), password)
 }
 
 func (p *Project) addDependency(name, entry string, at realdata.Database, from setting) {

@@ -1,6 +1,10 @@
 package project
 
 import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +17,52 @@ import (
 const FileName = "fencepost.yaml"
 
 // sweepKeys are the keys under sweep, in the order of the file.
-var sweepKeys = []string{"command", "input", "input-key", "env-file", "dependency", "require-copy", "env", "confine", "may-connect", "listen", "setup", "effects", "parallel", "instances"}
+var sweepKeys = []string{"command", "input", "input-key", "env-file", "dependency", "require-copy", "env", "template", "signal", "confine", "may-connect", "listen", "setup", "effects", "parallel", "instances"}
+
+// Write creates the scenario and the files that it names.
+func (p *Project) Write() error {
+	if err := errors.Join(p.writeTemplates("."), p.WriteVariables(".")); err != nil {
+		return err
+	}
+	return createFile(FileName, p.Scenario())
+}
+
+// WriteVariables writes OwnEnvFile in a folder, if the project needs it.
+func (p *Project) WriteVariables(dir string) error {
+	if p.variables == nil {
+		return nil
+	}
+	path := filepath.Join(dir, OwnEnvFile)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	if err := createFile(filepath.Join(filepath.Dir(path), ".gitignore"), "*\n"); err != nil {
+		return err
+	}
+	return os.WriteFile(path, []byte(p.envText()), 0o600)
+}
+
+func (p *Project) writeTemplates(dir string) (err error) {
+	for name, content := range p.templates {
+		err = errors.Join(err, createFile(filepath.Join(dir, name), content))
+	}
+	return err
+}
+
+// createFile returns an error if the file exists with another content.
+func createFile(path, content string) error {
+	if old, err := text.ReadFile(path, int64(len(content))); err == nil && string(old) == content {
+		return nil
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("%s exists already: remove it to begin again", path)
+	} else if err != nil {
+		return err
+	}
+	_, err = file.WriteString(content)
+	return errors.Join(err, file.Close())
+}
 
 // Scenario returns the content of the file.
 func (p *Project) Scenario() string {
@@ -29,7 +78,7 @@ func (p *Project) Scenario() string {
 
 func (p *Project) writeKey(out *strings.Builder, indent, key string) {
 	all := lists.Filter(p.Choices, func(c Choice) bool { return c.Key == key })
-	isList := slices.Contains([]string{"topics", "input", "dependency", "require-copy", "env", "may-connect"}, key)
+	isList := slices.Contains([]string{"topics", "input", "dependency", "require-copy", "env", "template", "may-connect"}, key)
 	line := func(isExample bool, content string) {
 		out.WriteString(indent + map[bool]string{true: "# "}[isExample] + content + "\n")
 	}

@@ -72,9 +72,9 @@ func isBoolean(value string) bool {
 }
 
 // checkHosts looks for a server that may be one of production. In the environment, which has proxies and registries, it looks only for
-// databases and brokers. A variable of envFile counts even if the environment hides it, because some programs prefer their file.
-// It reports whether a sweep may pass envFile on. Another broker does no harm there, because the sweep replaces it.
-func (p *Project) checkHosts(envFile string) (isSafe bool) {
+// databases and brokers. A variable of the dotenv file counts even if the environment hides it, because some programs prefer their file.
+// It reports whether a sweep may pass that file on. Another broker does no harm there, because the sweep replaces it.
+func (p *Project) checkHosts() (isSafe bool) {
 	var found []string
 	isSafe = true
 	for _, s := range p.settings {
@@ -83,13 +83,19 @@ func (p *Project) checkHosts(envFile string) (isSafe bool) {
 		switch {
 		case i < 0, s.source == inEnvironment && !isData:
 		case p.Program.Confine && brokerIn(s) != "": // the run's broker replaces it
-		case s.source != envFile && p.settings.get(s.name) != s: // Spring always prefers a variable, and --env-file is there to replace .env
+		case s.source != p.envFile && p.settings.get(s.name) != s: // Spring always prefers a variable, and --env-file is there to replace .env
+		case p.compose.At(hosts[i]) != nil && p.isBroker(s):
+		case p.compose.At(hosts[i]) != nil:
+			if p.settings.get(s.name) == s {
+				p.keepOut(fmt.Sprintf("%s names the service %s, for which no port on loopback was found. If the program needs it, publish one under ports in %s",
+					s, p.compose.At(hosts[i]).Name, p.compose.Paths[0]))
+			}
 		default:
 			found = append(found, fmt.Sprintf("%s names %s", s, strconv.Quote(hosts[i])))
 			if s.isProperty && brokerIn(s) == "" { // a sweep does not read Spring's files
 				p.unseenHost = cmp.Or(p.unseenHost, found[len(found)-1])
 			}
-			isSafe = isSafe && (s.source != envFile || brokerIn(s) != "")
+			isSafe = isSafe && (!p.isInEnvFile(s) || brokerIn(s) != "")
 		}
 	}
 	if found != nil {
@@ -106,9 +112,16 @@ func (p *Project) GuardUsualBroker(address string) {
 	if p.broker != "" || p.Obstacles != nil {
 		return
 	}
-	if conn, err := net.DialTimeout("tcp", address, greetingTime); err == nil {
-		conn.Close()
+	if listens(address) {
 		p.Obstacles = append(p.Obstacles, "a server listens at "+address+", and no setting names a broker. If that address is in the code, the program would consume the records there. "+
 			"Stop that server, or else remove "+FileName+" and run init with --confine=false")
 	}
+}
+
+func listens(address string) bool {
+	conn, err := net.DialTimeout("tcp", address, greetingTime)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
 }

@@ -38,7 +38,7 @@ func TestLocalServers(t *testing.T) {
 		if isAllowed {
 			want = []string{address}
 		}
-		if p, err := Read([]string{"./billing"}, "", true); err != nil || p.Obstacles != nil || !slices.Equal(p.Program.MayConnect, want) {
+		if p, err := Read(t.Context(), Options{Command: []string{"./billing"}, Confines: true}); err != nil || p.Obstacles != nil || !slices.Equal(p.Program.MayConnect, want) {
 			t.Errorf("%s: got %q and %q, want %q", dotEnv, p.Program.MayConnect, p.Obstacles, want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestConfinedDatabaseFile(t *testing.T) {
 	if _, err := read(t, map[string]string{".env": "DB=sqlite:///app.db"}, ""); err != nil {
 		t.Fatal(err)
 	}
-	if p, err := Read([]string{"./billing"}, "", true); err != nil || p.Obstacles == nil {
+	if p, err := Read(t.Context(), Options{Command: []string{"./billing"}, Confines: true}); err != nil || p.Obstacles == nil {
 		t.Errorf("got no obstacle, and the error %v", err)
 	}
 }

@@ -2,6 +2,7 @@ package project
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -9,7 +10,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/project/compose"
 	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
@@ -24,11 +27,18 @@ type Project struct {
 	Obstacles []string // why the program must not be started, each a sentence
 	Refused   []string // the servers that confinement keeps the program from, each a sentence
 	Missing   []string // what the user has to do apart from the input, each a sentence
+	Unread    []string // the settings that were left out, each a sentence
 	Inputs    []string // the topics that need a file
+
+	WasStarted bool
 
 	// Program is what the choices say. Unlike them, it may have a password.
 	Program spec.Program
 
+	options    Options
+	learned    learned
+	compose    compose.File
+	service    *compose.Service // of the program, or nil
 	settings   settings
 	envFile    string
 	unseenHost string          // a setting with another host of which a sweep would not warn, or ""
@@ -36,6 +46,12 @@ type Project struct {
 	broker     string          // as the project has it, or ""
 	databases  []copied
 	ports      int // that have a placeholder
+	opensPort  bool
+	needed     []confine.Refusal // those of the last start that the program cannot do without
+
+	passwords map[string]string // that the sweep would not find, by their variable
+	variables map[string]string // of OwnEnvFile, or nil
+	templates map[string]string // the content, by the name
 }
 
 // A Choice is a value in the scenario file, with its reason.
@@ -46,36 +62,69 @@ type Choice struct {
 
 const dotEnv = ".env"
 
-// Read reads the settings of the current directory. envFile is "" for .env. It connects only to ports of this machine.
+// Options are the flags of init.
+type Options struct {
+	Command                     []string
+	EnvFile                     string // "" for .env
+	ComposeFile, ComposeService string // "" to find them
+	Confines                    bool
+	MayConnect                  []string
+	UsualBroker                 string   // at which a program that cannot be confined may find the user's Kafka, or ""
+	Flags                       []string // as they were typed
+}
+
+// again returns the command line that repeats init, with further flags.
+func (o Options) again(flags ...string) string {
+	command := (&spec.Program{Command: o.Command}).Redactor().RedactCommand(o.Command)
+	return "rm " + FileName + " && " + text.ShellLine(slices.Concat([]string{"fencepost", "init"}, o.Flags, flags, []string{"--"}, command)...)
+}
+
+// Read reads the settings of the current directory. It connects only to ports of this machine.
 // Unless the program will be confined, it does not even connect to those if a setting names another host.
-func Read(command []string, envFile string, confines bool) (*Project, error) {
-	if _, err := os.Stat(envFile); envFile != "" && err != nil {
+func Read(ctx context.Context, o Options) (*Project, error) { return readWith(ctx, o, learned{}) }
+
+func readWith(ctx context.Context, o Options, l learned) (*Project, error) {
+	if _, err := os.Stat(o.EnvFile); o.EnvFile != "" && err != nil {
 		return nil, fmt.Errorf("--env-file: %w", err)
 	}
-	envFile = cmp.Or(envFile, dotEnv)
-	all, files, err := readSettings(command, slices.Compact([]string{envFile, dotEnv})) // the program may read .env itself
-	if err != nil {
+	p := &Project{
+		Program: spec.Program{Command: slices.Clone(o.Command), Confine: o.Confines, Listen: l.listen},
+		options: o, learned: l, envFile: cmp.Or(o.EnvFile, dotEnv),
+		isUsed: map[string]bool{}, passwords: map[string]string{}, templates: map[string]string{},
+	}
+	if err := cmp.Or(p.readCompose(ctx), p.readSettings()); err != nil {
 		return nil, err
 	}
-	p := &Project{Files: files, Program: spec.Program{Command: slices.Clone(command), Confine: confines}, settings: all, envFile: envFile, isUsed: map[string]bool{}}
-	switch isSafe := p.checkHosts(envFile); {
-	case !slices.Contains(files, envFile):
-	case isSafe:
-		p.Program.EnvFile = envFile
-		p.choose("env-file", envFile, "the program gets these variables, so their secrets stay out of this file")
-	case confines:
-		p.Program.EnvFile = envFile
-		p.choose("env-file", envFile, "it names another host, which setup, effects and teardown could reach, because only the program is confined")
-	default:
-		p.suggest("env-file", envFile, "once it names only test servers")
+	for _, g := range l.guesses {
+		p.settings = append(p.settings, g.settings...)
 	}
+	p.moveHosts()
+	isSafe := p.checkHosts()
 	p.findBrokers()
 	p.findDatabases()
-	p.findPorts()
 	p.findAPIs()
-	if confines {
+	p.keepOutServices()
+	for _, g := range l.guesses { // a guess at a refused server is no reason to allow it, nor a port of the program
+		for _, s := range g.settings {
+			p.isUsed[s.name] = true
+		}
+	}
+	p.findPorts()
+	p.chooseEnvFile(isSafe)
+	p.describeContainer()
+	if o.Confines {
 		p.choose("confine", "true", "the program reaches only the servers of its run; needs Linux")
 		p.findLocalServers()
+	}
+	for _, address := range o.MayConnect {
+		p.Allow(address, "from --may-connect")
+	}
+	if o.UsualBroker != "" {
+		p.GuardUsualBroker(o.UsualBroker)
+	}
+	if l.listen != "" {
+		p.choose("listen", l.listen, "the program looks for Kafka there, which allows only one run at a time")
+		p.suggest("env", "NAME={brokers}", "if a variable sets that address, name it here and remove listen")
 	}
 	return p, nil
 }
@@ -100,10 +149,15 @@ func (p *Project) suggest(key, value, why string) {
 // setVariable gives the program another value for a setting.
 func (p *Project) setVariable(name, value, why string) {
 	p.isUsed[name] = true
-	if s := p.settings.get(name); s.source == inCommand {
+	s := p.settings.get(name)
+	if s.template != "" {
+		p.setInTemplate(s, value)
+		return
+	}
+	if s.source == inCommand {
 		arg := p.Program.Command[s.argument]
 		key := max(0, strings.Index(arg, s.key))
-		p.Program.Command[s.argument] = arg[:key] + strings.Replace(arg[key:], s.value, value, 1)
+		p.Program.Command[s.argument] = arg[:key] + strings.Replace(arg[key:], cmp.Or(s.written, s.value), value, 1)
 		return
 	}
 	p.Program.Env = append(p.Program.Env, name+"="+value)
@@ -174,8 +228,11 @@ func (p *Project) findBrokers() {
 	}
 	for _, s := range p.unused() {
 		prefix, isPort := strings.CutSuffix(s.name, "PORT")
-		if p.broker != "" || !isPort || !brokerPort().MatchString(s.value) {
+		if !isPort || !brokerPort().MatchString(s.value) {
 			continue
+		}
+		if p.broker != "" && !brokerName().MatchString(p.partsOf(prefix).host.name) {
+			continue // a port for docker compose, beside the program's address
 		}
 		p.broker = net.JoinHostPort(cmp.Or(p.partsOf(prefix).host.value, "localhost"), s.value)
 		p.setVariable(s.name, "{brokers.port}", "the broker of each run; "+s.source+" has the port of Kafka there")
@@ -194,7 +251,7 @@ func (p *Project) findPorts() {
 		port, err := strconv.ParseUint(s.value, 10, 16)
 		host := p.partsOf(prefix).host.value
 		switch m := listenAddress().FindStringSubmatch(s.value); {
-		case s.source == inEnvironment && s.name != "PORT":
+		case s.source == inEnvironment && s.name != "PORT", s.service != "":
 		case m != nil:
 			p.setPort(s, m[1])
 		case isPort && err == nil && port > 0 && (host == "" || host == "0.0.0.0") && realdata.SchemeOf(prefix, s.value) == "" && !brokerName().MatchString(s.name):
@@ -222,18 +279,6 @@ func (p *Project) findAPIs() {
 			p.suggest("dependency", s.name+"=stub", "if the program calls this API: a stub responds with status 200, and gets faults")
 		}
 	}
-}
-
-// ListenInstead serves Kafka at the address that the program has tried in vain. It reports false if that is not on this machine.
-func (p *Project) ListenInstead(address string) bool {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil || !realdata.IsLocal(host) || p.Program.Listen != "" {
-		return false
-	}
-	p.Program.Listen = net.JoinHostPort("127.0.0.1", port)
-	p.choose("listen", p.Program.Listen, "the program looks for Kafka there, which allows only one run at a time")
-	p.suggest("env", "NAME={brokers}", "if a variable sets that address, name it here and remove listen")
-	return true
 }
 
 // Learn adds what a start of the program has shown. start is nil if there was none.
@@ -273,7 +318,8 @@ func (p *Project) learnPorts(start *sweep.Start) {
 			p.setPort(s, s.value[:at])
 		}
 	}
-	if start.Listens > p.ports && p.Program.Listen == "" { // with listen, nothing runs at the same time
+	p.opensPort = start.Listens > 0
+	if start.Listens > p.ports && p.Program.Listen+p.Program.Signal == "" { // with listen, nothing runs at the same time
 		p.choose("parallel", "1", "the program listens at a port that no setting names; give it one with env: PORT={port:web}, and remove this")
 		p.choose("instances", "1", "a second instance would need that port, too")
 	}
@@ -314,9 +360,4 @@ func (p *Project) suggestInput() {
 	}
 	p.suggest("input-key", "id", "if records need keys, the JSON field that has the key")
 	p.suggest("topics", topic+":2", "two partitions add the cells in which one moves to a second instance")
-}
-
-// Export returns the command that saves records of a topic as its input.
-func (p *Project) Export(topic string) string {
-	return text.ShellLine("kcat", "-C", "-b", cmp.Or(p.broker, "localhost:9092"), "-t", topic, "-J", "-e", "-q", "-c", "50") + " >" + text.ShellWord(topic+".jsonl")
 }

@@ -34,7 +34,7 @@ func read(t *testing.T, files map[string]string, envFile string) (*Project, erro
 			t.Fatal(err)
 		}
 	}
-	return Read([]string{"./billing", "--name", "a: b #c"}, envFile, false)
+	return Read(t.Context(), Options{Command: []string{"./billing", "--name", "a: b #c"}, EnvFile: envFile})
 }
 
 // written returns the values of the scenario as a sweep reads them, and fails if it has the password.
@@ -65,7 +65,7 @@ const springFile = "src/main/resources/application"
 
 func TestChoices(t *testing.T) {
 	type files = map[string]string
-	const env = "env-file .env"
+	const env, own = "env-file .env", "env-file " + OwnEnvFile
 	parts := []string{"env DB_HOST={DB_URL.host}", "env DB_PORT={DB_URL.port}", "env DB_NAME={DB_URL.database}"}
 	for name, c := range map[string]struct {
 		files             files
@@ -91,23 +91,34 @@ func TestChoices(t *testing.T) {
 		"Redis": {files: files{".env": "CACHE=redis://:s3cret@localhost/2"}, want: []string{env, "dependency CACHE", "require-copy CACHE"}},
 		"Redis in parts": {
 			files: files{".env": "REDIS_HOST=localhost\nREDIS_DB=1\nREDIS_PASSWORD=s3cret"},
-			want:  []string{env, "dependency REDIS_URL=redis://localhost", "require-copy REDIS_URL", "env REDIS_HOST={REDIS_URL.host}", "env REDIS_PORT={REDIS_URL.port}"},
+			want:  []string{env, "dependency REDIS_URL=redis://localhost/1", "require-copy REDIS_URL", "env REDIS_HOST={REDIS_URL.host}", "env REDIS_PORT={REDIS_URL.port}"},
 		},
 		"parts beside a URL": {
 			files: files{".env": "DB_HOST=localhost\nDB_PORT=5432\nDB_NAME=shop\nDB_URL=postgres://app:s3cret@127.0.0.1/shop\nOTHER=postgresql://app:s3cret@localhost/shop"},
-			want:  slices.Concat([]string{env, "dependency DB_URL", "env OTHER={DB_URL}"}, parts),
+			want:  slices.Concat([]string{env, "dependency DB_URL", "env OTHER=postgresql://app:{DB_URL.password}@{DB_URL.host}:{DB_URL.port}/{DB_URL.database}"}, parts),
 		},
 		"Spring's properties": {
 			files: files{springFile + ".properties": "spring.kafka.bootstrap-servers=localhost:9092\nspring.datasource.url=jdbc:postgresql://${DB_HOST:localhost}/shop\n" +
 				"spring.datasource.username=app\nspring.datasource.password=s3cret"},
-			want:    []string{"dependency SPRING_DATASOURCE_URL=jdbc:postgresql://localhost/shop?user=app", "env SERVER_PORT={port:web}"},
-			missing: "set the variable PGPASSWORD",
+			want: []string{own, "dependency SPRING_DATASOURCE_URL=jdbc:postgresql://localhost/shop?user=app", "env SERVER_PORT={port:web}"},
 		},
 		"Spring's YAML": {
 			files: files{springFile + ".yml": "version: @project.version@\napp:\n  brokers: [localhost:9092, localhost:9093]\nspring:\n  datasource:\n" +
 				"    url: jdbc:mysql://localhost/shop?user=app&password=s3cret\n---\nspring.config.activate.on-profile: prod\napp:\n  brokers: kafka.invalid:9092"},
-			want:    []string{"dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "require-copy SPRING_DATASOURCE_URL", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
-			missing: "set the variable MYSQL_PWD",
+			want: []string{own, "dependency SPRING_DATASOURCE_URL=jdbc:mysql://localhost/shop?user=app", "require-copy SPRING_DATASOURCE_URL", "env APP_BROKERS={brokers}", "env SERVER_PORT={port:web}"},
+		},
+		"Spring's Redis": {
+			files: files{"application.yml": "spring.data.redis: {host: localhost, database: 2, password: s3cret}"},
+			want: []string{own, "dependency DATA_REDIS_URL=redis://localhost/2", "require-copy DATA_REDIS_URL",
+				"env SPRING_DATA_REDIS_HOST={DATA_REDIS_URL.host}", "env SPRING_DATA_REDIS_PORT={DATA_REDIS_URL.port}", "env SERVER_PORT={port:web}"},
+		},
+		"one Redis three times": {
+			files: files{".env": "A=redis://localhost\nB=redis://localhost/1\nREDIS_HOST=localhost"},
+			want:  []string{env, "dependency A", "require-copy A", "env B=redis://{A.host}:{A.port}/1", "env REDIS_HOST={A.host}", "env REDIS_PORT={A.port}"},
+		},
+		"a password of the shell": {
+			files: files{"environment": "DB=postgres://app:s3cret@db/shop", "compose.yaml": "services: {db: {ports: ['6000:5432']}}"},
+			want:  []string{"dependency DB=postgres://app@127.0.0.1:6000/shop"}, missing: "set the variable PGPASSWORD",
 		},
 		"a profile's file": {
 			files: files{springFile + ".properties": "spring.profiles.active=${STAGE:dev}\ndb=jdbc:mysql://db.invalid/shop", springFile + "-dev.yml": "db: jdbc:mysql://localhost/dev"},
@@ -185,7 +196,7 @@ func TestURLOnlyInDotEnv(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.Learn(nil)
-	if diff := cmp.Diff([]string{"env-file test.env", "dependency DB=postgres://app@localhost/billing"}, written(t, p)); diff != "" {
+	if diff := cmp.Diff([]string{"env-file " + OwnEnvFile, "dependency DB=postgres://app@localhost/billing"}, written(t, p)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -213,7 +224,7 @@ func TestArguments(t *testing.T) {
 		{[]string{"app.db"}, "app.db", "in a file"},
 		{[]string{"kafka.invalid:9093"}, "{brokers}", `an argument in the command names "kafka.invalid"`},
 	} {
-		p, err := Read(append([]string{"sh"}, c.args...), "", false)
+		p, err := Read(t.Context(), Options{Command: append([]string{"sh"}, c.args...)})
 		if err != nil {
 			t.Fatal(err)
 		}

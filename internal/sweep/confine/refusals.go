@@ -19,7 +19,8 @@ type Refusal struct {
 	To       process.Destination // as it was first asked for
 	Text     string              // names the address, what probably listens there, and the flag to add
 	Database string              // the product, or ""
-	IsFree   bool                // it is on loopback, and nothing listens there. If such a refusal ends the sweep, it has a port of Kafka
+	IsBroker bool
+	IsFree   bool // it is on loopback, and nothing listens there
 
 	isFatal   bool
 	explained chan struct{} // is closed when the fields above are set
@@ -77,7 +78,7 @@ func (p *Policy) explain(r *Refusal) string {
 	shown, isFree := otherserver.Probe(context.Background(), c.Address)
 	r.IsFree = isFree
 	if shown == otherserver.KafkaProduct || p.seemsBroker(c.Address, isFree) {
-		r.isFatal = true
+		r.isFatal, r.IsBroker = true, true
 		advice := "probably another Kafka broker. Give each client the address in KAFKA_BOOTSTRAP_SERVERS, or {brokers}. "
 		if isFree {
 			return advice + "If the address is in the code, add --listen " + c.Address.String()

@@ -95,6 +95,15 @@ func (s Spec) Vars() map[string]string {
 	return all
 }
 
+// HasURL reports whether a value is the URL, perhaps without the password, which the sweep may have taken from a variable.
+func (s Spec) HasURL(value string) bool {
+	a := address.Split(s.URL).Keeping(func(key string) bool { return key != "password" })
+	if user, _, hasPassword := strings.Cut(a.User, ":"); hasPassword {
+		a.User = strings.TrimPrefix(user+"@", "@")
+	}
+	return value == s.URL || value == a.String()
+}
+
 // Kind returns the protocol of the URL.
 func (s Spec) Kind() Kind {
 	if _, ok := s.stub(); ok {
@@ -151,5 +160,5 @@ func parseAddress(text string) (address.Address, error) {
 
 // vars returns the placeholders of a dependency.
 func vars(name string, a address.Address, host, port, db string) map[string]string {
-	return map[string]string{name: a.String(), name + ".host": host, name + ".port": port, name + ".database": db}
+	return map[string]string{name: a.String(), name + ".host": host, name + ".port": port, name + ".database": db, name + ".password": a.Password()}
 }

@@ -26,8 +26,13 @@ func Locate(url string) (Database, bool) {
 	return d, ok
 }
 
-// IsSame reports whether two URLs name one database.
-func (d Database) IsSame(other Database) bool { return d.at.isSame(other.at) }
+// HasSameCopy reports whether one copy serves two URLs. That of Redis has all its databases.
+func (d Database) HasSameCopy(other Database) bool {
+	if d.at.product == redis {
+		d.at.database = other.at.database
+	}
+	return d.at.isSame(other.at)
+}
 
 // IsLocal reports whether a host is this machine, as far as its name shows.
 func IsLocal(host string) bool { return location{host: host}.isLocal() }

@@ -34,7 +34,7 @@ func variablesOf(p *Program) (all []variable) {
 		environment[name] = value
 	}
 	for name, value := range environment {
-		if slices.ContainsFunc(p.Servers, func(s Server) bool { return s.HasCopies() && s.Spec().URL == value }) {
+		if slices.ContainsFunc(p.Servers, func(s Server) bool { return s.HasCopies() && s.Spec().HasURL(value) }) {
 			environment[name] = "" // it gets the proxy's URL
 		}
 	}

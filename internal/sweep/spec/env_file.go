@@ -49,19 +49,31 @@ func (p *Program) Resolve() error {
 
 var variableName = text.Regexp(`^[A-Za-z_]\w*$`)
 
-// PasswordVariables returns the variables of --env-file that have the password of a dependency: DB_PASSWORD and the like for DB_URL.
+// PasswordVariables returns the variables that have the password of a dependency: DB_PASSWORD and the like for DB_URL.
 func PasswordVariables(dependency string) []string {
 	prefix := strings.TrimSuffix(dependency, "_URL")
 	return []string{prefix + "_PASSWORD", prefix + "_PASS", prefix + "_PWD", prefix + "PASSWORD"}
 }
 
-func withPasswordFrom(values map[string]string, dependency, target string) string {
-	for _, name := range PasswordVariables(dependency) {
-		if values[name] != "" {
-			return WithPassword(target, values[name])
-		}
+// ClientVariable returns the variable from which the own client of a database takes its password, or "".
+func ClientVariable(target string) string {
+	d := dependency.Spec{URL: target}
+	if d.IsRedis() {
+		return "REDISCLI_AUTH"
 	}
-	return target
+	return map[dependency.Kind]string{"PostgreSQL": "PGPASSWORD", "MySQL": "MYSQL_PWD"}[d.Kind()]
+}
+
+func withPasswordFrom(file map[string]string, dependency, target string) string {
+	var inFile, inShell string
+	for _, name := range PasswordVariables(dependency) {
+		inFile, inShell = cmp.Or(inFile, file[name]), cmp.Or(inShell, os.Getenv(name))
+	}
+	client := ClientVariable(target)
+	if client == "" || os.Getenv(client) != "" { // the sweep needs no login, or its driver finds one
+		return WithPassword(target, inFile)
+	}
+	return WithPassword(target, cmp.Or(inFile, file[client], inShell))
 }
 
 // WithPassword adds a password to the URL of a database that has a user and no password. Redis needs no user. It returns any other URL as it is.

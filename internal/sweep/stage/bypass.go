@@ -21,7 +21,7 @@ func (v *Variables) protect(env []string, instance int) []string {
 		}
 		server := p.Calls.Server()
 		for name, value := range values {
-			if value == server.Spec().URL {
+			if server.Spec().HasURL(value) {
 				env = append(env, name+"="+p.Calls.Vars(instance)[p.name])
 			}
 		}

@@ -83,6 +83,15 @@ func (a Address) HostPort() (host, port string) {
 	return u.Hostname(), cmp.Or(u.Port(), a.DefaultPort())
 }
 
+// Password returns the password before the host or in a parameter, or "".
+func (a Address) Password() string {
+	_, password, _ := strings.Cut(strings.TrimSuffix(a.User, "@"), ":")
+	for _, param := range a.Keeping(func(key string) bool { return key == "password" }).Params {
+		_, password, _ = strings.Cut(param, "=")
+	}
+	return password
+}
+
 // At returns the address with another host and port.
 func (a Address) At(host, port string) Address {
 	a.Host = net.JoinHostPort(host, port)

@@ -1,0 +1,167 @@
+package project
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/fencepostmq/fencepost/internal/project/compose"
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file turns the hosts of a compose file into the ports that their services publish.
+
+// readCompose reads the compose file, and finds the program's service. A file that the user has not asked for may be invalid.
+func (p *Project) readCompose(ctx context.Context) (err error) {
+	o := p.options
+	if p.compose, err = compose.Read(ctx, o.ComposeFile, o.EnvFile); err != nil {
+		if o.ComposeFile+o.ComposeService != "" {
+			return err
+		}
+		p.Unread = append(p.Unread, err.Error())
+	}
+	if o.ComposeService != "" {
+		if p.service = p.compose.At(o.ComposeService); p.service == nil {
+			return fmt.Errorf("invalid --compose-service %q: want %s", o.ComposeService, cmp.Or(namesOf(p.compose.Services), "a compose file, see --compose-file"))
+		}
+		return nil
+	}
+	fitting := p.compose.Fitting(o.Command)
+	differs := func(s *compose.Service) bool { return !maps.Equal(s.Variables, fitting[0].Variables) }
+	if slices.ContainsFunc(fitting, differs) {
+		p.Unread = append(p.Unread, fmt.Sprintf("the variables in %s, because the program may be the service %s. Choose one:\n%s",
+			p.compose.Paths[0], namesOf(fitting), o.again("--compose-service", "NAME")))
+	} else if len(fitting) > 0 {
+		p.service = fitting[0]
+	}
+	return nil
+}
+
+func namesOf(services []*compose.Service) string {
+	var names []string
+	for _, s := range services {
+		names = append(names, s.Name)
+	}
+	return text.JoinOr(names)
+}
+
+// serviceSource is the source of the settings of the program's service.
+func (p *Project) serviceSource() string {
+	if p.service == nil {
+		return ""
+	}
+	return "the service " + p.service.Name + " of " + p.compose.Paths[0]
+}
+
+// moveHosts replaces each host of the compose file in the settings. A broker stays, because the run's broker replaces it.
+func (p *Project) moveHosts() {
+	moved := slices.Clone(p.settings)
+	for i, s := range p.settings {
+		hosts, _ := p.hostsIn(s)
+		if host, _, err := net.SplitHostPort(s.value); err == nil && hosts == nil { // CACHE=cache:11211
+			hosts = []string{host}
+		}
+		if len(hosts) != 1 || p.compose.At(hosts[0]) == nil || p.isBroker(s) {
+			continue
+		}
+		service, portSetting := p.compose.At(hosts[0]), p.portBeside(s)
+		host, port, err := net.SplitHostPort(service.Published[cmp.Or(portSetting.value, portIn(s, service))])
+		if err != nil {
+			continue // checkHosts names it
+		}
+		moved[i] = s.movedTo(withAddress(s.value, hosts[0], host, port), service.Name)
+		if j := slices.Index(p.settings, portSetting); j >= 0 {
+			moved[j] = portSetting.movedTo(port, service.Name)
+		} else if m := hostName().FindStringSubmatch(s.name); m != nil && s.value == hosts[0] {
+			name := m[1] + "PORT"
+			moved = append(moved, setting{name: name, key: name, value: port, source: p.compose.Paths[0], service: service.Name})
+		}
+	}
+	p.settings = moved
+}
+
+func (s setting) movedTo(value, service string) setting {
+	s.written, s.value, s.service = s.value, value, service
+	return s
+}
+
+// portBeside returns DB_PORT for DB_HOST=db, or the zero value.
+func (p *Project) portBeside(s setting) setting {
+	if m := hostName().FindStringSubmatch(s.name); m != nil && plainHost().MatchString(s.value) {
+		return p.partsOf(m[1]).port
+	}
+	return setting{}
+}
+
+// isBroker reports whether a setting has the address of Kafka, or its host.
+func (p *Project) isBroker(s setting) bool {
+	return brokerIn(s) != "" || brokerPort().MatchString(p.portBeside(s).value)
+}
+
+// portIn returns the port that a setting names. A host alone stands for the only port of its service.
+func portIn(s setting, service *compose.Service) string {
+	if at, ok := realdata.Locate(s.value); ok {
+		return at.Port
+	}
+	if hostName().MatchString(s.name) && len(service.Published) == 1 && plainHost().MatchString(s.value) {
+		return slices.Collect(maps.Keys(service.Published))[0]
+	}
+	return ""
+}
+
+// withAddress replaces the server in a host, HOST:PORT, a URL, or libpq's list of settings.
+func withAddress(value, oldHost, host, port string) string {
+	if value == oldHost {
+		return host
+	}
+	return address.Split(address.FromKeywords(value)).At(host, port).String()
+}
+
+// keepOutServices names the servers of the compose file that get no copy. A container is rarely a stub, and may well have data.
+func (p *Project) keepOutServices() {
+	for _, s := range p.unused() {
+		if s.service == "" {
+			continue
+		}
+		p.isUsed[s.name] = true
+		if at, ok := p.localServerIn(s); ok && !slices.Contains(p.options.MayConnect, net.JoinHostPort(at.Host, at.Port)) {
+			p.keepOut(s.String() + " names the service " + s.service + ", of which the runs get no copy")
+			p.suggest("may-connect", net.JoinHostPort(at.Host, at.Port), "only if each run may write to the service "+s.service)
+		}
+	}
+}
+
+// checkServices adds an obstacle if the service of a database is down.
+func (p *Project) checkServices() {
+	var down []string
+	for _, db := range p.databases {
+		if service, _ := p.compose.Behind(db.Port); service != nil && !strings.HasPrefix(db.Host, "/") && !listens(net.JoinHostPort(db.Host, db.Port)) {
+			down = text.AppendNew(down, service.Name)
+		}
+	}
+	if down != nil {
+		p.Obstacles = append(p.Obstacles, fmt.Sprintf("nothing listens at the port of %s. Start that, and begin again:\n%s\n%s",
+			text.JoinAnd(down), p.compose.Command(append([]string{"up", "-d", "--wait"}, down...)...), p.options.again()))
+	}
+}
+
+// ownBroker returns the address at which the user reaches the project's Kafka.
+func (p *Project) ownBroker() string {
+	host, port, _ := net.SplitHostPort(p.broker)
+	service := p.compose.At(host)
+	if service == nil {
+		return cmp.Or(p.broker, "localhost:9092")
+	}
+	for _, inner := range slices.Sorted(maps.Keys(service.Published)) {
+		if inner != port && brokerPort().MatchString(inner) { // the listener for containers advertises a name that only they know
+			return service.Published[inner]
+		}
+	}
+	return cmp.Or(service.Published[port], "localhost:9092")
+}

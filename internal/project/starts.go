@@ -1,0 +1,246 @@
+package project
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/text"
+)
+
+// This file starts the program until a start shows nothing new.
+
+// maxStarts is the limit of Describe.
+const maxStarts = 8
+
+// A Starter starts a program once, with some topics and without input.
+type Starter func(program spec.Program, topics []string) (*sweep.Start, error)
+
+// learned is what the earlier starts have shown.
+type learned struct {
+	topics  []string
+	listen  string
+	guesses []guess
+	tried   []string // each guess so far, by its first name and value
+}
+
+// Describe starts the program of a project that was just read, and returns the project with what that has shown.
+func Describe(ctx context.Context, p *Project, start Starter) (*Project, error) {
+	files := sync.OnceValue(p.textFiles)
+	for n := 1; ; n++ {
+		s := p.try(start)
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		next, isNew := p.learnFrom(s, files)
+		if !isNew || n == maxStarts {
+			p.conclude(s, files)
+			return p, nil
+		}
+		var err error
+		if p, err = readWith(ctx, p.options, next); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// try returns nil if the program was not started, or was stopped. It adds what has gone wrong to the obstacles.
+func (p *Project) try(start Starter) *sweep.Start {
+	if p.Obstacles == nil {
+		p.checkServices()
+	}
+	if p.Obstacles != nil {
+		return nil
+	}
+	p.WasStarted = true
+	s, err := p.startWithFiles(start)
+	p.Obstacles = failuresOf(s, err)
+	if r, ok := errors.AsType[*confine.Refusal](err); ok {
+		p.needed = []confine.Refusal{*r}
+	}
+	if err != nil || s.RealData != nil {
+		return nil
+	}
+	// A program that goes on without a server, as without telemetry, does not need it.
+	p.needed = lists.Filter(s.Refused, func(r confine.Refusal) bool { return r.Database != "" || p.Obstacles != nil })
+	for _, topic := range p.learned.topics {
+		s.Asks = text.AppendNew(s.Asks, topic)
+	}
+	return s
+}
+
+// startWithFiles keeps the files of a start out of the project, because the next start may need others.
+func (p *Project) startWithFiles(start Starter) (*sweep.Start, error) {
+	dir, err := os.MkdirTemp("", "fencepost-init")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	if err := errors.Join(p.WriteVariables(dir), p.writeTemplates(dir)); err != nil {
+		return nil, err
+	}
+	program := p.Program
+	if p.variables != nil {
+		program.EnvFile = filepath.Join(dir, OwnEnvFile)
+	}
+	for name := range p.templates {
+		program.Templates = append(program.Templates, filepath.Join(dir, name))
+	}
+	return start(program, p.learned.topics)
+}
+
+// failuresOf returns why a program has not come to its input, each a sentence.
+func failuresOf(s *sweep.Start, err error) []string {
+	switch {
+	case err != nil:
+		return []string{err.Error()}
+	case s.RealData != nil:
+		return s.RealData
+	case s.HasExited:
+		return []string{phrase.WithOutput(fmt.Sprintf("it has exited with code %d instead of waiting for records", s.ExitCode), s.Output).Error()}
+	case !s.HasConnected && s.UsualBroker != "":
+		return []string{"it has not connected to the broker, and its output names " + s.UsualBroker + ": see env and listen in the file"}
+	case !s.HasConnected:
+		return []string{phrase.WithOutput("it has not connected to the broker: see env and listen in the file", s.Output).Error()}
+	}
+	return nil
+}
+
+// learnFrom returns what the next start should have, and reports whether that is anything new. s may be nil.
+func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learned, isNew bool) {
+	next = p.learned
+	// KafkaJS exits at an unknown topic, and another client takes minutes to notice a new one.
+	if s != nil && len(s.Asks) > len(next.topics) && (s.HasExited || len(s.Reads) == 0) {
+		next.topics, isNew = s.Asks, true
+	}
+	for _, r := range p.needed {
+		isNew = p.guessFor(r, files(), &next) || isNew
+	}
+	// A host of the compose file has no address here, so the program fails before any connection.
+	if !isNew && s != nil && p.Obstacles != nil && p.Program.Confine {
+		for _, f := range files() {
+			for _, g := range lists.Filter(p.guessesIn(f, ""), p.namesService) {
+				isNew = p.adopt(g, &next) || isNew
+			}
+		}
+	}
+	// A variable is better than a fixed address, which allows only one run at a time.
+	if address := p.triedBroker(s); address != "" && next.listen == "" && len(next.tried) == len(p.learned.tried) {
+		next.listen, isNew = address, true
+	}
+	return next, isNew
+}
+
+// guessFor replaces the guess for a port that was refused all the same. It reports whether the guesses have changed.
+func (p *Project) guessFor(r confine.Refusal, files []textFile, next *learned) bool {
+	if !r.To.Address.Addr().IsLoopback() {
+		return false
+	}
+	port, brokerPort := portOf(r), ""
+	if r.IsBroker {
+		brokerPort = port
+	}
+	_, inner := p.compose.Behind(port)
+	isFor := func(g guess) bool { return g.port == port || g.port == inner }
+	hadGuess := slices.ContainsFunc(next.guesses, isFor)
+	next.guesses = slices.DeleteFunc(slices.Clone(next.guesses), isFor)
+	for _, f := range files {
+		if !strings.Contains(f.content, port) && !strings.Contains(f.content, inner) {
+			continue
+		}
+		for _, g := range lists.Filter(p.guessesIn(f, brokerPort), isFor) {
+			if p.adopt(g, next) {
+				return true
+			}
+		}
+	}
+	return hadGuess
+}
+
+// adopt adds a guess, unless it was tried, its port has one, or the project sets all its variables.
+func (p *Project) adopt(g guess, next *learned) bool {
+	id := g.settings[0].name + "=" + g.settings[0].value
+	if slices.Contains(next.tried, id) || slices.ContainsFunc(next.guesses, func(other guess) bool { return other.port == g.port }) {
+		return false
+	}
+	if lists.Every(g.settings, func(s setting) bool { return p.isPassedOn(p.settings.get(s.name)) }) {
+		return false
+	}
+	next.guesses, next.tried = append(next.guesses, g), append(next.tried, id)
+	return true
+}
+
+// triedBroker returns the free address of this machine at which a program has looked for Kafka, or "".
+func (p *Project) triedBroker(s *sweep.Start) string {
+	if s != nil && s.HasConnected {
+		return ""
+	}
+	for _, r := range p.needed {
+		isAsInSettings := strings.HasSuffix(p.broker, ":"+portOf(r))
+		if r.IsFree && (r.IsBroker || isAsInSettings) {
+			return "127.0.0.1:" + portOf(r)
+		}
+	}
+	if s == nil {
+		return ""
+	}
+	if host, port, err := net.SplitHostPort(s.UsualBroker); err == nil && realdata.IsLocal(host) {
+		return "127.0.0.1:" + port
+	}
+	return ""
+}
+
+// conclude completes the project after its last start.
+func (p *Project) conclude(s *sweep.Start, files func() []textFile) {
+	for _, r := range p.needed {
+		if r.To.Address.IsValid() {
+			p.pointAt(r, files())
+		}
+	}
+	if p.Obstacles != nil || p.databases == nil {
+		p.suggestFiles()
+	}
+	p.Learn(s)
+}
+
+// Check returns what has gone wrong in a start with the scenario file, and a line with the result.
+func (p *Project) Check(s *sweep.Start, err error) (failures []string, result string) {
+	const started = "started with " + FileName + ", the program "
+	if failures = failuresOf(s, err); failures != nil || len(s.Reads) == 0 {
+		return failures, "NOT READY: " + started + "has not reached its topics."
+	}
+	if unread := lists.Filter(p.Inputs, func(topic string) bool { return !slices.Contains(s.Reads, topic) }); len(unread) > 0 {
+		return nil, "NOT READY: " + started + "has not read " + text.JoinSome(unread, maxListed, "other topic") + "."
+	}
+	reads := started + "reads " + text.JoinSome(s.Reads, maxListed, "other topic")
+	var refused []string
+	for _, r := range s.Refused {
+		if r.Database != "" {
+			return nil, fmt.Sprintf("NOT READY: %s, but was refused %s at %s.", reads, r.Database, r.To)
+		}
+		refused = append(refused, r.To.String())
+	}
+	if !p.Program.Confine {
+		return nil, "READY: " + reads + ". It is not confined, so it may have reached other servers than those of its run."
+	}
+	result = "READY: " + reads + ", and has reached only the servers of its run"
+	if p.Program.MayConnect != nil {
+		result += " and of may-connect"
+	}
+	if refused != nil {
+		result += ". It was refused " + text.JoinSome(refused, maxListed, "other server")
+	}
+	return nil, result + "."
+}

@@ -1,0 +1,98 @@
+package project
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/fencepostmq/fencepost/internal/sweep"
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
+	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+)
+
+var refusedDatabase = []confine.Refusal{{To: process.Destination{Address: netip.MustParseAddrPort("127.0.0.1:5432")}, Database: "PostgreSQL"}}
+
+// TestGuesses has a program that is refused its database until it gets a dependency, unless the address is fixed.
+func TestGuesses(t *testing.T) {
+	const url, plain = "postgres://app:s3cret@localhost:5432/shop", "postgres://app@localhost:5432/shop"
+	for name, c := range map[string]struct {
+		file, content, want, missing string
+		isFixed                      bool
+	}{
+		"Python":   {file: "app.py", content: "os.getenv(\n  'DB',\n  '" + url + "')", want: "DB=" + url},
+		"Pydantic": {file: "shop/settings.py", content: `db: str = "` + url + `"`, want: "DB=" + url},
+		"Go":       {file: "main.go", content: `env:"DB" envDefault:"` + url + `"`, want: "DB=" + url},
+		"Node": {
+			file: "db.js", want: "DB_URL=" + url,
+			content: "port: Number(env.DB_PORT) || 5432, user: env.DB_USER ?? 'app', password: env.DB_PASS || 's3cret', database: env.DB_NAME || 'shop'",
+		},
+		"a wrong guess":           {file: "app.py", content: "\nDB: str = '" + url + "'", isFixed: true, missing: "in app.py:2."},
+		"a script is no template": {file: "app.py", content: "connect('" + plain + "')", missing: "must become a setting"},
+		"a template":              {file: "app.toml", content: "db = '" + plain + "'", want: "POSTGRES_5432=" + plain},
+		"a password":              {file: "app.toml", content: "db = '" + url + "'", missing: "in app.toml:1."},
+		"another secret":          {file: "app.toml", content: "db = '" + plain + "'\napiKey = 's3cret'", missing: "in app.toml:1."},
+		"a port alone":            {file: "app.toml", content: "host = 'localhost'\nport = 5432\ncents = 5432", missing: "in app.toml:2."},
+		"a file that is unnamed":  {file: "other.toml", content: "db = '" + plain + "'", missing: "{NAME.port}"},
+		"a library":               {file: "node_modules/pg/defaults.js", content: "port: 5432", missing: "No file here has that port"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := readConfined(t, map[string]string{c.file: c.content}, Options{Command: []string{"python", "app.py", "--config=app.toml"}})
+			p, err := Describe(t.Context(), p, func(program spec.Program, _ []string) (*sweep.Start, error) {
+				if program.Dependencies == nil || c.isFixed {
+					return &sweep.Start{HasExited: true, Refused: refusedDatabase}, nil
+				}
+				return &sweep.Start{HasConnected: true, Reads: []string{"orders"}}, nil
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := dependenciesOf(t, p); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+			wantSentence(t, p.Missing, c.missing)
+			if got := p.Program.Command[2] + " " + p.templates["fencepost.app.toml"]; (name == "a template") != (got == "--config={dir}/fencepost.app.toml db = '{POSTGRES_5432}'") {
+				t.Errorf("got %q", got)
+			}
+		})
+	}
+}
+
+// The program has a host of the compose file as a default, and exits at each unknown topic.
+func TestStartsUntilNothingIsNew(t *testing.T) {
+	p := readConfined(t, map[string]string{"compose.yaml": servers, "app.js": "env.QUEUE || 'kafka:9092'"}, Options{Command: []string{"node", "app.js"}})
+	want := []string{"orders", "refunds"}
+	p, err := Describe(t.Context(), p, func(program spec.Program, topics []string) (*sweep.Start, error) {
+		switch {
+		case !slices.Contains(program.Env, "QUEUE={brokers}"):
+			return &sweep.Start{HasExited: true}, nil
+		case len(topics) < len(want):
+			return &sweep.Start{HasConnected: true, HasExited: true, Asks: []string{want[len(topics)]}}, nil
+		}
+		return &sweep.Start{HasConnected: true, Reads: want, Listens: 1}, nil
+	})
+	if err != nil || p.Obstacles != nil || !slices.Equal(p.Inputs, want) {
+		t.Fatalf("got %+v and %v", p, err)
+	}
+	wantSentence(t, p.InputAdvice(), "--env 'QUEUE={brokers}' -- PRODUCER")
+	wantSentence(t, p.InputAdvice(), "--requests")
+}
+
+func TestCheck(t *testing.T) {
+	p := &Project{Inputs: []string{"orders"}, Program: spec.Program{Confine: true}}
+	for want, s := range map[string]sweep.Start{
+		"READY: reads orders, and has reached only":           {Reads: p.Inputs},
+		"NOT READY: has not reached its topics":               {Reads: p.Inputs, HasExited: true},
+		"NOT READY: has not read orders":                      {Reads: []string{"other"}},
+		"NOT READY: reads orders, but was refused PostgreSQL": {Reads: p.Inputs, Refused: refusedDatabase},
+	} {
+		s.HasConnected = true
+		if _, got := p.Check(&s, nil); !strings.HasPrefix(strings.Replace(got, "started with fencepost.yaml, the program ", "", 1), want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	failures, _ := p.Check(nil, errors.New("no login"))
+	wantSentence(t, failures, "no login")
+}
