@@ -205,6 +205,15 @@ func TestCommandDoesNotImportTesting(t *testing.T) {
 	}
 }
 
+// Each user of the Go API would have to download and compile that library.
+func TestRootDoesNotImportCompose(t *testing.T) {
+	all := listPackages(t)
+	root := all[slices.IndexFunc(all, func(p goPackage) bool { return p.ImportPath == module })]
+	if slices.ContainsFunc(root.Deps, func(path string) bool { return strings.Contains(path, "compose-spec") }) {
+		t.Error("the root package depends on Compose's library")
+	}
+}
+
 // packageName returns an import path of this module without the module, "" for the root.
 func packageName(path string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(path, module), "/")

@@ -50,10 +50,9 @@ func TestQuickstart(t *testing.T) {
 	}
 }
 
-// addWrongConsumer writes the two files that the reader brings: ./billing and its input.
+// addWrongConsumer writes the file that the reader brings: ./billing.
 func addWrongConsumer(t *testing.T, s *transcript) {
 	t.Helper()
-	s.write(t, "orders.jsonl", readText(t, "../examples/billing/tutorial/orders.jsonl"))
 	if output, code := s.bash(t, "go build -C examples/billing/go"); code != 0 {
 		t.Fatal(output)
 	}

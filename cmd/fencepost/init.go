@@ -137,7 +137,7 @@ func describeProject(ctx context.Context, out initOutput, o project.Options) (*p
 	if o.Confines {
 		if err := confine.Check(o.Command); err != nil {
 			out.say("Confinement is not possible, because %v. So the program can reach any server whose address is in its code.", err)
-			o.Confines, o.UsualBroker = false, "127.0.0.1:9092"
+			o.Confines, o.UsualBroker = false, usualBroker.String()
 		}
 	}
 	p, err := project.Read(ctx, o)

@@ -35,11 +35,11 @@ func (p *Project) findLocalServers() {
 			s.value = strings.Trim(s.value, `[]"' `)
 			at, ok := p.localServerIn(s)
 			address := net.JoinHostPort(at.Host, at.Port)
-			if !ok || slices.Contains(seen, address) || len(seen) == maxLocalServers {
+			if !ok || slices.Contains(p.options.MayConnect, address) || slices.Contains(seen, address) || len(seen) == maxLocalServers {
 				continue
 			}
 			seen = append(seen, address)
-			if doubt := doubtAbout(s, at); doubt != "" {
+			if doubt := p.doubtAbout(s, at); doubt != "" {
 				p.suggest("may-connect", address, "only if each run may write there")
 				p.keepOut(s.String() + " names " + address + ", " + doubt)
 			} else {
@@ -72,7 +72,11 @@ var (
 )
 
 // doubtAbout returns why a server on loopback may have real data, or "". No response tells a stub from a database that speaks HTTP.
-func doubtAbout(s setting, at realdata.Database) string {
+func (p *Project) doubtAbout(s setting, at realdata.Database) string {
+	// A schema registry in a container keeps its schemas in the user's Kafka.
+	if service, _ := p.compose.Behind(at.Port); service != nil {
+		return "the service " + service.Name + ", of which the runs get no copy"
+	}
 	switch {
 	case at.Product != "", realdata.SchemeOf(s.name, "") != "", storeName().MatchString(s.name): // DYNAMODB_ENDPOINT=http://localhost:8000
 		return "probably a database"

@@ -120,27 +120,4 @@ func (p *Project) setInTemplate(s setting, value string) {
 	p.templates[name] = strings.ReplaceAll(p.templates[name], cmp.Or(s.written, s.value), value)
 }
 
-// pointAt says where the project has the port of a refused server, and what has to be there instead.
-func (p *Project) pointAt(r confine.Refusal, files []textFile) {
-	port := portOf(r)
-	var places []string
-	for _, f := range files {
-		for _, number := range f.linesWith(port) {
-			places = append(places, fmt.Sprint(f.path, ":", number))
-		}
-	}
-	if places == nil {
-		p.Missing = append(p.Missing, fmt.Sprintf("make the address %s a setting. No file here has that port, so it may be the default of a library", r.To))
-		return
-	}
-	placeholders := "{NAME}, or {NAME.host}, {NAME.port} and {NAME.database}, for a dependency NAME=URL"
-	if r.IsBroker {
-		placeholders = "{brokers}, or 127.0.0.1 and {brokers.port}"
-	}
-	p.Missing = append(p.Missing, fmt.Sprintf("replace the address %s, whose port is in %s.\nThe program needs %s.\n"+
-		"In a config file: put that into a copy, list the copy under template, and give the program its path, {dir}/FILE.\n"+
-		"In code, or in a file with a fixed path: that line must become a setting, which env then sets",
-		r.To, text.JoinSome(places, maxListed, "other line"), placeholders))
-}
-
 func portOf(r confine.Refusal) string { return fmt.Sprint(r.To.Address.Port()) }

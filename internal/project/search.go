@@ -2,6 +2,7 @@ package project
 
 import (
 	"bytes"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,11 +10,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/confine"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
+	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
-// This file finds a port in the project's text files. It knows no format.
+// This file finds an address in the project's text files. It knows no format.
 
 // Limits of the search.
 const (
@@ -86,21 +89,65 @@ func isForeign(folder string) bool {
 	return name[0] == '.' || name == "node_modules" || name == "vendor"
 }
 
-// portPattern matches a port after a host, or in a line that speaks of a port. An amount of 5432 is neither.
-func portPattern(port string) *regexp.Regexp {
-	return regexp.MustCompile(`(?i)(?:[\w\]}]:|port.*\b|localhost.*\b|127\.0\.0\.1.*\b)` + port + `\b`)
-}
-
-// linesWith returns the numbers of the lines that have a port.
-func (f textFile) linesWith(port string) (numbers []int) {
-	if !strings.Contains(f.content, port) {
-		return nil
-	}
-	pattern := portPattern(port)
-	for i, line := range strings.Split(f.content, "\n") {
-		if pattern.MatchString(line) {
-			numbers = append(numbers, i+1)
+// placesOf returns FILE:LINE of the lines that match a pattern, or "". It shows no content, which may have a password.
+// Each match has some literal text, which is quicker to find.
+func placesOf(files []textFile, literal, pattern string) string {
+	var places []string
+	compiled := regexp.MustCompile(pattern)
+	for _, f := range files {
+		for i, line := range strings.Split(f.content, "\n") {
+			if strings.Contains(line, literal) && compiled.MatchString(line) {
+				places = append(places, fmt.Sprint(f.path, ":", i+1))
+			}
 		}
 	}
-	return numbers
+	return text.JoinSome(places, maxListed, "other line")
+}
+
+// placesOfPort finds a port after a host, or in a line that speaks of a port. An amount of 5432 is neither.
+func placesOfPort(files []textFile, port string) string {
+	return placesOf(files, port, `(?i)(?:[\w\]}]:|port.*\b|localhost.*\b|127\.0\.0\.1.*\b)`+port+`\b`)
+}
+
+// pointAt says where the project has the port of a refused server.
+func (p *Project) pointAt(r confine.Refusal, files []textFile) {
+	if places := placesOfPort(files, portOf(r)); places != "" {
+		p.askToReplace(fmt.Sprintf("replace the address %s, whose port is in %s", r.To, places))
+	} else {
+		p.askToReplace(fmt.Sprintf("replace the address %s. No file here has that port, so it may be the default of a library", r.To))
+	}
+}
+
+// pointAtUnseen names the addresses that no refusal can show.
+func (p *Project) pointAtUnseen(files func() []textFile) {
+	// The look-up of kafka:9092 fails before any connection.
+	for _, service := range p.compose.Services {
+		host := regexp.QuoteMeta(service.Name)
+		if !regexp.MustCompile(`\b` + host + `\b`).MatchString(strings.Join(p.Obstacles, " ")) {
+			continue
+		}
+		if places := placesOf(files(), service.Name, `(?:^|[^\w.-])`+host+`:\d{4}|(?i:host)\W+`+host+`(?:$|[^\w.-])`); places != "" {
+			p.askToReplace("if the program has not found the host " + service.Name + ", which only containers know, replace it in " + places)
+		}
+	}
+	if p.Obstacles != nil || p.databases != nil {
+		return
+	}
+	// A pool may connect only for the first record.
+	for _, port := range []string{"5432", "3306", "6379"} {
+		if places := placesOfPort(files(), port); places != "" {
+			at, _ := realdata.Locate("localhost:" + port)
+			p.askToReplace("if the program uses " + at.Product + " once it gets a record, replace its address, whose port is in " + places)
+		}
+	}
+}
+
+const howToReplace = "to replace an address, give the program {brokers} for Kafka. For another server, add a dependency NAME=URL, " +
+	"and give it {NAME}, or {NAME.host}, {NAME.port} and {NAME.database}.\n" +
+	"In a config file: put that into a copy, list the copy under template, and give the program its path, {dir}/FILE.\n" +
+	"In code, or in a file with a fixed path: that line must become a setting, which env then sets"
+
+// askToReplace adds a sentence about an address. howToReplace follows the last one.
+func (p *Project) askToReplace(sentence string) {
+	p.Missing = append(slices.DeleteFunc(p.Missing, func(s string) bool { return s == howToReplace }), sentence, howToReplace)
 }

@@ -156,7 +156,7 @@ func (p *Project) ownBroker() string {
 	host, port, _ := net.SplitHostPort(p.broker)
 	service := p.compose.At(host)
 	if service == nil {
-		return cmp.Or(p.broker, "localhost:9092")
+		return cmp.Or(p.Program.Listen, p.broker, "localhost:9092")
 	}
 	for _, inner := range slices.Sorted(maps.Keys(service.Published)) {
 		if inner != port && brokerPort().MatchString(inner) { // the listener for containers advertises a name that only they know

@@ -60,6 +60,7 @@ func TestComposeHosts(t *testing.T) {
 		"STORE_ADDR=cache:6379":                                          {dependency: "STORE_URL=redis://127.0.0.1:6001"},
 		"KAFKA_HOST=kafka\nKAFKA_PORT=9092\nDRIVER=postgres":             {},
 		"DB_URL=postgres://app@hidden/shop":                              {refused: "publish one under ports"},
+		"SEARCH=http://localhost:6333":                                   {refused: "the service vectors, of which the runs get no copy"},
 		"SEARCH=http://vectors:6333":                                     {refused: "the service vectors, of which the runs get no copy"},
 	} {
 		for file, app := range map[string]string{".env": "", "app.env": "  app: {build: ., env_file: app.env}"} {

@@ -114,6 +114,8 @@ func failuresOf(s *sweep.Start, err error) []string {
 		return []string{"it has not connected to the broker, and its output names " + s.UsualBroker + ": see env and listen in the file"}
 	case !s.HasConnected:
 		return []string{phrase.WithOutput("it has not connected to the broker: see env and listen in the file", s.Output).Error()}
+	case len(s.Reads) == 0:
+		return []string{phrase.WithOutput("it has connected to the broker, but reads no topic", s.Output).Error()}
 	}
 	return nil
 }
@@ -209,6 +211,12 @@ func (p *Project) conclude(s *sweep.Start, files func() []textFile) {
 			p.pointAt(r, files())
 		}
 	}
+	if p.Obstacles == nil {
+		p.choose("service", "true", "the program waits for records, so it gets all faults, even if it exits when it has been idle for long")
+	}
+	if s != nil && len(p.needed) == 0 {
+		p.pointAtUnseen(files)
+	}
 	if p.Obstacles != nil || p.databases == nil {
 		p.suggestFiles()
 	}
@@ -218,7 +226,7 @@ func (p *Project) conclude(s *sweep.Start, files func() []textFile) {
 // Check returns what has gone wrong in a start with the scenario file, and a line with the result.
 func (p *Project) Check(s *sweep.Start, err error) (failures []string, result string) {
 	const started = "started with " + FileName + ", the program "
-	if failures = failuresOf(s, err); failures != nil || len(s.Reads) == 0 {
+	if failures = failuresOf(s, err); failures != nil {
 		return failures, "NOT READY: " + started + "has not reached its topics."
 	}
 	if unread := lists.Filter(p.Inputs, func(topic string) bool { return !slices.Contains(s.Reads, topic) }); len(unread) > 0 {

@@ -29,12 +29,12 @@ func TestGuesses(t *testing.T) {
 			file: "db.js", want: "DB_URL=" + url,
 			content: "port: Number(env.DB_PORT) || 5432, user: env.DB_USER ?? 'app', password: env.DB_PASS || 's3cret', database: env.DB_NAME || 'shop'",
 		},
-		"a wrong guess":           {file: "app.py", content: "\nDB: str = '" + url + "'", isFixed: true, missing: "in app.py:2."},
+		"a wrong guess":           {file: "app.py", content: "\nDB: str = '" + url + "'", isFixed: true, missing: "in app.py:2\n"},
 		"a script is no template": {file: "app.py", content: "connect('" + plain + "')", missing: "must become a setting"},
 		"a template":              {file: "app.toml", content: "db = '" + plain + "'", want: "POSTGRES_5432=" + plain},
-		"a password":              {file: "app.toml", content: "db = '" + url + "'", missing: "in app.toml:1."},
-		"another secret":          {file: "app.toml", content: "db = '" + plain + "'\napiKey = 's3cret'", missing: "in app.toml:1."},
-		"a port alone":            {file: "app.toml", content: "host = 'localhost'\nport = 5432\ncents = 5432", missing: "in app.toml:2."},
+		"a password":              {file: "app.toml", content: "db = '" + url + "'", missing: "in app.toml:1\n"},
+		"another secret":          {file: "app.toml", content: "db = '" + plain + "'\napiKey = 's3cret'", missing: "in app.toml:1\n"},
+		"a port alone":            {file: "app.toml", content: "host = 'localhost'\nport = 5432\ncents = 5432", missing: "in app.toml:2\n"},
 		"a file that is unnamed":  {file: "other.toml", content: "db = '" + plain + "'", missing: "{NAME.port}"},
 		"a library":               {file: "node_modules/pg/defaults.js", content: "port: 5432", missing: "No file here has that port"},
 	} {
@@ -78,6 +78,22 @@ func TestStartsUntilNothingIsNew(t *testing.T) {
 	}
 	wantSentence(t, p.InputAdvice(), "--env 'QUEUE={brokers}' -- PRODUCER")
 	wantSentence(t, p.InputAdvice(), "--requests")
+	wantSentence(t, []string{p.Scenario()}, "\n  service: true ")
+}
+
+func TestUnseenAddresses(t *testing.T) {
+	for want, s := range map[string]sweep.Start{
+		"host kafka, which only containers know, replace it in app.js:1":                   {HasExited: true, Output: "lookup kafka: no such host"},
+		"uses MySQL once it gets a record, replace its address, whose port is in app.js:2": {HasConnected: true, Reads: []string{"orders"}},
+		"": {HasExited: true, Output: "syntax error"},
+	} {
+		p := readConfined(t, map[string]string{"compose.yaml": servers, "app.js": "connect('kafka:9092')\npool({port: 3306})"}, Options{Command: []string{"node", "app.js"}})
+		p, err := Describe(t.Context(), p, func(spec.Program, []string) (*sweep.Start, error) { return &s, nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantSentence(t, p.Missing, want)
+	}
 }
 
 func TestCheck(t *testing.T) {

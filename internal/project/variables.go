@@ -94,7 +94,7 @@ func (p *Project) suggestFiles() {
 	}
 	for _, path := range wanted {
 		if example := exampleOf(path); example != "" && p.options.EnvFile == "" {
-			p.Unread = text.AppendNew(p.Unread, fmt.Sprintf("%s, which is only an example. If the program needs its variables, copy it, and begin again:\n%s\n%s",
+			p.Unread = text.AppendNew(p.Unread, fmt.Sprintf("%s, which is only an example. If the program needs its variables, copy it, fill it in, and begin again:\n%s\n%s",
 				example, text.ShellLine("cp", example, path), p.options.again()))
 		}
 	}
@@ -111,9 +111,12 @@ func exampleOf(path string) string {
 	if _, err := os.Lstat(path); err == nil {
 		return ""
 	}
-	for _, suffix := range []string{".example", ".sample", ".template", ".dist"} {
-		if _, err := os.Stat(path + suffix); err == nil {
-			return path + suffix
+	for _, word := range []string{"example", "sample", "template", "dist"} {
+		dir, name := filepath.Split(path)
+		for _, example := range []string{path + "." + word, path + "-" + word, dir + word + name, dir + "." + word + name} {
+			if _, err := os.Stat(example); err == nil {
+				return example
+			}
 		}
 	}
 	return ""

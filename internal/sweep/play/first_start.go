@@ -34,6 +34,9 @@ func FirstStart(atEnd func()) *Script {
 				return time.Since(changed) >= t.Flush
 			}
 			busy, _ := s.Reader.LastBusy()
+			if habits.Broker { // an idle client of KafkaJS wakes up each millisecond
+				return time.Since(changed) >= t.Silent || min(time.Since(changed), time.Since(s.Reader.LastComputing())) >= t.Stalled
+			}
 			return min(time.Since(changed), time.Since(busy)) >= t.Stalled
 		})
 		survey.Habits[s.Reader.Name] = habits

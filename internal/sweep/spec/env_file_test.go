@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -37,5 +38,24 @@ func TestResolve(t *testing.T) {
 	}
 	if _, err := (&Program{Dependencies: []string{"API=$TEST_API"}}).dependencies(); err == nil || !strings.Contains(err.Error(), "write only API") {
 		t.Errorf("got %v for a variable in a URL", err)
+	}
+}
+
+func TestPasswordPlaces(t *testing.T) {
+	for _, c := range []struct{ inFile, inShell, url, want string }{
+		{"PGPASSWORD", "OTHER", "postgres://app@h/d", "postgres://app:file@h/d"},
+		{"MYSQL_PWD", "DB_PASSWORD", "jdbc:mysql://h/d?user=app", "jdbc:mysql://h/d?user=app&password=file"},
+		{"REDISCLI_AUTH", "OTHER", "redis://h", "redis://:file@h"},
+		{"PGPASSWORD", "DB_PASSWORD", "redis://h", "redis://:shell@h"},
+		{"PGPASSWORD", "PGPASSWORD", "postgres://app@h/d", "postgres://app@h/d"},
+	} {
+		t.Run(c.want, func(t *testing.T) {
+			t.Setenv(ClientVariable(c.url), "")
+			t.Setenv(c.inShell, "shell")
+			got := withPasswordFrom(map[string]string{c.inFile: "file"}, "DB_URL", c.url)
+			if got != c.want || !(dependency.Spec{URL: got}).HasURL(c.url) {
+				t.Errorf("got %s", got)
+			}
+		})
 	}
 }
