@@ -16,6 +16,7 @@ func TestQuickstart(t *testing.T) {
 	s := newTranscript(t)
 	database := servertest.StartPostgres(t).NewDatabase(t, "")
 	var commands, excerpts []string
+	var sample string
 	for _, b := range readPage("quickstart.md", readText(t, "quickstart.md")).blocks {
 		if name, isFile := b.marker("file"); isFile {
 			s.write(t, name, strings.ReplaceAll(b.text(), shownURL, database))
@@ -23,6 +24,8 @@ func TestQuickstart(t *testing.T) {
 		switch b.kind {
 		case "sh":
 			commands = append(commands, b.lines...)
+		case "json":
+			sample = b.text()
 		case "text":
 			excerpts = append(excerpts, b.text())
 		}
@@ -47,6 +50,7 @@ func TestQuickstart(t *testing.T) {
 		if diff := mismatch("...\n"+run.excerpt+"...\n", output); diff != "" || code != run.code {
 			t.Errorf("$ %s\ngot exit code %d, want %d (-want +got):\n%s", run.command, code, run.code, diff)
 		}
+		s.write(t, "orders.jsonl", sample) // the reader does that after init
 	}
 }
 

@@ -74,6 +74,9 @@ Exit codes:
 			if _, err := os.Stat(project.FileName); err != nil {
 				return fmt.Errorf("%w; or write %s with: fencepost init -- ./my-consumer", errMissingProgram, project.FileName)
 			}
+			if !cmd.Flags().Changed("env-file") && lacksVariables() {
+				return fmt.Errorf("%s needs %s, which Git ignores: to write it, run the same fencepost init again", project.FileName, project.OwnEnvFile)
+			}
 			f.scenario = project.FileName
 			return nil
 		},

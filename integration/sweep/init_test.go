@@ -96,6 +96,8 @@ func TestDependencyInitCompose(t *testing.T) {
 	if err := errors.Join(os.RemoveAll(filepath.Join(dir, ".fencepost")), os.Rename(ordersFile(t), filepath.Join(dir, "orders.jsonl"))); err != nil {
 		t.Fatal(err)
 	}
+	output, _ = inProject(t, dir, "sweep")
+	wantMatches(t, output, "run the same fencepost init again")
 	output, _ = inProject(t, dir, command...)
 	wantMatches(t, output, "Wrote .fencepost/env, and kept")
 	if output, code := inProject(t, dir, "sweep", "--list"); code != 0 || !strings.Contains(output, "ledger") || strings.Contains(output, "WARNING") {

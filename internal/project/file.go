@@ -39,6 +39,7 @@ func (p *Project) WriteVariables(dir string) error {
 	if err := createFile(filepath.Join(filepath.Dir(path), ".gitignore"), "*\n"); err != nil {
 		return err
 	}
+	os.Remove(path) // an old file would keep its mode
 	return os.WriteFile(path, []byte(p.envText()), 0o600)
 }
 

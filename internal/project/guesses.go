@@ -51,9 +51,11 @@ func (f textFile) defaults() (all []guess) {
 var (
 	// withPort matches HOST:PORT, also in a URL.
 	withPort = text.Regexp(`(?:\w[\w+:]*://(?:[\w.-]+@)?)?[\w.-]+:\d{2,5}\b(?:[/?][^\s"'<,;\]}\x60]*)?`)
-	// login matches a password before a host.
-	login     = text.Regexp(`:[^\s/][^\s]*@|://[^\s:]*:/\S*@|(?:redis|valkey|http)s?://\S*@`)
-	plainWord = text.Regexp(`[\w-]+`)
+	// login matches a password before a host, a URL that may be a webhook, and the words for a login.
+	login = text.Regexp(`:[^\s/][^\s]*@|://[^\s:]*:/\S*@|(?:redis|valkey|http)s?://\S*@|https://\S+/\w|(?i:pw|pass|login|auth|cred|secret)`)
+	// placeholder matches text of the program that a template would replace.
+	placeholder = text.Regexp(`\{(?:dir|run|port|brokers)\b`)
+	plainWord   = text.Regexp(`[\w-]+`)
 )
 
 // mayHaveSecret errs on the side of yes, because a template is committed.
@@ -80,7 +82,7 @@ var configExtension = text.Regexp(`\.(?:ya?ml|toml|json|ini|conf|cfg|properties|
 // guessesIn returns all that a file offers. brokerPort is one at which a broker was refused, or "".
 func (p *Project) guessesIn(f textFile, brokerPort string) []guess {
 	all := f.defaults()
-	if p.namerOf(f.path).name == "" || f.mayHaveSecret() {
+	if p.namerOf(f.path).name == "" || f.mayHaveSecret() || placeholder().MatchString(f.content) {
 		return all
 	}
 	for _, value := range withPort().FindAllString(f.content, maxGuesses) {
@@ -114,7 +116,7 @@ func (p *Project) setInTemplate(s setting, value string) {
 	name := templatePrefix + filepath.Base(s.source)
 	if p.templates[name] == "" {
 		p.templates[name] = s.template
-		p.choose("template", name, "a copy of "+s.source+" with placeholders for its addresses")
+		p.choose("template", name, "a copy of "+s.source+" with placeholders for its addresses; look for secrets in it before you commit it")
 		p.setVariable(p.namerOf(s.source).name, "{dir}/"+name, "that template, with the addresses of each run")
 	}
 	p.templates[name] = strings.ReplaceAll(p.templates[name], cmp.Or(s.written, s.value), value)

@@ -1,9 +1,11 @@
 package project
 
 import (
+	"os"
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -11,14 +13,19 @@ import (
 func (p *Project) InputAdvice() (all []string) {
 	if p.Inputs == nil {
 		all = append(all, "name each topic that the program reads under input, with a file of its records")
-	} else {
-		topic, file := p.Inputs[0], p.Inputs[0]+".jsonl"
+	}
+	lacking := lists.Filter(p.Inputs, func(topic string) bool {
+		_, err := os.Lstat(topic + ".jsonl")
+		return err != nil
+	})
+	if len(lacking) > 0 {
+		topic, file := lacking[0], lacking[0]+".jsonl"
 		all = append(all, "put a sample event of "+topic+" into "+file+", in one line. For more, save what your producer sends, or export the topic:\n"+
 			p.saveCommand(topic, file)+"\n"+
 			text.ShellLine("kcat", "-C", "-b", p.ownBroker(), "-t", topic, "-J", "-e", "-q", "-c", "50")+" >"+text.ShellWord(file))
 	}
-	if len(p.Inputs) > 1 {
-		all = append(all, "do the same for "+text.JoinAnd(p.Inputs[1:])+". A topic that gets no records belongs under topics, and not under input")
+	if len(lacking) > 1 {
+		all = append(all, "do the same for "+text.JoinAnd(lacking[1:])+". A topic that gets no records belongs under topics, and not under input")
 	}
 	if p.needsTypeHeader() {
 		all = append(all, "give each record the header __TypeId__ with the name of its class, which Spring's JsonDeserializer needs. Saved records have it; see fencepost docs records")

@@ -49,6 +49,8 @@ type Project struct {
 	opensPort  bool
 	needed     []confine.Refusal // those of the last start that the program cannot do without
 
+	hasSkippedService bool // see isEnvFileForHost
+
 	passwords map[string]string // that the sweep would not find, by their variable
 	variables map[string]string // of OwnEnvFile, or nil
 	templates map[string]string // the content, by the name
@@ -174,7 +176,7 @@ func (p *Project) chooseCommand() {
 		p.Missing = append(p.Missing, "give the program a test server, because "+p.unseenHost+"; then remove the # before command")
 	}
 	if !slices.Equal(shown, p.Program.Command) {
-		p.Missing = append(p.Missing, "the command had a secret, which the file has as ***: move it to "+p.envFile+`, and write "$NAME" in its place, outside single quotes`)
+		p.Missing = append(p.Missing, `the command had a secret, which the file has as ***: export it in your shell, and write "$NAME" in its place, outside single quotes`)
 	}
 }
 
@@ -187,7 +189,7 @@ var (
 	// addresses matches a list of HOST:PORT, each of which may have a scheme of Kafka's.
 	addresses  = text.Regexp(`^[\["' ]*(?:(?i:kafka|plaintext|ssl|sasl_\w+)://)?([\w.-]+:\d{2,5}(?:["' ]*,["' ]*[\w.:/-]+)*)[\]"' ]*$`)
 	brokerName = text.Regexp(`(?i)kafka|broker|bootstrap|redpanda`)
-	brokerPort = text.Regexp(`^[1-4]?909[2-4]$`)
+	brokerPort = text.Regexp(`^[1-5]?909[2-4]$`)
 	hostName   = text.Regexp(`(?i)^(.*?_?)(?:HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$`)
 	// anyHostName also matches the names of which no choice is made.
 	anyHostName = text.Regexp(`(?i)^(.*?_?)(?:HOST|HOST(?:NAME)?_\w+|HOSTNAME|SERVER|ADDR|ADDRESS|ADDRESSE|ENDPOINT|NODE|BROKER|CONTACT_?POINT|URL|URI)S?$`)

@@ -114,7 +114,7 @@ func (p *Project) pointAt(r confine.Refusal, files []textFile) {
 	if places := placesOfPort(files, portOf(r)); places != "" {
 		p.askToReplace(fmt.Sprintf("replace the address %s, whose port is in %s", r.To, places))
 	} else {
-		p.askToReplace(fmt.Sprintf("replace the address %s. No file here has that port, so it may be the default of a library", r.To))
+		p.askToReplace(fmt.Sprintf("replace the address %s. Its port is in no code or config file here, so it may come from a variable or a library", r.To))
 	}
 }
 
@@ -144,7 +144,7 @@ func (p *Project) pointAtUnseen(files func() []textFile) {
 
 const howToReplace = "to replace an address, give the program {brokers} for Kafka. For another server, add a dependency NAME=URL, " +
 	"and give it {NAME}, or {NAME.host}, {NAME.port} and {NAME.database}.\n" +
-	"In a config file: put that into a copy, list the copy under template, and give the program its path, {dir}/FILE.\n" +
+	"In a config file: put that into a copy, list the copy under template, and give the program its path, {dir}/FILE. Keep a copy with a secret out of Git.\n" +
 	"In code, or in a file with a fixed path: that line must become a setting, which env then sets"
 
 // askToReplace adds a sentence about an address. howToReplace follows the last one.

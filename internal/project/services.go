@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"os"
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/dotenv"
 	"github.com/fencepostmq/fencepost/internal/project/compose"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/address"
 	"github.com/fencepostmq/fencepost/internal/sweep/realdata"
@@ -33,6 +35,10 @@ func (p *Project) readCompose(ctx context.Context) (err error) {
 		return nil
 	}
 	fitting := p.compose.Fitting(o.Command)
+	if len(fitting) > 0 && !p.learned.needsService && p.isEnvFileForHost() {
+		p.hasSkippedService = true
+		return nil
+	}
 	differs := func(s *compose.Service) bool { return !maps.Equal(s.Variables, fitting[0].Variables) }
 	if slices.ContainsFunc(fitting, differs) {
 		p.Unread = append(p.Unread, fmt.Sprintf("the variables in %s, because the program may be the service %s. Choose one:\n%s",
@@ -41,6 +47,20 @@ func (p *Project) readCompose(ctx context.Context) (err error) {
 		p.service = fitting[0]
 	}
 	return nil
+}
+
+// isEnvFileForHost reports whether the dotenv file has a database or a broker on this machine. Then it is for a program outside
+// a container, and may be all that this needs.
+func (p *Project) isEnvFileForHost() bool {
+	if info, err := os.Stat(p.envFile); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
+		return false
+	}
+	var alone Project
+	_ = alone.readFile(p.envFile, false, dotenv.Read) // readSettings returns that error
+	return slices.ContainsFunc(alone.settings, func(s setting) bool {
+		hosts, isData := alone.hostsIn(s)
+		return isData && realdata.IsLocal(hosts[0])
+	})
 }
 
 func namesOf(services []*compose.Service) string {

@@ -30,10 +30,11 @@ type Starter func(program spec.Program, topics []string) (*sweep.Start, error)
 
 // learned is what the earlier starts have shown.
 type learned struct {
-	topics  []string
-	listen  string
-	guesses []guess
-	tried   []string // each guess so far, by its first name and value
+	needsService bool // the dotenv file alone is not enough
+	topics       []string
+	listen       string
+	guesses      []guess
+	tried        []string // each guess so far, by its first name and value
 }
 
 // Describe starts the program of a project that was just read, and returns the project with what that has shown.
@@ -128,6 +129,7 @@ func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learn
 		next.topics, isNew = s.Asks, true
 	}
 	for _, r := range p.needed {
+		r.IsBroker = p.seemsBroker(r, files())
 		isNew = p.guessFor(r, files(), &next) || isNew
 	}
 	// A host of the compose file has no address here, so the program fails before any connection.
@@ -139,8 +141,11 @@ func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learn
 		}
 	}
 	// A variable is better than a fixed address, which allows only one run at a time.
-	if address := p.triedBroker(s); address != "" && next.listen == "" && len(next.tried) == len(p.learned.tried) {
+	if address := p.triedBroker(s, files); address != "" && next.listen == "" && len(next.tried) == len(p.learned.tried) {
 		next.listen, isNew = address, true
+	}
+	if !isNew && s != nil && p.Obstacles != nil && p.hasSkippedService {
+		next.needsService, isNew = true, true
 	}
 	return next, isNew
 }
@@ -185,13 +190,12 @@ func (p *Project) adopt(g guess, next *learned) bool {
 }
 
 // triedBroker returns the free address of this machine at which a program has looked for Kafka, or "".
-func (p *Project) triedBroker(s *sweep.Start) string {
+func (p *Project) triedBroker(s *sweep.Start, files func() []textFile) string {
 	if s != nil && s.HasConnected {
 		return ""
 	}
 	for _, r := range p.needed {
-		isAsInSettings := strings.HasSuffix(p.broker, ":"+portOf(r))
-		if r.IsFree && (r.IsBroker || isAsInSettings) {
+		if r.IsFree && p.seemsBroker(r, files()) {
 			return "127.0.0.1:" + portOf(r)
 		}
 	}
@@ -202,6 +206,18 @@ func (p *Project) triedBroker(s *sweep.Start) string {
 		return "127.0.0.1:" + port
 	}
 	return ""
+}
+
+// seemsBroker reports whether a refused server is Kafka. If nothing listens there, only the settings and the files can show that.
+func (p *Project) seemsBroker(r confine.Refusal, files []textFile) bool {
+	if r.IsBroker || !r.IsFree || r.Database != "" {
+		return r.IsBroker
+	}
+	port := portOf(r)
+	if brokerPort().MatchString(port) || strings.HasSuffix(p.broker, ":"+port) {
+		return true
+	}
+	return placesOf(files, port, `(?i:kafka|broker|bootstrap)[^/]*:`+port+`\b`) != ""
 }
 
 // conclude completes the project after its last start.

@@ -34,9 +34,12 @@ func TestGuesses(t *testing.T) {
 		"a template":              {file: "app.toml", content: "db = '" + plain + "'", want: "POSTGRES_5432=" + plain},
 		"a password":              {file: "app.toml", content: "db = '" + url + "'", missing: "in app.toml:1\n"},
 		"another secret":          {file: "app.toml", content: "db = '" + plain + "'\napiKey = 's3cret'", missing: "in app.toml:1\n"},
+		"a short name for one":    {file: "app.toml", content: "db = '" + plain + "'\npw = 's3cret'", missing: "out of Git"},
+		"a webhook":               {file: "app.toml", content: "db = '" + plain + "'\nhook = 'https://chat.invalid/s3cret'", missing: "out of Git"},
+		"a format with braces":    {file: "app.toml", content: "db = '" + plain + "'\nlog = '{dir}'", missing: "in app.toml:1\n"},
 		"a port alone":            {file: "app.toml", content: "host = 'localhost'\nport = 5432\ncents = 5432", missing: "in app.toml:2\n"},
 		"a file that is unnamed":  {file: "other.toml", content: "db = '" + plain + "'", missing: "{NAME.port}"},
-		"a library":               {file: "node_modules/pg/defaults.js", content: "port: 5432", missing: "No file here has that port"},
+		"a library":               {file: "node_modules/pg/defaults.js", content: "port: 5432", missing: "in no code or config file here"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := readConfined(t, map[string]string{c.file: c.content}, Options{Command: []string{"python", "app.py", "--config=app.toml"}})
@@ -79,6 +82,29 @@ func TestStartsUntilNothingIsNew(t *testing.T) {
 	wantSentence(t, p.InputAdvice(), "--env 'QUEUE={brokers}' -- PRODUCER")
 	wantSentence(t, p.InputAdvice(), "--requests")
 	wantSentence(t, []string{p.Scenario()}, "\n  service: true ")
+}
+
+func TestBrokerAtAnyPort(t *testing.T) {
+	refused := []confine.Refusal{{To: process.Destination{Address: netip.MustParseAddrPort("127.0.0.1:7000")}, IsFree: true}}
+	for code, want := range map[string]string{"brokers: ['localhost:7000']": "127.0.0.1:7000", "prices: 'localhost:7000'": ""} {
+		p := readConfined(t, map[string]string{"app.js": code}, Options{Command: []string{"node", "app.js"}})
+		p, err := Describe(t.Context(), p, func(spec.Program, []string) (*sweep.Start, error) { return &sweep.Start{Refused: refused}, nil })
+		if err != nil || p.Program.Listen != want {
+			t.Errorf("%s: got %q and %v", code, p.Program.Listen, err)
+		}
+	}
+}
+
+func TestDotEnvForTheHostComesFirst(t *testing.T) {
+	files := map[string]string{".env": "DB=postgres://app@localhost/shop", "compose.yaml": servers + "  api: {build: ., environment: [GROUP=billing]}"}
+	for isEnough, want := range map[bool]string{true: dotEnv, false: OwnEnvFile} {
+		p, err := Describe(t.Context(), readConfined(t, files, Options{Command: []string{"./billing"}}), func(spec.Program, []string) (*sweep.Start, error) {
+			return &sweep.Start{HasConnected: true, Reads: []string{"orders"}, HasExited: !isEnough}, nil
+		})
+		if err != nil || p.Program.EnvFile != want {
+			t.Errorf("got %q and %v, want %q", p.Program.EnvFile, err, want)
+		}
+	}
 }
 
 func TestUnseenAddresses(t *testing.T) {
