@@ -3,6 +3,7 @@ package dependency
 import (
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -99,6 +100,7 @@ func (l *callLog) begin(sent Call) *call {
 	c := &call{Call: sent}
 	l.markLocked(&c.Call)
 	c.Text, c.Uncut = fitLine(sent.Text), uncut(sent.Text)
+	l.shareLocked(&c.Call)
 	c.Began, c.trap = time.Now(), l.matchLocked(&c.Call)
 	l.timeLocked(&c.Call)
 	l.sendLocked(c)
@@ -112,6 +114,20 @@ func (l *callLog) begin(sent Call) *call {
 	l.calls = append(l.calls, c)
 	l.count++
 	return c
+}
+
+// recentCalls is the number of calls among which an equal one is looked for. A handler seldom makes more for one record.
+const recentCalls = 32
+
+// shareLocked lets a call share its texts and its summary with a recent equal one, because a program repeats a few statements for each record.
+func (l *callLog) shareLocked(c *Call) {
+	for _, other := range l.calls[max(0, len(l.calls)-recentCalls):] {
+		hasSameTexts := other.Shape == c.Shape && other.Text == c.Text && other.Uncut == c.Uncut
+		if hasSameTexts && reflect.DeepEqual(other.SQL, c.SQL) {
+			c.Shape, c.Text, c.Uncut, c.SQL = other.Shape, other.Text, other.Uncut, other.SQL
+			return
+		}
+	}
 }
 
 // markLocked gives a call for the input a shape of its own, because the service may make the same call on a timer. The rest of its transaction follows it.
@@ -243,6 +259,7 @@ func (l *callLog) Mark() int {
 func (l *callLog) CallsSince(mark int) (calls []Call) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	calls = slices.Grow(calls, min(len(l.calls), l.count-mark))
 	for _, c := range l.calls {
 		if c.number >= mark || l.inFlight[c] {
 			calls = append(calls, c.Call)

@@ -5,7 +5,13 @@ import "slices"
 
 // Filter returns the items that keep selects, in a new slice.
 func Filter[T any](items []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !keep(item) })
+	kept := slices.Clone(items[:0]) // nil only if items is
+	for _, item := range items {
+		if keep(item) {
+			kept = append(kept, item)
+		}
+	}
+	return kept
 }
 
 // Every reports whether all items pass a test.

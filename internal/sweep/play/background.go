@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/stage"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -115,11 +116,15 @@ func (p *Player) isBackground(a trace.Act) bool {
 
 // actsOfInput returns the acts so far, without the records of the background.
 func (p *Player) actsOfInput() []trace.Act {
-	return slices.DeleteFunc(p.Stage.Kafka.Trace.Acts(), p.isBackground)
+	acts := p.Stage.Kafka.Trace.Acts()
+	if !slices.ContainsFunc(acts, p.isBackground) {
+		return acts
+	}
+	return lists.Filter(acts, func(a trace.Act) bool { return !p.isBackground(a) })
 }
 
 // hasMissedInput reports whether the fault of a cell has hit nothing but records of the background. A fault rule cannot select by words.
 func (p *Player) hasMissedInput(acts []trace.Act) bool {
-	hit := slices.DeleteFunc(slices.Clone(acts), func(a trace.Act) bool { return a.Kind != trace.Written || a.Fault == "" })
+	hit := lists.Filter(acts, func(a trace.Act) bool { return a.Kind == trace.Written && a.Fault != "" })
 	return len(hit) > 0 && !slices.ContainsFunc(hit, func(a trace.Act) bool { return !p.isBackground(a) })
 }

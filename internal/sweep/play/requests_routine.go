@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -70,7 +71,7 @@ func (r *routine) workInFirstRun(i int) string {
 
 func (r *routine) workSoFar(i int) string {
 	x := r.run.Exchanges[i]
-	acts := slices.DeleteFunc(r.actsOfInput(), func(a trace.Act) bool { return a.Seconds < x.Began })
+	acts := lists.Filter(r.actsOfInput(), func(a trace.Act) bool { return a.Seconds >= x.Began })
 	return r.describe(i, x.Status, acts, state.Diff(r.earlier, r.Rec.Outputs), r.Rec.Name)
 }
 

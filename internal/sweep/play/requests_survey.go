@@ -255,7 +255,7 @@ func (q *RequestPlayer) longestPoll() (longest time.Duration) {
 
 // longestPause returns the longest silence before a write, between two requests. It leaves out commits of offsets, which may come on a timer.
 func (q *RequestPlayer) longestPause() (longest time.Duration) {
-	acts := q.actsOfInput()
+	acts := slices.Clone(q.actsOfInput())
 	slices.SortStableFunc(acts, func(a, b trace.Act) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	isPoll := func(a *trace.Act) bool {
 		return slices.ContainsFunc(q.Rec.Survey.Calls, func(c cell.Calls) bool {

@@ -73,11 +73,11 @@ func (t *Trace) KeepActs(carries func(*wire.Batch) Carries) {
 	t.carries = carries
 }
 
-// Acts returns the acts, in the order in which they have ended.
+// Acts returns the acts, in the order in which they have ended. The caller must not change them: they are megabytes, and so are not copied.
 func (t *Trace) Acts() []Act {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.Clone(t.acts)
+	return slices.Clip(t.acts)
 }
 
 // MakeRoom forgets the acts so far if they are more than half of MaxActs, and reports whether it has.
