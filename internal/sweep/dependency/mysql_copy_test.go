@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
@@ -135,18 +136,23 @@ func testMySQLTables(t *testing.T, my *servertest.MySQL) {
 	}
 	url := my.NewDatabase(t, sequence+"CREATE TABLE "+odd+" (`select` int AUTO_INCREMENT PRIMARY KEY, `x, y` text);"+`
 		CREATE TABLE b (id bigint AUTO_INCREMENT PRIMARY KEY, name varchar(9) UNIQUE, price decimal(5, 2), paid bit, ref binary(16), payload blob);
+		CREATE TABLE c (n bigint, m int, PRIMARY KEY (n, m), FOREIGN KEY (n) REFERENCES b (id));
 		CREATE TABLE skipped (n int); CREATE VIEW v AS SELECT 1;
 		INSERT INTO b VALUES (1, 'änä', 1.5, true, x'0b9f3c1e52aa4c478d106f2e9a7b5c01', 'o-01')`)
 	p := start(t, open(t, "DB="+url, Options{}), Run{SkipTable: func(name string) bool { return name == "skipped" }})
 	check(t, p.RaiseSequences(t.Context()))
 	conn := connectMySQL(t, p.Vars(1)["DB"], "multiStatements=true")
 	check(t, execMySQL(conn, "INSERT INTO b (name) VALUES (''); INSERT INTO "+odd+" VALUES (); BEGIN; UPDATE b SET price = 6"))
-	id := Column{Name: "id", Numeric: true, Integer: true, Generated: true}
+	id := Column{Name: "id", Numeric: true, Integer: true, Generated: true, Primary: true}
 	want := []Table{
 		{Name: "a`; DROP TABLE b; --", Rows: [][]*string{{new("1001"), nil}},
-			Columns: []Column{{Name: "select", Numeric: true, Integer: true, Generated: true, Key: true}, {Name: "x, y"}}},
+			Columns: []Column{{Name: "select", Numeric: true, Integer: true, Generated: true, Key: true, Primary: true}, {Name: "x, y"}}},
 		{Name: "b", Rows: [][]*string{{new("1"), new("änä"), new("1.50"), new("1"), new("0b9f3c1e-52aa-4c47-8d10-6f2e9a7b5c01"), new("o-01")}, {new("1002"), new(""), nil, nil, nil, nil}},
 			Columns: []Column{id, {Name: "name", Key: true}, {Name: "price", Numeric: true}, {Name: "paid", Numeric: true, Integer: true}, {Name: "ref"}, {Name: "payload"}}},
+		{Name: "c", Columns: []Column{
+			{Name: "n", Numeric: true, Integer: true, Key: true, References: database.Target{Table: "b", Column: "id"}},
+			{Name: "m", Numeric: true, Integer: true, Key: true},
+		}},
 	}
 	got, err := p.Tables(t.Context())
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 )
 
@@ -125,7 +126,7 @@ func testTables(t *testing.T, pg *servertest.Postgres) {
 		CREATE TABLE "my schema"."a""; DROP TABLE b; --" ("select" int GENERATED ALWAYS AS IDENTITY, "x, ""y""" text);
 		CREATE TABLE b (id serial PRIMARY KEY, gone int, name text UNIQUE, total cents, price money, payload bytea);
 		ALTER TABLE b DROP gone;
-		CREATE TABLE c (n int, m float8, PRIMARY KEY (n) INCLUDE (m)) PARTITION BY HASH (n);
+		CREATE TABLE c (n int REFERENCES b, m float8, PRIMARY KEY (n) INCLUDE (m)) PARTITION BY HASH (n);
 		CREATE TABLE c0 PARTITION OF c FOR VALUES WITH (MODULUS 1, REMAINDER 0);
 		CREATE TABLE skipped (n int); CREATE VIEW v AS SELECT 1;
 		INSERT INTO b (name, total, price, payload) VALUES ('ana', 5, 1.5, 'o-01'); INSERT INTO c VALUES (1, 0.5)`), Options{})
@@ -139,11 +140,11 @@ func testTables(t *testing.T, pg *servertest.Postgres) {
 			Columns: []Column{{Name: "select", Numeric: true, Integer: true, Generated: true}, {Name: `x, "y"`}}},
 		{Name: "b", Rows: [][]*string{{new("1"), new("ana"), new("5"), new("1.50"), new("o-01")}, {new("1002"), new(""), nil, nil, nil}},
 			Columns: []Column{
-				{Name: "id", Numeric: true, Integer: true, Generated: true}, {Name: "name", Key: true},
+				{Name: "id", Numeric: true, Integer: true, Generated: true, Primary: true}, {Name: "name", Key: true},
 				{Name: "total", Numeric: true, Integer: true}, {Name: "price", Numeric: true}, {Name: "payload"},
 			}},
 		{Name: "c", Rows: [][]*string{{new("1"), new("0.5")}},
-			Columns: []Column{{Name: "n", Numeric: true, Integer: true, Key: true}, {Name: "m", Numeric: true}}},
+			Columns: []Column{{Name: "n", Numeric: true, Integer: true, Key: true, Primary: true, References: database.Target{Table: "b", Column: "id"}}, {Name: "m", Numeric: true}}},
 	}
 	got, err := p.Tables(t.Context())
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {

@@ -112,7 +112,7 @@ func TestRedisWrites(t *testing.T) {
 func TestRedisKeys(t *testing.T) {
 	p := start(t, open(t, "CACHE="+servertest.Redis(t), Options{}), Run{IsInputWord: func(w string) bool { return w == "ana" }})
 	cli(t, p.Vars(1)["CACHE"], "HSET account:ana cents 5 city Oslo", "HSET account:zed cents 7", "HSET ledger o-1 5", "SET total_ana 1.5", "SET seen:o-1 1 EX 100",
-		"RPUSH user:17:log x x", "ZADD top 2 ana", "XADD events * id o-1", "SELECT 1", "SADD done o-1")
+		"RPUSH user:17:log x x", "ZADD top 2 ana", "XADD events * id o-1", "PFADD buyers ana bo ana", "SET word HYLLA", "SELECT 1", "SADD done o-1")
 	tables, expiring, err := p.Keys(t.Context())
 	check(t, err)
 	got := map[string]string{}
@@ -128,6 +128,7 @@ func TestRedisKeys(t *testing.T) {
 	want := map[string]string{
 		"account": "cents#=5 city=Oslo key*=account:ana cents#=7 key*=account:zed ", "ledger": "key*=ledger member*=o-1 value#=5 ", "keys": "key*=total_ana value#=1.5 ",
 		"user.log": "key=user:17:log value=x key=user:17:log value=x ", "top": "key*=top member*=ana value#=2 ", "events": "id=o-1 key=events ", "db1.done": "key*=done member*=o-1 ",
+		"buyers": "key*=buyers value#=2 ", "word": "key*=word value=HYLLA ",
 	}
 	if diff := cmp.Diff(want, got); diff != "" || !cmp.Equal(expiring, []string{"seen"}) {
 		t.Errorf("expiring: %q; (-want +got):\n%s", expiring, diff)

@@ -38,9 +38,14 @@ var ErrOverwritten = errors.New("a trigger overwrites it")
 type Column struct {
 	Name             string
 	Numeric, Integer bool
-	Generated        bool // by a sequence of the server
-	Key              bool // part of the primary key, or of a unique index if the database generates the primary key
+	Generated        bool   // by a sequence of the server
+	Key              bool   // part of the primary key, or of a unique index if the database generates the primary key
+	Primary          bool   // the whole primary key
+	References       Target // by its foreign key with the fewest columns; the zero value without one
 }
+
+// A Target is the column that a foreign key points to. The names are as in a Table.
+type Target struct{ Table, Column string }
 
 // A Table has the values of its rows as text, and nil for NULL. A binary value is its bytes.
 type Table struct {

@@ -41,6 +41,9 @@ FROM information_schema.columns WHERE table_schema = ? ORDER BY ordinal_position
 	keysQuery = `
 SELECT table_name, index_name, column_name FROM information_schema.statistics WHERE table_schema = ? AND non_unique = 0
 ORDER BY index_name <> 'PRIMARY', index_name`
+	foreignKeysQuery = `
+SELECT table_name, constraint_name, column_name, referenced_table_name, referenced_column_name FROM information_schema.key_column_usage
+WHERE table_schema = ? AND referenced_table_schema = table_schema ORDER BY constraint_name`
 )
 
 var (
@@ -50,8 +53,8 @@ var (
 
 // listRelations returns those of a database, by name.
 func listRelations(ctx context.Context, c conn, db string) (all []relation, err error) {
-	var byTable [3]map[string][][]string
-	for i, query := range []string{tablesQuery, columnsQuery, keysQuery} {
+	var byTable [4]map[string][][]string
+	for i, query := range []string{tablesQuery, columnsQuery, keysQuery, foreignKeysQuery} {
 		rows, err := c.query(ctx, query, db)
 		if err != nil {
 			return nil, err
@@ -61,11 +64,12 @@ func listRelations(ctx context.Context, c conn, db string) (all []relation, err 
 			byTable[i][row[0]] = append(byTable[i][row[0]], row[1:])
 		}
 	}
-	tables, columns, keys := byTable[0], byTable[1], byTable[2]
+	tables, columns, keys, foreignKeys := byTable[0], byTable[1], byTable[2], byTable[3]
 	for _, name := range slices.Sorted(maps.Keys(tables)) {
 		if len(columns[name]) > 0 { // or it was dropped meanwhile
 			r := newRelation(name, tables[name][0][0], columns[name], keys[name])
 			r.LacksTransactions = !strings.EqualFold(tables[name][0][1], "InnoDB")
+			r.setReferences(foreignKeys[name])
 			all = append(all, r)
 		}
 	}
@@ -91,10 +95,26 @@ func newRelation(name, tableType string, columns, keys [][]string) (r relation) 
 		r.kind = sequence
 	}
 	key := chooseKey(keys, automatic)
+	primary := slices.DeleteFunc(slices.Clone(keys), func(row []string) bool { return row[0] != "PRIMARY" })
 	for i, c := range r.Columns {
 		r.Columns[i].Key = slices.Contains(key, c.Name)
+		r.Columns[i].Primary = len(primary) == 1 && primary[0][1] == c.Name
 	}
 	return r
+}
+
+// setReferences takes rows with a constraint, a column, and the table and column that it points to.
+func (r *relation) setReferences(rows [][]string) {
+	width := map[string]int{}
+	for _, row := range rows {
+		width[row[0]]++
+	}
+	slices.SortStableFunc(rows, func(a, b []string) int { return width[a[0]] - width[b[0]] })
+	for i, c := range r.Columns {
+		if at := slices.IndexFunc(rows, func(row []string) bool { return row[1] == c.Name }); at >= 0 {
+			r.Columns[i].References = database.Target{Table: rows[at][2], Column: rows[at][3]}
+		}
+	}
 }
 
 // addColumn also reports whether the column gets its value from a counter or a function.

@@ -127,12 +127,19 @@ WITH generated AS (
 	SELECT DISTINCT ON (indrelid) indrelid AS rel, (indkey::int2[])[:indnkeyatts - 1] AS nums FROM pg_index
 	WHERE indisunique AND indisvalid AND indpred IS NULL AND indexprs IS NULL AND indrelid >= 16384
 	ORDER BY indrelid, EXISTS (SELECT FROM generated WHERE rel = indrelid AND num = ANY (indkey)), indisprimary DESC, indexrelid
+), targets AS (
+	SELECT DISTINCT ON (conrelid, num) conrelid AS rel, num, nspname, relname, attname
+	FROM pg_constraint f CROSS JOIN unnest(conkey, confkey) AS pair (num, target) JOIN pg_class c ON c.oid = confrelid
+		JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = confrelid AND attnum = target
+	WHERE contype = 'f' AND NOT relispartition ORDER BY conrelid, num, cardinality(conkey), conname
 )
 SELECT n.nspname, c.relname, c.relkind, a.attname,
 	EXISTS (SELECT FROM generated WHERE rel = c.oid AND num = a.attnum AND serial), a.attnum = ANY (k.nums), a.atttypid = $1,
-	has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE')
+	has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE'),
+	EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indnkeyatts = 1 AND indkey[0] = a.attnum), t.nspname, t.relname, t.attname
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN keys k ON k.rel = c.oid
 	JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
+	LEFT JOIN targets t ON t.rel = c.oid AND t.num = a.attnum
 WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND n.nspname !~ '^pg_' AND n.nspname <> 'information_schema'
 	AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
 ORDER BY n.nspname, c.relname, a.attnum`
@@ -220,16 +227,17 @@ func listRelations(ctx context.Context, conn *pgconn.PgConn) (all []relation, er
 // firstRelation returns the first table in the rows of columnsQuery.
 func firstRelation(columns [][]string) (r relation) {
 	schema, name, kind := columns[0][0], columns[0][1], columns[0][2]
-	r.Name, r.Unreadable = name, columns[0][7] != "t"
-	if schema != "public" {
-		r.Name = schema + "." + name
-	}
+	r.Name, r.Unreadable = tableName(schema, name), columns[0][7] != "t"
 	separator := ""
 	for _, c := range columns {
 		if c[0] != schema || c[1] != name {
 			break
 		}
-		r.Columns = append(r.Columns, database.Column{Name: c[3], Generated: c[4] == "t", Key: c[5] == "t"})
+		column := database.Column{Name: c[3], Generated: c[4] == "t", Key: c[5] == "t", Primary: c[8] == "t"}
+		if c[11] != "" {
+			column.References = database.Target{Table: tableName(c[9], c[10]), Column: c[11]}
+		}
+		r.Columns = append(r.Columns, column)
 		r.columns, separator = r.columns+separator+quote(c[3]), ", "
 		if isMoney := c[6] == "t"; isMoney {
 			r.columns += "::numeric"
@@ -239,6 +247,13 @@ func firstRelation(columns [][]string) (r relation) {
 		r.from = "ONLY " + r.from // a table that inherits from it is read by itself
 	}
 	return r
+}
+
+func tableName(schema, name string) string {
+	if schema == "public" {
+		return name
+	}
+	return schema + "." + name
 }
 
 func readRows(ctx context.Context, conn *pgconn.PgConn, table *database.Table, sql string, size *database.Size) error {

@@ -15,6 +15,7 @@ import (
 // This file turns keys into tables, so that they are compared as rows are.
 
 // readAll returns the name, the type and the content of each key, or no type for one with a time to live. As a script it sees one moment.
+// The content of a HyperLogLog is its count. PFCOUNT gets the key twice, because with one key it would store the count, and so break a WATCH.
 const readAll = `
 local all = {}
 for _, number in ipairs(ARGV) do
@@ -22,7 +23,10 @@ for _, number in ipairs(ARGV) do
   for _, key in ipairs(redis.call('keys', '*')) do
     local kind, content = redis.call('type', key).ok, {}
     if redis.call('pttl', key) ~= -1 then kind = ''
-    elseif kind == 'string' then content = {redis.call('get', key)}
+    elseif kind == 'string' then
+      local value = redis.call('get', key)
+      local count = value:sub(1, 4) == 'HYLL' and redis.pcall('pfcount', key, key)
+      content = {type(count) == 'number' and tostring(count) or value}
     elseif kind == 'hash' then content = redis.call('hgetall', key)
     elseif kind == 'set' then content = redis.call('smembers', key)
     elseif kind == 'zset' then content = redis.call('zrange', key, 0, -1, 'withscores')
