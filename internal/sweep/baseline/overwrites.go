@@ -88,6 +88,36 @@ func (b *Baseline) LearnDelay(snapshots *compare.Snapshots, r *recording.Recordi
 	return true
 }
 
+// UsuallyWritesLate reports whether the runs without faults have written a sink with snapshots on a timer, or after their last commit.
+func (b *Baseline) UsuallyWritesLate() bool {
+	return slices.ContainsFunc(b.watched, b.PollsWriteTo) || b.WritesLateIn(b.usualActs, b.Run)
+}
+
+// WritesLateIn reports whether some acts of a run write a sink with snapshots after their last commit.
+func (b *Baseline) WritesLateIn(acts []trace.Act, run string) bool {
+	for i, a := range slices.Backward(acts) {
+		if a.Kind == trace.Committed {
+			return slices.ContainsFunc(b.watched, func(sink string) bool { return IndexOfWrite(acts[i:], sink, run) >= 0 })
+		}
+	}
+	return false
+}
+
+// HasOtherOutputs reports whether the first n records have their outputs in the sinks without snapshots, as far as words show that.
+func (b *Baseline) HasOtherOutputs(outputs compare.Run, n int) bool {
+	if b.Words == nil {
+		return false
+	}
+	isDue := func(s compare.Subject) bool { return compare.IsOfOneRecord(s) && s.Input < n }
+	for _, f := range b.Words.Compare(outputs) {
+		isMissing := f.Kind == compare.Lost || f.Kind == compare.Waiting
+		if isMissing && !slices.Contains(b.watched, f.Sink) && slices.ContainsFunc(f.Subjects, isDue) {
+			return false
+		}
+	}
+	return true
+}
+
 // UseSnapshots sets Stepwise and Profile.Overwritten from r, the run that has taken the snapshots. usual is the run that Survey is from.
 // If records overwrite each other, it aims the faults of each kind at a record whose loss would show.
 func (b *Baseline) UseSnapshots(snapshots *compare.Snapshots, r, usual *recording.Recording) {

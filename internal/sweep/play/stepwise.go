@@ -30,6 +30,7 @@ func TakeSnapshots(snapshots *compare.Snapshots) *Script {
 		p.beginSurvey()
 		p.Rec.Survey.Alone = map[int][]trace.Act{}
 		s, prefixes, began := &stepper{Player: p, snapshots: snapshots, commitsAfterWork: p.Base.Pace.Commits}, p.snapshotPrefixes(), time.Now()
+		s.writesLate = p.Base.UsuallyWritesLate()
 		for _, n := range slices.Sorted(maps.Keys(prefixes)) {
 			isNeeded := prefixes[n]
 			if isNeeded || !snapshots.AreSums() && time.Since(began) < maxSinglesTime {
@@ -55,6 +56,8 @@ type stepper struct {
 	knowsDelay bool
 	// commitsAfterWork says that the commit of the last record has come with the end of its work, and not by a timer.
 	commitsAfterWork bool
+	// writesLate says that the program was seen to change a sink with snapshots after its commit.
+	writesLate bool
 }
 
 func (s *stepper) takeSnapshot(n int) {
@@ -108,25 +111,53 @@ func (s *stepper) feed(n int, isEnough func(compare.Run) bool) (compare.Run, *st
 	s.clock.restart()
 	var looked time.Time
 	var silence time.Duration // the longest in which the outputs were not enough
+	wasCommitted := false     // at such a look
 	v := s.Await(func(v *stage.Snapshot) bool {
 		if !s.Has(pace.Handled, v) || time.Since(looked) < s.Spec.Timers.Wave {
 			return false
 		}
 		looked = time.Now()
-		if isEnough(s.lookNow()) {
+		outputs := s.lookNow()
+		if isEnough(outputs) {
+			s.writesLate = s.writesLate || wasCommitted
 			survey.Pace.Silence = max(survey.Pace.Silence, silence)
 			return true
 		}
-		silence = max(silence, v.Idle)
-		return s.hasWaitedEnough(v)
+		silence, wasCommitted = max(silence, v.Idle), v.Settled
+		return s.hasWaitedEnough(v) || s.isDoneWithoutChange(v, s.actsSince(earlier), outputs)
 	})
 	v = s.awaitEndOfWork(v)
 	if s.Stage.Input.Fed() > n { // a restart has fed the rest
 		s.Abandon("")
 	}
-	acts := s.actsOfInput()
-	survey.Alone[n-1] = acts[min(earlier, len(acts)):]
+	survey.Alone[n-1] = s.actsSince(earlier)
+	s.writesLate = s.writesLate || s.Base.WritesLateIn(survey.Alone[n-1], s.Rec.Name)
 	return s.lookNow(), v
+}
+
+// actsSince returns the acts of the input after the first ones.
+func (s *stepper) actsSince(earlier int) []trace.Act {
+	acts := s.actsOfInput()
+	return acts[min(earlier, len(acts)):]
+}
+
+func hasWrite(acts []trace.Act) bool {
+	return slices.ContainsFunc(acts, func(a trace.Act) bool { return a.Writes })
+}
+
+// isDoneWithoutChange reports whether the last records are done although they have changed no snapshot, as the order of a known customer
+// changes no row of the customers. acts are those for these records.
+func (s *stepper) isDoneWithoutChange(v *stage.Snapshot, acts []trace.Act, outputs compare.Run) bool {
+	if !v.Settled || s.Base.Profile.HasSilentGroup {
+		return false
+	}
+	if !s.hasOutput || !s.knowsDelay {
+		return false // no record has shown yet when the program writes
+	}
+	if s.writesLate || !hasWrite(acts) {
+		return false // the work may wait in a queue or for a timer
+	}
+	return s.Base.HasOtherOutputs(outputs, s.Stage.Input.Fed())
 }
 
 func (s *stepper) hasWaitedEnough(v *stage.Snapshot) bool {
@@ -149,7 +180,6 @@ func (s *stepper) awaitEndOfWork(v *stage.Snapshot) *stage.Snapshot {
 	}
 	earlier := len(s.actsOfInput())
 	v = s.AwaitFor(s.Spec.Timers.Stalled-v.Idle, func(v *stage.Snapshot) bool { return v.Settled })
-	acts := s.actsOfInput()
-	s.commitsAfterWork = v.Settled && slices.ContainsFunc(acts[min(earlier, len(acts)):], func(a trace.Act) bool { return a.Writes })
+	s.commitsAfterWork = v.Settled && hasWrite(s.actsSince(earlier))
 	return v
 }
