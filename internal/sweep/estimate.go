@@ -15,6 +15,9 @@ import (
 // longSweep is the time above which the sweep names the flags that make it shorter.
 const longSweep = 5 * time.Minute
 
+// manyRecords is the size of an input above which the sweep advises a smaller one. Faults hit only a few records of each kind.
+const manyRecords = 200
+
 // costOfCell returns the CPU time and the memory of a cell, and how long it takes on a machine with room.
 func costOfCell(b *baseline.Baseline) (cpu time.Duration, memory int64, length time.Duration) {
 	cpu, memory = max(b.Cost.CPU, time.Millisecond), b.Cost.Memory
@@ -41,6 +44,7 @@ func estimateCells(b *baseline.Baseline, runs, parallel, processors int) time.Du
 type forecast struct {
 	began    time.Time
 	estimate time.Duration // of all cells, from the runs without faults
+	records  int           // of the input
 	isTold   bool          // the user has the flags for a long sweep
 }
 
@@ -57,6 +61,9 @@ func (f *forecast) left(done, planned int) time.Duration {
 // adviceFor returns a note about the flags that make a long sweep shorter, but only once. Otherwise it returns "".
 func (f *forecast) adviceFor(o *Options, left time.Duration) string {
 	var flags []string
+	if f.records > manyRecords {
+		flags = append(flags, fmt.Sprintf("an input of fewer records is faster (each cell feeds all %d)", f.records))
+	}
 	if !o.Quick {
 		flags = append(flags, "--quick runs only the cells that find the most bugs")
 	}

@@ -20,7 +20,7 @@ func (s *session) prepareCells(b *baseline.Baseline, cells int) (parallel int, g
 	runs := cells * max(1, s.options.Repeat)
 	parallel, gap = s.options.parallelism(b)
 	parallel = s.withinSlots(b, parallel)
-	f = &forecast{began: time.Now(), estimate: estimateCells(b, runs, parallel, runtime.GOMAXPROCS(0))}
+	f = &forecast{began: time.Now(), records: b.Spec.Input.Len(), estimate: estimateCells(b, runs, parallel, runtime.GOMAXPROCS(0))}
 	s.advise(f, f.estimate)
 	return parallel, gap, f
 }
