@@ -41,10 +41,22 @@ func TestGzip(t *testing.T) {
 
 func TestGzipLimit(t *testing.T) {
 	packed := []byte(gzipped(strings.Repeat("a", 1000)))
-	if content, err := unpack(packed, 1000); err != nil || len(content) != 1000 {
+	if content, err := unpack(packed, 1000, 0); err != nil || len(content) != 1000 {
 		t.Errorf("at the limit: %d bytes, %v", len(content), err)
 	}
-	if _, err := unpack(packed, 999); err == nil {
+	if _, err := unpack(packed, 999, 0); err == nil {
 		t.Error("too many bytes are accepted")
+	}
+}
+
+func TestGzipMemory(t *testing.T) {
+	packed := gzipped("a" + strings.Repeat("\n", 1<<20))
+	for memory, want := range map[int64]string{
+		7 << 20: "1 <> a;",
+		4 << 20: "orders: the input has 1 MiB when it is unpacked, and needs at least 6 times that of memory, but there are only 4 MiB: use fewer records",
+	} {
+		if got := summaryOfFile(t, "orders", packed, Options{Memory: memory}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }

@@ -66,6 +66,8 @@ type Options struct {
 	// Schemas encodes the keys and values, if it has a schema for Topic.
 	Schemas *schema.Set
 	Topic   string
+	// Memory is what the process may use, in bytes, or 0 if that is not known. A gzip file that cannot fit is rejected.
+	Memory int64
 
 	extension string // of the file, in lower case and without .gz
 	inFolder  bool
@@ -102,7 +104,7 @@ func readFile(path string, o Options, limit int64) (*File, error) {
 
 func parseFile(name string, data []byte, o Options, limit int64) (f *File, err error) {
 	if isMessage := o.inFolder && slices.Contains(binaryExtensions, filepath.Ext(name)); !isMessage { // a consumer may expect gzip
-		if data, err = unpack(data, limit); err != nil {
+		if data, err = unpack(data, limit, o.Memory); err != nil {
 			return nil, err
 		}
 	}

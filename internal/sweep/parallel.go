@@ -6,9 +6,9 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -31,8 +31,7 @@ func (o *Options) parallelism(b *baseline.Baseline) (runs int, gap time.Duration
 	if fixed := o.fixedParallel(b.Spec); fixed > 0 {
 		return fixed, 0
 	}
-	memory, _ := memlimit.ApplyFallback(memlimit.FromCgroup, memlimit.FromSystem)() // 0 if the system does not report it
-	return parallelism(b, runtime.GOMAXPROCS(0), int64(min(memory/2, 1<<62)))
+	return parallelism(b, runtime.GOMAXPROCS(0), process.MachineMemory()/2)
 }
 
 // Limits of the number of runs at a time. A real cluster serves them all.
