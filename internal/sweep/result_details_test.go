@@ -145,7 +145,7 @@ func TestHiddenLosses(t *testing.T) {
 		"a record that waits for a batch": {fullBatches, hasNoSinks, `may not show in table "latest" (the program did not write the record when it came alone`},
 		"a record that is filtered out":   {readModel, hasNoSinks, ""},
 		"a kind that gets no fault":       {fullBatches, func(b *baseline.Baseline) { b.Profile.Kinds[0].IsLeftOut = true }, ""},
-		"a request that changes no row":   {rightWorker, changesNoLedger, `may not show in table "ledger" (the request changes no row there`},
+		"a request that changes no row":   {rightWorker, changesNoLedger, `may not show in table "ledger" (the request changes no compared value there`},
 		"the same in one transaction": {rightWorker, func(b *baseline.Baseline) {
 			changesNoLedger(b)
 			k := &b.Profile.Kinds[0]

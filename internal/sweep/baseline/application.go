@@ -133,6 +133,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	rules.Clock.IsInput = s.RequestFile.Mentions
 	comparer, err := state.NewComparer(state.Runs{
 		Early: x.Survey.Early, Steps: x.Requests.Changes(), Other: y.Outputs, Witness: first.Outputs, Last: rules.Last, Ignores: rules.Ignores, Clock: rules.Clock,
+		Tables: rules.Tables, Requests: s.RequestsAsInput(),
 	})
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, withEvidence(applicationDisagreement(d), x, y)
@@ -157,7 +158,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if b.Profile.Requests == nil {
 		return nil, noRequestWorks(s, x, "without faults no request has both a status below 400 and an effect")
 	}
-	b.Outputs = a.describe(b.Profile.Requests)
+	b.Outputs, b.Trivia = a.describe(b.Profile.Requests), triviaOf(x)
 	b.Notes = append(b.Notes, note.OfRequests(s, x)...)
 	b.findFailingWrites(x, y)
 	b.Notes = slices.Concat(b.Notes, a.noEffectNotes(), b.describeBackground(x), b.noRecordNotes())

@@ -31,6 +31,7 @@ type Baseline struct {
 	HasUnnamedOutputs bool     // see hasUnnamedOutputs
 	Unjudged          []string // the sinks of the background in which nothing has a word of the input
 	FailingWrites     []FailingWrite
+	Trivia            map[string]bool // see triviaOf
 
 	Spec    *spec.Spec
 	Program spec.ProgramKind
@@ -84,7 +85,7 @@ type Baseline struct {
 func Calibrate(s *spec.Spec, program spec.ProgramKind, a, b *recording.Recording) (*Baseline, error) {
 	x, y := a.Survey.Pace, b.Survey.Pace
 	base := &Baseline{
-		Spec: s, Program: program, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
+		Spec: s.LabelledBy(a.Outputs), Program: program, Survey: *a.Survey, Run: a.Name, Length: time.Duration(a.Seconds * float64(time.Second)), Cost: a.Survey.Usage,
 		Profile: profileOf(s, program, a), Notes: append(note.WithoutFaults(program, a, b), note.OfRegistry(s)...),
 		Pace: pace.Pace{
 			Startup: max(x.Startup, y.Startup), Silence: max(x.Silence, y.Silence), CommitLag: max(a.Trace.CommitLag, b.Trace.CommitLag),
@@ -195,7 +196,7 @@ func (b *Baseline) setReference(x, y *recording.Recording) error {
 	if i, _ := slices.BinarySearch(b.Effective, b.Spec.Input.Lead); i < len(b.Effective) { // faults come after the lead
 		b.Effective = b.Effective[i:]
 	}
-	b.Outputs = b.describeOutputs(x)
+	b.Outputs, b.Trivia = b.describeOutputs(x), triviaOf(x)
 	b.describeResent()
 	if b.Spec.Input.Lead > 0 {
 		b.Notes = append(b.Notes, note.OfTopicOrder(b.Spec.Input.Topics))

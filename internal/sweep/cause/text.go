@@ -72,6 +72,8 @@ func blame(e *Evidence) string {
 		return "a paused instance wrote %s late"
 	case e.Shown == compare.Duplicated && e.isReplaced():
 		return "%s was written twice, and may have overwritten a newer record"
+	case e.Shown == compare.Duplicated && e.Finding.Subjects[0].Role == compare.Pointer:
+		return "%s was written twice"
 	case e.Shown == compare.Duplicated:
 		return "%s was booked twice"
 	case e.Shown == compare.Lost:
@@ -80,6 +82,8 @@ func blame(e *Evidence) string {
 		return "%s was written after a failure"
 	case e.IsLoss():
 		return "the difference fits %s, which may be missing"
+	case e.Finding.Subjects[0].Role == compare.Pointer:
+		return "it may come from %s"
 	}
 	return "the difference fits %s, which may have been booked twice"
 }

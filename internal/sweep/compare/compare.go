@@ -51,6 +51,8 @@ type Rules struct {
 	// Ignores reports whether the user ignores a field, see FieldName.
 	Ignores func(name string) bool
 	Clock   Clock
+
+	links Links // NewReference finds them, and applies them to Early and Tables
 }
 
 func (r *Rules) ignores(sink, path string) bool {
@@ -95,6 +97,7 @@ type Subject struct {
 	Excess    int          // 1 if an amount is too high, and -1 if it is too low
 	Means     Kind         // Lost or Duplicated, if the amounts of the input explain the difference so
 	IsOwn     bool         // the field is in an output of the record; otherwise the record only fits the difference
+	IsOfInput bool         // see Links.IsOfInput
 	excess    *excessOfSum // nil unless the amount seems to have records twice
 }
 
@@ -143,8 +146,10 @@ type Sink struct {
 	Traced int `json:"traced,omitempty"`
 	// Twice says that each output has an equal one.
 	Twice bool `json:"twice,omitempty"`
-	// Positions is the number of Values that look like offsets or sequence numbers.
+	// Positions is the number of Values that look like offsets or sequence numbers, and of the references that are followed.
 	Positions int `json:"-"`
+	// OnlyPoints says that a row has nothing of its record but references to new rows, as in a log of deliveries.
+	OnlyPoints bool `json:"-"`
 }
 
 // An expectation is what one sink holds without faults.
@@ -201,6 +206,9 @@ func (d *Disagreement) Error() string { return fmt.Sprintf("%s: %s", d.Sink, d.D
 
 // NewReference returns the reference for two runs without faults. The error is a *Disagreement.
 func NewReference(rules Rules, a, b Run) (*Reference, error) {
+	links := FindLinks(rules.Input.input, rules.Tables, rules.Early, a, b)
+	rules.links, rules.Tables, rules.Early = links, links.columns(rules.Tables), links.Follow(rules.Early)
+	a, b = links.Follow(a), links.Follow(b)
 	r := &Reference{rules: rules, expectations: make(map[string]expectation), fields: make(map[string]*ownFields), multisets: make(map[string]*multiset), traced: make(map[string]*words)}
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(names)
@@ -239,6 +247,9 @@ func (r *Reference) addSink(s Sink, a, b []Record) error {
 		if s.PerRecord != nil {
 			s.PerRecord = m.perRecord()
 		}
+	}
+	if t, isTable := expected.(*table); isTable && t.values != nil {
+		t.arrays = rules.expectArrays(&s, t.values, b)
 	}
 	if s.PerRecord != nil && traced != nil {
 		s.Traced = len(traced.records)
@@ -322,6 +333,7 @@ func (r *Reference) Sinks() []Sink { return r.sinks }
 
 // Compare returns the differences of a run, the worst kind first.
 func (r *Reference) Compare(run Run) (all []Finding) {
+	run = r.rules.links.Follow(run)
 	waiting, moreWaiting := r.sideOutputsIn(run, r.isTransit)
 	dead, moreDead := r.sideOutputsIn(run, r.MayTakeDeadLetters)
 	for _, sink := range r.sinks {
@@ -330,7 +342,11 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 		e.compare(run[sink.Name], d)
 		if t, isTable := e.(*table); isTable && d[WrongValue] != nil {
 			t.values.explain(d[WrongValue], dead)
+			for i, s := range d[WrongValue].Subjects {
+				d[WrongValue].Subjects[i].IsOfInput = r.rules.links.IsOfInput(sink.Name, s)
+			}
 		}
+		d.addFromArrays(r.compareArrays(sink.Name, run[sink.Name]))
 		if m := r.multisets[sink.Name]; m != nil {
 			m.addItems(run[sink.Name], d)
 		}

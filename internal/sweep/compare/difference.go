@@ -36,7 +36,7 @@ func (f *Finding) Add(d Difference) {
 // WrongField returns the subject for a field that has another value. A value is "" if it is null.
 func WrongField(path string, role Role, got, want string) Subject {
 	s := Subject{Input: NoInput, Field: path, Role: role, Got: got, Want: want}
-	if all, ok := parseAll([]string{got, want}); ok {
+	if all, ok := parseAll([]string{got, want}); ok && role != Pointer {
 		s.Excess = cmp.Compare(all[0], all[1])
 	}
 	return s

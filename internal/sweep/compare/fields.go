@@ -31,14 +31,22 @@ type fieldReader struct {
 
 // FieldsOf returns the fields of a row or a record, with AnyTime in place of each time.
 func FieldsOf(kind SinkKind, r *Record, clock Clock) Fields {
-	f := fieldReader{Fields{}, clock}
+	all := Fields{}
+	all.read(kind, r, clock)
+	return all
+}
+
+// read replaces the fields by those of a record. A loop reuses one map in that way, because a map is larger than a small record.
+func (all Fields) read(kind SinkKind, r *Record, clock Clock) {
+	clear(all)
+	f := fieldReader{all, clock}
 	if kind == TableSink {
 		for _, cell := range r.Headers {
 			if cell.Value != nil {
 				f.addText(cell.Key, string(cell.Value), 0)
 			}
 		}
-		return f.all
+		return
 	}
 	if r.Key != nil {
 		f.addText("key", string(r.Key), 0)
@@ -46,7 +54,6 @@ func FieldsOf(kind SinkKind, r *Record, clock Clock) Fields {
 	if r.Value != nil {
 		f.addLine(string(r.Value))
 	}
-	return f.all
 }
 
 // FieldName returns the name by which --ignore and reports know a field, such as invoices.value.cents.
@@ -89,17 +96,14 @@ func (f fieldReader) addJSON(path, content string, depth int) bool {
 	if content == "" || content[0] != '{' && content[0] != '[' {
 		return false
 	}
-	value, isJSON := decodeJSON(content)
-	if isJSON {
-		f.add(path, value, depth)
-	}
-	return isJSON
+	return withJSON(content, func(value any) { f.add(path, value, depth) })
 }
 
 // A jsonDecoder is reused, because a new one allocates more than a small record has.
 type jsonDecoder struct {
 	input   bytes.Buffer
 	decoder *json.Decoder
+	object  map[string]any
 }
 
 var jsonDecoders = sync.Pool{New: func() any {
@@ -109,16 +113,32 @@ var jsonDecoders = sync.Pool{New: func() any {
 	return d
 }}
 
-func decodeJSON(content string) (value any, isJSON bool) {
+// withJSON calls use with the value of a text, if that is JSON. use must not keep the value.
+func withJSON(content string, use func(value any)) (isJSON bool) {
 	d := jsonDecoders.Get().(*jsonDecoder)
 	d.input.Reset()
 	d.input.WriteString(content)
 	isJSON = json.Valid(d.input.Bytes())
-	if isJSON && d.decoder.Decode(&value) != nil { // the decoder keeps that error
-		return nil, false
+	if isJSON {
+		value, err := d.decode()
+		if err != nil { // the decoder keeps that error
+			return false
+		}
+		use(value)
 	}
 	jsonDecoders.Put(d)
-	return value, isJSON
+	return isJSON
+}
+
+func (d *jsonDecoder) decode() (any, error) {
+	if d.input.Bytes()[0] == '{' {
+		clear(d.object)
+		err := d.decoder.Decode(&d.object)
+		return d.object, err
+	}
+	var value any
+	err := d.decoder.Decode(&value)
+	return value, err
 }
 
 func (f fieldReader) add(path string, value any, depth int) {

@@ -40,6 +40,7 @@ type Index struct {
 	common  map[string]bool // the words that each of several records has, in lower case
 	firstOf map[int]int     // see findEqual
 	events  int             // the records that are no copies
+	idField string          // see LabelledBy; "" if a label goes by the input alone
 }
 
 // NewIndex finds the words of the input, which may be empty.

@@ -36,10 +36,12 @@ func (x *Index) Label(i int) Label {
 		return l
 	}
 	members := member().FindAllSubmatch(in.Value, -1)
-	for _, m := range members {
-		if name, value := nameAndValue(m); naming.IsID(name) && x.isOnlyIn(value, i) {
-			l.Value = string(value)
-			return l
+	for _, isID := range []func(string) bool{func(name string) bool { return name == x.idField }, naming.IsID} {
+		for _, m := range members {
+			if name, value := nameAndValue(m); isID(name) && x.isOnlyIn(value, i) {
+				l.Value = string(value)
+				return l
+			}
 		}
 	}
 	if x.bestWords[i] == noWord {
@@ -55,6 +57,54 @@ func (x *Index) Label(i int) Label {
 		}
 	}
 	return l
+}
+
+// LabelledBy returns an index that names each record by the field whose value most of its rows share, if the label that the input suggests is
+// that of a part. For example, line_id looks like an id, but order_uid is in the row of the order and in all its lines. Otherwise it returns x.
+func (x *Index) LabelledBy(outputs Run) *Index {
+	rows := map[int32]int32{} // by word
+	for sink, records := range outputs {
+		if kind, _ := SplitSink(sink); kind == TableSink {
+			for seen, n := range x.tally(records).counts {
+				rows[seen.word] += n
+			}
+		}
+	}
+	sampled, votes := min(x.Len(), maxSampled), map[string]int{}
+	for i := range sampled {
+		field := x.mostSharedField(i, rows)
+		votes[field]++
+		if field != "" && 2*votes[field] > sampled {
+			labelled := *x
+			labelled.idField = field
+			return &labelled
+		}
+	}
+	return x
+}
+
+// mostSharedField returns the field of a record whose value is in most rows, if that is less nested than its label and in more rows, or "".
+func (x *Index) mostSharedField(input int, rows map[int32]int32) (field string) {
+	content, label := x.input[input].Value, []byte(x.Label(input).Value)
+	if !x.isOnlyIn(label, input) {
+		return ""
+	}
+	rowsWith := func(word []byte) int32 { return rows[x.ids[string(appendFolded(nil, word))]] }
+	depthOf := func(part []byte) int {
+		before, _, _ := bytes.Cut(content, part)
+		return bytes.Count(before, []byte("{")) - bytes.Count(before, []byte("}"))
+	}
+	most := rowsWith(label)
+	for _, m := range member().FindAllSubmatch(content, -1) {
+		name, value := nameAndValue(m)
+		if !x.isOnlyIn(value, input) || depthOf(m[0]) >= depthOf(label) {
+			continue // an amount beside the id may be in more tables than the id
+		}
+		if n := rowsWith(value); n > most {
+			field, most = name, n
+		}
+	}
+	return field
 }
 
 // isOnlyIn reports whether a text is a word that names this input record and no other.

@@ -29,3 +29,18 @@ func TestLabel(t *testing.T) {
 		}
 	}
 }
+
+func TestLabelledBy(t *testing.T) {
+	table := func(values ...string) Run { return Run{TableSink.Named("t"): records(values...)} }
+	nested := index(`{"uid": "ord1x", "items": [{"line_id": 501}]}`, `{"uid": "ord2x", "items": [{"line_id": 502}]}`)
+	flat := index(`{"id": "o-1", "name": "ann"}`, `{"id": "o-2", "name": "bob"}`)
+	for want, x := range map[string]*Index{
+		"ord2x": nested.LabelledBy(table("ord1x", "ord1x 501", "ord2x", "ord2x 502")),
+		"502":   nested.LabelledBy(table("501", "502")),
+		"o-2":   flat.LabelledBy(table("ann", "o-1 ann", "bob", "o-2 bob")),
+	} {
+		if got := x.Label(1).Value; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

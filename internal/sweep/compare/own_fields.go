@@ -101,6 +101,7 @@ func (o *ownFields) byOwner(outputs []Record) (rows [][]Fields, isBatched bool) 
 	if kind == TableSink {
 		readable = asText(outputs, o.labels)
 	}
+	fields := Fields{}
 	for i := range outputs {
 		var owners []int
 		for _, seen := range s.matches(&readable[i]) {
@@ -109,11 +110,20 @@ func (o *ownFields) byOwner(outputs []Record) (rows [][]Fields, isBatched bool) 
 			}
 		}
 		if len(owners) == 1 {
-			rows[owners[0]] = append(rows[owners[0]], FieldsOf(kind, &outputs[i], o.rules.Clock))
+			fields.read(kind, &outputs[i], o.rules.Clock)
+			rows[owners[0]] = append(rows[owners[0]], o.copyOf(owners[0], len(rows[owners[0]]), fields))
 		}
 		isBatched = isBatched || len(owners) > 1
 	}
 	return rows, isBatched
+}
+
+// copyOf returns a copy of the fields of a record's nth output. Most outputs are as without faults, and share that memory.
+func (o *ownFields) copyOf(owner, n int, fields Fields) Fields {
+	if o.want != nil && n < len(o.want[owner]) && maps.Equal(o.want[owner][n], fields) {
+		return o.want[owner][n]
+	}
+	return maps.Clone(fields)
 }
 
 // valuesOf returns the different values of a field, sorted. It has "" if a row lacks the field.
@@ -143,6 +153,8 @@ func (o *ownFields) learnRole(path string, inputs []Fields, other [][]Fields) (_
 	slices.Sort(all)
 	all = slices.Compact(all)
 	switch {
+	case ColumnNamed(o.rules.Tables[o.sink], path).isLink():
+		return Pointer, true
 	case role == Time:
 	case o.words.tier != shared && followsInput(path, samples): // such as a price with tax
 		for _, value := range all {
@@ -162,6 +174,9 @@ func (o *ownFields) compare(outputs []Record) (all []Difference) {
 	run, _ := o.byOwner(outputs)
 	compared := slices.Collect(maps.Keys(o.roles))
 	for i, rows := range run {
+		if slices.EqualFunc(rows, o.want[i], maps.Equal) {
+			continue
+		}
 		isNew := func(path string) bool { return !o.known[path] && !o.rules.ignores(o.sink, path) }
 		paths := slices.Concat(compared, lists.Filter(pathsOf(rows), isNew))
 		for _, path := range slices.Sorted(slices.Values(paths)) {
@@ -192,7 +207,7 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 	if missing < 0 { // all right values are there, so only a duplicate differs
 		if role == Loose { // such as a row of an outbox that is not sent yet
 			return Subject{}, false
-		} else if role == Counted { // the duplicate may say that the work was done before
+		} else if role == Counted || role == Pointer { // the duplicate may say that the work was done before
 			role = Loose
 		}
 		missing = len(want) - 1
@@ -200,6 +215,7 @@ func (o *ownFields) wrongValue(owner int, path string, rows []Fields) (_ Subject
 	s := WrongField(path, role, got[wrong], want[missing])
 	record := o.subjectOf(owner)
 	s.Name, s.Input, s.Shared, s.IsOwn = record.Name, record.Input, record.Shared, true
+	s.IsOfInput = o.rules.links.IsOfInput(o.sink, s)
 	if o.counted[fieldValue{path, s.Got}] {
 		s.Role = Loose // it is the value of another record: a running maximum only looks like a copy while the amounts grow
 	} else if role == Tally && !s.HasGrown() {
@@ -240,7 +256,9 @@ func mostWith(rows []Fields, value string) (most int) {
 
 // CompareFields returns the fields that have another value in the outputs of a record. It leaves out the columns that Compare has.
 func (r *Reference) CompareFields(run Run) (all []Difference) {
+	run = r.rules.links.Follow(run)
 	for _, s := range r.sinks {
+		all = append(all, lists.Filter(r.compareArrays(s.Name, run[s.Name]), func(d Difference) bool { return d.Kind == WrongValue })...)
 		if o := r.fields[s.Name]; o != nil {
 			all = append(all, o.compare(run[s.Name])...)
 		}

@@ -23,6 +23,8 @@ const (
 	Echo                    // no row has it, and now it has a value that its row has already
 	Loose                   // the runs agree on it, but order or chance may decide it
 	Time
+	Pointer   // it has a foreign key, so it is neither an amount nor a status
+	Unordered // an array that is compared without its order
 )
 
 // lastName returns the last part of a path: cents for value.order.cents.
@@ -30,7 +32,7 @@ func lastName(path string) string { return path[strings.LastIndexByte(path, '.')
 
 // RoleOf returns the role of a field on which the runs without faults agree. values are all that it has there, apart from null.
 func RoleOf(path string, values []string, clock Clock) Role {
-	values = slices.Compact(slices.Sorted(slices.Values(values)))
+	values = distinctOf(values)
 	all, areNumbers := parseAll(values)
 	switch {
 	case len(values) == 0:
@@ -43,6 +45,13 @@ func RoleOf(path string, values []string, clock Clock) Role {
 		return Tally
 	}
 	return Counted
+}
+
+// distinctOf returns the different values, sorted.
+func distinctOf(values []string) []string {
+	values = slices.Clone(values)
+	slices.Sort(values)
+	return slices.Compact(values)
 }
 
 func parseAll(values []string) (all []float64, ok bool) {

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"bytes"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -110,4 +111,30 @@ func (h *history) testForRow(v version) func(record int) bool {
 		}
 		return true
 	}
+}
+
+// A sinkHash shows the changes that a snapshot leaves out. It does not depend on the order of the rows.
+type sinkHash struct{ rows, amounts uint32 }
+
+func (s *Snapshots) hashOf(h *history, run Run) (sum sinkHash) {
+	var amounts []Column
+	if t, ok := s.ref.expectations[h.sink].(*table); ok && t.values != nil {
+		amounts = t.values.amounts
+	}
+	for _, row := range h.records(run) {
+		sum.rows += crc32.ChecksumIEEE([]byte(h.textOf(&row)))
+		sum.amounts += crc32.ChecksumIEEE([]byte(joinCells(&row, amounts)))
+	}
+	return sum
+}
+
+// Touches reports whether a record of Singles changes anything in a sink, and whether it changes an amount that is compared in the end.
+// That may be so without an Effect: a snapshot leaves out a sum of floats, whose last digits depend on the order of the records.
+func (s *Snapshots) Touches(record int, sink string) (anything, amount bool) {
+	for _, h := range s.histories {
+		if before, after := h.hashes[record], h.hashes[record+1]; h.sink == sink {
+			return before.rows != after.rows, before.amounts != after.amounts
+		}
+	}
+	return false, false
 }

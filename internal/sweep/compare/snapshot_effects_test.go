@@ -105,11 +105,30 @@ func TestColumnsOfSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	reader := r.newRowReader(steppedSink, usual, usual)
-	got := reader.agreedPaths(usual[steppedSink], usual[steppedSink])
+	got, _ := reader.agreedPaths(usual[steppedSink], usual[steppedSink])
 	if !slices.Contains(got, "cents") || slices.ContainsFunc(got, func(path string) bool { return path == "updated" || path == "last_error" || path == "note" }) {
 		t.Errorf("got %q, want cents, and no time, error or ignored column", got)
 	}
-	if fields := reader.allFields(&usual[steppedSink][0]); fields["born"] != "1990-05-01T00:00:00Z" || fields["updated"] != AnyTime {
+	if fields := reader.allFields(&usual[steppedSink][0], Fields{}); fields["born"] != "1990-05-01T00:00:00Z" || fields["updated"] != AnyTime {
 		t.Errorf("got %v, want only the time that is too old for the program's clock", fields)
+	}
+}
+
+func TestTouches(t *testing.T) {
+	columns := columnsOf("name key, spent:float, at")
+	a, b := tableOf(columns, "ana 0.3 10:02"), tableOf(columns, "ana 0.30000000000000004 10:07")
+	r, err := NewReference(Rules{Input: index("ana 0.1", "ana 0.2", "ana 0", "bob"), Tables: map[string][]Column{steppedSink: columns}}, a, b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := r.NewSnapshots(map[string]Doubt{steppedSink: NoDoubt}, make([]int, 4), a, b)
+	for i, rows := range []string{"ana 0.1 10:00", "ana 0.3 10:01", "ana 0.3 10:02"} {
+		s.Add(i+1, tableOf(columns, rows))
+	}
+	s.Finish(a)
+	for record, want := range map[int][2]bool{1: {true, true}, 2: {true, false}, 3: {false, false}} {
+		if anything, amount := s.Touches(record, steppedSink); [2]bool{anything, amount} != want || s.EffectsOf(record) != nil {
+			t.Errorf("record %d: got %v and %v, want %v and no effect", record, anything, amount, want)
+		}
 	}
 }

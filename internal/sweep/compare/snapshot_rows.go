@@ -33,9 +33,9 @@ type rowReader struct {
 
 func (r *Reference) newRowReader(sink string, a, b Run) *rowReader {
 	reader := &rowReader{rules: &r.rules, sink: sink, parsed: map[string]rowState{}}
-	reader.key = keyOf(r.rules.Tables[sink], r.rules.Early[sink], a[sink], b[sink])
+	reader.key = keyOf(r.rules.Tables[sink], r.rules.Early[sink], reader.records(a), reader.records(b))
 	reader.last, _ = r.expectations[sink].(*last)
-	reader.paths = reader.agreedPaths(reader.records(a), reader.records(b))
+	reader.paths, _ = reader.agreedPaths(reader.records(a), reader.records(b))
 	for _, record := range reader.records(a) {
 		reader.parsed[reader.textOf(&record)] = reader.parse(&record)
 	}
@@ -46,10 +46,7 @@ func (r *rowReader) hasKey() bool { return r.key != nil || r.last != nil }
 
 // records returns the rows that the sink has in a run. With --last, there is one row for each key, with its last value.
 func (r *rowReader) records(run Run) []Record {
-	records, isRead := run[r.sink]
-	if !isRead { // a large table is read only once it has changed
-		records = r.rules.Early[r.sink]
-	}
+	records := r.rules.links.rows(run, r.sink)
 	if r.last == nil {
 		return records
 	}
@@ -79,10 +76,10 @@ func (r *rowReader) textOf(record *Record) string {
 // minAge is the age from which a time in a row is data, in seconds. A database writes the time of a measurement in another format than the input.
 const minAge = 2 * 24 * 3600
 
-// allFields returns the fields of a row without its generated columns. It keeps a time that is too old to come from the program's clock.
-func (r *rowReader) allFields(record *Record) Fields {
+// allFields fills a map with the fields of a row without its generated columns. It keeps a time that is too old to come from the program's clock.
+func (r *rowReader) allFields(record *Record, fields Fields) Fields {
 	kind, _ := SplitSink(r.sink)
-	fields := FieldsOf(kind, record, r.rules.Clock)
+	fields.read(kind, record, r.rules.Clock)
 	for _, c := range r.rules.Tables[r.sink] {
 		if c.Generated { // a statement that fails uses up an id
 			delete(fields, c.Name)
@@ -99,18 +96,20 @@ func (r *rowReader) allFields(record *Record) Fields {
 }
 
 // agreedPaths returns the fields that have the same values in two runs, apart from times, bookkeeping, and what the user ignores.
-func (r *rowReader) agreedPaths(a, b []Record) (paths []string) {
+// values has those in a, by path.
+func (r *rowReader) agreedPaths(a, b []Record) (paths []string, values map[string][]string) {
 	type field struct{ key, path, value string }
-	surplus := map[field]int{}      // how much more often a has the field than b
-	values := map[string][]string{} // in a, by path
+	surplus := map[field]int{} // how much more often a has the field than b
+	values = map[string][]string{}
+	fields := Fields{}
 	for i := range a {
-		for path, value := range r.allFields(&a[i]) {
+		for path, value := range r.allFields(&a[i], fields) {
 			surplus[field{r.keyOf(&a[i]), path, value}]++
 			values[path] = append(values[path], value)
 		}
 	}
 	for i := range b {
-		for path, value := range r.allFields(&b[i]) {
+		for path, value := range r.allFields(&b[i], fields) {
 			surplus[field{r.keyOf(&b[i]), path, value}]--
 		}
 	}
@@ -125,22 +124,29 @@ func (r *rowReader) agreedPaths(a, b []Record) (paths []string) {
 			paths = append(paths, path)
 		}
 	}
-	return paths[:min(len(paths), MaxFields)]
+	return paths[:min(len(paths), MaxFields)], values
 }
 
 // parse reduces a row to its compared fields. Without a key, their values are its id.
 func (r *rowReader) parse(record *Record) rowState {
-	all, row := r.allFields(record), rowState{id: r.keyOf(record), fields: Fields{}}
-	values := make([]string, len(r.paths))
-	for i, path := range r.paths {
-		if value, ok := all[path]; ok {
-			row.fields[path], values[i] = value, value
-		}
-	}
+	row := rowState{id: r.keyOf(record), fields: r.allFields(record, Fields{})}
+	maps.DeleteFunc(row.fields, func(path, _ string) bool {
+		_, isCompared := slices.BinarySearch(r.paths, path)
+		return !isCompared
+	})
 	if !r.hasKey() {
-		row.id = strings.Join(values, ", ")
+		row.id = r.joinFields(row.fields)
 	}
 	return row
+}
+
+// joinFields returns the values of the compared fields as one text.
+func (r *rowReader) joinFields(fields Fields) string {
+	values := make([]string, len(r.paths))
+	for i, path := range r.paths {
+		values[i] = fields[path]
+	}
+	return strings.Join(values, ", ")
 }
 
 // read returns the rows of a run by their ids.

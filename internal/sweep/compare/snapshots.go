@@ -23,6 +23,8 @@ type history struct {
 	*rowReader
 	rows map[string][]version // by id
 
+	hashes map[int]sinkHash // by prefix
+
 	usage usage
 	sums  map[string]bool // the fields that records only add to
 	doubt Doubt
@@ -66,7 +68,8 @@ func (r *Reference) NewSnapshots(sinks map[string]Doubt, partition []int, a, b R
 	s := &Snapshots{ref: r, final: a, partition: partition, prefixes: []int{0}, sizes: map[int]map[string]int{}}
 	for _, sink := range slices.Sorted(maps.Keys(sinks)) {
 		h := &history{rowReader: r.newRowReader(sink, a, b), rows: map[string][]version{}, doubt: sinks[sink]}
-		for id, row := range h.read(r.rules.Early) {
+		h.hashes = map[int]sinkHash{0: s.hashOf(h, r.rules.links.early)}
+		for id, row := range h.read(r.rules.links.early) {
 			h.rows[id] = []version{{rowState: row}}
 		}
 		if h.doubt == NoDoubt && len(h.changes(a)) == 0 {
@@ -114,6 +117,7 @@ func (s *Snapshots) Add(n int, run Run) {
 			}
 			h.rows[row.id] = append(h.rows[row.id], version{row, span})
 		}
+		h.hashes[n] = s.hashOf(h, run)
 		s.classify(h)
 	}
 	s.prefixes = append(s.prefixes, n)

@@ -15,7 +15,11 @@ type Column struct {
 	Integer bool `json:",omitempty"`
 	Key     bool `json:",omitempty"` // it is a part of the primary key, or of a unique one
 	// Generated is for a serial or identity column. It only identifies the rows that exist before the input.
-	Generated bool `json:",omitempty"`
+	Generated  bool   `json:",omitempty"`
+	Primary    bool   `json:",omitempty"` // it is the whole primary key
+	References Target `json:",omitzero"`  // by a foreign key that the schema declares
+
+	link *link // nil unless that key is followed
 }
 
 // cell returns the value of a column in a row.
@@ -29,8 +33,10 @@ func cell(row *Record, column string) []byte {
 // asText returns rows with some of their columns as records in which words can be found.
 func asText(rows []Record, columns []Column) []Record {
 	records := make([]Record, len(rows))
+	var line []byte
 	for i := range rows {
 		r := &records[i]
+		line = line[:0]
 		for _, c := range columns {
 			value := cell(&rows[i], c.Name)
 			switch {
@@ -38,12 +44,13 @@ func asText(rows []Record, columns []Column) []Record {
 			case isBinary(value): // has other rules for its words
 				r.Headers = append(r.Headers, readback.Header{Key: c.Name, Value: value})
 			default:
-				r.Value = append(r.Value, ", "...)
-				r.Value = append(r.Value, c.Name...)
-				r.Value = append(r.Value, '=')
-				r.Value = append(r.Value, value...)
+				line = append(line, ", "...)
+				line = append(line, c.Name...)
+				line = append(line, '=')
+				line = append(line, value...)
 			}
 		}
+		r.Value = slices.Clone(line)
 	}
 	return records
 }
@@ -82,7 +89,7 @@ func countPositions(columns []Column, rows []Record) int {
 		for i := range rows {
 			values[i] = string(cell(&rows[i], c.Name))
 		}
-		return len(rows) > 0 && arePositions(slices.Compact(slices.Sorted(slices.Values(values))))
+		return len(rows) > 0 && arePositions(distinctOf(values))
 	}))
 }
 
@@ -92,7 +99,8 @@ type table struct {
 	labels []Column
 	count  expectation // of the rows; nil if there are words
 	values *values     // or nil
-	merged bool        // a row belongs to several input records
+	arrays []array
+	merged bool // a row belongs to several input records
 }
 
 func (t *table) compare(rows []Record, d differences) {
@@ -130,18 +138,20 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 		return anything{}, ""
 	}
 	v := expectValues(r.Input, r.Clock, columns, early, a, b)
-	t := &table{labels: lists.Filter(columns, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
+	mayName := lists.Filter(columns, Column.mayNameRow)
+	t := &table{labels: lists.Filter(mayName, func(c Column) bool { return !c.Numeric || c.Key }), count: count(len(a)), merged: v.isMerged()}
 	t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	if t.words == nil && len(v.identity) == 0 { // the id may be in a numeric column
-		t.labels = columns
+		t.labels = mayName
 		t.words, problem = r.expectWords(asText(a, t.labels), asText(b, t.labels), len(early) == 0)
 	}
 	if !r.OnlyWords {
-		t.values, s.Values, s.Positions = v, v.names(), countPositions(v.amounts, a)
+		t.values, s.Values, s.Positions = v, v.names(), countPositions(v.amounts, a)+len(lists.Filter(columns, Column.isLink))
 	}
 	switch {
 	case t.words != nil:
 		s.Method, s.PerRecord = ByWords, t.words.perRecord()
+		s.OnlyPoints = r.hasOnlyLinks(s, columns, a)
 		return t, problem
 	case len(s.Values) > 0:
 		s.Method = ByValues
@@ -153,4 +163,16 @@ func (r *Rules) expectTable(s *Sink, columns []Column, a, b []Record) (e expecta
 		s.Method = ByCount
 	}
 	return t, differentCounts(a, b)
+}
+
+// hasOnlyLinks reports whether the rows of a table could only be counted without their links.
+func (r *Rules) hasOnlyLinks(s *Sink, columns []Column, rows []Record) bool {
+	others := lists.Filter(columns, func(c Column) bool { return !c.isLink() || !c.link.varies })
+	if len(others) == len(columns) {
+		return false
+	}
+	if slices.ContainsFunc(others, func(c Column) bool { return c.isLink() || slices.Contains(s.Values, c.Name) }) {
+		return false // such as the product or the quantity of a line
+	}
+	return r.Input.bestTier(new(r.Input.tally(asText(rows, others)))) == unused
 }

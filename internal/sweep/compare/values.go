@@ -82,7 +82,7 @@ func sameRows(a, b []*Record) bool {
 
 // expectValues finds the columns of a table on which two runs without faults agree, and that are amounts or states.
 func expectValues(x *Index, clock Clock, columns []Column, early, a, b []Record) *values {
-	v := &values{index: x, records: wordsOfInput(x), identity: identityOf(x, columns, early, a, b)}
+	v := &values{index: x, records: wordsOf(x.input[:min(len(x.input), maxSearched)]), identity: identityOf(x, columns, early, a, b)}
 	v.numbers = sync.OnceValue(func() (all []map[string]float64) {
 		for i := range min(len(x.input), maxSearched) {
 			all = append(all, amountsOf(FieldsOf(TopicSink, &x.input[i].Record, clock)))
@@ -128,7 +128,7 @@ func (v *values) isState(c Column, other groups) (changes bool) {
 		} else if bytes.Equal(want, before) {
 			continue
 		}
-		isWord := len(v.records[strings.ToLower(string(want))]) > 0
+		isWord := c.isLink() || len(v.records[strings.ToLower(string(want))]) > 0
 		isPlainUpdate := isOld && !bytes.ContainsAny(want, "0123456789") // a text with digits may be a time or an id
 		if !isWord && !isPlainUpdate {
 			return false
@@ -170,6 +170,9 @@ func identityOf(x *Index, columns []Column, early, a, b []Record) []Column {
 		return key
 	}
 	return lists.Filter(columns, func(c Column) bool {
+		if c.isLink() {
+			return c.mayNameRow()
+		}
 		hasWord := func(row Record) bool { return x.HasWord(string(cell(&row, c.Name))) }
 		return !c.Numeric && slices.ContainsFunc(a, hasWord) && sameCells(a, b, []Column{c})
 	})
@@ -279,7 +282,11 @@ func (v *values) subject(id string, c Column, want, got string) Subject {
 	} else if len(v.identity) == 0 {
 		of = ""
 	}
-	return Subject{Name: id, Input: NoInput, Field: c.Name, Got: got, Want: want, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, got, want)}
+	s := Subject{Name: id, Input: NoInput, Field: c.Name, Got: got, Want: want, Detail: fmt.Sprintf("%s is %s, and %s without faults", of, got, want)}
+	if c.IsReference() {
+		s.Role = Pointer
+	}
+	return s
 }
 
 // namesOf returns the parts of a row's identity that are words of the input. There may be none, as for the shop's own account.
@@ -298,7 +305,9 @@ func (v *values) inputWith(id string, more ...string) int {
 
 func (v *values) wrongAmount(id string, c Column, want, got *big.Rat) Subject {
 	s := v.subject(id, c, format(want), format(got))
-	s.Excess = got.Cmp(want)
+	if !c.IsReference() {
+		s.Excess = got.Cmp(want)
+	}
 	return s
 }
 
@@ -352,6 +361,9 @@ func (v *values) wrongState(id string, c Column, want, got []byte) Subject {
 		if s.Input != NoInput {
 			s.Means = Lost
 		}
+	} else if c.isLink() {
+		s.Input = v.inputWith(id)
+		s.IsOwn = s.Input != NoInput
 	}
 	return s
 }
@@ -369,15 +381,15 @@ const maxSearched = 1000
 // inputWords has the input records of each word, in lower case. Unlike an Index it has all words, and each number also as format writes it.
 type inputWords map[string][]int
 
-func wordsOfInput(x *Index) inputWords {
+func wordsOf(input []Input) inputWords {
 	all := inputWords{}
-	for i := range min(len(x.input), maxSearched) {
+	for i := range input {
 		add := func(word string) {
-			if !slices.Contains(all[word], i) {
-				all[word] = append(all[word], i)
+			if with := all[word]; len(with) == 0 || with[len(with)-1] != i {
+				all[word] = append(with, i)
 			}
 		}
-		eachField(&x.input[i].Record, func(_ int, field []byte) {
+		eachField(&input[i].Record, func(_ int, field []byte) {
 			eachWord(field, func(word []byte) {
 				add(strings.ToLower(string(word)))
 				if n, ok := parseNumber(string(word)); ok {
@@ -399,4 +411,12 @@ func (w inputWords) having(words []string) (inputs []int) {
 		inputs = slices.DeleteFunc(inputs, func(i int) bool { _, found := slices.BinarySearch(with, i); return !found })
 	}
 	return inputs
+}
+
+// havingText returns the input records that have all words of a text.
+func (w inputWords) havingText(text string) []int {
+	var words []string
+	eachWord([]byte(text), func(word []byte) { words = append(words, strings.ToLower(string(word))) })
+	slices.SortFunc(words, func(a, b string) int { return len(w[a]) - len(w[b]) }) // having copies the records of the first
+	return w.having(words)
 }

@@ -95,12 +95,14 @@ func (settings Settings) parse(path string, content []byte) (*File, error) {
 // Secrets returns the values to keep out of reports that are known before any run.
 func (f *File) Secrets() []string { return slices.Clone(f.secrets.values) }
 
-// Texts returns the URLs and the bodies of all requests, without their variables.
+// Texts returns the URL and the body of each request as one text, without their variables.
 func (f *File) Texts() (all []string) {
 	for _, t := range f.templates {
+		var parts []string
 		for _, p := range slices.Concat(t.url, t.body) {
-			all = append(all, p.text)
+			parts = append(parts, p.text)
 		}
+		all = append(all, strings.Join(parts, " "))
 	}
 	return all
 }

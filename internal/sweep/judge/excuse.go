@@ -65,6 +65,8 @@ func (x *evidence) asBookkeeping() *excuse {
 		return &excuse{why: "it may be a counter, an offset, a duration or an error"}
 	case x.Role == compare.Unset:
 		return &excuse{why: "it has no value without faults"}
+	case x.Role == compare.Unordered:
+		return &excuse{why: "it is a list, and nothing shows that the work of a record is missing there or repeated"}
 	case x.isRecounted:
 		return &excuse{why: "it is always " + x.Want + " without faults, and so may count attempts"}
 	}

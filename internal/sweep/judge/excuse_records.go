@@ -189,7 +189,7 @@ func mayReportFailure(d compare.Difference) bool {
 		return false // the field is not in an output of the record
 	}
 	switch d.Role {
-	case compare.Counted, compare.Bookkeeping, compare.Echo:
+	case compare.Counted, compare.Pointer, compare.Bookkeeping, compare.Echo:
 		return false // the field has another meaning, such as a price or a number of attempts
 	}
 	isNull := d.Got == ""

@@ -1,14 +1,17 @@
 package judge
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
@@ -73,5 +76,28 @@ func TestSecretValues(t *testing.T) {
 		if strings.Contains(line, c.value) == c.want {
 			t.Errorf("%s=%s: %s", c.field, c.value, line)
 		}
+	}
+}
+
+func TestLogOfDeliveriesIsUndecided(t *testing.T) {
+	orders, deliveries := compare.TableSink.Named("orders"), compare.TableSink.Named("deliveries")
+	run := func(id string, times int) compare.Run {
+		key := readback.Header{Key: "id", Value: []byte(id)}
+		return compare.Run{
+			orders:     {{Headers: []readback.Header{key, {Key: "number", Value: []byte("o-1")}}}},
+			deliveries: slices.Repeat([]compare.Record{{Headers: []readback.Header{key}}}, times),
+		}
+	}
+	input := &spec.Input{Records: []compare.Record{{Value: []byte("o-1")}}}
+	input.Index = compare.NewIndex([]compare.Input{{Record: input.Records[0]}})
+	reference, err := compare.NewReference(compare.Rules{Input: input.Index, Tables: map[string][]compare.Column{
+		orders: {{Name: "id"}, {Name: "number"}}, deliveries: {{Name: "id", References: compare.Target{Sink: orders, Column: "id"}}},
+	}}, run("5", 1), run("6", 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, b := &recording.Recording{Outputs: run("7", 2)}, &baseline.Baseline{Spec: &spec.Spec{Input: input}, Reference: reference}
+	if got := ownTables(r, nil, b, reference.Compare(r.Outputs))[deliveries]; !isSameExcuse(got, asOwnTable(deliveries, hasOnlyReference)) {
+		t.Errorf("got %+v", got)
 	}
 }

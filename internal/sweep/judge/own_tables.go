@@ -25,8 +25,9 @@ func asOwnTable(sink, why string) *excuse {
 }
 
 const (
-	namesNoRecord = "its rows name no input record"
-	deletesRows   = "the program has stored the rows, and deletes from that table"
+	namesNoRecord    = "its rows name no input record"
+	hasOnlyReference = "its rows have nothing of an input record but references"
+	deletesRows      = "the program has stored the rows, and deletes from that table"
 )
 
 // ownTables returns an excuse for each table that differs, and that a service may keep only for itself.
@@ -35,6 +36,10 @@ func ownTables(r *recording.Recording, run *story.Run, b *baseline.Baseline, fin
 	excuses := map[string]*excuse{}
 	for _, f := range findings {
 		if f.Kind == compare.Duplicated && b.AllowsDuplicates(f.Sink) {
+			continue
+		}
+		if onlyPoints(b, f.Sink) && f.Kind != compare.WrongValue { // such as a table with one row for each delivery of an order
+			excuses[f.Sink] = asOwnTable(f.Sink, hasOnlyReference)
 			continue
 		}
 		differsInRows := f.Kind == compare.Lost || f.Kind == compare.Duplicated
@@ -73,6 +78,10 @@ func isPrunedInbox(r *recording.Recording, run *story.Run, b *baseline.Baseline,
 // isOnlyCounted reports whether the rows of a sink name no input record, so that only their number is compared.
 func isOnlyCounted(b *baseline.Baseline, sink string) bool {
 	return slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.Method == compare.ByCount })
+}
+
+func onlyPoints(b *baseline.Baseline, sink string) bool {
+	return slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.OnlyPoints })
 }
 
 // hasOnlyMarks guesses whether a table only marks records as handled: another output has more compared fields.

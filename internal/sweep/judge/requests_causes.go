@@ -282,6 +282,7 @@ func (end *endState) wrongValue(all []state.Difference) Problem {
 		c.Advice = "probably a counter was changed twice, or not at all: change it in one atomic step with a mark that the event is handled"
 	}
 	p := end.problem(cell.WrongValue, request, d, ", but "+end.valueText(d), c)
+	p.Aliases = aliasesOfReference(d.Subject)
 	if isAmount {
 		p.Direction = phrase.Direction(d.Excess > 0)
 	}

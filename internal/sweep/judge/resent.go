@@ -42,7 +42,7 @@ func changesOf(r *recording.Recording, b *baseline.Baseline, before, after compa
 		case earlier[keyOf(d)] >= 0, !b.ForbidsDuplicatesIn(d.Sink):
 			return false
 		case d.Kind == compare.WrongValue: // a copy rightly changes a count of deliveries, or a table of offsets
-			return (d.Role == compare.Counted || d.Role == compare.Loose) && !isOffset(d, r.Resent.Copies)
+			return slices.Contains([]compare.Role{compare.Counted, compare.Loose, compare.Pointer}, d.Role) && !isOffset(d, r.Resent.Copies)
 		}
 		return d.Kind != compare.Duplicated || b.Reference.MayRepeatIn(d.Sink, after) // another output may say that the copy was dropped
 	})

@@ -22,11 +22,21 @@ type Alias struct {
 	Allows    bool // an --allow with it covers the problem
 }
 
+// aliasesOfReference returns the names of a wrong reference in a report that has taken its id for an amount.
+func aliasesOfReference(s compare.Subject) []Alias {
+	if s.Role != compare.Pointer {
+		return nil
+	}
+	return []Alias{{Outcome: cell.WrongValue, Direction: phrase.Direction(true)}, {Outcome: cell.WrongValue, Direction: phrase.Direction(false)}}
+}
+
 // aliasesOf returns the outcomes that a stale row would have if only the final rows were compared.
 // For example, a lost update is then a wrong value, and a user may have allowed it under that name.
 func aliasesOf(e *cause.Evidence) []Alias {
 	s := e.Stale()
-	if s == nil {
+	if s == nil && len(e.Finding.Subjects) > 0 {
+		return aliasesOfReference(e.Finding.Subjects[0])
+	} else if s == nil {
 		return nil
 	}
 	if !e.IsRetriedLate {

@@ -16,6 +16,9 @@ func IsSecretValue(s compare.Subject) bool {
 		return text.IsToken(value) || !text.IsOrdinary(value) && !plainValue().MatchString(value)
 	}
 	isNamed := text.IsSecretName(s.Field) || text.IsSecretField(s.Field, "") || strings.Contains(strings.ToLower(s.Field), "password")
+	if s.IsOfInput {
+		return isNamed
+	}
 	return isNamed || maySecret(s.Got) || maySecret(s.Want)
 }
 

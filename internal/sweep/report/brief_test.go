@@ -72,3 +72,22 @@ func TestWholeCoverage(t *testing.T) {
 		}
 	}
 }
+
+func TestTriviaNeedVerbose(t *testing.T) {
+	for _, verbose := range []bool{false, true} {
+		r := wordy()
+		r.Verbose, r.Trivia = verbose, map[string]bool{"ledger.id": true, compare.TableSink.Named("settings"): true}
+		got := written(t, r, Text, false)
+		if strings.Contains(got, "ledger.id") != verbose || strings.Contains(got, "settings") != verbose {
+			t.Errorf("verbose is %v:\n%s", verbose, got)
+		}
+	}
+}
+
+func TestPassByCountsAlone(t *testing.T) {
+	r := wordy()
+	r.Compared[0].Method = compare.ByCount
+	if got, want := resultLine(r), "PASSED in 14 s: no value was compared, and the number of outputs showed no bug under 5 faults"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

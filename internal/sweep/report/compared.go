@@ -122,6 +122,34 @@ func notCompared(r *result.Result) []string {
 	return slices.Concat(keyItems(r), sinks.items(), skippedFields(r))
 }
 
+// withoutTrivia returns a result that does not list Result.Trivia as not compared.
+func withoutTrivia(r *result.Result) *result.Result {
+	own := *r
+	own.Compared = nil
+	for _, s := range r.Compared {
+		if s.Method == compare.NotAtAll && r.Trivia[s.Name] {
+			continue
+		}
+		s.Skipped = slices.DeleteFunc(slices.Clone(s.Skipped), func(f compare.Skipped) bool { return r.Trivia[compare.FieldName(s.Name, f.Field)] })
+		own.Compared = append(own.Compared, s)
+	}
+	return &own
+}
+
+// comparesOnlyCounts reports whether outputs are compared, but no value of any.
+func comparesOnlyCounts(r *result.Result) bool {
+	if !r.Service { // the verdict follows the records of a program that ends
+		return false
+	}
+	for _, s := range r.Compared {
+		isCounted := slices.Contains([]compare.Method{compare.ByCount, compare.ByRows, compare.NotAtAll}, s.Method)
+		if !isCounted || len(s.Values)+len(s.Fields) > 0 {
+			return false
+		}
+	}
+	return len(r.Compared) > 0
+}
+
 // keyItems names the keys of Redis that are no outputs.
 func keyItems(r *result.Result) (items []string) {
 	add := func(tables []string, why string) {

@@ -103,6 +103,9 @@ func whatWasShown(r *result.Result) string {
 	case right < len(r.Cells):
 		faults = fmt.Sprintf("%s; for the other %d, see %s", text.Plural(right, "fault"), len(r.Cells)-right, rowsOfOthers(r))
 	}
+	if comparesOnlyCounts(r) {
+		return "no value was compared, and the number of outputs showed no bug under " + faults
+	}
 	harms, repeat := []string{"no record was lost"}, "duplicated"
 	if r.Requests > 0 {
 		harms, repeat = []string{"no request was lost", "half done"}, "done twice"

@@ -84,9 +84,9 @@ func coverageInText(r *result.Result) rows {
 	case !passed(r):
 		return nil // the reader has a bug to fix first
 	case r.Listed != nil:
-		return coverage(r) // the reader checks the description of the program
+		return coverage(withoutTrivia(r)) // the reader checks the description of the program
 	}
-	return briefCoverage(r)
+	return briefCoverage(withoutTrivia(r))
 }
 
 func (w *textWriter) result(r *result.Result) {

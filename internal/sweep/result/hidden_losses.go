@@ -96,7 +96,7 @@ func whyHidden(b *baseline.Baseline, unit int, sink string) string {
 	if b.App != nil {
 		isResult := !slices.Contains(b.App.Polled, sink) && slices.Contains(slices.Concat(b.App.Effects...), sink)
 		if isResult && !slices.Contains(b.App.Effects[unit], sink) {
-			return "the request changes no row there; give it other values"
+			return "the request changes no compared value there; give it other values"
 		}
 		return ""
 	}
@@ -114,10 +114,7 @@ func whyHidden(b *baseline.Baseline, unit int, sink string) string {
 	effects := s.EffectsOf(unit)
 	i := slices.IndexFunc(effects, func(e compare.Effect) bool { return e.Sink == sink })
 	if i < 0 {
-		if s.HasResults(sink) {
-			return "the record changes no row there; put one that does before it"
-		}
-		return ""
+		return whyWithoutEffect(s, unit, sink)
 	}
 	switch {
 	case !isOverwritten, effects[i].Until == len(s.Fed):
@@ -130,6 +127,18 @@ func whyHidden(b *baseline.Baseline, unit int, sink string) string {
 		return "the next record overwrites its row; put a record with another key between them"
 	}
 	return ""
+}
+
+// whyWithoutEffect is whyHidden for a record that changes nothing in the snapshots of a sink.
+func whyWithoutEffect(s *baseline.Stepwise, record int, sink string) string {
+	changesRow, changesAmount := s.Touches(record, sink)
+	switch {
+	case !s.HasResults(sink), changesAmount:
+		return ""
+	case changesRow: // such as updated_at
+		return "the record changes only values that may differ from run to run; put one that changes others before it"
+	}
+	return "the record changes no row there; put one that does before it"
 }
 
 // hasOnlyDeadLetters reports whether dead letters are the only output without faults, as when the program cannot read the format of the input.

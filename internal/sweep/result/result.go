@@ -74,6 +74,8 @@ type Result struct {
 	Verbose  bool `json:"-"` // see sweep.Options
 	secrets  *text.Redactor
 	Replayed bool `json:"-"` // a run has delivered all input again
+	// Trivia has the sinks and fields that only a verbose report lists as not compared.
+	Trivia map[string]bool `json:"-"`
 
 	Tuned []string `json:"tuned,omitempty"` // what the sweep has set for cheaper starts, each a phrase
 
@@ -87,6 +89,7 @@ func (r *Result) Describe(b *baseline.Baseline) {
 	r.Seed, r.Workload, r.Service, r.BaselineSeconds = b.Survey.Seed, b.Profile.Workload, b.Program.KeepsRunning(), b.Length.Seconds()
 	r.RunName, r.Attached, r.AtLeastOnce = b.Run, b.Survey.Attached, b.Survey.Criteria.Expect == verdict.PromiseAtLeastOnce
 	r.Input, r.InputTopics, r.ExpiringKeys, r.OtherKeys = b.Profile.Records, b.Profile.Inputs, b.Survey.ExpiringKeys, b.OtherKeys
+	r.Trivia = b.Trivia
 	if b.Reference != nil {
 		r.Compared, r.NotCompared, r.WithoutFaults, r.InOrder = b.Reference.Sinks(), b.Survey.Skipped, b.Outputs, b.Spec.Input.Lead > 0
 	}

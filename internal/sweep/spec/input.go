@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/schema"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/process"
 )
 
 // An Input is what a program gets. It is never changed.
@@ -73,9 +74,25 @@ func (p *Program) newInput(all []inputRecord, lead int) *Input {
 		r.sent.Timestamp = cmp.Or(r.sent.Timestamp, start.Add(time.Duration(i)*time.Millisecond))
 		plain[i], in.Records = r.plain, append(in.Records, r.sent)
 	}
-	in.Index = compare.NewIndex(plain)
-	in.Describe = func(from, to int) string { return phrase.DescribeInput(in.Index, from, to, len(p.Last) > 0) }
+	p.setIndex(in, compare.NewIndex(plain))
 	return in
+}
+
+func (p *Program) setIndex(in *Input, x *compare.Index) {
+	in.Index = x
+	in.Describe = func(from, to int) string { return phrase.DescribeInput(x, from, to, len(p.Last) > 0) }
+}
+
+// LabelledBy returns the same program with the labels that its outputs give its records, see compare.Index.LabelledBy.
+func (s *Spec) LabelledBy(outputs compare.Run) *Spec {
+	x := s.Input.Index.LabelledBy(outputs)
+	if x == s.Input.Index {
+		return s
+	}
+	other := *s
+	other.Input = new(*s.Input)
+	s.setIndex(other.Input, x)
+	return &other
 }
 
 // InputHash returns a text that changes with the topics, keys, values and headers of the input, or with the routes of the requests.
@@ -111,7 +128,7 @@ func (p *Program) readFiles(schemas *schema.Set, notice func(string)) (map[strin
 		if topic == "" || name == "" {
 			return nil, fmt.Errorf("invalid --input %q: want TOPIC=FILE, such as orders=orders.jsonl", spec)
 		}
-		file, err := recordfile.ReadWith(name, recordfile.Options{Key: p.InputKey, KeySeparator: p.KeySeparator, Format: p.InputFormat, Schemas: schemas, Topic: topic})
+		file, err := recordfile.ReadWith(name, recordfile.Options{Key: p.InputKey, KeySeparator: p.KeySeparator, Format: p.InputFormat, Schemas: schemas, Topic: topic, Memory: process.OwnMemory()})
 		if err != nil {
 			return nil, fmt.Errorf("--input: %w", err)
 		}
@@ -149,6 +166,14 @@ func (s *Spec) InputWords() compare.Words {
 		words.Add(&compare.Record{Value: []byte(strings.Join(s.RequestFile.Texts(), " "))})
 	}
 	return words
+}
+
+// RequestsAsInput returns a record with the words of each request.
+func (s *Spec) RequestsAsInput() (all []compare.Input) {
+	for _, request := range s.RequestFile.Texts() {
+		all = append(all, compare.Input{Record: compare.Record{Value: []byte(request)}})
+	}
+	return all
 }
 
 // MayHaveBackground reports whether the program has an input, and has not been watched for what it writes without that.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fencepostmq/fencepost/internal/readback"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -35,8 +34,9 @@ type Proxy struct {
 	ignores      func(name string) bool
 	isOrdered    bool // rows get their serial numbers
 
-	untouched []string  // the large tables that were not read at some poll
-	bypassed  time.Time // when the program was first seen to connect to the server itself
+	serialTargets map[string]string // at the last poll, see serialTargets
+	untouched     []string          // the large tables that were not read at some poll
+	bypassed      time.Time         // when the program was first seen to connect to the server itself
 
 	mu     sync.Mutex
 	failed []recording.FailedCall
@@ -205,7 +205,7 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 		return Effects{}, err
 	}
 	e := Effects{Outputs: compare.Run{}, Tables: map[string][]compare.Column{}}
-	p.Unreadable = nil
+	p.Unreadable, p.serialTargets = nil, serialTargets(tables)
 	for _, t := range tables {
 		sink, columns, rows := p.sinkOf(t)
 		if t.Unreadable {
@@ -226,15 +226,6 @@ func (p *Proxy) read(ctx context.Context) (Effects, error) {
 		}
 	}
 	return e, nil
-}
-
-func (p *Proxy) sinkOf(t dependency.Table) (sink string, columns []compare.Column, rows []compare.Record) {
-	t.Name = p.prefix + t.Name
-	columns, rows = rowsOf(t, p.ignores)
-	if p.isOrdered {
-		setSerials(t, rows)
-	}
-	return compare.TableSink.Named(t.Name), columns, rows
 }
 
 // Replace sets a column of a table to another value where it has an old one, and returns the number of those rows. That counts as a sign of work.
@@ -267,43 +258,6 @@ func (s *Stage) CompleteEarly(early compare.Run) {
 		for _, t := range tables {
 			sink, _, rows := p.sinkOf(t)
 			early[sink] = rows
-		}
-	}
-}
-
-// rowsOf leaves out the columns that the user ignores, and generated ones that are no key.
-func rowsOf(t dependency.Table, ignores func(name string) bool) (columns []compare.Column, rows []compare.Record) {
-	isLeftOut := func(c dependency.Column) bool { return c.Generated && !c.Key || ignores(t.Name+"."+c.Name) }
-	hasKey := !slices.ContainsFunc(t.Columns, func(c dependency.Column) bool { return c.Key && isLeftOut(c) })
-	var kept []int
-	for i, c := range t.Columns {
-		if !isLeftOut(c) {
-			kept = append(kept, i)
-			columns = append(columns, compare.Column{Name: c.Name, Numeric: c.Numeric, Integer: c.Integer, Generated: c.Generated, Key: c.Key && hasKey})
-		}
-	}
-	rows = make([]compare.Record, len(t.Rows))
-	for j, row := range t.Rows {
-		cells := make([]readback.Header, len(kept))
-		for n, i := range kept {
-			if cells[n].Key = t.Columns[i].Name; row[i] != nil {
-				cells[n].Value = []byte(*row[i])
-			}
-		}
-		rows[j].Headers = cells
-	}
-	return columns, rows
-}
-
-// setSerials gives each row the value of its serial column as the offset, if the table has such a column.
-func setSerials(t dependency.Table, rows []compare.Record) {
-	serial := slices.IndexFunc(t.Columns, func(c dependency.Column) bool { return c.Generated && c.Integer })
-	if serial < 0 {
-		return
-	}
-	for i, row := range t.Rows {
-		if row[serial] != nil {
-			rows[i].Offset, _ = strconv.ParseInt(*row[serial], 10, 64)
 		}
 	}
 }

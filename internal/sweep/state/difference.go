@@ -73,6 +73,7 @@ func (l *Comparer) pair(sink string, missing, unexpected []string) (wrong []Diff
 		for _, i := range differing(missing[m], got) {
 			f, d := l.fields[sink][i], newDifference(compare.WrongValue, sink, missing[m])
 			d.Subject = compare.WrongField(f.path, f.role, shown(got[i]), shown(want[i]))
+			d.IsOfInput = l.links.IsOfInput(sink, d.Subject)
 			d.number, d.found, d.Beside = number, []string{unexpected[s]}, equalValues(want, got)
 			wrong = append(wrong, d)
 		}

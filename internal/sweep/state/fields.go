@@ -60,6 +60,9 @@ func (l *Comparer) chooseFields(sink string, rows []compare.Fields, others [][]c
 			values := valuesOf(path, rows, earlier)
 			f.role = compare.RoleOf(path, values, l.clock)
 			f.byValue = f.role != compare.Time || values[0] == compare.AnyTime // a later run has another number
+			if f.role == compare.Counted && compare.ColumnNamed(l.tables[sink], path).IsReference() {
+				f.role = compare.Pointer
+			}
 		}
 		switch {
 		case f.role == compare.Bookkeeping:

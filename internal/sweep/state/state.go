@@ -17,6 +17,8 @@ type Comparer struct {
 	last    func(sink string) compare.Part
 	ignores func(name string) bool
 	clock   compare.Clock
+	tables  map[string][]compare.Column
+	links   compare.Links
 	fields  map[string][]field         // by sink
 	paths   map[string]map[string]bool // by sink, the paths that the runs without faults have; true for those of bookkeeping
 	used    map[string]int             // the sinks that are compared, with their rows in the end
@@ -42,6 +44,9 @@ type Runs struct {
 	// Ignores reports whether the user ignores a field, see compare.FieldName. It may be nil.
 	Ignores func(name string) bool
 	Clock   compare.Clock
+	// Tables and Requests decide which foreign keys are followed.
+	Tables   map[string][]compare.Column
+	Requests []compare.Input
 }
 
 // NewComparer chooses what to compare. The error is a *compare.Disagreement.
@@ -51,10 +56,12 @@ func NewComparer(r Runs) (*Comparer, error) {
 	for _, c := range r.Steps {
 		end = c.Apply(end)
 	}
+	l.tables, l.links = r.Tables, compare.FindLinks(r.Requests, r.Tables, r.Early, end, r.Other)
+	first, second, third := l.links.Follow(end), l.links.Follow(r.Other), l.links.Follow(r.Witness)
 	both := maps.Clone(end)
 	maps.Copy(both, r.Other)
 	for _, sink := range sortedKeys(both) {
-		a, b, c := l.distinctRows(sink, end), l.distinctRows(sink, r.Other), l.distinctRows(sink, r.Witness)
+		a, b, c := l.distinctRows(sink, first), l.distinctRows(sink, second), l.distinctRows(sink, third)
 		if len(a) != len(b) {
 			return nil, &compare.Disagreement{Sink: sink, Detail: fmt.Sprintf("one has %d in the end, and the other %d", len(a), len(b))}
 		}

@@ -267,3 +267,34 @@ func FuzzCompare(f *testing.F) {
 		}
 	})
 }
+
+func TestLinks(t *testing.T) {
+	customers := compare.TableSink.Named("customers")
+	shop := func(ann, bo, ofFirst, ofSecond string) compare.Run {
+		run := rows("ref=o-1 customer="+ofFirst, "ref=o-2 customer="+ofSecond)
+		run[customers] = rows("name=ann id="+ann, "name=bo id="+bo)[table]
+		return run
+	}
+	tables := map[string][]compare.Column{
+		table:     {{Name: "ref"}, {Name: "customer", References: compare.Target{Sink: customers, Column: "id"}}},
+		customers: {{Name: "name"}, {Name: "id"}},
+	}
+	for requests, want := range map[string]string{"o-1 ann,o-2 bo": "customer is ann, not bo", "ann,bo,o-1,o-2": ""} {
+		usual := shop("1", "2", "1", "2")
+		r := Runs{Steps: stepsOf(usual), Other: shop("8", "9", "8", "9"), Tables: tables}
+		for request := range strings.SplitSeq(requests, ",") {
+			r.Requests = append(r.Requests, compare.Input{Record: compare.Record{Value: []byte(request)}})
+		}
+		l, err := NewComparer(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		for _, d := range l.Compare(l.View(usual), l.View(shop("4", "3", "4", "4"))) {
+			got += fmt.Sprintf("%s is %s, not %s", d.Field, d.Got, d.Want)
+		}
+		if got != want {
+			t.Errorf("with the requests %s: got %q, want %q", requests, got, want)
+		}
+	}
+}

@@ -84,13 +84,13 @@ func (l *Comparer) Novelties(d *Difference, want View) (all []compare.Subject) {
 // row. The headers are the values of its other rows. A row is as a run has it, with its ids, or as it should be if the run lacks it.
 func (l *Comparer) Messages(steps []View, run compare.Run) []compare.Input {
 	all := make([]compare.Input, len(steps))
+	followed := l.links.Follow(run)
 	isFromTopic := make([]bool, len(steps))
 	for _, sink := range sortedKeys(l.used) {
 		kind, _ := compare.SplitSink(sink)
 		rows := map[string]compare.Fields{}
 		for i := range run[sink] {
-			row := l.fieldsOf(sink, &run[sink][i])
-			rows[keyOf(row, l.fields[sink])] = row
+			rows[keyOf(l.fieldsOf(sink, &followed[sink][i]), l.fields[sink])] = l.fieldsOf(sink, &run[sink][i])
 		}
 		for step := range steps {
 			for _, key := range l.made(steps, step, sink) {

@@ -123,7 +123,7 @@ func (s *Series) Next(run compare.Run) View {
 		kind, _ := compare.SplitSink(sink)
 		return kind != compare.TableSink
 	})
-	for sink, records := range run {
+	for sink, records := range s.comparer.links.Follow(run) {
 		v[sink] = s.update(sink, s.comparer.compared(sink, records))
 	}
 	return v
