@@ -87,7 +87,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/trace":     {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
 	"internal/sweep/compare":   {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
 	"internal/sweep/state":     {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
-	"internal/sweep/story":     {"internal/sweep/naming", "internal/sweep/trace"},
+	"internal/sweep/story":     inSweep("lists naming trace"),
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.
 	"internal/sweep/lists":       nil,
@@ -110,7 +110,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
 	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
-	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec trace", "internal/verdict"),
+	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec story trace", "internal/verdict"),
 	"internal/sweep":             inSweep("confine baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result runner shortfall spec stage"),
 	"internal/sweep/report":      inSweep("cell compare judge note phrase result story trace", "internal/verdict"),
 

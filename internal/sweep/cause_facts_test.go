@@ -54,6 +54,12 @@ func TestFalseCauses(t *testing.T) {
 					r.Survey.Criteria.Expect = verdict.PromiseAtLeastOnce
 				}
 			}},
+		{name: "a dead letter that was tried", sweep: recordedSweep{design: "sql-patient", bug: "gives-up", schema: billing}, want: `false: "write a dead letter"`,
+			falsify: func(r *recording.Recording) {
+				r.Trace.Errors, r.Trace.Unknown = []trace.BrokerError{{Topic: "dlq"}}, map[string]bool{"dlq": true}
+			}},
+		{name: "no transaction", sweep: ignoresError, advice: "exit, or seek back after an aborted transaction", want: `false: "after an aborted transaction"`},
+		{name: "--ignore after a loss", sweep: ignoresError, advice: "use --ignore invoices", want: "an output that has lost a record"},
 		{name: "no retry", sweep: ignoresError, cause: "no effect, and committed after several attempts had failed", want: `false: "committed after several attempts`},
 		{name: "another damage", sweep: repeats, cause: "no effect", want: `false: "no effect"`},
 		{name: "a new cause", sweep: repeats, cause: "the effect happened again, because a cache was cold", want: `no facts are known for ", because a cache was cold"`},

@@ -15,6 +15,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file sorts the input records of a service into kinds, by what both runs without faults show.
@@ -63,6 +64,7 @@ func (b *Baseline) unitsOf(x, y *recording.Recording, sinks [][]string, first in
 	index := b.Spec.Input.Index
 	units := make([]kinds.Unit, index.Len())
 	results, otherResults := b.resultsOf(x), b.resultsOf(y)
+	untraced := b.untracedSteps(x, sinks)
 	for i := range units {
 		if b.leftOut[i] && i != first {
 			continue // the record may wait for a full batch, so it gets no kind
@@ -81,10 +83,32 @@ func (b *Baseline) unitsOf(x, y *recording.Recording, sinks [][]string, first in
 			Path:       slices.Compact(slices.Sorted(slices.Values(path))),
 			Fields:     fieldsOf(&index.Input(i).Record),
 			Results:    results[i],
+			MayHave:    untraced,
 			IsUntraced: !index.HasOwnWord(i),
 		}
 	}
 	return units
+}
+
+// untracedSteps returns the calls and writes that some record may cause without having them in its path. sinks has those of each record.
+func (b *Baseline) untracedSteps(r *recording.Recording, sinks [][]string) (all []string) {
+	isWriteTo := map[string]func(*trace.Act) bool{}
+	for sink := range r.Outputs {
+		isWriteTo[sink] = recording.WritesTo(sink, r.Name)
+	}
+	for i := range r.Acts {
+		a := &r.Acts[i]
+		if len(a.Inputs) == 0 {
+			all = text.AppendNew(all, b.phraseOf(a, r.Name))
+		}
+		for sink, isWrite := range isWriteTo {
+			// A later upsert may have replaced the words of the record.
+			if a.Writes && isWrite(a) && (len(a.Inputs) == 0 || !slices.Contains(sinks[a.Inputs[0]], sink)) {
+				all = text.AppendNew(all, writeTo(sink))
+			}
+		}
+	}
+	return all
 }
 
 // KindOf returns the index of the kind of an input record or a request, or kinds.None.

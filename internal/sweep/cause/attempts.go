@@ -1,10 +1,13 @@
 package cause
 
 import (
+	"math"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/access"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
+	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
@@ -24,17 +27,72 @@ func (e *Evidence) tookForDone() *Cause {
 	if slices.ContainsFunc(a.Last, func(s *story.Step) bool { return s.FailedAtSink() || s.Fault != "" && s.Failed() }) {
 		return nil // the last attempt has not skipped the work, but has failed, too
 	}
-	mark := markIn(a)
+	first, again := a.Deciding()
+	mark := changerOf(a, first, again)
+	if mark == nil {
+		return e.skippedAfter(markIn(a), a.Missing)
+	}
+	c := e.skippedAfter(mark, a.Missing)
+	c.Because = e.describeDeciding(first, again)
+	return c
+}
+
+// skippedAfter returns nil without a mark.
+func (e *Evidence) skippedAfter(mark, missing *story.Step) *Cause {
 	if mark == nil {
 		return nil
 	}
 	return &Cause{
 		Text: e.Missing() + ", because the next attempt skipped that work once " + e.quote(mark) + " was stored", Mistake: MarksBeforeWork, Mark: "without the work",
-		Advice: "the program takes the record for done: " + e.adviceForMark(mark, a.Missing),
+		Advice: "the program takes the record for done: " + e.adviceForMark(mark, missing),
 	}
 }
 
-// markIn returns the write of an earlier attempt by which the last one may have taken the record for done, or nil.
+// changerOf returns the write of an earlier attempt that has changed the result of a call, or nil. again is that call, and may be nil.
+func changerOf(a story.Attempts, first, again *story.Step) *story.Step {
+	if again == nil {
+		return nil
+	}
+	if first.Took && !again.Took { // INSERT ... ON CONFLICT DO NOTHING meets its own row
+		return first
+	}
+	return writeReadBy(a.First, again)
+}
+
+// writeReadBy returns the last stored write to a table that one of some calls reads, or nil.
+func writeReadBy(steps []*story.Step, reads ...*story.Step) *story.Step {
+	for _, s := range slices.Backward(steps) {
+		if s.Took && slices.ContainsFunc(reads, func(read *story.Step) bool { return readsTableOf(read, s) }) {
+			return s
+		}
+	}
+	return nil
+}
+
+// tookPollForDone is tookForDone for a loss whose record is not known, as with binary values. It compares the attempts at the poll that met the fault.
+func (e *Evidence) tookPollForDone() *Cause {
+	fault := slices.IndexFunc(e.Rec.Acts, func(a trace.Act) bool { return a.Fault != "" })
+	if e.Path != nil || e.run == nil || e.Base.Usual == nil || !e.Reread {
+		return nil
+	}
+	fetches := lists.Filter(e.Rec.Acts[:fault+1], func(a trace.Act) bool { return a.Kind == trace.Fetched })
+	if len(fetches) == 0 {
+		return nil
+	}
+	fetch := fetches[len(fetches)-1]
+	usual := e.Base.Usual.Between(0, math.Inf(1), recording.WritesTo(e.Finding.Sink, e.Base.Run), nil)
+	path := e.run.Between(fetch.Seconds, math.Inf(1), recording.WritesTo(e.Finding.Sink, e.Rec.Name), nil)
+	if commit := path.Commit(); commit == nil || commit.Life == fetch.Life {
+		return nil // no other process has made a second attempt
+	}
+	a := path.Attempts(usual)
+	if slices.ContainsFunc(a.First, (*story.Step).ChangedSink) || slices.ContainsFunc(a.Last, func(s *story.Step) bool { return s.ToSink || s.Failed() }) {
+		return nil
+	}
+	return e.skippedAfter(writeReadBy(a.First, a.Last...), usual.Find((*story.Step).ChangedSink))
+}
+
+// markIn returns the write of an earlier attempt by which the last one may have taken the record for done, or nil. It is for attempts with equal results.
 // It prefers a call that the last attempt has repeated, or whose table that has read.
 func markIn(a story.Attempts) (mark *story.Step) {
 	for _, s := range a.First {
@@ -61,6 +119,8 @@ func (e *Evidence) adviceForMark(mark, missing *story.Step) string {
 	}
 	both, markLast := e.quote(mark)+" and "+e.quote(missing), e.quote(mark)+" only after "+e.quote(missing)
 	switch {
+	case mark.IsLike(missing): // the first line of an order stands for all
+		return "put each " + e.quote(mark) + " of a record into one transaction"
 	case mark.Kind == trace.Written && missing.Kind == trace.Written:
 		return "put " + both + " into one transaction, or send " + markLast + " is acknowledged"
 	case mark.Kind == missing.Kind && mark.Dependency == missing.Dependency:

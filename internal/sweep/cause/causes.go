@@ -103,7 +103,10 @@ func (e *Evidence) specificCause(special func(*Evidence) *Cause) *Cause {
 
 // withContext completes a cause with the details for its report, and with the process that has to change.
 func (e *Evidence) withContext(c *Cause) *Cause {
-	c.Because = phrase.JoinClauses(e.atDependency(), e.staleRow())
+	if advice := e.adviceForFailedRemedy(); advice != "" && c.Mistake == CommitsPastFailure {
+		c.Advice, c.Reach = advice, WithFact
+	}
+	c.Because = phrase.JoinClauses(phrase.JoinClauses(e.atDependency(), e.staleRow()), c.Because)
 	if e.Shown == compare.Lost && c.Mistake != "" { // the text of a wrong value has only its values and its record
 		c.Because = phrase.JoinClauses(c.Because, "that record: "+c.Text)
 	}
@@ -257,6 +260,12 @@ func (e *Evidence) adviceForIdempotence() string {
 	if e.sink == compare.CallsSink {
 		return "send an Idempotency-Key that is the same in each attempt, such as the id of the record"
 	}
+	if flaw := e.flawOfGuard(); flaw != "" {
+		return "make the effect idempotent: " + flaw
+	}
+	if !e.isReadAgain() { // a stored offset does not stop the program's own retry
+		return "make the effect idempotent, for example with a unique key"
+	}
 	return "make the effect idempotent, for example with a unique key, or store the offset in the same database transaction"
 }
 
@@ -367,11 +376,11 @@ func (e *Evidence) offerIgnore() string {
 	if e.IsOverwritten() || e.IsRetriedLate {
 		return "" // an old value has replaced a newer one
 	}
-	if e.isOwn() {
-		return "if that field may differ, use " + phrase.IgnoreFlag(compare.FieldName(e.Finding.Sink, e.Finding.Subjects[0].Field))
-	}
 	if e.IsLoss() {
 		return ""
+	}
+	if e.isOwn() {
+		return "if that field may differ, use " + phrase.IgnoreFlag(compare.FieldName(e.Finding.Sink, e.Finding.Subjects[0].Field))
 	}
 	_, name := compare.SplitSink(e.Finding.Sink)
 	if e.Finding.Kind == compare.WrongValue {

@@ -18,8 +18,9 @@ type Evidence struct {
 	Rec     *recording.Recording
 	Base    *baseline.Baseline
 	Finding *compare.Finding
-	moment  string // of the cell, in words
-	cached  *Cause // see keptCache
+	run     *story.Run // may be nil
+	moment  string     // of the cell, in words
+	cached  *Cause     // see keptCache
 
 	sink             compare.SinkKind
 	IsAggregate      bool
@@ -44,7 +45,7 @@ type Evidence struct {
 func NewEvidence(r *recording.Recording, run *story.Run, b *baseline.Baseline, f *compare.Finding) *Evidence {
 	e := newEvidence(r, b, f)
 	e.Reread = slices.ContainsFunc(r.Fed, func(at trace.Location) bool { return len(r.Trace.Inputs[at.Partition].Repeated) > 0 })
-	e.cached = e.keptCache(run)
+	e.run, e.cached = run, e.keptCache(run)
 	if e.cached != nil {
 		e.record = compare.NoInput // an amount may fit the record that the cache lacks, but that record has been written
 		return e

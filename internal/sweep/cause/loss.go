@@ -271,7 +271,7 @@ func (e *Evidence) causeOfLoss() *Cause {
 	if c := e.ofRelay(); c != nil {
 		return c
 	}
-	if c := e.tookForDone(); c != nil {
+	if c := cmp.Or(e.tookForDone(), e.tookPollForDone()); c != nil {
 		return c
 	}
 	if e.CommitsEarly() {
@@ -351,7 +351,10 @@ func (e *Evidence) commitsAtExit() bool {
 func (e *Evidence) wentOn() *Cause {
 	c := &Cause{
 		Text: e.Missing() + ", and committed after a write had failed", Mistake: CommitsPastFailure, Reach: InTopics, Mark: "after the failure",
-		Advice: "wait for the result of each send and do not commit past a failure; after an aborted transaction, seek back to the committed offsets",
+		Advice: "wait for the result of each send and do not commit past a failure",
+	}
+	if slices.ContainsFunc(e.Rec.Acts, func(a trace.Act) bool { return a.Kind == trace.Committed && a.Txn == trace.Aborts }) {
+		c.Advice = "the program aborts the transaction, but reads on: after an aborted transaction, seek back to the committed offsets"
 	}
 	if e.Commit == nil {
 		c.Text, c.Mark = e.Missing()+", and not written again after a write had failed", ""

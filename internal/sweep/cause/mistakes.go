@@ -62,7 +62,8 @@ type Reach int8
 
 // The reaches.
 const (
-	AlsoInPools Reach = iota - 1 // where records do not finish in order
+	WithFact    Reach = iota - 2 // it begins with an error that the program has got
+	AlsoInPools                  // where records do not finish in order
 	Everywhere
 	InTopics    // and in no store
 	AtThisFault // only

@@ -133,6 +133,9 @@ func (e *Evidence) lacksAimedWrite(run *story.Run, aimed int) bool {
 
 // isReplaced reports whether records replace the wrong value, and do not add to it.
 func (e *Evidence) isReplaced() bool {
-	f := e.Finding
-	return slices.Contains(e.Base.Profile.Overwritten, f.Sink) && !e.Base.Stepwise.IsSum(f.Sink, f.Subjects[0].Field)
+	sink, s := e.Finding.Sink, e.Finding.Subjects[0]
+	if !slices.Contains(e.Base.Profile.Overwritten, sink) || e.Base.Stepwise.IsSum(sink, s.Field) {
+		return false
+	}
+	return !e.Base.Stepwise.OnlyMoves(sink, s.Field, s.Excess) // an older record cannot make a counter too high
 }

@@ -114,6 +114,22 @@ func TestColumnsOfSnapshots(t *testing.T) {
 	}
 }
 
+func TestOnlyMoves(t *testing.T) {
+	columns := columnsOf("name key, visits:int, price:int")
+	end := tableOf(columns, "ana 3 7")
+	r, err := NewReference(Rules{Input: index("ana 5", "ana 9", "ana 7"), Tables: map[string][]Column{steppedSink: columns}}, end, end)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := r.NewSnapshots(map[string]Doubt{steppedSink: NoDoubt}, make([]int, 3), end, end)
+	s.Add(1, tableOf(columns, "ana 1 5"))
+	s.Add(2, tableOf(columns, "ana 2 9"))
+	s.Finish(end)
+	if !s.OnlyMoves(steppedSink, "visits", 1) || s.OnlyMoves(steppedSink, "visits", -1) || s.OnlyMoves(steppedSink, "price", 1) {
+		t.Error("want only the visits to move, and only up")
+	}
+}
+
 func TestTouches(t *testing.T) {
 	columns := columnsOf("name key, spent:float, at")
 	a, b := tableOf(columns, "ana 0.3 10:02"), tableOf(columns, "ana 0.30000000000000004 10:07")

@@ -152,6 +152,17 @@ func stepOf(path string, from, to rowState) (step float64, ok bool) {
 // isClose allows for the rounding of a difference of two fractions.
 func isClose(a, b float64) bool { return math.Abs(a-b) <= 1e-9*math.Abs(a) }
 
+// OnlyMoves reports whether records only raise a number, for a direction above 0, or only lower it, for one below 0.
+func (s *Snapshots) OnlyMoves(sink, path string, direction int) bool {
+	return direction != 0 && slices.ContainsFunc(s.histories, func(h *history) bool {
+		updates, _ := h.updates()
+		return h.sink == sink && lists.Every(lists.Filter(updates, update.isOfExistingRow), func(u update) bool {
+			step, isNumber := stepOf(path, u.old, u.rowState)
+			return isNumber && step*float64(direction) >= 0
+		})
+	})
+}
+
 // isSum reports whether the updates of a field add to it.
 func (h *history) isSum(path string, updates []update) bool {
 	sizes := map[float64]bool{}                          // of the steps of single records

@@ -126,6 +126,6 @@ func judgeDeadLetter(r *recording.Recording, b *baseline.Baseline) []judge.Probl
 	why := phrase.MissingIn(d.Sink) + ", and committed after the write of its dead letter had failed"
 	return []judge.Problem{{
 		Outcome: cell.Lost, Breaks: true, Sink: phrase.UserName(d.Sink), Records: 1, Text: subject + why, Cause: why, Mistake: cause.DropsDeadLetter,
-		Advice: "wait for the result of the dead letter's write; if it fails, retry it or exit, and do not commit past the record",
+		Advice: cause.DeadLetterAdvice(r, d.Sink),
 	}}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/shortfall"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 )
 
 // table is the table of all faults, in the order of a report.
@@ -233,7 +234,7 @@ func ClauseOf(c cell.Cell, call string) string {
 	if c.Process != "" && !strings.Contains(moment, cell.TheProcess) {
 		moment += " (in " + cell.TheProcess + ")"
 	}
-	return fillIn(moment, c, call)
+	return fillIn(moment, c, story.Brief(call))
 }
 
 // fillIn puts the name of a cell's process into the text of a moment, and replaces {} with words such as "after a Produce".

@@ -23,6 +23,6 @@ func causeOfOnePartition(e *cause.Evidence) *cause.Cause {
 	}
 	return &cause.Cause{
 		Text: e.Again() + ", after another partition of its Produce had failed", Mistake: cause.Resends, Reach: cause.AtThisFault,
-		Advice: "send only the failed records again, or leave retries to an idempotent producer" + e.OrAllow(),
+		Advice: "send only the failed records again: the other partitions have stored theirs" + e.OrAllow(),
 	}
 }

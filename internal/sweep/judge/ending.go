@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -10,6 +11,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 )
 
 // This file judges how a run has ended: whether the program was blocked, kept exiting, hung or stalled.
@@ -34,6 +36,9 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 		return []Problem{{Outcome: cell.Hung, Breaks: true, Text: "the program did not finish: " + r.Detail, Advice: "read its output; if it only needs longer, raise --timeout"}}
 	case r.Ending == recording.Stuck:
 		return []Problem{stuckAtGap(r)}
+	case neededRestart && commitsBehindWork(r):
+		decision.Notes = append(decision.Notes, note.Note{Name: note.LowCommit, Text: "after a fault, the program's last commit is behind work that it has finished, " +
+			"so a restart repeats that work: commit up to the first unfinished record, and not the record that has finished last"})
 	case neededRestart:
 		return []Problem{stalled(r, b.Survey.Criteria.Strict)}
 	}
@@ -50,6 +55,41 @@ func blocked(r *recording.Recording, waitsIn string) Problem {
 		p.Text += "; meanwhile records wait in " + phrase.SinkName(waitsIn)
 	}
 	return p
+}
+
+// commitsBehindWork reports whether the process that seemed to stall had made all writes, and had then committed a lower offset.
+func commitsBehindWork(r *recording.Recording) bool {
+	commits := slices.Concat(r.Trace.Commits, r.Trace.Rewinds)
+	stop := slices.IndexFunc(r.Acts, func(a trace.Act) bool { return a.Kind == trace.Stopped && a.Fault == "" })
+	if stop < 0 || r.Failing != nil || len(r.Acts) >= trace.MaxActs {
+		return false
+	}
+	type write struct {
+		input        int
+		shape, topic string
+	}
+	isDone, lastWrite := map[write]bool{}, 0.0
+	for i, a := range r.Acts {
+		for _, input := range a.Inputs {
+			switch w := (write{input, a.Shape, a.Topic}); {
+			case !a.Writes || !a.Applied:
+			case i < stop:
+				isDone[w], lastWrite = true, a.Ended
+			case !isDone[w]:
+				return false // the restart was needed for this work
+			}
+		}
+	}
+	for w := range isDone {
+		isBehind := func(c trace.Commit) bool {
+			isAfterWork := lastWrite <= c.Seconds && c.Seconds < r.Acts[stop].Seconds
+			return isAfterWork && c.Partition == r.Fed[w.input].Partition && c.Offset <= r.Fed[w.input].Offset
+		}
+		if slices.ContainsFunc(commits, isBehind) {
+			return true
+		}
+	}
+	return false
 }
 
 // stalled is the problem of a program that has finished its work only after an extra restart.

@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cause"
@@ -87,6 +88,17 @@ func (p *Problem) fitFlags(s *spec.Spec) {
 	if pairs != nil {
 		fit := strings.NewReplacer(pairs...).Replace
 		p.Advice, p.Evidence = fit(p.Advice), fit(p.Evidence)
+	}
+}
+
+// WithdrawIgnore removes the clauses that offer --ignore for the problem's own output, or for one of its fields.
+func (p *Problem) WithdrawIgnore() {
+	offers := func(clause string) bool {
+		_, name, _ := strings.Cut(clause, "use --ignore ")
+		return strings.HasPrefix(strings.Trim(name, "'")+".", p.Sink+".")
+	}
+	for _, clauses := range []*string{&p.Because, &p.Advice} {
+		*clauses = strings.Join(slices.DeleteFunc(strings.Split(*clauses, "; "), offers), "; ")
 	}
 }
 

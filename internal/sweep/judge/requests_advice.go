@@ -81,6 +81,9 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	skippedFailure := survivedFault && end.rules.Class == cell.ClassFailure
 	givesUp := cause.GivesUp(end.rec, math.Inf(1))
 	hasGroup := end.base.First.Trace.UsesGroup()
+	if advice := cause.AdviceForMissingTopic(end.rec, 0, math.Inf(1)); skippedFailure && advice != "" {
+		return w.cure(cause.CommitsEarly, advice)
+	}
 	switch {
 	case skippedFailure && givesUp != nil:
 		c := w.cure(cause.CommitsEarly, givesUp.Advice)

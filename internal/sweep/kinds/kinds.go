@@ -16,7 +16,8 @@ type Unit struct {
 	Fields  map[string]string // its members by their paths; see Key and Header
 	Results map[string]string // the words in its outputs that it does not have itself, by their fields
 
-	IsUntraced bool // nothing can name it, so its empty path says nothing
+	MayHave    []string // further writes and calls, which occur without a word of any unit
+	IsUntraced bool     // nothing can name it, so its empty path says nothing
 }
 
 // The names in Unit.Fields of a record's key, and of a header before its name.

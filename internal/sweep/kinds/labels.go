@@ -117,10 +117,13 @@ func (c *chooser) stepOfPath(unit int) string {
 	rarest := slices.MinFunc(own.Path, func(a, b string) int { return othersWith[a] - othersWith[b] })
 	lacked := commonestExcept(othersWith, own.Path)
 	alsoHave, alsoLack := othersWith[rarest], others-othersWith[lacked]
-	if lacked != "" && alsoLack < alsoHave {
-		return "without " + lacked
+	switch {
+	case lacked == "" || alsoLack >= alsoHave:
+		return "with " + rarest
+	case slices.Contains(own.MayHave, lacked): // an id such as 7 is not recognized there
+		return "that cannot be traced to " + lacked
 	}
-	return "with " + rarest
+	return "without " + lacked
 }
 
 // commonestExcept returns the step with the highest count that is not excluded, or "". Of equal ones it returns the first in the alphabet.

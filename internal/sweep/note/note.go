@@ -58,6 +58,7 @@ const (
 	Resent         = "resent"
 	TopicOrder     = "topic-order"
 	Keys           = "keys"
+	LowCommit      = "low-commit"
 )
 
 // IsAboutRealData reports whether a note says that the program reaches something outside the sweep, or has tried to.
@@ -70,7 +71,7 @@ var Names = []string{
 	Unserved, UnknownTopic, EmptyTopic, Uncommitted, Blocked, Stale, Teardown, Bypass, Twice, NewTopic, Undecided,
 	Repeated, GivenUp, StillFailing, Idle, FailingCall, Moved, Doubled, Registry, Outside,
 	NoEffect, NoConfirmation, Differs, Background, Expired, NoCopy, NoRecord, Sigterm, Rebalance, Order,
-	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused,
+	RealData, SharedKey, Resent, TopicOrder, Keys, CopyOff, Refused, LowCommit,
 }
 
 // WithoutFaults returns what the user should know about two runs without faults.

@@ -33,6 +33,8 @@ func RecordsText(x *compare.Index, f *compare.Finding) string {
 func subjectsText(x *compare.Index, all []compare.Subject) (name string, n int) {
 	s := all[0]
 	switch {
+	case s.Input == compare.NoInput && s.Stale != nil && x.Input(s.Stale.From).Line == x.Input(s.Stale.To-1).Line: // a list in one line
+		name = "one of the " + s.Name
 	case s.Input == compare.NoInput && s.Stale != nil:
 		name = fmt.Sprintf("a record in lines %d to %d", x.Input(s.Stale.From).Line, x.Input(s.Stale.To-1).Line)
 	case s.Input == compare.NoInput || s.Shared:

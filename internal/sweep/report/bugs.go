@@ -52,11 +52,11 @@ func inSink(sink string) string {
 	return after(" in ", sink)
 }
 
-// Found tells the user of a bug while the sweep goes on. On a terminal it is one line, because the report follows there.
+// Found tells the user of a bug while the sweep goes on. It has no cause and no advice, because later runs may change those.
 func Found(f *result.Finding, style Style) string {
-	line := style.paint(red, "found") + "  " + text.Printable(string(f.Outcome)+after(": ", f.Cause)+" ("+shorten(cmp.Or(f.Moments...))+")")
+	line := style.paint(red, "found") + "  " + text.Printable(string(f.Outcome)+inSink(f.Sink)+" ("+shorten(cmp.Or(f.Moments...))+")")
 	if style.Width == 0 {
-		return line + "\n       " + toDo(f) + ": " + text.Printable(advice(f))
+		return line
 	}
 	const more = " ..."
 	if parts := text.Wrap("", line, style.Width-len(more)); len(parts) > 1 {

@@ -14,6 +14,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
+	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
@@ -138,7 +139,7 @@ func (c *CellResult) When() string { return faults.ClauseOf(c.Cell, c.Call) + c.
 
 // WhenBriefly is When without the text of a call.
 func (c *CellResult) WhenBriefly() string {
-	return strings.Replace(c.When(), phrase.Quote(c.Call), "a call to "+c.API, 1)
+	return strings.Replace(c.When(), phrase.Quote(story.Brief(c.Call)), "a call to "+c.API, 1)
 }
 
 // flakiness orders cells by how likely they break again.

@@ -188,8 +188,24 @@ func (f *Finding) bugs() (all []Bug) {
 	return all
 }
 
+// withdrawIgnores keeps each problem from offering --ignore for an output that has lost a record in any cell.
+func withdrawIgnores(all []cellProblem) {
+	hasLoss := map[string]bool{}
+	for _, s := range all {
+		if s.IsBug() && s.Outcome == cell.Lost {
+			hasLoss[s.Sink] = true
+		}
+	}
+	for _, s := range all {
+		if s.Sink != "" && hasLoss[s.Sink] {
+			s.WithdrawIgnore()
+		}
+	}
+}
+
 // Summarize counts the broken cells, and groups their problems.
 func (r *Result) Summarize() {
+	withdrawIgnores(sightingsOf(r.Cells))
 	for _, c := range r.Cells {
 		if c.Breaks {
 			r.Broken++

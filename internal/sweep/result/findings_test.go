@@ -43,3 +43,17 @@ func TestFindingsOfMistakes(t *testing.T) {
 		t.Errorf("two unknown causes give %d findings", len(got))
 	}
 }
+
+func TestNoIgnoreAfterLoss(t *testing.T) {
+	const offer = "it ran twice; if that table may differ, use --ignore ledger"
+	for sink, want := range map[string]string{"ledger": "it ran twice", "audit": offer} {
+		r := &Result{Cells: []CellResult{
+			{Problems: []judge.Problem{{Outcome: cell.Lost, Breaks: true, Sink: sink}}},
+			{Problems: []judge.Problem{{Outcome: cell.Duplicated, Breaks: true, Sink: "ledger", Because: offer}}},
+		}}
+		withdrawIgnores([]cellProblem{{Problem: &r.Cells[0].Problems[0]}, {Problem: &r.Cells[1].Problems[0]}})
+		if got := r.Cells[1].Problems[0].Because; got != want {
+			t.Errorf("after a loss in %s: got %q", sink, got)
+		}
+	}
+}

@@ -3,8 +3,11 @@ package story
 import (
 	"cmp"
 	"slices"
+	"strconv"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file counts the requests of a record against those without the fault. A request is repeated only if it occurs more often than there:
@@ -65,6 +68,36 @@ func (p *Path) Attempts(usual *Path) Attempts {
 		}
 	}
 	return a
+}
+
+// Result returns the server's result of a request, such as "0 rows".
+func (s *Step) Result() string {
+	switch {
+	case s.Fate() != "" && !s.Applied:
+		return s.Fate()
+	case s.Answer != nil:
+		return strconv.FormatBool(*s.Answer)
+	case s.Rows != nil:
+		return text.Plural(*s.Rows, "row")
+	}
+	return "success"
+}
+
+// Deciding returns the last call of the last attempt that has another result than at first, and that earlier call. Both are nil without one.
+func (a Attempts) Deciding() (first, again *Step) {
+	for i, s := range slices.Backward(a.Last) {
+		if s.Kind != trace.Called || s.Fault != "" || s.isBoundary() {
+			continue
+		}
+		nth, earlier := len(lists.Filter(a.Last[:i], s.IsLike)), lists.Filter(a.First, s.IsLike)
+		if nth >= len(earlier) || !earlier[nth].Applied {
+			continue
+		}
+		if other := earlier[nth]; s.Error != "" || !isSame(other.Rows, s.Rows) || !isSame(other.Answer, s.Answer) {
+			return other, s
+		}
+	}
+	return nil, nil
 }
 
 // RetriesAfterCommit reports whether a call has failed before the commit, and the same process has repeated it after the commit.

@@ -6,7 +6,7 @@ import "github.com/fencepostmq/fencepost/internal/sweep/trace"
 // so every act that began in [from, to) belongs to the request.
 // usual is the request's path without faults, or nil.
 func (r *Run) Between(from, to float64, isSink func(*trace.Act) bool, usual *Path) *Path {
-	path := &Path{state: r.state}
+	path := &Path{state: r.state, acts: r.acts, end: to, isOfRequest: true}
 	for i := range r.acts {
 		act := &r.acts[i]
 		if act.Seconds < from || act.Seconds >= to || isChatter(act) {

@@ -3,6 +3,7 @@ package story
 import (
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/text"
 )
 
@@ -54,4 +55,30 @@ func isSame[T comparable](a, b *T) bool {
 		return a == b
 	}
 	return *a == *b
+}
+
+// isBoundary reports whether a step only begins or ends a transaction of SQL.
+func (s *Step) isBoundary() bool {
+	if s.SQL == nil || len(s.SQL.Statements) > 1 {
+		return false
+	}
+	return s.Txn == trace.Commits || s.Txn == trace.Aborts || s.Txn == trace.Begins && s.SQL.OnlyBegins()
+}
+
+// boundariesDecide reports whether a reader needs BEGIN and COMMIT to see what was stored together, or when.
+func boundariesDecide(usual, faulty *Path) bool {
+	if faulty.Has(func(s *Step) bool { return s.isBoundary() && s.Fault != "" }) || usual.CommitsEarly() {
+		return true
+	}
+	isWrite := func(s *Step) bool { return s.Took && !s.isBoundary() }
+	first := usual.Find(isWrite)
+	return usual.Has(func(s *Step) bool { return isWrite(s) && s.Settled != first.Settled })
+}
+
+// isNoise reports whether a story leaves out a step.
+func (p *Path) isNoise(s *Step, showsBoundaries bool) bool {
+	if s.isDisturbed() || s.ToSink {
+		return false
+	}
+	return p.namesOnlyOthers(s.Act) || s.isBoundary() && !showsBoundaries
 }

@@ -17,7 +17,7 @@ const (
 	Commit          // the first commit past the record
 	Attempt         // a commit past the record that has failed, or the end of its transaction
 	Process         // a start, a stop or a pause
-	OtherFault      // a fault at something that is not the record's
+	OtherFault      // a fault or an error at something that is not the record's
 	Unknown         // a call or a write that may be the record's
 	Exchange        // an HTTP request to the application, or its response
 )
@@ -66,13 +66,22 @@ type Path struct {
 
 	record Record
 	state  *trace.State
+	acts   []trace.Act // of the whole run
+	end    float64     // of the record's commit, or of the HTTP request
+
+	isOfRequest bool
+}
+
+// namesOnlyOthers reports whether an act has the words of other records, and none of this one.
+func (p *Path) namesOnlyOthers(a *trace.Act) bool {
+	return !p.isOfRequest && len(a.Inputs) > 0 && !slices.Contains(a.Inputs, p.record.Input)
 }
 
 // Follow returns the path of a record. isSink reports whether a write goes to the output that the story is about.
 func (r *Run) Follow(record Record, isSink func(*trace.Act) bool) *Path {
 	f := follower{Run: r, record: record, isSink: isSink, hasRecord: map[int]bool{}, hasOnlyRecord: map[int]bool{}}
 	f.commit, f.hasCommit = r.state.CommitPast(record.Partition, record.Offset)
-	path := &Path{record: record, state: r.state}
+	path := &Path{record: record, state: r.state, acts: r.acts, end: r.commitTime(record)}
 	for i := range r.acts {
 		act := &r.acts[i]
 		if act.Kind == trace.Fetched {

@@ -36,6 +36,7 @@ const (
 	markMissing    = "missing"
 	markAgain      = "again"
 	markOverwrites = "overwrites"
+	markDiffers    = "differs from the first attempt"
 	markEarly      = "before its write is acknowledged"
 )
 
@@ -56,7 +57,11 @@ const maxRows = 40
 // output names the record's output, for a write that no step shows.
 func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
 	isLost := harm == Missing
-	left, right := withoutEnd(usual.lines(), false), withoutEnd(faulty.lines(), isLost)
+	showsBoundaries := boundariesDecide(usual, faulty)
+	left, right := withoutEnd(usual.lines(showsBoundaries), false), withoutEnd(faulty.lines(showsBoundaries), isLost)
+	if _, again := faulty.Attempts(usual).Deciding(); again != nil && isLost {
+		markStep(right, again, markDiffers)
+	}
 	if usual.CommitsEarly() {
 		markEarlyCommit(left)
 	}
@@ -67,17 +72,34 @@ func Tell(record, output string, usual, faulty *Path, harm Harm) *Story {
 	rows := align(left, right)
 	isMarked := markHarm(rows, usual, faulty, harm)
 	if !isMarked && harm != Other {
-		mark := markAgain
-		if isLost {
-			mark = markMissing
-		}
-		rows = append(rows, Row{Line{Text: output}, Line{Mark: mark}})
+		rows = withOutput(rows, output, isLost)
 	}
 	rows = fold(rows)
 	if more := len(rows) - maxRows; more > 1 {
 		rows = slices.Replace(rows, maxRows/2, maxRows/2+more, Row{Faulty: Line{Text: "... " + text.Plural(more, "more step")}})
 	}
 	return &Story{Record: record, Rows: rows}
+}
+
+// withOutput adds a row for a write that no step shows. A repeat stands before the commit, because nothing is done again after that.
+func withOutput(rows []Row, output string, isLost bool) []Row {
+	usual := Line{Text: output + ", time unknown"}
+	if isLost {
+		return append(rows, Row{usual, Line{Mark: markMissing}})
+	}
+	at := len(rows)
+	if at > 0 && rows[at-1].Usual.step != nil && rows[at-1].Usual.step.Role == Commit {
+		at--
+	}
+	return slices.Insert(rows, at, Row{usual, Line{Mark: markAgain}})
+}
+
+func markStep(lines []Line, step *Step, mark string) {
+	for i := range lines {
+		if lines[i].step.Act == step.Act {
+			lines[i].Mark = mark
+		}
+	}
 }
 
 // withoutEnd removes the stops and starts of processes that follow the last step of the record.
@@ -151,7 +173,7 @@ func markExtraWrites(rows []Row, expected int) (marked bool) {
 // markOverwrite marks the row of a write that an instance has made after its pause. write may be nil.
 func markOverwrite(rows []Row, write *Step) (marked bool) {
 	for i := range rows {
-		if write != nil && rows[i].Faulty.step == write {
+		if s := rows[i].Faulty.step; write != nil && s != nil && s.Act == write.Act {
 			rows[i].Faulty.Mark, marked = markOverwrites, true
 		}
 	}
@@ -203,9 +225,9 @@ func commonLengths(left, right []Line) [][]int {
 }
 
 // lines returns the steps in words.
-func (p *Path) lines() (lines []Line) {
+func (p *Path) lines(showsBoundaries bool) (lines []Line) {
 	isEndOfRun := func(s Step) bool { return s.Kind == trace.Stopped && s.Fault == "" }
-	steps := p.Steps
+	steps := slices.DeleteFunc(p.withErrors(), func(s Step) bool { return p.isNoise(&s, showsBoundaries) })
 	for len(steps) > 0 && isEndOfRun(steps[len(steps)-1]) {
 		steps = steps[:len(steps)-1]
 	}
@@ -223,7 +245,8 @@ func (p *Path) lines() (lines []Line) {
 		lines = append(lines, l)
 		steps = steps[used:]
 	}
-	return lines
+	commit := 1 + slices.IndexFunc(lines, func(l Line) bool { return l.step.Role == Commit }) // a retry after it is another matter
+	return append(countErrors(lines[:commit]), countErrors(lines[commit:])...)
 }
 
 // nextLine returns the line for the first of the steps, and how many steps the line covers. It counts a fetch in deliveries.
@@ -231,21 +254,13 @@ func (p *Path) nextLine(steps []Step, deliveries map[string]int) (l Line, used i
 	s := &steps[0]
 	l, used = p.line(s, deliveries[s.Process]), 1
 	isAlsoUnknown := func(next *Step) bool { return s.Role == Unknown && next.Role == Unknown }
-	failsAlike := func(next *Step) bool {
-		return s.Failed() && next.Life == s.Life && p.line(next, deliveries[s.Process]).Text == l.Text
-	}
 	for used < len(steps) && isAlsoUnknown(&steps[used]) {
-		used++
-	}
-	for used < len(steps) && failsAlike(&steps[used]) {
 		used++
 	}
 	startsNext := len(steps) > 1 && steps[1].Kind == trace.Started && steps[1].Instance == s.Instance
 	switch {
 	case s.Role == Unknown:
 		l.Text = text.Plural(used, "call") + ", record unknown"
-	case used > 1:
-		l.Text += fmt.Sprintf(", %d times", used)
 	case s.Role == Delivery && !s.isMeanwhile:
 		deliveries[s.Process]++
 	case s.Role == Process && startsNext: // such as: killed, and started again
@@ -279,6 +294,9 @@ func (p *Path) line(s *Step, deliveries int) Line {
 		l.Text += fmt.Sprintf(" (%t)", *s.Answer)
 	} else if s.Rows != nil && s.Role == Request {
 		l.Text += " (" + text.Plural(*s.Rows, "row") + ")"
+	}
+	if s.NoAck {
+		l.Text += " (acks=0)"
 	}
 	if s.Others > 0 && s.Role != Delivery {
 		l.Text += " with " + text.Plural(s.Others, "other")
@@ -372,8 +390,18 @@ func brief(call *trace.Act) string {
 	if first := call.Access().First(); len(first.Inserts) > 0 && first.Brief != "" {
 		return text.Printable(first.Brief)
 	}
-	if letters := []rune(call.Text); len(letters) > maxCall {
+	return Brief(call.Text)
+}
+
+var insertInto = text.Regexp(`^(?i:(?:insert|replace)(?: ignore)? into) [^\s(]+`)
+
+// Brief names a call as a story does, by its text alone.
+func Brief(call string) string {
+	if insert := insertInto().FindString(call); insert != "" {
+		return insert
+	}
+	if letters := []rune(call); len(letters) > maxCall {
 		return strings.TrimSpace(string(letters[:maxCall])) + "..."
 	}
-	return call.Text
+	return call
 }

@@ -13,7 +13,7 @@ func TestFaultAtAnotherCall(t *testing.T) {
 	for want, inputs := range map[string][]int{"of another record": {1}, "": nil} {
 		call := trace.Act{Event: trace.Event{Kind: trace.Called, Fault: "cut"}, Carries: trace.Carries{Inputs: inputs}}
 		path := NewRun([]trace.Act{call}, &trace.State{}).Follow(Record{Input: 0}, func(*trace.Act) bool { return false })
-		lines := path.lines()
+		lines := path.lines(false)
 		if len(lines) != 1 || strings.TrimSpace(strings.TrimPrefix(lines[0].Text, path.name(&path.Steps[0]))) != want {
 			t.Errorf("a call with the records %v has the lines %+v, want %q after its name", inputs, lines, want)
 		}

@@ -123,6 +123,8 @@ func (t *Trace) endLocked(x *exchange) {
 	if e.Kind != "" {
 		e.Request, e.Response, e.Instance = result(x), response(x), t.state.Lives[x.life].Instance
 		t.recordLocked(x.arrived, e, x.acts()...)
+	} else {
+		t.keepErrorsLocked(x)
 	}
 }
 
@@ -188,6 +190,9 @@ func (t *Trace) producedLocked(x *exchange, req *kmsg.ProduceRequest) Event {
 		}
 	}
 	e := Event{Kind: Written, Text: "Produce " + strings.Join(texts, ", ")}
+	if req.Acks == 0 {
+		e.Text += " (acks=0)"
+	}
 	if resp, ok := x.reply.Response.(*kmsg.ProduceResponse); ok {
 		for i := range resp.Topics {
 			for _, p := range resp.Topics[i].Partitions {

@@ -25,10 +25,11 @@ type State struct {
 	// Transactions has the transactional ids that the program has used.
 	Transactions map[string]Transaction
 
-	Lives    []Life    // in the order in which they began
-	Commits  []Commit  // the first ones that advanced an offset
-	Rewinds  []Commit  `json:",omitempty"` // the first ones below an earlier one
-	Failures []Failure // the first ones
+	Lives    []Life        // in the order in which they began
+	Commits  []Commit      // the first ones that advanced an offset
+	Rewinds  []Commit      `json:",omitempty"` // the first ones below an earlier one
+	Failures []Failure     // the first ones
+	Errors   []BrokerError `json:",omitempty"` // the first ones after the fault
 	// CommitLag is the longest time from a fetch to its commit.
 	CommitLag time.Duration
 	Survivors []Survivor

@@ -77,7 +77,15 @@ func (s *Sweep) checkProblem(report *Report, r *result.Result, c *result.CellRes
 	if !hasAdviceOfShrunk(r, p) {
 		report.check(ofCause, advice, p.Advice)
 	}
+	if strings.Contains(p.Because+p.Advice, "--ignore "+p.Sink) && hasLoss(r, p.Sink) {
+		report.False = append(report.False, c.Name()+": --ignore is offered for an output that has lost a record")
+	}
 	report.check(ofCell, flags, strings.Join([]string{p.Because, p.Evidence, p.Advice}, "; "))
+}
+
+func hasLoss(r *result.Result, sink string) bool {
+	isLoss := func(p judge.Problem) bool { return p.IsBug() && p.Outcome == cell.Lost && p.Sink == sink }
+	return slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return slices.ContainsFunc(c.Problems, isLoss) })
 }
 
 // check tests the claims that a text makes, and returns its other words.

@@ -1,6 +1,7 @@
 package causecheck
 
 import (
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
 	"github.com/fencepostmq/fencepost/internal/verdict"
@@ -61,6 +63,16 @@ func committedAfterAct(t test) func(*evidence) bool {
 var beganPastRecord = ofRecord(func(r record) bool {
 	return slices.ContainsFunc(r.Trace.Lives, func(l trace.Life) bool { return l.Positions[r.Partition].First > r.Offset })
 })
+
+const otherResult = `NAME returned .*? at first, and then [^;]*`
+
+// hasOtherResult is the claim that two calls with one name have different results.
+func hasOtherResult(e *evidence) bool {
+	calls := actsOf(e.Recording, named(e.name(1)))
+	return slices.ContainsFunc(calls, func(a trace.Act) bool {
+		return !reflect.DeepEqual([]any{a.Rows, a.Answer, a.Error}, []any{calls[0].Rows, calls[0].Answer, calls[0].Error})
+	})
+}
 
 // causes has all words that a cause may have. A claim comes before those that match a part of it.
 var causes = []claim{
@@ -132,6 +144,7 @@ var causes = []claim{
 		marks := actsOf(r.Recording, named(r.name(1)), r.mayOwn, r.isStored)
 		return marks != nil && (r.isReadAgain() || r.then(marks, isRequest, hasFailed) || slices.ContainsFunc(marks, hasFailed))
 	})),
+	says(otherResult, hasOtherResult),
 	says(`another process has fetched the record again`, ofRecord(func(r record) bool {
 		return r.fetches != nil && r.fetches[0].Life != r.fetches[len(r.fetches)-1].Life
 	})),
@@ -241,6 +254,18 @@ var blames = []claim{
 
 // advice has the advice that states a fact, or that is wrong for a program which is seen to follow it. Other advice is not checked.
 var advice = []claim{
+	says(otherResult, hasOtherResult),
+	says(`the program asked for the topic NAME, which does not exist`, func(e *evidence) bool { return e.Trace.Unknown[naming.InRun(e.name(1), e.Name)] }),
+	says(`NAME failed, too \(.*\)\. The sweep has not injected that error`, func(e *evidence) bool {
+		return e.has(named(e.name(1)), hasFailed, func(a trace.Act) bool { return a.Fault == "" })
+	}),
+	says(`NAME failed, too`, func(e *evidence) bool { return e.then(actsOf(e.Recording, hasFailed), named(e.name(1)), hasFailed) }),
+	says(`write a dead letter`, not((*evidence).triesDeadLetter)),
+	says(`wait for the result of (the dead letter's write|each send)`, func(e *evidence) bool { return !e.has(e.isToSink, func(a trace.Act) bool { return a.NoAck }) }),
+	says(`if it fails, retry it`, func(e *evidence) bool { return len(actsOf(e.Recording, e.isToSink, hasFailed)) <= 1 }),
+	says(`repeats the dead letter's write`, func(e *evidence) bool { return len(actsOf(e.Recording, e.isToSink, hasFailed)) > 1 }),
+	says(`after an aborted transaction`, hasAct(is(trace.Committed), func(a trace.Act) bool { return a.Txn == trace.Aborts })),
+	says(`store the offset in the same database transaction`, func(e *evidence) bool { return e.Trace.HasReadAgain() }),
 	says(`to an outbox`, not((*evidence).hasOutbox)),
 	says(`turn on (its )?idempotence`, func(e *evidence) bool { return !e.producer().HasIDs }),
 	says(`acks=all`, hasWeakAcks),

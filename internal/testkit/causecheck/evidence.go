@@ -272,3 +272,11 @@ func (e *evidence) writesApart(selects test) bool {
 func (e *evidence) producer() trace.Topic {
 	return e.Trace.Topics[naming.InRun(e.problem.Sink, e.Name)]
 }
+
+// triesDeadLetter reports whether the program has asked in vain for a topic after the fault, or has failed to write to one that it does not use otherwise.
+func (e *evidence) triesDeadLetter() bool {
+	if slices.ContainsFunc(e.Trace.Errors, func(asked trace.BrokerError) bool { return e.Trace.Unknown[asked.Topic] }) {
+		return true
+	}
+	return e.has(is(trace.Written), hasFailed, func(a trace.Act) bool { return e.usual[0].Trace.Topics[a.Topic].Produces == 0 })
+}

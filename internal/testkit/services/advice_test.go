@@ -21,6 +21,8 @@ var advice = []struct {
 	{"do not commit past a record that waits for its retry", commitsPastFailure},
 	{"an outage outlasts a few attempts", commitsPastFailure},
 	{"wait for the result of each send and do not commit past a failure", commitsPastFailure},
+	{"the program aborts the transaction, but reads on", commitsPastFailure},
+	{"after the fault, ", commitsPastFailure},
 	{"check the result of each send before the commit", goesOnAfterFailure},
 	{"mark work as done only after the output is acknowledged", func(d *design) bool { return d.hasOutbox() && goesOnAfterFailure(d) }},
 	{"let the relay mark or delete a row only after", func(d *design) bool { return d.hasOutbox() && goesOnAfterFailure(d) }},
@@ -107,7 +109,7 @@ func TestStories(t *testing.T) {
 			                         | the program is not running yet
 			fetched                  |
 			offset committed         | offset committed
-			its output (in --effects) | <- missing`},
+			its output (in --effects), time unknown | <- missing`},
 		{"a relay that goes on", "fatal", design{Sink: toOutbox, RelayEvery: fetchWait, OnFailure: skipsFailure, Key: true}, `
 			offset committed    | offset committed
 			                    | Produce to invoices: INVALID_RECORD

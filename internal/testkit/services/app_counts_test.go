@@ -8,7 +8,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// fullAppRun is the number of applications in ../README.md.
+// fullAppRun is the number of applications that .ci/full sweeps.
 const fullAppRun = 300
 
 var appCeilings = []ceiling{

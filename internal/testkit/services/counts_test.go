@@ -13,7 +13,7 @@ import (
 
 func TestMain(m *testing.M) { simtest.Main(m) }
 
-// fullRun is the number of services in ../README.md.
+// fullRun is the number of services that .ci/full sweeps.
 const fullRun = 1000
 
 var ceilings = []ceiling{

@@ -199,7 +199,7 @@ const (
 	rarePrograms unit    = "programs with the flaw in a rare handler"
 )
 
-// handlerRun is the number of services with handlers in internal/testkit/README.md.
+// handlerRun is the number of services with handlers that .ci/full sweeps.
 const handlerRun = 200
 
 var handlerCeilings = []ceiling{

@@ -179,7 +179,7 @@ func scoreIn[K ~string](kind K, s *swept) score {
 	return all
 }
 
-// layoutRun is the number of services with a layout in internal/testkit/README.md.
+// layoutRun is the number of services with a layout that .ci/full sweeps.
 const layoutRun = 200
 
 var layoutCeilings = []ceiling{

@@ -79,7 +79,7 @@ func pollsOf(seed uint64) (*design, pollKind) {
 	}
 }
 
-// pollRun is the number of services of TestPolls in internal/testkit/README.md.
+// pollRun is the number of services of TestPolls that .ci/full sweeps.
 const pollRun = 48
 
 var pollCeilings = []ceiling{

@@ -319,7 +319,7 @@ func readModelOf(seed uint64) *design {
 
 const silentPasses mistake = "the same, and the result does not say that a loss may be hidden"
 
-// readModelRun is the number of read models in internal/testkit/README.md.
+// readModelRun is the number of read models that .ci/full sweeps.
 const readModelRun = 200
 
 var readModelCeilings = []ceiling{

@@ -117,7 +117,7 @@ func retryDesignOf(seed uint64) *design {
 	}
 }
 
-// retryRun is the number of services with a retry topic in ../README.md.
+// retryRun is the number of services with a retry topic that .ci/full sweeps.
 const retryRun = 200
 
 var retryCeilings = []ceiling{

@@ -12,7 +12,7 @@
   <testcase classname="fencepost.fetch" name="fetch/after/kill/first of billing" time="1.500"></testcase>
   <testcase classname="fencepost.produce" name="produce/before/kill/first of billing" time="1.500"></testcase>
   <testcase classname="fencepost.DATABASE_URL" name="DATABASE_URL/before/pause/2 of billing" time="1.500">
-    <failure message="wrong value: INSERT INTO ledger VALUES ($1)">wrong value  accounts.balance of &#34;c-2&#34; is 97006, and 98503 without faults&#xA;  instance 1 ran INSERT after instance 2 had&#xA;Bug 1: a wrong value was stored when the program was paused before &#34;INSERT INTO ledger VALUES ($1)&#34; while a second instance took over&#xA;  its log: billed o-02&#xA;  to do: add a unique constraint</failure>
+    <failure message="wrong value: INSERT INTO ledger VALUES ($1)">wrong value  accounts.balance of &#34;c-2&#34; is 97006, and 98503 without faults&#xA;  instance 1 ran INSERT after instance 2 had&#xA;Bug 1: a wrong value was stored when the program was paused before &#34;INSERT INTO ledger&#34; while a second instance took over&#xA;  its log: billed o-02&#xA;  to do: add a unique constraint</failure>
     <system-out>billed o-02&#xA;</system-out>
   </testcase>
   <testcase classname="fencepost.fetch" name="fetch/after/handover/1 of billing" time="1.500">
