@@ -49,7 +49,7 @@ type Project struct {
 	opensPort  bool
 	needed     []confine.Refusal // those of the last start that the program cannot do without
 
-	hasSkippedService bool // see isEnvFileForHost
+	hasSkippedService bool // see hasSettingsForHost
 
 	passwords map[string]string // that the sweep would not find, by their variable
 	variables map[string]string // of OwnEnvFile, or nil

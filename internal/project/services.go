@@ -35,7 +35,7 @@ func (p *Project) readCompose(ctx context.Context) (err error) {
 		return nil
 	}
 	fitting := p.compose.Fitting(o.Command)
-	if len(fitting) > 0 && !p.learned.needsService && p.isEnvFileForHost() {
+	if len(fitting) > 0 && !p.learned.needsService && p.hasSettingsForHost() {
 		p.hasSkippedService = true
 		return nil
 	}
@@ -49,14 +49,13 @@ func (p *Project) readCompose(ctx context.Context) (err error) {
 	return nil
 }
 
-// isEnvFileForHost reports whether the dotenv file has a database or a broker on this machine. Then it is for a program outside
-// a container, and may be all that this needs.
-func (p *Project) isEnvFileForHost() bool {
-	if info, err := os.Stat(p.envFile); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
-		return false
+// hasSettingsForHost reports whether the command, the shell or the dotenv file has a database or a broker on this machine. Then they are for
+// a program outside a container, and may be all that this needs.
+func (p *Project) hasSettingsForHost() bool {
+	alone := Project{settings: settingsOfShell(p.options.Command)}
+	if info, err := os.Stat(p.envFile); err == nil && info.Mode().IsRegular() { // a pipe can be read only once
+		_ = alone.readFile(p.envFile, false, dotenv.Read) // readSettings returns that error
 	}
-	var alone Project
-	_ = alone.readFile(p.envFile, false, dotenv.Read) // readSettings returns that error
 	return slices.ContainsFunc(alone.settings, func(s setting) bool {
 		hosts, isData := alone.hostsIn(s)
 		return isData && realdata.IsLocal(hosts[0])

@@ -103,15 +103,21 @@ func (all *settings) addArguments(command []string) {
 	}
 }
 
-// readSettings reads the command, the environment, the program's service, the dotenv files and Spring's files.
-func (p *Project) readSettings() error {
-	p.settings.addArguments(p.options.Command)
+// settingsOfShell returns those of the command and of the environment.
+func settingsOfShell(command []string) (all settings) {
+	all.addArguments(command)
 	environment := map[string]string{}
 	for _, entry := range os.Environ() {
 		name, value, _ := strings.Cut(entry, "=")
 		environment[name] = value
 	}
-	p.settings.add(environment, inEnvironment, false)
+	all.add(environment, inEnvironment, false)
+	return all
+}
+
+// readSettings reads the command, the environment, the program's service, the dotenv files and Spring's files.
+func (p *Project) readSettings() error {
+	p.settings = settingsOfShell(p.options.Command)
 	var err error
 	if p.options.EnvFile != "" {
 		err = p.readFile(p.envFile, false, dotenv.Read)

@@ -30,7 +30,7 @@ type Starter func(program spec.Program, topics []string) (*sweep.Start, error)
 
 // learned is what the earlier starts have shown.
 type learned struct {
-	needsService bool // the dotenv file alone is not enough
+	needsService bool // the settings for the host are not enough
 	topics       []string
 	listen       string
 	guesses      []guess
