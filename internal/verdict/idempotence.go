@@ -35,7 +35,7 @@ func IdempotenceAdvice(software, clientID string, weakAcks bool) string {
 			}
 		}
 	}
-	return "turn on idempotence (" + settings("enable.idempotence=true", "acks=all") + " in most clients; kafka-go has none)"
+	return "turn on idempotence (" + settings("enable.idempotence=true", "acks=all") + " in most clients, idempotent: true in kafkajs; kafka-go has none)"
 }
 
 // hasWord does not find kgo in stockgoods.

@@ -26,7 +26,7 @@ func TestIdempotenceAdviceWithWeakAcks(t *testing.T) {
 		"apache-kafka-java 4.1.0": "turn on idempotence (enable.idempotence=true and acks=all)",
 		"kgo 1.22.0":              "turn on idempotence (remove kgo.DisableIdempotentWrite and kgo.RequiredAcks)",
 		"sarama":                  "turn on idempotence (Producer.Idempotent = true, with Net.MaxOpenRequests = 1 and RequiredAcks = WaitForAll)",
-		"other":                   "turn on idempotence (enable.idempotence=true and acks=all in most clients; kafka-go has none)",
+		"other":                   "turn on idempotence (enable.idempotence=true and acks=all in most clients, idempotent: true in kafkajs; kafka-go has none)",
 	} {
 		if got := IdempotenceAdvice(software, "", true); got != want {
 			t.Errorf("%q gets %q, want %q", software, got, want)

@@ -338,7 +338,21 @@ func (e *Evidence) isGuess() bool {
 func (e *Evidence) isOwn() bool { return len(e.Finding.Subjects) > 0 && e.Finding.Subjects[0].IsOwn }
 
 // CommitsEarly reports whether a path shows a commit before the write of the record.
-func (e *Evidence) CommitsEarly() bool { return e.Path.CommitsEarly() || e.Usual.CommitsEarly() }
+func (e *Evidence) CommitsEarly() bool {
+	if e.Path.CommitsEarly() {
+		return true
+	}
+	// In a pool, another worker's commit passes a record by chance. That does not explain why a failed write was given up.
+	isPoolsFailure := e.isUsuallyOvertaken() && e.callFailedBeforeCommit()
+	return e.Usual.CommitsEarly() && !isPoolsFailure
+}
+
+// isUsuallyOvertaken reports whether a later record of the partition is written before the record's commit, without faults.
+func (e *Evidence) isUsuallyOvertaken() bool {
+	return slices.ContainsFunc(e.Usual.WrittenBeforeCommit(), func(input int) bool {
+		return input > e.record && e.Rec.Fed[input].Partition == e.Rec.Fed[e.record].Partition
+	})
+}
 
 // hasSeveralGroups reports whether more than one group reads the record. Nothing shows which of them has sent a fetch, or does the work.
 func (e *Evidence) hasSeveralGroups() bool {

@@ -134,7 +134,7 @@ func (e *Evidence) BeganLate() bool {
 func (e *Evidence) Skipped() *Cause {
 	c := &Cause{
 		Text: e.Missing() + ", because the consumer began at a later offset", Mistake: BeginsLate,
-		Advice: "set auto.offset.reset=earliest, because a group without a committed offset otherwise begins at the end",
+		Advice: SetEarliest + ", because a group without a committed offset otherwise begins at the end",
 	}
 	if e.Rec.Trace.IsShareConsumer() {
 		c.Advice = phrase.ShareEarliest
@@ -143,6 +143,9 @@ func (e *Evidence) Skipped() *Cause {
 	}
 	return c
 }
+
+// SetEarliest begins the advice for a group that begins at the end. The two clients with other names have that default, and kafkajs ignores an unknown option.
+const SetEarliest = "set auto.offset.reset=earliest (fromBeginning: true in kafkajs, OffsetOldest in sarama)"
 
 // JoinGroup is the advice for a consumer that has no offsets, and begins at the end.
 const JoinGroup = "give the consumer a group that begins at the earliest offset, and commit each offset after its work: without one, a start may skip records"

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
@@ -17,14 +18,18 @@ import (
 // This file says where an attempt of the program has fallen short, so that the advice is not what the program does already.
 
 // exitIfAllFails is for a program that is seen to set a failed record aside, in vain.
-const exitIfAllFails = "if the record cannot be set aside, retry without a limit or exit, and do not commit past it"
+const exitIfAllFails = "wait until a failed record is set aside; if that fails, retry without a limit or exit, and do not commit past it"
 
 func afterFact(fact, advice string) string { return "after the fault, " + fact + ". Also, " + advice }
 
-// AdviceForMissingTopic returns the advice for a loss if the program has asked for a topic in vain, after the fault and between two times, or "".
-func AdviceForMissingTopic(r *recording.Recording, from, until float64) string {
+// AdviceForMissingTopic returns the advice for a loss if the program has asked for a topic in vain, after a failure, or "".
+func AdviceForMissingTopic(r *recording.Recording, b *baseline.Baseline, failed, committed float64) string {
 	i := slices.IndexFunc(r.Trace.Errors, func(e trace.BrokerError) bool {
-		return r.Trace.Unknown[e.Topic] && from <= e.Seconds && e.Seconds <= until
+		if !r.Trace.Unknown[e.Topic] || e.Seconds < failed {
+			return false
+		}
+		// A dead letter that is not awaited may follow the commit. But a restart asks for the same topics as any start.
+		return e.Seconds <= committed || !slices.Contains(b.Survey.Unknown, naming.PlainName(e.Topic, r.Name))
 	})
 	if i < 0 {
 		return ""
@@ -43,7 +48,7 @@ func (e *Evidence) adviceForFailedRemedy() string {
 	if e.Commit != nil {
 		until = e.Commit.Seconds
 	}
-	if advice := AdviceForMissingTopic(e.Rec, failure.Seconds, until); advice != "" {
+	if advice := AdviceForMissingTopic(e.Rec, e.Base, failure.Seconds, until); advice != "" {
 		return advice
 	}
 	isLater := func(s *story.Step) bool {

@@ -67,15 +67,30 @@ func TestFailedRemedy(t *testing.T) {
 		fact, _, _ := strings.Cut(strings.TrimPrefix(e.adviceForFailedRemedy(), "after the fault, "), ". ")
 		return fact
 	}
+	const missing = `the program asked for the topic "dlq", which does not exist: if it does in production, add --topic dlq`
 	check(t, fact, cases[string]{
-		"a missing topic":            {[]edit{takes(first), asksAt(2, true)}, `the program asked for the topic "dlq", which does not exist: if it does in production, add --topic dlq`},
+		"a missing topic":            {[]edit{takes(first), asksAt(2, true)}, missing},
 		"a topic that is created":    {[]edit{takes(first), asksAt(2, false)}, ""},
-		"a request after the commit": {[]edit{takes(first), asksAt(6, true)}, ""},
+		"a request after the commit": {[]edit{takes(first), asksAt(6, true)}, missing},
+		"a request of each start":    {[]edit{takes(first), asksAt(6, true), func(e *Evidence) { e.Base.Survey.Unknown = []string{"dlq"} }}, ""},
 		"a dead letter that fails":   {[]edit{takes(first, failed(insert(2, "dead", 1)))}, `"INSERT INTO dead" failed, too (08006)`},
 		"a usual write that fails":   {[]edit{takes(first, failed(insert(2, "audit", 1)))}, ""},
 		"an aborted transaction":     {[]edit{takes(first, aborted)}, `"INSERT INTO ledger" failed, too (25P02)`},
 		"a retry in the outage":      {[]edit{takes(first, failed(insert(2, "ledger", 1)))}, ""},
 	})
+}
+
+func TestFailureInPoolIsNoEarlyCommit(t *testing.T) {
+	for otherWrite, want := range map[float64]bool{4: false, 7: true} {
+		e, own, other, commit := lostInvoice(takes(failed(insert(1, "ledger", 1)))), sent(6), sent(otherWrite), stepAt(5, story.Commit)
+		e.record, own.Inputs, other.Inputs = 0, []int{0}, []int{1}
+		commit.Kind, commit.Offsets = trace.Committed, map[trace.Partition]int64{orders: 2}
+		acts, _ := runOf(other, commit, own)
+		e.Usual = story.NewRun(acts, &e.Rec.Trace).Follow(story.Record{Partition: orders}, func(*trace.Act) bool { return true })
+		if got := e.CommitsEarly(); got != want {
+			t.Errorf("with the later record's write at %v: got %v", otherWrite, got)
+		}
+	}
 }
 
 func TestDeadLetterAdvice(t *testing.T) {

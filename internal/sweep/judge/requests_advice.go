@@ -81,7 +81,7 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	skippedFailure := survivedFault && end.rules.Class == cell.ClassFailure
 	givesUp := cause.GivesUp(end.rec, math.Inf(1))
 	hasGroup := end.base.First.Trace.UsesGroup()
-	if advice := cause.AdviceForMissingTopic(end.rec, 0, math.Inf(1)); skippedFailure && advice != "" {
+	if advice := cause.AdviceForMissingTopic(end.rec, end.base, 0, math.Inf(1)); skippedFailure && advice != "" {
 		return w.cure(cause.CommitsEarly, advice)
 	}
 	switch {
@@ -100,7 +100,7 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	case !hasGroup:
 		return w.cure(cause.BeginsLate, cause.JoinGroup)
 	case end.beganLate(w):
-		return w.cure(cause.BeginsLate, "set auto.offset.reset=earliest: the group had no commit yet, so the process began after the record")
+		return w.cure(cause.BeginsLate, cause.SetEarliest+": the group had no commit yet, so the process began after the record")
 	case end.wasFetchedAgain(request, w):
 		return w.cure(cause.MarksBeforeWork, "the record came again and was skipped: store the mark that it is handled in the same transaction as all of its work")
 	}

@@ -66,7 +66,11 @@ const maxMoments = 3
 // details returns the lines between the outcome of a finding and its story.
 func details(r *result.Result, f *result.Finding) []string {
 	c := r.Cell(f)
-	lines := []string{f.Because, f.Evidence, after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
+	because := strings.TrimPrefix(f.Because, f.Moments[0]+"; ") // the heading has that
+	if because == f.Moments[0] {
+		because = ""
+	}
+	lines := []string{because, f.Evidence, after("also: ", strings.Join(text.FirstFew(f.Moments[1:], maxMoments), "; ")), after("for ", kindsOf(f))}
 	if len(f.Sinks) > 1 {
 		lines = append(lines, fmt.Sprintf("in %d outputs: %s", len(f.Sinks), strings.Join(f.Sinks, ", ")))
 	} else if f.Sink != phrase.UserName(compare.Effects) && !strings.Contains(f.Text, f.Sink) {

@@ -252,6 +252,21 @@ func (p *Path) CommitsEarly() bool {
 	return late != nil && !p.isSentFromOutbox(late, commit)
 }
 
+// WrittenBeforeCommit returns the other input records whose write to the sink has ended before the record's commit.
+func (p *Path) WrittenBeforeCommit() (inputs []int) {
+	commit, own := p.Commit(), p.Find(func(s *Step) bool { return s.ToSink })
+	if commit == nil || own == nil {
+		return nil
+	}
+	for i := range p.acts {
+		a := &p.acts[i]
+		if isAlike := a.Shape == own.Shape && a.Topic == own.Topic; isAlike && a.Ended <= commit.Seconds && p.namesOnlyOthers(a) {
+			inputs = append(inputs, a.Inputs...)
+		}
+	}
+	return inputs
+}
+
 // isSentFromOutbox reports whether a send after the commit looks like the work of a relay, which is safe:
 // the program inserts a row into an outbox, commits the offset, sends the row, and marks it as sent.
 func (p *Path) isSentFromOutbox(send, commit *Step) bool {

@@ -103,7 +103,7 @@ func markStep(lines []Line, step *Step, mark string) {
 }
 
 // withoutEnd removes the stops and starts of processes that follow the last step of the record.
-// For a lost record they may be the explanation, so they stay until the sweep stops the second instance.
+// For a lost record they may be the explanation, so they stay until the sweep stops the second instance, or a process begins past the record.
 func withoutEnd(lines []Line, isLost bool) []Line {
 	end := len(lines)
 	for end > 0 && lines[end-1].step.Role == Process {
@@ -115,6 +115,9 @@ func withoutEnd(lines []Line, isLost bool) []Line {
 	for i := end; i < len(lines); i++ {
 		if s := lines[i].step; s.Kind == trace.Stopped && s.Instance == trace.SecondInstance {
 			return lines[:i]
+		}
+		if strings.HasSuffix(lines[i].Text, pastRecord) {
+			return lines[:i+1]
 		}
 	}
 	return lines
@@ -306,6 +309,9 @@ func (p *Path) line(s *Step, deliveries int) Line {
 	}
 	isSentByProgram := s.Role == Request || s.Role == OtherFault && s.Request != ""
 	if fate := s.Fate(); fate != "" {
+		if s.Request == trace.NotDelivered && strings.HasPrefix(s.Fault, "hold") {
+			fate = "held, and " + fate
+		}
 		l.Text += ": " + fate
 	} else if s.Fault != "" && isSentByProgram { // the fault has only delayed it
 		l.Text += ", which was held"
@@ -366,6 +372,8 @@ func (p *Path) name(s *Step) string {
 	return strings.TrimPrefix(strings.TrimPrefix(s.Text, "the program "), "is ")
 }
 
+const pastRecord = ", past this record"
+
 // start describes the start of a process, with the offset at which it began to read the record's partition.
 func (p *Path) start(s *Step) string {
 	started := "started"
@@ -377,7 +385,7 @@ func (p *Path) start(s *Step) string {
 		return started
 	}
 	if at.First > p.record.Offset {
-		return fmt.Sprintf("%s at offset %d, past this record", started, at.First)
+		return fmt.Sprintf("%s at offset %d%s", started, at.First, pastRecord)
 	}
 	return fmt.Sprintf("%s at offset %d", started, at.First)
 }

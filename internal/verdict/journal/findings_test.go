@@ -40,7 +40,7 @@ func TestFindings(t *testing.T) {
 		}, failed + `
   duplicated  offsets 0 and 1 hold key "o-1": sent again without idempotence after its response was lost
     caused by "disconnect after produce topic=orders"
-    to do: turn on idempotence (enable.idempotence=true in most clients; kafka-go has none)`},
+    to do: turn on idempotence (enable.idempotence=true in most clients, idempotent: true in kafkajs; kafka-go has none)`},
 		{"probably duplicated", "error INVALID_RECORD after produce topic=orders", func(s *setup) {
 			p := s.peer("c")
 			p.send(by(1, 0, "o-1=v"))
@@ -55,7 +55,7 @@ func TestFindings(t *testing.T) {
 		}, failed + `
   duplicated  offsets 0 and 1 hold key "o-1": probably sent again without idempotence after its response took 200ms
     caused by "delay 200ms after produce topic=orders"
-    to do: turn on idempotence (enable.idempotence=true in most clients; kafka-go has none); if the application writes equal records, --identity tells them apart`},
+    to do: turn on idempotence (enable.idempotence=true in most clients, idempotent: true in kafkajs; kafka-go has none); if the application writes equal records, --identity tells them apart`},
 		{"commit unconfirmed", "error UNKNOWN_SERVER_ERROR after end_txn", transfer, failed + `
   commit unconfirmed  offsets 0 to 1 hold 2 records, key "alice" to key "bob", but the client does not know: the commit was reported as failed
     caused by "error UNKNOWN_SERVER_ERROR after end_txn"

@@ -45,7 +45,7 @@ func TestScanAndHistory(t *testing.T) {
 orders is not exactly once (seed 0)
   duplicated  offsets 2 and 3 hold key "o-2": sent again without idempotence after its response was lost
     caused by "disconnect after produce nth=3"
-    to do: turn on idempotence (enable.idempotence=true in most clients; kafka-go has none)
+    to do: turn on idempotence (enable.idempotence=true in most clients, idempotent: true in kafkajs; kafka-go has none)
   duplicated  offsets 0 and 1 hold records with the same key "o-1"
   duplicated  offsets 4 and 5 hold records with the same key "o-3"
     to do: look for a program that does its work twice, or that was started twice`)
