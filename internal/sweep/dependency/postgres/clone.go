@@ -16,9 +16,6 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency/database"
 )
 
-// moneyOID is the type money, which pgtype has no name for.
-const moneyOID = 790
-
 // A Clone is the database of one run.
 type Clone struct {
 	name        string
@@ -134,7 +131,7 @@ WITH generated AS (
 	WHERE contype = 'f' AND NOT relispartition ORDER BY conrelid, num, cardinality(conkey), conname
 )
 SELECT n.nspname, c.relname, c.relkind, a.attname,
-	EXISTS (SELECT FROM generated WHERE rel = c.oid AND num = a.attnum AND serial), a.attnum = ANY (k.nums), a.atttypid = $1,
+	EXISTS (SELECT FROM generated WHERE rel = c.oid AND num = a.attnum AND serial), a.attnum = ANY (k.nums), a.atttypid = 'pg_catalog.money'::regtype,
 	has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE'),
 	EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indnkeyatts = 1 AND indkey[0] = a.attnum), t.nspname, t.relname, t.attname
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN keys k ON k.rel = c.oid
@@ -216,7 +213,14 @@ func (r relation) selectAll() string {
 }
 
 func listRelations(ctx context.Context, conn *pgconn.PgConn) (all []relation, err error) {
-	columns, err := query(ctx, conn, columnsQuery, fmt.Sprint(moneyOID))
+	const statement = "columns"
+	if conn.CustomData()[statement] == nil { // each look at the tables runs the query, and planning is half of its cost
+		if _, err := conn.Prepare(ctx, statement, columnsQuery, nil); err != nil {
+			return nil, err
+		}
+		conn.CustomData()[statement] = true
+	}
+	columns, err := textRows(conn.ExecPrepared(ctx, statement, nil, nil, nil))
 	for err == nil && len(columns) > 0 {
 		r := firstRelation(columns)
 		all, columns = append(all, r), columns[len(r.Columns):]
