@@ -24,6 +24,7 @@ import (
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/testkit/commandtest"
+	"github.com/fencepostmq/fencepost/internal/testkit/servertest"
 	"github.com/jackc/pgx/v5"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -114,6 +115,7 @@ var variableChecks = map[string]map[string]variableCheck{
 		"{NAME.host}":     partOfURL((*url.URL).Hostname),
 		"{NAME.port}":     partOfURL((*url.URL).Port),
 		"{NAME.database}": partOfURL(func(u *url.URL) string { return path.Base(u.Path) }),
+		"{NAME.password}": matches(url.QueryEscape(servertest.Password)),
 		"PGAPPNAME":       matches("fencepost-.+"),
 	},
 	"signal": {"{signal}": matches("KILL|TERM|STOP|CONT"), "{process}": matches("billing"), "{instance}": sameAs("FENCEPOST_INSTANCE")},
