@@ -31,7 +31,10 @@ type textFile struct{ path, content string }
 func (p *Project) textFiles() (all []textFile) {
 	var named []string
 	for _, s := range p.settings {
-		if info, err := os.Stat(s.value); err == nil && info.Mode().IsRegular() && (s.source != inEnvironment || filepath.IsLocal(s.value) || isBelow(s.value)) {
+		if s.source == inEnvironment && !filepath.IsLocal(s.value) && !isBelow(s.value) {
+			continue // a file of the machine, as in SSL_CERT_FILE
+		}
+		if info, err := os.Stat(s.value); err == nil && info.Mode().IsRegular() {
 			named = append(named, filepath.Clean(s.value))
 		}
 	}

@@ -29,7 +29,8 @@ func (p *Project) readCompose(ctx context.Context) (err error) {
 		p.Unread = append(p.Unread, err.Error())
 	}
 	if o.ComposeService != "" {
-		if p.service = p.compose.At(o.ComposeService); p.service == nil {
+		p.service = p.compose.At(o.ComposeService)
+		if p.service == nil {
 			return fmt.Errorf("invalid --compose-service %q: want %s", o.ComposeService, cmp.Or(namesOf(p.compose.Services), "a compose file, see --compose-file"))
 		}
 		return nil
@@ -70,11 +71,8 @@ func namesOf(services []*compose.Service) string {
 	return text.JoinOr(names)
 }
 
-// serviceSource is the source of the settings of the program's service.
+// serviceSource is the source of the settings of the program's service, which must not be nil.
 func (p *Project) serviceSource() string {
-	if p.service == nil {
-		return ""
-	}
 	return "the service " + p.service.Name + " of " + p.compose.Paths[0]
 }
 

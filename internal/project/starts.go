@@ -132,8 +132,9 @@ func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learn
 		r.IsBroker = p.seemsBroker(r, files())
 		isNew = p.guessFor(r, files(), &next) || isNew
 	}
+	lacksRemedy := s != nil && p.Obstacles != nil && !isNew
 	// A host of the compose file has no address here, so the program fails before any connection.
-	if !isNew && s != nil && p.Obstacles != nil && p.Program.Confine {
+	if lacksRemedy && p.Program.Confine && p.compose.Services != nil {
 		for _, f := range files() {
 			for _, g := range lists.Filter(p.guessesIn(f, ""), p.namesService) {
 				isNew = p.adopt(g, &next) || isNew
@@ -144,7 +145,7 @@ func (p *Project) learnFrom(s *sweep.Start, files func() []textFile) (next learn
 	if address := p.triedBroker(s, files); address != "" && next.listen == "" && len(next.tried) == len(p.learned.tried) {
 		next.listen, isNew = address, true
 	}
-	if !isNew && s != nil && p.Obstacles != nil && p.hasSkippedService {
+	if lacksRemedy && !isNew && p.hasSkippedService {
 		next.needsService, isNew = true, true
 	}
 	return next, isNew
@@ -242,7 +243,7 @@ func (p *Project) conclude(s *sweep.Start, files func() []textFile) {
 // Check returns what has gone wrong in a start with the scenario file, and a line with the result.
 func (p *Project) Check(s *sweep.Start, err error) (failures []string, result string) {
 	const started = "started with " + FileName + ", the program "
-	if failures = failuresOf(s, err); failures != nil {
+	if failures := failuresOf(s, err); failures != nil {
 		return failures, "NOT READY: " + started + "has not reached its topics."
 	}
 	if unread := lists.Filter(p.Inputs, func(topic string) bool { return !slices.Contains(s.Reads, topic) }); len(unread) > 0 {

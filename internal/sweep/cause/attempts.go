@@ -71,10 +71,10 @@ func writeReadBy(steps []*story.Step, reads ...*story.Step) *story.Step {
 
 // tookPollForDone is tookForDone for a loss whose record is not known, as with binary values. It compares the attempts at the poll that met the fault.
 func (e *Evidence) tookPollForDone() *Cause {
-	fault := slices.IndexFunc(e.Rec.Acts, func(a trace.Act) bool { return a.Fault != "" })
 	if e.Path != nil || e.run == nil || e.Base.Usual == nil || !e.Reread {
 		return nil
 	}
+	fault := slices.IndexFunc(e.Rec.Acts, func(a trace.Act) bool { return a.Fault != "" })
 	fetches := lists.Filter(e.Rec.Acts[:fault+1], func(a trace.Act) bool { return a.Kind == trace.Fetched })
 	if len(fetches) == 0 {
 		return nil

@@ -342,9 +342,12 @@ func (e *Evidence) CommitsEarly() bool {
 	if e.Path.CommitsEarly() {
 		return true
 	}
+	if !e.Usual.CommitsEarly() {
+		return false
+	}
 	// In a pool, another worker's commit passes a record by chance. That does not explain why a failed write was given up.
-	isPoolsFailure := e.isUsuallyOvertaken() && e.callFailedBeforeCommit()
-	return e.Usual.CommitsEarly() && !isPoolsFailure
+	isPoolsFailure := e.callFailedBeforeCommit() && e.isUsuallyOvertaken()
+	return !isPoolsFailure
 }
 
 // isUsuallyOvertaken reports whether a later record of the partition is written before the record's commit, without faults.

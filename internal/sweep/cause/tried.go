@@ -83,15 +83,15 @@ func (e *Evidence) flawOfGuard() string {
 		return ""
 	}
 	a := e.Path.Attempts(e.Usual)
-	i := slices.IndexFunc(a.Last, (*story.Step).ChangedSink)
-	if !a.IsRepeated || i < 0 {
-		return ""
-	}
 	// An upsert of a customer comes before the INSERT of the order, and the counter's UPDATE after it.
+	i := -1
 	for j, s := range a.Last {
 		if s.ChangedSink() {
 			i = j
 		}
+	}
+	if !a.IsRepeated || i < 0 {
+		return ""
 	}
 	work := a.Last[i]
 	a.Last = a.Last[:i]
