@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"runtime/debug"
 	"slices"
 	"syscall"
 
@@ -80,10 +81,21 @@ Exit codes:
 			f.scenario = project.FileName
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return f.sweep(cmd, args) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			collectGarbageEarlier()
+			return f.sweep(cmd, args)
+		},
 	}
 	f.register(cmd)
 	return cmd
+}
+
+// collectGarbageEarlier leaves more memory to the programs: the heap grows by half between two collections, and does not double.
+// GOGC overrides that.
+func collectGarbageEarlier() {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(50)
+	}
 }
 
 var errMissingProgram = errors.New("missing program after --, as in: fencepost sweep -- ./my-producer")

@@ -32,23 +32,23 @@ func ParsePartitioner(name string) (Partitioner, error) {
 func (c *Client) SetPartitioner(p Partitioner) { c.partitioner.Store(uint32(p)) }
 
 // PartitionOf returns the partition to which Write sends a record with a key.
-func (c *Client) PartitionOf(topic string, key []byte, partitions int) int {
-	return Partitioner(c.partitioner.Load()).forTopic(topic)(&kgo.Record{Partition: -1, Key: key}, partitions)
+func (c *Client) PartitionOf(key []byte, partitions int) int {
+	return Partitioner(c.partitioner.Load()).partitionOf(&kgo.Record{Partition: -1, Key: key}, partitions)
 }
 
-// forTopic returns a function that uses the partition of a record. If that is -1, the key decides. A record
+// java has state only for records without a key. All callers share it, because each new one seeds 5 kB of random numbers.
+var java = kgo.StickyKeyPartitioner(nil).ForTopic("")
+
+// partitionOf returns the partition of a record. If that is -1, the key decides. A record
 // without a key then goes to partition 0, so that a test knows where it is.
-func (p Partitioner) forTopic(topic string) func(*kgo.Record, int) int {
-	java := kgo.StickyKeyPartitioner(nil).ForTopic(topic)
-	return func(r *kgo.Record, partitions int) int {
-		switch {
-		case r.Partition >= 0:
-			return int(r.Partition)
-		case r.Key == nil:
-			return 0
-		case p == CRC32:
-			return int(crc32.ChecksumIEEE(r.Key) % uint32(partitions))
-		}
-		return java.Partition(r, partitions)
+func (p Partitioner) partitionOf(r *kgo.Record, partitions int) int {
+	switch {
+	case r.Partition >= 0:
+		return int(r.Partition)
+	case r.Key == nil:
+		return 0
+	case p == CRC32:
+		return int(crc32.ChecksumIEEE(r.Key) % uint32(partitions))
 	}
+	return java.Partition(r, partitions)
 }

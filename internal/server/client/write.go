@@ -27,7 +27,7 @@ func (c *Client) Write(ctx context.Context, topic string, records []readback.Rec
 	}); err != nil {
 		return nil, err
 	}
-	written, partitionOf, now := make([]*kgo.Record, len(records)), Partitioner(c.partitioner.Load()).forTopic(topic), time.Now()
+	written, partitionOf, now := make([]*kgo.Record, len(records)), Partitioner(c.partitioner.Load()).partitionOf, time.Now()
 	for i, r := range records {
 		w := &kgo.Record{Topic: topic, Partition: r.Partition, Timestamp: cmp.Or(r.Timestamp, now), Key: r.Key, Value: r.Value}
 		for _, h := range r.Headers {

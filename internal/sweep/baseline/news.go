@@ -18,7 +18,7 @@ func HasNews(whole, soFar *recording.Recording) bool {
 		return true // for example, the program ignores SIGTERM
 	}
 	isWork := func(a trace.Act) bool { return a.Kind == trace.Written || a.Kind == trace.Called && !a.Chatter }
-	if len(lists.Filter(whole.Acts, isWork)) != len(lists.Filter(soFar.Acts, isWork)) {
+	if lists.Count(whole.Acts, isWork) != lists.Count(soFar.Acts, isWork) {
 		return true
 	}
 	return !reflect.DeepEqual(whole.Outputs, soFar.Outputs)

@@ -147,7 +147,7 @@ func (f fieldReader) add(path string, value any, depth int) {
 	}
 	switch v := value.(type) {
 	case map[string]any:
-		names := make([]string, 0, len(v))
+		names := make([]string, 0, 16) // a constant size keeps it off the heap
 		for name := range v {
 			names = append(names, name)
 		}

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"strconv"
+	"sync"
 )
 
 // A tier is how well a word identifies an input record.
@@ -37,15 +38,17 @@ type Index struct {
 	ids       map[string]int32 // of the words that have a tier, in lower case
 	bestWords []int32          // the best word of each input record, or noWord
 
-	common  map[string]bool // the words that each of several records has, in lower case
-	firstOf map[int]int     // see findEqual
-	events  int             // the records that are no copies
-	idField string          // see LabelledBy; "" if a label goes by the input alone
+	common   map[string]bool   // the words that each of several records has, in lower case
+	firstOf  map[int]int       // see findEqual
+	searched func() inputWords // of the first maxSearched records
+	events   int               // the records that are no copies
+	idField  string            // see LabelledBy; "" if a label goes by the input alone
 }
 
 // NewIndex finds the words of the input, which may be empty.
 func NewIndex(input []Input) *Index {
 	x := &Index{input: input, ids: make(map[string]int32, len(input)), bestWords: make([]int32, len(input)), firstOf: findEqual(input)}
+	x.searched = sync.OnceValue(func() inputWords { return wordsOf(input[:min(len(input), maxSearched)]) })
 	var all []int32                 // the words of all records
 	ends := make([]int, len(input)) // where the words of each record end in all
 	var folded []byte

@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"hash/maphash"
 	"maps"
 	"slices"
 	"strings"
@@ -98,26 +99,25 @@ func (r *rowReader) allFields(record *Record, fields Fields) Fields {
 // agreedPaths returns the fields that have the same values in two runs, apart from times, bookkeeping, and what the user ignores.
 // values has those in a, by path.
 func (r *rowReader) agreedPaths(a, b []Record) (paths []string, values map[string][]string) {
-	type field struct{ key, path, value string }
-	surplus := map[field]int{} // how much more often a has the field than b
+	// Equal bags of values have equal sums of hashes. Counting each value instead takes more memory than the rows do.
+	seed, surplus := maphash.MakeSeed(), map[string]uint64{}
+	hash := func(row *Record, value string) uint64 {
+		return maphash.Comparable(seed, [2]string{r.keyOf(row), value})
+	}
 	values = map[string][]string{}
 	fields := Fields{}
 	for i := range a {
 		for path, value := range r.allFields(&a[i], fields) {
-			surplus[field{r.keyOf(&a[i]), path, value}]++
+			surplus[path] += hash(&a[i], value)
 			values[path] = append(values[path], value)
 		}
 	}
 	for i := range b {
 		for path, value := range r.allFields(&b[i], fields) {
-			surplus[field{r.keyOf(&b[i]), path, value}]--
+			surplus[path] -= hash(&b[i], value)
 		}
 	}
-	for f, n := range surplus {
-		if n != 0 {
-			delete(values, f.path)
-		}
-	}
+	maps.DeleteFunc(values, func(path string, _ []string) bool { return surplus[path] != 0 })
 	for _, path := range slices.Sorted(maps.Keys(values)) {
 		role := RoleOf(path, values[path], r.rules.Clock)
 		if role != Time && role != Bookkeeping && !r.rules.ignores(r.sink, path) {

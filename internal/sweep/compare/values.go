@@ -82,7 +82,7 @@ func sameRows(a, b []*Record) bool {
 
 // expectValues finds the columns of a table on which two runs without faults agree, and that are amounts or states.
 func expectValues(x *Index, clock Clock, columns []Column, early, a, b []Record) *values {
-	v := &values{index: x, records: wordsOf(x.input[:min(len(x.input), maxSearched)]), identity: identityOf(x, columns, early, a, b)}
+	v := &values{index: x, records: x.searched(), identity: identityOf(x, columns, early, a, b)}
 	v.numbers = sync.OnceValue(func() (all []map[string]float64) {
 		for i := range min(len(x.input), maxSearched) {
 			all = append(all, amountsOf(FieldsOf(TopicSink, &x.input[i].Record, clock)))

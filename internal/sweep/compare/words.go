@@ -183,7 +183,8 @@ func (w *words) perRecord() []int {
 
 // sorted returns the matches of the tier in the order of the input.
 func (w *words) sorted(t tally) []wordMatch {
-	all := slices.DeleteFunc(slices.Collect(maps.Keys(t.counts)), func(s wordMatch) bool { return w.index.words[s.word].tier != w.tier })
+	all := slices.AppendSeq(make([]wordMatch, 0, len(t.counts)), maps.Keys(t.counts))
+	all = slices.DeleteFunc(all, func(s wordMatch) bool { return w.index.words[s.word].tier != w.tier })
 	slices.SortFunc(all, func(a, b wordMatch) int { return cmp.Or(cmp.Compare(a.word, b.word), cmp.Compare(a.field, b.field)) })
 	return all
 }

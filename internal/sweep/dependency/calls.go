@@ -73,6 +73,7 @@ type call struct {
 // A callLog has the calls and the traps of a Proxy, whatever its protocol.
 type callLog struct {
 	observe func(Call)
+	thins   bool // see Run.ThinsCalls
 
 	mu                           sync.Mutex
 	calls                        []*call
@@ -107,6 +108,9 @@ func (l *callLog) begin(sent Call) *call {
 	if l.isIgnoredLocked(c) {
 		return c
 	}
+	if l.thins && l.count%wholeCalls == 0 {
+		l.thinLocked()
+	}
 	if len(l.calls) == 2*maxCalls {
 		l.calls = slices.Delete(l.calls, 0, maxCalls)
 	}
@@ -114,6 +118,30 @@ func (l *callLog) begin(sent Call) *call {
 	l.calls = append(l.calls, c)
 	l.count++
 	return c
+}
+
+// wholeCalls is the number of the latest calls that thinLocked leaves alone.
+const wholeCalls = 500
+
+// thinLocked keeps only the first and the last of the older calls that are alike.
+func (l *callLog) thinLocked() {
+	type kind struct {
+		instance int
+		shape    string
+		writes   bool
+	}
+	kindOf := func(c *call) kind { return kind{c.Instance, c.Shape, c.Writes} }
+	first, last := map[kind]*call{}, map[kind]*call{}
+	for _, c := range l.calls {
+		first[kindOf(c)] = cmp.Or(first[kindOf(c)], c)
+		last[kindOf(c)] = c
+	}
+	l.calls = slices.DeleteFunc(l.calls, func(c *call) bool {
+		if c.number >= l.count-wholeCalls || l.inFlight[c] {
+			return false
+		}
+		return c != first[kindOf(c)] && c != last[kindOf(c)]
+	})
 }
 
 // recentCalls is the number of calls among which an equal one is looked for. A handler seldom makes more for one record.

@@ -2,6 +2,7 @@ package dependency
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -157,5 +158,32 @@ func TestCallLog(t *testing.T) {
 	}
 	if want := `\x1b` + strings.Repeat("ä", maxText-1) + " ..."; calls[0].Text != want {
 		t.Errorf("the text is %q, want %q", calls[0].Text, want)
+	}
+}
+
+func TestThinnedCallLog(t *testing.T) {
+	l := &callLog{thins: true}
+	calls := func(n, instance int, shape string) {
+		for range n {
+			l.end(l.begin(Call{Instance: instance, Shape: shape}), true)
+		}
+	}
+	calls(1, 1, "rare")
+	l.begin(Call{Instance: 1, Shape: "rare"}) // stays in flight
+	calls(9, 1, "rare")
+	mark := l.Mark()
+	calls(1, 1, "rare")
+	calls(1, 1, "usual")
+	calls(1, 2, "usual")
+	calls(3*maxCalls, 1, "usual")
+	var oldest []string
+	for _, c := range l.CallsSince(mark)[:4] {
+		oldest = append(oldest, fmt.Sprint(c.Shape, c.Instance, c.Answered))
+	}
+	if want := []string{"rare1 false", "rare1 true", "usual1 true", "usual2 true"}; !slices.Equal(oldest, want) {
+		t.Errorf("got %q, want %q", oldest, want)
+	}
+	if all, latest := l.CallsSince(0), l.CallsSince(l.Mark()-wholeCalls); len(all) > 2*wholeCalls || len(latest) != wholeCalls+1 {
+		t.Errorf("%d calls are remembered, and %d of the latest", len(all), len(latest))
 	}
 }

@@ -25,6 +25,8 @@ type Run struct {
 	IsInputWord func(word string) bool // such words are not part of a shape
 	SkipTable   func(name string) bool // Tables does not read these
 	Observe     func(Call)             // gets each call that has ended or was cut, from any goroutine
+	// ThinsCalls saves memory in a run that asks only which shapes an instance has called, and not how often.
+	ThinsCalls bool
 	// Carries returns the input records whose words are in the values of a call; see the type Carries. Any goroutine calls it.
 	Carries func(values [][]byte) (inputs, numbers, shared []int)
 	// IsOfInput tells the values of a call from those that the service writes on its own. It needs Carries, and may be nil.
@@ -67,7 +69,7 @@ type Proxy struct {
 
 // Start clones a database, and listens. The context bounds only the start.
 func (s *Server) Start(ctx context.Context, run Run) (*Proxy, error) {
-	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe}, release: func() {}}
+	p := &Proxy{server: s, run: run, callLog: callLog{observe: run.Observe, thins: run.ThinsCalls}, release: func() {}}
 	if s.upstream == nil {
 		p.server = &Server{spec: s.spec, options: s.options, touched: s.touched, warnings: s.warnings, outside: s.outside, whyPlain: s.whyPlain, isOfRun: true}
 		p.release = func() { s.closeOwn(p.server) }

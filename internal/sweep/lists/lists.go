@@ -23,3 +23,13 @@ func Every[T any](items []T, test func(T) bool) bool {
 	}
 	return true
 }
+
+// Count returns how many items pass a test.
+func Count[T any](items []T, test func(T) bool) (n int) {
+	for _, item := range items {
+		if test(item) {
+			n++
+		}
+	}
+	return n
+}

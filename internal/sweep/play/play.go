@@ -158,7 +158,7 @@ func (p *Player) config(at Setting) *stage.Config {
 		Input: s.Input, Aggregates: s.AggregateNames(), Servers: s.Servers, Polls: at.Baseline.Polls(), OtherIDs: t.OtherIDs, Background: s.Background,
 		ComparesKeys: func(name string) bool { return s.HasOnlyKeys || slices.Contains(s.Copies, name) },
 		SharesTopic:  !p.isSingle(), Startup: at.Baseline.Pace.Startup, Timeout: p.clock.limit, Stdout: at.Stdout, Stderr: at.Stderr,
-		Policy: s.Policy, WithoutFaults: t.Purpose == cell.Learn,
+		Policy: s.Policy, WithoutFaults: t.Purpose == cell.Learn, ThinsCalls: p.script.Goal != pace.AnyOutputs,
 		Launch: stage.Launch{Listen: []string{cmp.Or(s.Listen, anyPort)}, AcceptsUnknown: cell.AcceptsUnknown(t.Cell)},
 	}
 	if p.script.TwoInstances || s.ProcessCount() > 1 {

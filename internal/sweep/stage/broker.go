@@ -54,7 +54,7 @@ type Internals struct {
 	// Registry returns the schemas, or nil, and reports whether the user wants them served.
 	Registry func() (_ *schema.Registry, isServed bool)
 	// PartitionOf returns the partition of a record with a key.
-	PartitionOf func(topic string, key []byte, partitions int) int
+	PartitionOf func(key []byte, partitions int) int
 	// Listeners returns the address of each broker, for each Listen option.
 	Listeners func() [][]string
 	// Pipe connects to broker 1 without a network, as if it listened at a port.

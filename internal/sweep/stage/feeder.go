@@ -81,7 +81,7 @@ func (f *Feeder) createTopics() {
 		if n := f.partitions[p.Topic]; r.Partition == recordfile.AnyPartition && r.Key == nil { // these take the partitions in turn
 			p.Partition = earlier[p.Topic] % n
 		} else if r.Partition == recordfile.AnyPartition {
-			p.Partition = int32(f.kafka.PartitionOf(p.Topic, r.Key, int(n)))
+			p.Partition = int32(f.kafka.PartitionOf(r.Key, int(n)))
 		}
 		f.locations = append(f.locations, trace.Location{Partition: p, Offset: -1})
 		earlier[p.Topic]++

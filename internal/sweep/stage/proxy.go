@@ -56,6 +56,7 @@ func (s *Stage) startProxy(server *dependency.Server) (*Proxy, error) {
 		Carries:     c.valuesCarry,
 		IsOfInput:   func(values [][]byte) bool { return s.filter.isOfInput(recordOf(values)) },
 		SkipTable:   func(name string) bool { return p.ignores(p.prefix + name) },
+		ThinsCalls:  c.ThinsCalls,
 		Connections: s.connections,
 		Listen:      s.Commands.machine.Listen,
 		Stub:        s.Commands.machine.Stub(p.name),

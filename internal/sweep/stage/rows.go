@@ -45,7 +45,8 @@ func (p *Proxy) rowsOf(t dependency.Table) (columns []compare.Column, rows []com
 	for j, row := range t.Rows {
 		cells := make([]readback.Header, len(kept))
 		for n, i := range kept {
-			if cells[n].Key = t.Columns[i].Name; row[i] != nil {
+			cells[n].Key = t.Columns[i].Name
+			if row[i] != nil {
 				cells[n].Value = []byte(*row[i])
 			}
 		}

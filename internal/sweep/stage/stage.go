@@ -48,6 +48,7 @@ type Config struct {
 
 	ComparesKeys func(dependency string) bool // of Redis
 	KeepsActs    bool                         // see trace.KeepActs
+	ThinsCalls   bool                         // see dependency.Run
 	OtherIDs     bool                         // the sequences of databases are raised
 	SharesTopic  bool                         // with other runs, if the cluster is a real one
 
