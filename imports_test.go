@@ -86,7 +86,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/pace":      inSweep("lists lifecycle"),
 	"internal/sweep/trace":     {"internal/broker/share", "internal/sweep/dependency/access", "internal/wire"},
 	"internal/sweep/compare":   {"internal/sweep/lists", "internal/sweep/naming", "internal/readback"},
-	"internal/sweep/state":     {"internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
+	"internal/sweep/state":     {"internal/sweep/lists", "internal/sweep/naming", "internal/sweep/compare", "internal/readback"},
 	"internal/sweep/story":     inSweep("lists naming trace"),
 
 	// Each of these imports only those before it. A run is played without the judge, and judged without the player or the table of faults.

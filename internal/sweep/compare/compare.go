@@ -192,7 +192,8 @@ type Reference struct {
 	expectations map[string]expectation
 	fields       map[string]*ownFields
 	multisets    map[string]*multiset
-	traced       map[string]*words // nil for a sink without words
+	traced       map[string]*words              // nil for a sink without words
+	pooled       map[string]map[string]Elements // by sink and path, see expectPooled
 	disorders    []Disorder
 }
 
@@ -210,6 +211,7 @@ func NewReference(rules Rules, a, b Run) (*Reference, error) {
 	rules.links, rules.Tables, rules.Early = links, links.columns(rules.Tables), links.Follow(rules.Early)
 	a, b = links.Follow(a), links.Follow(b)
 	r := &Reference{rules: rules, expectations: make(map[string]expectation), fields: make(map[string]*ownFields), multisets: make(map[string]*multiset), traced: make(map[string]*words)}
+	r.pooled = make(map[string]map[string]Elements)
 	names := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(names)
 	for _, sink := range slices.Compact(names) {
@@ -250,6 +252,8 @@ func (r *Reference) addSink(s Sink, a, b []Record) error {
 	}
 	if t, isTable := expected.(*table); isTable && t.values != nil {
 		t.arrays = rules.expectArrays(&s, t.values, b)
+	} else if !isTable && s.Method == ByWords {
+		r.pooled[s.Name] = rules.expectPooled(&s, a, b)
 	}
 	if s.PerRecord != nil && traced != nil {
 		s.Traced = len(traced.records)
@@ -349,6 +353,9 @@ func (r *Reference) Compare(run Run) (all []Finding) {
 		d.addFromArrays(r.compareArrays(sink.Name, run[sink.Name]))
 		if m := r.multisets[sink.Name]; m != nil {
 			m.addItems(run[sink.Name], d)
+		}
+		if len(d) == 0 { // a duplicated output repeats its arrays, too
+			d.addFromArrays(r.repeatsInPooled(sink.Name, run[sink.Name]))
 		}
 		r.relocate(d, dead, moreDead, HasValue, Moved)
 		r.relocate(d, waiting, moreWaiting, HasOther, Waiting)

@@ -163,3 +163,27 @@ func TestArrays(t *testing.T) {
 		})
 	}
 }
+
+func TestArraysOfATopic(t *testing.T) {
+	batches := func(all string) Run { return Run{"out": records(strings.Fields(all)...)} }
+	const usual, other = `["o-1","o-2"] ["o-3"]`, `["o-3","o-1","o-2"]`
+	for name, c := range map[string]struct{ a, b, got, want string }{
+		"other batches":      {usual, other, `["o-1"] ["o-3","o-2"]`, ""},
+		"another form":       {usual, other, `o-1 ["o-3","o-2"]`, ""},
+		"twice in one batch": {usual, other, `["o-1","o-2","o-1"] ["o-3"]`, "duplicated o-1 in out"},
+		"in two batches":     {usual, other, `["o-1","o-2"] ["o-1","o-3"]`, "duplicated o-1 in out"},
+		"gone":               {usual, other, `["o-1"] ["o-3"]`, "lost o-2 in out"},
+		"the runs disagree":  {usual, `["o-1","o-1","o-2","o-3"]`, `["o-1","o-2","o-2","o-3"]`, ""},
+		"attempts":           {`{"attempts":["o-1","o-2"]}`, `{"attempts":["o-2","o-1"]}`, `{"attempts":["o-1","o-1","o-2"]}`, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, err := NewReference(Rules{Input: index("o-1", "o-2", "o-3")}, batches(c.a), batches(c.b))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := allDifferences(r, batches(c.got)); got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}

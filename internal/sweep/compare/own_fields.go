@@ -266,11 +266,14 @@ func (r *Reference) CompareFields(run Run) (all []Difference) {
 	return all
 }
 
-// unowned returns the fields that are not compared in a sink whose outputs have no single owner. * stands for all of a topic.
+// allFields stands for all fields of a topic.
+const allFields = "*"
+
+// unowned returns the fields that are not compared in a sink whose outputs have no single owner.
 func unowned(s *Sink, e expectation, columns []Column) (all []Skipped) {
 	t, isTable := e.(*table)
 	if !isTable && s.Method != ByCount && s.Method != ByLast { // the report names those methods
-		return []Skipped{{"*", HasNoOwner}}
+		return []Skipped{{allFields, HasNoOwner}}
 	}
 	if !isTable || t.values == nil {
 		return nil

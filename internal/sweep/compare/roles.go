@@ -25,6 +25,7 @@ const (
 	Time
 	Pointer   // it has a foreign key, so it is neither an amount nor a status
 	Unordered // an array that is compared without its order
+	Listed    // such an array in an application, which lacks or repeats the id in Subject.Name, as Subject.Means says
 )
 
 // lastName returns the last part of a path: cents for value.order.cents.

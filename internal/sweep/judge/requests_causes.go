@@ -276,6 +276,7 @@ func (end *endState) wrongValue(all []state.Difference) Problem {
 	case missingWrite != "":
 		c = end.cureForMissing(request, d.Sink, w, end.intactSinks(request, all))
 		c.Text = cmp.Or(c.Text, phrase.NameOf(w.process)+" has left out "+phrase.Quote(missingWrite))
+	case d.Role == compare.Listed: // --ignore would hide a bug
 	case phrase.IsTable(d.Sink) && !isAmount && !end.isOwnWord(d.Want): // for an amount or a word of the input, the flag would hide a bug
 		c.Advice = "if that column may differ, use " + phrase.IgnoreFlag(compare.FieldName(d.Sink, d.Field))
 	case phrase.IsEffects(d.Sink) && isAmount:
@@ -295,8 +296,23 @@ func (end *endState) isOwnWord(word string) bool {
 	return strings.Contains(s.Effects, word) || s.RequestFile.Mentions(word)
 }
 
+// listText describes an array that lacks or repeats an id.
+func listText(d state.Difference) string {
+	id, often := phrase.Quote(d.Name), "more often"
+	if text.IsToken(d.Name) || phrase.IsSecretValue(compare.Subject{Field: d.Field}) {
+		id = "an id"
+	}
+	if d.Means == compare.Lost {
+		often = "less often"
+	}
+	return fmt.Sprintf("%s in %s lists %s %s than without faults", d.Field, phrase.PlaceName(d.Sink), id, often)
+}
+
 // valueText describes a wrong value. It omits the values if they may be secret, such as a token.
 func (end *endState) valueText(d state.Difference) string {
+	if d.Role == compare.Listed {
+		return listText(d)
+	}
 	isSecret := phrase.IsSecretValue(d.Subject)
 	if phrase.IsEffects(d.Sink) {
 		isUsersWord := func(value string) bool { return value == "" || end.isOwnWord(value) }

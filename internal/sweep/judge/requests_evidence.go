@@ -127,7 +127,7 @@ func (diff *stateDiff) ownersOf(d state.Difference) []int {
 // For example, the request raises a balance from 100 to 130. Then 100 means Lost, and 160 means Duplicated.
 func (diff *stateDiff) meaningOf(d state.Difference) compare.Kind {
 	if !isWrongAmount(d.Subject) {
-		return ""
+		return d.Means // an array shows that by itself
 	}
 	for _, without := range diff.StatesWithout(diff.hit) {
 		if d.IsRightIn(without) {

@@ -73,6 +73,9 @@ func (l *Comparer) pair(sink string, missing, unexpected []string) (wrong []Diff
 		for _, i := range differing(missing[m], got) {
 			f, d := l.fields[sink][i], newDifference(compare.WrongValue, sink, missing[m])
 			d.Subject = compare.WrongField(f.path, f.role, shown(got[i]), shown(want[i]))
+			if f.role == compare.Unordered {
+				d.Subject = l.wrongArray(f.path, got[i], want[i])
+			}
 			d.IsOfInput = l.links.IsOfInput(sink, d.Subject)
 			d.number, d.found, d.Beside = number, []string{unexpected[s]}, equalValues(want, got)
 			wrong = append(wrong, d)
@@ -159,6 +162,9 @@ func (l *Comparer) CompareExtraFields(want, got View) (all []Difference) {
 		for n, key := range differingKeys(w, g) {
 			a := parseExtraField(key)
 			if g.of(key).total <= w.of(key).total || w.of(key).total > 0 {
+				continue
+			}
+			if l.isInComparedArray(sink, a.path) {
 				continue
 			}
 			d, role := newDifference(compare.WrongValue, sink, a.key), compare.Unset

@@ -14,6 +14,7 @@ import (
 func (l *Comparer) fieldsOf(sink string, r *compare.Record) compare.Fields {
 	kind, _ := compare.SplitSink(sink)
 	row := compare.FieldsOf(kind, r, l.clock)
+	l.addArrays(row, sink, r)
 	if l.ignores != nil {
 		maps.DeleteFunc(row, func(path, _ string) bool { return l.ignores(compare.FieldName(sink, path)) })
 	}
@@ -56,7 +57,9 @@ func (l *Comparer) chooseFields(sink string, rows []compare.Fields, others [][]c
 	var alone []field
 	for _, path := range sortedKeys(paths) {
 		f := field{path: path, byValue: agree(field{path: path, byValue: true})}
-		if f.byValue {
+		if f.byValue && slices.Contains(l.arrays[sink], path) {
+			f.role = compare.Unordered
+		} else if f.byValue {
 			values := valuesOf(path, rows, earlier)
 			f.role = compare.RoleOf(path, values, l.clock)
 			f.byValue = f.role != compare.Time || values[0] == compare.AnyTime // a later run has another number

@@ -23,6 +23,9 @@ type Comparer struct {
 	paths   map[string]map[string]bool // by sink, the paths that the runs without faults have; true for those of bookkeeping
 	used    map[string]int             // the sinks that are compared, with their rows in the end
 	early   View
+
+	arrays   map[string][]string // by sink, see findArrays
+	requests *compare.Index
 }
 
 // A field is compared by its value, or else by whether it has one.
@@ -44,7 +47,7 @@ type Runs struct {
 	// Ignores reports whether the user ignores a field, see compare.FieldName. It may be nil.
 	Ignores func(name string) bool
 	Clock   compare.Clock
-	// Tables and Requests decide which foreign keys are followed.
+	// Tables and Requests decide which foreign keys are followed. Requests also has the ids that arrays may list.
 	Tables   map[string][]compare.Column
 	Requests []compare.Input
 }
@@ -52,6 +55,7 @@ type Runs struct {
 // NewComparer chooses what to compare. The error is a *compare.Disagreement.
 func NewComparer(r Runs) (*Comparer, error) {
 	l := &Comparer{last: r.Last, ignores: r.Ignores, clock: r.Clock, fields: map[string][]field{}, paths: map[string]map[string]bool{}, used: map[string]int{}}
+	l.arrays, l.requests = map[string][]string{}, compare.NewIndex(r.Requests)
 	var end compare.Run
 	for _, c := range r.Steps {
 		end = c.Apply(end)
@@ -61,15 +65,21 @@ func NewComparer(r Runs) (*Comparer, error) {
 	both := maps.Clone(end)
 	maps.Copy(both, r.Other)
 	for _, sink := range sortedKeys(both) {
-		a, b, c := l.distinctRows(sink, first), l.distinctRows(sink, second), l.distinctRows(sink, third)
-		if len(a) != len(b) {
-			return nil, &compare.Disagreement{Sink: sink, Detail: fmt.Sprintf("one has %d in the end, and the other %d", len(a), len(b))}
+		choose := func() {
+			rows, others := l.distinctRows(sink, first), [][]compare.Fields{l.distinctRows(sink, second)}
+			if witness := l.distinctRows(sink, third); len(witness) == len(rows) {
+				others = append(others, witness)
+			}
+			l.chooseFields(sink, rows, others, l.earlierRows(sink, r, end))
 		}
-		others := [][]compare.Fields{b}
-		if len(c) == len(a) {
-			others = append(others, c)
+		if a, b := len(l.distinct(sink, first)), len(l.distinct(sink, second)); a != b {
+			return nil, &compare.Disagreement{Sink: sink, Detail: fmt.Sprintf("one has %d in the end, and the other %d", a, b)}
 		}
-		l.chooseFields(sink, a, others, l.earlierRows(sink, r, end))
+		choose()
+		l.arrays[sink] = l.findArrays(sink, first[sink], second[sink])
+		if l.arrays[sink] != nil {
+			choose() // the rows have more fields now
+		}
 	}
 	l.early = l.View(r.Early)
 	steps := l.Views(r.Steps)
@@ -83,15 +93,18 @@ func NewComparer(r Runs) (*Comparer, error) {
 
 // The fields of a key are joined by a byte that UTF-8 does not have, and begin with a mark unless they are null.
 const (
-	fieldBreak = "\xff"
-	hasValue   = "="
-	isSet      = "+"
+	fieldBreak  = "\xff"
+	hasValue    = "="
+	isSet       = "+"
+	hasElements = "["
 )
 
 func keyOf(row compare.Fields, on []field) string {
 	var key strings.Builder
 	for _, f := range on {
 		switch value, ok := row[f.path]; {
+		case f.role == compare.Unordered:
+			key.WriteString(hasElements + strings.ReplaceAll(value, fieldBreak, `\xff`))
 		case ok && f.byValue:
 			key.WriteString(hasValue + strings.ReplaceAll(value, fieldBreak, `\xff`))
 		case ok:
@@ -116,12 +129,19 @@ type content [2]string
 func contentOf(r *compare.Record) content { return content{string(r.Key), string(r.Value)} }
 
 func (l *Comparer) distinctRows(sink string, run compare.Run) (rows []compare.Fields) {
+	for _, r := range l.distinct(sink, run) {
+		rows = append(rows, l.fieldsOf(sink, r))
+	}
+	return rows
+}
+
+func (l *Comparer) distinct(sink string, run compare.Run) (rows []*compare.Record) {
 	kind, _ := compare.SplitSink(sink)
 	records, seen := l.compared(sink, run[sink]), map[content]bool{}
 	for i := range records {
 		r := &records[i]
 		if kind != compare.TopicSink || !seen[contentOf(r)] {
-			rows = append(rows, l.fieldsOf(sink, r))
+			rows = append(rows, r)
 		}
 		seen[contentOf(r)] = true
 	}
@@ -165,6 +185,7 @@ func (l *Comparer) Sinks() (all []compare.Sink) {
 		for _, path := range sortedKeys(l.paths[sink]) {
 			i := slices.IndexFunc(l.fields[sink], func(f field) bool { return f.path == path })
 			switch {
+			case l.isInComparedArray(sink, path):
 			case l.paths[sink][path]:
 				s.Skipped = append(s.Skipped, compare.Skipped{Field: path, Why: compare.IsBookkeeping})
 			case i >= 0 && l.fields[sink][i].role == compare.Time:

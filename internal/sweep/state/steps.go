@@ -111,7 +111,7 @@ func (l *Comparer) Messages(steps []View, run compare.Run) []compare.Input {
 
 func valuesIn(row compare.Fields) (values []string) {
 	for _, path := range sortedKeys(row) {
-		values = append(values, row[path])
+		values = append(values, strings.ReplaceAll(row[path], elementBreak, " "))
 	}
 	return values
 }
