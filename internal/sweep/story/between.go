@@ -13,7 +13,7 @@ func (r *Run) Between(from, to float64, isSink func(*trace.Act) bool, usual *Pat
 			continue
 		}
 		step := Step{Act: act}
-		role, ok := r.roleInRequest(&step, usual)
+		role, ok := r.roleInRequest(&step, usual, isSink)
 		if !ok {
 			continue
 		}
@@ -27,7 +27,7 @@ func (r *Run) Between(from, to float64, isSink func(*trace.Act) bool, usual *Pat
 }
 
 // roleInRequest returns the role of a step in an HTTP request. ok is false if the path omits the step.
-func (r *Run) roleInRequest(step *Step, usual *Path) (role Role, ok bool) {
+func (r *Run) roleInRequest(step *Step, usual *Path, isSink func(*trace.Act) bool) (role Role, ok bool) {
 	switch step.Kind {
 	case trace.Requested, trace.Responded:
 		return Exchange, true
@@ -46,6 +46,10 @@ func (r *Run) roleInRequest(step *Step, usual *Path) (role Role, ok bool) {
 	case trace.Called:
 		if step.isDisturbed() {
 			return Request, true
+		}
+		changesRows := step.Writes && step.Rows != nil && *step.Rows > 0
+		if changesRows && isSink(step.Act) {
+			return Request, true // also an unusual one, such as the UPDATE that a repeat makes in place of the INSERT
 		}
 		// Omit BEGIN, and calls such as the migrations of a restarted process.
 		isUsual := usual == nil || usual.Has(func(other *Step) bool { return other.Text == step.Text })
