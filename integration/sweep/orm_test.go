@@ -46,3 +46,25 @@ func testORM(t *testing.T, server sqlServer, atCustomer, afterOrder string) {
 		wantFinding(t, sweep(t, "apart", "--only", afterOrder), cell.Lost, "SO-1002", "order_lines")
 	})
 }
+
+// TestORMApplication has an API in front of the same consumers.
+func TestORMApplication(t *testing.T) {
+	t.Parallel()
+	server := postgres.Get(t)
+	if err := kafkatest.DependOn("../orm"); err != nil {
+		t.Fatal(err)
+	}
+	const python, ofAnn, ofBo = "../../.cache/orm/bin/python ", "worker:DATABASE_URL/after/kill/POST-orders@3.1", "worker:DATABASE_URL/after/kill/POST-orders@2.1"
+	sweep := func(t *testing.T, variant, only string) result.Result {
+		t.Parallel()
+		flags := []string{"--only", only, "--requests", "../orm/orders.http", "--topic", "orders", "--dependency", "DATABASE_URL=" + server.NewDatabase(t, "SELECT 1")}
+		return sweepCommand(t, nil, flags, []string{"--process", "api=" + python + "../orm/api.py {port:web}", "--process", "worker=" + python + "../orm/shop.py " + variant})
+	}
+	t.Run("right", func(t *testing.T) { wantPass(t, sweep(t, "history", ofAnn), nil) })
+	t.Run("an order twice in a list", func(t *testing.T) {
+		wantFinding(t, sweep(t, "again", ofAnn), cell.WrongValue, `history in table "customers" lists "SO-1005" more often`)
+	})
+	t.Run("an order with another customer", func(t *testing.T) {
+		wantFinding(t, sweep(t, "first", ofBo), cell.WrongValue, `customer_id in table "orders" is "ann@example.com", and "bo@example.com" without faults`)
+	})
+}

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
@@ -31,6 +32,16 @@ func TestSecretInEffects(t *testing.T) {
 		d := state.Difference{Beside: c.Beside}
 		d.Sink, d.Field, d.Got, d.Want, d.Excess = compare.Effects, "word 2", c.Got, c.Want, c.Excess
 		if got := end.valueText(d); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestSecretInArray(t *testing.T) {
+	for field, want := range map[string]string{"orders": `lists "o-1" less often`, "passwords": "lists an id less often"} {
+		var d state.Difference
+		d.Field, d.Name, d.Means = field, "o-1", compare.Lost
+		if got := listText(d); !strings.Contains(got, want) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

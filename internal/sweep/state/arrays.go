@@ -76,6 +76,11 @@ func (l *Comparer) addArrays(row compare.Fields, sink string, r *compare.Record)
 	}
 }
 
+// isPartOfArray reports whether a field is inside an array that findArrays has chosen.
+func (l *Comparer) isPartOfArray(sink, path string) bool {
+	return slices.ContainsFunc(l.arrays[sink], func(array string) bool { return array != path && compare.IsInArray(path, array) })
+}
+
 // isInComparedArray reports whether a field is a part of an array that is compared without its order.
 func (l *Comparer) isInComparedArray(sink, path string) bool {
 	return slices.ContainsFunc(l.fields[sink], func(f field) bool {

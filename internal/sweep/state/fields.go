@@ -57,6 +57,9 @@ func (l *Comparer) chooseFields(sink string, rows []compare.Fields, others [][]c
 	var alone []field
 	for _, path := range sortedKeys(paths) {
 		f := field{path: path, byValue: agree(field{path: path, byValue: true})}
+		if l.isPartOfArray(sink, path) {
+			f.byValue = false // an element has the same position in all runs only by chance
+		}
 		if f.byValue && slices.Contains(l.arrays[sink], path) {
 			f.role = compare.Unordered
 		} else if f.byValue {
