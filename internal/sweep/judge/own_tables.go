@@ -13,6 +13,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/state"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
+	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file finds the tables that a program may keep for itself, such as a list of its loads, or an inbox whose old marks it deletes.
@@ -38,8 +39,9 @@ func ownTables(r *recording.Recording, run *story.Run, b *baseline.Baseline, fin
 		if f.Kind == compare.Duplicated && b.AllowsDuplicates(f.Sink) {
 			continue
 		}
-		if onlyPoints(b, f.Sink) && f.Kind != compare.WrongValue { // such as a table with one row for each delivery of an order
+		if mayLogDeliveries(b, f.Sink) && f.Kind != compare.WrongValue {
 			excuses[f.Sink] = asOwnTable(f.Sink, hasOnlyReference)
+			excuses[f.Sink].advice += "; if its rows are the work, use --expect " + text.ShellWord(phrase.UserName(f.Sink)+"=exactly-once")
 			continue
 		}
 		differsInRows := f.Kind == compare.Lost || f.Kind == compare.Duplicated
@@ -80,7 +82,11 @@ func isOnlyCounted(b *baseline.Baseline, sink string) bool {
 	return slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.Method == compare.ByCount })
 }
 
-func onlyPoints(b *baseline.Baseline, sink string) bool {
+// mayLogDeliveries reports whether a table may have one row for each delivery of an order, and not for each order.
+func mayLogDeliveries(b *baseline.Baseline, sink string) bool {
+	if mayRepeat, isNamed := b.Spec.Duplicates[phrase.UserName(sink)]; isNamed && !mayRepeat {
+		return false
+	}
 	return slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.OnlyPoints })
 }
 
