@@ -30,7 +30,8 @@ func firstWrongValue(e *Evidence) string {
 	row, _, _ := strings.Cut(s.Detail, " is ") // Detail names the row, and then has the values
 	values := s.Detail[len(row):]
 	if s.IsOwn { // the row is the output of one record, so name the record
-		row = " of " + phrase.RecordsText(e.Base.Spec.Input.Index, &compare.Finding{Subjects: f.Subjects[:1]})
+		s.Detail = "" // or else it follows that name
+		row = " of " + phrase.RecordsText(e.Base.Spec.Input.Index, &compare.Finding{Subjects: []compare.Subject{s}})
 		values = fmt.Sprintf(" is %s, and %s without faults", phrase.ShownValue(s, s.Got), phrase.ShownValue(s, s.Want))
 	}
 	if phrase.IsSecretValue(s) {

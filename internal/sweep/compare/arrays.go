@@ -4,15 +4,17 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // This file compares the arrays in the outputs of a service without their order, such as the ids of a customer's orders.
 
 // An array expects the elements at one path in each group of rows.
 type array struct {
-	path  string
-	want  map[string]Elements // by the identity of the rows
-	isLog bool
+	path      string
+	want      map[string]Elements // by the identity of the rows
+	inAllRows Elements
+	isLog     bool
 }
 
 // arrays returns the arrays of a table, by path and group.
@@ -29,6 +31,10 @@ func (g groups) arrays(clock Clock) map[string]map[string]Elements {
 	return all
 }
 
+func arraysInAll(kind SinkKind, clock Clock, outputs []Record) map[string]Elements {
+	return ArraysIn(kind, clock, groupRows(outputs, nil).rows[""]...)
+}
+
 // skipsArray reports whether some of an array is not compared as a field, although the user does not ignore it.
 func (r *Rules) skipsArray(s *Sink, path string) bool {
 	covers := func(f Skipped) bool {
@@ -41,6 +47,7 @@ func (r *Rules) skipsArray(s *Sink, path string) bool {
 // It lists them in s as compared.
 func (r *Rules) expectArrays(s *Sink, v *values, second []Record) (all []array) {
 	a, b := v.want.arrays(r.Clock), groupRows(second, v.identity).arrays(r.Clock)
+	inAllRows := arraysInAll(TableSink, r.Clock, second)
 	for _, path := range slices.Sorted(maps.Keys(a)) {
 		if len(all) == MaxFields {
 			break
@@ -48,8 +55,8 @@ func (r *Rules) expectArrays(s *Sink, v *values, second []Record) (all []array) 
 		if !r.skipsArray(s, path) || !maps.EqualFunc(a[path], b[path], maps.Equal) {
 			continue
 		}
-		isLog := slices.ContainsFunc(v.want.ids, func(id string) bool { return a[path][id].IsLog(path) })
-		all = append(all, array{path, a[path], isLog})
+		isLog := inAllRows[path].IsLog(path)
+		all = append(all, array{path, a[path], inAllRows[path], isLog})
 		if !isLog {
 			s.Skipped = slices.DeleteFunc(s.Skipped, func(f Skipped) bool { return IsInArray(f.Field, path) })
 			s.Fields = append(s.Fields, path)
@@ -65,13 +72,17 @@ func (r *Reference) compareArrays(sink string, rows []Record) (all []Difference)
 		return nil
 	}
 	want, run := t.values.want, groupRows(rows, t.values.identity)
+	inAllRows := sync.OnceValue(func() map[string]Elements { return arraysInAll(TableSink, r.rules.Clock, rows) })
 	for _, id := range want.ids {
 		if len(run.rows[id]) != len(want.rows[id]) || sameRows(run.rows[id], want.rows[id]) {
 			continue // the words or the count report a row that is missing or extra
 		}
 		got := ArraysIn(TableSink, r.rules.Clock, run.rows[id]...)
 		for _, a := range t.arrays {
-			kind, ids, hasOther := r.rules.Input.CompareElements(a.want[id], got[a.path])
+			kind, ids, hasOther := r.rules.Input.CompareElements(a.want[id], got[a.path], func(element string, s Subject) bool {
+				hasMoved := a.inAllRows[element] == inAllRows()[a.path][element] // as to another batch
+				return !hasMoved && IsOfOneRecord(s)
+			})
 			if hasOther || a.isLog && ids != nil {
 				all = append(all, Difference{WrongValue, sink, Subject{Input: NoInput, Field: a.path, Role: Unordered}})
 			}
@@ -100,15 +111,16 @@ func (r *Rules) expectPooled(s *Sink, a, b []Record) map[string]Elements {
 	return want
 }
 
-// pooledArrays returns the elements that have an id of the input, apart from Rules.LeftOut.
+// pooledArrays returns the elements that name one input record, apart from Rules.LeftOut. More batches rightly name a customer more often.
 func (r *Rules) pooledArrays(outputs []Record) map[string]Elements {
-	all := ArraysIn(TopicSink, r.Clock, groupRows(outputs, nil).rows[""]...)
+	all := arraysInAll(TopicSink, r.Clock, outputs)
 	for _, found := range all {
 		maps.DeleteFunc(found, func(element string, _ int) bool {
 			id, ok := r.Input.idIn(element)
-			return !ok || r.LeftOut[id.Input]
+			return !ok || id.Shared || r.LeftOut[id.Input]
 		})
 	}
+	maps.DeleteFunc(all, func(_ string, found Elements) bool { return len(found) == 0 })
 	return all
 }
 
@@ -121,9 +133,11 @@ func (r *Reference) repeatsInPooled(sink string, outputs []Record) (all []Differ
 	}
 	got := r.rules.pooledArrays(outputs)
 	for _, path := range slices.Sorted(maps.Keys(want)) {
-		if kind, ids, _ := r.rules.Input.CompareElements(want[path], got[path]); kind == Duplicated {
-			all = append(all, differencesOf(kind, sink, ids)...)
+		kind, ids, hasOther := r.rules.Input.CompareElements(want[path], got[path], func(string, Subject) bool { return true })
+		if kind != Duplicated || ids == nil || hasOther {
+			return nil // any repeat may be in a summary, such as the first and the last order of a batch of one
 		}
+		all = append(all, differencesOf(kind, sink, ids)...)
 	}
 	return all
 }

@@ -76,7 +76,7 @@ func IsInArray(field, array string) bool {
 	return field == array || strings.HasPrefix(field, array+"[")
 }
 
-var memberName = text.Regexp(`"[^"\\]+":`)
+var memberName = text.Regexp(`"[^"\\]+"\s*:`)
 
 // IsLog reports whether an array is named like errors, or has an element like {"order": "o-1", "attempt": 1}. A fault adds to such an array.
 func (e Elements) IsLog(path string) bool {
@@ -103,8 +103,8 @@ func (e Elements) beyond(other Elements) (all []string) {
 }
 
 // CompareElements returns the ids of the input that an array has lost or has duplicated, and which of the two.
-// hasOther reports whether it differs in any other way.
-func (x *Index) CompareElements(want, got Elements) (kind Kind, ids []Subject, hasOther bool) {
+// hasOther reports whether it differs in any other way, also in an element for which counts reports false.
+func (x *Index) CompareElements(want, got Elements, counts func(element string, id Subject) bool) (kind Kind, ids []Subject, hasOther bool) {
 	gone, added := want.beyond(got), got.beyond(want)
 	if gone != nil && added != nil { // as in a list of the last ten orders
 		return "", nil, true
@@ -114,7 +114,7 @@ func (x *Index) CompareElements(want, got Elements) (kind Kind, ids []Subject, h
 		kind = Duplicated
 	}
 	for _, element := range slices.Concat(gone, added) {
-		if id, ok := x.idIn(element); ok && want[element] > 0 {
+		if id, ok := x.idIn(element); ok && want[element] > 0 && counts(element, id) {
 			ids = append(ids, id)
 		} else {
 			hasOther = true

@@ -15,15 +15,17 @@ import (
 
 type linkSearch struct {
 	Links
-	tables map[string][]Column
-	a, b   Run
-	tried  map[tableColumn]bool
+	tables  map[string][]Column
+	a, b    Run
+	tried   map[tableColumn]bool
+	members func() map[string]inputWords // see wordsByMember
 }
 
 // FindLinks learns from the outputs before the input, and after two runs without faults. units are the input records or the requests.
 func FindLinks(units []Input, tables map[string][]Column, early, a, b Run) Links {
 	s := &linkSearch{Links: Links{early: early}, tables: tables, a: a, b: b}
 	s.words = sync.OnceValue(func() inputWords { return wordsOf(units) })
+	s.members = sync.OnceValue(func() map[string]inputWords { return wordsByMember(units) })
 	rejected := map[tableColumn]bool{}
 	for { // a rejected link may be a part of the key of another, so the search begins again
 		s.links, s.tried = map[tableColumn]*link{}, maps.Clone(rejected)
@@ -47,7 +49,7 @@ func FindLinks(units []Input, tables map[string][]Column, early, a, b Run) Links
 
 // try adds the link of a column, if it is a reference and the input has a key of its targets.
 func (s *linkSearch) try(sink string, c Column) {
-	at, target := tableColumn{sink, c.Name}, c.References
+	at := tableColumn{sink, c.Name}
 	if !c.IsReference() || s.tried[at] { // that also ends a cycle
 		return
 	}
@@ -56,13 +58,7 @@ func (s *linkSearch) try(sink string, c Column) {
 	if s.comesFromInput(sink, c, written) {
 		return // the records have the id itself
 	}
-	rowOf := map[string]int{}
-	for i := range s.a[target.Sink] {
-		rowOf[target.idOf(&s.a[target.Sink][i])] = i
-	}
-	if len(rowOf) < len(s.a[target.Sink]) {
-		return // it is only a part of a foreign key, such as the tenant
-	}
+	target, rowOf := s.uniqueTarget(c.References)
 	var used []int
 	for _, i := range written {
 		if row, ok := rowOf[string(cell(&s.a[sink][i], c.Name))]; ok {
@@ -72,6 +68,22 @@ func (s *linkSearch) try(sink string, c Column) {
 	if key := s.findKey(target.Sink, used); key != nil {
 		s.links[at] = &link{Target: target, key: key, varies: !s.agree(sink, c.Name)}
 	}
+}
+
+// uniqueTarget returns the column in which the value of a reference picks one row, and the index of each such row.
+// A part of a foreign key picks none, but may lead on: the order in (order, position) points to the lines, and from there to the orders.
+func (s *linkSearch) uniqueTarget(target Target) (Target, map[string]int) {
+	for range len(s.tables) { // that ends a cycle
+		rows, rowOf := s.a[target.Sink], map[string]int{}
+		for i := range rows {
+			rowOf[target.idOf(&rows[i])] = i
+		}
+		if len(rowOf) == len(rows) {
+			return target, rowOf
+		}
+		target = ColumnNamed(s.tables[target.Sink], target.Column).References
+	}
+	return Target{}, nil
 }
 
 // writtenRows returns the indexes of the rows that the input adds or changes in the first run.
@@ -186,50 +198,4 @@ func (s *linkSearch) mostTelling(sink, except string) string {
 		}
 	}
 	return ""
-}
-
-// isDecidedByUnit reports whether the unit that writes a row has the key of the row's target.
-func (s *linkSearch) isDecidedByUnit(at tableColumn) bool {
-	own := s.mostTelling(at.sink, at.name)
-	if own == "" { // only the link shows the unit
-		return s.agree(at.sink, at.name) && !s.mayBeCursor(at)
-	}
-	if !s.agree(at.sink, own, at.name) {
-		return false
-	}
-	owners, keys := s.texts(s.a, at.sink, own), s.texts(s.a, at.sink, at.name)
-	isUnique, namesTarget := s.variety(at.sink, own) == len(owners), s.unitsWithKey(s.links[at])
-	for _, i := range s.writtenRows(at.sink) {
-		if keys[i] == "" {
-			continue
-		}
-		withBoth := s.words().havingText(owners[i] + " " + keys[i])
-		if len(withBoth) == 0 {
-			return false // such as a reference to the order before
-		}
-		if isUnique && len(lists.Filter(s.words().havingText(owners[i]), namesTarget)) > len(withBoth) {
-			return false // several units compete for the row, as for the last order of a customer
-		}
-	}
-	return true
-}
-
-// unitsWithKey returns a function that reports whether a unit has the key of any row that a link may point to.
-func (s *linkSearch) unitsWithKey(link *link) func(unit int) bool {
-	units := map[int]bool{}
-	for _, key := range distinctOf(s.texts(s.a, link.Sink, link.key...)) {
-		for _, unit := range s.words().havingText(key) {
-			units[unit] = true
-		}
-	}
-	return func(unit int) bool { return units[unit] }
-}
-
-// mayBeCursor reports whether a table may have a few fixed rows that each unit points elsewhere, such as the last order of each partition.
-func (s *linkSearch) mayBeCursor(at tableColumn) bool {
-	early, rows := s.early[at.sink], s.a[at.sink]
-	if len(rows) >= len(s.a[s.links[at].Sink]) {
-		return false
-	}
-	return len(rows) == 1 || len(rows) <= len(early) || keyOf(s.tables[at.sink], early, rows, s.b[at.sink]) != nil
 }

@@ -22,6 +22,15 @@ func (s schema) table(i int) (sink string, columns []Column) {
 	return TableSink.Named(name), columns
 }
 
+func (s schema) tables() map[string][]Column {
+	all := map[string][]Column{}
+	for i := range s {
+		sink, columns := s.table(i)
+		all[sink] = columns
+	}
+	return all
+}
+
 // run reads the rows of the tables, with " | " between them. An id such as #1 differs from run to run.
 func (s schema) run(tables, idPrefix string) Run {
 	run := Run{}
@@ -34,15 +43,11 @@ func (s schema) run(tables, idPrefix string) Run {
 
 func (s schema) reference(t *testing.T, a, b string) *Reference {
 	t.Helper()
-	rules := Rules{Tables: map[string][]Column{}, Input: index(
+	rules := Rules{Tables: s.tables(), Input: index(
 		`{"number": "o-1", "customer": "ann", "skus": ["mug", "pen"], "version": 1}`,
 		`{"number": "o-2", "customer": "bob", "skus": ["mug"], "version": 1}`,
 		`{"number": "o-3", "customer": "ann", "skus": ["pen"], "version": 1}`,
 	)}
-	for i := range s {
-		sink, columns := s.table(i)
-		rules.Tables[sink] = columns
-	}
 	r, err := NewReference(rules, s.run(a, "70"), s.run(b, "80"))
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +105,9 @@ func TestLinks(t *testing.T) {
 		{"grandchildren", schema{orders, "lines: id:serial key, orders_id:int, sku", "boxes: lines_id:int"},
 			threeOrders + "#4 #1 mug; #5 #1 pen; #6 #2 mug; #7 #3 pen | #4; #5; #6; #7", "#5; ", "", "lost o-1 in boxes"},
 		{"a cycle", schema{"orders: id:serial, number key, lines_id:int", "lines: id:serial key, orders_id:int, sku"},
-			"#1 o-1 #4; #2 o-2 #6; #3 o-3 #7 | #4 #1 mug; #5 #1 pen; #6 #2 mug; #7 #3 pen", "o-1 #4", "o-1 #5", `lines_id of o-1 is "o-1, pen", not "o-1, mug"*`},
+			"#1 o-1 #4; #2 o-2 #6; #3 o-3 #7 | #4 #1 mug; #5 #1 pen; #6 #2 mug; #7 #3 pen", "o-1 #4", "o-1 #5", ""}, // the record names both lines
+		{"a cycle with one line each", schema{"orders: id:serial, number key, lines_id:int", "lines: id:serial key, orders_id:int, sku"},
+			"#1 o-1 #4; #2 o-2 #6; #3 o-3 #7 | #4 #1 mug; #6 #2 mug; #7 #3 pen", "o-1 #4", "o-1 #6", `lines_id of o-1 is "o-2", not "o-1"*`},
 		{"a cycle without a key", schema{"a: id:serial key, b_id:int", "b: id:serial key, a_id:int"}, "#1 #2 | #2 #1", "#2", "#3", ""},
 		{"the order before", schema{"orders: id:serial, number key, orders_id:int"}, "#1 o-1 NULL; #2 o-2 #1; #3 o-3 #2", "o-3 #2", "o-3 #1", ""},
 		{"a worker", schema{"workers: id:serial, name key", "orders: number key, workers_id:int"}, "#1 east; #2 west | o-1 #1; o-2 #1; o-3 #1", "o-3 #1", "o-3 #2", ""},
@@ -119,6 +126,41 @@ func TestLinks(t *testing.T) {
 				t.Errorf("got  %s\nwant %s", got, c.want)
 			}
 		})
+	}
+}
+
+// TestLinksByMember has records in which words alone do not show the target.
+func TestLinksByMember(t *testing.T) {
+	input := index(
+		`{"id": 1, "payer": "ann", "payee": "bob", "depots": ["east", "west"], "items": [{"n": 2}, {"n": 3}]}`,
+		`{"id": 2, "payer": "bob", "payee": "ann", "depots": ["east", "west"], "items": [{"n": 3}, {"n": 2}]}`,
+		`{"id": 3, "payer": "ann", "payee": "bob", "depots": ["east", "west"], "items": [{"n": 2}, {"n": 3}]}`,
+	)
+	s := schema{"targets: id:serial, name key", "orders: number key, targets_id:int"}
+	for rows, isFollowed := range map[string]bool{
+		"#1 ann; #2 bob | 1 #1; 2 #2; 3 #1":   true,
+		"#1 ann; #2 bob | 1 #2; 2 #1; 3 #2":   true,
+		"#1 ann; #2 bob | 1 #1; 2 #1; 3 #2":   false, // either party
+		"#1 east; #2 west | 1 #1; 2 #2; 3 #1": false,
+		"#1 east; #2 west | 1 #1; 2 #1; 3 #1": false,
+		"#1 2; #2 3 | 1 #1; 2 #2; 3 #1":       false, // the number of a worker
+	} {
+		if links := FindLinks(input.input, s.tables(), nil, s.run(rows, "70"), s.run(rows, "80")); (len(links.links) == 1) != isFollowed {
+			t.Errorf("%s: got %v", rows, links.links)
+		}
+	}
+}
+
+func TestPartOfAForeignKey(t *testing.T) {
+	s := schema{"orders: id:serial, number key", "lines: orders_id:int, position:int", "taxes: orders_id:int, position:int"}
+	const rows = "#1 o-1; #2 o-2 | #1 5; #1 6; #2 5 | #1 5; #1 6; #2 5"
+	tables, taxes := s.tables(), TableSink.Named("taxes")
+	for i, c := range tables[taxes] {
+		tables[taxes][i].References = Target{Sink: TableSink.Named("lines"), Column: c.Name}
+	}
+	links := FindLinks(index("o-1", "o-2").input, tables, nil, s.run(rows, "70"), s.run(rows, "80"))
+	if got := joinCells(&links.Follow(s.run(rows, "90"))[taxes][2], tables[taxes]); got != "o-2, 5" {
+		t.Errorf("got %s", got)
 	}
 }
 
@@ -146,6 +188,7 @@ func TestArrays(t *testing.T) {
 		{"objects with times in a document", "", `{"all":[{"id":"o-1","at":"10:00"},"o-3"]}`, `{"all":["o-3",{"id":"o-1","at":"10:01"}]}`,
 			`{"all":[{"id":"o-1","at":"10:02"},{"id":"o-1","at":"10:03"},"o-3"]}`, "duplicated o-1 in t"},
 		{"twice, and another element is gone", "", `["x","o-1","o-3"]`, `["x","o-3","o-1"]`, `["o-1","o-3","o-3"]`, "note on list"},
+		{"in another row", "", usual + `; bob ["o-2"]`, reversed + `; bob ["o-2"]`, `["o-1"]; bob ["o-2","o-3"]`, "note on list; note on list"},
 		{"a new element", "", usual, reversed, `["o-1","restart","o-3"]`, "note on list"},
 		{"errors", "errors", usual, reversed, `["o-1","o-3","o-1"]`, "note on errors"},
 		{"attempts", "", `["o-1","o-3",{"attempt":1}]`, `["o-3","o-1",{"attempt":1}]`, `["o-1","o-1","o-3",{"attempt":1}]`, "note on list"},
@@ -166,18 +209,21 @@ func TestArrays(t *testing.T) {
 
 func TestArraysOfATopic(t *testing.T) {
 	batches := func(all string) Run { return Run{"out": records(strings.Fields(all)...)} }
+	const ends = `{"all":["o-1","o-2"],"ends":["o-1","o-2"]}`
 	const usual, other = `["o-1","o-2"] ["o-3"]`, `["o-3","o-1","o-2"]`
 	for name, c := range map[string]struct{ a, b, got, want string }{
-		"other batches":      {usual, other, `["o-1"] ["o-3","o-2"]`, ""},
-		"another form":       {usual, other, `o-1 ["o-3","o-2"]`, ""},
-		"twice in one batch": {usual, other, `["o-1","o-2","o-1"] ["o-3"]`, "duplicated o-1 in out"},
-		"in two batches":     {usual, other, `["o-1","o-2"] ["o-1","o-3"]`, "duplicated o-1 in out"},
-		"gone":               {usual, other, `["o-1"] ["o-3"]`, "lost o-2 in out"},
-		"the runs disagree":  {usual, `["o-1","o-1","o-2","o-3"]`, `["o-1","o-2","o-2","o-3"]`, ""},
-		"attempts":           {`{"attempts":["o-1","o-2"]}`, `{"attempts":["o-2","o-1"]}`, `{"attempts":["o-1","o-1","o-2"]}`, ""},
+		"other batches":            {usual, other, `["o-1"] ["o-3","o-2"]`, ""},
+		"another form":             {usual, other, `o-1 ["o-3","o-2"]`, ""},
+		"twice in one batch":       {usual, other, `["o-1","o-2","o-1"] ["o-3"]`, "duplicated o-1 in out"},
+		"in two batches":           {usual, other, `["o-1","o-2"] ["o-1","o-3"]`, "duplicated o-1 in out"},
+		"the first and the last":   {ends, ends, `{"all":["o-1"],"ends":["o-1","o-1"]} {"all":["o-2"],"ends":["o-2","o-2"]}`, ""},
+		"the customers of a batch": {`["o-1","o-2","c-7"]`, `["o-1","o-2","c-7"]`, `["o-1","c-7"] ["o-2","c-7"]`, ""},
+		"gone":                     {usual, other, `["o-1"] ["o-3"]`, "lost o-2 in out"},
+		"the runs disagree":        {usual, `["o-1","o-1","o-2","o-3"]`, `["o-1","o-2","o-2","o-3"]`, ""},
+		"attempts":                 {`{"attempts":["o-1","o-2"]}`, `{"attempts":["o-2","o-1"]}`, `{"attempts":["o-1","o-1","o-2"]}`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, err := NewReference(Rules{Input: index("o-1", "o-2", "o-3")}, batches(c.a), batches(c.b))
+			r, err := NewReference(Rules{Input: index("o-1 c-7", "o-2 c-7", "o-3 c-8")}, batches(c.a), batches(c.b))
 			if err != nil {
 				t.Fatal(err)
 			}

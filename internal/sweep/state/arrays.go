@@ -88,10 +88,31 @@ func (l *Comparer) isInComparedArray(sink, path string) bool {
 	})
 }
 
+// surplusElements returns how much more often some unexpected rows have each element than the missing ones, by the index of the array's field.
+func (l *Comparer) surplusElements(sink string, missing, unexpected []string) map[int]compare.Elements {
+	all := map[int]compare.Elements{}
+	add := func(field int, keys []string, sign int) {
+		for _, key := range keys {
+			for element, n := range splitElements(fieldsOfKey(key)[field]) {
+				all[field][element] += sign * n
+			}
+		}
+	}
+	for i, f := range l.fields[sink] {
+		if f.role == compare.Unordered {
+			all[i] = compare.Elements{}
+			add(i, unexpected, 1)
+			add(i, missing, -1)
+		}
+	}
+	return all
+}
+
 // wrongArray describes an array with other elements. It leaves them out, because they may be whole documents.
-func (l *Comparer) wrongArray(path, got, want string) compare.Subject {
+func (l *Comparer) wrongArray(path, got, want string, surplus compare.Elements) compare.Subject {
 	s := compare.Subject{Input: compare.NoInput, Field: path, Role: compare.Unordered}
-	if kind, ids, _ := l.requests.CompareElements(splitElements(want), splitElements(got)); ids != nil {
+	isNoMove := func(element string, _ compare.Subject) bool { return surplus[element] != 0 } // as to the list of another worker
+	if kind, ids, _ := l.requests.CompareElements(splitElements(want), splitElements(got), isNoMove); ids != nil {
 		s.Role, s.Name, s.Means = compare.Listed, ids[0].Name, kind
 	}
 	return s

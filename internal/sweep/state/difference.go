@@ -67,6 +67,7 @@ const maxPaired = 200
 
 // pair takes each unexpected row for a missing one with wrong values, and returns the rows that are left.
 func (l *Comparer) pair(sink string, missing, unexpected []string) (wrong []Difference, restMissing, restUnexpected []string) {
+	surplus := l.surplusElements(sink, missing, unexpected)
 	for number := 0; len(missing) > 0 && len(unexpected) > 0; number++ {
 		s, m := mostAlike(unexpected, missing[:min(len(missing), maxPaired)])
 		got, want := fieldsOfKey(unexpected[s]), fieldsOfKey(missing[m])
@@ -74,7 +75,7 @@ func (l *Comparer) pair(sink string, missing, unexpected []string) (wrong []Diff
 			f, d := l.fields[sink][i], newDifference(compare.WrongValue, sink, missing[m])
 			d.Subject = compare.WrongField(f.path, f.role, shown(got[i]), shown(want[i]))
 			if f.role == compare.Unordered {
-				d.Subject = l.wrongArray(f.path, got[i], want[i])
+				d.Subject = l.wrongArray(f.path, got[i], want[i], surplus[i])
 			}
 			d.IsOfInput = l.links.IsOfInput(sink, d.Subject)
 			d.number, d.found, d.Beside = number, []string{unexpected[s]}, equalValues(want, got)
