@@ -97,7 +97,13 @@ func TestLogOfDeliveriesIsUndecided(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, b := &recording.Recording{Outputs: run("7", 2)}, &baseline.Baseline{Spec: &spec.Spec{Input: input}, Reference: reference}
-	if got := ownTables(r, nil, b, reference.Compare(r.Outputs))[deliveries]; !isSameExcuse(got, asOwnTable(deliveries, hasOnlyReference)) {
+	want := asOwnTable(deliveries, hasOnlyReference)
+	want.advice += "; if its rows are the work, use --expect deliveries=exactly-once"
+	if got := ownTables(r, nil, b, reference.Compare(r.Outputs))[deliveries]; !isSameExcuse(got, want) {
 		t.Errorf("got %+v", got)
+	}
+	b.Spec.Duplicates = map[string]bool{"deliveries": false}
+	if got := ownTables(r, nil, b, reference.Compare(r.Outputs)); got != nil {
+		t.Errorf("with that flag: got %v", got)
 	}
 }
