@@ -39,7 +39,7 @@ func testORM(t *testing.T, server sqlServer, atCustomer, afterOrder string) {
 	})
 	t.Run("an order without its customer", func(t *testing.T) {
 		t.Parallel()
-		wantFinding(t, sweep(t, "guest", "--only", atCustomer), cell.WrongValue, "orders.customer_id", `"SO-1002" (line 2) is empty, and "ann@example.com" without faults`)
+		wantFinding(t, sweep(t, "guest", "--only", atCustomer), cell.WrongValue, "orders.customer_id", `line 2 (number "SO-1002") is empty, and "ann@example.com" without faults`)
 	})
 	t.Run("an order without its lines", func(t *testing.T) {
 		t.Parallel()

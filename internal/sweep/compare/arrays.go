@@ -80,7 +80,8 @@ func (r *Reference) compareArrays(sink string, rows []Record) (all []Difference)
 		got := ArraysIn(TableSink, r.rules.Clock, run.rows[id]...)
 		for _, a := range t.arrays {
 			kind, ids, hasOther := r.rules.Input.CompareElements(a.want[id], got[a.path], func(element string, s Subject) bool {
-				hasMoved := a.inAllRows[element] == inAllRows()[a.path][element] // as to another batch
+				inRow, inTable := got[a.path][element]-a.want[id][element], inAllRows()[a.path][element]-a.inAllRows[element]
+				hasMoved := inRow*inTable <= 0 // as to another batch
 				return !hasMoved && IsOfOneRecord(s)
 			})
 			if hasOther || a.isLog && ids != nil {

@@ -189,6 +189,7 @@ func TestArrays(t *testing.T) {
 			`{"all":[{"id":"o-1","at":"10:02"},{"id":"o-1","at":"10:03"},"o-3"]}`, "duplicated o-1 in t"},
 		{"twice, and another element is gone", "", `["x","o-1","o-3"]`, `["x","o-3","o-1"]`, `["o-1","o-3","o-3"]`, "note on list"},
 		{"in another row", "", usual + `; bob ["o-2"]`, reversed + `; bob ["o-2"]`, `["o-1"]; bob ["o-2","o-3"]`, "note on list; note on list"},
+		{"twice in another row", "", usual + `; bob ["o-2"]`, reversed + `; bob ["o-2"]`, `["o-1"]; bob ["o-2","o-3","o-3"]`, "note on list; note on list"},
 		{"a new element", "", usual, reversed, `["o-1","restart","o-3"]`, "note on list"},
 		{"errors", "errors", usual, reversed, `["o-1","o-3","o-1"]`, "note on errors"},
 		{"attempts", "", `["o-1","o-3",{"attempt":1}]`, `["o-3","o-1",{"attempt":1}]`, `["o-1","o-1","o-3",{"attempt":1}]`, "note on list"},

@@ -111,8 +111,11 @@ func (l *Comparer) surplusElements(sink string, missing, unexpected []string) ma
 // wrongArray describes an array with other elements. It leaves them out, because they may be whole documents.
 func (l *Comparer) wrongArray(path, got, want string, surplus compare.Elements) compare.Subject {
 	s := compare.Subject{Input: compare.NoInput, Field: path, Role: compare.Unordered}
-	isNoMove := func(element string, _ compare.Subject) bool { return surplus[element] != 0 } // as to the list of another worker
-	if kind, ids, _ := l.requests.CompareElements(splitElements(want), splitElements(got), isNoMove); ids != nil {
+	before, now := splitElements(want), splitElements(got)
+	isNoMove := func(element string, _ compare.Subject) bool { // as to the list of another worker
+		return (now[element]-before[element])*surplus[element] > 0
+	}
+	if kind, ids, _ := l.requests.CompareElements(before, now, isNoMove); ids != nil {
 		s.Role, s.Name, s.Means = compare.Listed, ids[0].Name, kind
 	}
 	return s

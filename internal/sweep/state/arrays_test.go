@@ -22,6 +22,7 @@ func TestArrays(t *testing.T) {
 		"JSON":                   {`l={"a":["o-1","o-2"]}`, `l={"a":["o-2","o-1"]}`, `l={"a":["o-2","o-2","o-1"]}`, "l.a duplicated o-2"},
 		"a position by chance":   {`l=["x","o-1","o-2"]`, `l=["x","o-2","o-1"]`, `l=["o-1","x","o-2"]`, ""},
 		"in another row":         {usual + "; l={x}", reversed + "; l={x}", "l={o-1}; l={x,o-2}", "note on l note on l"},
+		"twice in another row":   {usual + "; l={x}", reversed + "; l={x}", "l={o-1}; l={x,o-2,o-2}", "note on l note on l"},
 		"the runs disagree":      {"l={o-2,x}", "l={y,o-2}", "l={o-2,o-2,x}", ""},
 		"errors":                 {"errors={o-1,o-2}", "errors={o-2,o-1}", "errors={o-2,o-1,o-2}", ""},
 		"ignored":                {"skip={o-1,o-2}", "skip={o-2,o-1}", "skip={o-1}", ""},
