@@ -138,7 +138,7 @@ func CalibrateApplication(learned *Baseline, x, y *recording.Recording) (*Baseli
 	if d, ok := errors.AsType[*compare.Disagreement](err); ok {
 		return nil, withEvidence(applicationDisagreement(d), x, y)
 	}
-	a := &Application{Requests: s.RequestFile.Requests, Comparer: comparer, Usual: x, Promise: b.promiseOf, others: &expectedRuns{runs: map[string]*Expected{}}}
+	a := &Application{Requests: s.RequestFile.Requests, Comparer: comparer, Usual: x, Promise: b.PromiseOf, others: &expectedRuns{runs: map[string]*Expected{}}}
 	a.Whole = a.newExpected(x)
 	a.Polled = PolledTables(first.Survey)
 	b.App = a
@@ -191,9 +191,9 @@ func applicationDisagreement(d *compare.Disagreement) error {
 	return fmt.Errorf("two runs without faults disagree about %s: %s\n%s", phrase.PlaceName(d.Sink), d.Detail, phrase.Indent(strings.Join(append(help, phrase.See("two-runs-disagree")), "\n")))
 }
 
-// promiseOf returns what --expect says about a sink. With mayDuplicate, the sink may have the effect of a request twice.
+// PromiseOf returns what --expect says about a sink. With mayDuplicate, the sink may have the effect of a request twice.
 // isStrict is set by --expect TOPIC=exactly-once, which forbids even a second record with the same key and value.
-func (b *Baseline) promiseOf(sink string) (mayDuplicate, isStrict bool) {
+func (b *Baseline) PromiseOf(sink string) (mayDuplicate, isStrict bool) {
 	allowed, isNamed := b.Spec.Duplicates[phrase.UserName(sink)]
 	return b.AllowsDuplicates(sink), isNamed && !allowed
 }

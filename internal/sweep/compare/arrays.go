@@ -47,7 +47,6 @@ func (r *Rules) skipsArray(s *Sink, path string) bool {
 // It lists them in s as compared.
 func (r *Rules) expectArrays(s *Sink, v *values, second []Record) (all []array) {
 	a, b := v.want.arrays(r.Clock), groupRows(second, v.identity).arrays(r.Clock)
-	inAllRows := arraysInAll(TableSink, r.Clock, second)
 	for _, path := range slices.Sorted(maps.Keys(a)) {
 		if len(all) == MaxFields {
 			break
@@ -55,8 +54,14 @@ func (r *Rules) expectArrays(s *Sink, v *values, second []Record) (all []array) 
 		if !r.skipsArray(s, path) || !maps.EqualFunc(a[path], b[path], maps.Equal) {
 			continue
 		}
-		isLog := inAllRows[path].IsLog(path)
-		all = append(all, array{path, a[path], inAllRows[path], isLog})
+		inAllRows := Elements{}
+		for _, found := range a[path] {
+			for element, n := range found {
+				inAllRows[element] += n
+			}
+		}
+		isLog := inAllRows.IsLog(path)
+		all = append(all, array{path, a[path], inAllRows, isLog})
 		if !isLog {
 			s.Skipped = slices.DeleteFunc(s.Skipped, func(f Skipped) bool { return IsInArray(f.Field, path) })
 			s.Fields = append(s.Fields, path)
@@ -102,7 +107,7 @@ func differencesOf(kind Kind, sink string, subjects []Subject) []Difference {
 
 // expectPooled is expectArrays for a sink that is no table. It pools the arrays of all outputs, because a fault changes the batches.
 func (r *Rules) expectPooled(s *Sink, a, b []Record) map[string]Elements {
-	if r.OnlyWords || len(a) > maxMultiset {
+	if r.OnlyWords || len(s.Skipped) == 0 || len(a) > maxMultiset {
 		return nil
 	}
 	want, other := r.pooledArrays(a), r.pooledArrays(b)

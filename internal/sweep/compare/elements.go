@@ -91,7 +91,7 @@ func (e Elements) IsLog(path string) bool {
 	return false
 }
 
-// beyond returns the Elements that e has more often than other, sorted.
+// beyond returns the elements that e has more often than other, sorted.
 func (e Elements) beyond(other Elements) (all []string) {
 	for element, n := range e {
 		if n > other[element] {
@@ -140,5 +140,5 @@ func (x *Index) idIn(element string) (_ Subject, ok bool) {
 		return Subject{}, false
 	}
 	w := slices.MinFunc(ids, func(a, b word) int { return cmp.Compare(a.tier, b.tier) })
-	return Subject{Name: w.text, Input: int(w.input), Shared: w.tier == shared || x.HasEqual(int(w.input))}, true
+	return x.subjectOf(w), true
 }

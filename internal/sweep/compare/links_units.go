@@ -27,10 +27,13 @@ func (s *linkSearch) isDecidedByUnit(at tableColumn) bool {
 	}
 	owners, keys := s.texts(s.a, at.sink, own), s.texts(s.a, at.sink, at.name)
 	var rows []linkedRow
+	isSeen := map[[2]string]bool{} // equal rows have the same units, which may be most of the input
 	for _, i := range s.writtenRows(at.sink) {
-		if keys[i] == "" {
+		pair := [2]string{owners[i], keys[i]}
+		if keys[i] == "" || isSeen[pair] {
 			continue
 		}
+		isSeen[pair] = true
 		units := s.words().havingText(owners[i] + " " + keys[i])
 		if len(units) == 0 {
 			return false // such as a reference to the order before

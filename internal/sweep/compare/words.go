@@ -228,7 +228,8 @@ func (w *words) addUnexpected(t tally, d differences) {
 	}
 }
 
-func (w *words) subjectOf(s wordMatch) Subject {
-	word := &w.index.words[s.word]
-	return Subject{Name: word.text, Input: int(word.input), Shared: word.tier == shared || w.index.HasEqual(int(word.input))}
+func (w *words) subjectOf(s wordMatch) Subject { return w.index.subjectOf(w.index.words[s.word]) }
+
+func (x *Index) subjectOf(w word) Subject {
+	return Subject{Name: w.text, Input: int(w.input), Shared: w.tier == shared || x.HasEqual(int(w.input))}
 }

@@ -84,7 +84,7 @@ func isOnlyCounted(b *baseline.Baseline, sink string) bool {
 
 // mayLogDeliveries reports whether a table may have one row for each delivery of an order, and not for each order.
 func mayLogDeliveries(b *baseline.Baseline, sink string) bool {
-	if mayRepeat, isNamed := b.Spec.Duplicates[phrase.UserName(sink)]; isNamed && !mayRepeat {
+	if _, isStrict := b.PromiseOf(sink); isStrict {
 		return false
 	}
 	return slices.ContainsFunc(b.Reference.Sinks(), func(s compare.Sink) bool { return s.Name == sink && s.OnlyPoints })
