@@ -101,7 +101,8 @@ func TestParseErrors(t *testing.T) {
 		"[" + printed + ",\n" + printed + ",\n":    "line 2: invalid JSON: the text ends too early",
 		"[" + printed + "]\n[" + printed + "]\n":   "line 2: there is more text after the list",
 		"[\n{\"a\":1},\n{\"a\":2},\n{\"a\":\nx}]":  "line 5: invalid JSON: invalid character 'x' looking for beginning of value",
-		"[\n{\"a\":1}\n{\"a\":2}]":                 "line 3: invalid JSON: expected comma after array element",
+		"[\n{\"a\":1}\n{\"a\":2}]":                 "line 3: invalid JSON: invalid character '{' after array element",
+		"{\n\"a\":1}\n{\"a\":\n2,\n}":              "line 5: invalid JSON: invalid character '}' looking for beginning of object key string",
 		"[\n{“a”:1}]":                              "line 2: invalid JSON: unexpected '“'",
 		"{\n\"a\":1}\n}":                           "line 3: invalid JSON: a closing bracket without an opening one",
 		kcat[:len(kcat)-1] + `,"key_schema_id":1}`: "line 1: kcat has turned this record from Avro into JSON: print the topic without -s, to keep its bytes",
@@ -152,6 +153,8 @@ func TestRead(t *testing.T) {
 }
 
 func TestParseBody(t *testing.T) {
+	deep := strings.Repeat("[", 30_000)
+	tooDeep := json.Unmarshal([]byte(deep), new(any)) // its words depend on the version of Go
 	for body, want := range map[string]string{
 		`null`:                                               "",
 		`[{}, {"Value": "a"}]`:                               "null | a",
@@ -178,7 +181,7 @@ func TestParseBody(t *testing.T) {
 		`[{"headers": ["a"]}]`:             "line 1: record 1: invalid headers: " + errHeaders.Error(),
 		`[{"headers": [{"id": "1"}]}]`:     "line 1: record 1: invalid headers: " + errHeaders.Error(),
 		`[{"value": "a", "payload": "b"}]`: `line 1: record 1: both "value" and "payload": want one of them`,
-		strings.Repeat("[", 30_000):        "line 1: invalid JSON: invalid character '[' exceeded max depth",
+		deep:                               "line 1: invalid JSON: " + tooDeep.Error(),
 	} {
 		records, err := ParseBody([]byte(body))
 		got := describe(records)

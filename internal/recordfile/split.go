@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -93,23 +92,27 @@ func splitJSON(s string) (entries []entry, isList bool, err error) {
 		_, _ = d.Token() // the bracket
 	}
 	line, counted := 1, 0 // the line of the byte at offset counted
+	unread := 0           // where the list, or else the next value, begins
 	for d.More() {
 		if len(entries) == MaxRecords {
 			return nil, false, errTooMany
 		}
 		var raw json.RawMessage
 		if err := d.Decode(&raw); err != nil {
-			return nil, false, syntaxError(s, int(d.InputOffset()), err)
+			return nil, false, syntaxError(s, unread, err)
 		}
 		end := int(d.InputOffset())
 		start := end - len(raw)
 		line, counted = line+strings.Count(s[counted:start], "\n"), start
 		entries = append(entries, entry{line, s[start:end]})
+		if !isList {
+			unread = end
+		}
 	}
 	problem := "invalid JSON: a closing bracket without an opening one"
 	if isList {
 		if _, err := d.Token(); err != nil {
-			return nil, false, syntaxError(s, int(d.InputOffset()), err)
+			return nil, false, syntaxError(s, unread, err)
 		}
 		problem = "there is more text after the list"
 	}
@@ -121,24 +124,12 @@ func splitJSON(s string) (entries []entry, isList bool, err error) {
 
 const jsonSpace = " \t\n"
 
-// syntaxError returns the error of a decoder that has read s up to offset.
-func syntaxError(s string, offset int, err error) error {
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return text.ErrorAt(s, len(strings.TrimRight(s, jsonSpace)), "invalid JSON: the text ends too early")
+// syntaxError returns a decoder's error about the value at offset start, with its line.
+func syntaxError(s string, start int, err error) error {
+	if at := text.JSONError(s, start); at != nil {
+		return &text.Error{Line: at.Line, Problem: "invalid JSON: " + at.Problem}
 	}
-	// The offset of a decoder's error leaves out the bytes between the values. A new decoder has read none.
-	offset = len(s) - len(strings.TrimLeft(s[offset:], jsonSpace))
-	again := json.NewDecoder(strings.NewReader(s[offset:])).Decode(new(json.RawMessage))
-	if syntax := (*json.SyntaxError)(nil); errors.As(again, &syntax) && syntax.Error() == err.Error() {
-		offset += int(syntax.Offset) - 1
-	}
-	if rest := []rune(s[offset:min(offset+4, len(s))]); len(rest) > 0 && rest[0] > '~' { // encoding/json names only its first byte
-		if err := text.Check(s[:min(offset+1, len(s))]); err != nil && rest[0] == '\ufffd' {
-			return err
-		}
-		return text.ErrorAt(s, offset, fmt.Sprintf("invalid JSON: unexpected %q", rest[0]))
-	}
-	return text.ErrorAt(s, offset, "invalid JSON: "+err.Error())
+	return fmt.Errorf("invalid JSON: %w", err)
 }
 
 // oneLine returns a line as it is, and JSON of several lines without its indentation.

@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -128,11 +127,11 @@ func isRegular(file string) bool {
 }
 
 func checkJSON(content string) error {
-	err := json.Unmarshal([]byte(content), new(json.RawMessage))
-	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return text.ErrorAt(content, max(int(syntax.Offset)-1, 0), "invalid JSON: "+err.Error()+"; want an Avro schema, a JSON Schema, or a file that ends in .proto")
+	at := text.JSONError(content, 0)
+	if at == nil {
+		return nil
 	}
-	return err
+	return &text.Error{Line: at.Line, Problem: "invalid JSON: " + at.Problem + "; want an Avro schema, a JSON Schema, or a file that ends in .proto"}
 }
 
 // inFile returns err with the file and the line at its beginning.

@@ -74,11 +74,13 @@ func Check(s string) error {
 		case r == 0:
 			return ErrorAt(s, i, "a NUL byte is not text: save the text as UTF-8")
 		case isInvalid(s[i:]):
-			return ErrorAt(s, i, "the text is not UTF-8: save it as UTF-8")
+			return ErrorAt(s, i, notUTF8)
 		}
 	}
 	return nil
 }
+
+const notUTF8 = "the text is not UTF-8: save it as UTF-8"
 
 // isInvalid reports whether s begins with a byte that is not UTF-8. A correctly encoded U+FFFD is valid.
 func isInvalid(s string) bool {

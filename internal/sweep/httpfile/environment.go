@@ -114,11 +114,11 @@ func readEnvironmentFile(path string) (environmentFile, error) {
 		const want = `want JSON such as {"dev": {"host": "localhost"}}`
 		d := json.NewDecoder(strings.NewReader(content))
 		d.UseNumber()
-		err = d.Decode(&f.byName)
-		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-			err = text.ErrorAt(content, max(0, int(syntax.Offset)-1), want)
-		} else if err != nil {
+		if d.Decode(&f.byName) != nil {
 			err = errors.New(want)
+			if at := text.JSONError(content, 0); at != nil {
+				err = &text.Error{Line: at.Line, Problem: want} // its problem may quote a secret
+			}
 		}
 	}
 	if err != nil {

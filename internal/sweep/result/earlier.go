@@ -50,12 +50,12 @@ func parseEarlier(data []byte) (*Result, error) {
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && e.Field != "" {
 		return nil, fmt.Errorf("it is no report of a sweep, because its field %s has a %s", e.Field, e.Value)
 	}
-	syntax, isSyntax := errors.AsType[*json.SyntaxError](err)
+	_, isSyntax := errors.AsType[*json.SyntaxError](err)
 	switch {
 	case strings.TrimSpace(content) == "":
 		return nil, errors.New("it is not JSON: the file is empty")
 	case isSyntax:
-		return nil, fmt.Errorf("it is not JSON: %w", text.ErrorAt(content, max(0, int(syntax.Offset)-1), err.Error()))
+		return nil, fmt.Errorf("it is not JSON: %w", text.JSONError(content, 0))
 	case err != nil || r.Cells == nil || slices.ContainsFunc(r.Cells, func(c CellResult) bool { return c.API == "" || c.Fault == "" || c.Outcome == "" }):
 		return nil, errors.New("it is no report of a sweep")
 	case len(r.Cells) == 0:
