@@ -41,14 +41,9 @@ func (l *memListener) Addr() net.Addr { return l.addr }
 // dial returns when the connection is accepted.
 func (l *memListener) dial() net.Conn {
 	client, server := net.Pipe()
-	l.conns <- halfCloser{server}
+	l.conns <- server
 	return client
 }
-
-// A halfCloser has the CloseWrite of a TCP connection. net/http calls that to end a connection with unread bytes, and Close only half a second later.
-type halfCloser struct{ net.Conn }
-
-func (c halfCloser) CloseWrite() error { return c.Close() }
 
 // serve serves HTTP on a new memListener until the test ends.
 func (h *harness) serve() *memListener {

@@ -35,6 +35,8 @@ func TestMaxConnections(t *testing.T) {
 }
 
 func TestTimeouts(t *testing.T) {
+	// Since Go 1.27, net/http leaves a connection with an unread body open for so long, so that the client can read the response.
+	const linger = 500 * time.Millisecond
 	const header = "POST /faults HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: 10\r\n"
 	for _, c := range []struct {
 		name, sent string
@@ -50,7 +52,7 @@ func TestTimeouts(t *testing.T) {
 				conn := l.dial()
 				go fmt.Fprint(conn, c.sent)
 				io.Copy(io.Discard, conn) //nolint:errcheck // it ends when the server closes the connection
-				if took := time.Since(start); took.Round(time.Second) != c.want {
+				if took := time.Since(start); took < c.want || took > c.want+linger {
 					t.Errorf("the connection was closed after %v, want %v", took, c.want)
 				}
 			})
