@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -118,8 +119,8 @@ func SweepCommand(t TB, p Program, options ...SweepOption) {
 		t.Fatalf("fencepost: %v", err)
 		return
 	}
-	for i, f := range swept.Findings {
-		swept.Findings[i].Repeat = fmt.Sprintf("fencepost.SweepOnly(%q)", f.Cells[0])
+	for i := range swept.Findings {
+		swept.Findings[i].Repeat = repeatInGo(swept.RepeatOf(&swept.Findings[i]))
 	}
 	if p.Report != "" {
 		if err := report.WriteFile(p.Report, swept); err != nil {
@@ -258,4 +259,17 @@ func launcher(options []Option) func(stage.Launch) (play.Broker, error) {
 	return func(l stage.Launch) (play.Broker, error) {
 		return startRun(l, append([]Option{Seed(sweep.DefaultSeed)}, options...)...)
 	}
+}
+
+// repeatInGo returns the options of a sweep that repeats a finding.
+func repeatInGo(repeat result.Repeat) string {
+	var names []string
+	for _, name := range repeat.Only {
+		names = append(names, strconv.Quote(name))
+	}
+	options := "fencepost.SweepOnly(" + strings.Join(names, ", ") + ")"
+	if repeat.ForbidsBlocked {
+		options += `, and Forbid: []string{"blocked"} in the Program`
+	}
+	return options
 }

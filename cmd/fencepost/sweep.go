@@ -250,7 +250,7 @@ func (f *sweepFlags) sweep(cmd *cobra.Command, args []string) error {
 	result, err := sweep.Run(ctx, o)
 	p.clear()
 	for i := range result.Findings {
-		words := f.repeatCommand(cmd.Flags(), args, result, result.Cell(&result.Findings[i]))
+		words := f.repeatCommand(cmd.Flags(), args, result, &result.Findings[i])
 		result.Findings[i].Repeat = text.ShellLine(result.RedactCommand(words)...)
 	}
 	return f.conclude(cmd, result, err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/spf13/pflag"
 )
@@ -13,13 +14,14 @@ import (
 // notRepeated are the flags that choose cells or say where the report goes.
 var notRepeated = []string{"only", "allow", "shard", "output", "report", "progress", "exit-on-eof", "forbid", "fail-fast", "quick", "baseline", "verbose"}
 
-// repeatCommand returns the command that repeats a cell: a sweep of this cell if outputs are compared, otherwise a
-// single run with its rule.
-func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *result.Result, c *result.CellResult) []string {
+// repeatCommand returns the command that repeats a finding: a sweep of some of its cells if outputs are compared, otherwise a
+// single run with the rule of its first cell.
+func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *result.Result, finding *result.Finding) []string {
+	c := r.Cell(finding)
 	isCompared := len(r.Compared) > 0 && (f.program.Managed() || c.Problems[0].Verdict == "")
 	needsSweep := f.program.Requests != "" || len(f.program.Processes) > 0 || f.program.Confine // a single run lacks these flags
 	if isCompared || needsSweep || f.hasSection || r.Attached {
-		words := slices.Concat([]string{"fencepost", "sweep", "--only", c.Name()}, givenFlags(flags, notRepeated...))
+		words := slices.Concat([]string{"fencepost", "sweep"}, repeatFlags(r.RepeatOf(finding)), givenFlags(flags, notRepeated...))
 		if len(args) > 0 {
 			words = slices.Concat(words, []string{"--"}, args)
 		}
@@ -32,6 +34,16 @@ func (f *sweepFlags) repeatCommand(flags *pflag.FlagSet, args []string, r *resul
 		}
 	}
 	return slices.Concat(words, []string{"--fault", c.Rule, "--"}, args)
+}
+
+func repeatFlags(repeat result.Repeat) (words []string) {
+	for _, name := range repeat.Only {
+		words = append(words, "--only", name)
+	}
+	if repeat.ForbidsBlocked {
+		words = append(words, "--forbid", note.Blocked)
+	}
+	return words
 }
 
 // givenFlags returns the flags of the command line, without passwords.

@@ -38,7 +38,7 @@ func TestReadModel(t *testing.T) {
 		if len(r.Findings) != 1 || r.Broken != 2 {
 			t.Fatalf("%d cells break, with %d findings; want one finding for the INSERT and the DELETE", r.Broken, len(r.Findings))
 		}
-		wantFinding(t, r, cell.Lost, "retry the record or exit") // either cell may stand for it
+		wantFinding(t, r, cell.Lost, "do not commit past a record whose work has failed") // either cell may stand for it
 		if c := r.Cells[0]; c.Outcome != cell.Lost || !strings.Contains(c.Report, "line 2") {
 			t.Errorf("%s has not lost line 2:\n%s", c.Name(), c.Report)
 		}

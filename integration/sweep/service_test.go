@@ -151,7 +151,7 @@ func TestServiceBugs(t *testing.T) {
 		{"buffer", "keeps-revoked", "fetch/after/rebalance/first", nil, cell.Duplicated, "o-01", "when partitions are revoked"},
 		{"buffer", "no-shutdown-hook", "fetch/after/sigterm/first", nil, cell.Duplicated, "o-01", "on SIGTERM"},
 		{"ledger", "latest", "start/before/backlog/first", nil, cell.Lost, "o-01", "auto.offset.reset=earliest"},
-		{"ledger", "skips-failures", "input/before/disturb/first", disturb, cell.Lost, "o-05", "do not commit past it"},
+		{"ledger", "skips-failures", "input/before/disturb/first", disturb, cell.Lost, "o-05", "do not commit past a record"},
 		{"guarded", "no-idempotence", "produce/after/crash/first", threeBrokers, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
 		{"relay", "no-idempotence", "produce/after/move/first", threeBrokers, cell.Duplicated, "o-01", "remove kgo.DisableIdempotentWrite"},
 		{"ledger", "reads-aborted", "input/before/aborted/first", nil, cell.Unexpected, "o-07", "read_committed"},
@@ -163,7 +163,7 @@ func TestServiceBugs(t *testing.T) {
 		{"ledger", "commits-first", "offset_commit/after/ahead/first", nil, cell.Lost, "o-02", "only after the effect is stored"}, // at o-01, --effects still fails
 		{"batch", "skips-the-rest", "input/before/tombstone/first", nil, cell.Lost, "o-02", "go on with the rest of the batch"},
 		{"batch", "skips-the-rest", "input/before/garbage/first", nil, cell.Lost, "o-12", "go on with the rest of the batch"},
-		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, "o-01", "do not commit past it"},
+		{"token", "skips-without-token", "start/before/disturb/first", disturb, cell.Lost, "o-01", "do not commit past a record"},
 		{"forward", "retries-later", "produce/before/fatal/first", []string{"--ordered"}, cell.Reordered, "o-01", "hold the later records of its key back"},
 		{"reminder", "timers-in-memory", "offset_commit/after/kill/first", []string{"--wait", "5s"}, cell.Lost, "o-01", "only after the output is acknowledged"},
 	} {

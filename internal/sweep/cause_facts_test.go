@@ -54,7 +54,7 @@ func TestFalseCauses(t *testing.T) {
 					r.Survey.Criteria.Expect = verdict.PromiseAtLeastOnce
 				}
 			}},
-		{name: "a dead letter that was tried", sweep: recordedSweep{design: "sql-patient", bug: "gives-up", schema: billing}, want: `false: "write a dead letter"`,
+		{name: "a dead letter that was tried", sweep: recordedSweep{design: "sql-patient", bug: "gives-up", schema: billing}, advice: "write a dead letter", want: `false: "write a dead letter"`,
 			falsify: func(r *recording.Recording) {
 				r.Trace.Errors, r.Trace.Unknown = []trace.BrokerError{{Topic: "dlq"}}, map[string]bool{"dlq": true}
 			}},

@@ -37,6 +37,9 @@ func (o *Options) cellNames(b *baseline.Baseline) (names []string) {
 	return names
 }
 
+// sweepAgain is for a "repeat with" whose cells are gone.
+const sweepAgain = "if a fix has removed the cell, sweep again without --only"
+
 // plan returns the trials to run, and what is left out. Only a shard may have no trial.
 func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.Untried, err error) {
 	profile, w := &b.Profile, b.Profile.Workload
@@ -54,14 +57,17 @@ func (o *Options) plan(b *baseline.Baseline) (chosen []cell.Trial, left []cell.U
 		for i := range chosen {
 			chosen[i].MayKill = o.expectsKills(profile, chosen[i].Cell)
 		}
-		return chosen, slices.Concat(left, o.unmatched(all), o.leftOut(b, all, chosen)), nil
+		return chosen, slices.Concat(left, o.leftOut(b, all, chosen)), nil
 	}
 	if pattern, ok := o.atAnyPosition(all); ok {
-		return nil, nil, fmt.Errorf("no cell to run: the program has that fault only at another position, as after a change of its calls; use --only %s", text.ShellWord(pattern))
+		return nil, nil, fmt.Errorf("no cell to run: the program has that fault only at another position, as after a change of its calls; sweep again without --only, or use --only %s", text.ShellWord(pattern))
 	}
 	hint := ""
 	if b.Program == spec.Ends && slices.ContainsFunc(faults.PossibleServiceTrials(w.Brokers, w.Upstream), includesService) && len(o.Only) > 0 {
 		hint = "; the cells of a service need --service"
+	}
+	if len(o.Only) > 0 {
+		hint += "; " + sweepAgain
 	}
 	for _, u := range result.MergeReasons(result.WithoutGivenFlags(b.Spec, left)) {
 		hint += fmt.Sprintf("\n  not tried: %s: %s", u.What, strings.TrimSpace(u.Why+" "+u.Flag))

@@ -15,7 +15,7 @@ func TestSavedMemory(t *testing.T) {
 		{design: "memory-filter", input: input, schema: billing, only: list{"resent"}, outcome: cell.ExactlyOnce},
 		{design: "memory-shortcut", input: input, schema: billing + " memory.sql", only: list{"resent"}, outcome: cell.ExactlyOnce},
 		{
-			design: "sql-balance", bug: "no-inbox", as: "resent-amount", input: input, schema: billing, only: list{"resent"}, outcome: cell.ExactlyOnce,
+			design: "sql-balance", bug: "no-inbox", as: "resent-amount", input: input, schema: billing, only: list{"resent"}, outcome: cell.Duplicated,
 			says: list{`has a second effect in table "accounts"`},
 		},
 		{

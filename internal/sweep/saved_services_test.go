@@ -43,8 +43,8 @@ func TestSavedLosses(t *testing.T) {
 	t.Parallel()
 	checkSweeps(t, each(cell.Lost, []recordedSweep{
 		{design: "ledger", bug: "filters-and-commits-first", effects: true, only: list{"offset_commit/after/kill/first"}, says: list{"o-03", "only after the effect is stored"}},
-		{design: "ledger", bug: "skips-failures", effects: true, with: disturbs, only: list{"input/before/disturb/first"}, says: list{"do not commit past it"}},
-		{design: "token", bug: "skips-without-token", effects: true, with: disturbs, only: list{"start/before/disturb/first"}, says: list{"o-01", "do not commit past it"}},
+		{design: "ledger", bug: "skips-failures", effects: true, with: disturbs, only: list{"input/before/disturb/first"}, says: list{"do not commit past a record"}},
+		{design: "token", bug: "skips-without-token", effects: true, with: disturbs, only: list{"start/before/disturb/first"}, says: list{"o-01", "do not commit past a record"}},
 		{design: "relay", bug: "forgets-audit", only: list{"produce/before/fatal/first-in-audit"}, says: list{"o-01", "do not commit past a failure"}},
 		{design: "relay", bug: "does-not-wait", only: list{"produce/before/kill/first"}, says: list{"o-01", "only after the output is acknowledged"}},
 		{design: "position", bug: "ignores-errors", effects: true, with: waits(time.Second), only: list{"produce/before/fatal/first"}, says: list{"o-01", "wait for the result of each send"}},

@@ -12,6 +12,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/httpfile"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 	"github.com/fencepostmq/fencepost/internal/sweep/result"
 	"github.com/fencepostmq/fencepost/internal/sweep/spec"
 	"github.com/fencepostmq/fencepost/internal/text"
@@ -112,13 +113,10 @@ func (s Selection) choose(plan, possible []cell.Trial, includes func(cell.Trial)
 }
 
 // unmatched returns the patterns of Only for which a plan has no cell.
-func (s Selection) unmatched(plan []cell.Trial) (all []cell.Untried) {
-	for _, pattern := range s.Only {
-		if !slices.ContainsFunc(plan, func(t cell.Trial) bool { return t.Matches(pattern) }) {
-			all = append(all, cell.Untried{What: "--only " + text.ShellWord(pattern), Why: "the program has no such cell"})
-		}
-	}
-	return all
+func (s Selection) unmatched(plan []cell.Trial) []string {
+	return lists.Filter(s.Only, func(pattern string) bool {
+		return !slices.ContainsFunc(plan, func(t cell.Trial) bool { return t.Matches(pattern) })
+	})
 }
 
 // atAnyPosition returns a pattern of Only without its position, if only the position keeps it from matching. For example, a fix adds

@@ -169,10 +169,13 @@ func run(ctx context.Context, o Options, r *result.Result) (err error) {
 // conclude sets what the chosen trials cover, and what the sweep has left out.
 func (o *Options) conclude(r *result.Result, b *baseline.Baseline, chosen []cell.Trial, left []cell.Untried, topics *result.TopicUse) {
 	plan := result.Plan{Chosen: chosen}
+	plan.All, _ = o.allTrials(b)
 	if b.Program.KeepsRunning() {
-		plan.All, _ = o.allTrials(b)
 		plan.ByDefault = slices.DeleteFunc(slices.Clone(plan.All), func(t cell.Trial) bool { return !Selection{}.includesService(&b.Profile, t) })
 	}
 	left = append(left, r.SetCoverage(b, plan, topics)...)
+	for _, pattern := range o.unmatched(plan.All) {
+		r.Untested = append(r.Untested, "--only "+text.ShellWord(pattern)+" matches no cell of the program; "+sweepAgain)
+	}
 	r.Conclude(b, left, o.Forbid)
 }

@@ -143,7 +143,7 @@ func (e *Evidence) givesUp() *Cause {
 	}
 	return &Cause{
 		Text: e.Missing() + ", and committed after several attempts had failed", Mistake: CommitsPastFailure, Mark: "after the last attempt",
-		Advice: "retry with a backoff and without a limit, or exit or write a dead letter after the last attempt",
+		Advice: "do not commit the record after the last attempt",
 	}
 }
 

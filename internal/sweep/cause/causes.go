@@ -29,6 +29,7 @@ type Cause struct {
 	Mistake Mistake // "" if the cause is unknown
 	Process string  // that has to change
 	Reach   Reach
+	Retries bool       // the advice leads to a retry, although not every cure of the Mistake does
 	Mark    string     // of the commit in the timeline
 	Note    *note.Note // that the finding becomes
 }
@@ -314,7 +315,7 @@ func (e *Evidence) CauseOfDifference() *Cause {
 	case e.Finding.Kind == compare.WrongValue && (e.Shown == compare.WrongValue || isWrittenAfterFailure(e.Path, e.Usual) || wentOnAfterFailure):
 		return &Cause{
 			Text: "another value in " + sink + ", after a call or a write had failed", Mistake: GoesOnWrongly,
-			Advice: "after a failure, work the record out again from its input, or exit: do not go on with a default, or with what the failed attempt has left",
+			Advice: "after a failure, work the record out again from its input: do not go on with a default, or with what the failed attempt has left",
 		}
 	case e.Finding.Kind == compare.WrongValue && e.isReadAgain() && !e.isWrittenOnlyAtFirst():
 		return &Cause{Text: "another value in " + sink + ", after input was read again"}

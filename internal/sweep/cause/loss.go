@@ -79,7 +79,7 @@ func (e *Evidence) droppedAtFailure() *Cause {
 	}
 	return &Cause{
 		Text: e.Missing() + ", and not written again after a call had failed", Mistake: CommitsPastFailure,
-		Advice: "retry the record or exit, and do not store a position past it",
+		Advice: "do not store a position past a record whose work has failed",
 	}
 }
 
@@ -234,7 +234,7 @@ const (
 
 // GivesUp returns the cause of a loss in an outage, without its text. It is nil if the program has not tried again until a time.
 func GivesUp(r *recording.Recording, until float64) *Cause {
-	if r.Cell.Fault != cell.Outage {
+	if r.Cell.Fault != cell.Outage && r.Cell.Fault != cell.SigtermInOutage {
 		return nil
 	}
 	attempts := mostFailures(lists.Filter(r.Acts, func(a trace.Act) bool { return a.Seconds <= until }))
@@ -243,7 +243,7 @@ func GivesUp(r *recording.Recording, until float64) *Cause {
 	}
 	c := &Cause{
 		Mistake: CommitsPastFailure, Reach: AtThisFault, Mark: "after the last attempt",
-		Advice: "an outage outlasts a few attempts: retry with a backoff and without a limit, or exit or write a dead letter after the last one",
+		Advice: "an outage outlasts a few attempts, so do not commit the record after the last one",
 	}
 	if attempts%springAttempts == 0 {
 		c.Advice += ". Spring Kafka skips a record after ten attempts, unless its DefaultErrorHandler has a BackOff without a limit or a DeadLetterPublishingRecoverer"
@@ -267,7 +267,8 @@ func mostFailures(acts []trace.Act) (most int) {
 // DropsBatchAdvice is for a consumer that loses good records together with a bad one.
 const DropsBatchAdvice = "handle the error of each record on its own: skip the bad one or send it to a dead letter topic, and go on with the rest of the batch"
 
-const RetryOrExit = "retry the record or exit, and do not commit past it"
+// DoNotSkip is for a consumer that goes on after a failed call.
+const DoNotSkip = "do not commit past a record whose work has failed"
 
 // causeOfLoss returns the first cause that fits a lost record. It gives advice only for a mistake that the run shows.
 func (e *Evidence) causeOfLoss() *Cause {
@@ -307,7 +308,7 @@ func (e *Evidence) afterFailure() *Cause {
 	case writeFailed && e.IsInTopic():
 		return e.wentOn()
 	case callFailed:
-		return cmp.Or(e.givesUp(), e.committedBeforeRetry(), &Cause{Text: e.Missing() + ", and committed after a call had failed", Mistake: CommitsPastFailure, Mark: "after the failure", Advice: RetryOrExit})
+		return cmp.Or(e.givesUp(), e.committedBeforeRetry(), &Cause{Text: e.Missing() + ", and committed after a call had failed", Mistake: CommitsPastFailure, Mark: "after the failure", Advice: DoNotSkip})
 	case e.relayWentOn():
 		return &Cause{
 			Text: e.Missing() + ", and not written again after its write had failed", Mistake: RelayDrops, Process: e.writer(),
@@ -393,4 +394,4 @@ func (e *Evidence) committedEarly() *Cause {
 }
 
 // DeadlockAdvice is for a consumer that skips a record after a deadlock.
-const DeadlockAdvice = "a deadlock is no fault of the record: roll back and repeat the whole transaction, or exit"
+const DeadlockAdvice = "a deadlock is no fault of the record: roll back and repeat the whole transaction"

@@ -7,6 +7,7 @@ type Mistake string
 const (
 	CommitsEarly       Mistake = "commits-early"
 	CommitsPastFailure Mistake = "commits-past-failure"
+	CommitsAtShutdown  Mistake = "commits-at-shutdown"
 	CommitsRetryEarly  Mistake = "commits-retry-early"
 	CommitsOneShort    Mistake = "commits-one-short"
 	KeepsPosition      Mistake = "keeps-position"
@@ -67,4 +68,5 @@ const (
 	Everywhere
 	InTopics    // and in no store
 	AtThisFault // only
+	AtShutdown  // only, during this fault
 )

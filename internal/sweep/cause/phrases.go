@@ -4,6 +4,7 @@ package cause
 var phrases = map[Mistake]string{
 	CommitsEarly:       "commits offsets before the work is stored",
 	CommitsPastFailure: "goes on after a failed call or write",
+	CommitsAtShutdown:  "commits a failed record when it shuts down",
 	CommitsRetryEarly:  "commits in a retry topic before the retry is done",
 	CommitsOneShort:    "commits one offset too low",
 	BeginsLate:         "begins to read after records that it has not handled",

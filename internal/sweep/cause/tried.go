@@ -3,40 +3,19 @@ package cause
 import (
 	"fmt"
 	"math"
-	"slices"
 
-	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
-	"github.com/fencepostmq/fencepost/internal/sweep/naming"
-	"github.com/fencepostmq/fencepost/internal/sweep/phrase"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/story"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
-	"github.com/fencepostmq/fencepost/internal/text"
 )
 
 // This file says where an attempt of the program has fallen short, so that the advice is not what the program does already.
 
-// exitIfAllFails is for a program that is seen to set a failed record aside, in vain.
-const exitIfAllFails = "wait until a failed record is set aside; if that fails, retry without a limit or exit, and do not commit past it"
+// awaitSetAside is for a program that is seen to set a failed record aside, in vain.
+const awaitSetAside = "wait until a failed record is set aside, and do not commit past it if that fails"
 
 func afterFact(fact, advice string) string { return "after the fault, " + fact + ". Also, " + advice }
-
-// AdviceForMissingTopic returns the advice for a loss if the program has asked for a topic in vain, after a failure, or "".
-func AdviceForMissingTopic(r *recording.Recording, b *baseline.Baseline, failed, committed float64) string {
-	i := slices.IndexFunc(r.Trace.Errors, func(e trace.BrokerError) bool {
-		if !r.Trace.Unknown[e.Topic] || e.Seconds < failed {
-			return false
-		}
-		// A dead letter that is not awaited may follow the commit. But a restart asks for the same topics as any start.
-		return e.Seconds <= committed || !slices.Contains(b.Survey.Unknown, naming.PlainName(e.Topic, r.Name))
-	})
-	if i < 0 {
-		return ""
-	}
-	topic := naming.PlainName(r.Trace.Errors[i].Topic, r.Name)
-	return afterFact("the program asked for the topic "+phrase.Quote(topic)+", which does not exist: if it does in production, add --topic "+text.ShellWord(topic), exitIfAllFails)
-}
 
 // adviceForFailedRemedy returns the advice for a record that was committed past a failure although the program has tried to save it, or "".
 func (e *Evidence) adviceForFailedRemedy() string {
@@ -59,12 +38,12 @@ func (e *Evidence) adviceForFailedRemedy() string {
 		return isLater(s) && s.Writes && !s.Applied && !s.IsLike(failure) && e.isUnusual(s)
 	}
 	if aside := e.Path.Find(isFailedAside); aside != nil {
-		return afterFact(e.quote(aside)+" failed, too ("+aside.Result()+")", exitIfAllFails)
+		return afterFact(e.quote(aside)+" failed, too ("+aside.Result()+")", awaitSetAside)
 	}
 	// A retry fails for a reason of its own, as in a transaction that the first error has aborted.
 	if retry := e.Path.Find(func(s *story.Step) bool { return isLater(s) && s.Fault == "" && s.Error != "" }); retry != nil {
 		return afterFact(e.quote(retry)+" failed, too ("+retry.Result()+"). The sweep has not injected that error, so remove its cause",
-			"exit if the last attempt fails, and do not commit past the record")
+			"do not commit past the record")
 	}
 	return ""
 }
@@ -119,14 +98,14 @@ func (e *Evidence) describeDeciding(first, again *story.Step) string {
 
 // DeadLetterAdvice is for a program that has committed a record after the write of its dead letter to a sink had failed.
 func DeadLetterAdvice(r *recording.Recording, sink string) string {
-	const wait = "wait for the result of the dead letter's write; if it fails, retry it or exit, and do not commit past the record"
+	const wait = "wait for the result of the dead letter's write, and do not commit past the record if it fails"
 	isSink := recording.WritesTo(sink, r.Name)
 	failed := lists.Filter(r.Acts, func(a trace.Act) bool { return isSink(&a) && !a.Applied })
 	switch {
 	case len(failed) > 0 && failed[0].NoAck:
 		return "set acks=all for the dead letter: it is sent with acks=0, so the program never learns that the write has failed. Then make sure that a failure keeps the record from being committed"
 	case len(failed) > 1:
-		return "the program repeats the dead letter's write, but goes on when that fails, too: exit then, and do not commit past the record"
+		return "the program repeats the dead letter's write, but goes on when that fails, too: do not commit past the record"
 	}
 	return wait
 }

@@ -58,6 +58,8 @@ const (
 	Replay     = "replay"
 	Deadlock   = "deadlock"
 	KeyOrder   = "order"
+
+	SigtermInOutage = "sigterm-in-outage"
 )
 
 // The positions of cells.
@@ -72,6 +74,13 @@ const (
 
 func New(api, phase, fault, position, rule string) Cell {
 	return Cell{API: api, Phase: phase, Fault: fault, Position: position, Rule: rule}.withDeprecated()
+}
+
+// WithFault returns the cell that has another fault in the same process, and at the same position. It has no rule.
+func (c Cell) WithFault(api, phase, fault string) Cell {
+	other := New(api, phase, fault, c.Position, "")
+	other.Process, other.Request, other.Kind = c.Process, c.Request, c.Kind
+	return other
 }
 
 // Name returns api/phase/fault/position, such as produce/after/disconnect/each. The name of a process comes first, as in relay:produce/after/kill/first.

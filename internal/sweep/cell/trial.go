@@ -116,7 +116,20 @@ func (pr *Profile) AcknowledgeTarget() Target {
 }
 
 func (pr *Profile) CommitTargets() []Target {
-	return []Target{{"offset_commit", "", pr.Commits}, {"txn_offset_commit", "", pr.TxnCommits}, {"end_txn", "", pr.TxnEnds}, pr.AcknowledgeTarget()}
+	return append(pr.CoordinatorTargets(), pr.AcknowledgeTarget())
+}
+
+// CoordinatorTargets returns the commits that go to a coordinator.
+func (pr *Profile) CoordinatorTargets() []Target {
+	return []Target{{"offset_commit", "", pr.Commits}, {"txn_offset_commit", "", pr.TxnCommits}, {"end_txn", "", pr.TxnEnds}}
+}
+
+// FetchTarget returns the first Fetch of a consumer that has got input. The first fetches are empty, so it is the first from an offset above 0.
+func (pr *Profile) FetchTarget() Target {
+	if pr.Records == 0 || len(pr.Inputs) == 0 || pr.IsShareConsumer() {
+		return Target{}
+	}
+	return Target{"fetch", fmt.Sprintf("%s offset=1..%d", TopicCondition(pr.Inputs), pr.Records), 1}
 }
 
 // MaxOwnCells is the number of output topics that get cells of their own.

@@ -28,7 +28,7 @@ func badInputFault(name string, value []byte) *Fault {
 	what := cell.BadRecords[name]
 	return &Fault{
 		Name: name, Moment: "the input had " + what, Tried: "bad input", Class: cell.ClassBadInput,
-		Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses,
+		Aim: shortfall.Aim{Goal: pace.PastBadRecord, Compare: lostByWords}, Slow: true, Lenient: always, Breaks: losses, TestsRetries: true,
 		AtRequest: &AtRequest{Moment: cell.TheProcess + " got " + what + " before a good one", Cells: badRecordCells(name), Before: func(q *play.RequestPlayer) { q.InjectBad(value) }},
 		Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 			switch {

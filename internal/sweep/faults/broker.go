@@ -15,7 +15,7 @@ import (
 const failedWrites = "writes that fail or lose their response"
 
 var fatalFault = &Fault{
-	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playRule,
+	Name: cell.Fatal, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Verb: "met", Moment: "a fatal error {}", Tried: failedWrites, Applies: produces, Script: playAbortingRule,
 	AtRequest: &AtRequest{Moment: "a Produce of " + cell.TheProcess + " got a fatal error", Cells: cell.AtProduce(cell.NewHit(cell.Before, cell.Fatal, cell.Action(cell.FatalError.Produce), cell.FirstAttempt))},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 		action := cell.Action(cell.FatalError.Produce)
@@ -46,7 +46,6 @@ var outageFault = &Fault{
 const (
 	FailedBrokers = "brokers that crash"
 	lostBatch     = "a batch that is lost with its leader"
-	movedLeaders  = "leaders that move"
 )
 
 var loseFault = &Fault{
@@ -87,30 +86,19 @@ var crashFault = &Fault{
 		},
 	},
 	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return atCluster(profile, cell.Crash), whyOneBroker(profile, FailedBrokers, false)
-	},
-}
-
-var moveFault = &Fault{
-	Name: cell.Move, Class: cell.ClassFailure, Needs: cell.NeedsWrite, Moment: "a leader or coordinator moved {}", Tried: movedLeaders, Script: playRule,
-	// With one broker, the entry of crash names the flag.
-	Applies: func(profile *cell.Profile) bool { return profile.Brokers > 1 && writesToBroker(profile) },
-	Cells: func(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
-		return atCluster(profile, cell.Move), whyOneBroker(profile, movedLeaders, true)
+		targets := append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...)
+		return atCluster(profile, cell.Crash, targets...), whyOneBroker(profile, FailedBrokers, false)
 	},
 }
 
 // atCluster returns the cells of a fault that needs several brokers.
 // It returns none if the cluster does not allow the fault. A crash or a move has the same action at a coordinator as at a Produce.
-func atCluster(profile *cell.Profile, name string) (all []cell.Trial) {
+func atCluster(profile *cell.Profile, name string, targets ...cell.Target) (all []cell.Trial) {
 	for _, f := range cell.ClusterFaults(profile.Workload) {
 		if f.Name != name {
 			continue
 		}
-		for _, t := range append([]cell.Target{profile.ProduceTarget()}, profile.CommitTargets()...) {
-			if name == cell.Move && t.Api == "share_acknowledge" {
-				continue // a share group has no coordinator for its acknowledgements, and their rules name no partitions
-			}
+		for _, t := range targets {
 			all = append(all, profile.Trials(t, cell.After, name, cell.Action(f.Produce))...)
 		}
 	}
@@ -122,6 +110,13 @@ func playRule(p *play.Player) {
 	p.Begin()
 	awaitRule(p, func(*stage.Snapshot) bool { return false })
 	p.Finish()
+}
+
+// playAbortingRule is playRule for a rule that makes a transactional program abort. If the program does not seek back then,
+// only its next commit loses the records. The rest of the input may end in a second abort, so one record is kept back for that commit.
+func playAbortingRule(p *play.Player) {
+	p.KeepsLastRecord = p.Base.Profile.TxnCommits > 0
+	playRule(p)
 }
 
 // awaitRule feeds input so that the cell's fault rule can fire. A usual cell then waits until the rule has fired, or no longer seems to,

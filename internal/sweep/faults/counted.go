@@ -32,6 +32,8 @@ var nouns = map[string]Noun{
 	faultAborted:  {"an aborted input record", "aborted input records"},
 	faultDisturb:  {"a run with --disturb", "runs with --disturb"},
 	cell.KeyOrder: {"a check of the order", "checks of the order"},
+
+	cell.SigtermInOutage: {"SIGTERM in an outage", "SIGTERMs in outages"},
 }
 
 var nounsOfClasses = map[cell.FaultClass]Noun{

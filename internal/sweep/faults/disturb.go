@@ -33,7 +33,7 @@ var disturbFault = &Fault{
 		if e.Rec.Life(e.Commit.Life).End != "" {
 			return nil // the process of the commit has ended, so its end may have caused the loss
 		}
-		return &cause.Cause{Text: e.Missing() + ", and committed although a dependency was broken", Mistake: cause.CommitsPastFailure, Advice: cause.RetryOrExit}
+		return &cause.Cause{Text: e.Missing() + ", and committed although a dependency was broken", Mistake: cause.CommitsPastFailure, Advice: cause.DoNotSkip}
 	},
 }
 

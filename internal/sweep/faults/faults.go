@@ -30,9 +30,12 @@ var table = []*Fault{
 	partitionErrorFault,
 	endTxnErrorFault,
 	endTxnDisconnectFault,
+	rejectedCommitFault,
 	loseFault,
 	crashFault,
 	moveFault,
+	moveCoordinatorFault,
+	moveInputFault,
 	rebalanceFault,
 	sigtermFault,
 	backlogFault,
@@ -54,6 +57,7 @@ var table = []*Fault{
 	unavailableFault,
 	responseFault,
 	callOutageFault,
+	outageSigtermFault,
 	deadlockFault,
 	midPollFault,
 	retryTopicFault,
@@ -99,10 +103,15 @@ type Fault struct {
 	// Lenient reports whether a cell must not surprise a user whose sweep passes without it: what allows or skips a kill covers it, in front of
 	// a real cluster it runs only on request, and it is not reached if it cannot be set up. It may be nil.
 	Lenient func(cell.Cell) bool
+	// Parts returns the plainer cells that fail a program in the same way as a lenient one. What allows or skips one of them covers that cell, too,
+	// and so does a bug that an earlier report has after its class of fault. It may be nil.
+	Parts func(cell.Cell) []cell.Cell
 	// Breaks has the outcomes that break a lenient cell. If it is nil, all may.
 	Breaks []cell.Outcome
 	// MayGiveUp says that a correct program may give the record up, as when the fault outlasts its retries. So --forbid does not count what its cells show.
 	MayGiveUp bool
+	// TestsRetries says that a cell finds the mistakes of a program that has learned to retry, such as retrying a bad record for ever.
+	TestsRetries bool
 	// OnRequest reports whether the cells run only if a pattern names the fault. It may be nil.
 	OnRequest func(*cell.Profile) bool
 	// Follows reports whether the run of another cell calls for the cells of this fault. Only then do they run, after all others, unless a

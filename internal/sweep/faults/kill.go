@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -30,11 +29,7 @@ func killCells(profile *cell.Profile) (all []cell.Trial, _ []cell.Untried) {
 	for _, t := range profile.CommitTargets() {
 		all = slices.Concat(all, profile.Trials(t, cell.Before, cell.Kill, "kill"), profile.Trials(t, cell.After, cell.Kill, "kill"))
 	}
-	if profile.Records > 0 && len(profile.Inputs) > 0 && !profile.IsShareConsumer() {
-		// The first fetches are empty. The program has got records once it fetches from an offset above 0.
-		fetches := cell.NewTarget("fetch", fmt.Sprintf("%s offset=1..%d", cell.TopicCondition(profile.Inputs), profile.Records), 1)
-		all = append(all, profile.Trials(fetches, cell.After, cell.Kill, "kill")...)
-	}
+	all = append(all, profile.Trials(profile.FetchTarget(), cell.After, cell.Kill, "kill")...)
 	atWrites := profile.AtCalls(cell.After, cell.Kill, cell.Hold, isWrite)
 	return slices.Concat(all, profile.InEachTopic(cell.Kill, killInFlight), atWrites), nil
 }

@@ -1,8 +1,6 @@
 package faults
 
 import (
-	"slices"
-
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
 	"github.com/fencepostmq/fencepost/internal/sweep/lists"
@@ -18,7 +16,7 @@ const midPollTried = "a write that fails in a full poll"
 // partition comes first.
 var midPollFault = &Fault{
 	Name: faultMidPoll, Class: cell.ClassFailure, Moment: "an error came {}, in the middle of a poll", Tried: midPollTried,
-	Applies: readsInBatches, Cells: midPollCells, Script: playMidPoll, Slow: true, Lenient: always, Breaks: damage, MayGiveUp: true,
+	Applies: readsInBatches, Cells: midPollCells, Script: playMidPoll, Slow: true, Lenient: always, Breaks: damage, MayGiveUp: true, Parts: plainFailures,
 }
 
 // midPollCells returns one cell: at a call that writes, or else at a Produce.
@@ -47,14 +45,13 @@ func midPollCells(profile *cell.Profile) ([]cell.Trial, []cell.Untried) {
 	return []cell.Trial{t}, whyOnePartition(profile, "a retry that skips the other partitions of its poll")
 }
 
-// matchesPlainFailure reports whether a pattern matches the cell in which the write of a mid-poll cell fails for a single record.
+// plainFailures returns the cells in which the write of a mid-poll cell fails for a single record.
 // For example, a service drops a rejected output on purpose, and its user has said --allow fatal=lost.
-func matchesPlainFailure(c cell.Cell, pattern string) bool {
-	return slices.ContainsFunc(failuresAt(c.API), func(fault string) bool {
-		plain := cell.New(c.API, c.Phase, fault, c.Position, "")
-		plain.Process = c.Process
-		return plain.Matches(pattern)
-	})
+func plainFailures(c cell.Cell) (all []cell.Cell) {
+	for _, fault := range failuresAt(c.API) {
+		all = append(all, c.WithFault(c.API, c.Phase, fault))
+	}
+	return all
 }
 
 // failuresAt returns the faults that fail one write to the broker, or to a dependency.

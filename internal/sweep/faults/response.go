@@ -30,7 +30,7 @@ var responseFault = &Fault{
 		}
 		return &cause.Cause{
 			Text: e.Missing() + ", and committed although the response had rejected it", Mark: "after the failure", Mistake: cause.CommitsPastFailure, Reach: cause.AtThisFault,
-			Advice: "check the status and the body of each response, and each of its items; after an error, " + cause.RetryOrExit,
+			Advice: "check the status and the body of each response, and each of its items, and " + cause.DoNotSkip,
 		}
 	},
 }

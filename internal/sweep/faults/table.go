@@ -95,7 +95,7 @@ func PossibleServiceTrials(brokers int, upstream bool, dependencies ...string) (
 	// They have an outage and mid-poll only at the first call.
 	trials = append(trials, cell.Scripted("produce", cell.Before, faultLateRetry)...)
 	trials = slices.Concat(trials, cell.Scripted("produce", cell.Before, faultMidPoll), possibleLastWrites(dependencies))
-	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage, faultMidPoll} {
+	for _, fault := range []string{faultLateRetry, cell.Deadlock, cell.Outage, cell.SigtermInOutage, faultMidPoll} {
 		trials = append(trials, atAnyCall(fault, dependencies)...)
 	}
 	names := make(map[string]bool)
@@ -139,9 +139,9 @@ func PossibleRequestTrials(dependencies []string) []cell.Trial {
 }
 
 // MatchesKill reports whether a pattern matches a kill that stands for the lenient cell c.
-// For example, --allow kill=duplicated also allows duplicates after a pause. A plain failure stands for mid-poll, too.
+// For example, --allow kill=duplicated also allows duplicates after a pause. The parts of the cell stand for it, too.
 func MatchesKill(profile *cell.Profile, c cell.Cell, pattern string) bool {
-	if c.Fault == faultMidPoll && matchesPlainFailure(c, pattern) {
+	if slices.ContainsFunc(PartsOf(c), func(part cell.Cell) bool { return part.Matches(pattern) }) {
 		return true
 	}
 	if profile.Requests == nil {
@@ -159,6 +159,14 @@ func MatchesKill(profile *cell.Profile, c cell.Cell, pattern string) bool {
 		}
 		return (hasNoRoute || t.Route() == c.Route()) && t.Matches(pattern)
 	})
+}
+
+// PartsOf returns Fault.Parts for a cell.
+func PartsOf(c cell.Cell) []cell.Cell {
+	if parts := Of(c).Parts; parts != nil {
+		return parts(c)
+	}
+	return nil
 }
 
 // CallOf returns the statement or request at which a cell is, or "".

@@ -30,6 +30,7 @@ func (c *classified) lacksRecord() bool {
 
 // classify sorts the differences of a run. A duplicate and a proven loss count however the run has ended.
 func classify(short *shortfall.Shortfall, r *recording.Recording, goal pace.Goal) (c classified) {
+	c.isBehind = short.IsBlocked
 	for _, f := range short.Findings {
 		switch {
 		case short.MayHeal(f):

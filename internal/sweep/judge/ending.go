@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/note"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -23,7 +24,7 @@ func problemsOfEnding(decision *Decision, r *recording.Recording, b *baseline.Ba
 	switch {
 	case stopsAtBadRecord:
 		p := blocked(r, differences.waitsIn)
-		decision.Notes = append(decision.Notes, note.Note{Name: note.Blocked, Text: p.Text})
+		decision.Notes = append(decision.Notes, note.Note{Name: note.Blocked, Text: p.Text + "; to do: " + cause.AdviceForBlocked(r, b)})
 		return []Problem{p}
 	case r.Ending == recording.Crashing:
 		return []Problem{{

@@ -41,11 +41,8 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if !r.Reached { // a run can have problems without its fault, and those replace this outcome
 		decision.Outcome = cell.NotReached
 	}
-	if rules.Notes != nil {
-		decision.Notes = append(decision.Notes, rules.Notes(r, b)...)
-	}
 	if rules.Judge != nil {
-		decision.Problems = rules.Judge(r, b)
+		judgeByRules(decision, r, b, rules)
 		return
 	}
 	differences, wrongFields := compareOutputs(decision, r, b, rules)
@@ -57,6 +54,21 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if r.Waited > b.Spec.Timers.Lost { // longer than the usual wait for a missing record, so the user may wonder
 		decision.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
 			"--abort-transactions ends it at once", r.Waited.Round(time.Second))
+	}
+}
+
+// judgeByRules judges a cell whose fault has its own comparison.
+func judgeByRules(decision *Decision, r *recording.Recording, b *baseline.Baseline, rules *Rules) {
+	decision.Problems = rules.Judge(r, b)
+	if len(decision.Problems) == 0 && r.Ending != recording.Completed {
+		decision.Problems = []Problem{{Outcome: cell.Blocked, Text: "the program has not come to the end of its input: " + r.Detail}}
+	}
+	if rules.Notes != nil {
+		decision.Notes = append(decision.Notes, rules.Notes(r, b)...)
+	}
+	// The second effect of a copy is no problem, because --baseline would take it for the duplicate after a kill.
+	if slices.ContainsFunc(decision.Notes, func(n note.Note) bool { return n.Name == note.Resent }) {
+		decision.Outcome = cell.Duplicated
 	}
 }
 

@@ -45,6 +45,7 @@ type Problem struct {
 
 	Key             string           `json:"-"` // is equal for problems with one cause but no Mistake; "" to go by Cause and Advice
 	Reach           cause.Reach      `json:"-"`
+	LeadsToRetry    bool             `json:"-"` // its advice does, see cause.WithFailureRule
 	MayBeOnlyLogged bool             `json:"-"` // see failFailureRecords
 	Record          lists.Position   `json:"-"` // the input record that it is about, if that is known
 	Finding         *compare.Finding `json:"-"` // of a service, that it is made from

@@ -25,6 +25,11 @@ func (w writer) cure(m cause.Mistake, advice string) cause.Cause {
 	return cause.Cause{Mistake: m, Process: w.process, Advice: advice}
 }
 
+// cureByRetry is cure for a member of a group that must not commit past a failure.
+func (w writer) cureByRetry(advice string, reach cause.Reach) cause.Cause {
+	return cause.Cause{Mistake: cause.CommitsEarly, Process: w.process, Advice: advice, Reach: reach, Retries: true}
+}
+
 // cureForMissing returns what to do about a sink that lacks a write of a request. w makes that write without faults.
 // has are the sinks that the request has reached.
 func (end *endState) cureForMissing(request int, sink string, w writer, has []string) cause.Cause {
@@ -82,17 +87,13 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	givesUp := cause.GivesUp(end.rec, math.Inf(1))
 	hasGroup := end.base.First.Trace.UsesGroup()
 	if advice := cause.AdviceForMissingTopic(end.rec, end.base, 0, math.Inf(1)); skippedFailure && advice != "" {
-		return w.cure(cause.CommitsEarly, advice)
+		return w.cureByRetry(advice, cause.Everywhere)
 	}
 	switch {
 	case skippedFailure && givesUp != nil:
-		c := w.cure(cause.CommitsEarly, givesUp.Advice)
-		c.Reach = givesUp.Reach
-		return c
+		return w.cureByRetry(givesUp.Advice, givesUp.Reach)
 	case skippedFailure && end.rec.Cell.Fault == cell.Deadlock:
-		c := w.cure(cause.CommitsEarly, cause.DeadlockAdvice)
-		c.Reach = cause.AtThisFault
-		return c
+		return w.cureByRetry(cause.DeadlockAdvice, cause.AtThisFault)
 	case survivedFault && end.rules.Class == cell.ClassBadInput:
 		return w.cure(cause.DropsBatch, cause.DropsBatchAdvice)
 	case skippedFailure && !hasGroup:
@@ -104,7 +105,7 @@ func (end *endState) cureForConsumer(request int, w writer) cause.Cause {
 	case end.wasFetchedAgain(request, w):
 		return w.cure(cause.MarksBeforeWork, "the record came again and was skipped: store the mark that it is handled in the same transaction as all of its work")
 	}
-	return w.cure(cause.CommitsEarly, commitAfter)
+	return w.cureByRetry(commitAfter, cause.Everywhere)
 }
 
 // cureForRepeat returns what to do about a sink that has the work of a request twice.

@@ -82,7 +82,7 @@ func (end *endState) problem(o cell.Outcome, request int, d state.Difference, wh
 	r, harm := end.Requests[request], harmOf(o)
 	p := Problem{
 		Outcome: o, Breaks: true, Sink: phrase.UserName(d.Sink), Records: d.Rows, Names: []string{r.String()},
-		Advice: c.Advice, Mistake: c.Mistake, Process: c.Process, Reach: c.Reach,
+		Advice: c.Advice, Mistake: c.Mistake, Process: c.Process, Reach: c.Reach, LeadsToRetry: c.Retries,
 		Text:    end.subject(request) + what + ": " + end.rules.Moment,
 		Cause:   r.Route + " " + end.rec.Requests.Exchanges[request].String() + what,
 		Because: phrase.JoinClauses(c.Text, end.context(request, d)),

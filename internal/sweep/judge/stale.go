@@ -15,11 +15,12 @@ import (
 
 // This file has the problems that only the snapshots show.
 
-// An Alias is a name that the same damage has without snapshots. Users have such names in --allow and in earlier reports.
+// An Alias is a name that the same damage has without snapshots, or after a part of its fault. Users have such names in --allow and in earlier reports.
 type Alias struct {
 	Outcome   cell.Outcome
 	Direction string
-	Allows    bool // an --allow with it covers the problem
+	Class     cell.FaultClass // "" for that of its cell
+	Allows    bool            // an --allow with it covers the problem
 }
 
 // aliasesOfReference returns the names of a wrong reference in a report that has taken its id for an amount.

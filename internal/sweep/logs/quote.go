@@ -106,6 +106,11 @@ func (l Log) Quote(usual *Usual, f Focus) *Quote {
 	return q
 }
 
+// HasNew reports whether an entry from some time on matches, and no run without faults has it.
+func (l Log) HasNew(usual *Usual, since float64, matches func(entry string) bool) bool {
+	return slices.ContainsFunc(l.candidates(usual, Focus{Fault: since, NamesRecord: matches}), func(c candidate) bool { return c.namesRecord })
+}
+
 // candidates returns the new entries, the best first.
 func (l Log) candidates(usual *Usual, f Focus) (all []candidate) {
 	for i, e := range l.Entries {

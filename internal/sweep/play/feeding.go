@@ -1,6 +1,7 @@
 package play
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -19,6 +20,14 @@ func (p *Player) FeedWaves(n int) {
 			}
 			in.Feed(to)
 		}
+	}
+}
+
+// feedAllButLast feeds the input without its last record, and lets the program work on it.
+func (p *Player) feedAllButLast() {
+	if in := p.Stage.Input; !in.FedAll() {
+		in.Feed(cmp.Or(p.Trial.InputEnd, p.Spec.Input.Len()) - 1)
+		p.AwaitGoal(pace.Handled)
 	}
 }
 

@@ -31,6 +31,9 @@ func (p *Player) Finish() {
 	p.revive()
 	p.lookForStale()
 	p.admitNext()
+	if p.KeepsLastRecord {
+		p.feedAllButLast()
+	}
 	p.Stage.Input.FeedRest()
 	f := &finisher{player: p, flushed: -1, progress: time.Now()}
 	for interrupted := 0; !p.Failed(); p.Restart(p.Stage.Reader) {

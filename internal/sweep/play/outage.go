@@ -2,6 +2,7 @@ package play
 
 import (
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -35,6 +36,33 @@ func (p *Player) AwaitOutage() {
 		p.FeedOvertakers(slices.Max(inputs))
 	}
 	p.outlast(func(v *stage.Snapshot) bool { return wasOpen && !isOpen(v) })
+}
+
+// TerminateInOutage sends SIGTERM once the program has retried its write, or waits to do so. The outage lasts until the process has ended.
+func (p *Player) TerminateInOutage() {
+	if p.Failed() {
+		return
+	}
+	trap, target := p.Trap.(stage.CallTrap), p.Stage.Target
+	p.AwaitFor(p.Spec.Timers.Quiet, func(*stage.Snapshot) bool { return trap.Hits() > 1 })
+	stopped := make(chan struct{})
+	var outage sync.WaitGroup
+	outage.Go(func() {
+		defer trap.Release()
+		for trap.Hits() < pace.MaxAttempts {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(pace.Tick):
+			}
+		}
+	})
+	p.Terminate(target, p.Trial.Fault, "as in a deployment")
+	close(stopped)
+	outage.Wait()
+	p.Stage.Kafka.Trace.Note(trace.Event{Kind: trace.Disturbed, Text: "the outage is over"})
+	p.clock.restart()
+	p.Restart(target)
 }
 
 // AwaitOutage lets the outage last until a consumer has committed all records, or until a handler has responded and stays quiet.

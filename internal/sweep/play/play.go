@@ -80,6 +80,9 @@ type Player struct {
 	marks []int // of the proxies, when the input began
 	Rec   recording.Recording
 
+	// KeepsLastRecord says that Finish feeds the last record only when the program has done what it can for the others.
+	KeepsLastRecord bool
+
 	IsStarting     bool                    // some processes of an application have not been ready yet
 	exits          map[*stage.Instance]int // in a row, see exitOf
 	startExits     map[*stage.Instance]startExits

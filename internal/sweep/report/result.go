@@ -44,6 +44,9 @@ func resultLine(r *result.Result) string {
 		}
 	}
 	limits := nonEmpty(counted(len(r.Untested), "untested part"), counted(known, "known bug"), counted(len(bugs(r))-known, "unconfirmed bug"))
+	if slices.ContainsFunc(r.Cells, func(c result.CellResult) bool { return c.Outcome == cell.Blocked }) {
+		limits = append(limits, "a partition blocked by one record")
+	}
 	if len(deselected(r)) > 0 {
 		limits = append(limits, "only some of the faults")
 	}

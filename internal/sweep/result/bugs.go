@@ -1,6 +1,7 @@
 package result
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
@@ -19,8 +20,8 @@ type Bug struct {
 }
 
 func bugOf(p judge.Problem, c cell.Cell) Bug {
-	if p.KnownAs != nil {
-		p.Outcome, p.Direction = p.KnownAs.Outcome, p.KnownAs.Direction
+	if as := p.KnownAs; as != nil {
+		return Bug{as.Outcome, as.Direction, p.Sink, cmp.Or(as.Class, faults.Of(c).Class)}
 	}
 	return Bug{p.Outcome, p.Direction, p.Sink, faults.Of(c).Class}
 }
@@ -30,10 +31,14 @@ func knownAs(p judge.Problem, c cell.Cell, known []Bug) *judge.Alias {
 	if slices.Contains(known, bugOf(p, c)) {
 		return nil
 	}
-	for _, alias := range p.Aliases {
-		p.KnownAs = &alias
-		if slices.Contains(known, bugOf(p, c)) {
-			return &alias
+	names := append([]judge.Alias{{Outcome: p.Outcome, Direction: p.Direction}}, p.Aliases...)
+	for _, part := range append([]cell.Cell{c}, faults.PartsOf(c)...) {
+		for _, alias := range names {
+			alias.Class = faults.Of(part).Class
+			p.KnownAs = &alias
+			if slices.Contains(known, bugOf(p, c)) {
+				return &alias
+			}
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 
 // kindOf returns the entry of a cell in the list of what was tried. {} stands for a number of requests, and # for one of calls.
 func kindOf(c cell.Cell, call string) string {
-	if call != "" && c.Fault != cell.Outage && c.Fault != cell.Deadlock {
+	if call != "" && !slices.Contains([]string{cell.Outage, cell.SigtermInOutage, cell.Deadlock}, c.Fault) {
 		return "faults at # to " + c.API
 	}
 	_, kind := faults.TextsOf(c)

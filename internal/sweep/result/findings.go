@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/faults"
 	"github.com/fencepostmq/fencepost/internal/sweep/judge"
@@ -21,7 +22,7 @@ type Finding struct {
 	Sinks   []string `json:"sinks,omitempty"`  // of all its problems
 	Kinds   []string `json:"kinds,omitempty"`  // the same, if the mistake is one of a handler and the input has several kinds
 	Moments []string `json:"moments"`          // what happened in these cells, each once
-	Repeat  string   `json:"repeat,omitempty"` // a command that repeats the first cell; the caller of sweep.Run sets it
+	Repeat  string   `json:"repeat,omitempty"` // the command for Result.RepeatOf; the caller of sweep.Run sets it
 
 	members []cellProblem
 }
@@ -135,6 +136,9 @@ func (f *Finding) hasCauseOf(p *judge.Problem) bool {
 // follows reports whether damage without a known cause belongs to another problem: it is in the same run, or the same kind of fault
 // does the same harm to the same output.
 func (s cellProblem) follows(other cellProblem) bool {
+	if s.Mistake == cause.CommitsAtShutdown { // a program that gives up in any outage does so after SIGTERM, too
+		return other.cell.Fault == cell.Outage && other.Sink == s.Sink && harmOf(other.Problem) == cell.Lost
+	}
 	if s.Mistake != "" || !s.IsBug() || !other.IsBug() || harmOf(s.Problem) == "" || harmOf(other.Problem) == "" {
 		return false
 	}

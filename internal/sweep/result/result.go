@@ -73,7 +73,8 @@ type Result struct {
 
 	Verbose  bool `json:"-"` // see sweep.Options
 	secrets  *text.Redactor
-	Replayed bool `json:"-"` // a run has delivered all input again
+	planned  []cell.Cell // that run if no flag selects cells
+	Replayed bool        `json:"-"` // a run has delivered all input again
 	// Trivia has the sinks and fields that only a verbose report lists as not compared.
 	Trivia map[string]bool `json:"-"`
 
@@ -133,6 +134,9 @@ func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) 
 			r.uncovered(b, slices.Concat(plan.ByDefault, plan.Chosen)),
 		)
 		r.cover(b, plan.Chosen)
+		for _, t := range plan.ByDefault {
+			r.planned = append(r.planned, t.Cell)
+		}
 	}
 	r.Untested = append(r.Untested, untestedOutputs(b)...)
 	return left

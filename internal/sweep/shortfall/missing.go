@@ -71,6 +71,9 @@ type Shortfall struct {
 	Base     *baseline.Baseline
 	Findings []compare.Finding
 
+	// IsBlocked says that records behind a bad one are not handled, which Findings need not show.
+	IsBlocked bool
+
 	BehindIn string       // a topic of Baseline.TransitTopics, or RetryTopic, in which records wait, or ""
 	tail     map[int]bool // see Baseline.TailOf
 	ahead    map[int]bool // see stillAhead
@@ -98,6 +101,7 @@ func New(s recording.Progress, b *baseline.Baseline, aim Aim) *Shortfall {
 	if !hasShorterInput && b.Stepwise != nil {
 		m.Findings = withStale(b, m.Findings, s, aim)
 	}
+	m.IsBlocked = aim.Goal == pace.PastBadRecord && !hasShorterInput && m.hasUnhandled()
 	if len(m.Findings) == 0 {
 		return m
 	}
@@ -229,6 +233,9 @@ func (m *Shortfall) Outlook() pace.Outputs {
 	isTail := func(f Fate) bool { return f == InBatch && len(m.Base.Tail) > 0 }
 	hadTail := slices.ContainsFunc(fates, isTail)
 	fates = slices.DeleteFunc(fates, isTail)
+	if m.IsBlocked {
+		fates = append(fates, open)
+	}
 	switch {
 	case len(fates) == 0 && hadTail:
 		return pace.Batched

@@ -10,6 +10,7 @@ import (
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/lifecycle"
+	"github.com/fencepostmq/fencepost/internal/sweep/logs"
 	"github.com/fencepostmq/fencepost/internal/sweep/naming"
 	"github.com/fencepostmq/fencepost/internal/sweep/recording"
 	"github.com/fencepostmq/fencepost/internal/sweep/trace"
@@ -103,6 +104,10 @@ var causes = []claim{
 		})
 	})),
 	says(`committed (after a call had failed|after a deadlock|although the response had rejected it)`, committedAfter(trace.Called)),
+	says(`committed after SIGTERM, although its write had not succeeded`, ofCommit(func(r record, c trace.Commit) bool {
+		return r.failuresBefore(c) != nil && r.has(is(trace.Stopped), between(0, c.Seconds))
+	})),
+	says(`(committed )?after an EndTxn had been rejected`, hasAct(hasFailed, func(a trace.Act) bool { return a.Kind == trace.Committed && !a.Applied })),
 	says(`committed after a write had failed`, committedAfter(trace.Written)),
 	says(`committed after the write of its dead letter had failed`, func(e *evidence) bool {
 		return e.then(actsOf(e.Recording, isRequest, hasFailed), is(trace.Committed)) && e.Trace.Inputs[e.DeadLetter.Partition].Committed > e.DeadLetter.Offset
@@ -262,7 +267,10 @@ var advice = []claim{
 	says(`NAME failed, too`, func(e *evidence) bool { return e.then(actsOf(e.Recording, hasFailed), named(e.name(1)), hasFailed) }),
 	says(`write a dead letter`, not((*evidence).triesDeadLetter)),
 	says(`wait for the result of (the dead letter's write|each send)`, func(e *evidence) bool { return !e.has(e.isToSink, func(a trace.Act) bool { return a.NoAck }) }),
-	says(`if it fails, retry it`, func(e *evidence) bool { return len(actsOf(e.Recording, e.isToSink, hasFailed)) <= 1 }),
+	says(`the program logged that a topic does not exist`, func(e *evidence) bool {
+		return slices.ContainsFunc(e.Log.Entries, func(l logs.Entry) bool { return strings.Contains(strings.ToLower(l.Text), "unknown") })
+	}),
+	says(`wait for the result of the dead letter's write`, func(e *evidence) bool { return len(actsOf(e.Recording, e.isToSink, hasFailed)) <= 1 }),
 	says(`repeats the dead letter's write`, func(e *evidence) bool { return len(actsOf(e.Recording, e.isToSink, hasFailed)) > 1 }),
 	says(`after an aborted transaction`, hasAct(is(trace.Committed), func(a trace.Act) bool { return a.Txn == trace.Aborts })),
 	says(`store the offset in the same database transaction`, func(e *evidence) bool { return e.Trace.HasReadAgain() }),
@@ -274,7 +282,7 @@ var advice = []claim{
 	}),
 	says(`all rows of a request in one transaction|(key|handled) in the same transaction as`, func(e *evidence) bool { return e.writesApart(is(trace.Called)) }),
 	says(`commit the offsets in the transaction`, func(e *evidence) bool { return e.Trace.Requests[kmsg.TxnOffsetCommit].Arrived == 0 }),
-	says(`^retry the record or exit|after an error, retry the record`, not(func(e *evidence) bool { return e.problem.Record.IsSet() && ofRecord(record.isRetried)(e) })),
+	says(`(^|items, and )do not commit past a record whose work has failed`, not(func(e *evidence) bool { return e.problem.Record.IsSet() && ofRecord(record.isRetried)(e) })),
 	says(`outlasts a few attempts|after the last attempt`, func(e *evidence) bool { return hasRepeat(e.failed(trace.Called)) }),
 	says(`a call that fails may have had its effect`, hasAct(is(trace.Called), hasFailed, func(a trace.Act) bool { return a.Request != trace.NotDelivered })),
 	says(`auto.offset.reset=earliest|give the consumer a group`, func(e *evidence) bool { // a process has begun after offset 0, where nothing was committed

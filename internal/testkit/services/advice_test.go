@@ -15,9 +15,11 @@ var advice = []struct {
 }{
 	{"commit offsets only after the", commitsTooEarly},
 	{"commit offsets only after the work of their records is stored", func(d *design) bool { return d.ForgetsTable }},
-	{"retry with a backoff and without a limit", commitsPastFailure},
+	{"do not commit the record after the last attempt", commitsPastFailure},
 	{"set auto.offset.reset=earliest", func(d *design) bool { return d.Latest }},
-	{"retry the record or exit, and do not commit past it", commitsPastFailure},
+	{"do not commit past a record whose work has failed", commitsPastFailure},
+	{"when a shutdown ends the retries", commitsPastFailure},
+	{"after a commit that fails, exit", commitsPastFailure},
 	{"do not commit past a record that waits for its retry", commitsPastFailure},
 	{"an outage outlasts a few attempts", commitsPastFailure},
 	{"wait for the result of each send and do not commit past a failure", commitsPastFailure},

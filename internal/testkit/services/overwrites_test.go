@@ -36,7 +36,7 @@ func TestOverwrites(t *testing.T) {
 		says   string
 	}{
 		"a price that stays old":     {overwriting(upserts, skips), cut + firstKind, false, "so that no later record hides the damage"},
-		"a member of a document":     {overwriting(documents, skips), cut + firstKind, false, "to do: retry the record or exit"},
+		"a member of a document":     {overwriting(documents, skips), cut + firstKind, false, "to do: do not commit past a record whose work has failed"},
 		"a row that is not deleted":  {overwriting(deletes, skips), cut + "@orders-*", false, "is still there, which is deleted without faults"},
 		"a commit before the status": {overwriting(statuses, design{Commits: beforeWork}), "overtaken", false, "to do: commit offsets only after"},
 		"child rows in a second transaction": {

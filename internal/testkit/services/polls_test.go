@@ -126,7 +126,7 @@ func TestPollCells(t *testing.T) {
 		{"produce/before/mid-poll/first", plain(rewindsTopic), rewindsOne, cell.Lost, "seek every partition"},
 		{"fetch/after/partition-error/first", plain(rewindsTable), func(d *design) { d.DropsFetch = true }, cell.Lost, "even if it also has an error"},
 		{"STORE/before/overtaken/last-write@orders-4", lists(timer), func(d *design) { d.MarksEachItem = true }, cell.Lost, "after the last write"},
-		{"STORE/before/503/last-write@orders-4", lists(timer), inLaterItems("skips a failed write"), cell.Lost, "retry the record or exit"},
+		{"STORE/before/503/last-write@orders-4", lists(timer), inLaterItems("skips a failed write"), cell.Lost, "do not commit past a record whose work has failed"},
 		{"produce/before/fatal/last-write@orders-4", lists(design{Sink: toTopic}), inLaterItems("skips a failed write"), cell.Lost, "the result of each send"},
 		{"offset_commit/before/kill/first", lists(design{Commits: afterBatch, Sink: toTable, Key: true}), inLaterItems("repeats work"), cell.Duplicated, "idempotent"},
 	} {
