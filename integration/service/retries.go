@@ -11,9 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// These designs retry or abort. The first two change the rows of retries.sql.
+// These designs retry or abort. The first three change the rows of retries.sql.
 func init() {
 	designs["sql-updates"] = changesRows(func(o order) statement { return statement{"UPDATE orders SET status = 'paid' WHERE id = $1", o.ID} })
+	designs["sql-flags"] = changesRows(func(o order) statement { return statement{"UPDATE flags SET done = true WHERE id = $1", o.Cents} })
 	designs["sql-withdraws"] = changesRows(func(o order) statement {
 		return statement{"UPDATE credits SET cents = cents - $1 WHERE customer = $2", o.Cents, o.Customer}
 	})
@@ -21,20 +22,24 @@ func init() {
 }
 
 // changesRows skips a bad record. With the bug retries-bad-record it stops there.
-// With holds-commit it goes on, but commits nothing more, which only repeats work after a restart.
+// With drops-next it also skips the next record. With holds-commit it goes on, but commits nothing more, which only repeats work after a restart.
 func changesRows(change func(order) statement) func() {
 	return withDatabase(func() {
-		client, commits := newClient(consumerOptions(), kgo.DisableAutoCommit()), true
+		client := newClient(consumerOptions(), kgo.DisableAutoCommit())
+		commits, drops := true, false
 		for {
 			for r := range client.PollFetches(ctx).RecordsAll() {
 				var o order
 				for json.Unmarshal(r.Value, &o) != nil && bug == "retries-bad-record" {
 					<-time.After(slowWork)
 				}
-				if o.ID != "" {
+				switch {
+				case o.ID == "":
+					commits, drops = bug != "holds-commit", bug == "drops-next"
+				case drops:
+					drops = false
+				default:
 					check(change(o).run())
-				} else if bug == "holds-commit" {
-					commits = false
 				}
 				if commits {
 					check(client.CommitRecords(ctx, r))

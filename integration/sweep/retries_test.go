@@ -9,10 +9,10 @@ import (
 	"github.com/fencepostmq/fencepost/internal/testkit/tier"
 )
 
-// TestDependencyBlocked has services whose rows have the ids of the input before it is handled.
+// TestDependencyBlocked has services whose rows exist before the input is handled.
 func TestDependencyBlocked(t *testing.T) {
 	t.Parallel()
-	for _, design := range []string{"sql-updates", "sql-withdraws"} {
+	for _, design := range []string{"sql-updates", "sql-flags", "sql-withdraws"} {
 		t.Run(design, func(t *testing.T) {
 			if design != "sql-updates" {
 				tier.Need(t, tier.Full)
@@ -21,6 +21,12 @@ func TestDependencyBlocked(t *testing.T) {
 			flags := []string{"--input", "orders=" + ordersFile(t), "--dependency", "DATABASE_URL=" + newDatabase(t, postgres.Get(t), "retries.sql"), "--forbid", "blocked"}
 			stops := pair{design, "retries-bad-record", "garbage", flags, "blocked: a record that cannot be read blocks its partition; to do: set aside", cell.ExactlyOnce}
 			stops.check(t)
+			t.Run("a dropped record is not exactly once", func(t *testing.T) {
+				t.Parallel()
+				if outcome, _, out := stops.sweep(t, "drops-next"); outcome != cell.Undecided && outcome != cell.Lost {
+					t.Errorf("the cell is %s:\n%s", outcome, out)
+				}
+			})
 			t.Run("a missing commit proves nothing", func(t *testing.T) {
 				t.Parallel()
 				if outcome, code, out := stops.sweep(t, "holds-commit"); code != 0 || outcome != cell.ExactlyOnce {

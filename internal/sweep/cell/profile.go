@@ -98,6 +98,9 @@ const (
 	NoWords  = "no output has a word of the input"
 )
 
+// ShowsLostRecords reports whether a run with one more record can prove the loss of another, by words or by snapshots.
+func (pr *Profile) ShowsLostRecords() bool { return pr.HasWords || pr.Overwritten != nil }
+
 func (pr *Profile) IsShareConsumer() bool { return pr.Acknowledges > 0 }
 
 // Parts returns the profile of each process, and with requests that of each process at each of them.

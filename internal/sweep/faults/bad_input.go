@@ -37,8 +37,6 @@ func badInputFault(name string, value []byte) *Fault {
 			case profile.Overwritten != nil: // the snapshots show a loss
 			case profile.HasTotals:
 				return nil, cell.NotTried("bad input", "an aggregate or a count may change with one more record", "")
-			case !profile.HasWords:
-				return nil, cell.NotTried("bad input", cell.NoWords, "")
 			}
 			return cell.Scripted("input", cell.Before, name), nil
 		},

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"github.com/fencepostmq/fencepost/internal/sweep/baseline"
+	"github.com/fencepostmq/fencepost/internal/sweep/cause"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/pace"
@@ -128,6 +129,19 @@ func doubtAbout(short *shortfall.Shortfall, fate shortfall.Fate, f compare.Findi
 		return &storedElsewhere
 	}
 	return nil
+}
+
+// doubtsAfterBadRecord returns a problem if the program has passed a bad record, and a row lacks an update. The bad record itself may explain that.
+func doubtsAfterBadRecord(short *shortfall.Shortfall) []Problem {
+	missing := short.MissingWork()
+	if len(missing) == 0 {
+		return nil
+	}
+	sink := missing[0].Sink
+	return []Problem{{
+		Outcome: cell.Undecided, Sink: phrase.UserName(sink), Advice: cause.DropsBatchAdvice,
+		Text: phrase.SinkName(sink) + " seems to lack the work of a good record, unless the bad record has changed it",
+	}}
 }
 
 // waitsIn returns the doubt about records that are still in an outbox or a retry topic when the run ends.

@@ -51,6 +51,10 @@ func judgeService(decision *Decision, r *recording.Recording, b *baseline.Baseli
 	if differences.isWhole && lists.Every(decision.Problems, isAllowedDuplicate) {
 		decision.Problems = append(decision.Problems, mismatches(b, &differences, wrongFields)...)
 	}
+	if rules.Goal == pace.PastBadRecord && !b.Profile.ShowsLostRecords() {
+		// Such a cell is only about progress. A correct service may pass --forbid new-topic or --forbid differs without it, and not with it.
+		decision.Notes = lists.Filter(decision.Notes, func(n note.Note) bool { return n.Name == note.Blocked })
+	}
 	if r.Waited > b.Spec.Timers.Lost { // longer than the usual wait for a missing record, so the user may wonder
 		decision.Note = fmt.Sprintf("waited %s for the transaction of a dead process to time out, because the program may commit it after its restart, as Flink does; "+
 			"--abort-transactions ends it at once", r.Waited.Round(time.Second))
@@ -94,6 +98,9 @@ func compareOutputs(decision *Decision, r *recording.Recording, b *baseline.Base
 	mayLeaveAmountsOut := !comparesAll || usuallyLeavesBatch
 	if hasFinalAmounts && mayLeaveAmountsOut {
 		decision.Notes = append(decision.Notes, unjudgedNotes(r, b, short.Findings)...)
+	}
+	if hasFinalAmounts && rules.Goal == pace.PastBadRecord && !usuallyLeavesBatch && len(differences.findings) == 0 {
+		differences.doubts = append(differences.doubts, doubtsAfterBadRecord(short)...)
 	}
 	differences.outputs, differences.isWhole = short.Outputs, hasFinalAmounts && !mayLeaveAmountsOut
 	decision.Notes = slices.Concat(decision.Notes, note.OfNewSinks(b.Reference.NewSinks(r.Outputs), differences.findings), lateMoveNotes(r, differences.findings))

@@ -1,17 +1,16 @@
 package shortfall
 
 import (
-	"slices"
-
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
+	"github.com/fencepostmq/fencepost/internal/sweep/lists"
 )
 
-// This file tells whether a program has stopped at a bad record. The comparison of such a cell looks only for the words of the input,
+// This file tells whether a bad record has kept a program from handling others. The comparison of such a cell looks only for the words of the input,
 // and a row that the program should have updated has its word already.
 
 // hasUnhandled reports whether the program has not passed some record, and its outputs lack work. Either sign alone proves nothing.
 // A program may handle all records and hold its commit back, and a bad record may change the outputs.
-func (m *Shortfall) hasUnhandled() bool { return m.hasOpenRecord() && m.lacksWork() }
+func (m *Shortfall) hasUnhandled() bool { return m.hasOpenRecord() && len(m.MissingWork()) > 0 }
 
 // hasOpenRecord reports whether a restart would read some record again, apart from a last batch that waits without faults, too.
 func (m *Shortfall) hasOpenRecord() bool {
@@ -27,8 +26,8 @@ func (m *Shortfall) hasOpenRecord() bool {
 	return false
 }
 
-// lacksWork reports whether the outputs differ in a way that a record without its work explains, and one more record does not.
-func (m *Shortfall) lacksWork() bool {
+// MissingWork returns the differences that a record without its work explains, and one more record does not.
+func (m *Shortfall) MissingWork() []compare.Difference {
 	b := m.Base
 	all := b.Reference.CompareFields(m.Outputs)
 	for _, f := range b.Reference.Compare(m.Outputs) {
@@ -37,7 +36,7 @@ func (m *Shortfall) lacksWork() bool {
 	if b.Stepwise != nil { // only the snapshots tell a row that was not deleted from the output of a bad record
 		all = append(all, staleAfter(b, m.Progress, len(m.Fed))...)
 	}
-	return slices.ContainsFunc(all, isMissingWork)
+	return lists.Filter(all, isMissingWork)
 }
 
 func isMissingWork(d compare.Difference) bool {
