@@ -219,7 +219,7 @@ func (b *Broker) newSweepAccess() sweepAccess {
 			at.Node, at.Port = b.backend.Nodes()[0], port
 			return backend.Pipe(b.server, at)
 		},
-		DisableCompaction: b.backend.DisableCompaction, Aim: b.faults.Aim,
+		DisableCompaction: b.backend.DisableCompaction, Aim: b.faults.Aim, Reaction: b.faults.Reaction,
 		SetBootstrap: func(address string) { b.bootstrapAt = address },
 		CreateTopic: func(name string, partitions int32, configs map[string]string) error {
 			err := b.backend.CreateTopic(name, partitions, configs)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"hash/fnv"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/fencepostmq/fencepost/internal/wire"
@@ -25,6 +26,9 @@ type activeRule struct {
 
 	hold *hold     // the requests that the rule holds now, if Rule.Delay is UntilReleased
 	ends time.Time // for a rule with Rule.For that has fired
+
+	reaction Reaction
+	outage   atomic.Pointer[outage] // of a rule with the action Outage that has fired; it needs no lock
 
 	mismatches [matcherCount]mismatch // until the rule has fired
 }
@@ -61,6 +65,9 @@ func (a *activeRule) release() {
 // mismatch.
 func (a *activeRule) check(targets []target) bool {
 	a.checked++
+	if a.fired > 0 {
+		a.followReaction(targets)
+	}
 	furthest := 0
 	for i := range targets {
 		furthest = max(furthest, a.rule.firstMismatch(&targets[i]))
@@ -92,12 +99,15 @@ func (a *activeRule) fire(targets []target) *firedRule {
 		a.ends = time.Now().Add(a.rule.For)
 	}
 	a.mismatches = [matcherCount]mismatch{}
-	f := &firedRule{rule: &a.rule, text: a.text, code: a.rule.Code}
+	f := &firedRule{active: a, rule: &a.rule, text: a.text, code: a.rule.Code}
+	if a.rule.Action == Outage {
+		f.code = outageError
+	}
 	if a.rule.Delay == UntilReleased {
 		f.hold = a.hold
 		f.hold.requests++
 	}
-	if a.rule.Action == Error && a.rule.isPartial() {
+	if rejects := a.rule.Action == Error || a.rule.Action == Outage; rejects && a.rule.isPartial() {
 		for i := range targets {
 			if a.rule.matches(&targets[i]) {
 				f.partitions = append(f.partitions, targets[i].topicPartition())
@@ -112,6 +122,7 @@ func (a *activeRule) fire(targets []target) *firedRule {
 
 // A firedRule is a rule that fired on a request.
 type firedRule struct {
+	active     *activeRule
 	rule       *Rule
 	text       string
 	hold       *hold                 // counts the request while the rule holds it; nil for other rules

@@ -80,6 +80,7 @@ func (r *Rule) describeAction() string {
 			Drop:       "drop it and all later requests on the connection, which stays open",
 			Disconnect: "close the connection: " + notHandled,
 			Error:      returnCode + " " + without,
+			Outage:     "reject the batch, and " + r.describeOutage(),
 			Crash:      r.describeCrash() + ": " + notHandled,
 			Kill:       "kill the program and start it again: " + notHandled,
 			Pause:      "pause the program for " + durationText(r.Pause) + ", and handle the request meanwhile",
@@ -91,10 +92,15 @@ func (r *Rule) describeAction() string {
 		Drop:       "drop the response and all later ones on the connection, which stays open",
 		Disconnect: "close the connection without a response: the client does not know that " + handled,
 		Error:      returnCode + " although " + handled,
+		Outage:     "close the connection without a response although " + handled + ", and " + r.describeOutage(),
 		Crash:      r.describeCrash() + ": the client does not know that " + handled,
 		Kill:       "kill the program and start it again: it does not know that " + handled,
 		Pause:      "pause the program for " + durationText(r.Pause) + ": it reads the response when it continues",
 		Move:       r.describeMove(),
 		Throttle:   "send the response with throttle_time_ms=" + strconv.Itoa(int(throttleMillis(r.Throttle))) + " and handle no other request of the connection for " + durationText(r.Throttle),
 	}[r.Action]
+}
+
+func (r *Rule) describeOutage() string {
+	return "return " + codeName(outageError) + " for its retries and the batches behind it until the client gives up, at most for " + durationText(r.Outage)
 }

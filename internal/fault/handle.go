@@ -36,7 +36,10 @@ func (in *Injector) Handle(ctx context.Context, req *wire.Request) wire.Reply {
 
 // injectBefore applies the rules with Phase Before.
 func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Reply {
-	f := in.fire(Before, req, wire.Reply{})
+	f := in.fireInOutage(req)
+	if f == nil {
+		f = in.fire(Before, req, wire.Reply{})
+	}
 	if f == nil {
 		return in.injectAfter(ctx, req)
 	}
@@ -55,6 +58,9 @@ func (in *Injector) injectBefore(ctx context.Context, req *wire.Request) wire.Re
 		fallthrough
 	case Disconnect:
 		reply.Action, reply.Reason = wire.Disconnect, wire.ReasonFault
+	case Outage:
+		f.beginOutage(req)
+		fallthrough
 	case Error:
 		reply = in.reject(ctx, req, f)
 	case Crash:
@@ -90,6 +96,9 @@ func (in *Injector) injectAfter(ctx context.Context, req *wire.Request) wire.Rep
 		in.Kill()
 		fallthrough
 	case Disconnect:
+		reply.Response, reply.Action, reply.Reason = nil, wire.Disconnect, wire.ReasonFault
+	case Outage:
+		f.beginOutage(req)
 		reply.Response, reply.Action, reply.Reason = nil, wire.Disconnect, wire.ReasonFault
 	case Error:
 		reply.Response = f.falseErrors(req, reply.Response)
@@ -181,6 +190,9 @@ func (in *Injector) fire(phase Phase, req *wire.Request, reply wire.Reply) *fire
 	}
 	if first == nil {
 		return nil
+	}
+	if first.fired == 0 {
+		in.beginReactionLocked(first)
 	}
 	in.notifyLocked()
 	return first.fire(targets)

@@ -99,12 +99,12 @@ func (p *parser) fail(t token, problem, want, suggestion string) error {
 
 // actions parses everything before the phase.
 func (p *parser) actions() error {
-	if err := p.action("drop, disconnect, error CODE, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold"); err != nil {
+	if err := p.action("drop, disconnect, error CODE, outage DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold"); err != nil {
 		return err
 	}
 	for p.peek().kind == commaToken {
 		p.next()
-		if err := p.action("drop, disconnect, error CODE, crash, move, kill, pause DURATION or throttle DURATION after the comma"); err != nil {
+		if err := p.action("drop, disconnect, error CODE, outage DURATION, crash, move, kill, pause DURATION or throttle DURATION after the comma"); err != nil {
 			return err
 		}
 	}
@@ -138,6 +138,8 @@ func (p *parser) action(want string) error {
 		return p.duration(&p.rule.Throttle)
 	case Pause:
 		return p.duration(&p.rule.Pause)
+	case Outage:
+		return p.duration(&p.rule.Outage)
 	case Crash:
 		return p.parseCrash()
 	}
@@ -227,6 +229,9 @@ func (p *parser) api() error {
 	if p.rule.Lose && !isProduce(p.rule.API) {
 		return p.fail(t, "crash lose has no effect on "+p.rule.api(), "produce", "")
 	}
+	if p.rule.Action == Outage && !isProduce(p.rule.API) {
+		return p.fail(t, "outage has no effect on "+p.rule.api(), "produce, or error CODE with for=DURATION", "")
+	}
 	return nil
 }
 
@@ -249,6 +254,9 @@ func (p *parser) keys() error {
 	}
 	if !seen["times"] {
 		p.rule.Times = defaultTimes(seen["every"] || seen["for"])
+	}
+	if p.rule.Action == Outage && p.rule.Times != 1 {
+		return p.fail(p.peek(), "an outage that begins more than once", "no times, every or for: nth=N chooses the request", "")
 	}
 	return nil
 }

@@ -29,9 +29,9 @@ type unacknowledged struct {
 
 var recordSeed = maphash.MakeSeed()
 
-// hashRecords hashes the topic, key and value of each record. It returns nil for a batch that its sequence numbers identify.
+// hashRecords hashes the topic, key and value of each record.
 func hashRecords(b *wire.Batch) (hashes []uint64) {
-	if b.Err != nil || b.Header.ProducerID >= 0 {
+	if b.Err != nil {
 		return nil
 	}
 	topic := maphash.String(recordSeed, b.Topic)
@@ -87,9 +87,12 @@ func (in *Injector) injectKnowingRetries(ctx context.Context, req *wire.Request)
 	sent := make(map[wire.TopicPartition][]uint64)
 	for i := range req.Batches {
 		b := &req.Batches[i]
+		if b.Header.ProducerID >= 0 {
+			continue // its sequence numbers identify it
+		}
 		hashes := hashRecords(b)
 		b.RepeatsRecords = in.unacknowledged.add(hashes)
-		sent[wire.TopicPartition{Topic: b.Topic, Partition: b.Partition}] = hashes
+		sent[partitionOf(b)] = hashes
 	}
 	reply := in.injectBefore(ctx, req)
 	if resp, ok := reply.Response.(*kmsg.ProduceResponse); ok && len(reply.Fired) == 0 && hasResponse(req, reply) {

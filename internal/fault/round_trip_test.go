@@ -22,7 +22,7 @@ import (
 func anyRule() *rapid.Generator[Rule] {
 	return rapid.Custom(func(t *rapid.T) Rule {
 		r := Rule{
-			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill, Pause}).Draw(t, "action"),
+			Action: rapid.SampledFrom([]Action{DelayOnly, Drop, Disconnect, Error, Throttle, Crash, Move, Kill, Pause, Outage}).Draw(t, "action"),
 			Phase:  rapid.SampledFrom([]Phase{Before, After}).Draw(t, "phase"),
 			API:    rapid.SampledFrom(wire.APIs()).Draw(t, "api").Key,
 			Nth:    1, Every: 1, Chance: 1,
@@ -50,8 +50,14 @@ func anyRule() *rapid.Generator[Rule] {
 		if r.Action == Move && !r.canMove() {
 			r.API = int16(kmsg.Fetch)
 		}
+		if r.Action == Outage {
+			r.API, r.Outage = int16(kmsg.Produce), time.Duration(rapid.Int64Range(1, int64(MaxDelay)).Draw(t, "outage"))
+		}
 		drawMatchers(t, &r)
 		drawSchedule(t, &r)
+		if r.Action == Outage {
+			r.Times = 1
+		}
 		r.Name = rapid.OneOf(rapid.Just(""), rapid.StringMatching(`[A-Za-z0-9._-]{0,19}[A-Za-z0-9_-]`)).Draw(t, "name")
 		return r
 	})

@@ -67,6 +67,9 @@ const (
 	Kill
 	// Pause stops the program for Rule.Pause, see Injector.Pause.
 	Pause
+	// Outage rejects a batch and its retries until the client gives up, or for Rule.Outage. With After, the batch is stored first,
+	// and the connection is closed.
+	Outage
 )
 
 // These actions can come before another one.
@@ -75,7 +78,7 @@ const (
 	holdWord  = "hold"
 )
 
-var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause"}
+var actionWords = []string{Drop: "drop", Disconnect: "disconnect", Error: "error", Throttle: "throttle", Crash: "crash", Move: "move", Kill: "kill", Pause: "pause", Outage: "outage"}
 
 // String returns the action as a rule spells it, "" for DelayOnly.
 func (a Action) String() string { return wordOrNumber(actionWords, int(a)) }
@@ -111,6 +114,7 @@ type Rule struct {
 	Code     int16         // of a Kafka error, for the action Error
 	Throttle time.Duration // for the action Throttle
 	Pause    time.Duration // for the action Pause
+	Outage   time.Duration // for the action Outage: the longest that it lasts
 	Crash    cluster.Crash // for the action Crash
 	Lose     bool          // for the action Crash after Produce: no follower has the batches
 	Phase    Phase
@@ -182,6 +186,8 @@ func (r *Rule) actionText() string {
 		words = append(words, r.Action.String()+" "+durationText(r.Throttle))
 	case Pause:
 		words = append(words, r.Action.String()+" "+durationText(r.Pause))
+	case Outage:
+		words = append(words, r.Action.String()+" "+durationText(r.Outage))
 	case Crash:
 		words = append(words, r.crashText())
 	default:

@@ -62,6 +62,8 @@ type Internals struct {
 	ReadBack func(topic string, committed bool) *readback.Topic
 	// Aim lets a rule see only some requests.
 	Aim func(rule string, hits func(*wire.Request) bool) error
+	// Reaction returns what has followed the firing of a rule.
+	Reaction func(rule string) (fault.Reaction, error)
 	// SetBootstrap replaces the address that the broker returns as its own. Call it before the program starts.
 	SetBootstrap func(address string)
 	// DisableCompaction lets the brokers in memory keep all records.

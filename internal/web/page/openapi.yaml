@@ -243,14 +243,14 @@ paths:
                 misspelled:
                   value:
                     error: unknown action "disconect"
-                    want: drop, disconnect, error CODE, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold
+                    want: drop, disconnect, error CODE, outage DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold
                     suggestion: disconnect
                     syntax:
                       rule: disconect after produce
                       word: disconect
                       offset: 0
                       problem: unknown action "disconect"
-                      want: drop, disconnect, error CODE, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold
+                      want: drop, disconnect, error CODE, outage DURATION, crash, move, kill, pause DURATION, throttle DURATION, delay DURATION or hold
                       suggestion: disconnect
         "409":
           description: Another rule has this name, or there are too many rules.

@@ -1,0 +1,51 @@
+package fault
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A Reaction is what has followed the first firing of a rule. The zero value is that of a rule that has not fired.
+type Reaction struct {
+	FiredAt       time.Time
+	BeforeProduce bool    // no Produce request had arrived by then
+	SentAgain     bool    // a retry of a batch has arrived since, or for another API a further request
+	Outlasted     *Client // that was still retrying when the rule's outage ended; nil if none was
+}
+
+// A Client is the sender of a request.
+type Client struct {
+	ID       string
+	Software string // see wire.Request
+}
+
+// Reaction returns what has followed the firing of a rule, given by its name or its text. The error is ErrNoSuchRule.
+func (in *Injector) Reaction(nameOrRule string) (Reaction, error) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	a, err := in.findLocked(nameOrRule)
+	if err != nil {
+		return Reaction{}, err
+	}
+	r := a.reaction
+	if o := a.outage.Load(); o != nil {
+		r.Outlasted = o.outlastedBy()
+	}
+	return r, nil
+}
+
+// beginReactionLocked records the first firing of a rule.
+func (in *Injector) beginReactionLocked(a *activeRule) {
+	produces := in.requests[kmsg.Produce].Load() - a.requestsAtStart[kmsg.Produce]
+	a.reaction = Reaction{FiredAt: time.Now(), BeforeProduce: produces == 0}
+}
+
+// followReaction records a request for the API of a rule that has fired.
+func (a *activeRule) followReaction(targets []target) {
+	for i := range targets {
+		if targets[i].batch != batchNew {
+			a.reaction.SentAgain = true
+		}
+	}
+}
