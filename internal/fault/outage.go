@@ -12,8 +12,12 @@ import (
 
 // This file has the action outage. It rejects a batch and its retries until the client gives the batch up, and lets the program's next send pass.
 
-// maxOutageRetries ends an outage early. In virtual time, a client with a backoff of 1 ms would compute for minutes.
-const maxOutageRetries = 3000
+// These limits end an outage early. In virtual time, a client with a backoff of 1 ms would compute for minutes, and the verdict
+// remembers each rejected record.
+const (
+	maxOutageRetries = 3000 // of one batch
+	maxOutageRecords = 100_000
+)
 
 // maxBehind is the number of batches behind the first that are remembered between two of its retries.
 const maxBehind = 1000
@@ -24,7 +28,8 @@ type outage struct {
 
 	mu         sync.Mutex
 	partitions map[wire.TopicPartition]*leaderless
-	outlasted  *Client // that has retried its batch after the outage; nil if none has
+	records    int       // in the batches that it has rejected
+	outlasted  *Retrying // nil unless a client has retried its batch after the outage
 }
 
 // A leaderless is a partition in an outage.
@@ -122,13 +127,14 @@ func (o *outage) rejected(req *wire.Request) (all []wire.TopicPartition) {
 func (o *outage) rejects(p *leaderless, b sentBatch, req *wire.Request) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if p.retries >= maxOutageRetries || !time.Now().Before(o.ends) {
+	isAtLimit := p.retries >= maxOutageRetries || o.records >= maxOutageRecords
+	if isAtLimit || !time.Now().Before(o.ends) {
 		p.isOver = true
 	}
 	switch {
 	case p.isRetry(&b):
 		if p.isOver {
-			o.outlasted = &Client{ID: req.Client, Software: req.Software}
+			o.outlasted = &Retrying{Client: req.Client, Software: req.Software, HitLimit: isAtLimit}
 		}
 		p.retries++
 		clear(p.behind)
@@ -140,6 +146,9 @@ func (o *outage) rejects(p *leaderless, b sentBatch, req *wire.Request) bool {
 		p.isOver = true
 	case len(p.behind) < maxBehind:
 		p.behind[b.batchID] = true
+	}
+	if !p.isOver {
+		o.records += len(b.records)
 	}
 	return !p.isOver
 }
@@ -157,7 +166,7 @@ func (p *leaderless) repeatsRecord(b *sentBatch) bool {
 }
 
 // outlastedBy returns the client that has retried its batch after the outage, or nil.
-func (o *outage) outlastedBy() *Client {
+func (o *outage) outlastedBy() *Retrying {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.outlasted

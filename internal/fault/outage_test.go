@@ -1,6 +1,7 @@
 package fault
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -87,28 +88,30 @@ func TestOutageResponses(t *testing.T) {
 
 func TestOutageEnds(t *testing.T) {
 	const rule = "outage 1m before produce"
-	batch := letterBatch(7, 0, 0, "a")
-	for name, outlast := range map[string]func(*Injector, *fakeBroker){
-		"after its duration": func(*Injector, *fakeBroker) { <-time.After(time.Minute) },
-		"after many retries": func(in *Injector, broker *fakeBroker) {
-			for range maxOutageRetries - 1 {
-				fates(in, broker, batch)
-			}
-		},
+	for name, c := range map[string]struct {
+		records, retries int
+		wait             time.Duration
+	}{
+		"after its duration": {1, 1, time.Minute},
+		"after many retries": {1, maxOutageRetries, 0},
+		"after many records": {maxOutageRecords / 10, 10, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				broker := newBroker()
 				in := newInjector(t, broker, rule)
-				got := fates(in, broker, batch, batch)
+				batch := letterBatch(7, 0, 0, strings.Repeat("a", c.records))
+				if got := fates(in, broker, slices.Repeat([]wire.Batch{batch}, 1+c.retries)...); strings.Contains(got, "s") {
+					t.Errorf("attempt %d is stored", strings.Index(got, "s")+1)
+				}
 				if r, err := in.Reaction(rule); err != nil || r.Outlasted != nil {
 					t.Errorf("during the outage: got %+v and %v", r, err)
 				}
-				outlast(in, broker)
-				if got += fates(in, broker, batch); got != "rrs" {
-					t.Errorf("got %s, want rrs", got)
+				<-time.After(c.wait)
+				if fates(in, broker, batch) != "s" {
+					t.Error("the outage has not ended")
 				}
-				if r, _ := in.Reaction(rule); r.Outlasted == nil || r.Outlasted.ID != "kgo" {
+				if r, _ := in.Reaction(rule); r.Outlasted == nil || *r.Outlasted != (Retrying{Client: "kgo", HitLimit: c.wait == 0}) {
 					t.Errorf("got %+v, want the client that has outlasted the outage", r)
 				}
 			})

@@ -9,15 +9,15 @@ import (
 // A Reaction is what has followed the first firing of a rule. The zero value is that of a rule that has not fired.
 type Reaction struct {
 	FiredAt       time.Time
-	BeforeProduce bool    // no Produce request had arrived by then
-	SentAgain     bool    // a retry of a batch has arrived since, or for another API a further request
-	Outlasted     *Client // that was still retrying when the rule's outage ended; nil if none was
+	BeforeProduce bool      // no Produce request had arrived by then
+	SentAgain     bool      // a retry of a batch has arrived since, or for another API a further request
+	Outlasted     *Retrying // nil unless a client has outlasted the rule's outage
 }
 
-// A Client is the sender of a request.
-type Client struct {
-	ID       string
-	Software string // see wire.Request
+// A Retrying is a client that was still retrying when an outage ended.
+type Retrying struct {
+	Client, Software string // see wire.Request
+	HitLimit         bool   // the outage has ended early, because it had rejected too much
 }
 
 // Reaction returns what has followed the firing of a rule, given by its name or its text. The error is ErrNoSuchRule.
