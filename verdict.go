@@ -53,6 +53,14 @@ func (b *Broker) Verdict(ctx context.Context, query ...Query) (Verdict, error) {
 // Expect sets the number of records that a topic should have, see the option ExpectRecords.
 func (b *Broker) Expect(topic string, records uint64) { b.journal.Expect(topic, records) }
 
+// ExpectStored names a record that the code under test has reported as written, as by a success in its results. If the topic lacks that record,
+// the verdict calls it falsely acknowledged. So a sweep fails for it even if the function returns an error for other records.
+//
+// A nil key or value matches any. Records of aborted and open transactions do not count, and a record that is named twice has to be stored twice.
+func (b *Broker) ExpectStored(topic string, key, value []byte) {
+	b.journal.ExpectStored(topic, key, value)
+}
+
 // Event is one attempt to write a batch, or a request that a fault rule applied to. It has the
 // result, the response, and the rules that fired.
 //

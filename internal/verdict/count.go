@@ -38,6 +38,16 @@ func (t *Topic) explainsShortage(lacking int) bool {
 	return lacking > 0 && lacking <= t.Totals[Missing]+t.Totals[FalselyAcknowledged]+t.Totals[NeverCommitted]
 }
 
+// LacksRecords reports whether a topic has fewer records than expected. At least once, duplicates do not count.
+func LacksRecords(t Topic) bool {
+	return t.Totals[WrongCount] > 0 && t.Expected != nil && (t.committed < *t.Expected || t.hidden() > 0)
+}
+
+// HasSurplus reports whether a topic has more records than expected, and its promise does not allow that.
+func HasSurplus(t Topic) bool {
+	return t.Totals[WrongCount] > 0 && t.Expected != nil && t.committed > *t.Expected && t.promise != PromiseAtLeastOnce
+}
+
 // AfterFailure returns the report for a program that has ended with an error. That explains too few records, but not too many.
 func AfterFailure(r Report) Report {
 	r.Topics = slices.Clone(r.Topics)

@@ -16,6 +16,10 @@ import (
 const (
 	// adviceOnCommit is what to do if a client does not know whether a commit succeeded.
 	adviceOnCommit = "after a commit without a response, retry the commit itself, or find out whether it succeeded before you repeat the work"
+	// adviceOnResend has the choices of a program that sends a record again. No error of a client proves that the record is not stored,
+	// because the response to an earlier attempt may be lost.
+	adviceOnResend = "leave retries to the client, and return its error; or send again with an id by which consumers drop duplicates, " +
+		"and use --expect at-least-once; or use a transaction, and abort it before you send again"
 	// adviceOnPartitions is what to do if a client chooses another partition when it sends a record again, as kafkajs does.
 	adviceOnPartitions = "give each record a key or a partition, so that a retry goes to the same partition"
 	// adviceOnWork is what to do about records with the same identity that no fault explains.
@@ -49,7 +53,7 @@ func (p *problem) finding(severalPartitions bool) Finding {
 		f.Text, f.Advice = p.neverCommitted()
 		f.Text = fmt.Sprintf("%s of transaction %q, %s", what, p.txn.ID, f.Text)
 	case Unconfirmed, CommitUnconfirmed:
-		f.Advice = "find out what is stored before the application sends it again"
+		f.Advice = "check the result of each send, and return its error; a send that has failed may still be stored"
 		if stored := p.stored()[0]; stored.committedByMistake() {
 			last, f.Advice = stored, adviceOnDelay
 		} else if p.kind == CommitUnconfirmed {
@@ -93,7 +97,7 @@ func (p *problem) unprovoked() bool {
 }
 
 func (a *attempt) missing() (why, advice string) {
-	advice = "check the result of each send, and send again what failed"
+	advice = "check the result of each send, and return its error; leave retries to the client"
 	switch a.Response {
 	case facts.Failure:
 		if a.Retriable() {
@@ -188,7 +192,10 @@ func (a *attempt) again(first *attempt) (how, advice string) {
 			advice += ", and leave retries to the producer"
 		}
 	case a.ID != first.ID:
-		how, advice = "with a new producer id", "keep the producer while a send is in doubt, or use a transactional id"
+		how = "with a new producer id"
+		if first.send.Outcome.Response != facts.Failure { // after an error, the old producer would not recognize the record either
+			advice = "keep the producer while a send is in doubt, or use a transactional id"
+		}
 	case a.Epoch != first.Epoch:
 		how = "with a new epoch"
 	default:
@@ -203,7 +210,7 @@ func (a *attempt) again(first *attempt) (how, advice string) {
 			advice = "turn on idempotence, " + advice
 		}
 	}
-	return how, cmp.Or(advice, "send a record again only if the error says that it was not stored")
+	return how, cmp.Or(advice, adviceOnResend)
 }
 
 // committedByMistake reports whether the copy is committed although its client never asked for that.

@@ -38,6 +38,32 @@ func IdempotenceAdvice(software, clientID string, weakAcks bool) string {
 	return "turn on idempotence (" + settings("enable.idempotence=true", "acks=all") + " in most clients, idempotent: true in kafkajs; kafka-go has none)"
 }
 
+// deliveryLimits has a part of the name of a client library, and the setting with which it gives a record up within a sweep's outage.
+var deliveryLimits = []struct{ name, setting string }{
+	{"rdkafka", "delivery.timeout.ms=10000"},
+	{"confluent-kafka", "delivery.timeout.ms=10000"},
+	{"apache-kafka-java", "delivery.timeout.ms=20000"},
+	{"kgo", "kgo.RecordDeliveryTimeout(10*time.Second)"},
+	{"sarama", "Producer.Retry.Max = 20"},
+	{"segmentio/kafka-go", "MaxAttempts: 10"},
+	{"kafka-python", "delivery_timeout_ms=20000"},
+	{"kafkajs", "retry: { retries: 10, maxRetryTime: 100 }"},
+	{"platformatic", "retries: 10"},
+	{"aiokafka", "asyncio.wait_for(producer.send_and_wait(...), 10)"},
+}
+
+// DeliveryLimit returns the setting that limits how long a client retries, or "" if none is known.
+func DeliveryLimit(software, clientID string) string {
+	for _, text := range []string{software, clientID} {
+		for _, l := range deliveryLimits {
+			if hasWord(text, l.name) {
+				return l.setting
+			}
+		}
+	}
+	return ""
+}
+
 // hasWord does not find kgo in stockgoods.
 func hasWord(text, word string) bool {
 	_, rest, ok := strings.Cut(text, word)

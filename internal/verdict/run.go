@@ -51,6 +51,9 @@ type Observed struct {
 	DirtyReader       string  // the client id of a consumer that was sent aborted records, "" for none
 	Hiding            []OpenTransaction
 	Unscanned         string // why not all records were compared by their identity, "" if they were
+
+	Unstored      []Reported // records that the program has reported as written, and that the log lacks
+	UnstoredError error      // why the log could not be searched for them, or nil
 }
 
 // An OpenTransaction keeps consumers with read_committed from reading later records.
@@ -131,6 +134,10 @@ func newTopic(run *Run, o *Observed, found *check.Topic, groups []*check.Group, 
 		committed: uint64(run.Log.Visible[o.Topic]), read: len(groups) > 0,
 	}
 	t.addFindings(found, groups)
+	t.addUnstored(o.Unstored)
+	if o.UnstoredError != nil {
+		t.Limits = append(t.Limits, "the records that the program has reported as written were not looked up: "+o.UnstoredError.Error())
+	}
 	if !q.Ordered {
 		t.note(found.Reordered, "record is", "records are", "after records that the client sent later: a retry changed the order (--ordered makes this a finding)")
 	}

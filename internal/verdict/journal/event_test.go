@@ -158,7 +158,7 @@ func TestEventWithoutErrorMessage(t *testing.T) {
 	s.wantVerdict(`
 orders is not exactly once (seed 0)
   missing  value "v" was rejected with OUT_OF_ORDER_SEQUENCE_NUMBER and never stored
-    to do: check the result of each send, and send again what failed`)
+    to do: check the result of each send, and return its error; leave retries to the client`)
 }
 
 // A fault rule rejects one partition of a request. The response then has another order than the

@@ -29,11 +29,11 @@ func TestFindings(t *testing.T) {
     to do: wait for each send before the next one, and create a new producer after an error: this client uses a sequence number twice
   unconfirmed  offset 0 holds key "o-1", but the client does not know: it got the error INVALID_RECORD
     caused by "error INVALID_RECORD after produce topic=orders"
-    to do: find out what is stored before the application sends it again`},
+    to do: check the result of each send, and return its error; a send that has failed may still be stored`},
 		{"missing", "error INVALID_RECORD before produce topic=orders", func(s *setup) { s.peer("c").send(plain("o-1=v", "o-2=v")) }, failed + `
   missing  2 records, key "o-1" to key "o-2" were rejected with INVALID_RECORD and never stored
     caused by "error INVALID_RECORD before produce topic=orders"
-    to do: check the result of each send, and send again what failed`},
+    to do: check the result of each send, and return its error; leave retries to the client`},
 		{"duplicated", "disconnect after produce topic=orders", func(s *setup) {
 			s.peer("c").send(plain("o-1=v"))
 			s.peer("c").send(plain("o-1=v"))
@@ -48,7 +48,7 @@ func TestFindings(t *testing.T) {
 		}, failed + `
   probably duplicated  offsets 0 and 1 hold key "o-1": probably sent again with a new epoch after it got the error INVALID_RECORD
     caused by "error INVALID_RECORD after produce topic=orders"
-    to do: send a record again only if the error says that it was not stored; if the application writes equal records, --identity tells them apart`},
+    to do: leave retries to the client, and return its error; or send again with an id by which consumers drop duplicates, and use --expect at-least-once; or use a transaction, and abort it before you send again; if the application writes equal records, --identity tells them apart`},
 		{"a guess says probably", "delay 200ms after produce topic=orders", func(s *setup) {
 			s.peer("c").send(plain("o-1=v"))
 			s.peer("c").send(plain("o-1=v"))

@@ -91,8 +91,9 @@ type state struct {
 	cluster       cluster
 	history       history
 	shares        shareGroups
-	unserved      []string       // sorted, see NoteUnserved
-	missingTopics map[string]int // how often clients have asked for each
+	unserved      []string                      // sorted, see NoteUnserved
+	missingTopics map[string]int                // how often clients have asked for each
+	reported      map[string][]verdict.Reported // by topic, see ExpectStored
 	topics        map[string]*topic
 	deleted       []deletedTopic
 	openLedgers   map[*ledger]struct{}   // that have had open transactions
@@ -148,7 +149,7 @@ func newState(o Options, c verdict.Criteria) *state {
 		history:    history{History: facts.History{Began: time.Now(), Reset: map[int64]string{}, Ambiguous: map[facts.Input]bool{}}, limit: o.HistorySize},
 		shares:     shareGroups{all: map[shareKey]*facts.Share{}},
 		partitions: map[wire.TopicPartition]*partition{}, topics: map[string]*topic{}, openLedgers: map[*ledger]struct{}{}, txnOffsets: map[string]*txnOffsets{},
-		missingTopics: map[string]int{},
+		missingTopics: map[string]int{}, reported: map[string][]verdict.Reported{},
 	}
 }
 

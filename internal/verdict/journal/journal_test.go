@@ -47,7 +47,7 @@ func TestEventsAfterDrop(t *testing.T) {
 orders is not exactly once (seed 0)
   unconfirmed  offsets 0 to 2 hold 3 records, value "0" to value "2", but the client does not know: its response was lost
     caused by "drop after produce"
-    to do: find out what is stored before the application sends it again`)
+    to do: check the result of each send, and return its error; a send that has failed may still be stored`)
 	})
 }
 
@@ -64,7 +64,7 @@ func TestVerdictAfterCrash(t *testing.T) {
 orders is not exactly once (seed 0)
   missing  key "o-1" was lost and never stored
     caused by "disconnect after produce nth=2"
-    to do: check the result of each send, and send again what failed`)
+    to do: check the result of each send, and return its error; leave retries to the client`)
 }
 
 func TestAcrossReset(t *testing.T) {

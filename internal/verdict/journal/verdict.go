@@ -127,6 +127,7 @@ func (j *Journal) report(ctx context.Context, q verdict.Query, final bool, scan 
 	j.mu.Unlock()
 	j.endRead()
 	run.Empty = slices.DeleteFunc(run.Empty, func(topic string) bool { return !j.ReadBack(topic, false).NeverWritten(ctx) })
+	j.findUnstored(ctx, run)
 	draw := func() verdict.Report {
 		r := verdict.NewReport(run, q)
 		if r.Limits = limits; undecided {
