@@ -98,7 +98,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/spec":        inSweep("confine compare dependency httpfile otherserver pace phrase process realdata dependency/address", "internal/dotenv", "internal/recordfile", "internal/schema", "internal/verdict", "internal/verdict/identity"),
 	"internal/sweep/kinds":       inSweep("lists compare naming phrase"),
 	"internal/sweep/cell":        inSweep("lists compare dependency naming spec trace", "internal/fault", "internal/verdict"),
-	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/verdict"),
+	"internal/sweep/recording":   inSweep("lists cell compare dependency httpfile lifecycle logs naming pace process state trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/note":        inSweep("cell compare dependency httpfile naming phrase recording spec trace", "internal/verdict"),
 	"internal/sweep/baseline":    inSweep("lists cell compare dependency dependency/access httpfile kinds logs naming note pace phrase process recording spec state story trace", "internal/verdict"),
 	"internal/sweep/shortfall":   inSweep("lists baseline compare naming pace recording state trace"),
@@ -108,7 +108,7 @@ var allowedImports = map[string][]string{
 	"internal/sweep/play":        inSweep("confine lists baseline cell compare dependency httpfile lease lifecycle naming note otherserver pace phrase process realdata recording shortfall spec stage state trace", "internal/readback", "internal/verdict"),
 	"internal/sweep/runner":      inSweep("cell pace play recording"),
 	"internal/sweep/cause":       inSweep("lists baseline cell compare dependency dependency/access lifecycle naming note phrase recording story trace", "internal/verdict"),
-	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/verdict"),
+	"internal/sweep/judge":       inSweep("lists baseline cause cell compare httpfile lease logs naming note pace phrase recording shortfall spec state story trace", "internal/fault", "internal/verdict"),
 	"internal/sweep/faults":      inSweep("lists baseline cause cell compare dependency judge lifecycle naming note pace phrase play recording shortfall spec stage story trace", "internal/readback"),
 	"internal/sweep/result":      inSweep("lists baseline cause cell compare dependency faults judge logs naming note phrase recording spec story trace", "internal/verdict"),
 	"internal/sweep":             inSweep("confine baseline cell compare dependency faults httpfile judge lists note otherserver pace phrase plan play process recording result runner shortfall spec stage"),
@@ -143,7 +143,7 @@ var allowedImports = map[string][]string{
 
 	"":              {anyInternal},
 	"cmd/fencepost": {"", anyInternal},
-	"virtual":       inSweep("cell intest judge lists stage", "", "internal/verdict", "internal/wire"),
+	"virtual":       inSweep("cell intest judge lists stage", "", "internal/fault", "internal/verdict", "internal/wire"),
 
 	// Examples use only what users can import.
 	"examples/go/order-service": {""},

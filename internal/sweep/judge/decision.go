@@ -40,9 +40,10 @@ type Decision struct {
 	Problems []Problem
 	Events   []trace.Event // of the recording, with marks at the causes
 
-	Notes     []note.Note // for the result of the sweep
-	SideSinks []string    // the sinks outside the usual flow that the run has written to
-	Compared  bool        // the outcome is that of the comparison
+	Notes     []note.Note    // for the result of the sweep
+	Untried   []cell.Untried // the same
+	SideSinks []string       // the sinks outside the usual flow that the run has written to
+	Compared  bool           // the outcome is that of the comparison
 }
 
 // Decide judges a run.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/fencepostmq/fencepost/internal/fault"
 	"github.com/fencepostmq/fencepost/internal/sweep/cell"
 	"github.com/fencepostmq/fencepost/internal/sweep/compare"
 	"github.com/fencepostmq/fencepost/internal/sweep/dependency"
@@ -85,6 +86,8 @@ type Recording struct {
 	Bypasses []string `json:",omitempty"` // what has reached the user's databases so far, see checkDatabases
 
 	SharedKey *dependency.SharedKey `json:",omitempty"`
+
+	Outlasted *fault.Retrying `json:",omitempty"` // nil unless a client has outlasted the fault long-outage
 
 	Verdict *verdict.Report `json:"-"`          // of a program that ends
 	Unfired []string        `json:",omitempty"` // why the rules have not fired

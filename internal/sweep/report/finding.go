@@ -128,7 +128,7 @@ func (w *textWriter) finding(r *result.Result, i int) {
 
 // withoutAdvice returns the verdict of a finding without the advice that the finding ends with.
 func withoutAdvice(f *result.Finding) string {
-	isAdvice := func(line string) bool { return strings.TrimSpace(line) == "to do: "+f.Advice }
+	isAdvice := func(line string) bool { return strings.HasPrefix("to do: "+f.Advice+";", strings.TrimSpace(line)+";") }
 	return strings.Join(slices.DeleteFunc(strings.Split(f.Verdict, "\n"), isAdvice), "\n")
 }
 
