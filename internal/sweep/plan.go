@@ -23,8 +23,7 @@ func (o *Options) allTrials(b *baseline.Baseline) ([]cell.Trial, []cell.Untried)
 		faults.MarkQuick(all)
 		return append(all, o.namedKills(b)...), append(b.Profile.HiddenCalls(), left...)
 	}
-	all := cell.EndedTrials(cell.EndedCells(b.Profile.Workload, o.Delay))
-	all = append(all, b.Profile.OnePartitionTrials()...)
+	all := b.Profile.TrialsOfEnded(o.Delay, cell.OutageWithin(b.Timeout()))
 	faults.MarkQuickEnded(all)
 	return all, nil
 }

@@ -68,7 +68,8 @@ func checkPlanRepeats(t *testing.T, b *baseline.Baseline, want ...string) {
 func TestRepeatOfProgramThatEnds(t *testing.T) {
 	workload := cell.Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: 3}
 	profile := cell.Profile{Workload: workload, Outputs: []string{"orders"}, SentTogether: map[string]int32{"orders": 1}}
-	checkPlanRepeats(t, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Ends, Profile: profile}, "produce/after/disconnect/each", "produce/before/one-partition/first")
+	checkPlanRepeats(t, &baseline.Baseline{Spec: &spec.Spec{}, Program: spec.Ends, Profile: profile}, "produce/after/disconnect/each", "produce/before/one-partition/first",
+		"produce/after/long-outage/second", "produce/before/one-partition-fatal/first")
 }
 
 // TestRepeatOfService has a service whose only write comes after some reads, and which has a second kind of record.

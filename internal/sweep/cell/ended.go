@@ -51,8 +51,8 @@ func delayFault(delay time.Duration) FaultKind {
 }
 
 // AcceptsUnknown reports whether the broker of a cell accepts a first batch that does not begin at sequence 0, as Apache Kafka does. After a
-// fatal error, a client may skip the sequences of the batch that it has given up.
-func AcceptsUnknown(c Cell) bool { return c.Fault == Fatal || c.Fault == DeadLetter }
+// fatal error or a long outage, a client may skip the sequences of the batch that it has given up.
+func AcceptsUnknown(c Cell) bool { return c.Fault == Fatal || c.Fault == DeadLetter || IsCombined(c) }
 
 // An outage leaves the partitions without a leader for longer than the retries of many applications take.
 const (
@@ -125,10 +125,10 @@ func LateCommitCells(w Workload, delay time.Duration) []Cell {
 	return coordinatorCells("end_txn", After, delayFault(delay), w.TxnEnds)
 }
 
-// IsLenient reports whether the cell is one of LenientCells, LateCommitCells or OnePartitionTrials.
+// IsLenient reports whether the cell is one of LenientCells, LateCommitCells or OnePartitionTrials, or is combined.
 func IsLenient(c Cell) bool {
 	switch c.Fault {
-	case Outage, Lose, OnePartition:
+	case Outage, Lose, OnePartition, LongOutage, OnePartitionFatal:
 		return true
 	case Disconnect, Retriable, Delay:
 		return c.API == "offset_commit" || c.API == "end_txn"
@@ -155,10 +155,15 @@ func coordinatorCells(api, phase string, f FaultKind, requests int) (cells []Cel
 // PossibleCells returns the cells of a program that ends and sends everything several times.
 func PossibleCells(brokers int, upstream bool) []Cell {
 	w := Workload{Produces: 3, Inits: 3, HandledProduces: 3, HandledInits: 3, Commits: 3, TxnEnds: 3, Brokers: brokers, Upstream: upstream}
-	return EndedCells(w, time.Second)
+	return slices.Concat(singleFaultCells(w, time.Second), possibleCombinedCells())
 }
 
-// EndedCells returns the cells of a program that ends, apart from OnePartitionTrials.
-func EndedCells(w Workload, delay time.Duration) []Cell {
+// TrialsOfEnded returns all trials of a program that ends. delay and outage are the lengths of the faults delay and long-outage.
+func (pr *Profile) TrialsOfEnded(delay, outage time.Duration) []Trial {
+	return slices.Concat(
+		EndedTrials(singleFaultCells(pr.Workload, delay)), pr.OnePartitionTrials(), EndedTrials(longOutageCells(pr.Workload, outage)), pr.onePartitionFatalTrials())
+}
+
+func singleFaultCells(w Workload, delay time.Duration) []Cell {
 	return slices.Concat(StrictCells(w, delay), LenientCells(w), LateCommitCells(w, delay))
 }

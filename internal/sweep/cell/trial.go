@@ -149,14 +149,16 @@ func (pr *Profile) InEachTopic(fault string, action Action) (all []Trial) {
 }
 
 // OnePartitionTrials returns the cell in which one partition of a Produce fails, if the process writes to several in one request.
-func (pr *Profile) OnePartitionTrials() []Trial {
+func (pr *Profile) OnePartitionTrials() []Trial { return pr.inOnePartition(OnePartition, retriable) }
+
+func (pr *Profile) inOnePartition(fault string, kind FaultKind) []Trial {
 	for _, topic := range pr.Outputs {
 		partition, isKnown := pr.SentTogether[topic]
 		if !isKnown {
 			continue
 		}
 		conditions := fmt.Sprintf("%s partition=%d%s", TopicCondition([]string{topic}), partition, FirstAttempt)
-		t := NewTarget("produce", conditions, 1).Trial(Before, OnePartition, Action(retriable.Produce), FirstRequest)
+		t := NewTarget("produce", conditions, 1).Trial(Before, fault, Action(kind.Produce), FirstRequest)
 		t.AtLaunch, t.Point.SeveralBatches = true, true
 		return []Trial{t}
 	}

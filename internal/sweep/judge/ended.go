@@ -26,7 +26,7 @@ var unnoticedKinds = []verdict.Kind{verdict.FalselyAcknowledged, verdict.Duplica
 
 // harmlessOutcomes leave every record stored once, or the program has reported the failure. They do not break a lenient cell.
 var harmlessOutcomes = []cell.Outcome{
-	cell.ProgramFailed, cell.Hung, cell.InDoubt, cell.CouldNotRun, cell.OutcomeOfKind(verdict.Unconfirmed), cell.OutcomeOfKind(verdict.CommitUnconfirmed),
+	cell.ProgramFailed, cell.Hung, cell.InDoubt, cell.CouldNotRun, outcomeUnconfirmed, cell.OutcomeOfKind(verdict.CommitUnconfirmed),
 }
 
 // JudgeVerdict returns the outcome of a cell of a program that ends, and reports whether it breaks the cell.
@@ -40,6 +40,12 @@ func JudgeVerdict(c cell.Cell, end End, v *verdict.Report, promise verdict.Promi
 		}
 	}
 	o = outcomeOfFailure(c, end, v, promise)
+	if cell.IsCombined(c) && !end.failed() {
+		if damage := damageDespiteSuccess(v, promise); damage != cell.ExactlyOnce {
+			return damage, true
+		}
+		return o, false
+	}
 	if cell.IsLenient(c) && slices.Contains(harmlessOutcomes, o) {
 		if !end.failed() && hasKind(v, verdict.Reordered) { // an unconfirmed send must not hide a wrong order
 			return cell.Reordered, true
@@ -112,7 +118,7 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 	decision.Outcome = outcome
 	decision.Compared = len(ofOutputs) > 0 && (b.Compares() || outcome == cell.ExactlyOnce)
 
-	p := Problem{Outcome: outcome, Breaks: breaks, Advice: adviceFor(r.Cell, outcome, v, b)}
+	p := Problem{Outcome: outcome, Breaks: breaks, Warns: outcome == cell.Hung && !breaks, Advice: adviceFor(r.Cell, outcome, v, b)}
 	switch {
 	case outcome == cell.ExactlyOnce:
 		decision.Problems = ofOutputs
@@ -138,6 +144,14 @@ func judgeEnded(decision *Decision, r *recording.Recording, b *baseline.Baseline
 		}
 		decision.Problems = []Problem{p}
 	}
+	if cell.IsCombined(r.Cell) {
+		for i := range decision.Problems {
+			explainCombined(&decision.Problems[i], r.Cell, v)
+		}
+	}
+	if r.Outlasted != nil {
+		decision.Untried = []cell.Untried{notGivenUpWithin(b.Timeout(), r.Outlasted)}
+	}
 }
 
 // adviceFor returns what to do about an outcome of a program that ends.
@@ -147,8 +161,14 @@ func adviceFor(c cell.Cell, o cell.Outcome, v *verdict.Report, b *baseline.Basel
 		return fmt.Sprintf("the program did not end within --timeout %s. Maybe its client still waits for a response:"+
 			" shorten the client's request timeout (librdkafka: socket.timeout.ms, 60 s by default) or raise --timeout", b.Timeout())
 	case cell.ProgramFailed:
-		return AdviceAfterFailure(c)
-	case cell.OutcomeOfKind(verdict.WrongCount):
+		if c.Fault == cell.Fatal || cell.IsLenient(c) {
+			return AdviceAfterFailure(c)
+		}
+		return AdviceAfterFailure(c) + "; if the program may give up, as at a deadline, use --allow '*=program failed'"
+	case outcomeWrongCount:
+		if cell.IsCombined(c) && IsLoss(o, v) {
+			return "" // the program has stopped at the failed send, see explainCombined
+		}
 		if slices.ContainsFunc(v.Topics, hasEqualRecords) {
 			return "some records are equal: name their unique part with --identity, such as --identity key, to see which were written twice"
 		}
@@ -166,12 +186,14 @@ func adviceFor(c cell.Cell, o cell.Outcome, v *verdict.Report, b *baseline.Basel
 func AdviceAfterFailure(c cell.Cell) string {
 	const reported = "the program has reported the error"
 	switch c.Fault {
-	case cell.Fatal:
+	case cell.Fatal, cell.OnePartitionFatal:
 		return "nothing: " + reported + ", and no retry cures it"
+	case cell.LongOutage:
+		return "nothing: " + reported + ", with which its client has given up"
 	case cell.Disconnect, cell.Crash:
-		return reported + ", but a retry on a new connection would have worked. If the first request of a connection is cut, franz-go retries only with kgo.AlwaysRetryEOF()"
+		return reported + ", but the client's own retry on a new connection would have worked. If the first request of a connection is cut, franz-go retries only with kgo.AlwaysRetryEOF()"
 	}
-	return reported + ", but it is temporary: let the client retry"
+	return reported + ", but it is temporary: let the client retry for longer, because a loop in your own code can make duplicates"
 }
 
 func hasEqualRecords(t verdict.Topic) bool {

@@ -21,7 +21,9 @@ func TestAdviceForWrongCount(t *testing.T) {
 }
 
 func TestAdviceAfterExitCode(t *testing.T) {
-	for fault, want := range map[string]string{cell.Disconnect: "kgo.AlwaysRetryEOF()", cell.Retriable: "let the client retry", cell.Fatal: "no retry cures it"} {
+	for fault, want := range map[string]string{
+		cell.Disconnect: "kgo.AlwaysRetryEOF()", cell.Retriable: "let the client retry", cell.Drop: "--allow '*=program failed'", cell.Fatal: "no retry cures it",
+	} {
 		v := verdictWith(verdict.WrongCount)
 		v.Topics[0].Findings = []verdict.Finding{{Kind: verdict.WrongCount, Advice: "call flush()"}}
 		run := recording.Recording{Cell: cell.Cell{API: "init_producer_id", Fault: fault}, Reached: true, ExitCode: 1, Verdict: &v}

@@ -110,6 +110,9 @@ func (p *Player) takeVerdict() {
 			p.Rec.Unfired = append(p.Rec.Unfired, report)
 		}
 	}
+	if reaction, err := p.Stage.Kafka.Reaction(p.Trial.Rule); err == nil { // the program may have removed the rule
+		p.Rec.Outlasted = reaction.Outlasted
+	}
 	p.broker.Close()
 	v, err := p.broker.Verdict(p.Stage.Context(), verdict.Query{Final: true})
 	p.Stage.Fail(err)
