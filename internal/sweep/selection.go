@@ -29,7 +29,8 @@ type Selection struct {
 
 // Includes reports whether the patterns choose a cell.
 func (s Selection) Includes(c cell.Cell) bool {
-	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, c.Matches)) && !slices.ContainsFunc(s.Skip, c.Matches)
+	skips := func(pattern string) bool { return c.Matches(pattern) || cell.MatchesPart(c, pattern) }
+	return (len(s.Only) == 0 || slices.ContainsFunc(s.Only, c.Matches)) && !slices.ContainsFunc(s.Skip, skips)
 }
 
 // flags names the flags that choose cells, apart from --quick.

@@ -153,6 +153,14 @@ var endedFaults = []*Fault{
 	{Name: cell.Drop, Class: cell.ClassFailure, Verb: "met", Moment: "a drop {}", Tried: failedWrites},
 	{Name: cell.Retriable, Class: cell.ClassFailure, Verb: "met", Moment: "a retriable error {}", Tried: failedWrites},
 	{Name: cell.Delay, Class: cell.ClassFailure, Verb: "met", Moment: "a delay {}", Tried: "slow responses"},
+	{
+		Name: cell.LongOutage, Class: cell.ClassFailure, Verb: "met", Moment: "a long outage {}", Tried: "an outage until the client gives up",
+		Slow: true, MayGiveUp: true,
+	},
+	{
+		Name: cell.OnePartitionFatal, Class: cell.ClassFailure, Moment: "one partition of a Produce got a fatal error, and the others were stored", Tried: failedWrites,
+		MayGiveUp: true,
+	},
 }
 
 // Of returns the fault of a cell. Two faults may share a name, such as the outage of a partition and of a dependency. Then Owns decides.

@@ -45,6 +45,7 @@ type CellResult struct {
 	addedFault string               // see Recording.AddedFault
 	bugsOfRuns []Bug                // the bugs of each run
 	notes      []note.Note          // for the result of the sweep
+	untried    []cell.Untried       // the same
 	followUps  []string             // the faults that it calls for, see Fault.Follows
 	doubled    []compare.Difference // by the run that delivers all input again
 	sideSinks  []string             // the sinks outside the usual flow that the run has written to
@@ -53,7 +54,8 @@ type CellResult struct {
 // Excuses are the reasons why a problem does not break its cell.
 type Excuses struct {
 	Allowed []Allowance
-	Known   []Bug // of an earlier report
+	Skipped []string // the patterns of the cells that the user leaves out
+	Known   []Bug    // of an earlier report
 }
 
 // Judge decides whether a run breaks its cell, and why. It has no clock and no I/O.
@@ -63,7 +65,7 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	v := judge.Decide(r, b, rules)
 	c := CellResult{
 		Cell: r.Cell, Call: faults.CallOf(&b.Profile, r.Cell), ExitCode: r.ExitCode, Restarts: r.Restarts, Seconds: r.Seconds, Output: r.Output, FirstOutput: r.FirstOutput,
-		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, sideSinks: v.SideSinks, compared: v.Compared,
+		Outcome: v.Outcome, Report: v.Report, Note: v.Note, Problems: v.Problems, Events: v.Events, notes: v.Notes, untried: v.Untried, sideSinks: v.SideSinks, compared: v.Compared,
 		followUps: faults.FollowUpsOf(r, b), addedFault: r.AddedFault(), outlasted: r.OutlastedOutage, handedOver: isHandedOver(r), aimed: r.Aimed,
 	}
 	if r.Cell.Fault == cell.Replay {
@@ -73,6 +75,9 @@ func Judge(r *recording.Recording, b *baseline.Baseline, excused Excuses) CellRe
 	c.quoteLog(r, b)
 	if rules.IsLenient {
 		excused.Allowed = allowancesFor(&b.Profile, r.Cell, excused.Allowed)
+	}
+	if cell.IsCombined(r.Cell) {
+		excused.Allowed = allowancesOfCombined(r.Cell, excused)
 	}
 	c.conclude(excused)
 	c.bugsOfRuns = c.bugs()
@@ -98,7 +103,9 @@ func (c *CellResult) conclude(excused Excuses) {
 	lines := []string{c.Report}
 	for i := range c.Problems {
 		p := &c.Problems[i]
-		p.Breaks = p.Breaks && !allowsProblem(excused.Allowed, c.Cell, p)
+		if allowsProblem(excused.Allowed, c.Cell, p) {
+			p.Breaks, p.Warns = false, false
+		}
 		p.KnownAs = cmp.Or(p.KnownAs, knownAs(*p, c.Cell, excused.Known))
 		if p.IsBug() && slices.Contains(excused.Known, bugOf(*p, c.Cell)) {
 			p.Breaks, p.Known = false, true

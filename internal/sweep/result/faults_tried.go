@@ -85,6 +85,16 @@ func notReached(cells []CellResult) (left []cell.Untried) {
 	return left
 }
 
+// untriedInCells returns what the runs of cells have left open.
+func untriedInCells(cells []CellResult) (left []cell.Untried) {
+	for _, c := range cells {
+		for _, u := range c.untried {
+			left = text.AppendNew(left, u)
+		}
+	}
+	return left
+}
+
 // longerOutage says so if the program has retried to the end of an outage, because it may give up later.
 func longerOutage(cells []CellResult) []cell.Untried {
 	if !slices.ContainsFunc(cells, func(c CellResult) bool { return c.outlasted }) {

@@ -83,7 +83,7 @@ func FindingsOf(cells []CellResult) []Finding {
 func sightingsOf(cells []CellResult) (all []cellProblem) {
 	for i := range cells {
 		for j := range cells[i].Problems {
-			if p := &cells[i].Problems[j]; p.Breaks || p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided {
+			if p := &cells[i].Problems[j]; p.Breaks || p.Warns || p.IsBug() || p.Outcome == cell.Stalled || p.Outcome == cell.Undecided {
 				all = append(all, cellProblem{Problem: p, cell: &cells[i]})
 			}
 		}

@@ -144,7 +144,7 @@ func (r *Result) SetCoverage(b *baseline.Baseline, plan Plan, topics *TopicUse) 
 
 // Conclude sets what was tried and what was not, and the notes of all runs. Of those about Teardown or SharedKey, one is enough.
 func (r *Result) Conclude(b *baseline.Baseline, left []cell.Untried, forbidden []string) {
-	left = slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, longerOutage(r.Cells), longDowntime(b))
+	left = slices.Concat(kindsNotTried(b), unseen(b), notReached(r.Cells), left, untriedInCells(r.Cells), longerOutage(r.Cells), longDowntime(b))
 	r.Tried, r.NotTried = tried(r.Cells), MergeReasons(WithoutGivenFlags(b.Spec, left))
 	if r.Replayed {
 		r.Tried = append(r.Tried, faults.Of(cell.Cell{Fault: cell.Replay}).Tried)
